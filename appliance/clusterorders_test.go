@@ -89,7 +89,7 @@ func TestOrders(t *testing.T) {
 	exchange(t, dial(t, third.Addrs()[0]), "set a 0 0 1\r\nx\r\nget a\r\n", "STORED\r\nVALUE a 0 1\r\nx\r\nEND\r\n")
 }
 
-const errLives = "the node that is to be replaced lives"
+const errLives = "the node to be replaced is alive"
 
 // TestNodeMoves: it returns with another address, and is a voter, whom the others look for at the one before.
 func TestNodeMoves(t *testing.T) {

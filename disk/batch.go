@@ -42,7 +42,7 @@ type BatchCursor interface {
 
 // A Splitter is a Cursor whose remaining rows can be divided, so that several goroutines read them.
 type Splitter interface {
-	// Split makes the cursor end after about so many more pages, and returns a cursor over the rest that sees the same
-	// snapshot. It returns nil, and changes nothing, if too few pages remain.
+	// Split makes the cursor end after approximately the given number of pages, and returns a cursor over the rest that
+	// sees the same snapshot. It returns nil, and changes nothing, if too few pages remain.
 	Split(pages int) (Cursor, error)
 }

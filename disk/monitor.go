@@ -39,10 +39,10 @@ type TransactionState struct {
 	Connection uint64
 	Started    time.Time
 	Isolation  Isolation
-	Changes    int // of rows
-	Locks      int // explicit ones; a range counts once, and a changed row may have none
+	Changes    int // number of row changes
+	Locks      int // explicit locks; a range counts once, and a changed row may have none
 	LockBytes  int64
-	Tables     int          // that it has locked
+	Tables     int          // number of locked tables
 	Wait       *AwaitedLock // nil: it does not wait
 }
 

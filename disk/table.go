@@ -157,7 +157,7 @@ func (c *Column) Fraction() int {
 	return 0
 }
 
-// SetFraction gives a DATETIME, TIMESTAMP or TIME column so many fractional digits, which must be at least one.
+// SetFraction sets the number of fractional digits of a DATETIME, TIMESTAMP or TIME column. It must be at least one.
 func (c *Column) SetFraction(digits int) {
 	c.Length = len("0000-00-00 00:00:00.") + digits
 	switch c.Type.WholeSeconds() {
@@ -201,7 +201,7 @@ func (c *Column) Precision() (precision, scale int) {
 	return max(precision, scale), scale
 }
 
-// Default is the column's default, if it has one; nil is NULL. t is its table.
+// Default returns the column's default value, if it has one; nil is NULL. t is the column's table.
 func (c *Column) Default(t *Table, scratch []byte) (value []byte, ok bool) {
 	if c.Flags&FlagNoDefault != 0 || len(t.Defaults) < t.RowLength {
 		return nil, false

@@ -87,28 +87,28 @@ var (
 	// ErrDuplicate means that another row has the same unique key.
 	ErrDuplicate = errors.New("another row has the same key")
 	// ErrReadOnly means that the table or the whole data directory is read-only.
-	ErrReadOnly = errors.New("it can only be read")
+	ErrReadOnly = errors.New("the table or data directory is read-only")
 	// ErrNotUndone means that changes to non-transactional tables could not be rolled back.
-	ErrNotUndone = errors.New("some tables have no transactions: what was changed in them stays")
+	ErrNotUndone = errors.New("changes to non-transactional tables could not be rolled back")
 	// ErrLockWaitTimeout means that another transaction held a row lock for too long.
-	ErrLockWaitTimeout = errors.New("a row is locked for too long by another transaction")
+	ErrLockWaitTimeout = errors.New("timed out waiting for a row lock")
 	// ErrDeadlock means that the transaction was rolled back as the victim of a deadlock.
-	ErrDeadlock = errors.New("two transactions wait for each other")
+	ErrDeadlock = errors.New("deadlock between transactions")
 	// ErrTransactionTooLarge means that memory cannot hold the transaction's changes or locks. The
 	// transaction was rolled back, or must be.
-	ErrTransactionTooLarge = errors.New("memory has no room for what the transaction changes, or sees")
+	ErrTransactionTooLarge = errors.New("not enough memory for the transaction")
 	// ErrKilled means that the statement was killed.
-	ErrKilled = errors.New("the statement was ended")
+	ErrKilled = errors.New("the statement was killed")
 	// ErrFull means that the table has no space for another row.
 	ErrFull = errors.New("the table is full")
 	// ErrRowTooLong means that a row does not fit half a page, even with its long values stored elsewhere.
-	ErrRowTooLong = errors.New("the row is too long, without its TEXT and BLOB values")
+	ErrRowTooLong = errors.New("the row is too long, even without its TEXT and BLOB values")
 	// ErrForeignKey means that a change violates a foreign key constraint.
-	ErrForeignKey = errors.New("a foreign key does not allow it")
+	ErrForeignKey = errors.New("a foreign key constraint fails")
 	// ErrNoRow means that the row no longer exists, for example after a cascading delete.
-	ErrNoRow = errors.New("the row is not there")
+	ErrNoRow = errors.New("the row no longer exists")
 	// ErrDuplicateForeignKey means that another foreign key in the same database has the name.
-	ErrDuplicateForeignKey = errors.New("another foreign key has the name")
+	ErrDuplicateForeignKey = errors.New("another foreign key has the same name")
 )
 
 // A Replacer is a Transaction that can lock a duplicate row exclusively during an insert, for statements that go on

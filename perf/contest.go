@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// warmShare is the part of a cell's requests that each server serves before a
-// row is measured, so that no round pays for cold caches and buffers.
+// warmShare is the fraction of a cell's requests that each server serves before a row is measured, so that no round
+// pays for cold caches and buffers.
 const warmShare = 0.05
 
 // side is a server in a contest.
@@ -19,7 +19,7 @@ type side struct {
 	lossy bool // a few requests may fail: memcached refuses some sets while it evicts
 }
 
-// lossMax is how much of a load may fail on a lossy side.
+// lossMax is the fraction of requests that may fail on a lossy side.
 const lossMax = 0.01
 
 func (s *side) tolerates(errors, of int64) bool {
@@ -35,7 +35,7 @@ type contest struct {
 	ours, peer side
 	threads    int
 	rows       []Row
-	spaces     []space // what is loaded first
+	spaces     []space // the key spaces that are loaded first
 	bar        func(*Row) float64
 	o          *Options
 }
@@ -96,7 +96,7 @@ func (c *contest) run(ctx context.Context) (*Contest, error) {
 	return out, nil
 }
 
-// readMemory reads what both servers occupy; the floor stores nothing.
+// readMemory reads the memory use of both servers. The floor stores nothing.
 func (c *contest) readMemory(out *Contest) error {
 	if c.peer.anyKey() {
 		return nil
@@ -110,9 +110,8 @@ func (c *contest) readMemory(out *Contest) error {
 	return err
 }
 
-// row measures one row. A round is half a cell of one server, two halves of
-// the other and the second half of the first (A B B A, then B A A B), so that
-// what the machine does to all of them, even if it grows, falls on both alike.
+// row measures one row. A round runs half cells in the order A B B A, and the next in the order B A A B, so that
+// disturbances and drift of the machine affect both servers equally.
 func (c *contest) row(ctx context.Context, r *Row) (*RowResult, error) {
 	out := &RowResult{Name: r.Name, Bar: c.bar(r)}
 	n := c.o.requests(r.Requests)
@@ -136,7 +135,7 @@ func (c *contest) row(ctx context.Context, r *Row) (*RowResult, error) {
 	return out, nil
 }
 
-// order is who is measured in the turns of a round: 0 is ours, 1 the peer.
+// order returns the side that is measured in each turn of a round: 0 is ours, 1 the peer.
 func order(round int) [4]int {
 	if round%2 == 0 {
 		return [4]int{0, 1, 1, 0}

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// kept is a server that keeps its data in some way.
+// kept is a server with a persistence setting.
 type kept struct {
 	kind        peer.Kind
 	mode, fsync string
@@ -31,19 +31,19 @@ var (
 	redisAlways   = kept{peer.Redis, "log", "always"}
 )
 
-// durableRow is a pair of servers, and their bars: of CPU per request and of the tail at
-// most, of the rate at least; 0: none.
+// A durableRow is a pair of servers and the thresholds of their ratios: maximums for CPU per request and tail latency,
+// and a minimum for the rate. 0 means none.
 type durableRow struct {
 	name       string
 	ours, peer kept
 	depth      int
 	cpu, p999  float64
 	rate       float64
-	tail       bool // measured
+	tail       bool // tail latency is measured
 }
 
-// durableRows are the lines of the acceptance of durability. Redis answers RESP SET where
-// memcached's text set is sent to panda: keys, values, connections and depth are the same.
+// durableRows returns the rows of the durability comparison. Redis receives RESP SET and panda memcached's text set,
+// with the same keys, values, connections and depth.
 func durableRows() []durableRow {
 	return []durableRow{
 		{name: "everysec/set/depth=16", ours: pandaEverysec, peer: pandaOff, depth: 16, cpu: 1.15, p999: 1.5, tail: true},
@@ -55,11 +55,11 @@ func durableRows() []durableRow {
 	}
 }
 
-// durableTime is half of a cell at scale 1: a sync of everysec is in each, and a rewrite
-// or a snapshot in most.
+// durableTime is the duration of half a cell at scale 1. Each includes an everysec sync, and most include a rewrite or
+// a snapshot.
 const durableTime = 1500 * time.Millisecond
 
-// againstDurable measures what durability costs, beside none and beside redis.
+// againstDurable measures the cost of durability, against no persistence and against Redis.
 func (o *Options) againstDurable(ctx context.Context, report *Report) error {
 	for _, r := range durableRows() {
 		if !o.wants(r.name) {
@@ -76,10 +76,10 @@ func (o *Options) againstDurable(ctx context.Context, report *Report) error {
 	return nil
 }
 
-// wants says whether a row of that name is to be measured.
+// wants reports whether the named row is selected.
 func (o *Options) wants(name string) bool { return o.Rows == nil || o.Rows.MatchString(name) }
 
-// wantsDurable says whether there is such a row at all.
+// wantsDurable reports whether any durability row is selected.
 func (o *Options) wantsDurable() bool {
 	for _, r := range durableRows() {
 		if o.wants(r.name) {
@@ -89,8 +89,8 @@ func (o *Options) wantsDurable() bool {
 	return false
 }
 
-// keptSpec is a server that keeps its data in a folder of its own below dir. after is
-// panda's persist.snapshot_after, 0: the default.
+// keptSpec returns the Spec of a server with its own data directory below dir. after is panda's persist.snapshot_after,
+// or 0 for the default.
 func (o *Options) keptSpec(k kept, dir string, after int64) (peer.Spec, error) {
 	folder, err := os.MkdirTemp(dir, k.String())
 	s := peer.Spec{
@@ -182,7 +182,7 @@ func (c *contest) durable(ctx context.Context, r *durableRow) ([]Figure, error) 
 	return append(figures, c.figure(r.name, ofP999, samples, Sample.p999NS, r.p999, false)), err
 }
 
-// rounds measures both sides in turns, after a turn of each that does not count.
+// rounds measures both sides alternately, after one warm-up turn each.
 func (c *contest) rounds(measure func(s *side, seed uint64) (Sample, error)) (samples [2][]Sample, err error) {
 	for _, s := range c.sides() {
 		if _, err := measure(s, 1<<32); err != nil {
@@ -213,7 +213,7 @@ func (c *contest) figure(row, what string, samples [2][]Sample, of func(Sample) 
 	}
 }
 
-// addTail joins the latencies of a second half: the mean of both.
+// addTail averages the sample's latencies with those of its second half.
 func (s *Sample) addTail(half Sample) {
 	if s.Requests == 0 {
 		s.P50, s.P99, s.P999 = half.P50, half.P99, half.P999

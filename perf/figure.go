@@ -12,11 +12,11 @@ type Figure struct {
 	Row, What      string // "everysec/set/depth=16", "cpu-ns/op"
 	Ours, Peer     string
 	OursAt, PeerAt []float64
-	Bar            float64 // of the ratio; 0: none
-	AtLeast        bool    // the bar is what the ratio has at least
+	Bar            float64 // threshold of the ratio; 0: none
+	AtLeast        bool    // Bar is a minimum, not a maximum
 }
 
-// What figures are of: the units that Go's benchmarks have.
+// The units of figures, as in Go's benchmarks.
 const (
 	ofCPU  = "cpu-ns/op"
 	ofRate = "ops/s"
@@ -31,7 +31,7 @@ const (
 // Ratio compares both sides.
 func (f *Figure) Ratio() Ratio { return newRatio(f.OursAt, f.PeerAt) }
 
-// Pass says whether the median holds the bar, if there is one.
+// Pass reports whether the median meets the threshold, if there is one.
 func (f *Figure) Pass() bool {
 	q := f.Ratio().Median
 	return f.Bar == 0 || !f.AtLeast && q <= f.Bar || f.AtLeast && q >= f.Bar

@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// fullKeys of fullPrefix fill memoryMB in either server before a row is measured:
-// panda's items take 148 bytes, memcached's 192.
+// Before a row is measured, fullKeys keys with fullPrefix fill memoryMB in either server. An item takes 148 bytes in
+// panda and 192 in memcached.
 const (
 	fullPrefix = "new:"
 	fullKeys   = 9_000_000

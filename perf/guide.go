@@ -14,14 +14,13 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// guideRows are those of memcached's that guide the compiler: requests that keep the processor busy.
+// guideRows selects the CPU-bound memcached rows for the compiler's profile.
 var guideRows = regexp.MustCompile(`^(set|get|ms|mg|binary-.*q)/depth=16|^multiget/keys=16|^mixed`)
 
-// guideRow is how long a row's profile is. All rows count alike.
+// guideRow is the duration of each row's profile, so that all rows have equal weight.
 const guideRow = 3 * time.Second
 
-// Guide writes a CPU profile of panda under the loads of memcached's rows and of Redis's to a file, which
-// go build -pgo takes: what is called often there is compiled for speed.
+// Guide writes a CPU profile of panda under the loads of the memcached and Redis rows to a file, for go build -pgo.
 func Guide(ctx context.Context, o Options, file string) error {
 	dir, err := os.MkdirTemp("", "pandaguide")
 	if err != nil {

@@ -7,11 +7,10 @@ import (
 	"github.com/pandabeardb/panda/perf/load"
 )
 
-// maxRateRounds is how often the peer's maximum is measured; the median counts.
+// maxRateRounds is how often the peer's maximum rate is measured. The median is used.
 const maxRateRounds = 3
 
-// latencyLoad is the load of the tail: small values at depth 1, nine reads to
-// one write.
+// latencyLoad returns the load for tail latency: small values at depth 1, with nine reads per write.
 func latencyLoad() load.Config { return small(0.1) }
 
 // latency measures both servers at half of the peer's maximum rate.
@@ -37,7 +36,7 @@ func (c *contest) latency(ctx context.Context) (*LatencyResult, error) {
 	return out, c.tails(ctx, out)
 }
 
-// tails fills in the rounds, after one that is thrown away.
+// tails measures the rounds, after one warm-up round.
 func (c *contest) tails(ctx context.Context, out *LatencyResult) error {
 	sides := c.sides()
 	for round := range c.o.Rounds + 1 {

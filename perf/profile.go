@@ -16,8 +16,7 @@ import (
 	"github.com/pandabeardb/panda/perf/load"
 )
 
-// profileTime is how long a row is profiled if Options do not say: 400 samples
-// a core at Go's rate.
+// profileTime is the default duration of a row's profile: 400 samples per core at Go's rate.
 const profileTime = 4 * time.Second
 
 // profileSeconds is Options.ProfileTime in whole seconds.

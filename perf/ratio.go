@@ -2,8 +2,7 @@ package perf
 
 import "slices"
 
-// median returns the middle value, the mean of the two middle ones of an even
-// number, and 0 of none.
+// median returns the middle value, or the mean of the two middle values, or 0 if there are none.
 func median(values []float64) float64 {
 	v := slices.Sorted(slices.Values(values))
 	n := len(v)
@@ -16,8 +15,8 @@ func median(values []float64) float64 {
 	return (v[n/2-1] + v[n/2]) / 2
 }
 
-// Ratio is ours / the peer's, round by round: both halves of a round ran next
-// to each other, so what the machine did to one it did to the other.
+// Ratio summarizes the per-round ratios of ours to the peer's. Both sides of a round ran consecutively, so the machine
+// affected them alike.
 type Ratio struct{ Median, Min, Max float64 }
 
 func newRatio(ours, peer []float64) Ratio {

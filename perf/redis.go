@@ -15,30 +15,30 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// redisRow is a command beside Redis. redis-benchmark drives both servers: __rand_int__ in a
-// word is a number below keys, another one each time.
+// A redisRow is a command that is compared with Redis. redis-benchmark drives both servers, and replaces __rand_int__
+// with a random number below keys.
 type redisRow struct {
 	name     string
 	depth    int
 	requests int
 	keys     int
-	fill     []string // a command that runs before, for each of keys about three times
+	fill     []string // a command that runs first, about three times per key
 	command  []string
-	cpu      float64 // the most of Redis's processor time per operation
-	rate     float64 // the least of Redis's requests a second; 0: no bar
+	cpu      float64 // maximum ratio of CPU time per operation
+	rate     float64 // minimum ratio of requests per second; 0: none
 }
 
 const (
 	redisKeys = 100_000
 	redisText = "0123456789abcdef"
 
-	// Bars of the acceptance.
+	// The thresholds.
 	barAlone, barPipeline, barContainer, barRange = 1.0, 0.5, 0.7, 0.8
 	barScriptPipeline, barComputation             = 0.8, 2.0
 	barRate                                       = 1.6
 )
 
-// jobScript moves a job from those that wait to those that run, as queues do.
+// jobScript moves a job from the waiting list to the active set, as job queues do.
 const jobScript = `local job = redis.call('RPOPLPUSH', KEYS[1], KEYS[1])
 if job then redis.call('ZADD', KEYS[2], ARGV[1], job) redis.call('HSET', KEYS[3], 'state', 'active', 'at', ARGV[1]) end
 return job`
@@ -80,7 +80,7 @@ func redisRows() (rows []redisRow) {
 	many("get", barPipeline, barRate, set, get)
 	many("incr", barPipeline, barRate, incr, incr)
 	many("lpush", barContainer, 0, "", "LPUSH list "+redisText)
-	many("lpop", barContainer, 0, "", "LPOP list") // of what lpush has left
+	many("lpop", barContainer, 0, "", "LPOP list") // pops what lpush has left
 	many("sadd", barContainer, 0, "", "SADD set member:__rand_int__")
 	many("hset", barContainer, 0, "", "HSET hash field:__rand_int__ "+redisText)
 	many("zadd", barContainer, 0, "", "ZADD board __rand_int__ member:__rand_int__")
@@ -125,7 +125,7 @@ func (o *Options) redisPair() (*contest, error) {
 // redisMemoryMB is more than either needs.
 const redisMemoryMB = 2048
 
-// againstRedis measures Redis's commands on both, then what their values take of memory.
+// againstRedis measures the Redis commands on both servers, and then the memory that their values take.
 func (o *Options) againstRedis(ctx context.Context, report *Report) error {
 	c, err := o.redisPair()
 	if err != nil {
@@ -197,7 +197,7 @@ func (s *side) benchmark(ctx context.Context, r *redisRow, n int) (Sample, error
 	return Sample{Requests: int64(n), CPU: after - before, Elapsed: time.Duration(float64(n) / rate * 1e9)}, nil
 }
 
-// benchmarkRate is the requests a second in a report: a line of names, and one of figures.
+// benchmarkRate parses the requests per second from a report, which has a line of names and a line of figures.
 func benchmarkRate(report string) (float64, error) {
 	lines, err := csv.NewReader(strings.NewReader(report)).ReadAll()
 	if err != nil || len(lines) != 2 || len(lines[0]) < 2 || lines[0][1] != "rps" {

@@ -8,7 +8,7 @@ import (
 	"strconv"
 )
 
-// redisItem is a kind of value whose memory is compared: what command puts number i in.
+// A redisItem is a kind of value whose memory is compared. command returns the command that stores item i.
 type redisItem struct {
 	name    string
 	count   int
@@ -42,7 +42,7 @@ func redisItems() []redisItem {
 	}
 }
 
-// redisMemory compares what items take, in servers that have nothing else.
+// redisMemory compares the memory of items in otherwise empty servers.
 func (o *Options) redisMemory(report *Report) error {
 	for _, r := range redisItems() {
 		if !o.wants(r.name) {
@@ -65,8 +65,8 @@ func (o *Options) redisMemory(report *Report) error {
 	return nil
 }
 
-// bytesPerItem stores a row's items, and returns by how much the server has grown for each. The first ones
-// do not count: with them come the parts of the program and the buffers that it needs in any case.
+// bytesPerItem stores a row's items and returns the server's growth per item. The first items are not counted, because
+// they also page in code and allocate buffers.
 func (s *side) bytesPerItem(r *redisItem) (float64, error) {
 	first := r.count / 10
 	if err := s.store(r, 0, first); err != nil {
@@ -83,7 +83,7 @@ func (s *side) bytesPerItem(r *redisItem) (float64, error) {
 	return float64(after.RSS-before.RSS) / float64(r.count-first), err
 }
 
-// store sends the commands of a row from one up to another, and reads their replies meanwhile.
+// store sends a row's commands for the items from first to end, and reads the replies concurrently.
 func (s *side) store(r *redisItem, first, end int) error {
 	conn, err := net.Dial(s.Network, s.Address)
 	if err != nil {

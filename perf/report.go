@@ -5,15 +5,14 @@ import "time"
 // Sample is one cell: a load on one server in one round.
 type Sample struct {
 	Requests int64
-	Hits     int64         // of gets that may miss
+	Hits     int64         // for gets that may miss
 	CPU      time.Duration // of the server
 	Elapsed  time.Duration
 	// P50 … are latencies at a fixed rate; zero in a closed loop.
 	P50, P99, P999 time.Duration
 }
 
-// add joins a second half to a sample. Latencies are not halved: they stay as
-// they were.
+// add adds the second half to a sample. It leaves the latencies unchanged.
 func (s *Sample) add(half Sample) {
 	s.Requests += half.Requests
 	s.Hits += half.Hits
@@ -38,7 +37,7 @@ func (r *RowResult) Ratio() Ratio {
 	return newRatio(figures(r.Ours, Sample.cpuNS), figures(r.Peer, Sample.cpuNS))
 }
 
-// Pass says whether the median holds the bar.
+// Pass reports whether the median meets the threshold.
 func (r *RowResult) Pass() bool { return r.Ratio().Median <= r.Bar }
 
 func figures(samples []Sample, of func(Sample) float64) []float64 {
@@ -49,27 +48,27 @@ func figures(samples []Sample, of func(Sample) float64) []float64 {
 	return f
 }
 
-// Contest is what one pair of servers did.
+// Contest holds the results of one pair of servers.
 type Contest struct {
 	Ours, Peer string
 	Threads    int
 	Rows       []RowResult
-	// Memory of both after loading, and the number of items; bytes.
+	// The number of items after loading, and both servers' memory in bytes.
 	Items            int
 	OursMem, PeerMem int64
 }
 
-// LatencyResult is the tail at a fixed rate.
+// LatencyResult holds tail latencies at a fixed rate.
 type LatencyResult struct {
 	Ours, Peer string
 	Threads    int
 	MaxRate    float64 // the peer's, closed loop
-	Rate       float64 // what both were given
+	Rate       float64 // the rate at which both were loaded
 	OursAt     []Sample
 	PeerAt     []Sample
 }
 
-// latencyBar: no worse than the peer.
+// latencyBar requires a latency no worse than the peer's.
 const latencyBar = 1.0
 
 // Ratio compares p99.9.
@@ -77,13 +76,13 @@ func (l *LatencyResult) Ratio() Ratio {
 	return newRatio(figures(l.OursAt, Sample.p999NS), figures(l.PeerAt, Sample.p999NS))
 }
 
-// Report is all that one command measured.
+// Report holds all results of one command.
 type Report struct {
 	Label    string
 	When     time.Time
-	Versions []string // what the servers say they are
+	Versions []string // as the servers report them
 	Machine  string
-	// Load is the machine's load average before the run: what else it does.
+	// Load is the machine's load average before the run.
 	Load     float64
 	Rounds   int
 	Contests []Contest
@@ -98,12 +97,11 @@ func (r *Report) skip(row string, why error) {
 	r.Skipped = append(r.Skipped, row+": "+why.Error())
 }
 
-// busyLoad is a load average from which other work disturbs the figures: two
-// threads that take turns on one core do not contend as two on two cores do, so
-// a busy machine flatters the server whose threads share more.
+// busyLoad is the load average from which other work distorts the figures. Threads that share one core contend less
+// than threads on separate cores, so a busy machine favors the server whose threads share more data.
 const busyLoad = 1.0
 
-// Failed counts the figures that do not hold their bar.
+// Failed counts the figures that miss their thresholds.
 func (r *Report) Failed() (n int) {
 	for i := range r.Contests {
 		for j := range r.Contests[i].Rows {

@@ -6,13 +6,12 @@ import (
 	"github.com/pandabeardb/panda/perf/load"
 )
 
-// Row is one line of the comparison: a load, and what its cost may be as a
-// multiple of the peer's.
+// A Row is one line of the comparison: a load, and its maximum cost as a multiple of the peer's.
 type Row struct {
 	Name string
 	Load load.Config // without address and length
-	// Requests of one cell at scale 1: some tenths of a second of CPU of the
-	// cheaper server, since one reading is good to about a millisecond.
+	// Requests is the size of one cell at scale 1. It takes the cheaper server some tenths of a second of CPU time,
+	// because a reading is accurate to about a millisecond.
 	Requests int64
 	BarPeer  float64 // ours / memcached's, with -t 2
 	BarFloor float64 // ours / the floor's, with -t 1; 0: not compared
@@ -51,28 +50,26 @@ func over(rows []Row, t Transport) (some []Row) {
 // Sizes of the key spaces. All are loaded before the first row.
 const (
 	smallKeys, smallValue = 1_000_000, 100
-	// pipelineKeys of the small ones: as many as the first figures were
-	// measured with.
+	// pipelineKeys is the number of small keys, kept as in the earliest measurements.
 	pipelineKeys        = 100_000
 	mediumKeys, mediumV = 5_000, 10 << 10
 	largeKeys, largeV   = 64, 500 << 10
-	// memoryMB holds all of them twice over in either server: nothing is
-	// evicted, so every get hits.
+	// memoryMB is twice what either server needs for all spaces, so nothing is evicted and every get hits.
 	memoryMB = 1024
 )
 
-// connections of small and medium values, as many as a web server keeps, and
-// of large ones, whose buffers would not fit the caches otherwise.
+// Numbers of connections. Small and medium values use as many as a web server keeps. Large values use fewer, so that
+// their buffers fit the CPU caches.
 const (
 	connections      = 50
 	largeConnections = 8
 )
 
-// zipfSkew is the usual one of cache traces and of YCSB.
+// zipfSkew is the exponent that is usual for cache traces and YCSB.
 const zipfSkew = 0.99
 
-// Rows are the lines of the acceptances, in their order. memcached hangs when
-// sets come in pipelines over TLS, so that only gets are compared there.
+// Rows returns the rows of the comparison, in order. Only gets are compared over TLS, because memcached hangs on
+// pipelined sets there.
 func Rows() []Row {
 	set, get := small(1), small(0)
 	meta := func(c load.Config) load.Config { c.Meta = true; return c }
@@ -135,8 +132,7 @@ type space struct {
 	count, size int
 }
 
-// spaces returns what the rows need loaded: of each prefix as many keys as the
-// row that uses most of them.
+// spaces returns the key spaces that the rows need. Each prefix gets the largest number of keys that any row uses.
 func spaces(rows []Row) []space {
 	var all []space
 next:

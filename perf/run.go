@@ -20,24 +20,24 @@ import (
 // Options say what to measure.
 type Options struct {
 	Subject peer.Kind // what is measured, default peer.Panda
-	// Panda is its binary; empty: built from this module's source.
+	// Panda is the path of its binary. If it is empty, panda is built from this module's source.
 	Panda     string
 	Memcached string // its binary; empty: from PATH
 
 	AgainstMemcached bool
 	AgainstFloor     bool
-	Base             string // a panda binary to compare with, in place of both
+	Base             string // a panda binary to compare with, instead of memcached and the floor
 	Latency          bool   // against memcached, or the base
-	Durable          bool   // what durability costs, beside none and beside redis
-	Tier             bool   // values on flash, beside memcached's extstore
-	Redis            bool   // Redis's commands and values, beside Redis
-	RedisLoops       int    // of panda then; 0: one for each processor
-	Folder           string // where data folders and files are made; empty: the system's for temporary files
+	Durable          bool   // the cost of durability, against no persistence and against Redis
+	Tier             bool   // values on flash, against memcached's extstore
+	Redis            bool   // Redis commands and values, against Redis
+	RedisLoops       int    // panda's event loops in that comparison; 0: one per processor
+	Folder           string // parent of data directories and files; empty: the system's temporary directory
 
 	Rows        *regexp.Regexp // nil: all
 	Rounds      int
-	Scale       float64       // of the requests of a cell
-	LatencyTime time.Duration // of one cell of the tail
+	Scale       float64       // multiplies the requests of a cell
+	LatencyTime time.Duration // duration of one latency cell
 
 	ProfileDir  string        // empty: no profiles
 	ProfileTime time.Duration // of each row, default 4 s
@@ -45,7 +45,7 @@ type Options struct {
 	Log         io.Writer // progress, a line per row; nil: none
 }
 
-// The threads of each contest, as the acceptance lines have them.
+// The number of threads in each contest.
 const (
 	peerThreads  = 2
 	floorThreads = 1
@@ -57,7 +57,7 @@ func (o *Options) logf(format string, args ...any) {
 	}
 }
 
-// requests scales a cell, to whole batches of all connections at least.
+// requests scales the requests of a cell, to no fewer than 1000.
 func (o *Options) requests(n int64) int64 { return max(int64(float64(n)*o.Scale), 1000) }
 
 func (o *Options) check() error {
@@ -67,13 +67,13 @@ func (o *Options) check() error {
 	case o.Subject != peer.Panda && o.Subject != peer.Memcached:
 		return fmt.Errorf("%w: cannot measure %q", ErrOptions, o.Subject)
 	case o.Latency && (!o.AgainstMemcached && o.Base == "" || o.LatencyTime <= 0):
-		return fmt.Errorf("%w: latency is measured against memcached, for some time", ErrOptions)
+		return fmt.Errorf("%w: measuring latency needs memcached as the peer, and a duration", ErrOptions)
 	case o.Durable && !o.wantsDurable():
-		return fmt.Errorf("%w: no row of durability matches %v", ErrOptions, o.Rows)
+		return fmt.Errorf("%w: no durability row matches %v", ErrOptions, o.Rows)
 	case o.Tier && !o.wantsTier():
-		return fmt.Errorf("%w: no row of flash matches %v", ErrOptions, o.Rows)
+		return fmt.Errorf("%w: no flash row matches %v", ErrOptions, o.Rows)
 	case o.Redis && !o.wantsRedis():
-		return fmt.Errorf("%w: no row of Redis matches %v", ErrOptions, o.Rows)
+		return fmt.Errorf("%w: no Redis row matches %v", ErrOptions, o.Rows)
 	case o.Durable || o.Tier || o.Redis:
 		return nil
 	case !o.AgainstMemcached && !o.AgainstFloor && o.Base == "":
@@ -129,7 +129,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	return report, nil
 }
 
-// subject is the measured server with some threads.
+// subject returns the Spec of the measured server with the given number of threads.
 func (o *Options) subject(threads int) peer.Spec {
 	s := peer.Spec{Kind: o.Subject, Binary: o.Memcached, Threads: threads, MemoryMB: memoryMB}
 	if o.Subject == peer.Panda {
@@ -138,8 +138,7 @@ func (o *Options) subject(threads int) peer.Spec {
 	return s
 }
 
-// againstPeer compares with memcached, or with another build of panda, which
-// has to be matched in every row.
+// againstPeer compares with memcached, or with another build of panda, which the subject must equal in every row.
 func (o *Options) againstPeer(ctx context.Context, report *Report) error {
 	other := peer.Spec{Kind: peer.Memcached, Binary: o.Memcached, Threads: peerThreads, MemoryMB: memoryMB}
 	bar := func(r *Row) float64 { return r.BarPeer }
@@ -175,7 +174,7 @@ func (o *Options) againstPeer(ctx context.Context, report *Report) error {
 	return c.stop()
 }
 
-// againstOver compares the rows that plain TCP does not carry.
+// againstOver compares the rows that use a transport other than plain TCP.
 func (o *Options) againstOver(ctx context.Context, report *Report, other peer.Spec, bar func(*Row) float64) error {
 	for _, t := range []Transport{OverTLS, OverUDP} {
 		rows := over(matching(Rows(), o.Rows), t)
@@ -252,7 +251,7 @@ func (c *contest) versions(report *Report) error {
 	return nil
 }
 
-// LoadAverage is the machine's over the last minute, 0 where it is not known.
+// LoadAverage returns the machine's one-minute load average, or 0 if it is unknown.
 func LoadAverage() float64 {
 	b, err := os.ReadFile("/proc/loadavg")
 	if err != nil {
@@ -263,7 +262,7 @@ func LoadAverage() float64 {
 	return load
 }
 
-// Machine names the processor and how many the kernel gives us.
+// Machine returns the processor's model and the number of available cores.
 func Machine() string {
 	name := runtime.GOARCH
 	b, err := os.ReadFile("/proc/cpuinfo")

@@ -14,7 +14,7 @@ func WriteTable(w io.Writer, r *Report) error {
 		fmt.Fprintf(w, "  %s\n", v)
 	}
 	if r.Load > busyLoad {
-		fmt.Fprintf(w, "  the machine was busy with other work (load average %.1f): the figures are no evidence\n", r.Load)
+		fmt.Fprintf(w, "  the machine was busy with other work (load average %.1f): the figures are unreliable\n", r.Load)
 	}
 	for i := range r.Contests {
 		if err := writeContest(w, &r.Contests[i]); err != nil {

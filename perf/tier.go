@@ -17,45 +17,43 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// Ten times as much as memory holds, and a file that has room for three times that.
+// The data is ten times the size of memory, and the file is three times the size of the data.
 const (
 	tierMemoryMB = 64
 	tierKeys     = 168_000
 	tierValue    = 4000
 	tierFileMB   = 2048
-	// tierBoxMB is a machine with as much memory as two and a half times the cache: what a
-	// server has beside it is less than the cache once more, and the page cache of a file of
-	// ten times the cache does not fit.
+	// tierBoxMB simulates a machine with two and a half times the cache's memory. That is enough for the cache and the
+	// server's overhead, but not for the page cache of a file with ten times as much data.
 	tierBoxMB  = 160
 	tierPrefix = "flash:"
-	// tierFlags: small pages and buffers, as small files want, and values that go when
-	// they were not used for a second.
+	// tierFlags selects small pages and buffers, to suit a small file, and moves values to flash when they have been
+	// idle for a second.
 	tierFlags = "ext_page_size=8,ext_wbuf_size=2,ext_item_age=1,ext_path="
-	// tierTime is half of a cell at scale 1, and of as much load before it that does not
-	// count: while the other server is measured, memory empties because of ext_item_age.
+	// tierTime is the duration of half a cell at scale 1, and of the warm-up before it. The warm-up is needed because
+	// ext_item_age empties memory while the other server is measured.
 	tierTime = 1500 * time.Millisecond
 )
 
-// A tierRow is zipf reads of values that memory has no room for. Misses are not stored again.
+// A tierRow is a load of zipf reads of values that do not fit in memory. Missed keys are not stored again.
 type tierRow struct {
 	name   string
-	passes int     // over all keys, before anything is measured
-	rate   float64 // sets per second; 0: as fast as they are taken
-	boxMB  int     // memory of each server with the page cache of its file; 0: the machine's
+	passes int     // passes over all keys before the measurement
+	rate   float64 // sets per second; 0: unlimited
+	boxMB  int     // memory limit of each server, including its page cache; 0: none
 
-	// Bars, 0: none: of the hit ratio, of hits and of requests per second, and of the gets
-	// that memory has no value for, how many are answered from flash.
+	// Thresholds for the hit ratio, hits per second, requests per second, and the share of memory misses that flash
+	// answers. 0 means none.
 	hits, hitRate, requestRate, flash float64
 }
 
-// tierRows are two states, and one of them once more. Loaded at once, memcached loses most of the values: it takes half a
-// minute until it has memory for as many keys, so that its requests are mostly misses, which
-// cost it little. Then it has all, and both do the same work. What is stored faster than the
-// disk takes it is lost, so that only then all has to be there.
+// tierRows returns the flash rows. After a bulk load, memcached has lost most values, because it needs half a minute to
+// assign memory to so many keys; its requests are then mostly cheap misses. After a slower load it has all values, and
+// both servers do the same work. Values that are stored faster than the disk accepts them are lost, so only the slow
+// load must keep them all.
 //
-// memcached reads its file through the page cache. On a machine with much memory beside, the file
-// is in memory, and no flash is read. Where the data is ten times the memory of all, the disk
-// answers both: the last row.
+// memcached reads its file through the page cache, so a machine with spare memory never reads
+// flash. The last row therefore limits the total memory, and the disk serves both servers.
 func tierRows() []tierRow {
 	return []tierRow{
 		{name: "flash/loaded/get/zipf", passes: 1, hits: 1, hitRate: 1},
@@ -64,7 +62,7 @@ func tierRows() []tierRow {
 	}
 }
 
-// wantsTier says whether there is a row of flash that is to be measured.
+// wantsTier reports whether any flash row is selected.
 func (o *Options) wantsTier() bool {
 	for _, r := range tierRows() {
 		if o.wants(r.name) {
@@ -191,7 +189,7 @@ func (c *contest) fillTiers(ctx context.Context, r *tierRow, keys int) error {
 	return errors.Join(errs[:]...)
 }
 
-// measureHits is measure of a load that may miss.
+// measureHits is measure for a load that may miss.
 func (s *side) measureHits(ctx context.Context, l load.Config) (Sample, error) {
 	l.Network, l.Address = s.Network, s.Address
 	before, err := s.CPU()
@@ -215,15 +213,14 @@ func (s *side) measureHits(ctx context.Context, l load.Config) (Sample, error) {
 func (s Sample) hitsPerMille() float64  { return 1000 * float64(s.Hits) / float64(s.Requests) }
 func (s Sample) hitsPerSecond() float64 { return float64(s.Hits) / s.Elapsed.Seconds() }
 
-// fromFlash is how many of the gets were answered from flash, of those that memory had no
-// value for.
+// fromFlash returns the share of memory misses that were answered from flash.
 func fromFlash(before, after map[string]float64) float64 {
 	change := func(name string) float64 { return after[name] - before[name] }
 	flash := change("get_extstore") - change("miss_from_extstore")
 	return flash / (change("cmd_get") - change("get_hits") + flash)
 }
 
-// readStats reads what a server counts. What is no number is left out.
+// readStats reads a server's numeric statistics.
 func readStats(address string) (map[string]float64, error) {
 	c, err := net.DialTimeout("tcp", address, load.StallLimit)
 	if err != nil {

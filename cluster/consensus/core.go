@@ -64,8 +64,8 @@ type core struct {
 	stateBuffer  []byte
 	outgoing     message
 
-	// awake is a clock that stands still while the process does. Timeouts use it, so that a replica does not
-	// take its own pause for the failure of the others. Leases and promises use now.
+	// awake is a clock that stops while the process is paused. Timeouts use it, so that a replica does not mistake its
+	// own pause for the failure of the others. Leases and promises use now.
 	awake    time.Duration
 	lastTick time.Duration
 

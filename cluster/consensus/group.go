@@ -49,7 +49,7 @@ type Group struct {
 	mu       sync.Mutex
 	core     *core
 	progress progress
-	waiters  chan struct{} // closed when summary or progress changes; nil if nobody waits
+	waiters  chan struct{} // closed when summary or progress changes; nil if there are no waiters
 	recovery error         // result of the last restart
 }
 

@@ -83,7 +83,7 @@ func (c *core) releaseAppends(p *peer) {
 			p.tokens -= bytes
 		}
 		p.held, p.heldBytes = slices.Delete(p.held, 0, 1), p.heldBytes-bytes
-		p.told = max(p.told, min(r.GetCommit(), end))
+		p.sentCommit = max(p.sentCommit, min(r.GetCommit(), end))
 		c.transmit(r)
 	}
 }

@@ -61,7 +61,7 @@ type peer struct {
 	heard      bool
 	progressAt time.Duration // when applied last rose
 	match      uint64
-	told       uint64 // the highest commit index that it was sent
+	sentCommit uint64 // the highest commit index that it was sent
 	wanted     uint64 // the commit index that its readers wait for
 	probing    bool   // it has just sent a response that may call for an empty append
 	pacer
@@ -181,7 +181,7 @@ func (c *core) replicate(r *pb.Message) {
 		c.transmit(r)
 		c.raft.ReportSnapshot(r.GetTo(), raft.SnapshotFinish) // if it is lost, the next append is rejected
 	case r.GetType() == pb.MsgHeartbeat:
-		p.told = max(p.told, r.GetCommit())
+		p.sentCommit = max(p.sentCommit, r.GetCommit())
 		c.transmit(r)
 	case len(r.GetEntries()) > 0 || p.probing:
 		c.sendAppend(p, r)
@@ -191,7 +191,7 @@ func (c *core) replicate(r *pb.Message) {
 
 // announceCommit tells a follower the commit index, unless it knows it.
 func (c *core) announceCommit(p *peer) {
-	if commit := min(p.match, c.state.commit, c.publishedLimit()); commit > p.told {
+	if commit := min(p.match, c.state.commit, c.publishedLimit()); commit > p.sentCommit {
 		c.replicate(&pb.Message{Type: pb.MsgHeartbeat.Enum(), To: new(uint64(p.id)), Term: new(c.leading.term), Commit: &commit})
 	}
 }
@@ -246,7 +246,7 @@ func (c *core) advanceLeader() {
 	for _, p := range l.peers {
 		p.probing = false
 		c.releaseAppends(p)
-		if p.wanted > p.told {
+		if p.wanted > p.sentCommit {
 			c.announceCommit(p)
 		}
 	}

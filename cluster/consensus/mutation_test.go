@@ -28,7 +28,7 @@ var mutations = []struct{ name, file, source, mutant, test string }{
 	{"leader without data keeps leading", "leader.go", "_ = c.transfer(0) // without", "// without", "TestReplicaThatCannotApplyVotesAndHandsOver"},
 	{"second birth", "core.go", "ID(log.Owner()) == first", "e.node == first.Node()", "TestSimulation"},
 	{"trim ahead of the synced index", "task.go", "min(t.to, synced)", "max(t.to, min(t.to, synced))", "TestSimulation"},
-	{"member told to delete itself", "membership.go", "l == nil || slices.Contains(c.members, m.from)", "l == nil", "TestSimulation"},
+	{"member ordered to delete itself", "membership.go", "l == nil || slices.Contains(c.members, m.from)", "l == nil", "TestSimulation"},
 	{"acknowledgement before the write", "storage.go", "w.responses = append(w.responses, m.GetResponses()...)",
 		"for _, r := range m.GetResponses() { if ID(r.GetTo()) == c.id { w.responses = append(w.responses, r) } else { c.sendRaft(r) } }", "TestSimulation"},
 	{"log not synced", "../raftlog/append.go", "return end, s.file.Sync()", "if number > 1 { return end, nil }; return end, s.file.Sync()", "TestSimulation"},

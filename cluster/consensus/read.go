@@ -144,7 +144,7 @@ func (c *core) noteReadIndex(ticket, index uint64) {
 	if r.wanted > r.asked {
 		c.askReadIndex()
 	} else if r.wanted <= r.answered {
-		r.answered = r.asked // nobody waits for the repeated requests
+		r.answered = r.asked // the repeated requests have no waiters
 	}
 }
 

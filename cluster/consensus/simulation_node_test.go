@@ -352,7 +352,7 @@ func (m *simMachine) apply(index uint64, data []byte) {
 	case len(data) < 16 || index <= m.index || binary.LittleEndian.Uint64(data[8:]) != m.hash:
 		violate("diverging replicas: node %d, at index %d, got entry %d, which was executed on other data", m.node.id, m.index, index)
 	case s.refused[binary.LittleEndian.Uint64(data)]:
-		violate("entry %d was committed after its client was told that it was rolled back", index)
+		violate("entry %d was committed after it was reported to its client as rolled back", index)
 	case index > s.newest.index && m.version != s.newest:
 		violate("lost commit: node %d applies entry %d without entry %d", m.node.id, index, s.newest.index)
 	}

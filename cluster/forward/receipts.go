@@ -114,7 +114,7 @@ func (w *socketWatch) update() {
 	}
 }
 
-// advance records that the client's host has so many of the socket's bytes.
+// advance records how many of the socket's bytes the client's host has received.
 func (w *socketWatch) advance(socketBytes uint64) {
 	beyond := func(n, start uint64) uint64 { return max(n, start) - start }
 	output := beyond(socketBytes, w.before)

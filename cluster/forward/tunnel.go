@@ -21,8 +21,8 @@ const (
 	tunnelGrace = time.Second
 	// tunnelDrain is how long the owner may take to read the last requests of a client that has gone.
 	tunnelDrain = 30 * time.Second
-	// tunnelBulkMin is the input at once from which a client is taken to send a pipeline, which the owner may not have
-	// read yet although it has replied.
+	// tunnelBulkMin is the size of one read from which a client is assumed to send a pipeline. The owner may not have
+	// read all of it although it has replied.
 	tunnelBulkMin = 4 << 10
 	// tunnelQuiet is how long the owner's replies to a broken client must have ceased before the tunnel is reset.
 	tunnelQuiet = 100 * time.Millisecond

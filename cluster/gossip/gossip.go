@@ -172,7 +172,7 @@ func (g *Gossip) missing() (list []string) {
 func (g *Gossip) Set(s State) {
 	if old := g.state.Swap(&s); *old != s {
 		if err := g.list.UpdateNode(leaveMax); err != nil {
-			g.config.Log.Debug("gossip: an update is late", "error", err)
+			g.config.Log.Debug("gossip: a state update is delayed", "error", err)
 		}
 	}
 }
@@ -209,7 +209,7 @@ func (g *Gossip) Close(leave bool) error {
 	g.stop()
 	if leave {
 		if err := g.list.Leave(leaveMax); err != nil {
-			g.config.Log.Debug("gossip: the others were not told", "error", err)
+			g.config.Log.Debug("gossip: could not notify the other nodes", "error", err)
 		}
 	}
 	err := g.list.Shutdown()
@@ -225,7 +225,7 @@ func (g *Gossip) updatePeer(n *memberlist.Node, alive bool) {
 	}
 	p := Peer{ID: id, Alive: alive, Since: time.Now()}
 	if err := json.Unmarshal(n.Meta, &p.State); err != nil {
-		g.config.Log.Warn("gossip: what a node says of itself cannot be read", "node", id, "error", err)
+		g.config.Log.Warn("gossip: cannot parse a node's state", "node", id, "error", err)
 	}
 	g.mu.Lock()
 	if old, ok := g.peers[id]; ok && old.Alive == alive {

@@ -49,7 +49,7 @@ func FuzzDatagrams(f *testing.F) {
 	p := &pretended{in: make(chan []byte), taken: make(chan struct{}), closed: make(chan struct{})}
 	g, err := Open(Config{
 		ID: 1, Cluster: "tests", Keys: [][]byte{bytes.Repeat([]byte{1}, 32)}, Address: "127.0.0.1:8", Packets: p, Streams: make(chan net.Conn),
-		Dial:  func(context.Context, string) (net.Conn, error) { return nil, errors.New("nobody is there") },
+		Dial:  func(context.Context, string) (net.Conn, error) { return nil, errors.New("connection refused") },
 		Known: func() map[int]string { return nil }, OnChange: func(Peer) {}, Log: slog.New(slog.DiscardHandler),
 	})
 	if err != nil {

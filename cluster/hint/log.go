@@ -21,7 +21,7 @@ const (
 )
 
 // ErrFull means that a Log exceeded its size limit and dropped all records.
-var ErrFull = errors.New("hint: more has changed than may be kept")
+var ErrFull = errors.New("hint: the changes exceed the size limit")
 
 // A batch holds complete records.
 type batch struct {
@@ -313,4 +313,4 @@ func (l *Log) batches(volume string) iter.Seq2[batch, error] {
 	}
 }
 
-var errStopped = errors.New("hint: no more is wanted")
+var errStopped = errors.New("hint: the reader has stopped")

@@ -27,7 +27,7 @@ const (
 
 var (
 	errSilent = errors.New("link: no answer")
-	errReply  = errors.New("link: a reply that nobody waits for")
+	errReply  = errors.New("link: a reply without a pending request")
 )
 
 // Dialer connects to the node.

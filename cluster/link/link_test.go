@@ -228,7 +228,7 @@ func TestClient(t *testing.T) {
 		up := true
 		client := NewClient(func(context.Context) (net.Conn, error) {
 			if !up {
-				return nil, fmt.Errorf("nobody is there")
+				return nil, fmt.Errorf("connection refused")
 			}
 			here, there := net.Pipe()
 			go serveEcho(t, there)
@@ -261,7 +261,7 @@ func TestClient(t *testing.T) {
 		}
 		up = false
 		if states, _ := ask("f"); states[0] != Unsent {
-			t.Errorf("nobody there: %v", states)
+			t.Errorf("without a listener: %v", states)
 		}
 		up = true
 		synctest.Wait()
@@ -321,7 +321,8 @@ func TestSilentNode(t *testing.T) {
 // afterRetry is virtual time.
 func afterRetry() <-chan time.Time { return time.After(pauseMin) }
 
-// TestNothingIsSentAfterTheEnd of a connection: who sent it was told that it had failed.
+// TestNothingIsSentAfterTheEnd checks that a request is not sent after its connection has closed, because its caller
+// has already received an error.
 func TestNothingIsSentAfterTheEnd(t *testing.T) {
 	l, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

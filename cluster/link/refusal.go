@@ -14,7 +14,7 @@ type refusal struct{ protocol uint8 }
 func (s *Server) refuse(c *session, protocol uint8) wire.Session {
 	if !c.refused {
 		c.refused = true
-		s.Log.Warn("another node is of another version: what it sends is refused", "from", c.peer.Remote, "protocol", protocol)
+		s.Log.Warn("another node runs an incompatible version; its requests are refused", "from", c.peer.Remote, "protocol", protocol)
 	}
 	return refusal{protocol}
 }

@@ -19,7 +19,8 @@ type Server struct {
 	// Open creates a session of each protocol. The client was authenticated by the node that it is connected to.
 	Open []func(loop int, peer wire.Peer) wire.Session
 
-	// Tunnel creates the session for a client of another node, who has yet to log in. It may return nil to refuse.
+	// Tunnel creates the session for a client of another node. The client has not logged in yet. It may return nil to
+	// refuse.
 	Tunnel func(loop int, peer wire.Peer, tunnel uint64) TunnelSession
 
 	// Owns reports whether this node executes a slot's requests for a node with the given epoch. nil means that it

@@ -20,11 +20,11 @@ const noQuorumTimeout = 3 * time.Second
 
 // Errors of commands.
 var (
-	errCommandTimeout = errors.New("the voters have not agreed in time, since they have much to do; `panda cluster status` shows whether they do it yet")
-	errHasQuorum      = errors.New("the voters can agree: leave without --force")
-	errStillAlive     = errors.New("the node that is to be replaced lives: `panda cluster leave` has it give its keys away")
+	errCommandTimeout = errors.New("the voters are busy and did not agree in time; `panda cluster status` shows whether the change takes effect later")
+	errHasQuorum      = errors.New("the voters have a majority: leave without --force")
+	errStillAlive     = errors.New("the node to be replaced is alive; `panda cluster leave` makes it hand over its keys")
 	errCopies         = fmt.Errorf("a key has 1 to %d copies", route.CopiesMax)
-	errNotMember      = errors.New("there is no such node to be replaced")
+	errNotMember      = errors.New("the node to be replaced does not exist")
 )
 
 // runCommand has the voters execute an operator's command, retrying as needed.

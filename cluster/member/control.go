@@ -276,7 +276,7 @@ func (c *control) serveRaft(w http.ResponseWriter, r *http.Request) {
 			n = int(binary.LittleEndian.Uint32(b))
 		}
 		if len(b) < 4 || n > len(b)-4 {
-			err = errors.New("half a message")
+			err = errors.New("truncated message")
 			break
 		}
 		err = l.Step(b[4 : 4+n])

@@ -70,7 +70,7 @@ func (n *Node) reportSuspects() {
 				continue
 			}
 			if err := n.callVoter(context.Background(), "suspect", id, nil); err != nil {
-				n.config.Log.Debug("nobody looks after a node that refuses connections", "node", id, "error", err)
+				n.config.Log.Debug("could not report a node that refuses connections to the voters", "node", id, "error", err)
 			}
 		}
 	}
@@ -134,7 +134,8 @@ func (n *Node) died(id route.NodeID) bool {
 	return seen && !p.Alive
 }
 
-// startupGrace is how long a newly started node declares no other dead, since it has not heard from them yet.
+// startupGrace is how long a newly started node declares no other node dead, because it has not received their gossip
+// yet.
 const startupGrace = 3 * time.Second
 
 // An incarnation is one process of a node.

@@ -19,16 +19,16 @@ func TestVoters(t *testing.T) {
 		voters      ids
 		add, remove ids
 	}{
-		"alone":                         {1, "a", nil, ids{1}, nil, nil},
-		"two have one":                  {2, "ab", nil, ids{1}, nil, nil},
-		"three at once, never two":      {3, "abc", nil, ids{1}, ids{2, 3}, nil},
-		"not while one is away":         {3, "abc", ids{3}, ids{1}, nil, nil},
-		"spread over racks":             {5, "aabbc", nil, ids{1}, ids{3, 5}, nil},
-		"five of seven":                 {7, "aabbccd", nil, ids{1, 3, 5}, ids{7, 2}, nil},
-		"a dead one is replaced":        {4, "abcd", ids{2}, ids{1, 2, 3}, ids{4}, ids{2}},
-		"a dead one that nobody can be": {3, "abc", ids{2}, ids{1, 2, 3}, nil, nil},
-		"who has left":                  {3, "abc", nil, ids{1, 2, 9}, ids{3}, ids{9}},
-		"two are left of three":         {2, "ab", nil, ids{1, 2, 9}, nil, ids{9, 2}},
+		"alone":                              {1, "a", nil, ids{1}, nil, nil},
+		"two have one":                       {2, "ab", nil, ids{1}, nil, nil},
+		"three at once, never two":           {3, "abc", nil, ids{1}, ids{2, 3}, nil},
+		"not while one is away":              {3, "abc", ids{3}, ids{1}, nil, nil},
+		"spread over racks":                  {5, "aabbc", nil, ids{1}, ids{3, 5}, nil},
+		"five of seven":                      {7, "aabbccd", nil, ids{1, 3, 5}, ids{7, 2}, nil},
+		"a dead one is replaced":             {4, "abcd", ids{2}, ids{1, 2, 3}, ids{4}, ids{2}},
+		"a dead one that cannot be replaced": {3, "abc", ids{2}, ids{1, 2, 3}, nil, nil},
+		"who has left":                       {3, "abc", nil, ids{1, 2, 9}, ids{3}, ids{9}},
+		"two are left of three":              {2, "ab", nil, ids{1, 2, 9}, nil, ids{9, 2}},
 	} {
 		s := &topology.State{Table: new(route.Table), Voters: c.voters}
 		for i := range c.members {
@@ -46,8 +46,9 @@ func TestVoters(t *testing.T) {
 	}
 }
 
-// TestWhoeverLeavesHasNoVote before it is no member: else nobody could decide.
-func TestWhoeverLeavesHasNoVote(t *testing.T) {
+// TestLeavingNodeHasNoVote checks that a leaving node loses its vote before its membership. Otherwise no majority
+// could remain.
+func TestLeavingNodeHasNoVote(t *testing.T) {
 	living := func(route.NodeID) time.Duration { return 0 }
 	s := &topology.State{Table: new(route.Table), Voters: []route.NodeID{1, 2, 3}}
 	for id := range route.NodeID(3) {
@@ -96,8 +97,8 @@ func TestTokens(t *testing.T) {
 	}
 }
 
-// TestWhoeverLeavesHandsOverFirst: others forget what a node sends that is no member.
-func TestWhoeverLeavesHandsOverFirst(t *testing.T) {
+// TestLeavingNodeHandsOverFirst checks the order, because nodes discard what a non-member sends.
+func TestLeavingNodeHandsOverFirst(t *testing.T) {
 	s := &topology.State{Table: new(route.Table), Members: []topology.Member{{ID: 1, Phase: topology.Serving, Capacity: 1}, {ID: 2, Phase: topology.Leaving, Capacity: 1}}}
 	reconcileMember(s, s.Members[1], true, 0, 0, false, nil)
 	if s.Member(2) == nil {
@@ -186,7 +187,8 @@ func TestRestartedNodeIsThere(t *testing.T) {
 	}
 }
 
-// TestWhoReturnsLastIsWaitedFor: a voter that was alone for long before there was a majority gives up nobody at once.
+// TestWhoReturnsLastIsWaitedFor checks that a voter that was long without a majority does not declare other nodes dead
+// as soon as it has one.
 func TestWhoReturnsLastIsWaitedFor(t *testing.T) {
 	n := &Node{started: time.Now().Add(-2 * lostAfter)}
 	if n.downtime(3) < lostAfter {

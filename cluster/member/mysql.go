@@ -86,7 +86,7 @@ func (n *Node) Refresh(ctx context.Context) error {
 
 type ownerKey struct{}
 
-// AsOwner marks the context of a request to Handler as coming from root or the node's own user. Nobody else gets a
+// AsOwner marks the context of a request to Handler as coming from root or the node's own user. No other user gets a
 // token for a cluster that serves MySQL.
 func AsOwner(ctx context.Context) context.Context { return context.WithValue(ctx, ownerKey{}, true) }
 

@@ -370,7 +370,7 @@ func (n *Node) syncState(saved *topology.State) *topology.State {
 	}
 	if s := n.State(); s != saved {
 		if err := n.saveState(g, s); err != nil {
-			n.config.Log.Error("the cluster's state cannot be kept", "error", err)
+			n.config.Log.Error("cannot store the cluster's state", "error", err)
 		} else {
 			saved = s
 		}
@@ -402,7 +402,7 @@ func (n *Node) exit() {
 		err = errors.Join(err, os.Remove(filepath.Join(n.config.Dir, name)))
 	}
 	if err = errors.Join(err, durable.SyncDir(n.config.Dir)); err != nil {
-		n.config.Log.Error("what is left of the membership could not be removed", "error", err)
+		n.config.Log.Error("could not remove the remaining membership files", "error", err)
 	}
 }
 
@@ -446,7 +446,7 @@ func (n *Node) fetchState(g *gossip.Gossip) {
 			return
 		}
 		if err != nil {
-			n.config.Log.Warn("a newer state of the cluster was not to be had", "from", id, "error", err)
+			n.config.Log.Warn("could not fetch a newer state of the cluster", "from", id, "error", err)
 			continue
 		}
 		n.publish(next)
@@ -536,7 +536,7 @@ func (n *Node) dial(ctx context.Context, address string) (net.Conn, error) {
 func (n *Node) Dial(ctx context.Context, id route.NodeID) (net.Conn, error) {
 	m := n.State().Member(id)
 	if m == nil {
-		return nil, fmt.Errorf("node %d is no member", id)
+		return nil, fmt.Errorf("node %d is not a member", id)
 	}
 	c, err := n.dial(ctx, m.Address)
 	if err != nil {

@@ -30,13 +30,13 @@ import (
 var (
 	ErrMember           = errors.New("this node is in a cluster already")
 	ErrAlone            = errors.New("this node is in no cluster; `panda cluster init` begins one, `panda cluster join` joins one")
-	ErrNoVoter          = errors.New("nothing can change until a majority of the voters is there; `panda cluster status` shows who is down")
+	ErrNoVoter          = errors.New("nothing can change until a majority of the voters is reachable; `panda cluster status` shows which nodes are down")
 	errUnknownOperation = errors.New("no such order")
 	errNoSuchNode       = errors.New("there is no such node")
-	errNotSeen          = errors.New("this voter has just begun, and has not seen all others")
+	errNotSeen          = errors.New("this voter has just started and has not seen all other nodes yet")
 	errLastNode         = errors.New("the last node that has slots cannot give them away")
-	errAuthority        = errors.New("the node that answers is not of the token's cluster")
-	errUnreachable      = errors.New("no node of a cluster answers: ADDRESS is its cluster.listen, and the port after that must be open, too")
+	errAuthority        = errors.New("the answering node does not belong to the token's cluster")
+	errUnreachable      = errors.New("no cluster node answers: ADDRESS must be a node's cluster.listen, and the next port must be open too")
 )
 
 // Init creates a cluster with this node as its first member.
@@ -260,7 +260,7 @@ func (n *Node) announceRestart() {
 	ctx, cancel := context.WithTimeout(context.Background(), dialMax)
 	defer cancel()
 	if err := n.callVoter(ctx, "returned", returnRequest{topology.Member{ID: m.ID, Generation: n.Generation(), Keeps: n.dataIntact}, n.config.Empty}, nil); err != nil {
-		n.config.Log.Debug("the others do not know yet that this node is back", "error", err)
+		n.config.Log.Debug("could not yet announce this node's restart to the voters", "error", err)
 	}
 }
 
@@ -276,7 +276,7 @@ func (n *Node) updateDescription() {
 	n.describedAt = time.Now()
 	if now := n.describe().WithStatusOf(*m); now != *m {
 		if err := n.callVoter(context.Background(), "describe", now, nil); err != nil {
-			n.config.Log.Warn("the others know this node by what it was before", "error", err)
+			n.config.Log.Warn("could not update this node's description at the voters", "error", err)
 		}
 	}
 }
@@ -490,7 +490,7 @@ func handleAdmit(n *Node, ctx context.Context, args json.RawMessage) (any, error
 		return nil, err
 	}
 	if len(a.Public) != ed25519.PublicKeySize || a.Member.Capacity <= 0 {
-		return nil, errors.New("this is no application")
+		return nil, errors.New("malformed join request")
 	}
 	for { // this voter may not know the token yet
 		_, err := handleConfirm(n, ctx, nil)
@@ -712,7 +712,7 @@ func (n *Node) replaceLeader(ctx context.Context, gone route.NodeID) {
 		}
 		if v == n.Self() {
 			if err := l.Campaign(ctx, gone); err != nil {
-				n.config.Log.Debug("the voters find a leader by themselves", "error", err)
+				n.config.Log.Debug("could not start an election; the voters will elect a leader after their timeout", "error", err)
 			}
 			return
 		}
@@ -761,7 +761,7 @@ func (n *Node) awaitReplicas(ctx context.Context) {
 		case alone == 0:
 			return
 		case ctx.Err() != nil:
-			n.config.Log.Warn("this node stops, and has the only copy of some slots", "slots", alone)
+			n.config.Log.Warn("this node is stopping, and has the only copy of some slots", "slots", alone)
 			return
 		}
 		look, cancel := context.WithTimeout(ctx, pollEvery)
@@ -796,7 +796,7 @@ func (n *Node) AwaitPropagation(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, knownMax)
 	defer cancel()
 	if err := n.awaitAllKnow(ctx, n.State().Epoch); err != nil && !errors.Is(err, ErrAlone) {
-		n.config.Log.Warn("not all nodes know yet that this one stops", "error", err)
+		n.config.Log.Warn("not all nodes know yet that this node is stopping", "error", err)
 	}
 }
 
@@ -889,7 +889,7 @@ func handleRotateKeys(n *Node, ctx context.Context, _ json.RawMessage) (any, err
 			return nil, err
 		}
 		if err := n.awaitAllKnow(ctx, s.Epoch); err != nil {
-			return nil, fmt.Errorf("a node has not heard of the new key, so the old one stays: %w", err)
+			return nil, fmt.Errorf("a node has not received the new key, so the old one remains in use: %w", err)
 		}
 	}
 	return nil, nil

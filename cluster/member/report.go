@@ -35,7 +35,7 @@ type NodeReport struct {
 }
 
 var (
-	errUnknownReport = errors.New("this node knows nothing of that")
+	errUnknownReport = errors.New("this node does not support the requested report")
 	errSilent        = errors.New("it does not answer")
 )
 

@@ -22,7 +22,7 @@ func (n *Node) HandleServices(serve ServiceHandler) { n.services.Store(&serve) }
 func (n *Node) DialService(ctx context.Context, to route.NodeID, service string) (net.Conn, error) {
 	m := n.State().Member(to)
 	if m == nil {
-		return nil, fmt.Errorf("node %d is no member", to)
+		return nil, fmt.Errorf("node %d is not a member", to)
 	}
 	ctx, cancel := context.WithTimeout(ctx, answerMax)
 	defer cancel()

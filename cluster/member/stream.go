@@ -76,7 +76,7 @@ func (c *control) serveBackup(w http.ResponseWriter, _ *http.Request) {
 func (n *Node) DialBackup(ctx context.Context, id route.NodeID) (net.Conn, error) {
 	m := n.State().Member(id)
 	if m == nil {
-		return nil, fmt.Errorf("node %d is no member", id)
+		return nil, fmt.Errorf("node %d is not a member", id)
 	}
 	ctx, cancel := context.WithTimeout(ctx, answerMax)
 	defer cancel()

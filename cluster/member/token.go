@@ -20,8 +20,8 @@ const (
 
 // Errors of joining.
 var (
-	ErrToken     = errors.New("the token is not valid: it was used, is older than an hour, or of another cluster; `panda cluster token` on a member makes another")
-	errTokenForm = errors.New("this is no token; `panda cluster token` on a member makes one")
+	ErrToken     = errors.New("the token is not valid: it was already used, is older than an hour, or belongs to another cluster; `panda cluster token` on a member makes a new one")
+	errTokenForm = errors.New("this is not a token; `panda cluster token` on a member makes one")
 )
 
 // newToken adds a token to the state, and returns what the operator gives to the new node.

@@ -18,8 +18,8 @@ func TestTokensAreNoFlags(t *testing.T) {
 	}
 }
 
-// TestApplicationsMayComeTwice: the voter that took one did not answer in time, and another one was asked. Nobody else may
-// use the token.
+// TestApplicationsMayComeTwice repeats an application at another voter, as after a timeout. No other node may use the
+// token.
 func TestApplicationsMayComeTwice(t *testing.T) {
 	s := &topology.State{Copies: 1}
 	secret, _, err := readToken(newToken(s, time.Now()))

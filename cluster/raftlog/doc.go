@@ -27,7 +27,7 @@
 // # Invariants
 //
 //  1. A segment gets its name only when its header and first batch are durable.
-//  2. A batch lies in one segment and counts only if its end record is intact.
+//  2. A batch is stored in one segment and counts only if its end record is intact.
 //  3. Only the last batch can be torn. A bad record before a later batch is reported as ErrDamaged.
 //  4. No entry in a segment has an index below the segment's first index.
 package raftlog

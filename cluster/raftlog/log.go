@@ -23,7 +23,7 @@ const (
 var (
 	// ErrDamaged means that data which was durable cannot be read back.
 	ErrDamaged = errors.New("the Raft log is damaged")
-	// ErrTrimmed means that an index lies outside the log.
+	// ErrTrimmed means that an index is outside the log.
 	ErrTrimmed = errors.New("the entry is not in the Raft log")
 )
 

@@ -210,7 +210,7 @@ type doneSignal chan struct{}
 // Wake implements link.Waker.
 func (a doneSignal) Wake(int) { close(a) }
 
-var errDied = errors.New("a node has died meanwhile: what is left can be compared again")
+var errDied = errors.New("a node has died meanwhile; repeat the comparison for the remaining replicas")
 
 // requestLiving is like request, but fails as soon as the voters declare the node dead.
 func (r *Replicator) requestLiving(ctx context.Context, id route.NodeID, frame []byte) ([]byte, error) {

@@ -40,7 +40,7 @@ const (
 	reviewGapMax = 100 * time.Millisecond
 	// An owner that hands over waits up to handoverReceiptsMax for receipts. A host may delay its acknowledgement by 200 ms.
 	handoverReceiptsMax, handoverReviewEvery = 400 * time.Millisecond, 2 * time.Millisecond
-	// So many settled deliveries, each with at most so large a buffer, are kept for reuse.
+	// At most spareMax settled deliveries, with buffers of up to spareBytesMax, are kept for reuse.
 	spareMax, spareBytesMax = 1024, 4 << 10
 	// pushRetry is the delay after a key has refused an element.
 	pushRetry = 200 * time.Millisecond

@@ -97,7 +97,7 @@ func (all *nodes) open(id route.NodeID, disk *disk) *node {
 func (all *nodes) dial(_ context.Context, id route.NodeID) (net.Conn, error) {
 	n := all.list[id]
 	if n == nil {
-		return nil, errors.New("nobody is there")
+		return nil, errors.New("connection refused")
 	}
 	here, there := net.Pipe()
 	go n.serve(there)
@@ -163,7 +163,7 @@ func (all *nodes) ownerDies() {
 	all.publish(next)
 	for from := time.Now(); !all.list[2].Ready(route.Slot([]byte("a"))); <-time.After(time.Millisecond) { // virtual time
 		if time.Since(from) > time.Minute {
-			all.t.Fatal("nobody serves the slot")
+			all.t.Fatal("no node serves the slot")
 		}
 	}
 }

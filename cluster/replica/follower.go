@@ -226,7 +226,7 @@ func (f *follower) pump() (any bool) {
 			any = true
 			continue
 		case s.call.State == link.Answered || s.call.State == link.Closed:
-			f.sender.env.Log.Warn("a node does not take what it is to have a copy of", "node", f.id, "says", strings.TrimSpace(string(s.call.Reply)))
+			f.sender.env.Log.Warn("a replica does not accept its data", "node", f.id, "says", strings.TrimSpace(string(s.call.Reply)))
 			if f.fail(); s.call.State == link.Closed {
 				f.retryAt = time.Now().Add(incompatibleBackoff)
 			}
@@ -306,7 +306,7 @@ func (f *follower) reportFailure() {
 		ctx, cancel := context.WithTimeout(context.Background(), voterTimeout)
 		defer cancel()
 		if err := f.sender.env.ReportStale(ctx, c); err != nil {
-			f.sender.env.Log.Warn("nobody knows yet that a node has missed changes", "node", f.id, "error", err)
+			f.sender.env.Log.Warn("could not yet report that a replica has missed changes", "node", f.id, "error", err)
 			return
 		}
 		f.reportedFailure.Store(failure)

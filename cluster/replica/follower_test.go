@@ -22,12 +22,12 @@ import (
 // TestMissedIsToldAgain: while the voters cannot decide, a replica that lacks something still counts.
 func TestMissedIsToldAgain(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		told := 0
+		gotReport := 0
 		r := newReplicator(Env{
 			Self: func() route.NodeID { return 1 }, Log: slog.New(slog.DiscardHandler),
 			ReportStale: func(context.Context, *topology.Copy) error {
-				told++
-				return errors.New("nobody leads")
+				gotReport++
+				return errors.New("no leader")
 			},
 		})
 		members := []route.Member{{ID: 1, Host: "a", Capacity: 1}, {ID: 2, Host: "b", Capacity: 1}}
@@ -37,8 +37,8 @@ func TestMissedIsToldAgain(t *testing.T) {
 			f.reportFailure()
 			f.reportFailure()
 			synctest.Wait()
-			if told != want {
-				t.Errorf("it was told %d times, want %d", told, want)
+			if gotReport != want {
+				t.Errorf("it was notified %d times, want %d", gotReport, want)
 			}
 			<-time.After(reportRetry) // virtual time
 		}
@@ -86,7 +86,7 @@ func TestNodeOfAnotherVersion(t *testing.T) {
 func TestDeposedOwnerCutsItsClients(t *testing.T) {
 	cut := false
 	r := newReplicator(Env{Log: slog.New(slog.DiscardHandler), Cut: func() { cut = true }, WaitWoken: func() {}})
-	f := &follower{sender: &r.sender, id: 2, sealed: 1, client: link.NewClient(func(context.Context) (net.Conn, error) { return nil, errors.New("nobody is there") })}
+	f := &follower{sender: &r.sender, id: 2, sealed: 1, client: link.NewClient(func(context.Context) (net.Conn, error) { return nil, errors.New("connection refused") })}
 	defer f.client.Close()
 	f.inFlight = []sentFrame{{call: &link.Call{Batch: &link.Batch{}, State: link.Answered, Reply: []byte(replyRejected)}}}
 	if f.pump(); !cut || f.acked != 1 || f.failed {
@@ -162,17 +162,18 @@ func TestAnotherClusterAtOnce(t *testing.T) {
 	}
 }
 
-// TestVotersMayCountWhoLacksSomething: the node has failed while they were being told that its copy is complete. Replies wait until
-// they know better. What it is to own, it is only given when nobody can take for done any more what it lacks.
+// TestVotersMayCountWhoLacksSomething fails a node while its copy is being reported to the voters as complete. Replies
+// wait until the report is corrected. The node receives its slots only when no change that it lacks can still be
+// acknowledged.
 func TestVotersMayCountWhoLacksSomething(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAway(t, 1<<20)
 		defer a.gone.client.Close()
 		cut, agree := 0, make(chan struct{})
 		a.env.Confirmed, a.env.OnConfirmed, a.env.Cut, a.env.WaitWoken = new(atomic.Uint64), func() {}, func() { cut++ }, func() {}
-		var told atomic.Pointer[topology.Copy]
+		var gotReport atomic.Pointer[topology.Copy]
 		a.env.ReportStale = func(_ context.Context, c *topology.Copy) error {
-			told.Store(c)
+			gotReport.Store(c)
 			<-agree
 			return nil
 		}
@@ -192,20 +193,20 @@ func TestVotersMayCountWhoLacksSomething(t *testing.T) {
 			a.sender.pumpFollowers()
 			<-time.After(reportRetry) // virtual time
 		}
-		if c := told.Load(); c == nil || !slices.Equal(c.Slots, []uint16{7}) || a.env.Confirmed.Load() != 0 || len(a.sender.handovers) != 1 {
-			t.Fatalf("told %+v, confirmed %d, %d slots are kept back", c, a.env.Confirmed.Load(), len(a.sender.handovers))
+		if c := gotReport.Load(); c == nil || !slices.Equal(c.Slots, []uint16{7}) || a.env.Confirmed.Load() != 0 || len(a.sender.handovers) != 1 {
+			t.Fatalf("reported %+v, confirmed %d, %d slots are kept back", c, a.env.Confirmed.Load(), len(a.sender.handovers))
 		}
 		agree <- struct{}{}
 		synctest.Wait()
 		if a.sender.pumpFollowers(); cut != 1 || a.env.Confirmed.Load() != 1 || len(a.sender.handovers) != 0 {
 			t.Errorf("cut %d times, confirmed %d, %d slots are kept back", cut, a.env.Confirmed.Load(), len(a.sender.handovers))
 		}
-		agree <- struct{}{} // they were told twice
+		agree <- struct{}{} // the report was sent twice
 		synctest.Wait()
-		told.Store(nil)
+		gotReport.Store(nil)
 		a.gone.fail()
 		a.sender.pumpFollowers()
-		if synctest.Wait(); told.Load() == nil {
+		if synctest.Wait(); gotReport.Load() == nil {
 			t.Error("they do not hear that it has missed something again")
 		}
 		agree <- struct{}{}

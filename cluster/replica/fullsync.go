@@ -188,7 +188,7 @@ func (snd *sender) resetReplica(c *syncJob) (done bool) {
 			break
 		}
 		c.failedAt = time.Now()
-		snd.env.Log.Warn("a node does not take what it is to have a copy of", "node", c.to.id, "error", err)
+		snd.env.Log.Warn("a replica does not accept its data", "node", c.to.id, "error", err)
 	default:
 	}
 	return done
@@ -245,7 +245,7 @@ func (snd *sender) reportSynced(c *syncJob) {
 		ctx, cancel := context.WithTimeout(context.Background(), voterTimeout)
 		defer cancel()
 		if err := snd.env.ReportSynced(ctx, report); err != nil {
-			snd.env.Log.Warn("a copy is complete, and does not count yet", "node", report.To, "error", err)
+			snd.env.Log.Warn("a full sync is complete, but the voters have not recorded it yet", "node", report.To, "error", err)
 			return
 		}
 		snd.copied.Add(bytes)

@@ -33,8 +33,8 @@ func TestCopyIsRefused(t *testing.T) {
 		<-time.After(incompatibleBackoff) // virtual time
 		c.reset = make(chan error, 1)
 		c.reset <- errUnanswered
-		if r.sender.resetReplica(c); strings.Count(log.String(), "does not take") != 2 {
-			t.Errorf("nobody hears of a node that never answers: %s", &log)
+		if r.sender.resetReplica(c); strings.Count(log.String(), "does not accept") != 2 {
+			t.Errorf("a node that never answers is not reported: %s", &log)
 		}
 	})
 }
@@ -156,7 +156,7 @@ func TestLapsedSlotWaitsForItsState(t *testing.T) {
 		return &topology.State{Epoch: epoch, Table: table, Target: target, Members: []topology.Member{{ID: self, Generation: r.env.Generation}}}
 	}
 	adopted, newer := state(2, self, self+1), state(3, self+1)
-	r.ownership.purging = true // nobody sweeps meanwhile
+	r.ownership.purging = true // prevents a concurrent sweep
 	r.markStale(adopted, newer)
 	if r.schedulePurge(adopted); r.ownership.unwanted != (slotSet{}) {
 		t.Error("it is emptied too early")

@@ -67,7 +67,7 @@ func (snd *sender) sendHintBackups() {
 	}
 }
 
-var errBadHint = errors.New("a hint that nobody can read")
+var errBadHint = errors.New("malformed hint")
 
 // storeHintBackup handles an owner's frameHintsBegin or frameHints.
 func (r *Replicator) storeHintBackup(kind byte, b []byte) error {

@@ -268,7 +268,7 @@ func (snd *sender) useHints(c *syncJob) {
 	}
 }
 
-var errAnswer = errors.New("it says something else")
+var errAnswer = errors.New("unexpected reply")
 
 // queryPositions asks a returned node for its sequences and leaves the slots that hints do not cover to a full copy.
 func (snd *sender) queryPositions(c *syncJob) bool {

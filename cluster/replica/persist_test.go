@@ -53,7 +53,8 @@ func (d *disk) run(r *Replicator, stop <-chan struct{}) {
 	}
 }
 
-// TestPowerFailsWhenASlotHasMoved: whoever owns it by then has on its disk what was answered before, and goes on with that.
+// TestPowerFailsWhenASlotHasMoved checks that the slot's current owner has all acknowledged changes on its disk, and
+// continues with them.
 func TestPowerFailsWhenASlotHasMoved(t *testing.T) {
 	for _, takes := range [][2]time.Duration{{time.Millisecond, 50 * time.Millisecond}, {50 * time.Millisecond, time.Millisecond}} {
 		synctest.Test(t, func(t *testing.T) {
@@ -145,22 +146,22 @@ func TestChangesAreAnsweredWhenTheLogHasThem(t *testing.T) {
 		t.Fatalf("changes are answered %q at once", out.Buf)
 	}
 	release := frame(frameRelease, r.appendPositions(make([]byte, 8), slots))
-	other, told := r.Open(0, wire.Peer{}), &wire.Out{NowMS: nowMS}
+	other, otherOut := r.Open(0, wire.Peer{}), &wire.Out{NowMS: nowMS}
 	defer other.Close(wire.ByPeer)
-	begun, next := other.Feed(release, told)
+	begun, next := other.Feed(release, otherOut)
 	if next != wire.Wait || r.ownership.holds.has(route.Slot([]byte("a"))) {
 		t.Fatal("a slot is released to a node whose log has not all of it")
 	}
 	r.env.Stream.Cut()
 	r.env.Stream.Done()
 	if r.Passed(); !woken.Load() {
-		t.Error("nobody tells the sessions")
+		t.Error("the sessions are not notified")
 	}
 	for _, w := range []struct {
 		s    wire.Session
 		out  *wire.Out
 		left []byte
-	}{{s, out, changes[used:]}, {other, told, release[begun:]}} {
+	}{{s, out, changes[used:]}, {other, otherOut, release[begun:]}} {
 		if w.s.(wire.Parked).Resume(w.out) == wire.More {
 			w.s.Feed(w.left, w.out)
 		}

@@ -46,7 +46,8 @@ func TestReadsWaitForWhatTheyTell(t *testing.T) {
 	}
 }
 
-// TestRepliesDoNotWaitForCopies of what nobody has changed, but for changes that come after them.
+// TestRepliesDoNotWaitForCopies checks that replies do not wait for the copying of unchanged data, only for changes
+// that follow it.
 func TestRepliesDoNotWaitForCopies(t *testing.T) {
 	r := newReplicator(Env{Confirmed: new(atomic.Uint64), OnConfirmed: func() {}})
 	f := &follower{sender: &r.sender, id: 2}
@@ -74,9 +75,9 @@ func TestNoReplyWaitsForWhoHasYetToCount(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAway(t, 1<<20)
 		defer a.gone.client.Close()
-		told := false
+		gotReport := false
 		a.env.Confirmed, a.env.OnConfirmed = new(atomic.Uint64), func() {}
-		a.env.ReportSynced = func(context.Context, *topology.Copy) error { told = true; return nil }
+		a.env.ReportSynced = func(context.Context, *topology.Copy) error { gotReport = true; return nil }
 		s := a.state.Clone()
 		s.Table = new(route.Table).With(1, []uint16{7}, func(uint16) []route.NodeID { return []route.NodeID{1} })
 		a.sender.state, a.ownership.latest = s, s
@@ -93,14 +94,14 @@ func TestNoReplyWaitsForWhoHasYetToCount(t *testing.T) {
 		}
 		change(1, false)
 		a.sender.stepSync(c)
-		if synctest.Wait(); told {
+		if synctest.Wait(); gotReport {
 			t.Error("a copy counts that lacks what was answered")
 		}
 		change(2, true)
 		a.gone.acked = a.gone.sealed
 		a.sender.advanceCommitPoint(0)
 		a.sender.stepSync(c)
-		if synctest.Wait(); !told {
+		if synctest.Wait(); !gotReport {
 			t.Error("a copy never counts")
 		}
 		c.stage = stageScan

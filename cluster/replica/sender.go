@@ -245,7 +245,7 @@ func (snd *sender) sendFlush(b []byte) {
 // flushAll sends all changes made so far.
 func (snd *sender) flushAll() {
 	if !snd.env.Stream.Settle(flushTimeout) {
-		snd.env.Log.Warn("the log closes no group: what was changed last is sent when it does")
+		snd.env.Log.Warn("timed out waiting for the log to close its group; the latest changes will be sent when it does")
 	}
 	snd.drain()
 }
@@ -253,7 +253,7 @@ func (snd *sender) flushAll() {
 // abortUnconfirmed cuts the connections that wait for changes which the slots' new owner did not accept, so that no
 // client sees them acknowledged.
 func (snd *sender) abortUnconfirmed() {
-	snd.env.Log.Warn("other nodes own what was changed here last, so that it is lost")
+	snd.env.Log.Warn("the latest changes are lost, because other nodes now own their slots")
 	if snd.env.Cut != nil {
 		snd.cut()
 		snd.env.WaitWoken() // until the connections are closed

@@ -26,7 +26,7 @@ func newReceiver(t testing.TB, configure ...func(*Env)) (*Replicator, *slab.Stor
 	env := Env{
 		Store: store, Stream: effects.New(store, effects.Config{Loops: 1}), Loops: 1, Router: new(route.Router),
 		Self: func() route.NodeID { return 1 }, WaitTurns: func() {}, Wake: func() {}, Log: slog.New(slog.DiscardHandler),
-		Dial: func(context.Context, route.NodeID) (net.Conn, error) { return nil, errors.New("nobody is there") },
+		Dial: func(context.Context, route.NodeID) (net.Conn, error) { return nil, errors.New("connection refused") },
 	}
 	for _, f := range configure { // before New starts the sender, which reads env
 		f(&env)
@@ -67,7 +67,7 @@ func play(r *Replicator, b []byte, piece int) string {
 		switch next {
 		case wire.Close:
 			return "closed"
-		case wire.Wait: // for a table that nobody has
+		case wire.Wait: // for a table that no node has
 			out.NowMS += tableWaitMS
 		}
 	}

@@ -24,7 +24,7 @@ const (
 // Stalled returns how long replies have waited without any progress of the replicas, or 0 if that is not for long.
 func (r *Replicator) Stalled() time.Duration { return time.Duration(r.sender.stalled.Load()) }
 
-// endStalls gives up the replicas, and then the clients, that the oldest unconfirmed group has waited too long for.
+// endStalls drops the replicas, and then the clients, for which the oldest unconfirmed group has waited too long.
 func (snd *sender) endStalls(now time.Time) {
 	if len(snd.commitPoints) == 0 {
 		snd.stalled.Store(0)

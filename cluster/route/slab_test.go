@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// TestSlotIsTheStores: the store and the cluster agree where a key lies.
+// TestSlotIsTheStores checks that the store and the cluster compute the same slot for a key.
 func TestSlotIsTheStores(t *testing.T) {
 	s, err := slab.New(slab.Config{LimitBytes: slab.MinLimit, Loops: 1})
 	if err != nil {

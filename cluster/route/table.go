@@ -97,7 +97,7 @@ func (r *Router) Store(t *Table) bool {
 }
 
 // ErrTable means that an encoded table is malformed.
-var ErrTable = errors.New("route: this is no slot table")
+var ErrTable = errors.New("route: malformed slot table")
 
 // AppendBinary appends the table's epoch, its number of columns, and the columns.
 func (t *Table) AppendBinary(dst []byte) ([]byte, error) {

@@ -44,7 +44,7 @@ type session struct {
 	image      sql.Image
 	state      sql.State
 	settings   mysql.Settings
-	rolledBack bool // the client has not been told that its transaction was rolled back
+	rolledBack bool // the rollback of the transaction has not been reported to the client yet
 
 	returnAt time.Time // when a session of the read port tries the nearest replica again; zero: it is there
 

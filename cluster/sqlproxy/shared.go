@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// fetchEvery is how often the leader of a shard compares its copy with the home shard's state. That covers the
-	// changes of which it was not told, such as those of events and of the slave thread.
+	// fetchEvery is how often the leader of a shard compares its copy with the home shard's state. That covers changes
+	// without a notification, such as those of events and of the slave thread.
 	fetchEvery = 3 * time.Second
 	// pushWait is how long GRANT waits for a shard that has a leader but does not confirm the change.
 	pushWait = 5 * time.Second

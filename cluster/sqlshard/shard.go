@@ -74,7 +74,7 @@ type Shard struct {
 
 	lastHandOver atomic.Pointer[time.Time]
 
-	// A follower that nobody reads from collects entries for a while, which makes them cheaper to apply.
+	// A follower without readers collects entries for a while, which makes them cheaper to apply.
 	readers atomic.Int32
 	reading chan struct{}
 }

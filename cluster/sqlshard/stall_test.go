@@ -41,7 +41,7 @@ func TestLastReplicaLeadsDespiteAStall(t *testing.T) {
 		term := c.leader().Group().Status().Term
 		c.leader().Group().SetStalled(errors.New("it hangs"))
 		if elapse(10 * time.Second); c.leader().Group().Status().Term != term {
-			c.t.Error("it gave up although nobody could take over")
+			c.t.Error("it gave up although no replica could take over")
 		}
 	})
 }

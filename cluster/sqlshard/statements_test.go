@@ -159,7 +159,7 @@ func TestEveryKindOfChangeReachesAllReplicas(t *testing.T) {
 		k.want("SELECT COUNT(*) FROM d.heap", "0")
 		k.want("INSERT INTO d.selected (v) VALUES (0); SELECT LAST_INSERT_ID()", next)
 		if events := k.run("SHOW BINLOG EVENTS"); !strings.Contains(events, "DELETE FROM `d`.`heap`") {
-			c.t.Errorf("slaves are not told that a MEMORY table is empty:\n%s", events)
+			c.t.Errorf("the log does not show slaves that a MEMORY table is empty:\n%s", events)
 		}
 		if c.wantEqual(); c.copies() != seeded {
 			c.t.Error("a replica was replaced by a copy")

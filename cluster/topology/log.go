@@ -78,10 +78,10 @@ type Log struct {
 
 // Errors of a Log.
 var (
-	ErrNotVoter        = errors.New("topology: this node is no voter")
+	ErrNotVoter        = errors.New("topology: this node is not a voter")
 	ErrClosed          = errors.New("topology: closed")
 	errProposalTimeout = errors.New("topology: no majority of the voters agreed in time")
-	errNoLeader        = errors.New("topology: nobody leads the voters")
+	errNoLeader        = errors.New("topology: the voters have no leader")
 )
 
 // Open opens a node's log and starts taking part in Raft.
@@ -360,7 +360,7 @@ func (l *Log) run() {
 		if err := l.advance(); err != nil {
 			l.failed.Store(&err)
 			l.leader.Store(0) // this node polls the others for states from now on
-			l.config.Log.Error("the cluster's log cannot be written: this node votes no more", "error", err)
+			l.config.Log.Error("cannot write the cluster's log; this node stops voting", "error", err)
 			return
 		}
 	}
@@ -459,7 +459,7 @@ func (l *Log) apply(e *pb.Entry) {
 	}
 	var c delta
 	if err := json.Unmarshal(e.GetData(), &c); err != nil {
-		l.config.Log.Error("an entry of the cluster's log cannot be read, and is passed over", "index", l.applied, "error", err)
+		l.config.Log.Error("skipping an unreadable entry of the cluster's log", "index", l.applied, "error", err)
 		return
 	}
 	next, err := l.State().apply(&c)

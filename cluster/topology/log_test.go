@@ -96,7 +96,7 @@ func (n *network) standStill(id route.NodeID, d time.Duration) {
 	}
 }
 
-// add makes the next member, whose name stands in its rack.
+// add adds the next member, and stores its name as its rack.
 func add(l *topology.Log, rack string) error {
 	ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 	defer cancel()
@@ -121,7 +121,7 @@ func (n *network) leader() *topology.Log {
 		n.mu.Unlock()
 		<-time.After(50 * time.Millisecond) // virtual time
 	}
-	n.t.Fatal("nobody leads")
+	n.t.Fatal("no leader")
 	return nil
 }
 
@@ -164,7 +164,8 @@ func TestAgreement(t *testing.T) {
 	})
 }
 
-// TestLeaderLost: the others go on, at once if somebody knows that the leader is dead, and who returns hears what it missed.
+// TestLeaderLost checks that the other voters continue, immediately if one knows that the leader is dead, and that a
+// returning voter catches up.
 func TestLeaderLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(t)
@@ -196,7 +197,7 @@ func TestLeaderLost(t *testing.T) {
 		}
 		n.setCut(1, false)
 		<-time.After(3 * time.Second) // virtual time
-		n.setCut(2, true)             // and nobody says so
+		n.setCut(2, true)             // without reporting it
 		if err := add(n.logs[3], "b"); err != nil {
 			t.Error(err)
 		}
@@ -222,8 +223,8 @@ func TestLeaderLost(t *testing.T) {
 	})
 }
 
-// TestBusyVoters: one of three is away, and another one stands still for a second now and then. They agree at once
-// whenever it does not, since the leader stays.
+// TestBusyVoters takes one of three voters away, and pauses another for a second at times. The leader remains, so they
+// agree immediately between the pauses.
 func TestBusyVoters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(t)

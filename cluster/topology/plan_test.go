@@ -51,7 +51,7 @@ func (m *model) copyAll(some bool) {
 	m.check("copies")
 }
 
-// check: whoever is in the table has the data, and no slot is without an owner.
+// check verifies that every node in the table has the data, and that every slot has an owner.
 func (m *model) check(after string) {
 	m.t.Helper()
 	for slot := range uint16(route.Slots) {
@@ -253,8 +253,8 @@ func TestAllDieAtOnce(t *testing.T) {
 	}
 }
 
-// TestSomeKeepLogs: after a power failure those go on with a slot who have it on their disks, whoever owned it and whoever is
-// back first.
+// TestSomeKeepLogs checks that after a power failure a slot goes to the nodes that have it on disk, regardless of its
+// previous owner and of which node returns first.
 func TestSomeKeepLogs(t *testing.T) {
 	for _, order := range [][]route.NodeID{{1, 2, 3}, {1, 3, 2}, {2, 3, 1}, {3, 1, 2}} {
 		s := &topology.State{Copies: 3}

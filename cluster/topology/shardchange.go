@@ -192,7 +192,7 @@ func (s *State) checkTrusted(e *Enabling) error {
 func (s *State) enlist(e *Enlisting) error {
 	m := s.MySQL
 	if s.Member(e.Node.ID) == nil {
-		return fmt.Errorf("node %d is no member", e.Node.ID)
+		return fmt.Errorf("node %d is not a member", e.Node.ID)
 	}
 	if e.FoldNames != m.FoldNames {
 		return errors.New("this node's lower_case_table_names differs from the cluster's; change it in mysql.config and restart the node")
@@ -216,7 +216,7 @@ func CheckPattern(pattern string) error {
 		return fmt.Errorf("a pattern has 1 to %d printable characters", patternRunesMax)
 	}
 	if strings.ContainsAny(pattern, "*?") {
-		return errors.New("a pattern is written as for LIKE: % stands for any text and _ for one character")
+		return errors.New("a pattern is written as for LIKE: % matches any text and _ matches one character")
 	}
 	return nil
 }
@@ -315,8 +315,8 @@ func (s *State) recoverShards(r *Recovering) error {
 	return nil
 }
 
-// CheckDeparture returns an error if a member must not leave: nobody could take its replicas, or it is dead and a
-// shard would never have a majority again.
+// CheckDeparture returns an error if a member must not leave: no other member could take its replicas, or it is dead
+// and a shard would never have a majority again.
 func (s *State) CheckDeparture(id route.NodeID, dead bool) error {
 	m := s.MySQL
 	if m.Node(id) == nil {

@@ -134,7 +134,7 @@ func (s *State) MarshalBinary() (b []byte, err error) {
 }
 
 // ErrState means that an encoded state is malformed.
-var ErrState = errors.New("topology: this is no state")
+var ErrState = errors.New("topology: malformed state")
 
 // UnmarshalBinary reads what MarshalBinary wrote.
 func (s *State) UnmarshalBinary(b []byte) error {

@@ -83,7 +83,7 @@ func openStore(path string, noSync bool) (*store, error) {
 	return s, nil
 }
 
-// load reads the file into memory, and returns its snapshot; nil: there is none.
+// load reads the file into memory, and returns its snapshot, or nil if it has none.
 func (s *store) load() (snapshot *pb.Snapshot, err error) {
 	err = s.db.View(func(tx *bbolt.Tx) error {
 		if b := tx.Bucket(bucketRaft).Get(keySnapshot); b != nil {

@@ -16,10 +16,10 @@ import (
 
 const (
 	dataEnd = ".ARZ"
-	newEnd  = ".ARN" // of a file that is to replace it
+	newEnd  = ".ARN" // extension of a replacement file that is being written
 )
 
-// An Engine has the ARCHIVE tables of a data directory.
+// An Engine manages the ARCHIVE tables of a data directory.
 type Engine struct {
 	disk  dio.FS
 	write bool

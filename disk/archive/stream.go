@@ -72,7 +72,7 @@ func (r *reader) readRow(b []byte) ([]byte, error) {
 // A writer appends one deflate stream to a file.
 type writer struct {
 	file      io.WriterAt
-	end       int64 // of what is in the file
+	end       int64 // offset of the end of the written data
 	pending   bytes.Buffer
 	deflate   *flate.Writer
 	sum, size uint32

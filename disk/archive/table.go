@@ -63,8 +63,8 @@ func (t *table) AdvancePast(uint64) {}
 type cursor struct {
 	table  *table
 	reader *reader
-	left   uint64 // rows
-	closed bool   // the file has no open stream, so it must end after those
+	left   uint64 // rows that remain to be read
+	closed bool   // the file has no open stream, so it must end after the remaining rows
 	buffer []byte
 	padded [][]byte
 	row    disk.Row

@@ -162,7 +162,7 @@ func ParseBlock(event []byte) (fileID uint32, data []byte, err error) {
 	return fileID, d.rest, d.err(AppendBlockEvent)
 }
 
-// ParseMariaGTID reads a MariaGTIDEvent. Unless it precedes a single statement, it stands for BEGIN.
+// ParseMariaGTID reads a MariaGTIDEvent. Unless it precedes a single statement, it implies BEGIN.
 func ParseMariaGTID(event []byte) (begins bool, err error) {
 	const standalone = 1
 	d := decodeBody(event)

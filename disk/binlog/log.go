@@ -113,8 +113,8 @@ func (l *Log) Header() Header {
 	return Header{Timestamp: uint32(time.Now().Unix()), ServerID: l.options.Settings().ServerID}
 }
 
-// startFile creates the next file and stores its position. first tells slaves that no session of before has survived,
-// so that they drop its temporary tables. An incident, unless it is empty, stops them.
+// startFile creates the next file and stores its position. first signals to slaves that no earlier session has
+// survived, so that they drop the temporary tables. A non-empty incident stops them.
 func (l *Log) startFile(first bool, incident string, store func(disk.LogPosition) error) error {
 	head := l.FileHead(first)
 	if at := len(head); incident != "" {

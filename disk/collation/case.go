@@ -11,8 +11,8 @@ import (
 
 // A Case maps characters to upper or to lower case, as one collation does.
 type Case struct {
-	Bytes *[256]byte      // for a character set of single bytes; otherwise nil
-	Rune  func(rune) rune // for the others
+	Bytes *[256]byte      // for single-byte character sets; otherwise nil
+	Rune  func(rune) rune // for multibyte character sets
 }
 
 type caseKey struct {
@@ -57,7 +57,7 @@ func newCase(id uint16, upper bool) *Case {
 		if other := to(r); other == r || isCasePair(id, r, other) {
 			return other
 		}
-		if upper && r == 'ϲ' { // its own capital is younger than MySQL's table
+		if upper && r == 'ϲ' { // its capital was added to Unicode after MySQL's table was made
 			return 'Σ'
 		}
 		return r

@@ -9,19 +9,19 @@ import (
 	"vitess.io/vitess/go/mysql/collations/colldata"
 )
 
-// A Charset turns texts into UTF-8, and back.
+// A Charset converts strings to and from UTF-8.
 type Charset struct {
 	name    string
 	unit    int  // bytes of the shortest character
-	longest int  // of the longest
-	plain   bool // it is UTF-8, or bytes
+	longest int  // bytes of the longest character
+	plain   bool // UTF-8 or binary: no conversion is needed
 	single  *[256]string
 	codec   codec
 }
 
 var charsets sync.Map // by name
 
-// CharsetOf is the character set of a collation.
+// CharsetOf returns the character set of a collation.
 func CharsetOf(id uint16) *Charset {
 	info, _ := Lookup(id)
 	if c, ok := charsets.Load(info.Charset); ok {
@@ -48,7 +48,7 @@ func newCharset(info *Info) *Charset {
 	return c
 }
 
-// codecOf finds vitess's reader of a character set through any collation of it. It has none of some.
+// codecOf finds vitess's codec for a character set through any of its collations. Some character sets have none.
 func codecOf(name string) codec {
 	switch name {
 	case "big5", "gbk":
@@ -73,19 +73,19 @@ func codecOf(name string) codec {
 	return nil
 }
 
-// Known says whether texts can be read.
+// Known reports whether strings in the character set can be decoded.
 func (c *Charset) Known() bool { return c.plain || c.codec != nil }
 
-// Name is the character set's.
+// Name returns the character set's name.
 func (c *Charset) Name() string { return c.name }
 
-// AppendUTF8 appends text in UTF-8. What is no character becomes '?', as the server does it.
+// AppendUTF8 appends text converted to UTF-8. Invalid bytes become '?', as in MySQL.
 func (c *Charset) AppendUTF8(dst, text []byte) []byte {
 	dst, _ = c.AppendExact(dst, text)
 	return dst
 }
 
-// AppendExact is AppendUTF8, and says whether all of text was characters.
+// AppendExact is like AppendUTF8, and also reports whether all of text was valid.
 func (c *Charset) AppendExact(dst, text []byte) (_ []byte, exact bool) {
 	if c.plain {
 		return append(dst, text...), c.Formed(text)
@@ -125,7 +125,7 @@ func isReplacement(decode decoder, text []byte) bool {
 	return r == utf8.RuneError
 }
 
-// Prefix is the first characters of text that a key has of it, whose room is so many bytes.
+// Prefix returns the leading characters of text that a key prefix of room bytes stores.
 func (c *Charset) Prefix(text []byte, room int) []byte {
 	if c.longest <= 1 {
 		return text[:min(room, len(text))]
@@ -144,7 +144,7 @@ func (c *Charset) Prefix(text []byte, room int) []byte {
 	return text[:min(at, len(text))]
 }
 
-// FirstLength is the length in bytes of the character that starts a text; 1 if that is not valid.
+// FirstLength returns the length in bytes of the first character of text, or 1 if it is invalid.
 func (c *Charset) FirstLength(text []byte) int {
 	if c.codec == nil || c.unit > 1 {
 		return 1
@@ -159,7 +159,7 @@ func (c *Charset) FirstLength(text []byte) int {
 	return min(max(size, 1), len(text))
 }
 
-// Count is how many characters a text has.
+// Count returns the number of characters in text.
 func (c *Charset) Count(text []byte) (n int) {
 	for len(text) > 0 {
 		size := c.unit
@@ -174,10 +174,10 @@ func (c *Charset) Count(text []byte) (n int) {
 
 var blanks = [4]byte{3: ' '}
 
-// Blank is the blank, which any character set has.
+// Blank returns the encoding of a space.
 func (c *Charset) Blank() []byte { return blanks[4-max(c.unit, 1):] }
 
-// Encode is a character in this character set, if it has it.
+// Encode returns the encoding of r, and false if the character set lacks it.
 func (c *Charset) Encode(r rune) ([]byte, bool) {
 	if c.name == "binary" || c.codec == nil {
 		return nil, false

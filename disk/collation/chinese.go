@@ -10,31 +10,31 @@ import (
 	"unicode/utf8"
 )
 
-// chineseTables has the character of each code of big5, that of each of gbk (0: there is none), and the places of
-// gbk's codes in the order of its texts. A server 5.5.9 has given them. Each is the difference to the one before.
+// chineseTables holds three delta-encoded tables, recorded from MySQL 5.5.9: the Unicode character of each big5 code
+// and of each gbk code (0: none), and the sort position of each gbk code.
 //
 //go:embed chinese.gz
 var chineseTables []byte
 
-// A codec reads and writes a text's first character.
+// A codec decodes and encodes one character at a time.
 type codec interface {
 	EncodeRune(dst []byte, r rune) int
 	DecodeRune(text []byte) (rune, int)
 }
 
 const (
-	trailFirst = 0x40 // of a code's second byte
+	trailFirst = 0x40 // lowest second byte of a code
 	trails     = 0xff - trailFirst
 )
 
-// A chinese character set has ASCII, and codes of two bytes.
+// A chinese character set consists of ASCII and two-byte codes.
 type chinese struct {
-	lead    byte // the lowest first byte of two
-	high    byte // the second is below 0x7f, or from here on
+	lead    byte // lowest first byte of a two-byte code
+	high    byte // the second byte is below 0x7f, or at least this
 	runes   []uint16
-	places  []uint16 // nil: codes are their own
+	places  []uint16 // sort positions; nil: codes sort by their value
 	codes   map[rune]uint16
-	letters [utf8.RuneSelf]byte // ASCII in its order
+	letters [utf8.RuneSelf]byte // sort weights of ASCII
 }
 
 var chineseSets = sync.OnceValue(func() map[string]*chinese {
@@ -57,7 +57,7 @@ var chineseSets = sync.OnceValue(func() map[string]*chinese {
 	for _, s := range []struct {
 		name              string
 		first, last, high byte
-		equal             map[byte]byte // to another letter
+		equal             map[byte]byte // characters that compare equal to another
 	}{{"big5", 0xa1, 0xf9, 0xa1, map[byte]byte{'~': 'Y', '`': 'E'}}, {"gbk", 0x81, 0xfe, 0x80, map[byte]byte{'~': 'Y'}}} {
 		leads := int(s.last-s.first) + 1
 		c := &chinese{lead: s.first, high: s.high, runes: table(leads), codes: map[rune]uint16{}}
@@ -84,7 +84,7 @@ var chineseSets = sync.OnceValue(func() map[string]*chinese {
 	return sets
 })
 
-// code is where the tables have a text's first character; below 0: it is not of two bytes.
+// code returns the table index of the first character of text, or a negative number if it is not a two-byte code.
 func (c *chinese) code(text []byte) int {
 	if len(text) < 2 || text[0] < c.lead || text[1] < trailFirst {
 		return -1
@@ -129,7 +129,7 @@ func (c *chinese) weight(b byte) byte {
 	return b
 }
 
-// compare orders characters of two bytes by their places, and all others byte by byte.
+// compare orders two-byte characters by their sort positions, and all others byte by byte.
 func (c *chinese) compare(a, b []byte) int {
 	n := min(len(a), len(b))
 	for i := 0; i < n; i++ {
@@ -149,10 +149,10 @@ func (c *chinese) compare(a, b []byte) int {
 	return blank(a[n:]) - blank(b[n:])
 }
 
-// thai is tis620: one byte a character.
+// thai is the single-byte character set tis620.
 type thai struct{}
 
-const thaiFirst = 0x0e00 - 0xa0 // what a letter has more than its byte
+const thaiFirst = 0x0e00 - 0xa0 // a letter's code point minus its byte
 
 func (thai) DecodeRune(text []byte) (rune, int) {
 	switch b := text[0]; {

@@ -2,15 +2,15 @@ package collation
 
 import "strings"
 
-// An Info is what a collation is called, and how long its characters are.
+// An Info holds a collation's names and character widths.
 type Info struct {
 	ID               uint16
 	Name, Charset    string
 	CharMin, CharMax int  // bytes of a character
-	Default          bool // of its character set
+	Default          bool // the default collation of its character set
 }
 
-// Binary is the collation of what is no text.
+// Binary is the collation of binary strings.
 const Binary = 63
 
 // UTF8MB4Binary is utf8mb4_bin, the collation of JSON's text.
@@ -26,8 +26,7 @@ var substitutes = map[string]uint16{
 	"utf8_uca1400_ai_ci": utf8Unicode,
 }
 
-// Lookup returns a collation by its number; unknown ones count as
-// binary, and ok is false.
+// Lookup returns a collation by its number. For an unknown number it returns binary and false.
 func Lookup(id uint16) (info *Info, ok bool) {
 	if int(id) < len(table) && table[id].Name != "" {
 		return &table[id], true
@@ -38,7 +37,7 @@ func Lookup(id uint16) (info *Info, ok bool) {
 // IsWide reports whether a collation's character set takes several bytes even for ASCII, as ucs2 does.
 func IsWide(id uint16) bool { return int(id) < len(table) && table[id].CharMin > 1 }
 
-// ByName returns a collation's number; 0: there is none.
+// ByName returns a collation's number, or 0 if the name is unknown.
 func ByName(name string) uint16 {
 	name = resolveAlias(name)
 	for i := range table {
@@ -58,7 +57,7 @@ func resolveAlias(name string) string {
 	return name
 }
 
-// DefaultOf returns the default collation of a character set; 0: there is none.
+// DefaultOf returns the default collation of a character set, or 0 if the name is unknown.
 func DefaultOf(charset string) uint16 {
 	charset = resolveAlias(charset)
 	for i := range table {
@@ -69,5 +68,5 @@ func DefaultOf(charset string) uint16 {
 	return 0
 }
 
-// BinaryOrder says whether texts are compared by their bytes.
+// BinaryOrder reports whether strings are compared by their bytes.
 func (i *Info) BinaryOrder() bool { return i.ID == Binary || strings.HasSuffix(i.Name, "_bin") }

@@ -10,14 +10,14 @@ import (
 	"vitess.io/vitess/go/mysql/collations/colldata"
 )
 
-// A Compare orders two texts of one collation as MySQL does in indexes: the shorter is
-// compared as if blanks followed it. It allocates nothing.
+// A Compare orders two strings of one collation as MySQL does in indexes: the shorter is compared as if padded with
+// spaces. It does not allocate.
 type Compare func(a, b []byte) int
 
 var comparers sync.Map // by number
 
-// Comparer returns the order of a collation. Of those that Ordered does not know it is
-// that of their bytes.
+// Comparer returns the comparison function of a collation. If Ordered is false for the collation, the function compares
+// bytes.
 func Comparer(id uint16) Compare {
 	if c, ok := comparers.Load(id); ok {
 		return c.(Compare)
@@ -30,14 +30,14 @@ func Comparer(id uint16) Compare {
 	return c
 }
 
-// Ordered says whether Comparer knows the order of a collation.
+// Ordered reports whether the collation's order is implemented.
 func Ordered(id uint16) bool { return newComparer(id) != nil }
 
-// byteWise are character sets whose characters of several bytes are compared byte by
-// byte, as if each were a letter.
+// byteWise lists the character sets whose multibyte characters are compared byte by byte, as if each byte were a
+// letter.
 var byteWise = map[string]bool{"euckr": true, "ujis": true, "gb2312": true, "eucjpms": true}
 
-// newComparer chooses the family that a collation belongs to; nil: none is known.
+// newComparer builds the comparison function for the collation's family. It returns nil if the family is unknown.
 func newComparer(id uint16) Compare {
 	info, ok := Lookup(id)
 	known := colldata.Lookup(collations.ID(id))
@@ -67,7 +67,7 @@ func newComparer(id uint16) Compare {
 	return severalBytes(known, CharsetOf(id))
 }
 
-// blank compares what one text has behind the other's end with blanks.
+// blank compares the excess of the longer string with spaces.
 func blank(tail []byte) int {
 	for _, c := range tail {
 		if c != ' ' {
@@ -96,8 +96,8 @@ func byteWeights(known colldata.Collation, several bool) (weights [256]byte) {
 	return weights
 }
 
-// alike is for how many bytes, eight at a time, two texts begin with the same ASCII: neighbours in
-// a key often do.
+// alike returns the length of the common ASCII prefix of two strings, in steps of eight bytes. Adjacent keys often
+// share one.
 func alike(a, b []byte) (n int) {
 	for ; n+8 <= min(len(a), len(b)); n += 8 {
 		if x := binary.LittleEndian.Uint64(a[n:]); x != binary.LittleEndian.Uint64(b[n:]) || x&0x8080808080808080 != 0 {
@@ -130,7 +130,7 @@ func singleBytes(known colldata.Collation, several bool) Compare {
 	}
 }
 
-// severalBytes: ASCII by weights, characters of several bytes by these.
+// severalBytes orders ASCII characters by weight, and multibyte characters by their bytes.
 func severalBytes(known colldata.Collation, charset *Charset) Compare {
 	var weights [128]byte
 	for i := range weights {
@@ -166,8 +166,8 @@ func severalBytes(known colldata.Collation, charset *Charset) Compare {
 
 const latin1German2 = 31
 
-// german2 has, for latin1_german2_ci, what each byte is sorted as: a letter without its
-// accent, or two letters (ä is ae, ß is ss).
+// german2 maps each byte to the letters that latin1_german2_ci sorts it as: a letter without its accent, or two letters
+// (ä is ae, ß is ss).
 var german2 = sync.OnceValue(func() *[256][2]byte {
 	const letters = "AAAAAA\\CEEEEIIIIDNOOOOO\xd7\xd8UUUUY\xdeS"
 	w := new([256][2]byte)
@@ -202,10 +202,10 @@ func compareGerman2(a, b []byte) int {
 	return blank(a[x.at:]) - blank(b[y.at:])
 }
 
-// expanded reads a text's weights.
+// expanded iterates over the weights of a string.
 type expanded struct {
 	at     int
-	second byte // of the last letter, when it has two
+	second byte // the pending weight of a letter that expands to two
 }
 
 func (e *expanded) next(text []byte, table *[256][2]byte) (weight byte) {

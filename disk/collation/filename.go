@@ -10,7 +10,7 @@ import (
 	"vitess.io/vitess/go/mysql/collations/charset"
 )
 
-// FileName is the name that a database or table has in the file system.
+// FileName encodes the name of a database or table for the file system.
 func FileName(name string) string {
 	if len(name) <= len("com1") && kept.MatchString(name) {
 		return name + keptMark
@@ -29,17 +29,18 @@ func FileName(name string) string {
 	return b.String()
 }
 
-// isMarked reports whether a character has a code in files' names.
+// isMarked reports whether a character is escaped in file names.
 func isMarked(r rune) bool {
 	return r != '_' && (r < '0' || r > '9') && (r < 'a' || r > 'z') && (r < 'A' || r > 'Z')
 }
 
-// kept are names that Windows keeps for itself; the server marks their files on all systems.
+// kept matches the names that Windows reserves. MySQL escapes them on all systems.
 var kept = regexp.MustCompile(`^(?i:con|prn|aux|nul|(?:com|lpt)[1-9])$`)
 
 const keptMark = "@@@"
 
-// capital is the code of a capital letter, given that of the small one: its first letter is a capital.
+// capital derives the escape code of an upper-case letter from that of the lower-case one, by capitalizing the code's
+// first letter.
 func capital(code string) string {
 	for i := range code {
 		if 'a' <= code[i] && code[i] <= 'z' {
@@ -49,8 +50,7 @@ func capital(code string) string {
 	return code
 }
 
-// TableName is the other way: what a file's name stands for. A name from before 5.1
-// stays as it is.
+// TableName decodes a file name; it is the inverse of FileName. A name from before MySQL 5.1 is returned unchanged.
 func TableName(file string) string {
 	file = strings.TrimSuffix(file, keptMark)
 	if !strings.Contains(file, "@") {
@@ -83,7 +83,7 @@ func TableName(file string) string {
 	return b.String()
 }
 
-// shortNames are the letters that have two characters behind their @.
+// shortNames maps the two-character escape codes that follow an @ to their letters.
 var shortNames = sync.OnceValue(func() map[string]rune {
 	names := map[string]rune{}
 	for r := rune(0x80); r < 0x10000; r++ {

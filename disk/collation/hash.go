@@ -9,16 +9,16 @@ import (
 	"vitess.io/vitess/go/mysql/collations/colldata"
 )
 
-// A Hash is the pair of numbers by which a server spreads rows over partitions.
+// A Hash is the state of the hash function with which MySQL distributes rows over partitions.
 type Hash struct{ value, step uint64 }
 
-// NewHash is where a row begins.
+// NewHash returns the initial state for a row.
 func NewHash() Hash { return Hash{1, 4} }
 
-// Value is the result.
+// Value returns the hash value.
 func (h *Hash) Value() uint32 { return uint32(h.value) }
 
-// Null takes a NULL.
+// Null adds a NULL to the hash.
 func (h *Hash) Null() { h.value ^= h.value<<1 | 1 }
 
 func (h *Hash) byte(b byte) {
@@ -26,7 +26,7 @@ func (h *Hash) byte(b byte) {
 	h.step += 3
 }
 
-// Text takes a text. ok is false: how a server does it in this collation is not known here.
+// Text adds a string to the hash. ok is false if MySQL's hash function for the collation is not implemented.
 func (h *Hash) Text(id uint16, text []byte) (ok bool) {
 	info, known := Lookup(id)
 	if !known {
@@ -56,7 +56,7 @@ func (h *Hash) Text(id uint16, text []byte) (ok bool) {
 	return true
 }
 
-// general takes characters by their weights, the lower byte first.
+// general hashes the weight of each character, the lower byte first.
 func (h *Hash) general(decode decoder, text []byte) {
 	weights := generalWeights()
 	for len(text) > 0 {

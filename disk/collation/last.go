@@ -7,7 +7,7 @@ import (
 
 var lasts sync.Map // by number
 
-// Last is a character behind which none sorts; nil: it is not known.
+// Last returns the character that sorts last in a collation, or nil if it is unknown.
 func Last(id uint16) []byte {
 	if last, ok := lasts.Load(id); ok {
 		return last.([]byte)
@@ -42,12 +42,12 @@ func findLast(id uint16) []byte {
 	return last
 }
 
-// First is a character before which none sorts.
+// First returns the character that sorts first in a collation.
 func First(id uint16) []byte {
 	info, _ := Lookup(id)
 	first := make([]byte, info.CharMin)
 	if _, order, _ := strings.Cut(info.Name, "_"); unicodes[info.Charset] && order != "bin" && !strings.HasPrefix(order, "general") {
-		first[len(first)-1] = '\t' // what comes before it counts for nothing
+		first[len(first)-1] = '\t' // lower characters are ignorable
 	}
 	return first
 }

@@ -10,8 +10,8 @@ import (
 	"vitess.io/vitess/go/mysql/collations/colldata"
 )
 
-// A uca orders by the Unicode collation algorithm: characters have several weights or
-// none, and in some languages two letters count as one.
+// A uca orders by the Unicode collation algorithm: a character has any number of weights, and some languages have
+// contractions, in which two letters sort as one.
 type uca struct {
 	known   colldata.Collation
 	decode  decoder
@@ -27,10 +27,10 @@ type uca struct {
 const (
 	utf8Unicode          = 192
 	replacementWeight520 = 0x110f // of U+FFFD in Unicode 5.2
-	noncharacter         = 0xffff // which vitess takes for the end, as it does U+FFFD of some character sets
+	noncharacter         = 0xffff // vitess stops at it, and at U+FFFD in some character sets
 )
 
-var noncharacterWeights = []uint16{0xfbc1, 0xffff} // as MySQL derives them from the number
+var noncharacterWeights = []uint16{0xfbc1, 0xffff} // as MySQL derives them from the code point
 
 func newUCA(id uint16, known colldata.Collation, decode decoder) Compare {
 	u := &uca{known: known, decode: decode}
@@ -70,9 +70,9 @@ func newUCA(id uint16, known colldata.Collation, decode decoder) Compare {
 	return u.compare
 }
 
-// gravesOf are the weights of ` and a letter where other letters count as one. MySQL 5.5
-// has a table for two letters each, from @ to DEL, and marks the letters of its pairs in
-// the same memory, where that of ` begins: so it takes marks for weights.
+// gravesOf returns the weights of ` followed by a letter, in a collation with contractions. MySQL 5.5 has a table of
+// letter pairs from @ to DEL, and stores the flags of its contractions' letters in the row of `. It therefore mistakes
+// those flags for weights.
 func gravesOf(parts map[rune]bool) map[rune]uint16 {
 	graves := map[rune]uint16{}
 	for r := range parts {
@@ -90,7 +90,7 @@ func appendWeights(dst []uint16, b []byte) []uint16 {
 	return dst
 }
 
-// contracted are the letters of a collation that can be a part of two that count as one.
+// contracted returns the letters that can be part of a contraction in the collation.
 func contracted(known colldata.Collation, encode func(rune) ([]byte, bool)) map[rune]bool {
 	parts := map[rune]bool{}
 	for _, block := range [][2]rune{{'A', 'z'}, {0x0d80, 0x0dff}} {
@@ -108,13 +108,13 @@ func contracted(known colldata.Collation, encode func(rune) ([]byte, bool)) map[
 	return parts
 }
 
-// A weighing reads a text's weights.
+// A weighing iterates over the weights of a string.
 type weighing struct {
 	text    []byte
-	weights []uint16 // of the last character, as far as they were not read
+	weights []uint16 // the unread weights of the current character
 }
 
-// next is 0 at the end.
+// next returns the next weight, or 0 at the end.
 func (w *weighing) next(u *uca) uint16 {
 	for len(w.weights) == 0 {
 		r, n := u.decode(w.text)
@@ -157,7 +157,7 @@ type weightPair struct {
 	raw  []byte
 }
 
-// compareContracted has vitess find the letters that count as one.
+// compareContracted compares strings that may contain contractions, using vitess to find them.
 func (u *uca) compareContracted(a, b []byte) int {
 	if bytes.Equal(a, b) {
 		return 0
@@ -180,7 +180,7 @@ func (u *uca) compareContracted(a, b []byte) int {
 	return 0
 }
 
-// weigh appends a text's weights. What vitess would stop at it does not see.
+// weigh appends the weights of text. Characters at which vitess would stop are not passed to it.
 func (u *uca) weigh(dst []uint16, text []byte, p *weightPair) []uint16 {
 	start, at := 0, 0
 	for {

@@ -8,10 +8,10 @@ import (
 	"vitess.io/vitess/go/mysql/collations/colldata"
 )
 
-// A decoder reads a text's first character; 0 bytes: there is none.
+// A decoder decodes the first character of text. n is 0 if there is no valid character.
 type decoder func(text []byte) (r rune, n int)
 
-// decoders are those of the character sets that hold all of Unicode.
+// decoders maps the Unicode character sets to their decoders.
 var decoders = map[string]decoder{"utf8": decodeUTF8, "utf8mb4": decodeUTF8MB4, "ucs2": decodeUCS2, "utf16": decodeUTF16, "utf32": decodeUTF32}
 
 func decodeUTF8(text []byte) (rune, int) {
@@ -29,7 +29,7 @@ func decodeUTF8MB4(text []byte) (rune, int) {
 	if r != utf8.RuneError || n == 3 {
 		return r, n
 	}
-	// MySQL takes surrogates for characters.
+	// MySQL accepts surrogates as characters.
 	if len(text) >= 3 && text[0] == 0xed && text[1]&0xe0 == 0xa0 && text[2]&0xc0 == 0x80 {
 		return rune(0xd000) | rune(text[1]&0x3f)<<6 | rune(text[2]&0x3f), 3
 	}
@@ -65,7 +65,7 @@ func decodeUTF32(text []byte) (rune, int) {
 	return rune(text[1])<<16 | rune(text[2])<<8 | rune(text[3]), 4
 }
 
-// blankRunes compares what one text has behind the other's end with blanks.
+// blankRunes compares the excess of the longer string with spaces.
 func blankRunes(tail []byte, decode decoder) int {
 	for len(tail) > 0 {
 		r, n := decode(tail)
@@ -98,11 +98,11 @@ func wideBinary(decode decoder) Compare {
 	}
 }
 
-const replacement = 0xfffd // what the characters above U+FFFF are sorted as
+const replacement = 0xfffd // the weight of all characters above U+FFFF
 
 const utf8mb4General = 45
 
-// generalWeights has one weight a character, for all collations called general.
+// generalWeights holds the one weight of each character in the general_ci collations.
 var generalWeights = sync.OnceValue(func() *[0x10000]uint16 {
 	w := new([0x10000]uint16)
 	known := colldata.Lookup(utf8mb4General)

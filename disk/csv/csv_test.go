@@ -49,7 +49,7 @@ func write(t *testing.T, folder dio.FS, name, text string) {
 	}
 }
 
-// TestLines reads what people write. A server 5.5.9 gave these rows, or found the table damaged.
+// TestLines reads hand-written files. MySQL 5.5.9 returned these rows, or reported the table as damaged.
 func TestLines(t *testing.T) {
 	one := `1 "x" 0061 2`
 	for text, want := range map[string]string{
@@ -92,8 +92,8 @@ func TestLines(t *testing.T) {
 		}
 		rows, err := read(t, r)
 		have := strings.Join(rows, "|")
-		var told *errno.Error
-		if errors.As(err, &told) && told.Code == errno.CrashedOnUsage {
+		var sqlErr *errno.Error
+		if errors.As(err, &sqlErr) && sqlErr.Code == errno.CrashedOnUsage {
 			have = "damaged"
 		} else if err != nil {
 			t.Fatal(err)
@@ -162,7 +162,7 @@ func textOf(t *testing.T, folder dio.FS, name string) string {
 	return string(data)
 }
 
-// TestChanges leaves rows where a server 5.5.9 does: those that were changed stand first. Who reads meanwhile goes on.
+// TestChanges checks MySQL 5.5.9's row order, in which updated rows come first, and that a running scan is unaffected.
 func TestChanges(t *testing.T) {
 	folder := diotest.New()
 	if err := New(folder, true, nil).Create(definition(), nil); err != nil {
@@ -212,7 +212,7 @@ func TestChanges(t *testing.T) {
 		}
 	}
 	if reader.Close(); n != 5 {
-		t.Errorf("who had begun to read saw %d rows, want all 5 of the file as it was", n)
+		t.Errorf("a running scan saw %d rows, want all 5 of the old file", n)
 	}
 	if err := errors.Join(x.Commit(), r.Close()); err != nil {
 		t.Fatal(err)
@@ -222,7 +222,8 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-// TestCut goes on behind the last whole line when a crash has cut one off, and gives a line its end that people have left out.
+// TestCut checks that writing continues after the last whole line if a crash truncated one, and that a missing
+// terminator is added to a hand-written line.
 func TestCut(t *testing.T) {
 	for used, want := range map[bool]string{true: "1,a,a,1\n7,\"b\",\"\x00a\",7\n", false: "1,a,a,1\n2,\"b\n7,\"b\",\"\x00a\",7\n"} {
 		folder := diotest.New()
@@ -253,7 +254,7 @@ func TestTruncated(t *testing.T) {
 	}
 }
 
-// TestReplaced reads what somebody has put into the table's place before it was used.
+// TestReplaced reads a file that replaced the table's own before its first use.
 func TestReplaced(t *testing.T) {
 	folder := diotest.New()
 	if err := New(folder, true, nil).Create(definition(), nil); err != nil {

@@ -15,17 +15,17 @@ import (
 // lines reads a file line by line.
 type lines struct {
 	file   io.ReaderAt
-	size   int64  // up to which it is read
+	size   int64  // offset at which reading stops
 	at     int64  // where the next line begins
-	buffer []byte // what was read
-	start  int64  // where that stands
+	buffer []byte // data read from the file
+	start  int64  // file offset of buffer
 }
 
-// readBytes are read at once.
+// readBytes is the size of one read.
 const readBytes = 64 << 10
 
-// next returns a line without its end, and where it stands. It is good until the next call; nil: there is none. A
-// file that begins with an empty line has none.
+// next returns a line without its terminator, and the line's offset. The line is valid until the next call, and nil at
+// the end. A file that begins with an empty line has no lines.
 func (l *lines) next() (line []byte, at int64, err error) {
 	for want := readBytes; ; want *= 2 {
 		rest := l.buffer[min(l.at-l.start, int64(len(l.buffer))):]
@@ -48,29 +48,29 @@ func (l *lines) next() (line []byte, at int64, err error) {
 		if l.buffer = l.buffer[:kept+n]; err != nil && !errors.Is(err, io.EOF) {
 			return nil, 0, err
 		}
-		if n == 0 { // somebody has made the file shorter
+		if n == 0 { // another program has truncated the file
 			l.size = l.start + int64(kept)
 		}
 	}
 }
 
-// A cursor reads the rows as they were when it began, but for those that have changed since.
+// A cursor reads the rows that existed when it was opened, except those that have changed since.
 type cursor struct {
 	lines
 	table   *table
 	used    *file
 	changed [][]byte
-	taken   int // of these
+	taken   int // number of changed lines already returned
 	wanted  []bool
 	row     disk.Row
 	values  [][]byte
 	id      [8]byte
 }
 
-// Scan begins to read all rows: there are no keys.
+// Scan starts a full table scan. CSV tables have no indexes.
 func (t *table) Scan(s *disk.Scan) (disk.Cursor, error) { return t.scan(s, math.MaxInt64) }
 
-// A past is a table without the rows that were added since.
+// A past is a view of a table without the rows that were added later.
 type past struct {
 	*table
 	end int64
@@ -78,20 +78,20 @@ type past struct {
 
 func (p *past) Scan(s *disk.Scan) (disk.Cursor, error) { return p.scan(s, p.end) }
 
-// AppendsAtEnd says that new rows lie behind all others.
+// AppendsAtEnd returns true, because new rows are always appended.
 func (t *table) AppendsAtEnd() bool { return true }
 
-// CurrentRows has the rows that there are.
+// CurrentRows returns a view of the existing rows.
 func (t *table) CurrentRows() disk.OpenTable {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	t.open() // who reads it is told why not
+	t.open() // a later scan reports the error
 	return &past{t, t.end}
 }
 
 func (t *table) scan(s *disk.Scan, end int64) (disk.Cursor, error) {
 	if s.Index >= 0 {
-		return nil, fmt.Errorf("%s: it has no keys", t.definition)
+		return nil, fmt.Errorf("%s: the table has no indexes", t.definition)
 	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -128,7 +128,7 @@ func (c *cursor) Next() (*disk.Row, error) {
 	}
 }
 
-// line returns the next line of a row that there is; at says where, and is below 0 of one that was changed.
+// line returns the line of the next existing row. at is its offset, or negative for an updated row.
 func (c *cursor) line() (line []byte, at int64, err error) {
 	for c.taken < len(c.changed) {
 		c.taken++
@@ -150,10 +150,10 @@ func (c *cursor) isGone(at int64) bool {
 	return c.used == c.table.file && c.table.gone[at]
 }
 
-// Bytes is how much of the file is behind it.
+// Bytes returns how much of the file has been read.
 func (c *cursor) Bytes() int64 { return c.at }
 
-// Close lets go of the file.
+// Close releases the file.
 func (c *cursor) Close() {
 	c.table.mu.Lock()
 	defer c.table.mu.Unlock()

@@ -12,18 +12,18 @@ import (
 
 const (
 	dataEnd = ".CSV"
-	newEnd  = ".CSN" // of a file that is to take the .CSV's place
+	newEnd  = ".CSN" // extension of the file that will replace the .CSV
 )
 
-// An Engine has the tables of a data directory.
+// An Engine manages the CSV tables of a data directory.
 type Engine struct {
 	disk    dio.FS
 	write   bool
-	damaged func(error) // is told of lines that are passed over; nil: none is
+	damaged func(error) // receives the error of each skipped line; nil: no line is skipped
 }
 
-// New returns the engine of a data directory. write lets tables be changed; damaged is told of what cannot be
-// read, and passed over; nil: that is an error.
+// New returns the engine of a data directory. write allows changes. Unreadable lines are reported to damaged and
+// skipped; if damaged is nil, they are errors.
 func New(folder dio.FS, write bool, damaged func(error)) *Engine {
 	return &Engine{folder, write, damaged}
 }

@@ -9,10 +9,10 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// escapes are what stands behind a backslash for a byte.
+// escapes maps a byte to the character that represents it after a backslash.
 var escapes = map[byte]byte{'"': '"', '\\': '\\', '\n': 'n', '\r': 'r'}
 
-// appendLine appends a row's line, with its end.
+// appendLine appends a row's line, including its terminator.
 func appendLine(dst []byte, t *disk.Table, row [][]byte) []byte {
 	var text []byte
 	for i := range t.Columns {
@@ -46,12 +46,12 @@ func appendText(dst []byte, c *disk.Column, value []byte) []byte {
 	return c.AppendText(dst, values.PadBinary(c, value), disk.FormRow)
 }
 
-// number says whether values of a type stand without quotes.
+// number reports whether values of a type are written without quotes.
 func number(t disk.Type) bool {
 	return t.IsInteger() || t == disk.TypeFloat || t == disk.TypeDouble || t == disk.TypeDecimal || t == disk.TypeOldDecimal
 }
 
-// lineEnd finds where a line ends, and where the next one begins; -1: it has no end.
+// lineEnd returns where the first line ends and where the next one begins, or -1 if the line is unterminated.
 func lineEnd(text []byte) (end, next int) {
 	end = bytes.IndexAny(text, "\r\n")
 	if end >= 0 && text[end] == '\r' && end+1 < len(text) && text[end+1] == '\n' {
@@ -60,7 +60,7 @@ func lineEnd(text []byte) (end, next int) {
 	return end, end + 1
 }
 
-// field takes the first field off a line. ok is false when there is none, or its quotes do not fit.
+// field splits the first field off a line. ok is false if there is none or its quotes are unbalanced.
 func field(dst, line []byte) (text, rest []byte, ok bool) {
 	if len(line) == 0 {
 		return nil, nil, false
@@ -99,7 +99,7 @@ func field(dst, line []byte) (text, rest []byte, ok bool) {
 	return dst, nil, !quoted
 }
 
-// parseLine reads the values of a line that are wanted. ok is false if a column cannot have its value.
+// parseLine parses the wanted values of a line. ok is false if a value is invalid for its column.
 func parseLine(into [][]byte, line []byte, t *disk.Table, wanted []bool) (ok bool) {
 	var text []byte
 	for i := range t.Columns {

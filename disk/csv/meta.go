@@ -12,11 +12,11 @@ const (
 	metaBytes   = 35
 	metaMark    = 0xfe
 	metaVersion = 1
-	metaRows    = 2  // where the number of rows is
-	metaUsed    = 34 // where it says that the files are in use
+	metaRows    = 2  // offset of the row count
+	metaUsed    = 34 // offset of the in-use flag
 )
 
-// readMeta says how many rows a table has; ok is false if its files were not closed, or it is not known.
+// readMeta returns a table's row count. ok is false if the table was not closed or the count is unknown.
 func readMeta(folder dio.FS, path string) (rows int64, ok bool) {
 	f, err := folder.Open(path+metaEnd, dio.ReadOnly)
 	if err != nil {

@@ -14,28 +14,28 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// A table is open once for all who use it.
+// A table is an open table, shared by all its users.
 type table struct {
 	engine     *Engine
 	definition *disk.Table
 
 	mu      sync.RWMutex
-	file    *file // nil: nobody has needed it so far
-	end     int64 // of the last line
+	file    *file // nil until it is first needed
+	end     int64 // end offset of the last line
 	count   int64
-	used    bool           // the .CSM says so
-	changed [][]byte       // lines of rows that were changed, which the next file begins with; nil: gone since
-	gone    map[int64]bool // places of the lines that the next file does not have
+	used    bool           // the in-use flag is set in the .CSM
+	changed [][]byte       // lines of updated rows, with which the next file begins; nil: deleted since
+	gone    map[int64]bool // offsets of the lines that the next file omits
 	closed  bool
 }
 
-// A file is a .CSV that somebody reads, or could.
+// A file is an open .CSV file, which cursors may still be reading.
 type file struct {
 	dio.File
 	users int // under the table's lock
 }
 
-// open opens the .CSV as it is now, if it is not open.
+// open opens the current .CSV file, unless it is open already.
 func (t *table) open() error {
 	if t.closed || t.file != nil {
 		return t.usable()
@@ -58,7 +58,7 @@ func (t *table) open() error {
 	t.file, t.end = &file{f, 1}, size
 	var whole bool
 	if t.count, whole = readMeta(t.engine.disk, t.definition.Path); !whole {
-		return t.recount() // nobody has closed it
+		return t.recount() // the table was not closed properly
 	}
 	if err = t.checkEnd(); err != nil {
 		t.file, t.end = nil, 0
@@ -94,17 +94,17 @@ func (t *table) checkEnd() error {
 	return nil
 }
 
-// lastBytes can end a whole file: a line's end, or the Ctrl-Z of DOS.
+// lastBytes are the bytes that can end a complete file: a line terminator, or the Ctrl-Z of DOS.
 const lastBytes = "\n\r\x1a"
 
 func (t *table) usable() error {
 	if t.closed {
-		return fmt.Errorf("%s: it is closed", t.definition)
+		return fmt.Errorf("%s: the table is closed", t.definition)
 	}
 	return nil
 }
 
-// release ends a use of a file, with the lock.
+// release drops a reference to the file. The table's lock must be held.
 func (f *file) release() error {
 	if f.users--; f.users > 0 {
 		return nil
@@ -112,7 +112,7 @@ func (f *file) release() error {
 	return f.Close()
 }
 
-// recount counts the lines, and leaves out one without an end, which a crash may have cut off.
+// recount counts the lines. It omits an unterminated last line, which a crash may have truncated.
 func (t *table) recount() error {
 	l := lines{file: t.file, size: t.end}
 	t.count = 0
@@ -133,10 +133,10 @@ func (t *table) recount() error {
 func (t *table) Table() *disk.Table { return t.definition }
 func (t *table) Form() disk.Form    { return disk.FormRow }
 
-// Count is not known: people change the file.
+// Count returns -1 (unknown), because users edit the file.
 func (t *table) Count() int64 { return -1 }
 
-// Estimate is how many rows there were when the table was closed, and what came since.
+// Estimate returns the row count at the last close, adjusted for later changes.
 func (t *table) Estimate() int64 {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
@@ -149,7 +149,7 @@ func (t *table) Bytes() int64 {
 	return t.end
 }
 
-// Close writes what a statement has left, and says that the files are whole.
+// Close writes pending changes and clears the in-use flag.
 func (t *table) Close() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -166,7 +166,7 @@ func (t *table) Close() error {
 	return err
 }
 
-// begin says in the .CSM that the files are in use, and gives the last line an end, if somebody has left that out.
+// begin sets the in-use flag in the .CSM, and terminates the last line if necessary.
 func (t *table) begin() error {
 	if err := t.open(); err != nil || t.used {
 		return err
@@ -205,7 +205,7 @@ func (t *table) insert(row [][]byte) error {
 	return nil
 }
 
-// change puts another row in the place of one; nil: none.
+// change replaces a row, or deletes it if row is nil.
 func (t *table) change(id []byte, row [][]byte) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -233,7 +233,7 @@ func (t *table) change(id []byte, row [][]byte) error {
 	return nil
 }
 
-// renew writes the file that a statement leaves, if it has changed rows of the old one.
+// renew rewrites the file at the end of a statement that has updated or deleted rows.
 func (t *table) renew() error {
 	if t.gone == nil {
 		return nil
@@ -255,10 +255,10 @@ func (t *table) renew() error {
 	return errors.Join(err, t.engine.disk.SyncFolder(path.Dir(name)))
 }
 
-// writeBytes are written at once.
+// writeBytes is the size of one write.
 const writeBytes = 256 << 10
 
-// write writes the rows that there are into a new file.
+// write writes the current rows to a new file.
 func (t *table) write(f dio.File) (end int64, err error) {
 	if err = f.Truncate(0); err != nil {
 		return 0, err

@@ -7,17 +7,17 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// A transaction makes each change at once: it cannot undo them.
+// A transaction applies each change immediately and cannot roll back.
 type transaction struct {
 	changes int
-	tables  map[*table]bool // with rows that were changed since their files were written
+	tables  map[*table]bool // tables with changes that are not in their files yet
 }
 
-// BeginStatement ends the one before, also where no Commit follows it.
+// BeginStatement finishes the previous statement, which may not have been followed by a Commit.
 func (x *transaction) BeginStatement() {
 	for t := range x.tables {
 		t.mu.Lock()
-		if t.renew() == nil { // else the commit tries it again, and says why not
+		if t.renew() == nil { // on failure, Commit retries and reports the error
 			delete(x.tables, t)
 		}
 		t.mu.Unlock()

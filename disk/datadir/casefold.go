@@ -46,7 +46,7 @@ func (c *caseFoldingFS) namesOf(folder string) map[string]string {
 		return names
 	}
 	names := map[string]string{}
-	files, _ := c.FS.List(folder) // who opens the file has the error
+	files, _ := c.FS.List(folder) // opening the file reports the error
 	for _, f := range files {
 		small := strings.ToLower(f.Name())
 		if _, twice := names[small]; twice {

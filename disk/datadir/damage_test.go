@@ -256,20 +256,20 @@ func (f *scratchedFile) ReadAt(p []byte, offset int64) (int, error) {
 	return f.File.ReadAt(p, offset)
 }
 
-// TestScratched reads a MyISAM table but for what lies in one block.
+// TestScratched reads a MyISAM table except for one unreadable block.
 func TestScratched(t *testing.T) {
 	for _, table := range []string{"fixed_", "mydynamic"} {
 		folder := &scratched{FS: disktest.Files().FS(), name: "f/" + table + ".MYD"}
-		told := 0
-		d, err := open(folder, "", Options{PoolBytes: 1, Force: true, Damaged: func(error) { told++ }})
+		damageCount := 0
+		d, err := open(folder, "", Options{PoolBytes: 1, Force: true, Damaged: func(error) { damageCount++ }})
 		if err != nil {
 			t.Fatal(err)
 		}
 		defer d.Close()
 		rows, err := readTable(d, table, -1, 1000)
 		all := disktest.Rows()[table]
-		if err != nil || told == 0 || len(rows) < len(all)*4/5 || len(rows) == len(all) || folder.tries > 20 {
-			t.Errorf("%s: %d rows of %d, %d reports, %d tries, %v", table, len(rows), len(all), told, folder.tries, err)
+		if err != nil || damageCount == 0 || len(rows) < len(all)*4/5 || len(rows) == len(all) || folder.tries > 20 {
+			t.Errorf("%s: %d rows of %d, %d reports, %d tries, %v", table, len(rows), len(all), damageCount, folder.tries, err)
 		}
 		for _, row := range rows {
 			if !slices.Contains(all, row) {

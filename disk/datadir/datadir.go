@@ -136,7 +136,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	} else if d.pool = buffer.New(o.PoolBytes); o.Write {
 		memlimit.PlanCache(int64(d.pool.Pages()) * buffer.PageSize)
 	}
-	d.singleSchema = len(names) > 0 && !d.exists("mysql/db.frm") // in a whole directory, nobody asks for what lies there
+	d.singleSchema = len(names) > 0 && !d.exists("mysql/db.frm") // a full data directory has no tables at its top level
 	if o.Write && !d.singleSchema {
 		err = d.initialize()
 	}
@@ -158,7 +158,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	d.myisam = myisam.Open(folder, myisam.Options{Damaged: o.Damaged, Write: o.Write, ForceRepair: o.ForceMyISAMRepair || o.Replica, Unchecked: o.scratch})
 	d.archive = archive.New(folder, o.Write)
 	d.csv = csv.New(folder, o.Write, o.Damaged)
-	if o.Write { // what a crash has left is settled before anybody looks
+	if o.Write { // crash recovery finishes before any table is opened
 		if _, err = d.innodb(); err == nil {
 			err = errors.Join(d.recoverPartitionDDL(), d.recoverExchange(), d.removeLeftovers())
 		}

@@ -17,13 +17,13 @@ var (
 	// ErrAmbiguousTable means that a name matches several tables.
 	ErrAmbiguousTable = errors.New("there are several such tables")
 	// ErrTableExists means that a table of this name already exists.
-	ErrTableExists = errors.New("there is such a table")
+	ErrTableExists = errors.New("the table already exists")
 	// ErrNotEmpty means that a database still has tables.
 	ErrNotEmpty = errors.New("the database has tables")
 	// ErrBadMergeTable means that an underlying table of a MERGE table is missing or defined differently.
 	ErrBadMergeTable = errors.New("a table of the union is missing, or defined differently")
 	// ErrNoPartitions means that the files of a partitioned table are missing.
-	ErrNoPartitions = errors.New("neither the list of the table's partitions is here nor their files")
+	ErrNoPartitions = errors.New("both the table's partition list and the partitions' files are missing")
 	// ErrUnsupportedEngine means that the rows of this engine's tables cannot be read.
 	ErrUnsupportedEngine = errors.New("tables of this engine cannot be read")
 )

@@ -200,7 +200,7 @@ func TestLostIndex(t *testing.T) {
 	}
 }
 
-// TestOrphanStays: a table whose .frm is lost is not made anew, nor does the refusal take its rows.
+// TestOrphanStays checks that a table whose .frm is lost cannot be created again, and that the refusal keeps its rows.
 func TestOrphanStays(t *testing.T) {
 	m := diotest.New()
 	d, err := open(m, "", Options{Write: true})
@@ -314,7 +314,7 @@ func (l locked) List(folder string) ([]fs.FileInfo, error) {
 	return l.FS.List(folder)
 }
 
-// TestFoldersOfOthers: a start cleans what it may read, and a folder of somebody else's does not end it.
+// TestFoldersOfOthers checks that startup cleans the readable directories, and does not fail on another user's.
 func TestFoldersOfOthers(t *testing.T) {
 	m := diotest.New()
 	const left = "z/@0023sql@002d65a0b1c2_1.MYD"

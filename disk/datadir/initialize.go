@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb"
 )
 
-// InitializeFile marks a directory whose accounts have yet to be created. Open writes it into a new directory, so that
-// an interrupted first start can be told from lost grant tables. An operator may write it to replace those.
+// InitializeFile marks a directory whose accounts have yet to be created. Open writes it into a new directory, to
+// distinguish an interrupted first start from lost grant tables. An operator may write it to replace those.
 const InitializeFile = "panda-initialize"
 
 // usedFiles matches the files that show that a server has used a directory.

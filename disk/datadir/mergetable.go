@@ -55,7 +55,7 @@ func (d *Dir) readMergeList(t *disk.Table) (paths []string, u frm.Union, err err
 	u = frm.ParseUnion(data)
 	for _, table := range u.Tables {
 		table = path.Clean(table)
-		if !strings.Contains(table, "/") { // it lies beside
+		if !strings.Contains(table, "/") { // it is in the same directory
 			table = path.Join(path.Dir(t.Path), table)
 		}
 		paths = append(paths, table)
@@ -115,7 +115,7 @@ func sameRowLayout(t, part *disk.Table) bool {
 		if a.Type != b.Type || a.Offset != b.Offset || a.Pack != b.Pack || a.NullBit != b.NullBit {
 			return false
 		}
-		if a.Collation != b.Collation && (a.IsText() || b.IsText()) { // that of a number is what its statement's client had
+		if a.Collation != b.Collation && (a.IsText() || b.IsText()) { // a numeric column's collation is just that of the creating client
 			return false
 		}
 	}

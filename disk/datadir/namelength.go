@@ -30,7 +30,7 @@ func checkNameLength(table string, partitionFiles []string) error {
 // CheckNewName returns ErrNameTooLong if the files of an existing table could not take the given table name.
 func (d *Dir) CheckNewName(t *disk.Table, name string) error {
 	if d.exists(t.Path+".TRG") && len(collation.FileName(name))+len(tempSuffix) > baseNameMax {
-		return ErrNameTooLong // the trigger file is written anew
+		return ErrNameTooLong // the trigger file is rewritten
 	}
 	var files []string
 	if len(t.Partitions) > 0 {

@@ -147,7 +147,7 @@ func (d *Dir) replayPartitionDDL(kind, table, other string) error {
 		return d.dropPartitions(table)
 	case intentReplaceParts:
 		err := d.dropPartitions(table)
-		if err == nil { // from here on what has the first one's name is the other
+		if err == nil { // from here on, the first name refers to the other table
 			err = d.writeAtomically(ddlLogFile, fmt.Appendf(nil, "%s\n%s\n%s\n", intentRenameParts, other, table))
 		}
 		if err != nil {

@@ -14,7 +14,7 @@ import (
 )
 
 // An InnoDB table is defined in three places: the dictionary, which changes atomically, its .ibd file and its .frm file.
-// While they may disagree, a marker file with this extension lies beside them, and settle makes them agree after a crash
+// While they may disagree, a marker file with this extension exists beside them, and settle makes them agree after a crash
 // or an error. Each operation needs three syncs:
 //
 //	CREATE            marker, .frm (sync), .ibd (sync), dictionary (sync)

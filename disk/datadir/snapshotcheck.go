@@ -96,8 +96,8 @@ func tableOfTablespace(name string) string {
 	return table
 }
 
-// A pageChecker verifies the pages of a tablespace in order. It passes over free pages, which a crash
-// during a bulk load may have torn, and over the doublewrite buffer.
+// A pageChecker verifies the pages of a tablespace in order. It skips the doublewrite buffer, and free pages, which a
+// crash during a bulk load may have torn.
 type pageChecker struct {
 	file   string
 	system bool

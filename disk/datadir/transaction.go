@@ -163,7 +163,7 @@ func (t *transaction) LockTable(r disk.OpenTable, exclusive bool) error {
 	return err
 }
 
-// LockAutoIncrement takes the AUTO-INC lock of an InnoDB table. That of its first partition stands for all.
+// LockAutoIncrement takes the AUTO-INC lock of an InnoDB table. The lock of the first partition covers all partitions.
 func (t *transaction) LockAutoIncrement(r disk.OpenTable) (acquired bool, err error) {
 	return t.parts[0].(*innodb.Transaction).LockAutoIncrement(firstPart(r))
 }

@@ -23,10 +23,10 @@ var archive []byte
 //go:embed testdata/rows.txt
 var rowsText string
 
-// A Folder is files by their paths.
+// A Folder maps paths to file contents.
 type Folder map[string][]byte
 
-// Files are those of the data directory.
+// Files returns the files of the test data directory.
 var Files = sync.OnceValue(func() Folder {
 	files := Folder{}
 	z, err := gzip.NewReader(bytes.NewReader(archive))
@@ -47,8 +47,7 @@ var Files = sync.OnceValue(func() Folder {
 	}
 })
 
-// Rows are what the server has in each table, in the order of a scan: texts in UTF-8, and
-// "NULL". A value's text is quoted.
+// Rows returns the rows that MySQL has in each table, in scan order. Each value is a quoted UTF-8 string or NULL.
 var Rows = sync.OnceValue(func() map[string][]string {
 	rows := map[string][]string{}
 	for line := range strings.Lines(rowsText) {
@@ -58,7 +57,7 @@ var Rows = sync.OnceValue(func() map[string][]string {
 	return rows
 })
 
-// AppendValue appends a value as Rows has it.
+// AppendValue appends a value in the format of Rows.
 func AppendValue(dst, value []byte) []byte {
 	if value == nil {
 		return append(dst, "NULL "...)
@@ -69,7 +68,7 @@ func AppendValue(dst, value []byte) []byte {
 	return append(strconv.AppendQuoteToASCII(dst, string(value)), ' ')
 }
 
-// With is the folder with another file.
+// With returns the folder with one file added or replaced.
 func (f Folder) With(name string, data []byte) Folder {
 	other := make(Folder, len(f))
 	for n, d := range f {
@@ -79,11 +78,11 @@ func (f Folder) With(name string, data []byte) Folder {
 	return other
 }
 
-// FS is the folder as engines want it.
+// FS returns the folder as a read-only dio.FS.
 func (f Folder) FS() dio.FS { return folderFS{files: f} }
 
 type folderFS struct {
-	dio.FS // what changes something is nil, and panics
+	dio.FS // nil, so the writing methods panic
 	files  Folder
 }
 
@@ -135,7 +134,7 @@ func (i info) Mode() fs.FileMode {
 }
 
 type file struct {
-	dio.File // what changes something is nil, and panics
+	dio.File // nil, so the writing methods panic
 	data     []byte
 }
 

@@ -13,9 +13,8 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// AppendCreate appends the text that SHOW CREATE TABLE has for a table in MySQL 5.5, in
-// UTF-8. What no .frm says comes from the table's engine; more may be nil. A default of a
-// TIMESTAMP is in UTC: see InZone.
+// AppendCreate appends a table's SHOW CREATE TABLE text, as in MySQL 5.5, in UTF-8. more holds the engine's details
+// that no .frm file stores, and may be nil. TIMESTAMP defaults are in UTC; see InZone.
 func AppendCreate(dst []byte, t *disk.Table, more *disk.Details) []byte {
 	dst = append(Identifier(append(dst, "CREATE TABLE "...), t.Name), " (\n"...)
 	timestamp := timestampColumn(t)
@@ -79,7 +78,7 @@ func appendText(dst, text []byte) []byte {
 	return append(dst, '\'')
 }
 
-// timestampColumn is the one that sets itself; -1: none.
+// timestampColumn returns the automatically set TIMESTAMP column, or -1.
 func timestampColumn(t *disk.Table) int {
 	for i := range t.Columns {
 		if c := &t.Columns[i]; c.Type == disk.TypeTimestamp && c.Check != disk.CheckNone {
@@ -132,7 +131,7 @@ func appendFraction(dst []byte, c *disk.Column) []byte {
 	return appendSizes(dst, c.Fraction())
 }
 
-// InZone is a table whose TIMESTAMP columns have their defaults as a time zone's clocks show them.
+// InZone returns the table with the defaults of its TIMESTAMP columns converted to a time zone.
 func InZone(t *disk.Table, zone *time.Location) *disk.Table {
 	shown := *t
 	shown.Defaults = slices.Clone(t.Defaults)
@@ -249,7 +248,7 @@ func appendStringType(dst []byte, c *disk.Column) []byte {
 	return appendSizes(append(dst, names[1]...), c.Length/info.CharMax)
 }
 
-// longName is that of a BLOB or TEXT, which its size decides.
+// longName returns the name of a BLOB or TEXT type, which depends on its size.
 func longName(c *disk.Column) string {
 	size := ""
 	switch c.Pack - pointerBytes {
@@ -276,7 +275,7 @@ func appendValues(dst []byte, c *disk.Column) []byte {
 	return append(dst, ')')
 }
 
-// Numbers that .frm files have for USING.
+// The codes of USING in .frm files.
 const (
 	usingBTree = 1
 	usingRTree = 2
@@ -354,7 +353,7 @@ func appendForeignKey(dst []byte, t *disk.Table, f *disk.ForeignKey) []byte {
 	return dst
 }
 
-// shownEngines are those that SHOW CREATE TABLE writes otherwise than the .frm.
+// shownEngines lists the engines that SHOW CREATE TABLE spells differently from the .frm file.
 var shownEngines = map[string]string{"MRG_MYISAM": "MRG_MyISAM"}
 
 func appendOptions(dst []byte, t *disk.Table, more *disk.Details) []byte {
@@ -416,10 +415,10 @@ func rowFormat(t *disk.Table) string {
 	return ""
 }
 
-// columnValue is how a .frm has a value of PARTITION BY … COLUMNS.
+// columnValue matches a value of PARTITION BY … COLUMNS as a .frm file stores it.
 var columnValue = regexp.MustCompile(`_(\w+) 0x([0-9A-F]*)`)
 
-// appendPartitions appends PARTITION BY, between the marks of the version that knows it.
+// appendPartitions appends PARTITION BY in a version comment.
 func appendPartitions(dst []byte, t *disk.Table) []byte {
 	version := "50100"
 	if bytes.Contains(t.Partitions, []byte(" COLUMNS(")) || bytes.Contains(bytes.ToUpper(t.Partitions), []byte("TO_SECONDS(")) {
@@ -428,7 +427,7 @@ func appendPartitions(dst []byte, t *disk.Table) []byte {
 	return append(AppendPartitionText(append(append(dst, "\n/*!"...), version...), t), " */"...)
 }
 
-// AppendPartitionText appends PARTITION BY with texts as people read them.
+// AppendPartitionText appends PARTITION BY with strings in readable form.
 func AppendPartitionText(dst []byte, t *disk.Table) []byte {
 	text := t.Partitions
 	if bytes.Contains(text, []byte(" COLUMNS(")) {
@@ -444,8 +443,8 @@ func AppendPartitionText(dst []byte, t *disk.Table) []byte {
 	return append(dst, text...)
 }
 
-// ConstraintText is how the server names a foreign key that does not allow a change. whole: with
-// the database of the table that it references, and without what it does.
+// ConstraintText describes a violated foreign key as MySQL does. If whole is set, it includes the referenced table's
+// database and omits the referential actions.
 func ConstraintText(e *disk.ForeignKeyError, whole bool) string {
 	dst := append(Identifier(nil, e.Schema), '.')
 	dst = append(Identifier(dst, e.Table), ", "...)

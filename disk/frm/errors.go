@@ -3,10 +3,10 @@ package frm
 import "errors"
 
 var (
-	// ErrFormat: the file does not begin as a .frm does.
+	// ErrFormat means that the file lacks the header of a .frm file.
 	ErrFormat = errors.New("frm: not a table's definition")
-	// ErrView: the file defines a view, which ParseView reads.
+	// ErrView means that the file defines a view, which ParseView reads.
 	ErrView = errors.New("frm: the file defines a view")
-	// ErrDamaged: the file is cut short, or contradicts itself.
+	// ErrDamaged means that the file is truncated or inconsistent.
 	ErrDamaged = errors.New("frm: the definition is damaged")
 )

@@ -9,10 +9,10 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// fileMax is the longest .frm: 4,096 columns with their names, values and comments.
+// fileMax is the size of the largest .frm file: 4,096 columns with their names, values and comments.
 const fileMax = 64 << 20
 
-// ReadFile reads the whole of a .frm, or of a file that lies beside it.
+// ReadFile reads a whole .frm file, or another small file of a database.
 func ReadFile(folder dio.FS, name string) ([]byte, error) {
 	f, err := folder.Open(name, dio.ReadOnly)
 	if err != nil {
@@ -31,7 +31,7 @@ func ReadFile(folder dio.FS, name string) ([]byte, error) {
 	return data, err
 }
 
-// ReadTable reads the definition of the table at a path, whose names its path has.
+// ReadTable reads the definition of the table at path, and derives its schema and name from the path.
 func ReadTable(folder dio.FS, path string) (*disk.Table, error) {
 	data, err := ReadFile(folder, path+".frm")
 	if err != nil {

@@ -64,7 +64,7 @@ func TestLayout(t *testing.T) {
 			continue
 		}
 		if !bytes.Equal(have.Defaults, want.Defaults) || !reflect.DeepEqual(have.Columns, want.Columns) || !reflect.DeepEqual(have.Indexes, want.Indexes) {
-			t.Errorf("%s: laid out anew it differs", name)
+			t.Errorf("%s: the recomputed layout differs", name)
 		}
 	}
 }

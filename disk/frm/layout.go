@@ -7,31 +7,30 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// Checks of columns that follow from their types (unireg_check).
+// The unireg_check values that follow from a column's type.
 const (
 	checkInterval = 16
 	checkBitField = 17
 )
 
-// How long a long value's column is said to be, whatever it holds.
+// longLength is the declared length of every BLOB or TEXT column.
 const longLength = 8
 
 const (
 	flagTypeShift = 3
-	longKey       = 8 // from here on a text's key is packed (KEY_DEFAULT_PACK_LENGTH)
+	longKey       = 8 // string keys of at least this length are packed (KEY_DEFAULT_PACK_LENGTH)
 	varLengthKey  = 8 // HA_VAR_LENGTH_KEY
 	spatialKey    = 32
 )
 
-// Layout fills in what follows from a new table's columns and indexes: where values stand in
-// a row as the server holds it, the row of defaults, and the flags of columns, keys and their
-// parts. defaults has a value in disk.FormRow for each column that has one; nil: none has.
+// Layout computes the derived fields of a new table: the columns' offsets in the server's row buffer, the row of
+// defaults, and the flags of columns, keys and key parts. defaults holds a value in disk.FormRow for each column with a
+// default, and may be nil.
 //
-// Given are, of columns, Name, Type, Length (not of ENUM, SET and long values), Collation,
-// Values, Comment, the Check of AUTO_INCREMENT or a TIMESTAMP, and of Flags those that say
-// signed, ZEROFILL, decimals, NULL and no default; of indexes Name, Unique, Flags that say
-// FULLTEXT or SPATIAL, and Parts with Column and, where the key has only the beginning of a
-// text, Length in bytes.
+// For each column the caller sets Name, Type, Length (except for ENUM, SET, BLOB and TEXT),
+// Collation, Values, Comment, the Check of AUTO_INCREMENT or TIMESTAMP, and the Flags for signed,
+// ZEROFILL, decimals, NULL and no default. For each index it sets Name, Unique, the Flags for
+// FULLTEXT or SPATIAL, and Parts, each with its Column and, for a prefix, its Length in bytes.
 func Layout(t *disk.Table, defaults [][]byte) error {
 	t.Options &^= disk.OptionPackRecord
 	if t.RowFormat == disk.RowFormatDynamic {
@@ -73,7 +72,7 @@ func Layout(t *disk.Table, defaults [][]byte) error {
 	return nil
 }
 
-// placeBits gives columns their bits in the row's first bytes, and counts these.
+// placeBits assigns the columns' bits at the start of the row, and returns the number of bytes that they take.
 func placeBits(t *disk.Table) int {
 	bit := 1
 	if t.Options&disk.OptionPackRecord != 0 {
@@ -143,7 +142,7 @@ func layoutColumn(c *disk.Column, oddBits bool) {
 	c.Pack = packLength(c)
 }
 
-// valuesLength is the longest value of an ENUM, and all of a SET with commas, in bytes.
+// valuesLength returns the length in bytes of an ENUM's longest member, or of all members of a SET joined by commas.
 func valuesLength(c *disk.Column, info *collation.Info) int {
 	longest, total := 0, max(len(c.Values)-1, 0)
 	charset := collation.CharsetOf(c.Collation)
@@ -157,22 +156,22 @@ func valuesLength(c *disk.Column, info *collation.Info) int {
 	return total * info.CharMax
 }
 
-// putDefault writes a column's default. What has none is NULL, or empty.
+// putDefault stores a column's default. A column without one gets NULL or its empty value.
 func putDefault(t *disk.Table, c *disk.Column, value []byte) {
 	if value == nil && c.Type == disk.TypeEnum && !c.Nullable() {
-		value = []byte{1, 0}[:c.Pack] // the first one
+		value = []byte{1, 0}[:c.Pack] // the first member
 	}
 	c.ToRow(t.Defaults, value)
 	at := t.Defaults[c.Offset : c.Offset+c.Pack]
 	switch {
 	case value == nil && (c.Type == disk.TypeDecimal || c.Type == disk.TypeDateTime2 || c.Type == disk.TypeTime2):
-		at[0] = 0x80 // a zero's first bit is set
+		at[0] = 0x80 // the sign bit of zero is set
 	case c.Type == disk.TypeString && c.Collation != collation.Binary:
 		fill(at[min(len(value), len(at)):], int(c.CharMin))
 	}
 }
 
-// fill writes blanks.
+// fill fills b with spaces.
 func fill(b []byte, unit int) {
 	for i := range b {
 		b[i] = 0
@@ -207,7 +206,7 @@ func layoutIndex(t *disk.Table, x *disk.Index) {
 		if c.Nullable() && special == 0 {
 			x.Flags |= disk.IndexNullable
 		}
-		long := c.Flags&disk.FlagBlob != 0 // or a number's decimals: the server looks no closer
+		long := c.Flags&disk.FlagBlob != 0 // the bit is shared with a number's decimals, which MySQL ignores here too
 		if p.Length >= longKey && (c.Type == disk.TypeString || c.Type == disk.TypeVarChar || long) && t.Options&disk.OptionNoPackKeys == 0 {
 			if i == 0 && long || c.Type == disk.TypeVarChar {
 				x.Flags |= disk.IndexBinary | varLengthKey

@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// lines are the name=value of a text file that defines a view or triggers.
+// lines holds the name=value pairs of a view or trigger file.
 type lines map[string]string
 
-// parseLines reads such a file, whose first line says what it defines.
+// parseLines parses a view or trigger file, whose first line names its kind.
 func parseLines(data []byte, kind string) (lines, error) {
 	text := string(data)
-	if strings.HasPrefix(text, "TYPE="+kind+"\r\n") { // it was copied as a text, by way of Windows
+	if strings.HasPrefix(text, "TYPE="+kind+"\r\n") { // the file was copied in text mode through Windows
 		text = strings.ReplaceAll(text, "\r\n", "\n")
 	}
 	text, ok := strings.CutPrefix(text, "TYPE="+kind+"\n")
@@ -34,12 +34,12 @@ func parseLines(data []byte, kind string) (lines, error) {
 func (l lines) number(name string) int {
 	n, err := strconv.Atoi(l[name])
 	if err != nil {
-		return 0 // a server that is older does not write the line
+		return 0 // older servers do not write this line
 	}
 	return n
 }
 
-// What the server writes for characters that would end a value.
+// MySQL's escapes for the characters that would end a value.
 var (
 	escaper   = strings.NewReplacer("\\", `\\`, "\n", `\n`, "\x00", `\0`, "\x1a", `\z`, "'", `\'`)
 	unescaper = strings.NewReplacer(`\\`, "\\", `\n`, "\n", `\0`, "\x00", `\z`, "\x1a", `\'`, "'")
@@ -47,7 +47,7 @@ var (
 
 func (l lines) text(name string) string { return unescaper.Replace(l[name]) }
 
-// list splits the value 'one' 'two'.
+// list splits a value of the form 'one' 'two'.
 func (l lines) list(name string) (list []string) {
 	value := l[name]
 	for {

@@ -14,7 +14,7 @@ const (
 	headSize = 64
 	formSize = 288
 
-	versionOldColumns  = 2 // FRM_VER+… : 11 bytes a column before it
+	versionOldColumns  = 2 // relative to FRM_VER; earlier versions have 11 bytes per column
 	versionBase        = 6 // FRM_VER
 	versionTrueVarchar = 10
 	keyInfoExtended    = 0x80
@@ -23,9 +23,9 @@ const (
 	longComment        = 255
 )
 
-// head is the first 64 bytes, as far as a reader wants them.
+// head holds the needed fields of the 64-byte header.
 type head struct {
-	version       int // of the format, from 0 on
+	version       int // format version, counted from 0
 	engine        byte
 	keyOffset     int
 	keyBytes      int
@@ -35,7 +35,7 @@ type head struct {
 	nullFieldLast bool
 }
 
-// Parse reads a table's definition. Its texts point into data.
+// Parse parses a table definition. Its strings point into data.
 func Parse(data []byte) (*disk.Table, error) {
 	if bytes.HasPrefix(data, []byte(viewMagic)) {
 		return nil, ErrView
@@ -130,7 +130,7 @@ func parseKeys(data []byte, h *head, t *disk.Table) error {
 			p := disk.KeyPart{Column: r.u16()&fieldNumberMask - 1, Offset: r.u16() - 1, Flags: uint8(r.u8()), Type: uint16(r.u16())}
 			if h.version >= 1 {
 				p.Length = r.u16()
-			} else { // 3.22 and before: its length stood there, and whether it goes backwards
+			} else { // 3.22 and earlier stored the length and a descending flag here
 				p.Length, p.Flags = int(p.Flags&0x7f), 0
 			}
 			x.Parts[j] = p
@@ -155,8 +155,7 @@ func parseKeys(data []byte, h *head, t *disk.Table) error {
 	return nil
 }
 
-// parseExtra reads what later versions have put behind the defaults; what is not there
-// keeps its zero value.
+// parseExtra parses the fields that later versions store after the defaults. Missing fields keep their zero values.
 func parseExtra(r *reader, commentHere bool, t *disk.Table) {
 	t.Connection = r.take(r.u16())
 	if len(r.data) > 2 {
@@ -222,7 +221,7 @@ func parseColumn(r *reader, h *head, c *disk.Column, t *disk.Table) (comment int
 	if h.version < 3 {
 		return parseOldColumn(r, c, t)
 	}
-	r.take(3) // where unireg's screens had it
+	r.take(3) // the position on unireg's screens
 	c.Length, c.Offset, c.Flags = r.u16(), r.u24()-1, disk.Flags(r.u16())
 	c.Check = disk.Check(r.u8())
 	high := r.u8()
@@ -252,7 +251,7 @@ func parseOldColumn(r *reader, c *disk.Column, t *disk.Table) (comment int) {
 	return 0
 }
 
-// parseValues reads the values of one ENUM or SET: FF value FF value FF 00.
+// parseValues parses the members of one ENUM or SET: FF value FF value FF 00.
 func parseValues(r *reader) (values [][]byte) {
 	separator := byte(r.u8())
 	for len(r.data) > 0 && r.data[0] != 0 {
@@ -262,8 +261,7 @@ func parseValues(r *reader) (values [][]byte) {
 	return values
 }
 
-// placeColumns finds out what the file does not say of each column: its bytes in the
-// row, and its bits.
+// placeColumns computes what the file does not store for each column: its size in the row, and its bits.
 func placeColumns(h *head, t *disk.Table, intervals [][][]byte) error {
 	bit := 1
 	if t.Options&disk.OptionPackRecord != 0 {
@@ -301,7 +299,7 @@ func placeColumns(h *head, t *disk.Table, intervals [][][]byte) error {
 		c.CharMin = uint8(info.CharMin)
 		c.Pack = packLength(c)
 		if c.Offset < 0 || c.Offset+c.Pack > t.RowLength || c.NullBit >= 8*t.RowLength || c.OddBits >= 8*t.RowLength {
-			return fmt.Errorf("%w: column %s lies outside of its row", ErrDamaged, c.Name)
+			return fmt.Errorf("%w: column %s is outside its row", ErrDamaged, c.Name)
 		}
 	}
 	for i := range t.Indexes {
@@ -316,7 +314,7 @@ func checkIndex(t *disk.Table, x *disk.Index) error {
 	for i := range x.Parts {
 		p := &x.Parts[i]
 		if p.Column < 0 || p.Column >= len(t.Columns) {
-			return fmt.Errorf("%w: key %s has a column that is not there", ErrDamaged, x.Name)
+			return fmt.Errorf("%w: key %s refers to a column that does not exist", ErrDamaged, x.Name)
 		}
 		c := &t.Columns[p.Column]
 		p.Prefix = x.Flags&(disk.IndexFulltext|disk.IndexSpatial) == 0 && c.Type.IsString() && p.Length < keyLength(c)
@@ -324,15 +322,15 @@ func checkIndex(t *disk.Table, x *disk.Index) error {
 	return nil
 }
 
-// keyLength is how long a whole value is in a key.
+// keyLength returns the length of a whole value in a key.
 func keyLength(c *disk.Column) int {
 	if c.Type.IsBlob() {
-		return 1 << 30 // a key has never all of it
+		return 1 << 30 // a key always holds only a prefix
 	}
 	return c.Length
 }
 
-// typeBefore41 gives columns their type that old servers told by flags only.
+// typeBefore41 sets the type of a column for which servers before 4.1 stored only flags.
 func typeBefore41(c *disk.Column) {
 	if c.Flags&disk.FlagNumber != 0 {
 		return
@@ -346,8 +344,8 @@ func typeBefore41(c *disk.Column) {
 	}
 }
 
-// unescapeValues turns digits back into bytes: character sets whose characters hold
-// zeros have their values in hexadecimal.
+// unescapeValues decodes ENUM and SET members. They are stored in hexadecimal if their character set contains zero
+// bytes.
 func unescapeValues(values [][]byte, c *disk.Column) [][]byte {
 	if info, _ := collation.Lookup(c.Collation); info.CharMin == 1 || !c.IsText() {
 		return values
@@ -355,14 +353,14 @@ func unescapeValues(values [][]byte, c *disk.Column) [][]byte {
 	plain := make([][]byte, len(values))
 	for i, value := range values {
 		plain[i] = make([]byte, len(value)/2)
-		hex.Decode(plain[i], value) // what is not hexadecimal stays zero
+		hex.Decode(plain[i], value) // invalid digits leave zeros
 	}
 	return plain
 }
 
-const pointerBytes = 8 // of a long value, in the server's row
+const pointerBytes = 8 // size of a BLOB pointer in the server's row
 
-// packLength is how many bytes of the server's row a column has.
+// packLength returns a column's size in the server's row.
 func packLength(c *disk.Column) int {
 	switch c.Type {
 	case disk.TypeVarChar:

@@ -7,14 +7,14 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// A Partition is one of a partitioned table's, as its .par file has it.
+// A Partition is an entry of a partitioned table's .par file.
 type Partition struct {
-	File   string // what stands behind #P# in its files' names
+	File   string // the suffix after #P# in its file names
 	Engine string
 }
 
-// A .par file is words of 4 bytes, whose exclusive or is zero: how many words, the sum,
-// how many partitions, a byte for each one's engine, how long the names are, the names.
+// A .par file consists of 4-byte words whose XOR is zero: the number of words, the checksum, the number of partitions,
+// one engine byte per partition, the length of the names, and the names.
 const (
 	parWord    = 4
 	parSum     = 4

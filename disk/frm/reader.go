@@ -2,7 +2,7 @@ package frm
 
 import "encoding/binary"
 
-// A reader takes bytes from a slice; beyond its end it fails once and gives zeros.
+// A reader consumes a byte slice. Reading past the end marks it as failed and returns zeros.
 type reader struct {
 	data   []byte
 	failed bool
@@ -19,7 +19,7 @@ func (r *reader) take(n int) []byte {
 	return b
 }
 
-// takeMax is how many zeros stand for missing bytes: the fixed-size fields are below it.
+// takeMax is the most zeros that are returned for missing bytes. All fixed-size fields are smaller.
 const takeMax = 1 << 16
 
 func (r *reader) u8() int  { return int(r.take(1)[0]) }
@@ -27,7 +27,7 @@ func (r *reader) u16() int { return int(binary.LittleEndian.Uint16(r.take(2))) }
 func (r *reader) u24() int { b := r.take(3); return int(b[0]) | int(b[1])<<8 | int(b[2])<<16 }
 func (r *reader) u32() int { return int(binary.LittleEndian.Uint32(r.take(4))) }
 
-// until takes what stands before a byte, and the byte.
+// until returns the bytes before the next end byte, and consumes that byte too.
 func (r *reader) until(end byte) []byte {
 	for i, b := range r.data {
 		if b == end {
@@ -40,7 +40,7 @@ func (r *reader) until(end byte) []byte {
 	return nil
 }
 
-// at is a reader of what follows an offset of data.
+// at returns a reader that starts at an offset of data.
 func at(data []byte, offset int) *reader {
 	if offset < 0 || offset > len(data) {
 		return &reader{failed: true}

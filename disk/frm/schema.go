@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// ParseSchema reads a db.opt: the default collation of a database; 0: it says none.
+// ParseSchema parses a db.opt file and returns the database's default collation, or 0 if it names none.
 func ParseSchema(data []byte) uint16 {
 	for line := range bytes.Lines(data) {
 		if name, ok := strings.CutPrefix(strings.TrimSpace(string(line)), "default-collation="); ok {

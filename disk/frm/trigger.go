@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// A Trigger is one of a table's, as its .TRG file has it.
+// A Trigger is an entry of a table's .TRG file.
 type Trigger struct {
 	Create  string // CREATE TRIGGER …, in the client's character set
-	SQLMode uint64 // that it is run in
+	SQLMode uint64 // the mode in which it runs
 	Definer string // user@host
 
 	ClientCharset, ConnectionCollation, SchemaCollation string
@@ -30,7 +30,7 @@ func ParseTriggers(data []byte) (triggers []Trigger, err error) {
 		if i < len(list) {
 			return list[i]
 		}
-		return "" // a server that is older does not write it
+		return "" // older servers do not write it
 	}
 	for i, text := range l.list("triggers") {
 		t := Trigger{Create: text, Definer: at(definers, i), ClientCharset: at(clients, i), ConnectionCollation: at(connections, i), SchemaCollation: at(schemas, i)}
@@ -90,7 +90,7 @@ func appendTriggerLines(dst []byte, triggers []Trigger) []byte {
 	return appendList(dst, "db_cl_names", column(func(t *Trigger) string { return t.SchemaCollation }))
 }
 
-// ParseTriggerTable reads a .TRN file, which is named for a trigger: the table that has it.
+// ParseTriggerTable parses a .TRN file, which is named after a trigger, and returns the trigger's table.
 func ParseTriggerTable(data []byte) (string, error) {
 	l, err := parseLines(data, "TRIGGERNAME")
 	return l.text("trigger_table"), err

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// A Union is the tables of a MERGE table, as its .MRG file has them.
+// A Union lists the tables of a MERGE table, as stored in its .MRG file.
 type Union struct {
 	Tables []string // names of files, or paths such as ./database/table
 	Insert string   // FIRST, LAST or ""
@@ -19,7 +19,7 @@ const insertMethod = "#INSERT_METHOD="
 // ParseUnion reads a .MRG file.
 func ParseUnion(data []byte) (u Union) {
 	for line := range strings.Lines(string(data)) {
-		line = strings.TrimRight(line, " \t\r\n") // people write it, too
+		line = strings.TrimRight(line, " \t\r\n") // the file may be edited by hand
 		if method, ok := strings.CutPrefix(line, insertMethod); ok {
 			u.Insert = method
 		} else if line != "" && line[0] != '#' {
@@ -60,7 +60,7 @@ func CheckUnion(data []byte) error {
 	return nil
 }
 
-// Options are what SHOW CREATE TABLE says of a MERGE table.
+// Options returns the options that SHOW CREATE TABLE prints for a MERGE table.
 func (u *Union) Options() string {
 	text := ""
 	if u.Insert != "" {

@@ -8,26 +8,26 @@ import (
 
 const viewMagic = "TYPE=VIEW"
 
-// A View is what the .frm file of a view has.
+// A View is the content of a view's .frm file.
 type View struct {
-	Query     string // as the server understood it: every name is whole; Text has it in UTF-8
+	Query     string // normalized, with fully qualified names; Text returns it in UTF-8
 	Source    string // as it was typed
-	Body      string // Query in UTF-8, with texts as they were typed
+	Body      string // Query in UTF-8, with string literals as they were typed
 	Updatable bool
-	Algorithm int // 0: the server chooses, 1: a temporary table, 2: merged
+	Algorithm int // 0: UNDEFINED, 1: TEMPTABLE, 2: MERGE
 	Definer   Account
-	Security  int    // 0: of who asks, 1 and 2: of who made it
+	Security  int    // 0: INVOKER, 1 and 2: DEFINER
 	Check     int    // WITH CHECK OPTION; 1: LOCAL, 2: CASCADED
-	Made      string // date and time
+	Made      string // creation date and time
 	Version   int    // of the file
 
 	ClientCharset, ConnectionCollation string
 }
 
-// An Account is who made a view or a trigger.
+// An Account is the definer of a view or trigger.
 type Account struct{ User, Host string }
 
-// String is the account as SQL has it.
+// String formats the account as in SQL.
 func (a Account) String() string {
 	return string(Identifier(append(Identifier(nil, a.User), '@'), a.Host))
 }
@@ -67,8 +67,8 @@ func AppendView(dst []byte, v *View) []byte {
 		v.Security, v.Check, v.Made, v.Version, escaper.Replace(v.Source), v.ClientCharset, v.ConnectionCollation, escaper.Replace(v.Body))
 }
 
-// AppendCreateView appends the text that SHOW CREATE VIEW has for a view, asked from
-// another database: all names are whole.
+// AppendCreateView appends a view's SHOW CREATE VIEW text with fully qualified names, as it is shown from another
+// database.
 func AppendCreateView(dst []byte, v *View, schema, name string) []byte {
 	algorithms := []string{"UNDEFINED", "TEMPTABLE", "MERGE"}
 	security := "DEFINER"
@@ -81,7 +81,7 @@ func AppendCreateView(dst []byte, v *View, schema, name string) []byte {
 	return append(dst, []string{"", " WITH LOCAL CHECK OPTION", " WITH CASCADED CHECK OPTION"}[v.Check%3]...)
 }
 
-// Uses says whether the view's query names a table or view.
+// Uses reports whether the view's query refers to a table or view.
 func (v *View) Uses(schema, name string) bool {
 	return strings.Contains(v.Query, string(Identifier(append(Identifier(nil, schema), '.'), name)))
 }

@@ -10,10 +10,10 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// viewParts are a query's names, and its texts with the character set that may stand before them.
+// viewParts matches a query's identifiers, and its string literals with their optional introducers.
 var viewParts = regexp.MustCompile("(?s)`(?:[^`]|``)*`|(_[a-z0-9]+)?'((?:[^'\\\\]|\\\\.)*)'")
 
-// How the server writes the characters of a view's texts, and back.
+// The escapes of a view's string literals, in both directions.
 var (
 	viewQuoter   = strings.NewReplacer("\\", `\\`, "'", `\'`, "\n", `\n`, "\r", `\r`, "\x00", `\0`, "\x1a", `\Z`)
 	viewUnquoter = strings.NewReplacer(`\\`, "\\", `\'`, "'", `\n`, "\n", `\r`, "\r", `\0`, "\x00", `\Z`, "\x1a")

@@ -12,10 +12,10 @@ import (
 )
 
 const (
-	blockSize     = 4096 // IO_SIZE: what parts of the file are rounded up to
+	blockSize     = 4096 // IO_SIZE, to which the file's sections are rounded up
 	keyPartsMax   = 16
 	nameBytesMax  = 64 * 3
-	formMax       = 65535 // its parts' lengths have 16 bits
+	formMax       = 65535 // the form's section lengths have 16 bits
 	formSpare     = 1000
 	fieldNameUsed = 0x8000
 	inlineComment = 180 // TABLE_COMMENT_INLINE_MAXLEN
@@ -24,7 +24,7 @@ const (
 	screenRows    = 22
 )
 
-// ErrTooMany: the definition does not fit a .frm.
+// ErrTooMany means that the definition does not fit in a .frm file.
 var ErrTooMany = errors.New("frm: too many columns, or their names, values and comments are too long")
 
 // RowBytesMax is the longest row that a .frm can describe, not counting the contents of BLOB and TEXT columns.
@@ -60,7 +60,7 @@ func Append(dst []byte, t *disk.Table) ([]byte, error) {
 		return dst, fmt.Errorf("frm: BUG: %s: keys of %d bytes, defaults of %d", t, len(keys), len(t.Defaults))
 	}
 	formAt := roundUp(blockSize + keyRoom + t.RowLength + len(extra))
-	formRoom := roundUp(int(binary.LittleEndian.Uint16(form)) + formSpare) // beyond 16 bits, too
+	formRoom := roundUp(int(binary.LittleEndian.Uint16(form)) + formSpare) // may exceed 16 bits
 	start := len(dst)
 	dst = appendHead(dst, t, keyRoom, len(keys), len(extra), formAt+formRoom)
 	dst = u32(append(dst, "//\x00"...), formAt)
@@ -153,10 +153,10 @@ func appendExtra(dst []byte, t *disk.Table) []byte {
 	return append(dst, t.FormatSection...)
 }
 
-// intervals are the different lists of ENUM's and SET's values, as the file has them.
+// intervals holds the distinct member lists of ENUM and SET columns, as the file stores them.
 type intervals struct {
 	lists [][][]byte
-	ids   []int // of each column; 0: none
+	ids   []int // each column's list; 0: none
 }
 
 func collectIntervals(t *disk.Table) (in intervals) {
@@ -193,7 +193,7 @@ func sameValues(a, b [][]byte) bool {
 	return true
 }
 
-// escapeValues is the other way of unescapeValues.
+// escapeValues is the inverse of unescapeValues.
 func escapeValues(c *disk.Column) [][]byte {
 	if info, _ := collation.Lookup(c.Collation); info.CharMin == 1 {
 		return c.Values
@@ -205,7 +205,7 @@ func escapeValues(c *disk.Column) [][]byte {
 	return escaped
 }
 
-// appendIntervals writes each list between separators that no value has.
+// append writes each list with a separator that occurs in none of its members.
 func (in *intervals) append(dst []byte) []byte {
 	for _, list := range in.lists {
 		separator := separatorOf(list)
@@ -230,10 +230,10 @@ func separatorOf(list [][]byte) byte {
 			return b
 		}
 	}
-	return namesEnd // no server takes such values
+	return namesEnd // MySQL rejects such values
 }
 
-// appendForm writes the columns, and before them the form's head and unireg's screens.
+// appendForm writes the form's header, unireg's screens and the columns.
 func appendForm(dst []byte, t *disk.Table) ([]byte, error) {
 	in := collectIntervals(t)
 	columns, places := appendScreens(nil, t, false)
@@ -289,7 +289,7 @@ func appendForm(dst []byte, t *disk.Table) ([]byte, error) {
 	return append(append(append(dst, head...), columns...), body...), nil
 }
 
-// A place is where unireg would show a column.
+// A place is a column's position on a unireg screen.
 type place struct{ row, column, width int }
 
 const (
@@ -297,7 +297,7 @@ const (
 	fieldsOnScreen = screenRows + 1 - screenFirst
 )
 
-// appendScreens writes what unireg, a program of 1979, would show; short: without names.
+// appendScreens writes the obsolete input screens of unireg, MySQL's predecessor. short omits the column names.
 func appendScreens(dst []byte, t *disk.Table, short bool) (_ []byte, places []place) {
 	row, start := screenRows, 0
 	end := func(shown int) {

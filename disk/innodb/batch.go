@@ -89,7 +89,7 @@ func (c *mvccScan) trimBatch() {
 	}
 }
 
-// Split ends a consistent read after about so many more leaves, and returns a scan of the rest.
+// Split ends a consistent read after approximately the given number of leaves, and returns a scan of the rest.
 func (c *mvccScan) Split(leaves int) (disk.Cursor, error) {
 	pages := c.pages
 	if c.done || c.failed != nil || c.lock != disk.LockNone || pages.done || pages.engine != nil || pages.salvage != nil {
@@ -124,7 +124,8 @@ func (c *cursor) sibling() *cursor {
 	return made
 }
 
-// keyAhead returns a key that is so many leaves after the cursor's, or nil if the index ends before. The latch is held.
+// keyAhead returns a key the given number of leaves after the cursor's, or nil if the index ends first. The latch is
+// held.
 func (c *cursor) keyAhead(leaves int) ([][]byte, error) {
 	last, key := page.Slot(c.page.Data, page.Slots(c.page.Data)-2), make([][]byte, c.keyFieldCount)
 	compact := page.Compact(c.page.Data)

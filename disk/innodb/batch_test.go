@@ -153,7 +153,7 @@ func (m tableModel) check(t *testing.T, id int, row *disk.Row) {
 	}
 }
 
-// TestKeyReaderDuringCommits: a row that nobody changes is found while commits split and free the leaves around it.
+// TestKeyReaderDuringCommits checks that an unchanged row is found while commits split and free the leaves around it.
 func TestKeyReaderDuringCommits(t *testing.T) {
 	g := newRig(t)
 	var readers sync.WaitGroup

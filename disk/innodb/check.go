@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
-// A Checker verifies the files of an Engine that nobody writes to.
+// A Checker verifies the files of an Engine that has no writers.
 type Checker struct {
 	engine   *Engine
 	progress func(bytes int64)
@@ -184,7 +184,7 @@ func (w *treeCheck) fail(no uint32, format string, args ...any) {
 // reach marks a page as part of a segment, and reports false if it was reached before.
 func (w *treeCheck) reach(no uint32, segment uint64) bool {
 	if int(no) >= len(w.pages.reached) || w.pages.reached[no] {
-		w.fail(no, "the page is reached twice, or lies beyond the file")
+		w.fail(no, "the page is reached twice, or is beyond the end of the file")
 		return false
 	}
 	w.pages.reached[no] = true

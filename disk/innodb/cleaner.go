@@ -59,7 +59,7 @@ func (c *cleaner) add(at tablespace.PageID, p dirtyPage, lsn uint64) {
 	c.pages[at] = p
 }
 
-// take moves the oldest pages to taken. A page that changes again joins the queue anew.
+// take moves the oldest pages to taken. A page that changes again rejoins the queue.
 func (c *cleaner) take(most int) {
 	c.mu.Lock()
 	n := min(len(c.queue), most)
@@ -81,7 +81,7 @@ func (s *store) dirtyMax() int {
 	return most
 }
 
-// isDirtierThan reports whether more than so many eighths of the redo log or of the dirty pages are used.
+// isDirtierThan reports whether the use of the redo log or of the dirty page limit exceeds the given number of eighths.
 func (s *store) isDirtierThan(eighths int64) bool {
 	used, _ := s.log.Backlog()
 	return 8*used > eighths*s.log.Usable() || 8*s.cleaner.pinned.Load() > eighths*int64(s.dirtyMax())

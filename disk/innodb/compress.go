@@ -134,7 +134,7 @@ func (w *mtr) packPage(at tablespace.PageID, d *tablespace.PageCopy) (err error)
 // packedFill is how much of a compressed page a build or an append fills.
 func packedFill(s *tablespace.Space) int { return s.Compressed * 15 / 16 }
 
-// splitToFit splits a page whose records need so many bytes when they are compressed.
+// splitToFit splits a page whose records compress to need bytes.
 func (w *mtr) splitToFit(t *btree, no uint32, p []byte, need int) error {
 	layout, level, least := t.fieldLayout, page.Level(p), 1
 	if level > 0 {

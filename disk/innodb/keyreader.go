@@ -7,10 +7,11 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
-// A KeyReader reads single rows by their clustered key, without a cursor, a latch or a pin. It belongs to one goroutine.
+// A KeyReader reads single rows by their clustered key, without a cursor, a latch or a pin. It belongs to one
+// goroutine.
 //
 // Unless a transaction has spilled to the table, its pages hold exactly the latest committed rows, which is what a new read
-// view sees. The reader then only has to make sure that no commit replaced pages while it descended the tree, which store.publishing tells.
+// view sees. The reader then only checks store.publishing, to make sure that no commit replaced pages during its descent.
 type KeyReader struct {
 	tree    btree
 	state   *tableState

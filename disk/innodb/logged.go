@@ -91,7 +91,7 @@ func (w *mtr) changeClustered(c *loggedChange, now *rowImage, keepsKeys bool) er
 	}
 	r := &w.undoRecord
 	*r = undo.Record{Type: undo.Insert, TableID: l.id, Key: c.key, Changed: r.Changed[:0], Indexed: r.Indexed[:0]}
-	if c.old != nil || at.found && !w.isSeenByAll(stored.trxID()) { // otherwise nobody needs the delete-marked record
+	if c.old != nil || at.found && !w.isSeenByAll(stored.trxID()) { // otherwise no transaction needs the delete-marked record
 		r.Type, r.KeepsKeys, r.Deleted, r.TrxID, r.Previous = undo.Reinsert, keepsKeys, stored.deleted, stored.trxID(), stored.pointer()
 		r.Key = stored.fields[:len(c.key)]
 	}

@@ -34,7 +34,7 @@ func (l *clusteredLookup) read(c *cursor) error {
 		return err
 	}
 	if row == nil {
-		return c.pageError(c.page.No, fmt.Errorf("%w: a record stands for a row that is not there", ErrCorruptIndex))
+		return c.pageError(c.page.No, fmt.Errorf("%w: an index record refers to a missing row", ErrCorruptIndex))
 	}
 	c.row.Values = row.Values
 	return nil

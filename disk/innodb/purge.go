@@ -112,7 +112,7 @@ type purge struct {
 	done   bool
 }
 
-// purge runs until nothing more can be purged, or until it is told to stop.
+// purge runs until nothing more can be purged, or until stops returns true.
 func (s *store) purge(stops func() bool) error {
 	p := purge{store: s, tables: map[uint64]*tableState{}}
 	for !p.done && !stops() {

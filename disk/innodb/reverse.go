@@ -131,8 +131,8 @@ func (c *reverseScan) RereadLocked() {}
 func (c *reverseScan) Bytes() int64 { return 0 }
 func (c *reverseScan) Close()       { c.done, c.rows = true, nil }
 
-// chunkStart returns the key that lies at most n records before the end of a range, on the last leaf that has records
-// of it. It returns nil if that reaches the start of the range.
+// chunkStart returns the key at most n records before the end of a range, on the last leaf that has records of the
+// range. It returns nil if that reaches the start of the range.
 func (r *openTable) chunkStart(s *disk.Scan, n int) ([][]byte, error) {
 	defer r.engine.latchShared()()
 	if r.indexes[s.Index] == nil {

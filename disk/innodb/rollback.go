@@ -122,7 +122,7 @@ func (r *rollback) slice(w *mtr) (publish func(), err error) {
 	}, err
 }
 
-// publish tells the transaction that left changes remain in the pages. The latch is held.
+// publish records in the transaction how many changes (left) remain in the pages. The latch is held.
 func (r *rollback) publish(left int, relock []rowName) {
 	t := r.trx
 	if t == nil || left < 0 {

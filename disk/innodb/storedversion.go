@@ -220,7 +220,7 @@ func (v *storedVersion) secondaryKeys() ([][][]byte, error) {
 	return keys, nil
 }
 
-// storedWriter implements mvcc's StoredWriter. A page that cannot be read locks nothing, since whoever wants the row
+// storedWriter implements mvcc's StoredWriter. A page that cannot be read locks nothing, since any access to the row
 // fails on the same page.
 func (l *tableState) storedWriter(order int, key [][]byte) uint64 {
 	o, v, row := l.indexStates[order], l.probe.bind(l, nil), key

@@ -11,7 +11,7 @@ const cursorBatchRows = 64
 
 // A cursor reads a snapshot of a tree in batches.
 type cursor struct {
-	nextBatch func(room []*record) []*record // the next ones
+	nextBatch func(room []*record) []*record // fetches the next batch
 	batch     []*record
 	at        int
 	row       disk.Row

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// RecordsInRange says where the keys at both ends stand, as a part of all, which 5.5 rounds.
+// RecordsInRange estimates the position of each bound as a fraction of the index, and rounds as MySQL 5.5 does.
 func (t *table) RecordsInRange(s *disk.Scan) int64 {
 	t.store.mu.RLock()
 	defer t.store.mu.RUnlock()
@@ -27,20 +27,20 @@ func (t *table) RecordsInRange(s *disk.Scan) int64 {
 	return max(to-from, 1)
 }
 
-// A sample is what the first keys of a tree have shown.
+// A sample holds statistics from the first keys of a tree.
 type sample struct {
-	changes uint64 // of the store, before
+	changes uint64 // the store's change count when it was taken
 	at      time.Time
-	alike   []float64 // by the number of first columns, less one
+	alike   []float64 // indexed by the number of leading columns, minus one
 }
 
 const (
 	sampledKeys = 4096
-	sampleAge   = 10 * time.Second // of a tree with more keys; a small one is counted after each change
+	sampleAge   = 10 * time.Second // for a large tree; a small one is recounted after each change
 )
 
-// RecordsPerKey is how many keys have the same values in the first columns: what 5.5 counts when it fills a table at once, and
-// with ANALYZE.
+// RecordsPerKey estimates how many keys share a value of the leading columns. MySQL 5.5 computes this during a bulk
+// load and in ANALYZE.
 func (t *table) RecordsPerKey(index, columns int) float64 {
 	t.store.mu.RLock()
 	defer t.store.mu.RUnlock()
@@ -56,7 +56,7 @@ func (t *table) RecordsPerKey(index, columns int) float64 {
 	return known.alike[min(columns, len(known.alike))-1]
 }
 
-// count looks at the first keys. NULL is unlike any other.
+// count samples the first keys. NULLs count as distinct values.
 func (t *tree) count() []float64 {
 	groups, keys := make([]int, len(t.key.Segments)), 0
 	var last []byte
@@ -84,7 +84,7 @@ func (t *tree) count() []float64 {
 	return alike
 }
 
-// walk calls each with the keys below a page in their order, until it returns false.
+// walk calls each for the keys of a subtree in order, until it returns false.
 func (t *tree) walk(offset int64, level int, each func(key []byte) bool) bool {
 	if offset < 0 || level == keyLevelsMax {
 		return false
@@ -101,7 +101,7 @@ func (t *tree) walk(offset int64, level int, each func(key []byte) bool) bool {
 	return true
 }
 
-// part is which part of a tree's keys comes before the first that before is false of.
+// part estimates the fraction of the tree's keys for which before is true.
 func (t *tree) part(before func(key []byte) bool) (part float64) {
 	width := 1.0
 	for offset, level := t.root(), 0; offset >= 0 && level < keyLevelsMax; level++ {

@@ -263,7 +263,7 @@ func TestDied(t *testing.T) {
 	}
 }
 
-// TestReaders reads while rows are inserted: nobody sees half a row.
+// TestReaders checks that readers never see a partial row during inserts.
 func TestReaders(t *testing.T) {
 	e, definition := newTable(t, t.TempDir())
 	var wait sync.WaitGroup

@@ -10,25 +10,25 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// A Check is what is in a table's files.
+// A Check describes the contents of a table's files.
 type Check struct {
 	Header    *Header
 	Rows      int64
-	Free      int64 // places of deleted rows
+	Free      int64 // blocks of deleted rows
 	FreeBytes int64
-	Parts     int64 // rows' further places: a row that grew lies in several
+	Parts     int64 // continuation blocks of rows that have grown
 	Keys      []KeyCheck
 }
 
-// A KeyCheck is one index's tree.
+// A KeyCheck describes the tree of one index.
 type KeyCheck struct {
 	Name              string
-	Keys, Pages, Used int64 // Used: bytes
+	Keys, Pages, Used int64 // Used is in bytes
 	Levels            int
-	Skipped           bool // it is no tree of ordered keys
+	Skipped           bool // the index is not a B-tree
 }
 
-// Check reads all of a table's files, and calls damaged with what is wrong.
+// Check reads all of a table's files, and calls damaged for each fault.
 func (e *Engine) Check(t *disk.Table, damaged func(error)) (*Check, error) {
 	all := &Engine{disk: e.disk, damaged: damaged}
 	opened, err := all.Open(t)
@@ -59,14 +59,14 @@ func (e *Engine) Check(t *disk.Table, damaged func(error)) (*Check, error) {
 	return c, nil
 }
 
-// keysFit reports whether each key is one of a table's indexes, and lies within its rows.
+// keysFit reports whether each key matches one of the table's indexes and is within the row.
 func (h *Header) keysFit(t *disk.Table) bool {
 	outside := func(s Segment) bool { return s.Start > h.Base.RowBytes || s.NullAt > h.Base.RowBytes }
 	return len(h.Keys) <= len(t.Indexes) && len(h.Keys) == len(h.State.Roots) &&
 		!slices.ContainsFunc(h.Keys, func(k Key) bool { return k.Algorithm <= 1 && slices.ContainsFunc(k.Segments, outside) })
 }
 
-// checkRows counts rows and places, and adds up checksums.
+// checkRows counts rows and blocks, and sums the rows' checksums.
 func (r *rows) checkRows(c *Check) error {
 	cursor := r.newCursor(&disk.Scan{}, windowScan)
 	h, sum := r.header, uint32(0)
@@ -110,7 +110,7 @@ func (r *rows) checkRows(c *Check) error {
 	return nil
 }
 
-// countPlaces counts what else is in a file of dynamic rows, up to what is damaged.
+// countPlaces counts the free and continuation blocks of a file of dynamic rows, up to the first damage.
 func (r *rows) countPlaces(c *Check) {
 	w := window{file: r.data, name: r.name, size: r.size, chunk: windowScan}
 	for at := int64(0); at < r.size; {
@@ -129,16 +129,16 @@ func (r *rows) countPlaces(c *Check) {
 	}
 }
 
-// A keyWalk goes through a whole tree.
+// A keyWalk traverses a whole tree.
 type keyWalk struct {
 	*KeyCheck
 	reader  keyReader
 	compare []comparer
-	ordered bool // compare has MySQL's order
+	ordered bool // compare is known to match MySQL's order
 	last    []byte
 	damaged func(error)
 	visit   func(key []byte, row int64)
-	pages   int64 // that the file has room for
+	pages   int64 // the most pages that the file can hold
 }
 
 func (r *rows) checkKey(i int, count int64, damaged func(error), visit func(key []byte, row int64)) KeyCheck {
@@ -194,7 +194,7 @@ func (w *keyWalk) walk(offset int64, level int) {
 	}
 }
 
-// before says whether a key belongs before the last one.
+// before reports whether a key sorts before the previous one.
 func (w *keyWalk) before(key []byte) bool {
 	last := w.last
 	for i := range w.reader.key.Segments {

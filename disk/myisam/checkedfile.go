@@ -14,7 +14,7 @@ const (
 	dataBlockBytes  = dio.BlockSize // what a window reads at least
 	indexBlockBytes = keyBlockUnit  // so that writing a key page needs no read
 	blocksMax       = 16 << 20      // of one file, whose checksums then take 64 MiB; later blocks have none
-	// unknownSum stands for a block without a checksum. It gets one when it is next read or written.
+	// unknownSum marks a block without a checksum. It gets one when it is next read or written.
 	unknownSum = 0
 )
 
@@ -32,7 +32,7 @@ type checkedFile struct {
 	name       string
 	blockBytes int64
 	start      int64                      // blocks before it are not checked
-	damaged    func(error)                // is told of a wrong block, which is then read anyway; nil: the read fails
+	damaged    func(error)                // receives the error of a wrong block, which is then read anyway; nil: the read fails
 	overwrite  func(from, to int64) error // if not nil, it is called before each write
 
 	mu sync.RWMutex // readers set unknown checksums atomically

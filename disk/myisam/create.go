@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// What a header is made of.
+// Sizes and flags of a header.
 const (
 	stateBytes      = 176
 	baseBytes       = 100
@@ -19,9 +19,9 @@ const (
 	segmentBytes    = 18
 	columnBytes     = 7
 	keyBlockMax     = 16384
-	dataPointer     = 6 // bytes of a row's place, unless MAX_ROWS says else
+	dataPointer     = 6 // size of a row pointer, unless MAX_ROWS changes it
 	indexPointerMin = 3
-	none            = math.MaxUint64 // of places
+	none            = math.MaxUint64 // a null pointer
 
 	optionPackKeys  = 2
 	optionDelayKeys = 64
@@ -34,7 +34,7 @@ const (
 	blobBytesMax    = math.MaxInt32
 )
 
-// A plan is what a new table's header says, as it is worked out.
+// A plan is the header of a new table while it is being computed.
 type plan struct {
 	t       *disk.Table
 	options uint16
@@ -42,20 +42,20 @@ type plan struct {
 	keys    []Key
 	parts   int
 
-	packed                 int // columns that may be left out
+	packed                 int // columns that a packed row may omit
 	blobs                  int
 	rowBytes, packedBytes  int
 	packedMin, packedMax   int
 	pointer                int
 	keyBlockMax, keyMax    int
 	maxRows, dataBytes     uint64
-	indexBytes             uint64 // an estimate of how long the index gets
+	indexBytes             uint64 // estimated size of the index file
 	autoKey                int
 	longVarchars, varchars int
 	statistics             []uint32
 }
 
-// newHeader is the .MYI of an empty table, whose definition was laid out.
+// newHeader returns the .MYI file of an empty table. frm.Layout must have been applied to t.
 func newHeader(t *disk.Table, next uint64) ([]byte, error) {
 	p := &plan{t: t}
 	p.planColumns()
@@ -68,7 +68,7 @@ func newHeader(t *disk.Table, next uint64) ([]byte, error) {
 	return p.write(next)
 }
 
-// planColumns lists how a row's bytes are packed, in their order.
+// planColumns lists the row's fields in order, each with its packing.
 func (p *plan) planColumns() {
 	var order []*disk.Column
 	for i := range p.t.Columns {
@@ -94,7 +94,7 @@ func (p *plan) planColumns() {
 	}
 }
 
-// leavesZeros says whether a dynamic row has nothing of a value that is zero.
+// leavesZeros reports whether a dynamic row omits zero values of the type.
 func leavesZeros(t disk.Type) bool {
 	switch t {
 	case disk.TypeOldDecimal, disk.TypeDecimal, disk.TypeTimestamp, disk.TypeTimestamp2, disk.TypeString, disk.TypeVarString, disk.TypeVarChar, disk.TypeEnum:
@@ -113,7 +113,7 @@ func (p *plan) packing(c *disk.Column) ColumnType {
 		return ColumnNormal
 	case leavesZeros(c.Type):
 		return ColumnZero
-	case c.Pack <= 3 || c.Zerofill() && !c.Type.IsString() || c.Type == disk.TypeTimestamp: // which the server takes for ZEROFILL
+	case c.Pack <= 3 || c.Zerofill() && !c.Type.IsString() || c.Type == disk.TypeTimestamp: // MySQL treats TIMESTAMP as ZEROFILL
 		return ColumnNormal
 	case c.Type == disk.TypeString || c.Type == disk.TypeVarString || c.Type == disk.TypeEnum:
 		return ColumnEndBlanks
@@ -121,7 +121,7 @@ func (p *plan) packing(c *disk.Column) ColumnType {
 	return ColumnFirstBlanks
 }
 
-// planRows adds up how long rows may be, as the server does.
+// planRows computes the minimum and maximum row lengths, as MySQL does.
 func (p *plan) planRows() {
 	for _, c := range p.columns {
 		p.rowBytes += c.Length
@@ -147,7 +147,7 @@ func (p *plan) planRows() {
 		case ColumnVarchar:
 			p.varchars += c.Length - 1
 			p.packedMin++
-			p.packedMax++ // also beyond the mark of long values
+			p.packedMax++ // even if it already equals blobBytesMax
 			if c.Length >= longVarchar {
 				p.longVarchars++
 				p.packedMax += 2
@@ -156,7 +156,7 @@ func (p *plan) planRows() {
 			p.packed++
 		}
 	}
-	if p.packed%8 == 1 { // one byte of bits for one column that is a byte long
+	if p.packed%8 == 1 { // a one-byte column is not worth a bitmap byte of its own
 		for i := len(p.columns) - 1; i >= 0; i-- {
 			if c := &p.columns[i]; c.Type == ColumnZero && c.Length == 1 {
 				c.Type = ColumnNormal
@@ -187,7 +187,7 @@ func (p *plan) grow(n int) {
 	}
 }
 
-// planPlaces decides how long the pointers to rows are.
+// planPlaces chooses the size of row pointers.
 func (p *plan) planPlaces() {
 	packBytes := (p.packed + 7) / 8
 	p.grow(p.rowBytes + packBytes)
@@ -213,11 +213,11 @@ func (p *plan) planPlaces() {
 	if dynamic {
 		p.packedBytes += p.longVarchars
 	} else {
-		p.packedBytes = max(p.packedBytes, p.pointer+1) // a free place has a pointer to the next
+		p.packedBytes = max(p.packedBytes, p.pointer+1) // a deleted row holds a pointer to the next one
 	}
 }
 
-// pointerFor is how many bytes count up to n; 0: nobody said how many there will be.
+// pointerFor returns the number of bytes needed to count up to n, or otherwise if n is 0 (unspecified).
 func pointerFor(n uint64, otherwise int) int {
 	if n == 0 {
 		return otherwise
@@ -228,7 +228,7 @@ func pointerFor(n uint64, otherwise int) int {
 	return bytesCount
 }
 
-// planKey works out one key.
+// planKey computes the layout of one key.
 func (p *plan) planKey(i int) error {
 	x := &p.t.Indexes[i]
 	if x.Flags&disk.IndexSpatial != 0 {
@@ -253,12 +253,13 @@ func (p *plan) planKey(i int) error {
 
 const (
 	keyRTree   = 2  // the algorithm of spatial keys
-	keyWords   = 4  // that of keys of words
-	boxBytes   = 32 // the least and the greatest x and y
+	keyWords   = 4  // the algorithm of FULLTEXT keys
+	boxBytes   = 32 // minimum and maximum of x and y
 	latin1Swap = 7  // the collation that the server writes for these numbers
 )
 
-// planSpatial works out a key of the boxes around shapes. Its first segment is the column, the others are the box.
+// planSpatial computes the layout of a spatial key. Its first segment is the column, and the others are the bounding
+// box.
 func (p *plan) planSpatial(x *disk.Index) {
 	c := &p.t.Columns[x.Parts[0].Column]
 	k := Key{Algorithm: keyRTree, Flags: disk.IndexSpatial, KeyBytes: p.pointer + boxBytes, BlockBytes: int(x.KeyBlockSize), Segments: []Segment{
@@ -271,10 +272,10 @@ func (p *plan) planSpatial(x *disk.Index) {
 	p.keys = append(p.keys, k)
 }
 
-// counts says whether key i is the one by which a column counts: the first that begins
-// with it, or else the first that has it.
+// counts reports whether key i is the AUTO_INCREMENT key of a column: the first key that begins with the column, or
+// else the first that contains it.
 func (p *plan) counts(i, column int) bool {
-	at := p.t.Columns[column].Offset // a BIT of few bits before it has the same: the server looks no closer
+	at := p.t.Columns[column].Offset // a preceding short BIT has the same offset, which MySQL ignores too
 	found := slices.IndexFunc(p.t.Indexes, func(x disk.Index) bool { return x.Ordered() && p.t.Columns[x.Parts[0].Column].Offset == at })
 	if found < 0 {
 		found = slices.IndexFunc(p.t.Indexes, func(x disk.Index) bool {
@@ -284,7 +285,7 @@ func (p *plan) counts(i, column int) bool {
 	return found == i
 }
 
-// segment is how a part of a key is stored.
+// segment returns the layout of a key part.
 func (p *plan) segment(k *Key, x *disk.Index, j int) Segment {
 	part := &x.Parts[j]
 	c := &p.t.Columns[part.Column]
@@ -330,7 +331,7 @@ func (p *plan) segment(k *Key, x *disk.Index, j int) Segment {
 	return s
 }
 
-// bitOf is where the odd bits of a BIT are in the row, or would be if it had any.
+// bitOf returns the row position of a BIT column's leftover bits, even if it has none.
 func (p *plan) bitOf(column int) (bit int) {
 	if p.t.Options&disk.OptionPackRecord == 0 {
 		bit = 1
@@ -347,10 +348,10 @@ func (p *plan) bitOf(column int) (bit int) {
 	return bit
 }
 
-// packedKeyMin is from where on a unique key is packed.
+// packedKeyMin is the length from which a unique key is packed.
 const packedKeyMin = 16
 
-// serverLength is how long the server takes a key for: with the marks of NULL, and lengths.
+// serverLength returns a key's length in the server's buffers, including NULL flags and length prefixes.
 func (p *plan) serverLength(x *disk.Index) (n int) {
 	for _, part := range x.Parts {
 		c := &p.t.Columns[part.Column]
@@ -370,7 +371,7 @@ const (
 	segmentOddBits = 1024
 )
 
-// segmentType is how a column is compared in keys.
+// segmentType returns the type by which a column is compared in keys.
 func segmentType(c *disk.Column) uint8 {
 	signed := func(number, unsigned uint8) uint8 {
 		if c.Unsigned() {
@@ -437,10 +438,10 @@ func segmentType(c *disk.Column) uint8 {
 	return segmentBinary
 }
 
-// varies says whether a segment's type is text with a length before it.
+// variesByType reports whether a segment type is a string with a length prefix.
 func variesByType(kind uint8) bool { return kind >= segmentVarText1 && kind <= segmentVarBinary2 }
 
-// finishKey works out how long keys get, and how large their pages are.
+// finishKey computes a key's length limits and page size.
 func (p *plan) finishKey(k *Key, x *disk.Index) {
 	first := &k.Segments[0]
 	length, skip, spare := 0, 0, 0
@@ -505,7 +506,7 @@ func (p *plan) finishKey(k *Key, x *disk.Index) {
 	p.placeKey(k, length+k.KeyBytes, skip, spare)
 }
 
-// placeKey decides how large a key's pages are: they hold four keys at least.
+// placeKey chooses a key's page size, so that a page holds at least four keys.
 func (p *plan) placeKey(k *Key, length, skip, spare int) {
 	block := keyBlockUnit
 	for block < min(k.BlockBytes, keyBlockMax) {
@@ -624,7 +625,7 @@ func (p *plan) writeKeys(b *builder) {
 	}
 }
 
-// What a key of words has for one: its bytes, and how much it weighs in its row.
+// Sizes in a FULLTEXT key, whose entries are a word and its weight in the row.
 const (
 	wordBytesMax    = 254 // HA_FT_MAXBYTELEN
 	wordBytesSorted = 31  // FT_MAX_WORD_LEN_FOR_SORT

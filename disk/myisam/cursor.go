@@ -7,21 +7,21 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// A cursor goes through the data file.
+// A cursor scans the data file.
 type cursor struct {
 	rows   *rows
 	window window
 	wanted []bool
 	offset int64
-	at     int64 // of the row that was returned last
+	at     int64 // offset of the row that was returned last
 	row    disk.Row
 	server []byte // a dynamic row, unpacked
-	packed []byte // one that lay in several places
+	packed []byte // a row gathered from several blocks
 	blobs  [][]byte
-	bits   []byte // 8 a column, for BIT
-	lost   int64  // up to here it could not be read
-	astray bool   // where a block begins is not known
-	ahead  window // at blocks that may follow
+	bits   []byte // 8 bytes per column, for BIT values
+	lost   int64  // end of the last unreadable range
+	astray bool   // the next block boundary is unknown
+	ahead  window // for looking ahead at possible blocks
 }
 
 // Next returns the next row that is not deleted.
@@ -49,7 +49,7 @@ func (c *cursor) Next() (*disk.Row, error) {
 			if row, err = c.dynamic(b, at); err == nil {
 				return row, nil
 			}
-		} else if c.offset = at + blockUnit; !errors.Is(err, ErrDamaged) { // where the next one could begin
+		} else if c.offset = at + blockUnit; !errors.Is(err, ErrDamaged) { // the next possible block boundary
 			c.offset = behindBlock(at)
 		}
 		if !c.passOver(err) {
@@ -59,27 +59,28 @@ func (c *cursor) Next() (*disk.Row, error) {
 	return nil, nil
 }
 
-// followed says whether another block begins where one ends: other bytes, too, may look like a head.
+// followed reports whether another block begins where b ends. That confirms b, because arbitrary bytes can look like a
+// block header.
 func (c *cursor) followed(b block, at int64) bool {
 	if b.end == c.window.size || (b.end-at)%blockUnit != 0 {
 		return b.end == c.window.size
 	}
-	if c.ahead.file == nil { // it reads little, and leaves the window where it is
+	if c.ahead.file == nil { // small reads that do not move the main window
 		c.ahead = window{file: c.window.file, name: c.window.name, size: c.window.size}
 	}
 	_, err := readBlock(&c.ahead, b.end)
 	return !errors.Is(err, ErrDamaged)
 }
 
-// behindBlock is where the disk's next block begins, when one cannot be read.
+// behindBlock returns the start of the next disk block, for skipping an unreadable one.
 func behindBlock(offset int64) int64 { return (offset/dio.BlockSize + 1) * dio.BlockSize }
 
-// passOver says whether to go on behind a place that cannot be read.
+// passOver reports whether the scan may skip an unreadable position and continue.
 func (c *cursor) passOver(err error) bool {
 	if c.rows.engine.damaged == nil {
 		return false
 	}
-	if c.offset > c.lost { // one report for places that follow each other
+	if c.offset > c.lost { // report consecutive faults only once
 		c.rows.engine.damaged(err)
 	}
 	c.lost = c.offset + blockUnit
@@ -101,7 +102,7 @@ func (c *cursor) dynamic(b block, at int64) (*disk.Row, error) {
 	return c.fill(c.server), nil
 }
 
-// nextPacked returns the row of a packed table that is next: none is deleted.
+// nextPacked returns the next row of a compressed table, which has no deleted rows.
 func (c *cursor) nextPacked() (*disk.Row, error) {
 	c.offset = max(c.offset, c.rows.packing.first)
 	for c.offset < c.window.size {
@@ -112,7 +113,7 @@ func (c *cursor) nextPacked() (*disk.Row, error) {
 			return row, nil
 		}
 		if c.offset == at {
-			c.offset = c.window.size // nothing says where the next one begins
+			c.offset = c.window.size // the start of the next row cannot be found
 		}
 		if !c.passOver(err) {
 			return nil, err
@@ -159,7 +160,7 @@ func (c *cursor) rowAt(offset int64) (*disk.Row, error) {
 	return c.dynamic(b, offset)
 }
 
-// nextFixed reads rows of one length; a deleted one begins with a zero.
+// nextFixed returns the next fixed-length row. A deleted row begins with a zero byte.
 func (c *cursor) nextFixed() (*disk.Row, error) {
 	n := int64(c.rows.header.Base.PackedBytes)
 	for c.offset+n <= c.window.size {
@@ -181,7 +182,7 @@ func (c *cursor) nextFixed() (*disk.Row, error) {
 	return nil, nil
 }
 
-// fill takes the columns out of a row.
+// fill extracts the columns from a row.
 func (c *cursor) fill(row []byte) *disk.Row {
 	t := c.rows.table
 	for i := range t.Columns {
@@ -200,8 +201,8 @@ func (c *cursor) fill(row []byte) *disk.Row {
 	return &c.row
 }
 
-// Bytes is how much of the data file is behind it.
+// Bytes returns how much of the data file has been read.
 func (c *cursor) Bytes() int64 { return c.offset }
 
-// Close ends it.
+// Close implements disk.Cursor.
 func (c *cursor) Close() {}

@@ -38,7 +38,7 @@ func (e *Engine) make(name string, data []byte) error {
 	return errors.Join(err, f.Sync(), f.Close())
 }
 
-// idle is an error while somebody has a table open.
+// idle returns an error if the table is open.
 func (e *Engine) idle(t *disk.Table) error {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -80,8 +80,8 @@ func (e *Engine) Rename(t, to *disk.Table) error {
 	return errors.Join(err, e.disk.SyncFolder(path.Dir(t.Path)), e.disk.SyncFolder(path.Dir(to.Path)))
 }
 
-// Truncate makes a table empty. It counts from 1 again. Until both files are new the old one's mark says that they may not
-// fit each other.
+// Truncate empties a table and resets its AUTO_INCREMENT counter. Until both files are replaced, the old index file is
+// marked as open, so that a crash leads to a repair.
 func (e *Engine) Truncate(t *disk.Table) error {
 	if err := e.idle(t); err != nil {
 		return err
@@ -106,7 +106,7 @@ func (e *Engine) Truncate(t *disk.Table) error {
 	return errors.Join(err, e.disk.SyncFolder(path.Dir(t.Path)))
 }
 
-// mark says in a table's index file that it is open and has no rows, so that the repair after a crash misses none.
+// mark marks a table's index file as open and empty, so that a repair after a crash expects no rows.
 func (e *Engine) mark(name string, h *Header) error {
 	f, err := e.disk.Open(name, 0)
 	if err != nil {

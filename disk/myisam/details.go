@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// Details are the next number, and the sizes of keys' pages.
+// Details returns the next AUTO_INCREMENT value and the key block sizes.
 func (r *rows) Details() (*disk.Details, error) {
 	state := &r.header.State
 	d := &disk.Details{IndexBytes: state.IndexBytes, FreeBytes: state.FreeBytes, BytesMax: 1<<(8*r.header.Base.PointerBytes) - 1}

@@ -1,25 +1,25 @@
 package myisam
 
-// A block is a part of a dynamic row, or a place that is free.
+// A block is a part of a dynamic row, or free space.
 type block struct {
 	deleted     bool
 	first, last bool
-	rowBytes    int   // of the whole row: in the first block
-	dataAt      int64 // where its data are
+	rowBytes    int   // length of the whole row; set only in its first block
+	dataAt      int64 // offset of the block's data
 	dataBytes   int
 	next        int64 // the row's next block
-	end         int64 // where the file's next block is
+	end         int64 // offset of the following block in the file
 }
 
 const (
-	blockHeadMax = 20 // bytes of the longest head, which is a free place's
-	blockUnit    = 4  // what blocks' offsets and lengths are multiples of
+	blockHeadMax = 20 // size of the longest header, which is that of a free block
+	blockUnit    = 4  // alignment of block offsets and lengths
 )
 
-// headBytesOf is how long the head of each kind of block is; 0: there is no such kind.
+// headBytesOf holds the header size of each kind of block; 0 marks an invalid kind.
 var headBytesOf = [14]int{20, 3, 4, 4, 5, 13, 15, 3, 4, 4, 5, 11, 12, 16}
 
-// readBlock reads the head of the block at an offset (_mi_get_block_info).
+// readBlock reads the header of the block at an offset (_mi_get_block_info).
 func readBlock(w *window, offset int64) (b block, err error) {
 	head, err := w.upTo(offset, blockHeadMax)
 	if err != nil {
@@ -62,8 +62,8 @@ func readBlock(w *window, offset int64) (b block, err error) {
 	return b, nil
 }
 
-// gather returns the packed row that begins with block b: as it lies in the window, or
-// from several blocks in scratch.
+// gather returns the packed row that begins with block b. A row in one block points into the window; one in several
+// blocks is assembled in scratch.
 func gather(w *window, b block, scratch *[]byte) ([]byte, error) {
 	if b.last {
 		return w.at(b.dataAt, b.dataBytes)
@@ -97,8 +97,8 @@ func gather(w *window, b block, scratch *[]byte) ([]byte, error) {
 	return row, nil
 }
 
-// unpack puts a packed row into row as the server holds it; long values stay where they
-// are, and are named in blobs by the column that they belong to. False: it does not fit.
+// unpack expands a packed row into the server's row format. BLOB values are not copied: blobs receives a slice of
+// packed for each such column. It returns false if the row is malformed.
 func (h *Header) unpack(row, packed []byte, blobs [][]byte) bool {
 	if len(packed) < h.Base.PackBytes {
 		return false
@@ -153,7 +153,7 @@ func (h *Header) unpack(row, packed []byte, blobs [][]byte) bool {
 	return !r.failed
 }
 
-const pointerBytes = 8 // of a long value, in the server's row
+const pointerBytes = 8 // size of a BLOB pointer in the server's row
 
 func blank(b []byte) {
 	for i := range b {
@@ -161,7 +161,7 @@ func blank(b []byte) {
 	}
 }
 
-// A packer takes the packed values one after the other.
+// A packer reads the values of a packed row in order.
 type packer struct {
 	from   []byte
 	failed bool
@@ -184,7 +184,7 @@ func (r *packer) byte() int {
 	return 0
 }
 
-// text is a value without its blanks.
+// text reads a value that is stored without its padding spaces.
 func (r *packer) text(room int) []byte {
 	n := r.byte()
 	if room > 255 && n&128 != 0 {

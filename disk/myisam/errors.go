@@ -7,28 +7,28 @@ import (
 )
 
 var (
-	// ErrFormat: the file does not begin as a .MYI does.
+	// ErrFormat means that the file lacks the header of a .MYI file.
 	ErrFormat = errors.New("not an index file of MyISAM")
-	// ErrDamaged: a file contradicts itself.
+	// ErrDamaged means that a file is inconsistent.
 	ErrDamaged = errors.New("the table is damaged")
-	// ErrNoIndex: the .MYI is not there.
+	// ErrNoIndex means that the .MYI file is missing.
 	ErrNoIndex = errors.New("the table's index file is missing")
-	// ErrShort: the data file has not all of the table.
-	ErrShort = errors.New("the file ends here, and the table does not: was it copied whole?")
-	// ErrChecksum: a row is not as it was written.
+	// ErrShort means that the data file is shorter than the table.
+	ErrShort = errors.New("the file is truncated; it may have been copied incompletely")
+	// ErrChecksum means that a row does not match its checksum.
 	ErrChecksum = errors.New("the row is damaged: its checksum is wrong")
 	// ErrMismatch means that a block has changed since its checksum was computed.
 	ErrMismatch = errors.New("the checksum is wrong; restore the table's files, or use REPAIR TABLE, which keeps the rows as they are now")
 	errHeader   = fmt.Errorf("in the header, %w", ErrMismatch)
-	// ErrOpen: the server that had the table was not stopped cleanly.
+	// ErrOpen means that the server that had the table open did not shut down cleanly.
 	ErrOpen = errors.New("the table was not closed properly")
-	// ErrRowsLost: a repair after a crash would drop rows.
+	// ErrRowsLost means that a repair after a crash would drop rows.
 	ErrRowsLost = errors.New("a repair would lose rows")
-	// ErrInUse: somebody has the table open.
+	// ErrInUse means that the table is open.
 	ErrInUse = errors.New("the table is in use")
 )
 
-// A PlaceError names the place that could not be read.
+// A PlaceError names the file and offset that could not be read.
 type PlaceError struct {
 	File   string
 	Offset int64

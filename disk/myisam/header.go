@@ -6,36 +6,36 @@ import (
 	"slices"
 )
 
-// A Header is how a .MYI begins: the table's state and the shape of its rows and keys.
+// A Header is the start of a .MYI file: the table's state and the layout of its rows and keys.
 type Header struct {
 	Options uint16
 	State   State
 	Base    Base
 	Keys    []Key
 	Columns []Column
-	Size    int // bytes of all this
+	Size    int // size of the header in bytes
 
-	raw    []byte // as it was parsed
-	baseAt int    // where the part begins that never changes
+	raw    []byte // the bytes that were parsed
+	baseAt int    // offset of the immutable part
 }
 
-// State is what changes with the rows.
+// State is the part of the header that changes with the rows.
 type State struct {
-	OpenCount     int // above 0: somebody has the table open, or had it when he died
+	OpenCount     int // above 0: the table is open, or was open when its server crashed
 	Changed       uint8
 	Records       int64
 	Deleted       int64
-	Places        int64 // rows' parts and free places; of fixed rows, all that there were
-	DeletedFirst  int64 // offset of the first free place in the .MYD; -1: none
+	Places        int64 // used and free blocks; with fixed-length rows, all row slots
+	DeletedFirst  int64 // offset of the first free block in the .MYD; -1: none
 	IndexBytes    int64
 	DataBytes     int64
-	FreeBytes     int64 // of the deleted ones
+	FreeBytes     int64 // size of the deleted rows
 	AutoIncrement uint64
 	Checksum      uint64
-	Roots         []int64 // one a key; -1: the tree is empty
-	FreePages     []int64 // one a size of page, 1024 bytes and so on; -1: none
-	KeyMap        uint64  // keys that are in use
-	PerKey        []int64 // rows with the same values in a key's first columns, one a part of each; 0: not counted
+	Roots         []int64 // one per key; -1: the tree is empty
+	FreePages     []int64 // free list for each page size, in steps of 1024 bytes; -1: empty
+	KeyMap        uint64  // bitmap of the enabled keys
+	PerKey        []int64 // for each key part, the rows per value of the key up to that part; 0: unknown
 
 	// MySQL writes its process ID and counters in place of these whenever it changes the table.
 	stamp       uint64 // ties the table to its checksums
@@ -52,20 +52,20 @@ func (s *State) appendStamp(dst []byte) []byte {
 
 func (s *State) keyMapAt() int { return rootsAt + 8*(len(s.Roots)+len(s.FreePages)) + 12 }
 
-// Base is what does not.
+// Base is the immutable part of the header.
 type Base struct {
 	KeyStart                       int64
 	RowBytes, PackedBytes          int
 	PackedMin, PackedMax, BlockMin int
 	PointerBytes, KeyPointerBytes  int
-	PackBytes                      int // bits that say which columns are left out
+	PackBytes                      int // size of the bitmap of omitted columns
 	Blobs                          int
 	KeyBlockMax                    int
 }
 
 // A Key is one index.
 type Key struct {
-	Algorithm      uint8 // 1: a B-tree, 2: an R-tree, 4: words
+	Algorithm      uint8 // 1: B-tree, 2: R-tree, 4: FULLTEXT
 	Flags          uint16
 	BlockBytes     int
 	KeyBytes       int
@@ -79,15 +79,15 @@ type Segment struct {
 	Collation uint16
 	Flags     uint16
 	Length    int
-	Start     int // in the row
+	Start     int // offset in the row
 	NullBit   uint8
 	BitStart  uint8
 	BitLength uint8
-	NullAt    int // also where BIT's odd bits are
-	blob      int // the header's column, of a long value
+	NullAt    int // also locates the leftover bits of a BIT
+	blob      int // for a BLOB, its index in Header.Columns
 }
 
-// A Column is how a row's bytes are packed, in their order.
+// A Column describes how one field of a row is packed. Columns are in row order.
 type Column struct {
 	Type    ColumnType
 	Length  int
@@ -100,9 +100,9 @@ type ColumnType uint16
 
 const (
 	ColumnNormal      ColumnType = iota
-	ColumnEndBlanks              // blanks at its end are left out
-	ColumnFirstBlanks            // at its beginning
-	ColumnZero                   // all of it is, if it is zero
+	ColumnEndBlanks              // trailing spaces are omitted
+	ColumnFirstBlanks            // leading spaces are omitted
+	ColumnZero                   // the value is omitted if it is zero
 	ColumnBlob
 	ColumnConstant
 	ColumnInterval
@@ -213,7 +213,7 @@ func parseKey(r *reader) Key {
 	return k
 }
 
-// A reader takes big-endian numbers; beyond the end it fails and gives zeros.
+// A reader reads big-endian numbers. Reading past the end marks it as failed and returns zeros.
 type reader struct {
 	data   []byte
 	at     int

@@ -1,28 +1,28 @@
 package myisam
 
 const (
-	keyBlockUnit  = 1024 // what pointers to pages count (MI_MIN_KEY_BLOCK_LENGTH)
+	keyBlockUnit  = 1024 // the unit of page pointers (MI_MIN_KEY_BLOCK_LENGTH)
 	keyLevelsMax  = 32
 	keyBinaryPack = 32 // a key's flags
 	keyVarLength  = 8
-	keyNode       = 0x8000 // of a page's first 2 bytes
+	keyNode       = 0x8000 // flag of a non-leaf page, in its first 2 bytes
 	longLength    = 255    // two bytes follow with the length
 )
 
 // A keyEntry is one key of a page.
 type keyEntry struct {
-	start, end int   // of its values in the page's text
+	start, end int   // range of its values in the page's text
 	row        int64 // offset of its row in the data file
-	child      int64 // the page with what follows it; 0: none
+	child      int64 // the page with the following keys; 0: none
 }
 
 // A keyPage is a page of an index, with its keys unpacked.
 type keyPage struct {
-	first   int64 // the page with what is before its keys
+	first   int64 // the child page before the first key
 	entries []keyEntry
 	text    []byte
 	at      int // the next key to be returned
-	bytes   int // in use
+	bytes   int // bytes in use
 }
 
 // A keyReader reads the pages of one index.
@@ -36,7 +36,7 @@ type keyReader struct {
 
 func (r *keyReader) fail(offset int64) error { return &PlaceError{r.window.name, offset, ErrDamaged} }
 
-// read reads a page into p, whose memory it uses again.
+// read reads a page into p, reusing its memory.
 func (r *keyReader) read(p *keyPage, offset int64) error {
 	head, err := r.window.at(offset, 2)
 	if err != nil {
@@ -92,8 +92,8 @@ func (r *keyReader) rowPointer(b []byte) int64 {
 	return n
 }
 
-// unpackKey puts the key that data begins with into cur, which holds the one before it:
-// its values, the row's pointer and, above the leaves, the child's (tail bytes).
+// unpackKey unpacks the first key of data into cur, which holds the previous key. A key's values are followed by tail
+// bytes: the row pointer and, in a non-leaf page, the child pointer.
 func (r *keyReader) unpackKey(data []byte, tail int) (rest []byte, ok bool) {
 	switch {
 	case r.key.Flags&keyBinaryPack != 0:
@@ -109,8 +109,8 @@ func (r *keyReader) unpackKey(data []byte, tail int) (rest []byte, ok bool) {
 	return data[n:], true
 }
 
-// unpackBinary: a key says how many bytes it shares with the one before it, pointers
-// included.
+// unpackBinary unpacks a key that begins with the number of bytes, including pointers, that it shares with the previous
+// key.
 func (r *keyReader) unpackBinary(data []byte, tail int) (rest []byte, ok bool) {
 	shared, data, ok := keyLength(data)
 	if !ok || shared > len(r.cur) {
@@ -138,7 +138,7 @@ func (r *keyReader) walk(key []byte) (end int, ok bool) {
 	return len(key) - len(rest), true
 }
 
-// take returns a segment's value, nil for NULL, and what follows it.
+// take returns a segment's value, or nil for NULL, and the rest of the key.
 func (s *Segment) take(key []byte) (value, rest []byte, ok bool) {
 	if s.Flags&segmentNullable != 0 {
 		if len(key) == 0 {
@@ -179,13 +179,13 @@ func appendKeyLength(dst []byte, n int) []byte {
 	return append(dst, longLength, byte(n>>8), byte(n))
 }
 
-// unpackPrefixed: the first segment may share its beginning with the key before it.
+// unpackPrefixed unpacks a key whose first segment may share a prefix with the previous key.
 func (r *keyReader) unpackPrefixed(data []byte, tail int) (rest []byte, ok bool) {
 	key := r.next[:0]
 	for i := range r.key.Segments {
 		s := &r.key.Segments[i]
 		if s.Flags&segmentPrefixed != 0 {
-			if i > 0 { // no server makes such keys
+			if i > 0 { // MySQL never creates such keys
 				return nil, false
 			}
 			if key, data, ok = r.unpackShared(s, r.cur, key, data); !ok {
@@ -207,7 +207,8 @@ func (r *keyReader) unpackPrefixed(data []byte, tail int) (rest []byte, ok bool)
 	return data[tail:], true
 }
 
-// unpackShared reads a first segment: its length, or how much it shares and what follows.
+// unpackShared reads a first segment, which is either a length and a value, or the length of the shared prefix and a
+// suffix.
 func (r *keyReader) unpackShared(s *Segment, before, key, data []byte) (_, rest []byte, ok bool) {
 	if len(data) < 2 {
 		return nil, nil, false
@@ -234,7 +235,7 @@ func (r *keyReader) unpackShared(s *Segment, before, key, data []byte) (_, rest 
 		return nil, nil, false
 	}
 	var more []byte
-	if n == 0 { // all of it
+	if n == 0 { // the whole segment is shared
 		n = len(old)
 	} else {
 		m := 0

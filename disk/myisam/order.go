@@ -17,7 +17,7 @@ const (
 	segmentLong
 	segmentFloat
 	segmentDouble
-	segmentNumber // digits, with blanks before them
+	segmentNumber // digits with leading spaces
 	segmentUshort
 	segmentUlong
 	segmentLongLong
@@ -42,12 +42,12 @@ const (
 	segmentSwapped     = 64
 )
 
-// varies says whether a value's length stands before it.
+// varies reports whether the segment's values have a length prefix.
 func (s *Segment) varies() bool {
 	return s.Flags&(segmentVarLength|segmentBlob|segmentSpacePacked) != 0
 }
 
-// A comparer orders two values of a segment that are not NULL, as they stand in keys.
+// A comparer orders two non-NULL values of a segment, in their key encoding.
 type comparer func(a, b []byte) int
 
 func (s *Segment) comparer() comparer {
@@ -83,7 +83,7 @@ func compare[T int64 | float64](a, b T) int {
 	return 0
 }
 
-// Numbers stand in keys with their highest byte first.
+// keyInt decodes a signed integer of a key, which is big-endian.
 func keyInt(b []byte) int64 {
 	unused := 64 - 8*len(b)
 	return int64(disk.FormIndex.Uint(b)<<unused) >> unused
@@ -95,7 +95,7 @@ func keyFloat(b []byte) float64 {
 
 func keyDouble(b []byte) float64 { return math.Float64frombits(disk.FormIndex.Uint(b)) }
 
-// toKey turns a row's value into what a key has for it.
+// toKey converts a row's value to its key encoding.
 func (s *Segment) toKey(value []byte, c *disk.Column) []byte {
 	if value == nil {
 		return nil

@@ -2,51 +2,51 @@ package myisam
 
 import "encoding/binary"
 
-// A table that myisampack has made small is only read. Its .MYD begins with 32 bytes, how
-// each column is packed, and trees of codes, which are shared by columns; then rows: their
-// length, that of their long values, if the table can have some, and a stream of bits.
+// A table compressed by myisampack is read-only. Its .MYD file begins with a 32-byte header, the packing of each
+// column, and Huffman trees, which columns may share. Each row then has its length, the length of its BLOB values if
+// the table has such columns, and a bit stream.
 const (
 	packedHead    = 32
-	packedPointer = 27       // how long pointers in keys are
-	packedMagic   = 0xfefe08 // and a version
-	packedHeadMax = 64 << 20 // no server writes more: trees, and columns' different values
+	packedPointer = 27       // offset of the size of row pointers in keys
+	packedMagic   = 0xfefe08 // followed by a version byte
+	packedHeadMax = 64 << 20 // limit for the trees and the columns' distinct values; myisampack writes less
 
-	packedSelected = 1 // a bit says whether blanks are left out
-	packedBlanks   = 2 // a bit says whether all of it is blank
+	packedSelected = 1 // a bit says whether spaces were removed
+	packedBlanks   = 2 // a bit says whether the value is all spaces
 	packedZeros    = 4 // the last bytes are always zero
 )
 
-// A packing is how a packed table's rows are coded.
+// A packing describes the encoding of a compressed table's rows.
 type packing struct {
 	version byte
-	first   int64 // where rows begin
+	first   int64 // offset of the first row
 	columns []packedColumn
 }
 
 type packedColumn struct {
 	kind   ColumnType
 	flags  uint64
-	bits   uint // of a length; or how many bytes are always zero
+	bits   uint // bits of a length, or the number of bytes that are always zero
 	length int  // in the server's row
 	codes  *codes
 }
 
-// codes is a tree: a bit leads to one of two neighbours, which are a byte's value, or how
-// far the next two are. quick has the same of codes up to 8 bits: their length, the byte.
+// codes is a Huffman tree. Each bit selects one of two adjacent nodes, which holds a byte value or the distance to the
+// next pair. quick is a lookup table with the length and byte of each code of up to 8 bits.
 type codes struct {
 	nodes  []uint16
 	quick  [256]uint16
-	values []byte // of a column that has few different values: all of them
+	values []byte // all values of a column that has few distinct ones
 }
 
 const codeLeaf = 0x8000
 
-// A bitReader takes bits from the highest on.
+// A bitReader reads bits, the most significant first.
 type bitReader struct {
 	rest   []byte
 	cached uint64 // its lowest count bits are next
 	count  uint
-	beyond uint // bits of them that are not in the data
+	beyond uint // cached bits that are past the end of the data
 }
 
 func (r *bitReader) fill() {
@@ -73,19 +73,19 @@ func (r *bitReader) take(n uint) uint64 {
 
 func (r *bitReader) bit() bool { return r.take(1) != 0 }
 
-// failed says whether more was taken than there is.
+// failed reports whether the reader has read past the end.
 func (r *bitReader) failed() bool { return r.beyond > r.count }
 
-// align drops what is left of a byte, and returns the bytes that follow.
+// align skips the rest of the current byte, and returns the following bytes.
 func (r *bitReader) align() []byte {
 	r.count &^= 7
 	return r.rest
 }
 
-// left is how many bits there are still.
+// left returns the number of unread bits.
 func (r *bitReader) left() int { return 8*len(r.rest) + int(r.count) - int(r.beyond) }
 
-// bytes takes whole bytes; it is aligned.
+// bytes reads n whole bytes. The reader must be aligned.
 func (r *bitReader) bytes(n int) []byte {
 	if r.failed() || n > r.left()/8 {
 		r.beyond, r.count = r.count+1, 0
@@ -98,7 +98,7 @@ func (r *bitReader) bytes(n int) []byte {
 	return b
 }
 
-// parsePacking reads the beginning of a packed .MYD; columns are those of the .MYI.
+// parsePacking parses the header of a compressed .MYD file. columns are those of the .MYI file.
 func parsePacking(data []byte, columns []Column) (p *packing, ok bool) {
 	if len(data) < packedHead {
 		return nil, false
@@ -139,7 +139,7 @@ func parsePacking(data []byte, columns []Column) (p *packing, ok bool) {
 	return p, !r.failed()
 }
 
-// check says whether a column has what its way of packing needs.
+// check reports whether a column has the data that its packing needs.
 func (c *packedColumn) check() bool {
 	switch c.kind {
 	case ColumnZeros, ColumnCheck:
@@ -176,7 +176,7 @@ func (t *codes) parse(r *bitReader) bool {
 	for i := range t.nodes {
 		if r.bit() {
 			step := int(r.take(stepBits))
-			if step == 0 || i+step+1 >= len(t.nodes) { // it only leads on, so that none goes in circles
+			if step == 0 || i+step+1 >= len(t.nodes) { // steps lead only forward, so there are no cycles
 				return false
 			}
 			t.nodes[i] = uint16(step)
@@ -213,7 +213,7 @@ func (t *codes) makeQuick() {
 	}
 }
 
-// value is the next one of a tree.
+// value decodes the next value with the tree.
 func (t *codes) value(r *bitReader) int {
 	at := 0
 	for {
@@ -227,7 +227,7 @@ func (t *codes) value(r *bitReader) int {
 	}
 }
 
-// decode fills to.
+// decode fills to with decoded bytes.
 func (t *codes) decode(r *bitReader, to []byte) {
 	for i := range to {
 		if r.count < 8 {
@@ -242,8 +242,8 @@ func (t *codes) decode(r *bitReader, to []byte) {
 	}
 }
 
-// unpack puts a packed row into row as the server holds it; long values get memory of
-// their own from long. False: it does not fit.
+// unpack expands a compressed row into the server's row format. BLOB values are allocated from long. It returns false
+// if the row is malformed.
 func (p *packing) unpack(row, packed []byte, blobs [][]byte, long *[]byte) bool {
 	r := &bitReader{rest: packed}
 	memory := (*long)[:0]
@@ -260,7 +260,7 @@ func (p *packing) unpack(row, packed []byte, blobs [][]byte, long *[]byte) bool 
 			clear(to)
 			if !r.bit() {
 				n := int(r.take(c.bits))
-				if n > r.left() { // a byte takes a bit at least
+				if n > r.left() { // each byte takes at least one bit
 					return false
 				}
 				start := len(memory)
@@ -354,7 +354,7 @@ func (c *packedColumn) unpackBlanks(r *bitReader, to []byte) bool {
 	return true
 }
 
-// packedRow returns the bits of the row at an offset, and where the next one is.
+// packedRow returns the bits of the row at an offset, and the offset of the next row.
 func (p *packing) packedRow(w *window, offset int64, long bool) (packed []byte, next int64, err error) {
 	head, err := w.upTo(offset, 10)
 	if err != nil {
@@ -372,7 +372,7 @@ func (p *packing) packedRow(w *window, offset int64, long bool) (packed []byte, 
 	return packed, start + int64(n), err
 }
 
-// length reads 1 to 5 bytes at a place; behind them the next is, or -1.
+// length reads a length of 1 to 5 bytes at an offset. next is the offset after it, or -1 if b is too short.
 func (p *packing) length(b []byte, at int) (n, next int) {
 	if at < 0 || at >= len(b) {
 		return 0, -1

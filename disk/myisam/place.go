@@ -6,16 +6,15 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// Where rows are put. A free place of fixed rows begins with a zero and the number of the
-// next one. Those of dynamic rows are blocks that know their neighbours in the list; they
-// are cut, and never joined, so that what was a block's beginning once remains one, and
-// scans that go on find it.
+// This file allocates space for rows. A deleted fixed-length row begins with a zero byte and the number of the next
+// one. Free blocks of dynamic rows form a doubly linked list. They are split but never merged, so a block boundary
+// stays one, and running scans remain valid.
 
 const (
 	blockMax     = 1<<24 - blockUnit
-	blockLong    = 65520 // from here on lengths have 3 bytes
-	blockSpare   = 13    // bytes that a row has to grow when the rest of its place becomes free
-	blockFreeMin = 32    // only a rest of this size does
+	blockLong    = 65520 // from this size on, lengths have 3 bytes
+	blockSpare   = 13    // room for growth that a row keeps when the rest of its block is freed
+	blockFreeMin = 32    // a smaller rest is not freed
 )
 
 // A place is a block of a dynamic table's file.
@@ -26,7 +25,7 @@ type place struct {
 
 func (s *store) fixed() bool { return s.header.Options&optionPacked == 0 }
 
-// addRow writes a new row, and returns where it is.
+// addRow writes a new row and returns its offset.
 func (s *store) addRow(r *record) (offset int64, err error) {
 	if !s.fixed() {
 		s.packed = s.header.pack(s.packed[:0], r)
@@ -64,7 +63,7 @@ func (s *store) writeFixed(r *record, offset int64) error {
 	return err
 }
 
-// appendPointer appends a row's place as keys have it; below 0: none.
+// appendPointer appends a row pointer in its key encoding. A negative offset is the null pointer.
 func (s *store) appendPointer(dst []byte, offset int64) []byte {
 	b := builder(dst)
 	if offset >= 0 && s.fixed() {
@@ -74,7 +73,7 @@ func (s *store) appendPointer(dst []byte, offset int64) []byte {
 	return b
 }
 
-// rowAt is the other way.
+// rowAt is the inverse of appendPointer.
 func (s *store) rowAt(pointer []byte) int64 {
 	n := uint64(0)
 	for _, b := range pointer {
@@ -89,7 +88,7 @@ func (s *store) rowAt(pointer []byte) int64 {
 	return int64(n)
 }
 
-// changeRow writes a row in the place of another, which keeps its offset.
+// changeRow overwrites a row, which keeps its offset.
 func (s *store) changeRow(r *record, offset int64) error {
 	if s.fixed() {
 		return s.writeFixed(r, offset)
@@ -104,7 +103,7 @@ func (s *store) changeRow(r *record, offset int64) error {
 		return err
 	}
 	need := len(s.packed) + 3 + long(len(s.packed))
-	if need > first.bytes && first.offset+int64(first.bytes) == s.header.State.DataBytes && need <= blockMax { // the file's last
+	if need > first.bytes && first.offset+int64(first.bytes) == s.header.State.DataBytes && need <= blockMax { // the last block of the file
 		grown := (need + blockUnit - 1) / blockUnit * blockUnit
 		s.header.State.DataBytes += int64(grown - first.bytes)
 		first.bytes = grown
@@ -120,7 +119,7 @@ func (s *store) changeRow(r *record, offset int64) error {
 	return s.writeParts(places, s.packed)
 }
 
-// removeRow frees a row's place.
+// removeRow frees a row's space.
 func (s *store) removeRow(offset int64) error {
 	if !s.fixed() {
 		places, err := s.parts(offset)
@@ -138,7 +137,7 @@ func (s *store) removeRow(offset int64) error {
 	return err
 }
 
-// parts are the blocks of a dynamic row.
+// parts returns the blocks of a dynamic row.
 func (s *store) parts(offset int64) (places []place, err error) {
 	w := window{file: s.data, name: s.path + ".MYD", size: s.header.State.DataBytes, chunk: 64}
 	for first := true; ; first = false {
@@ -157,8 +156,9 @@ func (s *store) parts(offset int64) (places []place, err error) {
 	}
 }
 
-// take finds room for so many bytes of a row: in free places, the one that was freed last first, whatever their size, and then
-// at the file's end. Rows that are read without an order come as from the original then. first: the row begins there.
+// take allocates blocks for n bytes of a row. It uses free blocks of any size, the most recently freed first, and then
+// the end of the file. Unordered scans therefore return rows in MySQL's order. first means that the row begins in these
+// blocks.
 func (s *store) take(n int, first bool) (places []place, err error) {
 	h := &s.header.State
 	w := window{file: s.data, name: s.path + ".MYD", size: h.DataBytes, chunk: 64}
@@ -199,7 +199,7 @@ func (s *store) take(n int, first bool) (places []place, err error) {
 	return places, nil
 }
 
-// unlink takes the first of the free places out of their list.
+// unlink removes the first block from the free list.
 func (s *store) unlink(p place, next int64) error {
 	h := &s.header.State
 	h.Deleted--
@@ -215,7 +215,7 @@ func (s *store) link(at, to int64) error {
 	return err
 }
 
-// free puts places into the list of free ones.
+// free adds blocks to the free list.
 func (s *store) free(places []place) error {
 	h := &s.header.State
 	for _, p := range places {
@@ -237,7 +237,7 @@ func (s *store) free(places []place) error {
 	return nil
 }
 
-// long is 1 if a length has a byte more.
+// long returns 1 if the length n needs an extra byte, and 0 otherwise.
 func long(n int) int {
 	if n >= blockLong-3 {
 		return 1
@@ -245,7 +245,7 @@ func long(n int) int {
 	return 0
 }
 
-// headOf is how long the head of a part is that goes on elsewhere, at most.
+// headOf returns the maximum header size of a block that has a continuation.
 func headOf(first bool) int {
 	if first {
 		return 16
@@ -253,7 +253,7 @@ func headOf(first bool) int {
 	return 12
 }
 
-// writeParts writes a packed row into its places.
+// writeParts writes a packed row into its blocks.
 func (s *store) writeParts(places []place, row []byte) error {
 	total := len(row)
 	for i, p := range places {
@@ -287,7 +287,7 @@ func (s *store) writeParts(places []place, row []byte) error {
 	return nil
 }
 
-// writeLast writes a whole row, or its last part. A large rest of the place is free again.
+// writeLast writes a whole row, or its last part. If much of the block remains unused, that space is freed.
 func (s *store) writeLast(p place, row []byte, first bool) error {
 	kind, wide := 1, 0
 	if !first {

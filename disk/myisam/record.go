@@ -9,14 +9,14 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// A record is a row as it is changed: as the server holds it, with its long values beside.
+// A record is a row being written, in the server's row format, with its BLOB values stored separately.
 type record struct {
 	row    []byte
-	blobs  [][]byte // one a column of the header; nil: none, or an empty one
-	number uint64   // of the column by which the table counts
+	blobs  [][]byte // one per header column; nil: not a BLOB, or empty
+	number uint64   // the AUTO_INCREMENT value
 }
 
-// record makes a row of values.
+// record builds a record from values.
 func (t *table) record(values [][]byte) *record {
 	r := &record{row: slices.Clone(t.table.Defaults[:t.table.RowLength]), blobs: make([][]byte, len(t.header.Columns))}
 	for i := range t.table.Columns {
@@ -34,7 +34,7 @@ func (t *table) record(values [][]byte) *record {
 	return r
 }
 
-// recordAt reads a row that is to be changed. It is good until the cursor's next call.
+// recordAt reads a row that is to be changed. The record is valid until the cursor's next call.
 func (c *cursor) recordAt(offset int64) (*record, error) {
 	if _, err := c.rowAt(offset); err != nil {
 		return nil, err
@@ -46,7 +46,7 @@ func (c *cursor) recordAt(offset int64) (*record, error) {
 	return &record{row: row, blobs: c.blobs}, err
 }
 
-// fillUp makes a CHAR as long as its column, with blanks; a BINARY with zeros.
+// fillUp pads a CHAR with spaces, or a BINARY with zeros, to the column's length.
 func fillUp(c *disk.Column, value []byte) []byte {
 	if c.Type != disk.TypeString && c.Type != disk.TypeVarString || value == nil || len(value) >= c.Length {
 		return value
@@ -103,7 +103,7 @@ func (h *Header) pack(dst []byte, r *record) []byte {
 	return dst
 }
 
-// appendText appends a value without its blanks, if that is shorter.
+// appendText appends a value without its padding spaces, if that is shorter.
 func appendText(dst, value, text []byte) (_ []byte, left bool) {
 	n := len(text)
 	long := len(value) > 255 && n > 127
@@ -130,7 +130,7 @@ func appendVarchar(dst, value []byte) []byte {
 	return append(appendKeyLength(dst, n), value[2:2+n]...)
 }
 
-// appendKey appends a row's key, without the row's place.
+// appendKey appends a row's key, without the row pointer.
 func (k *Key) appendKey(dst []byte, r *record) []byte {
 	for i := range k.Segments {
 		s := &k.Segments[i]
@@ -181,12 +181,12 @@ func (s *Segment) append(dst []byte, r *record) []byte {
 	return append(appendKeyLength(dst, len(value)), value...)
 }
 
-// text says whether a segment's values are characters.
+// text reports whether a segment's values are character strings.
 func (s *Segment) text() bool {
 	return s.Type == segmentText || s.Type == segmentVarText1 || s.Type == segmentVarText2
 }
 
-// trimBlanks takes the blanks off the end of a text, of as many bytes as they have.
+// trimBlanks removes a string's trailing spaces, which may have several bytes each.
 func trimBlanks(s *Segment, value []byte) []byte {
 	for blank := s.blank(); bytes.HasSuffix(value, blank); {
 		value = value[:len(value)-len(blank)]
@@ -194,7 +194,7 @@ func trimBlanks(s *Segment, value []byte) []byte {
 	return value
 }
 
-// blank is the character with which values are filled up.
+// blank returns the padding character.
 func (s *Segment) blank() []byte {
 	if s.text() {
 		return collation.CharsetOf(s.Collation).Blank()
@@ -202,7 +202,7 @@ func (s *Segment) blank() []byte {
 	return []byte{' '}
 }
 
-// cut makes a value as long as the segment may be, in whole characters.
+// cut truncates a value to the segment's length, at a character boundary.
 func (s *Segment) cut(value []byte) []byte {
 	if !s.text() {
 		return value[:min(len(value), s.Length)]
@@ -214,7 +214,7 @@ func (s *Segment) appendBits(dst, row []byte) []byte {
 	n := s.Length
 	if s.BitLength > 0 {
 		at := s.NullAt
-		if s.NullBit == 0x80 { // which is the byte's last one
+		if s.NullBit == 0x80 { // the NULL bit is the last of its byte
 			at++
 		}
 		bits := int(row[at])
@@ -227,7 +227,7 @@ func (s *Segment) appendBits(dst, row []byte) []byte {
 	return append(dst, row[s.Start:s.Start+n]...)
 }
 
-// appendNumber appends a number with its highest byte first. What is no number is zero.
+// appendNumber appends a number in big-endian order. NaN is stored as zero.
 func (s *Segment) appendNumber(dst, value []byte) []byte {
 	switch s.Type {
 	case segmentFloat:

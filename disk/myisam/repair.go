@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// RepairSuffix follows a table's name in the names of the files that are to replace its own.
+// RepairSuffix is appended to a table's name to name its replacement files.
 const RepairSuffix = "#repaired"
 
 // NeedsRecovery reports whether Open would first read a whole table, because it was not closed properly or lacks keys.
@@ -36,11 +36,11 @@ func (h *Header) disabledKeys() (keys uint64) {
 	return keys &^ h.State.KeyMap
 }
 
-// unclean says whether a table was in use when its server died, or is known to be damaged.
+// unclean reports whether a table was open when its server crashed, or is marked as damaged.
 func (h *Header) unclean() bool { return h.State.OpenCount > 0 || h.State.Changed&stateCrashed != 0 }
 
-// settle looks at a table that was not closed properly, before it is changed. If its files
-// fit each other it goes on with them, else it makes them anew from the rows that are there.
+// settle checks a table that was not closed properly, before it is changed. If its files are consistent they are kept;
+// otherwise they are rebuilt from the readable rows.
 func (e *Engine) settle(t *disk.Table) (*Header, error) {
 	e.settling.Lock()
 	defer e.settling.Unlock()
@@ -108,7 +108,7 @@ func (e *Engine) repair(t *disk.Table, expected *State) error {
 	return err
 }
 
-// Rebuild makes a table's files anew without its .MYI, which may be missing, and says how many rows there are.
+// Rebuild recreates a table's files without using its .MYI file, which may be missing, and returns the number of rows.
 func (e *Engine) Rebuild(t *disk.Table) (rows int64, err error) {
 	if err = e.idle(t); err != nil {
 		return 0, err
@@ -125,8 +125,8 @@ func (e *Engine) Rebuild(t *disk.Table) (rows int64, err error) {
 	return e.exchange(source, &copied, func(int64) bool { return true })
 }
 
-// exchange fills new files with a table's rows, and puts them in the place of its own: first the data, so that an end
-// between the two is seen.
+// exchange copies a table's rows into new files, which then replace the old ones. The data file is replaced first, so
+// that a crash between the two renames can be detected.
 func (e *Engine) exchange(source disk.OpenTable, copied *disk.Table, enough func(rows int64) bool) (count int64, err error) {
 	if count, err = e.copyRows(source, copied); err == nil && !enough(count) {
 		err = ErrRowsLost
@@ -207,7 +207,7 @@ func (e *Engine) copyTable(from, to *disk.Table, want int64) error {
 	return err
 }
 
-// emptyLike makes the files of an empty table with another's header.
+// emptyLike creates the files of an empty table with another table's header.
 func (e *Engine) emptyLike(index string, copied *disk.Table) error {
 	h, err := ReadHeader(e.disk, index)
 	if err != nil {
@@ -237,7 +237,7 @@ func (e *Engine) emptyLike(index string, copied *disk.Table) error {
 	return err
 }
 
-// copyRows inserts all rows that can be read, and closes their table. One whose unique key another has is left out.
+// copyRows inserts all readable rows and closes the source table. It skips rows with a duplicate unique key.
 func (e *Engine) copyRows(source disk.OpenTable, to *disk.Table) (rows int64, err error) {
 	defer source.Close()
 	target, err := e.Open(to)
@@ -261,7 +261,7 @@ func (e *Engine) copyRows(source disk.OpenTable, to *disk.Table) (rows int64, er
 	}
 }
 
-// appendState appends what of the header changes with the rows.
+// appendState appends the part of the header that changes with the rows.
 func (s *State) appendState(dst []byte) []byte {
 	b := builder(dst)
 	b.u(2, uint64(s.OpenCount))

@@ -17,19 +17,19 @@ type Engine struct {
 	forceRepair bool
 	unchecked   bool
 	disk        dio.FS
-	damaged     func(error) // what is passed over; nil: nothing is
+	damaged     func(error) // receives the errors of skipped data; nil: nothing is skipped
 	write       bool
 
 	settling sync.Mutex // one table at a time is repaired
 
 	mu     sync.Mutex
-	stores map[string]*store // by path, of tables that are open to be changed
+	stores map[string]*store // the tables that are open for writing, by path
 }
 
 // Options of an Engine.
 type Options struct {
-	// Damaged is told of what cannot be read, and the rest is read, also of tables that
-	// were not closed properly. nil: what is damaged is an error.
+	// Damaged receives the error for each unreadable part, and reading continues, even in a table that was not closed
+	// properly. If it is nil, damage is an error.
 	Damaged func(error)
 	// Write lets tables be changed.
 	Write bool
@@ -52,11 +52,11 @@ type rows struct {
 	data      dio.File
 	name      string // of the data file
 	size      int64
-	index     dio.File // nil: it is not there
+	index     dio.File // nil: the file is missing
 	indexSize int64
 	guard     *guard   // nil: the table has no checksums, or its store has them
-	packing   *packing // of a table that myisampack has packed; nil: it has not
-	blobs     []int    // of each column the header's column that has its long values; -1: none
+	packing   *packing // nil unless myisampack has compressed the table
+	blobs     []int    // for each BLOB column, its index in the header's columns; -1: not a BLOB
 }
 
 // ReadHeader reads the header of a .MYI.
@@ -78,7 +78,7 @@ func ReadHeader(folder dio.FS, name string) (*Header, error) {
 	return h, nil
 }
 
-// headerMax is a header's length, which has 16 bits.
+// headerMax limits a header's length, which is stored in 16 bits.
 const headerMax = 1 << 16
 
 // Open opens a table.
@@ -123,7 +123,7 @@ func (e *Engine) Open(t *disk.Table) (disk.OpenTable, error) {
 	if err = r.openFiles(saved); err != nil {
 		return nil, err
 	}
-	if e.damaged == nil || r.header.Options&optionCompress != 0 { // which has zeros at its end
+	if e.damaged == nil || r.header.Options&optionCompress != 0 { // a compressed file ends with zeros
 		r.size = min(r.size, r.header.State.DataBytes)
 	}
 	if r.header.Options&optionCompress != 0 {
@@ -141,7 +141,7 @@ func (r *rows) openFiles(saved *sumFile) (err error) {
 	if r.data, r.size, err = e.open(r.name, dio.ReadOnly|dio.Direct); err != nil {
 		return err
 	}
-	// Through the page cache: it is read in small pieces, some of them often.
+	// The index is read through the page cache, because the reads are small and often repeated.
 	if r.index, r.indexSize, err = e.open(path+".MYI", dio.ReadOnly); err != nil {
 		r.data.Close()
 		return err
@@ -156,8 +156,7 @@ func (r *rows) openFiles(saved *sumFile) (err error) {
 	return nil
 }
 
-// withoutIndex opens a table of which only the rows are left: where they have their columns
-// follows from its definition.
+// withoutIndex opens a table whose .MYI file is missing. The row layout is derived from the definition.
 func withoutIndex(e *Engine, t *disk.Table) (disk.OpenTable, error) {
 	r := &rows{engine: e, table: t, name: t.Path + ".MYD"}
 	if e.damaged == nil {
@@ -179,7 +178,7 @@ func withoutIndex(e *Engine, t *disk.Table) (disk.OpenTable, error) {
 
 func (r *rows) noIndex() error { return &PlaceError{r.table.Path + ".MYI", 0, ErrNoIndex} }
 
-// readPacking reads how a packed table's rows are coded.
+// readPacking reads the encoding of a compressed table's rows.
 func (r *rows) readPacking() error {
 	w := window{file: r.data, name: r.name, size: r.size, chunk: windowLookup}
 	head, err := w.at(0, packedHead)
@@ -197,7 +196,7 @@ func (r *rows) readPacking() error {
 	if r.packing, ok = parsePacking(head, r.header.Columns); !ok {
 		return &PlaceError{r.name, 0, ErrDamaged}
 	}
-	if r.header.Options&(optionPacked|optionReadOnly) == 0 { // pointers counted rows, and are offsets now
+	if r.header.Options&(optionPacked|optionReadOnly) == 0 { // pointers were row numbers before compression, and are offsets now
 		old := r.header.Base.PointerBytes
 		r.header.Base.PointerBytes = int(head[packedPointer])
 		for i := range r.header.Keys {
@@ -241,7 +240,7 @@ func (r *rows) match() error {
 		if r.table.Columns[i].Type.IsBlob() {
 			place, ok := places[r.table.Columns[i].Offset]
 			if !ok {
-				return fmt.Errorf("%w: it has no long values for column %s", ErrDamaged, r.table.Columns[i].Name)
+				return fmt.Errorf("%w: it has no BLOB field for column %s", ErrDamaged, r.table.Columns[i].Name)
 			}
 			r.blobs[i] = place
 		}
@@ -263,7 +262,7 @@ func (r *rows) Close() error {
 	return err
 }
 
-// Scan begins to read.
+// Scan opens a cursor.
 func (r *rows) Scan(s *disk.Scan) (disk.Cursor, error) {
 	if r.index == nil {
 		if s.Index >= 0 {

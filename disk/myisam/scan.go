@@ -6,20 +6,20 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// A keyCursor goes through rows in the order of a key.
+// A keyCursor reads rows in the order of a key.
 type keyCursor struct {
 	cursor
 	keys      keyReader
 	compare   []comparer
 	low, high [][]byte
 	highOpen  bool
-	levels    []keyPage // from the root down to where it is
+	levels    []keyPage // the path from the root to the current page
 	depth     int
 	pages     int64
 	done      bool
 }
 
-// scanKey begins to read in the order of a key.
+// scanKey opens a cursor that reads in the order of a key.
 func (r *rows) scanKey(s *disk.Scan) (disk.Cursor, error) {
 	h := r.header
 	if s.Index >= len(h.Keys) || h.Keys[s.Index].Algorithm > 1 || h.State.KeyMap>>s.Index&1 == 0 {
@@ -50,14 +50,14 @@ func (r *rows) scanKey(s *disk.Scan) (disk.Cursor, error) {
 	return c, nil
 }
 
-// seek goes down from a page to the first key that is not before low.
+// seek descends from a page to the first key that is not before low.
 func (c *keyCursor) seek(offset int64, open bool) error {
 	for {
 		if c.depth == keyLevelsMax {
 			return c.keys.fail(offset)
 		}
 		if c.pages++; c.pages*keyBlockUnit > c.keys.window.size {
-			return c.keys.fail(offset) // in circles
+			return c.keys.fail(offset) // the tree has a cycle
 		}
 		if len(c.levels) == c.depth {
 			c.levels = append(c.levels, keyPage{})
@@ -89,7 +89,7 @@ func (c *keyCursor) seek(offset int64, open bool) error {
 	}
 }
 
-// order compares a key with the first values of a bound.
+// order compares a key with a bound on its leading columns.
 func (c *keyCursor) order(key []byte, bound [][]byte, page int64) (int, error) {
 	for i, want := range bound {
 		have, rest, ok := c.keys.key.Segments[i].take(key)

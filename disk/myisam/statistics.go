@@ -8,11 +8,11 @@ import (
 )
 
 const (
-	perKeyAt         = 32 // behind the map of keys: when the table was made, repaired and checked, and its rows then
+	perKeyAt         = 32 // after the key map come the times of creation, repair and check, and the row count at that time
 	stateNotAnalyzed = 8
 )
 
-// PerKey is what the server's SHOW INDEX reckons with.
+// PerKey returns the stored rows per key value, from which SHOW INDEX computes cardinalities.
 func (r *rows) PerKey(index, columns int) int64 {
 	for i := range index {
 		columns += len(r.header.Keys[i].Segments)
@@ -29,7 +29,7 @@ func (t *table) PerKey(index, columns int) int64 {
 	return t.rows.PerKey(index, columns)
 }
 
-// AnalyzeKeys is ANALYZE TABLE. Keys of words have no statistics.
+// AnalyzeKeys implements ANALYZE TABLE. FULLTEXT keys have no statistics.
 func (t *table) AnalyzeKeys(nullsEqual bool) (changed bool, err error) {
 	s := t.store
 	s.mu.Lock()
@@ -65,7 +65,7 @@ func (t *table) AnalyzeKeys(nullsEqual bool) (changed bool, err error) {
 	return true, errors.Join(err, s.writeState())
 }
 
-// countDifferent counts the different values of a key's first column, of its first two, and so on.
+// countDifferent counts the distinct values of a key's first column, of its first two, and so on.
 func (x *tree) countDifferent(t *table, different []int64, nullsEqual bool) error {
 	way := newKeyWay(x, t.table, &disk.Scan{})
 	var last []byte

@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// A store is a table whose rows change. All who have it open share it. mu is held by whoever
-// changes something, and for reading by a cursor while it moves.
+// A store is a writable table, shared by all sessions that have it open. Writers hold mu, and a cursor holds it for
+// reading while it moves.
 type store struct {
 	engine *Engine
 	path   string
@@ -23,22 +23,22 @@ type store struct {
 	header      *Header
 	data, index dio.File
 	guard       *guard  // nil: the table has no checksums
-	trees       []*tree // one a key; nil: it is not in use
-	changes     uint64  // cursors look for their key anew when it grew
+	trees       []*tree // one per key; nil: the key is disabled
+	changes     uint64  // when it has grown, cursors seek their key again
 	synced      uint64  // changes at the last Engine.Sync
-	rewrites    uint64  // of what was in the data file: they read that anew
-	dirty       bool    // the header is not written
-	marked      bool    // as open, in the file
+	rewrites    uint64  // overwrites in the data file; when it has grown, cursors reread their buffers
+	dirty       bool    // the header has unwritten changes
+	marked      bool    // the file is marked as open
 	closed      bool
 	appendsFrom *extent // the rows from before the running concurrent insert; nil: there is none
-	failed      error   // of a change that was half made
-	packed      []byte  // memory for a row
+	failed      error   // the error of a partly applied change
+	packed      []byte  // buffer for a packed row
 	keys        [][]byte
 	watchers    []watcher
-	paging      sync.Mutex // for the trees' pages in memory
+	paging      sync.Mutex // guards the trees' cached pages
 }
 
-// opened uses a table's store once more; nil: nobody has it open to change it.
+// opened returns a new reference to a table's store, or nil if the table is not open for writing.
 func (e *Engine) opened(path string) *store {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -49,11 +49,11 @@ func (e *Engine) opened(path string) *store {
 	return s
 }
 
-// canChange says whether the table's rows can be changed. Keys of words and of shapes are not kept up with
-// them: they are switched off, as by ALTER TABLE … DISABLE KEYS, and ENABLE KEYS makes them.
+// canChange reports whether the table's rows can be changed. FULLTEXT and SPATIAL keys are not maintained: a change
+// disables them, like ALTER TABLE … DISABLE KEYS, and ENABLE KEYS rebuilds them.
 func (h *Header) canChange() bool { return h.Options&(optionCompress|optionReadOnly) == 0 }
 
-// acquire opens a table's store, or uses it once more.
+// acquire opens a table's store, or adds a reference to it.
 func (e *Engine) acquire(path string, h *Header, saved *sumFile) (*store, error) {
 	if s := e.opened(path); s != nil {
 		return s, nil
@@ -82,7 +82,7 @@ func (e *Engine) acquire(path string, h *Header, saved *sumFile) (*store, error)
 	return s, nil
 }
 
-// Close closes what is still open of tables that may be changed.
+// Close closes all writable tables that are still open.
 func (e *Engine) Close() (err error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -113,7 +113,7 @@ func (e *Engine) SyncFolder(prefix string) (err error) {
 	return err
 }
 
-// release ends a use. Who is the last closes the files, and says that they are whole.
+// release drops a reference. The last one closes the files and marks them as closed.
 func (s *store) release() error {
 	s.engine.mu.Lock()
 	defer s.engine.mu.Unlock()
@@ -156,8 +156,8 @@ const (
 	stateUnsorted = stateNotAnalyzed | 16
 )
 
-// begin marks the files as open before the first change: until they are closed, who finds
-// them so knows that they may not fit each other.
+// begin marks the files as open before the first change. A program that finds the mark knows that they may be
+// inconsistent.
 func (s *store) begin() error {
 	if s.failed != nil {
 		return s.failed
@@ -173,7 +173,7 @@ func (s *store) begin() error {
 	marked.OpenCount++
 	_, err := s.index.WriteAt(marked.appendState(nil), stateAt)
 	if err == nil {
-		err = s.index.Sync() // before any change: the machine may go down between two files
+		err = s.index.Sync() // before any change, since the machine may crash between the writes to the two files
 	}
 	if err == nil {
 		err = s.switchOff()
@@ -185,7 +185,7 @@ func (s *store) begin() error {
 	return err
 }
 
-// trim has the keys' pages in memory not become too many, however many rows a statement changes.
+// trim limits the number of cached key pages, however many rows a statement changes.
 func (s *store) trim() error {
 	for _, t := range s.trees {
 		if t == nil {
@@ -198,7 +198,7 @@ func (s *store) trim() error {
 	return nil
 }
 
-// switchOff says in the file which keys are in use from here on.
+// switchOff stores the set of enabled keys in the file.
 func (s *store) switchOff() error {
 	h, used := &s.header.State, uint64(0)
 	for i, t := range s.trees {
@@ -214,7 +214,7 @@ func (s *store) switchOff() error {
 	return errors.Join(err, s.index.Sync())
 }
 
-// fail remembers that a change was made by half: the table is damaged from here on.
+// fail records that a change was applied only partly, which leaves the table damaged.
 func (s *store) fail(err error) error {
 	if err != nil && s.failed == nil {
 		s.failed = fmt.Errorf("%s: %w: %w", s.path, ErrDamaged, err)
@@ -223,7 +223,7 @@ func (s *store) fail(err error) error {
 	return err
 }
 
-// flush writes what is only in memory: pages of keys, and the state.
+// flush writes the modified key pages and the state.
 func (s *store) flush() error {
 	if !s.dirty {
 		return nil
@@ -244,13 +244,13 @@ func (s *store) flush() error {
 	return nil
 }
 
-// writeState writes the header as far as it changes.
+// writeState writes the mutable part of the header.
 func (s *store) writeState() error {
 	_, err := s.index.WriteAt(s.header.State.appendState(nil), stateAt)
 	return err
 }
 
-// makeKeys makes all keys of a row; into has their memory.
+// makeKeys builds all keys of a row, reusing the memory of into.
 func (s *store) makeKeys(into [][]byte, r *record) [][]byte {
 	for len(into) < len(s.trees) {
 		into = append(into, nil)
@@ -263,7 +263,8 @@ func (s *store) makeKeys(into [][]byte, r *record) [][]byte {
 	return into
 }
 
-// duplicate finds the unique key that another row than that at offset has; -1: none has.
+// duplicate returns the unique key in which a row conflicts with another row, or -1. old holds the row's previous keys,
+// if any.
 func (s *store) duplicate(keys, old [][]byte) (int, error) {
 	for i, t := range s.trees {
 		if t == nil || t.key.Flags&disk.IndexUnique == 0 || t.hasNull(keys[i]) {
@@ -283,7 +284,7 @@ func (s *store) duplicate(keys, old [][]byte) (int, error) {
 	return -1, nil
 }
 
-// same says whether two keys have the same values.
+// same reports whether two keys have the same values.
 func (t *tree) same(a, b []byte) bool {
 	d, _, _ := t.values(a, b)
 	return d == 0
@@ -300,7 +301,7 @@ func (t *tree) hasNull(key []byte) bool {
 	return false
 }
 
-// sum is what a row adds to the table's checksum.
+// sum returns a row's contribution to the table's checksum.
 func (s *store) sum(r *record) uint32 {
 	switch {
 	case s.header.Options&optionChecksum == 0:
@@ -361,7 +362,7 @@ func duplicateError(index int, err error) error {
 	return &disk.DuplicateError{Index: index}
 }
 
-// update changes the row at an offset, which was old.
+// update replaces the row old, at offset, with r.
 func (s *store) update(offset int64, old, r *record) error {
 	before := s.makeKeys(nil, old)
 	s.keys = s.makeKeys(s.keys, r)
@@ -394,7 +395,7 @@ func (s *store) update(offset int64, old, r *record) error {
 	return nil
 }
 
-// remove deletes the row at an offset, which was old.
+// remove deletes the row old, at offset.
 func (s *store) remove(offset int64, old *record) error {
 	if err := s.begin(); err != nil {
 		return err

@@ -9,15 +9,14 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// A table is one that is open to be changed: its reading is that of rows, on the files and
-// the header of its store.
+// A table is a table that is open for writing. It reads like rows, using the files and the header of its store.
 type table struct {
 	rows
 	store   *store
-	counter int // the column by which it counts, if a key begins with it; -1: none
+	counter int // the AUTO_INCREMENT column, if a key begins with it; -1: none
 }
 
-// change makes an open table of a use of its store, which it ends if that fails.
+// change returns a writable table for a reference to its store. On failure it releases the reference.
 func (r *rows) change(s *store) (disk.OpenTable, error) {
 	r.header, r.data, r.index = s.header, s.data, s.index
 	if err := r.match(); err != nil {
@@ -48,7 +47,7 @@ func (r *rows) locateBlobSegments(h *Header) {
 	}
 }
 
-// Close ends the use of the table.
+// Close releases the table.
 func (t *table) Close() error {
 	t.store.dropWatchers(t)
 	return t.store.release()
@@ -66,7 +65,7 @@ func (t *table) Bytes() int64 {
 	return t.header.State.DataBytes
 }
 
-// AppendsAtEnd says whether no row that was deleted has left a place to a new one.
+// AppendsAtEnd reports whether the data file has no free space that a new row would reuse.
 func (t *table) AppendsAtEnd() bool {
 	t.store.mu.RLock()
 	defer t.store.mu.RUnlock()
@@ -76,7 +75,7 @@ func (t *table) AppendsAtEnd() bool {
 // An extent is the length of the data file and its number of rows.
 type extent struct{ end, count int64 }
 
-// A past is a table as it was: it has no rows that were added since.
+// A past is a view of a table without the rows that were added later.
 type past struct {
 	*table
 	extent
@@ -122,16 +121,16 @@ func (t *table) Details() (*disk.Details, error) {
 	return t.rows.Details()
 }
 
-// Reserve says which numbers come next. They are taken when a row has them: one that could
-// not be added takes none.
+// Reserve returns the next AUTO_INCREMENT value. The counter advances only when a row is stored, so a failed insert
+// uses up no value.
 func (t *table) Reserve(_ int, offset, step uint64) (uint64, error) {
 	t.store.mu.RLock()
 	defer t.store.mu.RUnlock()
 	return disk.NextAutoIncrement(t.header.State.AutoIncrement, offset, step), nil
 }
 
-// ReserveWithin is Reserve for a column that is not the first of its key: it counts within
-// the rows that have the same values before it.
+// ReserveWithin is Reserve for a column that is not the first of its key. It numbers the rows that share the values of
+// the preceding columns.
 func (t *table) ReserveWithin(values [][]byte, offset, step uint64) (number uint64, ok bool, err error) {
 	if t.counter >= 0 {
 		return 0, false, nil
@@ -163,28 +162,27 @@ func (t *table) ReserveWithin(values [][]byte, offset, step uint64) (number uint
 	return 0, false, nil
 }
 
-// AdvancePast does nothing: a row's number counts when the row is there.
+// AdvancePast does nothing, because storing a row advances the counter.
 func (t *table) AdvancePast(uint64) {}
 
-// A changingCursor goes through a table that may change meanwhile. Rows that are added
-// behind the end that the table had are not met.
+// A changingCursor scans a table that may change during the scan. It does not return rows that are appended after the
+// table's initial end.
 type changingCursor struct {
 	cursor
 	store    *store
-	changes  uint64 // of the store, when it looked last
+	changes  uint64 // the store's change count when the cursor last moved
 	rewrites uint64
 	end      int64
-	past     bool    // keys of rows behind the end are passed over, too
-	keys     *keyWay // nil: as the data file has them
+	past     bool    // index scans also skip the rows after that end
+	keys     *keyWay // nil: rows are read in file order
 	covered  bool    // the key has all wanted columns
 	id       [8]byte
 }
 
-// chunkLookup is read at once by who needs little of what follows, or would have to read it
-// again.
+// chunkLookup is the read size for point lookups, and for scans whose buffer would be invalidated.
 const chunkLookup = 1 << 12
 
-// Scan begins to read.
+// Scan opens a cursor.
 func (t *table) Scan(s *disk.Scan) (disk.Cursor, error) { return t.scan(s) }
 
 func (t *table) scan(s *disk.Scan) (*changingCursor, error) {
@@ -249,7 +247,7 @@ func (c *changingCursor) Next() (*disk.Row, error) {
 	return row, nil
 }
 
-// A keyWay goes through a key's values between two bounds.
+// A keyWay iterates over the keys between two bounds.
 type keyWay struct {
 	tree     *tree
 	low      [][]byte
@@ -257,8 +255,8 @@ type keyWay struct {
 	high     [][]byte
 	highOpen bool
 	reverse  bool
-	last     []byte // the key that was met last
-	page     *node  // where it is, unless the tree has changed
+	last     []byte // the key that was returned last
+	page     *node  // its page, unless the tree has changed
 	at       int
 	done     bool
 }
@@ -276,7 +274,7 @@ func newKeyWay(x *tree, t *disk.Table, s *disk.Scan) *keyWay {
 	return w
 }
 
-// next returns the place of the next key's row; nil: there is none.
+// next returns the row pointer of the next key, or nil at the end.
 func (w *keyWay) next() (pointer []byte, err error) {
 	if w.done {
 		return nil, nil
@@ -315,7 +313,7 @@ func (w *keyWay) next() (pointer []byte, err error) {
 	return w.last[len(w.last)-w.tree.store.header.Base.PointerBytes:], nil
 }
 
-// bound compares a key with the first values of a bound.
+// bound compares a key with a bound on its leading columns.
 func (t *tree) bound(key []byte, bound [][]byte) int {
 	for i, want := range bound {
 		have, rest, _ := t.key.Segments[i].take(key)

@@ -8,14 +8,14 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// A transaction makes each change at once: MyISAM cannot undo them.
+// A transaction applies each change immediately, because MyISAM cannot roll back.
 type transaction struct {
 	engine  *Engine
 	changes int
-	tables  map[*store]bool // that were changed since they were written
+	tables  map[*store]bool // stores with unwritten changes
 }
 
-// Begin begins one.
+// Begin begins a transaction.
 func (e *Engine) Begin(disk.TransactionOptions) (disk.Transaction, error) {
 	if !e.write {
 		return nil, fmt.Errorf("MyISAM's tables: %w", disk.ErrReadOnly)
@@ -29,7 +29,7 @@ func (t *transaction) Scan(r disk.OpenTable, s *disk.Scan, _ disk.LockMode) (dis
 	return r.Scan(s)
 }
 
-// open is the table of r, if it can be changed.
+// open returns r as a writable table, or an error if it is read-only.
 func (t *transaction) open(r disk.OpenTable) (*table, error) {
 	o, ok := r.(*table)
 	if !ok {
@@ -79,10 +79,10 @@ func (t *transaction) Delete(r disk.OpenTable, row *disk.Row) error {
 	return nil
 }
 
-// change puts a row in the place of another; nil deletes it.
+// change replaces a row, or deletes it if to is nil.
 func (t *table) change(row *disk.Row, to *record) error {
 	if len(row.ID) != 8 {
-		return fmt.Errorf("%s: %w: the row has no place", t.table, ErrDamaged)
+		return fmt.Errorf("%s: %w: the row has no ID", t.table, ErrDamaged)
 	}
 	offset := int64(binary.BigEndian.Uint64(row.ID))
 	s := t.store
@@ -90,7 +90,7 @@ func (t *table) change(row *disk.Row, to *record) error {
 	defer s.mu.Unlock()
 	c := t.newCursor(&disk.Scan{Columns: make([]bool, len(t.table.Columns))}, chunkLookup)
 	c.window.size = s.header.State.DataBytes
-	old, err := c.recordAt(offset) // another may have changed it since
+	old, err := c.recordAt(offset) // another session may have changed it
 	if err != nil {
 		return err
 	}
@@ -109,7 +109,7 @@ func (t *transaction) Undo(to disk.Savepoint) error {
 	return nil
 }
 
-// Commit writes what tables have in memory.
+// Commit writes the changed tables' key pages and state.
 func (t *transaction) Commit() (err error) {
 	for s := range t.tables {
 		s.mu.Lock()

@@ -11,30 +11,29 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// A tree is an index that changes. Its pages are in memory while they are used, unpacked,
-// and go to the file with flush. Each has keys, which are values and the row's place, and
-// above the leaves one child more than keys.
+// A tree is a writable index. Its pages are cached unpacked, and flush writes them to the file. A key consists of
+// values and a row pointer. A non-leaf page has one more child than keys.
 type tree struct {
 	store   *store
 	number  int
 	key     *Key
 	compare []comparer
 	nodes   map[int64]*node
-	most    int // of nodes
+	most    int // maximum number of cached nodes
 	sample  atomic.Pointer[sample]
 }
 
-// nodesMax of a tree stay in memory: 16 MiB of pages or so.
+// nodesMax is how many nodes of a tree are cached: about 16 MiB of pages.
 const nodesMax = 1 << 14
 
-// A node is a page. Its keys lie one after the other in text.
+// A node is an unpacked page. Its keys are stored consecutively in text.
 type node struct {
 	offset   int64
 	text     []byte
 	ends     []int
-	children []int64 // none: a leaf
-	last     bool    // the last key came last
-	bound    int     // the page takes no more bytes than this; 0: unknown
+	children []int64 // empty in a leaf
+	last     bool    // the most recent insert was at the end
+	bound    int     // upper bound of the packed size; 0: unknown
 	changed  bool
 }
 
@@ -46,7 +45,7 @@ func (n *node) key(i int) []byte {
 	return n.text[start:n.ends[i]:n.ends[i]]
 }
 
-// insert puts a key before the i-th; right is the child behind it.
+// insert inserts a key before the i-th. right is the child that follows the new key.
 func (n *node) insert(i int, key []byte, right int64) {
 	start := 0
 	if i > 0 {
@@ -65,8 +64,8 @@ func (n *node) insert(i int, key []byte, right int64) {
 	n.changed = true
 }
 
-// loosen raises the bound for a change of so many bytes before the i-th key, which may then
-// share less with the one before it.
+// loosen raises the bound after a change of size bytes before the i-th key, which may now share a shorter prefix with
+// its predecessor.
 func (n *node) loosen(i, size int) {
 	if n.bound == 0 {
 		return
@@ -78,7 +77,7 @@ func (n *node) loosen(i, size int) {
 	}
 }
 
-// remove takes out the i-th key, and the child behind it.
+// remove removes the i-th key and the child that follows it.
 func (n *node) remove(i int) {
 	start, size := 0, len(n.key(i))
 	n.loosen(i+1, 0)
@@ -112,7 +111,7 @@ func (t *tree) fail(offset int64) error {
 	return &PlaceError{t.store.path + ".MYI", offset, fmt.Errorf("key %d: %w", t.number+1, ErrDamaged)}
 }
 
-// node returns a page. The store's pages are locked by whoever may not change them.
+// node returns a page, reading it if it is not cached. It locks the cache, because concurrent readers fill it too.
 func (t *tree) node(offset int64) (*node, error) {
 	t.store.paging.Lock()
 	defer t.store.paging.Unlock()
@@ -139,7 +138,7 @@ func (t *tree) node(offset int64) (*node, error) {
 	return n, nil
 }
 
-// order compares two keys: by their values, then by their rows' places.
+// order compares two keys by their values, then by their row pointers.
 func (t *tree) order(a, b []byte) int {
 	d, placeA, placeB := t.values(a, b)
 	if d == 0 {
@@ -170,7 +169,7 @@ func (t *tree) values(a, b []byte) (d int, restA, restB []byte) {
 	return 0, a, b
 }
 
-// first finds the first key of all that before is false of, and where it is.
+// first returns the node and position of the first key for which before is false.
 func (t *tree) first(before func(key []byte) bool) (found *node, at int, err error) {
 	offset := t.root()
 	for range keyLevelsMax {
@@ -193,7 +192,7 @@ func (t *tree) first(before func(key []byte) bool) (found *node, at int, err err
 	return nil, 0, t.fail(offset)
 }
 
-// last finds the last key of all that within is true of; nil: there is none.
+// last returns the last key for which within is true, or nil.
 func (t *tree) last(within func(key []byte) bool) (found []byte, err error) {
 	offset := t.root()
 	for range keyLevelsMax {
@@ -216,7 +215,7 @@ func (t *tree) last(within func(key []byte) bool) (found []byte, err error) {
 	return nil, t.fail(offset)
 }
 
-// fits says whether a node fits into its page. It counts only when it has to.
+// fits reports whether a node fits into its page. It computes the exact size only if the bound is too high.
 func (t *tree) fits(n *node) bool {
 	if n.bound == 0 || n.bound > t.key.BlockBytes {
 		n.bound = t.room(n)
@@ -224,7 +223,7 @@ func (t *tree) fits(n *node) bool {
 	return n.bound <= t.key.BlockBytes
 }
 
-// room is how many bytes a node takes as a page.
+// room returns the packed size of a node.
 func (t *tree) room(n *node) int {
 	size := 2 + len(n.children)*t.store.header.Base.KeyPointerBytes
 	if t.key.Flags&(keyBinaryPack|keyPrefixed) == 0 {
@@ -279,7 +278,7 @@ func (t *tree) insertBelow(offset int64, key []byte, level int) error {
 	return err
 }
 
-// fixRoot gives the tree a level more, or less.
+// fixRoot adds a level to the tree, or removes one, as needed.
 func (t *tree) fixRoot() error {
 	n, err := t.node(t.root())
 	if err != nil {
@@ -304,8 +303,7 @@ func (t *tree) fixRoot() error {
 	return t.fix(top, 0)
 }
 
-// fix divides the i-th child of a node if it does not fit into its page, and joins it with
-// its neighbour if little is left of it.
+// fix splits the i-th child of a node if it overflows its page, and merges it with a sibling if it is nearly empty.
 func (t *tree) fix(n *node, i int) error {
 	c, err := t.node(n.children[i])
 	if err != nil {
@@ -344,8 +342,8 @@ func (t *tree) fix(n *node, i int) error {
 	return nil
 }
 
-// divide moves the second half of the i-th child into a new page. A page that grew at its
-// end stays nearly full, since more will follow.
+// divide moves the second half of the i-th child into a new page. After an insert at the end the old page stays nearly
+// full, because ascending inserts are likely to continue.
 func (t *tree) divide(n *node, i int, c *node) error {
 	b, err := t.add()
 	if err != nil {
@@ -375,7 +373,7 @@ func (t *tree) divide(n *node, i int, c *node) error {
 	return nil
 }
 
-// remove takes a key out.
+// remove removes a key.
 func (t *tree) remove(key []byte) error {
 	if t.root() < 0 {
 		return t.fail(0)
@@ -415,7 +413,7 @@ func (t *tree) removeBelow(offset int64, key []byte, level int) error {
 	return t.fix(n, i)
 }
 
-// removeLast takes out the last key below a page.
+// removeLast removes and returns the last key of a subtree.
 func (t *tree) removeLast(offset int64, level int) ([]byte, error) {
 	n, err := t.node(offset)
 	if err != nil {
@@ -437,7 +435,7 @@ func (t *tree) removeLast(offset int64, level int) ([]byte, error) {
 	return last, t.fix(n, i+1)
 }
 
-// add makes a page: one that was given back, or one at the file's end.
+// add allocates a page from the free list or at the end of the file.
 func (t *tree) add() (*node, error) {
 	s := &t.store.header.State
 	free := &s.FreePages[t.key.BlockBytes/keyBlockUnit-1]
@@ -462,7 +460,7 @@ func (t *tree) add() (*node, error) {
 	return n, nil
 }
 
-// drop gives a page back.
+// drop frees a page.
 func (t *tree) drop(n *node) error {
 	free := &t.store.header.State.FreePages[t.key.BlockBytes/keyBlockUnit-1]
 	page := make([]byte, t.key.BlockBytes)
@@ -498,8 +496,8 @@ func (t *tree) flush() error {
 	return nil
 }
 
-// trim is flush when there are too many pages in memory: who reads leads many there, and a long statement changes many.
-// Nobody may be changing one.
+// trim calls flush if too many pages are cached, as after many reads or during a long statement. No page may be in the
+// middle of a change.
 func (t *tree) trim() error {
 	t.store.paging.Lock()
 	many := len(t.nodes) > t.most
@@ -510,7 +508,7 @@ func (t *tree) trim() error {
 	return t.flush()
 }
 
-// appendPage makes the page of a node.
+// appendPage appends the packed page of a node.
 func (t *tree) appendPage(dst []byte, n *node) []byte {
 	pointer := t.store.header.Base.KeyPointerBytes
 	b := builder(dst)
@@ -535,7 +533,7 @@ func (t *tree) appendPage(dst []byte, n *node) []byte {
 	return b
 }
 
-// packedSize is how long appendPacked makes a key.
+// packedSize returns the number of bytes that appendPacked appends for a key.
 func (t *tree) packedSize(last, key []byte) int {
 	var room [keyBytesMax]byte
 	return len(t.appendPacked(room[:0], last, key))
@@ -543,8 +541,8 @@ func (t *tree) packedSize(last, key []byte) int {
 
 const keyBytesMax = 1000 + 16*6 + 16 // MI_MAX_KEY_BUFF
 
-// appendPacked appends a key as it stands behind another in a page; last is nil for the
-// first. keys.go unpacks it.
+// appendPacked appends a key, packed relative to the previous key last, which is nil for the first key of a page.
+// keys.go unpacks it.
 func (t *tree) appendPacked(dst, last, key []byte) []byte {
 	switch {
 	case t.key.Flags&keyBinaryPack != 0:
@@ -567,7 +565,7 @@ func common(a, b []byte) (n int) {
 	return n
 }
 
-// appendPrefixed: the first value shares its beginning with the one before it.
+// appendPrefixed appends a key whose first segment shares a prefix with that of the previous key.
 func (t *tree) appendPrefixed(dst, last, key []byte) []byte {
 	s := &t.key.Segments[0]
 	value, rest, _ := s.take(key)

@@ -132,7 +132,7 @@ func (r *rows) compareKeys(c *Check) error {
 // ErrPacked means that a table that myisampack has compressed cannot be repaired.
 var ErrPacked = errors.New("a table that myisampack has compressed cannot be repaired")
 
-// Repair makes a table's files anew from the rows that can be read. Of rows with the same unique key it keeps the first.
+// Repair rebuilds a table's files from the readable rows. If several rows have the same unique key, it keeps the first.
 func (e *Engine) Repair(t *disk.Table) error {
 	h, err := ReadHeader(e.disk, t.Path+".MYI")
 	if err != nil {

@@ -8,10 +8,10 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// A watcher is told of each row that is added to a table or removed from it.
+// A watcher is notified of each row that is added to a table or removed from it.
 type watcher struct {
 	owner  *table
-	cursor *cursor // takes records apart
+	cursor *cursor // splits records into columns
 	notify func(position int64, row *disk.Row, added bool)
 }
 

@@ -8,22 +8,22 @@ import (
 )
 
 const (
-	windowScan   = 1 << 20 // what disks read as fast as they can
+	windowScan   = 1 << 20 // large enough for a disk's full throughput
 	windowLookup = 16 << 10
 )
 
-// A window is the part of a file that a cursor looks at.
+// A window is a cursor's read buffer over a file.
 type window struct {
 	file  dio.File
 	name  string
-	size  int64 // of the file, as far as it belongs to the table
-	chunk int   // how much is read at once
+	size  int64 // the length of the table's data in the file
+	chunk int   // size of one read
 	start int64
-	data  []byte // what was read
+	data  []byte // the buffered data
 	room  []byte
 }
 
-// at returns n bytes of the file, which are good until the next call.
+// at returns n bytes of the file, which are valid until the next call.
 func (w *window) at(offset int64, n int) ([]byte, error) {
 	if in := offset - w.start; in >= 0 && in+int64(n) <= int64(len(w.data)) {
 		return w.data[in : in+int64(n) : in+int64(n)], nil
@@ -39,14 +39,14 @@ func (w *window) at(offset int64, n int) ([]byte, error) {
 		w.room = dio.Aligned(want)
 	}
 	got, err := w.file.ReadAt(w.room[:want], w.start)
-	if err != nil && !errors.Is(err, io.EOF) && want > need { // a place that the disk cannot read takes no others with it
+	if err != nil && !errors.Is(err, io.EOF) && want > need { // retry with less, so that an unreadable sector does not affect its neighbours
 		got, err = w.file.ReadAt(w.room[:need], w.start)
 	}
 	w.data = w.room[:got]
 	if in := int(offset - w.start); in+n <= got {
 		return w.data[in : in+n : in+n], nil
 	}
-	if errors.Is(err, ErrMismatch) { // it names its place
+	if errors.Is(err, ErrMismatch) { // the error already has the offset
 		return nil, err
 	}
 	if err == nil || errors.Is(err, io.EOF) {
@@ -55,7 +55,7 @@ func (w *window) at(offset int64, n int) ([]byte, error) {
 	return nil, &PlaceError{w.name, offset, err}
 }
 
-// upTo is at with what there is, when the file ends before n bytes.
+// upTo is like at, but returns fewer bytes if the file ends first.
 func (w *window) upTo(offset int64, n int) ([]byte, error) {
 	return w.at(offset, int(max(min(int64(n), w.size-offset), 0)))
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// A mergeCursor reads the same index of several tables and returns their rows in index order.
-// It is no disk.RowUnlocker: a part can release only the transaction's latest locks, and the other parts have read ahead.
+// A mergeCursor reads the same index of several tables and returns their rows in index order. It is not a
+// disk.RowUnlocker: a part can release only the transaction's latest locks, and the other parts have read ahead.
 type mergeCursor struct {
 	cursors []disk.Cursor // in the order of their parts
 	heads   []mergeHead   // a heap of the cursors that have a row

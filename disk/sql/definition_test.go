@@ -128,7 +128,8 @@ func TestDefinitionWaits(t *testing.T) {
 	}
 }
 
-// TestTablesInCircles: who closes the circle is told, and nobody waits for ever.
+// TestTablesInCircles checks that the session that closes a cycle of table locks gets an error, and that none waits
+// forever.
 func TestTablesInCircles(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHouse(t)
@@ -236,8 +237,8 @@ func TestKilledOnce(t *testing.T) {
 	})
 }
 
-// TestChangesReadTheLatest: what a statement copies is what was committed last, also if the
-// transaction sees older rows, and nobody changes it then.
+// TestChangesReadTheLatest checks that a statement copies and locks the latest committed rows, even if its transaction
+// sees older ones.
 func TestChangesReadTheLatest(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHouse(t)

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/tablecache"
 )
 
-// TestAlterWhileOthersWrite: an ALTER TABLE and those who change rows wait for each other, and nobody gives up.
+// TestAlterWhileOthersWrite checks that an ALTER TABLE and concurrent writers wait for each other, and that none fails.
 func TestAlterWhileOthersWrite(t *testing.T) {
 	h := newHouse(t)
 	g := h.guest("test")

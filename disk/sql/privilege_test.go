@@ -60,7 +60,7 @@ func TestRights(t *testing.T) {
 	}
 }
 
-// connected begins a session; behind # stands which one of the user's it is.
+// connected begins a session. A suffix after # distinguishes the sessions of one user.
 func connected(server *sql.Server, user string, id uint64) (*sql.Session, error) {
 	user, _, _ = strings.Cut(user, "#")
 	login := server.Login(user, "localhost", "")
@@ -71,9 +71,9 @@ func connected(server *sql.Server, user string, id uint64) (*sql.Session, error)
 }
 
 func refusal(err error) string {
-	var told *errno.Error
-	if errors.As(err, &told) {
-		return fmt.Sprint(told.Code, " ", told.Text)
+	var sqlErr *errno.Error
+	if errors.As(err, &sqlErr) {
+		return fmt.Sprint(sqlErr.Code, " ", sqlErr.Text)
 	}
 	return err.Error()
 }

@@ -15,7 +15,7 @@ type broken struct{ sql.Output }
 func (broken) Columns([]sql.Column) error { return nil }
 func (broken) Row([]values.Value) error   { panic("a bug") }
 
-// TestPanicEndsTheSession: its changes are rolled back, and the protocol is told to close the connection.
+// TestPanicEndsTheSession checks that the session's changes are rolled back, and that its error closes the connection.
 func TestPanicEndsTheSession(t *testing.T) {
 	s, err := sqltest.Connect()
 	if err != nil {

@@ -305,10 +305,10 @@ func (r *Replica) StepDown() {
 
 // endSessions disconnects the sessions of a tenure, or the readers, and waits until their count is 0.
 func (r *Replica) endSessions(t *tenure, count *atomic.Int64) {
-	for told := map[*Session]bool{}; count.Load() > 0; time.Sleep(sessionPollInterval) {
+	for disconnected := map[*Session]bool{}; count.Load() > 0; time.Sleep(sessionPollInterval) {
 		for _, s := range r.sessionsOf(t) {
-			if s.Interrupt(); !told[s] && s.disconnect != nil {
-				told[s] = true
+			if s.Interrupt(); !disconnected[s] && s.disconnect != nil {
+				disconnected[s] = true
 				s.disconnect()
 			}
 		}

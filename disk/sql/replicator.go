@@ -381,7 +381,7 @@ func (r *replicator) switchTemporaryTables(key connectionKey) {
 	}
 }
 
-// keepTemporaryTables takes a connection's temporary tables from the session again. It had before of them.
+// keepTemporaryTables takes a connection's temporary tables back from the session. before is how many it had earlier.
 func (r *replicator) keepTemporaryTables(key connectionKey, before int) {
 	c, now := r.connections, len(r.tempTables)
 	if before == 0 && now == 0 {

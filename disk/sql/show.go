@@ -89,7 +89,7 @@ func (s showStatement) showColumns(q *ast.Show) (columns []Column, err error) {
 	return columns, err
 }
 
-// asQuery calls use with the query that a SHOW stands for.
+// asQuery calls use with the query that is equivalent to a SHOW.
 func (s showStatement) asQuery(q *ast.Show, found infoschema.ShowQuery, use func(*ast.Query) error) error {
 	schema := s.resolveSchema(q.Schema)
 	if found.NeedsSchema() {
@@ -265,7 +265,7 @@ func (s showStatement) showCreateSchema(q *ast.Show, out Output) error {
 		[]values.Value{stringValue(q.Name), values.OfString(append(created, " */"...))})
 }
 
-// describeAsShow is the SHOW COLUMNS that DESC stands for.
+// describeAsShow returns the SHOW COLUMNS that is equivalent to a DESC.
 func describeAsShow(q *ast.Describe) *ast.Show {
 	return &ast.Show{What: ast.ShowColumns, Schema: q.Table.Schema, Name: q.Table.Name, Like: q.Like}
 }

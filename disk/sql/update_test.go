@@ -37,7 +37,8 @@ func TestChanges(t *testing.T) {
 	}
 }
 
-// TestRefusedCommit: what cannot be committed, since somebody has all tables locked, is rolled back.
+// TestRefusedCommit checks that a transaction is rolled back if it cannot commit because another session has locked all
+// tables.
 func TestRefusedCommit(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHouse(t)

@@ -15,8 +15,8 @@ func TestWarningsStay(t *testing.T) {
 	} {
 		g.run("SELECT CAST('12x' AS SIGNED)", "12")
 		g.run(statement, "")
-		if told := answered(g.Session, "SHOW WARNINGS") != "ok"; told != stay {
-			t.Errorf("after %s there are warnings: %v", statement, told)
+		if hasWarnings := answered(g.Session, "SHOW WARNINGS") != "ok"; hasWarnings != stay {
+			t.Errorf("after %s there are warnings: %v", statement, hasWarnings)
 		}
 	}
 }

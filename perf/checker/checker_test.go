@@ -94,7 +94,7 @@ func TestOriginal(t *testing.T) {
 	t.Logf("seed %d: %v", c.Seed, report)
 }
 
-// faulty stands before a server and spoils what it says, once.
+// faulty is a proxy that corrupts one reply of a server.
 type faulty struct {
 	listener net.Listener
 	server   *peer.Server
@@ -161,7 +161,7 @@ func replace(old, with string) func([]byte) bool {
 	}
 }
 
-// Each lie is found, and its conversation is told.
+// Each injected fault is detected, and reported with its transcript.
 func TestLiesAreFound(t *testing.T) {
 	s := start(t, peer.Spec{Kind: peer.Panda, Binary: testenv.Binary(t), Threads: 2, MemoryMB: 64})
 	for _, lie := range []struct {

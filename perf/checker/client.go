@@ -11,25 +11,25 @@ import (
 	"github.com/pandabeardb/panda/perf/dialogue"
 )
 
-// request is one command, and how its reply is judged.
+// A request is one command and the check of its reply.
 type request struct {
-	text   string // for the conversation
-	entry  *entry // nil: several, or a shared key
+	text   string // for the transcript
+	entry  *entry // nil: several keys, or a shared key
 	key    string
-	answer func(at span) (string, error) // reads the reply, says what it was
+	answer func(at span) (string, error) // reads and checks the reply, and returns its text
 }
 
-// spoken is a line of the conversation.
+// spoken is a line of the transcript.
 type spoken struct {
 	key  string
 	text string
 }
 
-// conversationMax is how much of it a client remembers: enough to see what came
-// of a key, little enough to stay in a cache.
+// conversationMax is how many transcript lines a client keeps: enough to show a key's history, and few enough to stay
+// in the CPU cache.
 const conversationMax = 1 << 15
 
-// client is one connection after another, and the keys that only it writes.
+// A client makes one connection after another, and has keys that only it writes.
 type client struct {
 	run    *run
 	id     int
@@ -37,11 +37,11 @@ type client struct {
 	dialogue.Conn
 	out     []byte
 	batch   []request
-	want    []byte // what it should be
+	want    []byte // the expected value
 	entries []*entry
-	spoken  []spoken // a ring
-	at      int      // of the ring
-	judged  *entry   // the last one that was
+	spoken  []spoken // a ring buffer
+	at      int      // position in the ring
+	judged  *entry   // the entry that was checked last
 	counts  Counts
 }
 
@@ -61,7 +61,7 @@ func (c *client) keyName(i int) string {
 	return name + strings.Repeat("x", i%37)
 }
 
-// dial connects, again if need be.
+// dial connects, retrying if necessary.
 func (c *client) dial() error {
 	if c.Conn.Conn != nil {
 		c.counts.Reconnects++
@@ -69,7 +69,7 @@ func (c *client) dial() error {
 	return c.Dial(c.run.config.Network, c.run.config.Address)
 }
 
-// loop talks until the time is over.
+// loop sends batches until the time is up.
 func (c *client) loop() error {
 	for c.run.now() < c.run.until && !c.run.stopped.Load() {
 		if err := c.turn(); err != nil {
@@ -87,7 +87,7 @@ func (c *client) loop() error {
 // outMax bounds the bytes of a batch.
 const outMax = 2 << 20
 
-// turn sends a batch and judges its replies.
+// turn composes and sends a batch, and checks its replies.
 func (c *client) turn() error {
 	c.out, c.batch = c.out[:0], c.batch[:0]
 	for range 1 + c.random.IntN(c.run.config.Depth) {
@@ -99,7 +99,7 @@ func (c *client) turn() error {
 	return c.speak()
 }
 
-// speak sends what was composed, and judges the replies.
+// speak sends the composed requests and checks the replies.
 func (c *client) speak() error {
 	sent := c.run.now()
 	return c.Speak(c.out, func() error {
@@ -112,7 +112,7 @@ func (c *client) speak() error {
 	})
 }
 
-// hear reads and judges one reply.
+// hear reads and checks one reply.
 func (c *client) hear(r *request, sent time.Duration) error {
 	at := span{sent: sent, got: math.MaxInt64}
 	reply, err := r.answer(at)
@@ -130,14 +130,14 @@ func (c *client) hear(r *request, sent time.Duration) error {
 	return &Wrong{Client: c.id, Why: err.Error(), Request: r.text + " -> " + reply, Conversation: c.conversation(key)}
 }
 
-// conversation is what was said about the key, and what was said last.
+// conversation returns the transcript lines about the key, followed by the most recent lines.
 func (c *client) conversation(key string) (lines []string) {
 	const last, longest = 20, 600
 	for i := max(0, c.at-conversationMax); i < c.at; i++ {
 		s := c.spoken[i%conversationMax]
 		about := key != "" && (s.key == key || strings.Contains(s.text, key+" "))
 		if i == c.at-last {
-			lines = append(lines, "-- and the last of this connection:")
+			lines = append(lines, "-- the most recent requests of this connection:")
 		}
 		if !about && i < c.at-last {
 			continue
@@ -153,7 +153,7 @@ func (c *client) conversation(key string) (lines []string) {
 // now completes a span when the reply has been read.
 func (c *client) now(at span) span { return span{at.sent, c.run.now()} }
 
-// value compares a value that came with what the entry should be.
+// value compares a received value with the entry's expected value.
 func (c *client) value(e *entry, flags uint64, value []byte) error {
 	c.counts.Values++
 	c.counts.Bytes += int64(len(value))
@@ -174,12 +174,12 @@ func (c *client) value(e *entry, flags uint64, value []byte) error {
 	return nil
 }
 
-// hit and miss judge whether the entry may be there, and note that it is or not.
+// hit and miss check whether the entry may be present or absent, and record the outcome.
 func (c *client) hit(e *entry, at span) error {
 	at, c.judged = c.now(at), e
 	c.counts.Hits++
 	if !e.mayHit(at, &c.run.flushes) {
-		return fmt.Errorf("found what must be gone: %s", e.state(at))
+		return fmt.Errorf("found a key that must be absent: %s", e.state(at))
 	}
 	e.seen(at)
 	return nil
@@ -189,7 +189,7 @@ func (c *client) miss(e *entry, at span) error {
 	at, c.judged = c.now(at), e
 	c.counts.Misses++
 	if !e.mayMiss(at, &c.run.flushes, c.run.config.Evicts) {
-		return fmt.Errorf("not found what must be there: %s", e.state(at))
+		return fmt.Errorf("missed a key that must be present: %s", e.state(at))
 	}
 	e.remove()
 	return nil

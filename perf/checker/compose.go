@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/perf/dialogue"
 )
 
-// commands are what a client asks about the keys that it owns. Each composes one
-// request, or says nothing when it does not fit the entry.
+// commands are the requests that a client makes for its own keys. Each composes one request, or none if it does not
+// apply to the entry.
 var commands = dialogue.Mix[func(*client, *entry)]{
 	{20, (*client).set},
 	{2, (*client).setNumber},
@@ -47,8 +47,7 @@ func (c *client) ask(e *entry, text string, answer func(at span) (string, error)
 	c.batch = append(c.batch, request{text: text, entry: e, key: e.key, answer: answer})
 }
 
-// size draws the size of a value. The mix of sizes turns with time, so that
-// memory has to move from one size to another.
+// size draws the size of a value. The distribution changes over time, so that memory has to move between size classes.
 func (c *client) size() int {
 	switch phase := c.run.now() / c.run.config.Phase; {
 	case c.random.IntN(400) == 0:
@@ -82,7 +81,7 @@ func (c *client) exptime() int {
 	}
 }
 
-// drawn is a new value for e.
+// drawn returns a new random value for e.
 func (c *client) drawn(e *entry, size int) change {
 	e.version++
 	flags := uint32(0)
@@ -92,7 +91,7 @@ func (c *client) drawn(e *entry, size int) change {
 	return change{segments: []dialogue.Part{{Writer: c.id, Version: e.version, Length: size}}, flags: flags, exptime: c.exptime()}
 }
 
-// drawnNumber is a new number.
+// drawnNumber returns a new random number.
 func (c *client) drawnNumber() change {
 	n := c.random.Uint64() >> c.random.IntN(64)
 	return change{numeric: true, number: n, flags: uint32(c.random.IntN(2)), exptime: c.exptime()}

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Config says what to check, and how hard.
+// Config selects the checks and the load.
 type Config struct {
 	Network string
 	Address string
@@ -14,25 +14,25 @@ type Config struct {
 	Duration time.Duration
 
 	Clients    int  // connections that own keys
-	Keys       int  // of each client
-	SharedKeys int  // that all of them write
-	Depth      int  // requests in one write, at most
+	Keys       int  // per client
+	SharedKeys int  // keys that all clients write
+	Depth      int  // maximum requests in one write
 	Evicts     bool // the server evicts: then any read may miss
-	Original   bool // it is memcached, of which the package's oddities are accepted
-	Flash      bool // values are on flash, which append and prepend refuse, as memcached's
-	MemoryMB   int  // its -m, around which the limit moves when LimitMoves
+	Original   bool // the server is memcached, whose quirks (see the package comment) are accepted
+	Flash      bool // values may be on flash, where append and prepend fail, as in memcached
+	MemoryMB   int  // the server's -m, around which LimitMoves varies the limit
 	LimitMoves bool
 	FlushEvery time.Duration // 0: never
 	Phase      time.Duration // how long one mix of sizes lasts
-	// Slack is how far from its time an expiry may be seen: what the machine and
-	// the server's clock may be late; more than a second for memcached.
+	// Slack is the tolerance for expiry times, which covers delays of the machine and of the server's clock. memcached
+	// needs more than a second.
 	Slack time.Duration
 	Seed  uint64
-	Log   io.Writer // a line now and then; nil: none
+	Log   io.Writer // occasional progress lines; nil: none
 
-	// Restart ends a server that keeps its data, in order, starts it again, and returns
-	// its address. It is called Restarts times while Run runs, the last time in the end;
-	// each time all keys are read behind it: nothing that was gone is there again. nil: never.
+	// Restart shuts a persistent server down cleanly, starts it again, and returns its address. Run calls it Restarts
+	// times, the last time at the end. After each restart all keys are read, and no removed key may have reappeared.
+	// nil disables restarts.
 	Restart  func() (address string, err error)
 	Restarts int // default 1
 }
@@ -41,11 +41,11 @@ const (
 	clientsMax = 64
 	keysMax    = 10_000_000
 	depthMax   = 256
-	// valueMax keeps an item below memcached's 1 MiB with all that counts.
+	// valueMax keeps an item, including its overhead, below memcached's 1 MiB.
 	valueMax = 1_000_000
-	// largeValue is the size that acceptance names.
+	// largeValue is the size of a large value in the acceptance criteria.
 	largeValue = 500_000
-	// partsMax is how many segments append and prepend make of a value.
+	// partsMax is the most segments that append and prepend build a value from.
 	partsMax = 6
 )
 
@@ -82,7 +82,7 @@ func (c Config) check() error {
 	case c.Restarts < 1:
 		return fmt.Errorf("%w: %d restarts", ErrConfig, c.Restarts)
 	case c.LimitMoves && !c.Evicts:
-		return fmt.Errorf("%w: a limit that moves takes what does not fit, so the server must evict", ErrConfig)
+		return fmt.Errorf("%w: lowering the memory limit removes items, so the server must evict", ErrConfig)
 	}
 	return nil
 }

@@ -9,16 +9,15 @@ import (
 	"github.com/pandabeardb/panda/perf/dialogue"
 )
 
-// entry is what the owner of a key knows about it. All times are since the
-// beginning of the check.
+// An entry is the owning client's model of a key. Times are relative to the start of the check.
 type entry struct {
 	key     string
-	version uint64 // of the last segment made; never used again
+	version uint64 // of the last segment; never reused
 
-	present  bool // may be there
-	doubtful bool // may be absent though nothing took it: a store without reply
+	present  bool // may be present
+	doubtful bool // may be absent, because a store had no reply
 	segments []dialogue.Part
-	numeric  bool // the value is number, in decimal, perhaps with spaces behind it
+	numeric  bool // the value is number in decimal, possibly with trailing spaces
 	number   uint64
 	flags    uint32
 
@@ -26,13 +25,13 @@ type entry struct {
 	storedFrom, storedBy   time.Duration // the bounds of its last store
 
 	token     uint64 // its CAS token, 0 when not known
-	tokenSeen uint64 // the greatest that the key ever had
-	renewed   bool   // it changed since tokenSeen was seen: the next is greater
+	tokenSeen uint64 // the greatest token seen for the key
+	renewed   bool   // changed since tokenSeen, so the next token is greater
 }
 
 func (e *entry) length() int { return dialogue.Length(e.segments) }
 
-// change is what a store makes of an entry.
+// A change is the effect of a store on an entry.
 type change struct {
 	segments []dialogue.Part
 	numeric  bool
@@ -44,15 +43,15 @@ type change struct {
 // relativeMax is the longest exptime that counts from now.
 const relativeMax = 30 * 24 * 3600
 
-// clock tells the time since the beginning of a check.
+// clock measures the time since the start of a check.
 type clock struct {
 	start time.Time
-	slack time.Duration // how far from its time an expiry may be seen
+	slack time.Duration // tolerance for expiry times
 }
 
 func (k *clock) now() time.Duration { return time.Since(k.start) }
 
-// span is when a request was sent and when its reply had come.
+// A span holds when a request was sent and when its reply arrived.
 type span struct{ sent, got time.Duration }
 
 // store notes that a change was made within at.
@@ -71,7 +70,7 @@ func (e *entry) expire(exptime int, at span, k *clock) {
 	case exptime < 0:
 		e.present = false
 	case exptime > relativeMax:
-		// Seconds of the system's clock: which of two a server takes is its own.
+		// An absolute time in whole seconds, which the server may round either way.
 		moment := time.Unix(int64(exptime), 0).Sub(k.start)
 		e.expiresFrom, e.expiresBy = max(moment-time.Second-k.slack, 1), max(moment+time.Second+k.slack, 1)
 	default:
@@ -80,7 +79,7 @@ func (e *entry) expire(exptime int, at span, k *clock) {
 	}
 }
 
-// mutate notes that the item is another one now, with another token.
+// mutate records that the item has changed and has a new token.
 func (e *entry) mutate(at span) {
 	e.storedFrom, e.storedBy = at.sent, at.got
 	e.token, e.renewed = 0, true
@@ -88,20 +87,19 @@ func (e *entry) mutate(at span) {
 
 func (e *entry) remove() { e.present = false }
 
-// mayHit says whether a request within at may find the entry.
+// mayHit reports whether a request within at may find the entry.
 func (e *entry) mayHit(at span, f *flushes) bool {
 	expired := e.expiresBy > 0 && at.sent > e.expiresBy
 	return e.present && !expired && !f.killed(e.storedBy, at.sent)
 }
 
-// mayMiss says whether a request within at may not find it. Evicts: the server
-// may have evicted it.
+// mayMiss reports whether a request within at may miss the entry. evicts means that the server may have evicted it.
 func (e *entry) mayMiss(at span, f *flushes, evicts bool) bool {
 	expires := e.expiresFrom > 0 && at.got >= e.expiresFrom
 	return !e.present || e.doubtful || evicts || expires || f.mayKill(e.storedFrom, at.got)
 }
 
-// seen notes that a request found it: no flush that ended before has taken it.
+// seen records a hit, which proves that no earlier flush removed the entry.
 func (e *entry) seen(at span) {
 	e.doubtful = false
 	e.storedFrom = max(e.storedFrom, at.sent)
@@ -113,9 +111,9 @@ func (e *entry) seeToken(token uint64) error {
 	case token == 0:
 		return fmt.Errorf("CAS token 0")
 	case e.token != 0 && token != e.token:
-		return fmt.Errorf("CAS token %d, was %d, and nothing changed", token, e.token)
+		return fmt.Errorf("CAS token is %d but was %d, although the item has not changed", token, e.token)
 	case e.renewed && token <= e.tokenSeen:
-		return fmt.Errorf("CAS token %d after a change, had been %d", token, e.tokenSeen)
+		return fmt.Errorf("CAS token is %d after a change, and was %d before", token, e.tokenSeen)
 	}
 	e.token, e.tokenSeen, e.renewed = token, token, false
 	return nil
@@ -139,21 +137,21 @@ func (f *flushes) end(now time.Duration) {
 	f.spans[len(f.spans)-1].got = now
 }
 
-// killed says whether a flush lies wholly between a store that was over by
-// storedBy and a request that was sent then.
+// killed reports whether a flush ran entirely between a store that had completed by storedBy and a request that was
+// sent at sent.
 func (f *flushes) killed(storedBy, sent time.Duration) bool {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	for _, s := range slices.Backward(f.spans) {
 		if s.got != 0 && s.got < sent {
-			return s.sent > storedBy // no earlier one began later
+			return s.sent > storedBy // all earlier flushes began earlier still
 		}
 	}
 	return false
 }
 
-// mayKill says whether a flush may have come between a store that did not begin
-// before storedFrom and a reply that came at got.
+// mayKill reports whether a flush may have run between a store that began no earlier than storedFrom and a reply that
+// arrived at got.
 func (f *flushes) mayKill(storedFrom, got time.Duration) bool {
 	f.mu.RLock()
 	defer f.mu.RUnlock()

@@ -14,7 +14,7 @@ type Wrong struct {
 	Client       int
 	Why          string
 	Request      string
-	Conversation []string // about the same key first, then the last of the connection
+	Conversation []string // the requests for the same key, then the connection's most recent ones
 }
 
 func (w *Wrong) Error() string {

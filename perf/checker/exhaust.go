@@ -12,14 +12,14 @@ import (
 	"github.com/pandabeardb/panda/perf/dialogue"
 )
 
-// Exhausted is what Exhaust did when nothing was wrong.
+// Exhausted is the report of a successful Exhaust.
 type Exhausted struct {
 	Report
-	Kept     int64 // values that were acknowledged last, and read back in the end
-	Replaced int64 // values that were stored where one of the same size was deleted
+	Kept     int64 // acknowledged values that were read back at the end
+	Replaced int64 // values that were stored after one of the same size was deleted
 }
 
-// String is the report for people.
+// String formats the report.
 func (e *Exhausted) String() string {
 	return e.Report.String() + fmt.Sprintf("in the end: %d acknowledged values read back, %d stored where others were deleted\n", e.Kept, e.Replaced)
 }
@@ -28,9 +28,8 @@ func (e *Exhausted) String() string {
 // exhausted.
 const refusalsMin = 20
 
-// Exhaust checks a server that may not evict (-M): it is filled until it refuses,
-// then the mixed load of Run goes on, and in the end everything that was
-// acknowledged must be there, and what is deleted must make room again.
+// Exhaust checks a server that must not evict (-M). It fills the server until stores fail, and then runs the mixed load
+// of Run. At the end every acknowledged value must be present, and deletes must free memory for new values.
 func Exhaust(ctx context.Context, config Config) (*Exhausted, error) {
 	config.Evicts, config.LimitMoves, config.FlushEvery = false, false, 0
 	config = config.withDefaults()
@@ -58,7 +57,7 @@ func Exhaust(ctx context.Context, config Config) (*Exhausted, error) {
 	return out, err
 }
 
-// fill stores until memory is refused.
+// fill stores values until the server is out of memory.
 func (c *client) fill() error {
 	for i := 0; i < len(c.entries) && !c.run.stopped.Load(); {
 		c.out, c.batch = c.out[:0], c.batch[:0]
@@ -84,7 +83,7 @@ func (c *client) fill() error {
 	return nil
 }
 
-// readBack gets every key: what was acknowledged must be there.
+// readBack reads every key. All acknowledged values must be present.
 func (c *client) readBack(kept *atomic.Int64) error {
 	before := c.counts.Hits
 	err := c.overAll(c.get)
@@ -92,8 +91,7 @@ func (c *client) readBack(kept *atomic.Int64) error {
 	return err
 }
 
-// makeRoom deletes half of what is there, each time storing a value of the same
-// size again.
+// makeRoom deletes half of the values, and stores a new value of the same size after each.
 func (c *client) makeRoom(replaced *atomic.Int64) error {
 	before, tried := c.counts.Refused, int64(0)
 	err := c.overAll(func(e *entry) {
@@ -114,7 +112,7 @@ func (c *client) makeRoom(replaced *atomic.Int64) error {
 	return err
 }
 
-// overAll asks about every key once, in batches.
+// overAll sends one request for every key, in batches.
 func (c *client) overAll(ask func(*entry)) error {
 	for i := 0; i < len(c.entries); {
 		c.out, c.batch = c.out[:0], c.batch[:0]
@@ -129,7 +127,7 @@ func (c *client) overAll(ask func(*entry)) error {
 	return nil
 }
 
-// noEvictions reads the statistics of a server that must have evicted nothing.
+// noEvictions checks in the server's statistics that it has evicted nothing.
 func (r *run) noEvictions() error {
 	c := newClient(r, 0)
 	defer c.Hang()
@@ -145,7 +143,7 @@ func (r *run) noEvictions() error {
 			return err
 		}
 		if string(line) == "END" {
-			return errors.New("checker: no statistic of evictions")
+			return errors.New("checker: the statistics have no eviction count")
 		}
 		if text, ok := strings.CutPrefix(string(line), "STAT evictions "); ok {
 			if n, err := strconv.Atoi(text); err != nil || n != 0 {

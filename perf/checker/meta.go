@@ -10,13 +10,12 @@ import (
 	"github.com/pandabeardb/panda/perf/dialogue"
 )
 
-// flagsOf reads the flags of a meta reply: letter to token. The line begins with
-// a code, and VA has a length, too.
+// flagsOf parses a meta reply into its code, the length of a VA reply, and the token of each flag.
 func flagsOf(line []byte) (code string, length int, flags map[byte]string, err error) {
 	fields := bytes.Split(line, []byte(" "))
 	code, fields = string(fields[0]), fields[1:]
 	if len(code) != 2 {
-		return code, 0, nil, nil // an error: what follows is prose
+		return code, 0, nil, nil // an error reply, followed by its message
 	}
 	if code == "VA" {
 		if len(fields) == 0 {
@@ -40,7 +39,7 @@ func flagsOf(line []byte) (code string, length int, flags map[byte]string, err e
 	return code, length, flags, nil
 }
 
-// line compares a reply's flag with what it must be.
+// wantFlag compares a reply's flag with the expected token.
 func wantFlag(flags map[byte]string, flag byte, want string) error {
 	if got, ok := flags[flag]; !ok || got != want {
 		return fmt.Errorf("flag %c is %q, want %q", flag, got, want)
@@ -75,7 +74,7 @@ func (c *client) metaStored(e *entry, ch *change, mode byte, opaque, reply strin
 	}
 	if reply == noMemory {
 		c.counts.Refused++
-		e.doubtful = true // the original takes the old value along, whatever the mode
+		e.doubtful = true // memcached also removes the old value, in every mode
 		if mode == 'S' {
 			e.remove()
 		}
@@ -109,7 +108,7 @@ func (c *client) metaStored(e *entry, ch *change, mode byte, opaque, reply strin
 	return err
 }
 
-// metaGet asks for all that can be asked about a value; sometimes it touches, too.
+// metaGet requests a value with all its metadata, and sometimes touches it.
 func (c *client) metaGet(e *entry) {
 	line := "mg " + e.key + " s v f c k t"
 	exptime, touches := c.exptime(), c.random.IntN(4) == 0
@@ -142,7 +141,7 @@ func (c *client) metaGet(e *entry) {
 	})
 }
 
-// metaReceive judges the value and the flags s, f, c, k and (timed) t of a reply.
+// metaReceive checks the value and the flags s, f, c and k of a reply, and t if timed is set.
 func (c *client) metaReceive(e *entry, length int, flags map[byte]string, at span, timed bool) error {
 	if err := wantFlag(flags, 's', strconv.Itoa(length)); err != nil {
 		return err
@@ -167,7 +166,7 @@ func (c *client) metaReceive(e *entry, length int, flags map[byte]string, at spa
 	return e.timeLeft(flags['t'], c.now(at))
 }
 
-// timeLeft checks the time to live that the server says is left, in seconds.
+// timeLeft checks the remaining TTL, in seconds, that the server reports.
 func (e *entry) timeLeft(text string, at span) error {
 	left, err := strconv.ParseInt(text, 10, 64)
 	if err != nil {
@@ -175,7 +174,7 @@ func (e *entry) timeLeft(text string, at span) error {
 	}
 	if e.expiresBy == 0 {
 		if left != -1 {
-			return fmt.Errorf("flag t is %d of what never expires", left)
+			return fmt.Errorf("flag t is %d for an item that never expires", left)
 		}
 		return nil
 	}
@@ -186,8 +185,7 @@ func (e *entry) timeLeft(text string, at span) error {
 	return nil
 }
 
-// metaGetQuietly asks for several keys, hears only of those that are there, and
-// knows them by their opaque tokens.
+// metaGetQuietly requests several keys in quiet mode, and matches the hits by their opaque tokens.
 func (c *client) metaGetQuietly(*entry) {
 	var entries []*entry
 	var line strings.Builder
@@ -231,7 +229,7 @@ func (c *client) metaGetQuietly(*entry) {
 	c.batch = append(c.batch, r)
 }
 
-// metaDelete deletes, sometimes only what has a certain token.
+// metaDelete deletes a key, sometimes conditionally on a CAS token.
 func (c *client) metaDelete(e *entry) {
 	line, token, current := "md "+e.key, uint64(0), false
 	if e.tokenSeen > 0 && !c.queued(e) && c.random.IntN(2) == 0 {
@@ -255,14 +253,14 @@ func (c *client) metaDelete(e *entry) {
 	})
 }
 
-// metaArithmetic counts, sometimes beginning where nothing is.
+// metaArithmetic increments or decrements a key, and sometimes creates it on a miss.
 func (c *client) metaArithmetic(e *entry) {
 	mode, delta := "I", c.random.Uint64()>>c.random.IntN(64)
 	if c.random.IntN(2) == 0 {
 		mode = "D"
 	}
 	line := fmt.Sprintf("ma %s M%s D%d v", e.key, mode, delta)
-	begin := change{numeric: true, number: 1<<62 | c.random.Uint64()>>2} // no result of counting
+	begin := change{numeric: true, number: 1<<62 | c.random.Uint64()>>2} // arithmetic cannot produce this number
 	begins := c.random.IntN(3) == 0
 	if begins {
 		line += fmt.Sprintf(" N%d J%d", begin.exptime, begin.number)

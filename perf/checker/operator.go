@@ -9,13 +9,13 @@ import (
 	"time"
 )
 
-// order adds a command and how its reply is judged.
+// order adds a command and the check of its reply.
 func (o *operator) order(text string, answer func(at span) (string, error)) {
 	o.out = append(append(o.out, text...), '\r', '\n')
 	o.batch = append(o.batch, request{text: text, answer: answer})
 }
 
-// orderLine is an order with one line of reply, one of those allowed.
+// orderLine adds a command whose reply must be one of the allowed lines.
 func (o *operator) orderLine(text string, done func(), allowed ...string) {
 	o.order(text, func(span) (string, error) {
 		b, err := o.Line()
@@ -38,7 +38,7 @@ func (o *operator) flush() {
 	}, "OK")
 }
 
-// limit moves the limit of memory, down to a half and up to half as much again.
+// limit sets the memory limit to between 50% and 150% of the configured one.
 func (o *operator) limit() {
 	mb := max(8, o.run.config.MemoryMB*(50+o.random.IntN(101))/100)
 	o.orderLine(fmt.Sprintf("cache_memlimit %d", mb), func() { o.report.Limits++ }, "OK")
@@ -58,8 +58,7 @@ func (o *operator) crawl() {
 	})
 }
 
-// refused notes that the server would not crawl or dump, for another reason than
-// that it was just doing so.
+// refused records that the server refused a crawl or dump, unless the reason was that one is running.
 func (o *operator) refused(what, reply string) {
 	switch reply {
 	case "BUSY currently processing crawler request", "ERROR locked try again later", "NOTSTARTED no items to crawl":
@@ -68,7 +67,7 @@ func (o *operator) refused(what, reply string) {
 	}
 }
 
-// statistics are what monitoring reads all the time.
+// statistics are the commands that monitoring tools poll.
 var statistics = []string{"stats", "stats items", "stats slabs", "stats settings", "stats conns"}
 
 func (o *operator) stats() {
@@ -94,12 +93,12 @@ func (o *operator) stats() {
 func (o *operator) dump() {
 	o.order("lru_crawler metadump all", func(at span) (string, error) {
 		for n := 0; ; n++ {
-			line, err := o.AnyLine() // memcached ends these lines without a return
+			line, err := o.AnyLine() // memcached ends these lines without a carriage return
 			if err != nil {
 				return "", fmt.Errorf("after %d lines: %w", n, err)
 			}
 			switch text := string(line); {
-			case n == 0 && text == "OK": // of 1.6.45; 1.6.18 begins with the first key
+			case n == 0 && text == "OK": // sent by 1.6.45; 1.6.18 begins with the first key
 				continue
 			case text == "END":
 				o.report.Dumps++
@@ -116,7 +115,7 @@ func (o *operator) dump() {
 	})
 }
 
-// dumpedFields are those of a line, in their order, each with a check.
+// dumpedFields lists the fields of a metadump line in order, each with its check.
 var dumpedFields = []struct {
 	name  string
 	valid func(string) bool
@@ -137,7 +136,7 @@ func between(s string, low, high int64) bool {
 	return err == nil && n >= low && n <= high
 }
 
-// ours says whether somebody here could have stored this key.
+// ours reports whether one of the checker's clients could have stored this key.
 func ours(key string) bool {
 	name, err := url.QueryUnescape(key)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/perf/dialogue"
 )
 
-// found is a VALUE line, read.
+// found is a parsed VALUE line.
 type found struct {
 	key    string
 	flags  uint64
@@ -45,8 +45,7 @@ func parseValue(line []byte, withToken bool) (*found, error) {
 	return f, nil
 }
 
-// retrieve asks for the entries and judges what comes: those that are there, in
-// the order of the request. Seen is told of each that was found.
+// retrieve requests the entries and checks the hits, which must come in request order. It calls seen for each hit.
 func (c *client) retrieve(text string, entries []*entry, withToken bool, seen func(e *entry, at span)) {
 	c.out = append(append(c.out, text...), '\r', '\n')
 	r := request{text: text, key: entries[0].key}
@@ -109,8 +108,7 @@ func (c *client) receive(e *entry, f *found, withToken bool, at span) error {
 func (c *client) get(e *entry)  { c.retrieve("get "+e.key, []*entry{e}, false, nil) }
 func (c *client) gets(e *entry) { c.retrieve("gets "+e.key, []*entry{e}, true, nil) }
 
-// manyMax is how many keys one get asks for at most. Not all are there, and
-// some were never stored.
+// manyMax is the most keys in one get. Some of them are absent, and some were never stored.
 const manyMax = 40
 
 func (c *client) multiget(*entry) {

@@ -15,11 +15,11 @@ import (
 	"github.com/pandabeardb/panda/perf/probe"
 )
 
-// Counts is what was done.
+// Counts are the totals of a check.
 type Counts struct {
 	Requests   int64
 	Values     int64 // compared byte for byte
-	Bytes      int64 // of them
+	Bytes      int64 // total size of Values
 	Hits       int64
 	Misses     int64
 	Refused    int64 // SERVER_ERROR out of memory
@@ -38,7 +38,7 @@ func (c *Counts) add(o *Counts) {
 	c.Abandoned += o.Abandoned
 }
 
-// Report is what a check found when nothing was wrong.
+// Report is the result of a successful check.
 type Report struct {
 	Counts
 	Elapsed time.Duration
@@ -46,9 +46,8 @@ type Report struct {
 	Limits  int // cache_memlimit
 	Crawls  int
 	Dumps   int // lru_crawler metadump, read to the end
-	Dumped  int // lines of them
-	// Restarts is how often the server was started again, Kept how many values were
-	// there, and right, behind that.
+	Dumped  int // lines in those dumps
+	// Restarts counts the server's restarts, and Kept the correct values that were found after them.
 	Restarts int
 	Kept     int64
 	Refusal  string
@@ -63,14 +62,13 @@ type run struct {
 	flushes flushes
 	shared  []*shared
 	clients []*client
-	script  func(c *client) error // what each client does, until the time is over
-	until   time.Duration         // when that is
+	script  func(c *client) error // what each client runs until the time is up
+	until   time.Duration         // the end of the script
 
-	nextFlush time.Duration // the operator's
+	nextFlush time.Duration // when the operator flushes next
 }
 
-// Run checks a server until the time is over or an answer is wrong, which is the
-// error then (a *Wrong).
+// Run checks a server until the time is up. It stops at the first wrong answer and returns it as a *Wrong.
 func Run(ctx context.Context, config Config) (*Report, error) {
 	config = config.withDefaults()
 	if err := config.check(); err != nil {
@@ -86,8 +84,7 @@ func Run(ctx context.Context, config Config) (*Report, error) {
 	return r.do(ctx)
 }
 
-// do runs the script of all clients, with the probe and the operator beside them, once
-// or between restarts. The report is never nil.
+// do runs the clients' script, with the probe and the operator, once or between restarts. The report is never nil.
 func (r *run) do(ctx context.Context) (*Report, error) {
 	report := &Report{}
 	defer context.AfterFunc(ctx, func() { r.stopped.Store(true) })()
@@ -128,7 +125,7 @@ func (r *run) part(report *Report) error {
 	return errors.Join(err, probeErr)
 }
 
-// restart has the server start again, and reads all keys.
+// restart restarts the server and reads all keys.
 func (r *run) restart(report *Report) (err error) {
 	if r.config.Address, err = r.config.Restart(); err != nil {
 		return err
@@ -158,7 +155,7 @@ func (r *run) restart(report *Report) (err error) {
 	return err
 }
 
-// each has all clients do f, and returns the first error.
+// each runs f for every client and returns the first error.
 func (r *run) each(f func(*client) error) error {
 	errs := make(chan error, len(r.clients))
 	var all sync.WaitGroup
@@ -176,7 +173,7 @@ func (r *run) each(f func(*client) error) error {
 	return <-errs
 }
 
-// probeEvery is the pace of the connection that measures.
+// probeEvery is the interval between the latency probe's requests.
 const probeEvery = 5 * time.Millisecond
 
 // talk runs all clients, and the operator beside them.
@@ -193,7 +190,7 @@ func (r *run) talk(report *Report) error {
 	return cmp.Or(err, <-operated)
 }
 
-// interrupt ends the connection in one of the ways that clients do.
+// interrupt closes the connection in one of the ways that real clients do.
 func (c *client) interrupt() error {
 	switch c.random.IntN(3) {
 	case 0: // half of a value: the old one must stay, unless memory was refused for the new one
@@ -205,14 +202,14 @@ func (c *client) interrupt() error {
 		if _, err := c.Write(c.out[:len(c.out)-ch.length()/2-2]); err != nil {
 			return fmt.Errorf("writing half a value: %w", err)
 		}
-	case 1: // requests under way: nobody knows what became of these keys
+	case 1: // requests in flight: the state of their keys becomes unknown
 		c.abandon()
 	}
 	return c.dial()
 }
 
-// abandon sends a batch whose replies it does not wait for. Its keys are left
-// behind for others, since the requests may run at any time from now on.
+// abandon sends a batch without waiting for the replies. Its keys are replaced with new ones, because the requests may
+// execute at any later time.
 func (c *client) abandon() {
 	c.out, c.batch = c.out[:0], c.batch[:0]
 	for range 1 + c.random.IntN(c.run.config.Depth) {
@@ -229,28 +226,28 @@ func (c *client) abandon() {
 	}
 	c.counts.Abandoned++
 	if c.SetWriteDeadline(time.Now().Add(time.Millisecond)) == nil {
-		_, _ = c.Write(c.out[:c.random.IntN(len(c.out)+1)]) // what does not go out need not
+		_, _ = c.Write(c.out[:c.random.IntN(len(c.out)+1)]) // a failed write does no harm
 	}
 }
 
-// String is a report for people.
+// String formats the report.
 func (r *Report) String() string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%d requests in %v, %d values compared (%d MB), %d hits, %d misses, %d refused, %d reconnects (%d with requests under way)\n",
 		r.Requests, r.Elapsed.Round(time.Millisecond), r.Values, r.Bytes>>20, r.Hits, r.Misses, r.Refused, r.Reconnects, r.Abandoned)
-	fmt.Fprintf(&b, "beside them: %d flush_all, %d cache_memlimit, %d crawls, %d metadumps of %d lines", r.Flushes, r.Limits, r.Crawls, r.Dumps, r.Dumped)
+	fmt.Fprintf(&b, "operator: %d flush_all, %d cache_memlimit, %d crawls, %d metadumps of %d lines", r.Flushes, r.Limits, r.Crawls, r.Dumps, r.Dumped)
 	if r.Refusal != "" {
 		fmt.Fprintf(&b, " (refused: %s)", r.Refusal)
 	}
 	if r.Restarts > 0 {
-		fmt.Fprintf(&b, "; %d restarts, behind which %d values were there", r.Restarts, r.Kept)
+		fmt.Fprintf(&b, "; %d restarts, after which %d values were found", r.Restarts, r.Kept)
 	}
 	q := probe.Quantiles(r.Probe, 0.5, 0.99, 0.999, 1)
 	fmt.Fprintf(&b, "\nprobe: %d replies, p50 %v, p99 %v, p99.9 %v, slowest %v\n", len(r.Probe), q[0], q[1], q[2], q[3])
 	return b.String()
 }
 
-// operator is the connection that turns knobs.
+// operator is the connection that sends administrative commands.
 type operator struct {
 	run    *run
 	report *Report
@@ -258,8 +255,8 @@ type operator struct {
 	client
 }
 
-// operatorEvery is the pause between two of its commands, about; less in a short
-// check, which wants each of them several times.
+// operatorEvery is the average pause between the operator's commands. A short check pauses less, so that each command
+// runs several times.
 const operatorEvery = 300 * time.Millisecond
 
 func (o *operator) loop() error {
@@ -272,7 +269,6 @@ func (o *operator) loop() error {
 	config := &o.run.config
 	pause := min(operatorEvery, config.Duration/30+1)
 	for o.run.now() < o.run.until && !o.run.stopped.Load() {
-		// An operator does something now and then.
 		time.Sleep(pause/2 + time.Duration(c.random.Int64N(int64(pause))))
 		c.out, c.batch = c.out[:0], c.batch[:0]
 		if config.FlushEvery > 0 && o.run.now() > o.run.nextFlush {

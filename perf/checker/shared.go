@@ -9,9 +9,8 @@ import (
 	"github.com/pandabeardb/panda/perf/dialogue"
 )
 
-// shared is a key that all clients write. Each writer numbers its versions; of
-// each, no reader may see an older one than anybody had seen, or its writer had
-// been told was stored, before the reader asked.
+// shared is a key that all clients write. Each writer numbers its versions. A read must not return an older version of
+// a writer than one that was read or acknowledged before the read was sent.
 type shared struct {
 	key     string
 	issued  []atomic.Uint64 // by writer
@@ -27,7 +26,7 @@ type tokenUse struct {
 	won     bool // a cas with it has succeeded
 }
 
-// tokensMax bounds the memory of tokens; then it begins anew.
+// tokensMax limits the remembered tokens. When it is reached, they are forgotten.
 const tokensMax = 1 << 14
 
 func newShared(i, writers int) *shared {
@@ -55,13 +54,13 @@ func (s *shared) snapshot() []uint64 {
 	return all
 }
 
-// saw notes that a token came with a segment: it names one value for ever.
+// saw records that a token came with a segment. A token must always identify the same value.
 func (s *shared) saw(token uint64, g dialogue.Part) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	use, known := s.tokens[token]
 	if known && use.segment != g {
-		return fmt.Errorf("CAS token %d of %v had been that of %v", token, g, use.segment)
+		return fmt.Errorf("CAS token %d of %v previously belonged to %v", token, g, use.segment)
 	}
 	if !known {
 		if len(s.tokens) >= tokensMax {
@@ -72,7 +71,7 @@ func (s *shared) saw(token uint64, g dialogue.Part) error {
 	return nil
 }
 
-// won notes that a cas with the token succeeded, which it may once.
+// won records that a cas with the token succeeded, which may happen only once.
 func (s *shared) won(token uint64, g dialogue.Part) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -86,7 +85,7 @@ func (s *shared) won(token uint64, g dialogue.Part) error {
 
 func (c *client) pickShared() *shared { return c.run.shared[c.random.IntN(len(c.run.shared))] }
 
-// sharedMin leaves room for the head of a segment, which readers need.
+// sharedMin leaves room for a segment's header, which readers need.
 const sharedMin = 120
 
 // issue makes the client's next segment for a shared key.
@@ -94,7 +93,7 @@ func (c *client) issue(s *shared) dialogue.Part {
 	return dialogue.Part{Writer: c.id, Version: s.issued[c.id].Add(1), Length: sharedMin + c.size()%(valueMax-sharedMin)}
 }
 
-// askShared adds a request about a shared key that ends in a line.
+// askShared adds a request for a shared key that has a one-line reply.
 func (c *client) askShared(s *shared, text string, judge func(reply string) error) {
 	c.batch = append(c.batch, request{text: text, key: s.key, answer: func(span) (string, error) {
 		b, err := c.Line()
@@ -123,13 +122,13 @@ func (c *client) sharedSet(*entry) {
 	})
 }
 
-// sharedSwap reads a shared key with its token, and swaps it by that.
+// sharedSwap reads a shared key with its token, and sends a cas with that token.
 func (c *client) sharedSwap(*entry) {
 	s := c.pickShared()
 	s.mu.Lock()
 	var token uint64
 	var old dialogue.Part
-	for t, use := range s.tokens { // any: old ones must fail
+	for t, use := range s.tokens { // any token, since old ones must fail
 		token, old = t, use.segment
 		if t > token {
 			break
@@ -198,7 +197,7 @@ func (c *client) sharedReceive(s *shared, f *found, withToken bool, before []uin
 	c.counts.Bytes += int64(len(value))
 	switch {
 	case g.Writer < 0 || g.Writer >= len(before) || g.Version > s.issued[g.Writer].Load():
-		return fmt.Errorf("nobody wrote %v", g)
+		return fmt.Errorf("no client wrote %v", g)
 	case g.Version < before[g.Writer]:
 		return fmt.Errorf("%v is older than version %d of that writer, which was stored before", g, before[g.Writer])
 	case strconv.FormatUint(f.flags, 10) != strconv.FormatUint(g.Version&0xffffffff, 10):

@@ -14,11 +14,10 @@ const (
 	exists    = "EXISTS"
 	notFound  = "NOT_FOUND"
 	noMemory  = "SERVER_ERROR out of memory storing object"
-	// noMemoryRead is memcached's, of a large value whose pieces it does not find
-	// while it reads; the old value stays.
+	// noMemoryRead is memcached's reply when it cannot allocate the chunks of a large value while reading it. The old
+	// value remains.
 	noMemoryRead = "SERVER_ERROR Out of memory during read"
-	// What arithmetic answers when a longer number finds no memory, and ma when it
-	// begins one.
+	// The replies when memory is lacking for a longer number, and for a number that ma creates.
 	noMemoryCount = "SERVER_ERROR out of memory"
 	noMemoryBegin = "SERVER_ERROR Out of memory allocating new item"
 )
@@ -50,8 +49,7 @@ func (c *client) setTo(e *entry, ch change) {
 	})
 }
 
-// stored judges the reply to a set, which always succeeds if there is memory.
-// One that was refused takes the old value along.
+// stored checks the reply to a set, which fails only for lack of memory. A failed set also removes the old value.
 func (c *client) stored(e *entry, ch *change, reply string, at span) error {
 	switch reply {
 	case stored:
@@ -68,9 +66,8 @@ func (c *client) stored(e *entry, ch *change, reply string, at span) error {
 	return fmt.Errorf("want %s", stored)
 }
 
-// setNoreply asks for a reply behind it (MN), so that it is over when that comes.
-// Larger values than these memcached may refuse in two ways, one of which keeps
-// the old value, and nobody would know.
+// setNoreply sends a set with noreply, followed by an mn whose reply shows that it has completed. It uses small values:
+// memcached can refuse larger ones in two ways, only one of which keeps the old value.
 func (c *client) setNoreply(e *entry) {
 	ch := c.drawn(e, min(c.size(), largeValue))
 	text := c.appendStore("set", e, &ch, 0, true)
@@ -129,8 +126,7 @@ func (c *client) replace(e *entry) {
 	}))
 }
 
-// conditional reads a line and judges it, but for the refusal for want of memory,
-// which changes nothing.
+// conditional reads a reply line and passes it to judge, unless it is an out-of-memory error, which changes nothing.
 func (c *client) conditional(e *entry, judge func(reply string, at span) error) func(span) (string, error) {
 	return func(at span) (string, error) {
 		b, err := c.Line()
@@ -149,7 +145,7 @@ func (c *client) conditional(e *entry, judge func(reply string, at span) error) 
 func (c *client) appendText(e *entry)  { c.join(e, "append", false) }
 func (c *client) prependText(e *entry) { c.join(e, "prepend", true) }
 
-// join adds a part to a value, before or behind what is there.
+// join appends or prepends a part to a value.
 func (c *client) join(e *entry, verb string, before bool) {
 	n := dialogue.LogUniform(c.random, 1, 5000)
 	if e.numeric || len(e.segments) >= partsMax || e.length()+n > valueMax || c.queued(e) {
@@ -168,7 +164,7 @@ func (c *client) join(e *entry, verb string, before bool) {
 			return nil
 		case notStored:
 			if !c.run.config.Evicts || c.run.config.Original || c.run.config.Flash {
-				return nil // this is what a failed allocation answers, too: see the package's oddities
+				return nil // also the reply to a failed allocation; see the package comment
 			}
 			return c.miss(e, at)
 		}
@@ -184,8 +180,7 @@ func (e *entry) join(s dialogue.Part, before bool) {
 	}
 }
 
-// queued says whether the batch asks something about e already, so that what is
-// known of it now need not be so when the next request arrives.
+// queued reports whether the batch already has a request for e, which may change e before the next request executes.
 func (c *client) queued(e *entry) bool {
 	for i := range c.batch {
 		if c.batch[i].entry == e {
@@ -203,7 +198,7 @@ func (c *client) compareAndSwap(e *entry) {
 	if c.random.IntN(8) == 0 {
 		token = e.tokenSeen - 1
 	}
-	// A token that was seen before a change that had no reply is old for certain.
+	// A token that was seen before a noreply change is certainly stale.
 	current := e.token != 0 && token == e.token
 	c.ask(e, c.appendStore("cas", e, &ch, token, false), c.conditional(e, func(reply string, at span) error {
 		switch {
@@ -284,12 +279,12 @@ func (c *client) arithmetic(e *entry) {
 	}))
 }
 
-// notNumeric says whether arithmetic may refuse the value: see the package's oddities
+// notNumeric reports whether arithmetic may reject the value; see the package comment.
 func (c *client) notNumeric(e *entry) bool {
 	return !e.numeric || c.run.config.Original && e.number > math.MaxInt64
 }
 
-// counted judges the number that arithmetic answered.
+// counted checks the number that arithmetic returned.
 func (c *client) counted(e *entry, up bool, delta uint64, reply string, at span) error {
 	if err := c.hit(e, at); err != nil {
 		return err

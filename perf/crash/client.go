@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/perf/dialogue"
 )
 
-// client is a connection, and the keys that only it writes.
+// A client is a connection with keys that only it writes.
 type client struct {
 	*course
 	id      int
@@ -21,19 +21,19 @@ type client struct {
 	dialogue.Conn
 	out     []byte
 	batch   []request
-	scratch []byte // what it should be
+	scratch []byte // the expected value
 	asked   int64
 }
 
-// request is one whose reply is to come.
+// A request is a sent command that awaits its reply.
 type request struct {
 	text   string
-	tells  int // the number of the change that the reply tells of; < 0: of another client's
+	tells  int // number of the change that the reply acknowledges; < 0: another client's change
 	answer func() error
 }
 
 const (
-	// bodyMax is the longest value that comes back.
+	// bodyMax is the longest value in a reply.
 	bodyMax = valueMax + partsMax*partMax
 	// outMax bounds the bytes of a batch.
 	outMax = 1 << 20
@@ -49,7 +49,7 @@ func newClient(c *course, id int) *client {
 	return l
 }
 
-// classOf gives a few keys to each class but the first.
+// classOf assigns a few keys to each special class, and the rest to the first class.
 func classOf(i int) class {
 	switch i % 16 {
 	case 3, 7:
@@ -78,7 +78,7 @@ func (l *client) talk() error {
 	}
 }
 
-// turn sends a batch, and hears the replies. No flush_all runs meanwhile.
+// turn composes and sends a batch, and reads the replies. No flush_all runs meanwhile.
 func (l *client) turn() error {
 	l.gate.RLock()
 	defer l.gate.RUnlock()
@@ -92,7 +92,7 @@ func (l *client) turn() error {
 	return l.speak()
 }
 
-// speak sends what was composed, and hears the replies.
+// speak sends the composed requests and reads the replies.
 func (l *client) speak() error {
 	l.history.send(l.now())
 	return l.Speak(l.out, func() error {
@@ -116,12 +116,12 @@ func (l *client) hear(r *request) error {
 	return nil
 }
 
-// ask adds a request about an entry. Its reply tells of the entry's last change.
+// ask adds a request for an entry. Its reply acknowledges the entry's last change.
 func (l *client) ask(e *entry, text string, answer func() error) {
 	l.batch = append(l.batch, request{text, e.changed, answer})
 }
 
-// expect is an answer of one line, whose text is known.
+// expect returns a check for a one-line reply.
 func (l *client) expect(want string) func() error {
 	return func() error {
 		b, err := l.Line()
@@ -132,7 +132,7 @@ func (l *client) expect(want string) func() error {
 	}
 }
 
-// classic reads the reply to a get of one key: found without an expiry.
+// classic reads the reply to a get of one key, which does not include the expiry.
 func (l *client) classic(key string) (f found, err error) {
 	b, err := l.Line()
 	if err != nil || string(b) == "END" {
@@ -189,7 +189,7 @@ func (l *client) seen(e *entry, s *state, f *found, expiry bool) error {
 	return e.seeToken(s, f.token)
 }
 
-// seeToken checks the token of a state, 0: none was read.
+// seeToken checks the CAS token of a state. 0 means that none was read.
 func (e *entry) seeToken(s *state, token uint64) error {
 	switch {
 	case token == 0:

@@ -15,7 +15,7 @@ import (
 	"github.com/pandabeardb/panda/perf/verdict"
 )
 
-// course is the rounds of one check.
+// A course runs the rounds of one check.
 type course struct {
 	*Options
 	folder      string
@@ -25,20 +25,20 @@ type course struct {
 
 	server  *peer.Server
 	clients []*client
-	gate    sync.RWMutex // a flush_all has it alone
+	gate    sync.RWMutex // held exclusively during a flush_all
 	dying   atomic.Bool  // the server is being killed
 	flushes []flush      // of this round
 	took    time.Duration
 
 	sums struct {
 		crashes, stops, recoveries, flushes, snapshots, asked int64
-		requests, changes, untold                             int64
-		missing, recovery                                     time.Duration // the most
+		requests, changes, unacknowledged                     int64
+		missing, recovery                                     time.Duration // maximums
 	}
 	snapshot string // the name of the last one that was seen
 }
 
-// flush is a flush_all: its number at each client.
+// A flush is a flush_all, with its request number at each client.
 type flush struct{ numbers []int }
 
 func newCourse(o *Options, folder string) *course {
@@ -60,14 +60,14 @@ func (c *course) spec() peer.Spec {
 		Persist: &peer.Persist{Mode: "log", Fsync: c.Fsync, Folder: c.folder, SnapshotAfter: snapshotAfter},
 		Extra:   []string{"--evictions=false"},
 	}
-	if c.Flash { // which wants evictions; there is room for all, so that there are none
+	if c.Flash { // flash requires evictions to be enabled; everything fits, so none occur
 		s.Persist.FlashMB, s.Extra = flashMB, nil
 	}
 	return s
 }
 
-// stopEvery is how often a round ends by SIGTERM, behind which all must be there that
-// was answered, whatever is synced when.
+// stopEvery is how often a round ends with SIGTERM. After that, every acknowledged change must be present, whatever the
+// fsync setting.
 const stopEvery = 10
 
 func (c *course) run(ctx context.Context) (err error) {
@@ -112,7 +112,7 @@ func (c *course) launch() (err error) {
 	return nil
 }
 
-// load has all clients talk, for some time, and ends the server meanwhile.
+// load runs all clients for a while and ends the server under their load.
 func (c *course) load(ctx context.Context, stops bool) (killed time.Duration, err error) {
 	c.dying.Store(false)
 	c.flushes = c.flushes[:0]
@@ -138,7 +138,7 @@ func (c *course) load(ctx context.Context, stops bool) (killed time.Duration, er
 	all.Go(func() { c.askSnapshot(ctx, server) })
 	select {
 	case <-time.After(c.between(loadLeast, c.LoadMost)):
-	case err = <-errs: // before its time
+	case err = <-errs: // a client failed before the kill
 	}
 	killed = c.now()
 	err = errors.Join(err, c.end(stops && err == nil))
@@ -149,12 +149,12 @@ func (c *course) load(ctx context.Context, stops bool) (killed time.Duration, er
 		err = errors.Join(err, e)
 	}
 	if err != nil {
-		err = fmt.Errorf("%w: %w; it said: %s", ErrServer, err, server.Said())
+		err = fmt.Errorf("%w: %w; server output: %s", ErrServer, err, server.Said())
 	}
 	return killed, err
 }
 
-// end ends the server, by SIGKILL or in order.
+// end ends the server with SIGKILL or a clean shutdown.
 func (c *course) end(stops bool) error {
 	c.dying.Store(true)
 	server := c.server
@@ -175,7 +175,7 @@ func (c *course) between(low, high time.Duration) time.Duration {
 // flushEvery is the longest pause between two flush_alls.
 const flushEvery = 1500 * time.Millisecond
 
-// flushNowAndThen sends a flush_all now and then, while the clients rest.
+// flushNowAndThen sends an occasional flush_all while the clients are paused.
 func (c *course) flushNowAndThen(ctx context.Context, l *client) error {
 	for random := rand.New(rand.NewPCG(c.Seed, uint64(c.sums.requests))); ; {
 		select {
@@ -217,27 +217,26 @@ func (c *course) flush(l *client) error {
 	return nil
 }
 
-// askSnapshot asks for a snapshot at some time, as an operator does.
+// askSnapshot requests a snapshot at a random time, as an operator would.
 func (c *course) askSnapshot(ctx context.Context, server *peer.Server) {
 	select {
 	case <-ctx.Done():
 		return
 	case <-time.After(time.Duration(rand.Int64N(int64(c.LoadMost)))):
 	}
-	if server.Snapshot(ctx) == nil { // it may be killed meanwhile, or be taking one
+	if server.Snapshot(ctx) == nil { // fails if the server is killed or already taking one
 		c.sums.asked++
 	}
 }
 
-// recover starts the server again, after it was killed in the middle of that once or
-// twice, or not.
+// recover restarts the server. Sometimes it first kills the recovery once or twice.
 func (c *course) recover() error {
 	for range c.random.IntN(3) {
 		server, err := peer.Launch(c.spec())
 		if err != nil {
 			return err
 		}
-		time.Sleep(c.between(0, c.took*5/4)) // anywhere within its start, or shortly behind it
+		time.Sleep(c.between(0, c.took*5/4)) // during startup, or shortly after it
 		server.Kill()
 		c.sums.recoveries++
 	}
@@ -248,7 +247,7 @@ func (c *course) recover() error {
 	return nil
 }
 
-// countSnapshots sees whether there is a new one.
+// countSnapshots checks whether a new snapshot has appeared.
 func (c *course) countSnapshots() {
 	names, _ := filepath.Glob(filepath.Join(c.folder, "*.snapshot"))
 	if len(names) > 0 && names[len(names)-1] != c.snapshot {
@@ -257,15 +256,15 @@ func (c *course) countSnapshots() {
 	}
 }
 
-// report is what was done.
+// report summarizes the check.
 func (c *course) report() *verdict.Report {
 	r, s := &verdict.Report{}, &c.sums
 	r.Say("fsync=%s: %d crashes, %d of recoveries, %d orderly stops; %d clients of %d keys", c.Fsync, s.crashes, s.recoveries, s.stops, len(c.clients), c.keys)
 	r.Say("%d requests, %d of them changes; %d flush_all; snapshots in at least %d rounds, %d asked for; slowest start %v",
 		s.requests, s.changes, s.flushes, s.snapshots, s.asked, s.recovery.Round(time.Millisecond))
-	r.Say("%d changes came back that no reply had told of", s.untold)
+	r.Say("%d unacknowledged changes were recovered", s.unacknowledged)
 	if c.Fsync != "always" {
-		r.Say("the oldest change that was told of and is missing was told %v before its crash", s.missing.Round(time.Millisecond))
+		r.Say("the oldest lost change was acknowledged %v before its crash", s.missing.Round(time.Millisecond))
 	}
 	return r
 }

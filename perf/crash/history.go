@@ -11,21 +11,21 @@ type class int
 const (
 	plain  class = iota
 	number       // for arithmetic
-	large        // of values that are not copied
-	mortal       // stored only, and soon expired
+	large        // for values too large to be copied
+	mortal       // only stored, with a short TTL
 )
 
-// entry is a key, and what became of it since the last crash.
+// An entry is a key and its changes since the last crash.
 type entry struct {
 	key      string
 	class    class
-	current  *state   // behind all that was sent
+	current  *state   // after all sent requests
 	changed  int      // the number of its last change
 	tokenMax uint64   // the greatest token that the key ever had
-	changes  []change // since the last crash, the state at its beginning first
+	changes  []change // since the last crash, beginning with the recovered state
 }
 
-// change is a new state, behind the request of that number.
+// A change is the state of a key after the request with that number.
 type change struct {
 	number int
 	state  *state
@@ -37,56 +37,55 @@ func (e *entry) become(number int, s *state) {
 	e.changes = append(e.changes, change{number, s})
 }
 
-// told is that a reply told of a change: number of client, by a reply that came at.
-type told struct {
+// A foreignAck records when a reply acknowledged another client's change.
+type foreignAck struct {
 	client, number int
 	at             time.Duration
 }
 
-// history is what a client did since the last crash: the requests that changed something.
+// A history holds a client's modifying requests since the last crash.
 type history struct {
-	from    int             // the number of the last request before
-	last    int             // of the last that was sent
-	sent    []time.Duration // of each number behind from
-	answers []answer        // replies, in their order
-	told    []told          // about others' keys
+	from        int             // number of the last request before the crash
+	last        int             // number of the last request sent
+	sent        []time.Duration // send time of each request after from
+	answers     []answer        // replies, in their order
+	foreignAcks []foreignAck    // of other clients' changes
 }
 
-// send notes when the requests were sent that were not yet.
+// send records the send time of the new requests.
 func (h *history) send(now time.Duration) {
 	for h.from+len(h.sent) < h.last {
 		h.sent = append(h.sent, now)
 	}
 }
 
-// sentAt is when a request was sent that changed something.
+// sentAt returns when a modifying request was sent.
 func (h *history) sentAt(number int) time.Duration { return h.sent[number-h.from-1] }
 
 // restart begins a new history.
 func (h *history) restart() {
 	h.from = h.last
-	h.sent, h.answers, h.told = h.sent[:0], h.answers[:0], h.told[:0]
+	h.sent, h.answers, h.foreignAcks = h.sent[:0], h.answers[:0], h.foreignAcks[:0]
 }
 
-// answer is that the reply to a request told of the change of that number, or of an
-// earlier one.
+// An answer records that a reply acknowledged the change with that number, or an earlier one.
 type answer struct {
 	number int
 	at     time.Duration
 }
 
-// allowed are the numbers that may have been the last before the crash.
+// allowed tracks which request numbers may be the last one that was recovered.
 type allowed struct {
 	from   int
-	misses []int // of each number: keys that do not allow it
+	misses []int // for each number, how many keys rule it out
 }
 
 func newAllowed(h *history) *allowed {
 	return &allowed{from: h.from, misses: make([]int, h.last-h.from+1)}
 }
 
-// restrict takes what was found of a key into account, and returns whether it is anything
-// that the key ever was.
+// restrict rules out the numbers that contradict a key's recovered state, and reports whether the key ever had that
+// state.
 func (a *allowed) restrict(e *entry, f *found, scratch *[]byte) bool {
 	fits, any := false, false
 	at := 0
@@ -108,7 +107,7 @@ func (a *allowed) restrict(e *entry, f *found, scratch *[]byte) bool {
 	return any
 }
 
-// bounds are the first and the last allowed number, from at least on.
+// bounds returns the first and last allowed numbers that are not below least.
 func (a *allowed) bounds(least int) (first, last int, ok bool) {
 	first = -1
 	for i, misses := range a.misses {
@@ -122,7 +121,7 @@ func (a *allowed) bounds(least int) (first, last int, ok bool) {
 	return first, last, first >= 0
 }
 
-// best is the number that the most keys allow, and how many do not: for people.
+// best returns the number that the most keys allow, and how many do not, for error messages.
 func (a *allowed) best() (number, misses int) {
 	misses = 1 << 62
 	for i, m := range a.misses {
@@ -133,7 +132,7 @@ func (a *allowed) best() (number, misses int) {
 	return number, misses
 }
 
-// at is the entry's state behind a number.
+// at returns the entry's state after the request with that number.
 func (e *entry) at(number int) *state {
 	s := e.changes[0].state
 	for _, c := range e.changes {
@@ -150,7 +149,7 @@ func (e *entry) restart(s *state, from int) {
 	e.changes = append(e.changes[:0], change{from, s})
 }
 
-// describe says what is known of a key, for people.
+// describe formats a key's history for error messages.
 func (e *entry) describe(f *found) string {
 	text := fmt.Sprintf("%s: found %v; was", e.key, f)
 	const most = 8

@@ -12,19 +12,18 @@ import (
 	"github.com/pandabeardb/panda/perf/verdict"
 )
 
-// Options say what to check.
+// Options configure the check.
 type Options struct {
-	Panda  string // its binary
+	Panda  string // path of the binary
 	Fsync  string // always, everysec or no
-	Judge  string // what must hold; empty: what Fsync promises
+	Judge  string // the fsync mode whose guarantee is checked; empty: Fsync
 	Rounds int    // crashes; 0: 100
 	Seed   uint64
-	Folder string    // where the data folder is made; empty: the system's for temporary files
-	Flash  bool      // values that were not used for a second are on flash, too
+	Folder string    // parent of the data directory; empty: the system's temporary directory
+	Flash  bool      // also move values that are idle for a second to flash
 	Log    io.Writer // progress; nil: none
 
-	// LoadMost is how long a round's load lasts at most; 0: 2.5 s, so that a snapshot is
-	// due in some of them.
+	// LoadMost is the longest duration of a round's load. 0 means 2.5 s, so that some rounds include a snapshot.
 	LoadMost time.Duration
 }
 
@@ -34,13 +33,13 @@ const (
 	loadLeast    = 50 * time.Millisecond
 
 	clientsOf = 8   // connections that own keys
-	keysOf    = 512 // of each
-	depthOf   = 16  // requests in one write, at most
+	keysOf    = 512 // per client
+	depthOf   = 16  // maximum requests in one write
 	threads   = 2
-	memoryMB  = 512 // several times what they store
-	// snapshotAfter is the least that can be set: snapshots go on all the time.
+	memoryMB  = 512 // several times what the clients store
+	// snapshotAfter is the lowest possible setting, so that snapshots run constantly.
 	snapshotAfter = 1 << 20
-	// flashMB holds all of it, too: nothing is dropped.
+	// flashMB is also large enough for all values, so that none is dropped.
 	flashMB = 1024
 )
 
@@ -50,7 +49,7 @@ func (o *Options) logf(format string, args ...any) {
 	}
 }
 
-// Run checks. A crash that left something behind that it may not is an error, a *Wrong.
+// Run performs the check. It returns a *Wrong if a crash left an impossible state.
 func Run(ctx context.Context, o Options) (*verdict.Report, error) {
 	if o.Rounds == 0 {
 		o.Rounds = roundsFull
@@ -73,8 +72,8 @@ func Run(ctx context.Context, o Options) (*verdict.Report, error) {
 	c := newCourse(&o, filepath.Join(folder, "data"))
 	err = c.run(ctx)
 	if err != nil {
-		// What is there is evidence.
-		return c.report(), fmt.Errorf("%w\nthe data folder, as it is: %s", err, folder)
+		// Keep the directory as evidence.
+		return c.report(), fmt.Errorf("%w\nthe data directory was kept: %s", err, folder)
 	}
 	return c.report(), errors.Join(err, os.RemoveAll(folder))
 }

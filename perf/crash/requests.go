@@ -10,19 +10,18 @@ import (
 )
 
 const (
-	// valueMax keeps an item below 1 MiB with all that counts.
+	// valueMax keeps an item, including its overhead, below 1 MiB.
 	valueMax = 900_000
-	// partMax is the longest part that append and prepend add, partsMax how many of
-	// them there are.
+	// partMax is the longest part that append and prepend add, and partsMax is the most parts in a value.
 	partMax, partsMax = 3000, 6
-	// flashLeast is the shortest value that goes to flash. append and prepend refuse what
-	// is there, as memcached's do, and nobody knows when it is.
+	// flashLeast is the shortest value that moves to flash. As in memcached, append and prepend fail for values on
+	// flash, and a client cannot know when a value has moved.
 	flashLeast = 512
-	// mortalMax is how many seconds a mortal lives at most.
+	// mortalMax is the longest TTL of a mortal key, in seconds.
 	mortalMax = 2
 )
 
-// commands are kinds of requests about an entry that is no mortal.
+// commands are the requests for keys that are not mortal.
 var commands = dialogue.Mix[func(*client, *entry)]{
 	{20, (*client).set}, {6, (*client).setNoreply}, {10, (*client).metaSet},
 	{4, (*client).add}, {4, (*client).replace},
@@ -47,13 +46,13 @@ func (l *client) compose() {
 	}
 }
 
-// next is the number of a request that changes something.
+// next allocates the number of a modifying request.
 func (l *client) next() int {
 	l.history.last++
 	return l.history.last
 }
 
-// drawn is a new state of an entry, stored by the next request.
+// drawn returns a new random state of an entry, which the next request stores.
 func (l *client) drawn(e *entry) (s *state, exptime int) {
 	s = &state{present: true}
 	if l.random.IntN(3) == 0 {
@@ -75,7 +74,7 @@ func (l *client) drawn(e *entry) (s *state, exptime int) {
 	return s, exptime
 }
 
-// expire draws a time to live. They are far from each other, so that the last one is known.
+// expire draws a TTL. The possible TTLs are far apart, so that the recovered one can be identified.
 func (l *client) expire(s *state) (exptime int) {
 	s.expiresFrom, s.expiresBy = 0, 0
 	if l.random.IntN(2) == 0 {
@@ -86,25 +85,25 @@ func (l *client) expire(s *state) (exptime int) {
 	return exptime
 }
 
-// live has a state expire so many seconds from now, or from when the request arrives.
+// live sets a state to expire exptime seconds after the request arrives, which is no earlier than now.
 func (s *state) live(exptime int, now time.Duration) {
 	s.expiresFrom = now + time.Duration(exptime)*time.Second
 	s.expiresBy = s.expiresFrom + dialogue.Stall
 }
 
-// part is what the next request makes of a value.
+// part returns the value segment that the next request writes.
 func (l *client) part(low, high int) dialogue.Part {
 	return dialogue.Part{Writer: l.id, Version: uint64(l.history.last + 1), Length: dialogue.LogUniform(l.random, low, high)}
 }
 
-// line adds a request's line to what is sent.
+// write adds a request line to the batch.
 func (l *client) write(format string, args ...any) (text string) {
 	text = fmt.Sprintf(format, args...)
 	l.out = append(append(l.out, text...), '\r', '\n')
 	return text
 }
 
-// writeBody adds a value to what is sent.
+// writeBody adds a value to the batch.
 func (l *client) writeBody(e *entry, s *state) {
 	l.out = append(s.appendValue(l.out, e.key), '\r', '\n')
 }
@@ -116,7 +115,7 @@ func (s *state) bodyLength() int {
 	return s.length()
 }
 
-// storeIf stores a new state when it may, and returns what is answered.
+// storeIf sends a conditional store, which is expected to succeed if may is set.
 func (l *client) storeIf(verb string, e *entry, may bool) {
 	s, exptime := l.drawn(e)
 	text := l.write("%s %s %d %d %d", verb, e.key, s.flags, exptime, s.bodyLength())
@@ -140,7 +139,7 @@ func (l *client) setNoreply(e *entry) {
 	e.become(l.next(), s)
 }
 
-// setMortal stores what expires in a second or two.
+// setMortal stores a value that expires in a second or two.
 func (l *client) setMortal(e *entry) {
 	s := &state{present: true, parts: []dialogue.Part{l.part(10, 500)}}
 	exptime := 1 + l.random.IntN(mortalMax)
@@ -180,7 +179,7 @@ func (l *client) metaSet(e *entry) {
 func (l *client) append(e *entry)  { l.join("append", e, false) }
 func (l *client) prepend(e *entry) { l.join("prepend", e, true) }
 
-// join adds a part to a value, before or behind what is there.
+// join appends or prepends a part to a value.
 func (l *client) join(verb string, e *entry, before bool) {
 	if e.class == number || len(e.current.parts) > partsMax || l.Flash && e.current.length() >= flashLeast {
 		return
@@ -203,7 +202,7 @@ func (l *client) join(verb string, e *entry, before bool) {
 	l.ask(e, text, l.expect(reply))
 }
 
-// compareAndSwap swaps by the token that was seen, or by one that is wrong.
+// compareAndSwap sends a cas with the last seen token, or with a wrong one.
 func (l *client) compareAndSwap(e *entry) {
 	token := e.current.token
 	if token == 0 && e.current.present {
@@ -228,7 +227,7 @@ func (l *client) compareAndSwap(e *entry) {
 	l.ask(e, text, l.expect(reply))
 }
 
-// calculate is the number behind an incr or a decr.
+// calculate returns the result of an incr or decr.
 func calculate(was, delta uint64, up bool) uint64 {
 	if up {
 		return was + delta
@@ -261,7 +260,7 @@ func (l *client) calculated(e *entry, delta uint64, up bool) uint64 {
 	return s.number
 }
 
-// metaArithmetic begins with 77 where there is no number.
+// metaArithmetic sends an ma that creates a missing key with the value 77.
 func (l *client) metaArithmetic(e *entry) {
 	if e.class != number {
 		return
@@ -315,7 +314,7 @@ func (l *client) touched(e *entry) (exptime int) {
 	if e.current.present {
 		token := e.current.token
 		e.become(l.next(), &s)
-		// The token stays, or is a new one: both are right until it is seen.
+		// The token may or may not change; both are accepted until it is read.
 		s.token, s.tokenAbove = 0, min(s.tokenAbove, max(token, 1)-1)
 	}
 	return exptime
@@ -340,7 +339,7 @@ func (l *client) gets(e *entry) { l.read(e, l.write("gets %s", e.key), false) }
 
 func (l *client) metaGet(e *entry) { l.read(e, l.write("mg %s f t c v", e.key), true) }
 
-// read asks for a value, whose text was written already.
+// read adds the check of a read whose request line is already in the batch.
 func (l *client) read(e *entry, text string, meta bool) {
 	s := e.current
 	l.ask(e, text, func() error {
@@ -356,7 +355,7 @@ func (l *client) read(e *entry, text string, meta bool) {
 	})
 }
 
-// getOthers reads a key of another client: its value tells of that one's changes.
+// getOthers reads another client's key, which acknowledges that client's change.
 func (l *client) getOthers(*entry) {
 	other := l.clients[l.random.IntN(len(l.clients))]
 	e := other.entries[l.random.IntN(max(1, len(other.entries)/10))]
@@ -370,7 +369,7 @@ func (l *client) getOthers(*entry) {
 			return err
 		}
 		if n := int(dialogue.VersionOf(f.value)); n > 0 {
-			l.history.told = append(l.history.told, told{other.id, n, l.now()})
+			l.history.foreignAcks = append(l.history.foreignAcks, foreignAck{other.id, n, l.now()})
 		}
 		return nil
 	}})

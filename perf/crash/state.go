@@ -9,10 +9,10 @@ import (
 	"github.com/pandabeardb/panda/perf/dialogue"
 )
 
-// state is what a key may be. Only its token changes, when it is seen.
+// A state is a possible state of a key. Only its token changes, when it is read.
 type state struct {
 	present bool
-	numeric bool // the value is number, in decimal, perhaps with spaces behind it
+	numeric bool // the value is number in decimal, possibly with trailing spaces
 	number  uint64
 	parts   []dialogue.Part
 	flags   uint32
@@ -20,7 +20,7 @@ type state struct {
 	expiresFrom, expiresBy time.Duration // since the check's beginning; 0: never
 
 	token      uint64 // 0: not seen
-	tokenAbove uint64 // it is greater: the greatest that the key had before
+	tokenAbove uint64 // the key's greatest earlier token, which token must exceed
 }
 
 func (s *state) length() int { return dialogue.Length(s.parts) }
@@ -43,7 +43,7 @@ func (s *state) String() string {
 	return fmt.Sprintf("%v flags %d expires %v", s.parts, s.flags, s.expiresBy)
 }
 
-// found is what came back of a key.
+// found is what a read of a key returned.
 type found struct {
 	present bool
 	value   []byte
@@ -52,10 +52,10 @@ type found struct {
 	token   uint64
 }
 
-// expirySlack is how far a time to live in seconds may be from its time.
+// expirySlack is the tolerance for a TTL that is reported in seconds.
 const expirySlack = 3 * time.Second
 
-// is says whether what was found is the state. Scratch is memory to compare with.
+// is reports whether f matches the state. scratch is a buffer for the expected value.
 func (s *state) is(f *found, key string, scratch *[]byte) bool {
 	if s.present != f.present || !s.present {
 		return s.present == f.present

@@ -15,11 +15,11 @@ const (
 	readBatch = 64
 	// clockTick is how late a server may see that an item has expired.
 	clockTick = 1500 * time.Millisecond
-	// promised is how old what is missing may be, with fsync=everysec.
+	// promised is the maximum age of a lost change with fsync=everysec.
 	promised = time.Second
 )
 
-// verify reads all keys, and checks that they are what the crash may have left.
+// verify reads all keys and checks that the crash could have left them in this state.
 func (c *course) verify(round int, killed time.Duration, stopped bool) error {
 	deadline := time.Duration(math.MaxInt64)
 	switch {
@@ -27,7 +27,7 @@ func (c *course) verify(round int, killed time.Duration, stopped bool) error {
 	case c.Judge == "everysec":
 		deadline = killed - promised
 	default:
-		deadline = math.MinInt64 // nothing is promised but the order
+		deadline = math.MinInt64 // only the order is guaranteed
 	}
 	checks := make([]check, len(c.clients))
 	var all sync.WaitGroup
@@ -48,17 +48,17 @@ func (c *course) verify(round int, killed time.Duration, stopped bool) error {
 	if err := c.inOrder(round, checks); err != nil {
 		return err
 	}
-	told := c.least(math.MaxInt64)
+	acknowledged := c.least(math.MaxInt64)
 	for i := range checks {
 		if err := checks[i].adopt(); err != nil {
 			return err
 		}
-		c.count(&checks[i], told[i])
+		c.count(&checks[i], acknowledged[i])
 	}
 	return nil
 }
 
-// least is the number of each client up to which all must be there.
+// least returns, for each client, the request number up to which everything must have been recovered.
 func (c *course) least(deadline time.Duration) []int {
 	least := make([]int, len(c.clients))
 	for i, l := range c.clients {
@@ -68,7 +68,7 @@ func (c *course) least(deadline time.Duration) []int {
 				least[i] = max(least[i], a.number)
 			}
 		}
-		for _, t := range l.history.told {
+		for _, t := range l.history.foreignAcks {
 			if t.at <= deadline {
 				least[t.client] = max(least[t.client], t.number)
 			}
@@ -77,13 +77,13 @@ func (c *course) least(deadline time.Duration) []int {
 	return least
 }
 
-// count adds up what a round was. Told is the last number that a reply told of.
-func (c *course) count(k *check, told int) {
+// count adds a round to the totals. acknowledged is the last number that a reply acknowledged.
+func (c *course) count(k *check, acknowledged int) {
 	l, h := k.client, &k.client.history
 	c.sums.requests += l.asked
 	l.asked = 0
 	c.sums.changes += int64(h.last - h.from)
-	c.sums.untold += int64(max(k.last-told, 0))
+	c.sums.unacknowledged += int64(max(k.last-acknowledged, 0))
 	for _, a := range h.answers {
 		if a.number > k.last {
 			c.sums.missing = max(c.sums.missing, k.killed-a.at)
@@ -92,7 +92,7 @@ func (c *course) count(k *check, told int) {
 	h.restart()
 }
 
-// check is one client's keys behind a crash.
+// A check verifies one client's keys after a crash.
 type check struct {
 	client      *client
 	round       int
@@ -100,7 +100,7 @@ type check struct {
 	found       []found // of each entry
 	mortals     []*state
 	allowed     *allowed
-	first, last int // numbers that may have been the last
+	first, last int // range of the possible last recovered request
 	err         error
 }
 
@@ -108,7 +108,7 @@ func (k *check) wrong(keys []string, format string, args ...any) error {
 	return &Wrong{Round: k.round, Client: k.client.id, Why: fmt.Sprintf(format, args...), Keys: keys}
 }
 
-// read reads what is there.
+// read reads all keys of the client.
 func (k *check) read() error {
 	l := k.client
 	if err := l.dial(); err != nil {
@@ -135,7 +135,7 @@ func (k *check) read() error {
 	return nil
 }
 
-// judge finds the numbers that may have been the last, which are not below least.
+// judge finds the possible numbers of the last recovered request, which must not be below least.
 func (k *check) judge(least int) error {
 	l := k.client
 	k.allowed = newAllowed(&l.history)
@@ -144,13 +144,13 @@ func (k *check) judge(least int) error {
 		if e.class == mortal {
 			s := k.judgeMortal(e, f)
 			if s == nil {
-				return k.wrong([]string{e.describe(f)}, "a key that expired is there, or is what it never was (at %v)", l.now())
+				return k.wrong([]string{e.describe(f)}, "an expired key is present, or has a state that it never had (at %v)", l.now())
 			}
 			k.mortals = append(k.mortals, s)
 			continue
 		}
 		if !k.allowed.restrict(e, f, &l.scratch) {
-			return k.wrong([]string{e.describe(f)}, "a key is what it never was")
+			return k.wrong([]string{e.describe(f)}, "a key has a state that it never had")
 		}
 	}
 	ok := false
@@ -158,22 +158,22 @@ func (k *check) judge(least int) error {
 		return nil
 	}
 	if _, last, ok := k.allowed.bounds(0); ok {
-		return k.wrong(k.unlike(least), "request %d was told of, and what is there ends with %d (there were %d..%d)", least, last, l.history.from+1, l.history.last)
+		return k.wrong(k.unlike(least), "request %d was acknowledged, but the recovered data ends with request %d (of %d..%d)", least, last, l.history.from+1, l.history.last)
 	}
 	best, misses := k.allowed.best()
-	return k.wrong(k.unlike(best), "what is there is no prefix: of %d..%d, at least %d was told of, %d fits best but for %d keys",
+	return k.wrong(k.unlike(best), "the recovered data is not a prefix of requests %d..%d: at least %d was acknowledged, and %d fits best, except for %d keys",
 		l.history.from+1, l.history.last, least, best, misses)
 }
 
-// judgeMortal returns the state that a key is in that expires, nil if it may not be so.
+// judgeMortal returns the state of an expiring key, or nil if what was found is impossible.
 func (k *check) judgeMortal(e *entry, f *found) *state {
 	if !f.present {
 		return &state{}
 	}
 	for _, c := range e.changes {
 		s := *c.state
-		by := min(s.expiresBy, k.killed+mortalMax*time.Second) // it was stored before
-		s.expiresBy = s.expiresFrom + dialogue.Stall           // times to live tell nothing here
+		by := min(s.expiresBy, k.killed+mortalMax*time.Second) // it was stored before the kill
+		s.expiresBy = s.expiresFrom + dialogue.Stall           // the TTL does not identify the state here
 		if s.present && s.is(f, e.key, &k.client.scratch) && k.client.now() <= by+clockTick {
 			c.state.expiresBy = by
 			return c.state
@@ -182,7 +182,7 @@ func (k *check) judgeMortal(e *entry, f *found) *state {
 	return nil
 }
 
-// unlike describes some keys that are not in their state behind a number.
+// unlike describes some keys that differ from their state after the request with that number.
 func (k *check) unlike(number int) (keys []string) {
 	const most = 5
 	for i, e := range k.client.entries {
@@ -193,8 +193,8 @@ func (k *check) unlike(number int) (keys []string) {
 	return keys
 }
 
-// inOrder checks what concerns several clients: whatever was answered before a request
-// was sent that came back is there, and a flush_all came back for all or for none.
+// inOrder checks the order across clients. If a request was recovered, so must be every request that was answered
+// before it was sent. A flush_all must be recovered for all clients or for none.
 func (c *course) inOrder(round int, checks []check) error {
 	for i := range checks {
 		b := &checks[i]
@@ -206,7 +206,7 @@ func (c *course) inOrder(round int, checks []check) error {
 			a := &checks[j]
 			for _, answer := range a.client.history.answers {
 				if answer.at < sent && answer.number > a.last {
-					return a.wrong(a.unlike(answer.number), "request %d was answered at %v and is missing, and request %d of client %d was sent at %v and is there",
+					return a.wrong(a.unlike(answer.number), "request %d was answered at %v and is missing, but request %d of client %d was sent at %v and was recovered",
 						answer.number, answer.at, b.first, b.client.id, sent)
 				}
 			}
@@ -223,13 +223,13 @@ func (c *course) inOrder(round int, checks []check) error {
 			}
 		}
 		if without >= 0 && with >= 0 {
-			return &Wrong{Round: round, Client: without, Why: fmt.Sprintf("a flush_all came back for client %d and not for this one", with)}
+			return &Wrong{Round: round, Client: without, Why: fmt.Sprintf("a flush_all was recovered for client %d but not for this one", with)}
 		}
 	}
 	return nil
 }
 
-// adopt takes what is there as the beginning of the next round.
+// adopt makes the recovered data the starting point of the next round.
 func (k *check) adopt() error {
 	l, mortals := k.client, k.mortals
 	for i, e := range l.entries {
@@ -247,9 +247,9 @@ func (k *check) adopt() error {
 	return nil
 }
 
-// adopted is the state that the entry is in, one of those that look alike.
+// adopted returns the entry's recovered state, choosing among those that look alike.
 func (k *check) adopted(e *entry, f *found) (*state, error) {
-	errs := errors.New("no state of it is like that") // not so: a number was allowed
+	errs := errors.New("none of the key's states matches") // cannot happen, because a number was allowed
 	for n := len(e.changes) - 1; n >= 0; n-- {
 		c := e.changes[n]
 		before := n+1 < len(e.changes) && e.changes[n+1].number <= k.first

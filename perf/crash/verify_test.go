@@ -79,7 +79,7 @@ func TestPrefix(t *testing.T) {
 	if err := k.judge(0); err != nil || k.first > number || k.last < number {
 		t.Errorf("%d..%d, %v", k.first, k.last, err)
 	}
-	wrongly(t, k.judge(c.least(time.Hour)[0]), "was told of")
+	wrongly(t, k.judge(c.least(time.Hour)[0]), "was acknowledged")
 	if err := k.judge(c.least(time.Duration(number/2) * time.Millisecond)[0]); err != nil {
 		t.Error(err)
 	}
@@ -90,11 +90,11 @@ func TestDamageIsFound(t *testing.T) {
 		name, why string
 		do        func(k *check, e *entry, f *found)
 	}{
-		{"a byte", "never was", func(_ *check, _ *entry, f *found) { f.value[len(f.value)-1] ^= 1 }},
-		{"a value cut short", "never was", func(_ *check, _ *entry, f *found) { f.value = f.value[:len(f.value)-1] }},
-		{"flags", "never was", func(_ *check, _ *entry, f *found) { f.flags ^= 1 }},
-		{"an expiry", "never was", func(_ *check, _ *entry, f *found) { f.expires += 500 * time.Second }},
-		{"an older state", "no prefix", func(_ *check, e *entry, f *found) { *f = foundOf(e, e.changes[len(e.changes)-2].state) }},
+		{"a byte", "never had", func(_ *check, _ *entry, f *found) { f.value[len(f.value)-1] ^= 1 }},
+		{"a value cut short", "never had", func(_ *check, _ *entry, f *found) { f.value = f.value[:len(f.value)-1] }},
+		{"flags", "never had", func(_ *check, _ *entry, f *found) { f.flags ^= 1 }},
+		{"an expiry", "never had", func(_ *check, _ *entry, f *found) { f.expires += 500 * time.Second }},
+		{"an older state", "not a prefix", func(_ *check, e *entry, f *found) { *f = foundOf(e, e.changes[len(e.changes)-2].state) }},
 	} {
 		_, k := scene(t)
 		i := changed(t, k, 1)
@@ -151,5 +151,5 @@ func TestOrderOfClients(t *testing.T) {
 	wrongly(t, c.inOrder(1, checks), "flush_all")
 	c.flushes = nil
 	checks[0].first, checks[0].last = 10, 10
-	wrongly(t, c.inOrder(1, checks), "is there")
+	wrongly(t, c.inOrder(1, checks), "was recovered")
 }

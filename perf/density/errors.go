@@ -2,5 +2,5 @@ package density
 
 import "errors"
 
-// ErrServer says that a server did not do what the measurement rests on.
+// ErrServer means that a server's reply invalidates the measurement.
 var ErrServer = errors.New("density: unexpected answer")

@@ -13,14 +13,14 @@ const (
 	fitMemory = 64 // MB
 	// fitItems is three to four times what fits.
 	fitItems = 1_500_000
-	// fitMixed values of 7.2 KB in the mean are more than four times the memory.
+	// fitMixed values, of 7.2 KB on average, are more than four times the memory.
 	fitMixed = 40_000
 )
 
-// fitThreads are those that acceptance names.
+// fitThreads are the thread counts that are compared.
 var fitThreads = []int{2, 8}
 
-// kept is what a server kept of what was stored.
+// kept counts what a server has retained.
 type kept struct{ items, bytes int64 }
 
 // Fit measures how many items, and how many bytes of mixed sizes, -m 64 holds.
@@ -67,7 +67,7 @@ func (o *Options) fitSame(ctx context.Context, r *verdict.Report, s *peer.Server
 		return k, err
 	}
 	if k.items != stats["curr_items"] {
-		return k, fmt.Errorf("%w: %s: %d items came back, it had %d", ErrServer, s.Spec.Kind, k.items, stats["curr_items"])
+		return k, fmt.Errorf("%w: %s: %d items were read back, but it reported %d", ErrServer, s.Spec.Kind, k.items, stats["curr_items"])
 	}
 	return k, o.fitSay(r, s, fmt.Sprintf("%d bytes", valueBytes), k, refused)
 }
@@ -98,7 +98,7 @@ func (o *Options) fitMixed(ctx context.Context, r *verdict.Report, s *peer.Serve
 	}
 	k = kept{items.Load(), size.Load()}
 	if k.items != stats["curr_items"] {
-		return k, fmt.Errorf("%w: %s: %d items came back, it had %d", ErrServer, s.Spec.Kind, k.items, stats["curr_items"])
+		return k, fmt.Errorf("%w: %s: %d items were read back, but it reported %d", ErrServer, s.Spec.Kind, k.items, stats["curr_items"])
 	}
 	return k, o.fitSay(r, s, "50 B-50 KB", k, refused.Load())
 }

@@ -18,11 +18,11 @@ const (
 	itemsFull   = 5_000_000
 	itemsQuick  = 500_000
 	itemsMemory = 2048 // MB: more than either needs
-	// itemsBar is the ratio of RSS an item to memcached's.
+	// itemsBar is the maximum ratio of RSS per item to memcached's.
 	itemsBar = 0.78
 )
 
-// Items measures RSS an item of 20 bytes of key and 100 of value.
+// Items measures the RSS per item, with 20-byte keys and 100-byte values.
 func Items(ctx context.Context, o Options) (*verdict.Report, error) {
 	n := itemsFull
 	if o.Quick {
@@ -65,7 +65,7 @@ func (o *Options) rssOfItems(ctx context.Context, r *verdict.Report, s *peer.Ser
 	if items != int64(n) {
 		return 0, fmt.Errorf("%w: %s has %d of %d items", ErrServer, s.Spec.Kind, items, n)
 	}
-	// Nothing is taken off: what stood ready before is used by items now.
+	// The empty server's RSS is not subtracted, because items now use that memory.
 	perItem := float64(after.RSS) / float64(items)
 	r.Say("%-9s %d items of %d + %d bytes: RSS %.1f MB (%.1f MB when empty): %.1f bytes an item, %.1f of overhead",
 		s.Spec.Kind, items, keyLength, valueBytes, mb(after.RSS), mb(before.RSS), perItem, perItem-float64(keyLength+valueBytes))
@@ -74,8 +74,8 @@ func (o *Options) rssOfItems(ctx context.Context, r *verdict.Report, s *peer.Ser
 
 func mb(bytes int64) float64 { return float64(bytes) / (1 << 20) }
 
-// store stores n items and returns how many were refused for want of memory:
-// memcached does that at times, though it evicts.
+// store stores n items and returns how many were refused for lack of memory. memcached sometimes refuses items even
+// though it evicts.
 func store(ctx context.Context, s *peer.Server, n int) (refused int64, err error) {
 	result, err := load.Run(ctx, load.Config{
 		Network: s.Network, Address: s.Address, Connections: 16, Depth: 64,

@@ -21,7 +21,7 @@ const connections = 16
 // stall is how long a server may take for a batch.
 const stall = 30 * time.Second
 
-// mixed are keys with values of different sizes: both follow from the number.
+// mixed generates keys and values of different sizes from their numbers.
 type mixed struct {
 	low, high int // bytes of a value, log-uniform between them
 	seed      uint64
@@ -68,7 +68,7 @@ func dialLine(s *peer.Server) (*line, error) {
 	return &line{conn: conn, in: bufio.NewReaderSize(conn, 256<<10)}, nil
 }
 
-// each runs f on connections side by side, the numbers from 0 divided among them.
+// each runs f on several connections concurrently, and divides the numbers 0 to n-1 among them.
 func each(ctx context.Context, s *peer.Server, n int, f func(l *line, numbers []int) error) error {
 	errs := make(chan error, connections)
 	var all sync.WaitGroup
@@ -101,9 +101,9 @@ func each(ctx context.Context, s *peer.Server, n int, f func(l *line, numbers []
 	return context.Cause(ctx)
 }
 
-// send writes what was composed, while its replies may be read.
+// send writes the composed requests in the background, so that their replies can be read meanwhile.
 func (l *line) send() (wait func() error) {
-	_ = l.conn.SetDeadline(time.Now().Add(stall)) // a connection that is gone fails in what follows
+	_ = l.conn.SetDeadline(time.Now().Add(stall)) // a closed connection fails in the next call
 	done := make(chan error, 1)
 	go func() {
 		_, err := l.conn.Write(l.out)
@@ -112,7 +112,7 @@ func (l *line) send() (wait func() error) {
 	return func() error { return <-done }
 }
 
-// set stores the numbered values; refused counts what memory had no room for.
+// set stores the numbered values. refused counts those that did not fit in memory.
 func (m mixed) set(l *line, numbers []int) (refused int, err error) {
 	l.out = l.out[:0]
 	for _, i := range numbers {
@@ -135,8 +135,7 @@ func (m mixed) set(l *line, numbers []int) (refused int, err error) {
 	return refused, wait()
 }
 
-// get returns how many of the numbered values are there, and their bytes, keys
-// counted.
+// get returns how many of the numbered values are present, and their size including keys.
 func (m mixed) get(l *line, numbers []int) (items, size int64, err error) {
 	l.out = l.out[:0]
 	for _, i := range numbers {
@@ -181,7 +180,7 @@ func (m mixed) receive(l *line, i int) (there bool, err error) {
 	return true, nil
 }
 
-// statistics are the numbers of "stats".
+// statistics returns the numeric fields of "stats".
 func statistics(s *peer.Server) (map[string]int64, error) {
 	l, err := dialLine(s)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 
 // Options say what to measure.
 type Options struct {
-	Panda     string    // its binary
+	Panda     string    // path of the binary
 	Memcached string    // its binary; empty: from PATH
 	Quick     bool      // small, for development
 	Log       io.Writer // progress; nil: none

@@ -11,25 +11,23 @@ import (
 )
 
 const (
-	// Stall is how long a reply may take before it counts as none, on a machine that
-	// does other work as well.
+	// Stall is the timeout for a reply. It allows for a machine that is busy with other work.
 	Stall = 30 * time.Second
-	// atOnce is what is written before the first reply is read: a server's socket
-	// takes it in any case.
+	// atOnce is the largest batch that is written before any reply is read. It always fits the socket's buffer.
 	atOnce = 16 << 10
 )
 
-// ErrFormat says that a reply is none of the protocol's, whoever ended the connection.
+// ErrFormat means that a reply violates the protocol, regardless of which side closed the connection.
 var ErrFormat = errors.New("malformed reply")
 
-// Conn is one connection after another. The zero value is not connected.
+// A Conn is a connection that can be redialed. The zero value is not connected.
 type Conn struct {
 	net.Conn
 	In   *bufio.Reader
 	body []byte // of a reply
 }
 
-// Dial connects, again if need be.
+// Dial connects, replacing any previous connection.
 func (c *Conn) Dial(network, address string) (err error) {
 	c.Hang()
 	if c.Conn, err = net.DialTimeout(network, address, Stall); err != nil {
@@ -46,8 +44,8 @@ func (c *Conn) Hang() {
 	}
 }
 
-// Speak sends requests, and has hear read their replies. A large batch is written
-// meanwhile, since the server may not read on before we do.
+// Speak sends requests and calls hear to read their replies. A large batch is written concurrently, because the server
+// may stop reading until its replies are read.
 func (c *Conn) Speak(requests []byte, hear func() error) error {
 	if err := c.SetDeadline(time.Now().Add(Stall)); err != nil {
 		return err
@@ -70,7 +68,7 @@ func (c *Conn) Speak(requests []byte, hear func() error) error {
 	return <-written
 }
 
-// AnyLine reads a line without its end, which may lack the return.
+// AnyLine reads a line without its terminator, which may lack the carriage return.
 func (c *Conn) AnyLine() ([]byte, error) {
 	b, err := c.In.ReadSlice('\n')
 	if err != nil {
@@ -79,19 +77,19 @@ func (c *Conn) AnyLine() ([]byte, error) {
 	return bytes.TrimSuffix(b[:len(b)-1], []byte("\r")), nil
 }
 
-// Line reads a line without its end. It is good until the next read.
+// Line reads a line without its terminator. It is valid until the next read.
 func (c *Conn) Line() ([]byte, error) {
 	b, err := c.In.ReadSlice('\n')
 	if err != nil {
 		return nil, fmt.Errorf("no reply: %w, after %s", err, Show(b))
 	}
 	if !bytes.HasSuffix(b, []byte("\r\n")) {
-		return nil, fmt.Errorf("%w: a line without return: %s", ErrFormat, Show(b))
+		return nil, fmt.Errorf("%w: a line without a carriage return: %s", ErrFormat, Show(b))
 	}
 	return b[:len(b)-2], nil
 }
 
-// Data reads a value of n bytes, at most most, and its end. It is good until the next.
+// Data reads a value of n bytes and its terminator. n must not exceed most. The value is valid until the next call.
 func (c *Conn) Data(n, most int) ([]byte, error) {
 	if n < 0 || n > most {
 		return nil, fmt.Errorf("%w: a value of %d bytes", ErrFormat, n)

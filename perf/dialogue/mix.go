@@ -5,13 +5,13 @@ import (
 	"math/rand/v2"
 )
 
-// Mix is kinds of requests, each with how often it is made.
+// A Mix lists kinds of requests with their frequencies.
 type Mix[F any] []struct {
 	Weight int
 	Make   F
 }
 
-// Draw chooses one.
+// Draw chooses a kind at random.
 func (m Mix[F]) Draw(random *rand.Rand) F {
 	sum := 0
 	for _, k := range m {
@@ -25,7 +25,7 @@ func (m Mix[F]) Draw(random *rand.Rand) F {
 	return m[at].Make
 }
 
-// Pick chooses one of them: a tenth gets half of the requests.
+// Pick chooses an element at random. A tenth of the elements get half of the requests.
 func Pick[E any](random *rand.Rand, all []E) E {
 	n := len(all)
 	if random.IntN(2) == 0 {

@@ -8,17 +8,15 @@ import (
 	"strconv"
 )
 
-// Part is a run of bytes of a value that follow from its fields and the key: a head that
-// names them with a checksum, then noise that the checksum seeds. A value is one part,
-// or several after append and prepend.
+// A Part is a run of value bytes that is derived from its fields and the key: a header with the fields and a checksum,
+// then noise seeded by the checksum. A value has one part, or several after append and prepend.
 type Part struct {
 	Writer  int
 	Version uint64
 	Length  int
 }
 
-// headMax is the longest head: a key of 60 bytes and four numbers. A shorter part has as
-// much of it as there is room for.
+// headMax is the longest header: a key of 60 bytes and four numbers. A shorter part holds a truncated header.
 const headMax = 160
 
 func (p Part) sum(key string) uint64 {
@@ -27,8 +25,8 @@ func (p Part) sum(key string) uint64 {
 	return h.Sum64()
 }
 
-// Append appends the part's bytes. The version stands first, so that short ones tell it,
-// after a letter: a text that begins with a number and a space counts as that number.
+// Append appends the part's bytes. The version comes first, so that even short parts contain it. A letter precedes it,
+// because memcached treats a value that begins with a number and a space as numeric.
 func (p Part) Append(dst []byte, key string) []byte {
 	end := len(dst) + p.Length
 	sum := p.sum(key)
@@ -48,7 +46,7 @@ func (p Part) Append(dst []byte, key string) []byte {
 	return dst[:end]
 }
 
-// VersionOf is the version of the first part of a value, 0 if it is too short to say.
+// VersionOf returns the version of a value's first part, or 0 if the value is too short.
 func VersionOf(value []byte) uint64 {
 	text, ours := bytes.CutPrefix(value[:min(len(value), 22)], []byte("v"))
 	digits, _, whole := bytes.Cut(text, []byte(" "))
@@ -59,8 +57,8 @@ func VersionOf(value []byte) uint64 {
 	return n
 }
 
-// ParsePart reads the head of a whole value of one part and compares all of it.
-// Scratch is memory to compare with.
+// ParsePart parses the header of a single-part value and verifies the whole value. scratch is a buffer for the expected
+// bytes.
 func ParsePart(value, scratch []byte, key string) (p Part, kept []byte, err error) {
 	head, _, ok := bytes.Cut(value[:min(len(value), headMax)], []byte("\n"))
 	var name, sum string
@@ -68,10 +66,10 @@ func ParsePart(value, scratch []byte, key string) (p Part, kept []byte, err erro
 		_, err = fmt.Sscanf(string(head), "v%d %s %d %d %s", &p.Version, &name, &p.Writer, &p.Length, &sum)
 	}
 	if !ok || err != nil {
-		return p, scratch, fmt.Errorf("the value has no head: %s", Show(value))
+		return p, scratch, fmt.Errorf("the value has no header: %s", Show(value))
 	}
 	if name != key || p.Length != len(value) {
-		return p, scratch, fmt.Errorf("%d bytes that say of themselves %q", len(value), head)
+		return p, scratch, fmt.Errorf("a value of %d bytes has the header %q", len(value), head)
 	}
 	kept = p.Append(scratch[:0], key)
 	if i := Difference(kept, value); i >= 0 {
@@ -80,7 +78,7 @@ func ParsePart(value, scratch []byte, key string) (p Part, kept []byte, err erro
 	return p, kept, nil
 }
 
-// Length is that of a value of these parts.
+// Length returns the total length of the parts.
 func Length(parts []Part) (n int) {
 	for _, p := range parts {
 		n += p.Length
@@ -96,7 +94,7 @@ func Append(dst []byte, parts []Part, key string) []byte {
 	return dst
 }
 
-// Difference is the first index where two texts differ, -1 when they are equal.
+// Difference returns the first index at which a and b differ, or -1 if they are equal.
 func Difference(a, b []byte) int {
 	if bytes.Equal(a, b) {
 		return -1
@@ -110,7 +108,7 @@ func Difference(a, b []byte) int {
 	return n
 }
 
-// Show abbreviates bytes for people.
+// Show abbreviates bytes for messages.
 func Show(b []byte) string {
 	const most = 100
 	if len(b) <= most {

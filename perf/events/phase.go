@@ -10,17 +10,16 @@ import (
 )
 
 const (
-	// late is what acceptance allows a reply.
+	// late is the highest acceptable latency.
 	late = 5 * time.Millisecond
-	// excuse is how late an idle server, or a probe's waking, is in a machine that
-	// was busy elsewhere.
+	// excuse is the delay of the idle server, or of a probe's wake-up, from which the machine counts as busy.
 	excuse = late / 2
 )
 
-// phase is what the probes saw in some time.
+// A phase holds the probes' results for a period.
 type phase struct {
 	server, idle []probe.Sample
-	unexplained  []probe.Sample // of the server, later than late
+	unexplained  []probe.Sample // the server's replies that exceeded late without an excuse
 }
 
 // add puts the samples of a run between two moments into the phase.
@@ -44,7 +43,7 @@ func (p *phase) add(server, idle []probe.Sample, from, to time.Duration) {
 	}
 }
 
-// worst lists the longest unexplained replies: when since the phase began.
+// worst lists the slowest unexplained replies, with their times since the start of the phase.
 func (p *phase) worst() string {
 	const most = 8
 	all := slices.Clone(p.unexplained)
@@ -56,7 +55,7 @@ func (p *phase) worst() string {
 	return strings.TrimSuffix(text, ",")
 }
 
-// excused says whether the machine was late when a reply was.
+// excused reports whether the machine itself was stalled during a slow reply.
 func excused(s probe.Sample, server, idle []probe.Sample) bool {
 	for _, all := range [][]probe.Sample{server, idle} {
 		for _, o := range all {

@@ -14,16 +14,16 @@ import (
 )
 
 const (
-	// recoveryBar is items a second of CPU that a start has to recover.
+	// recoveryBar is the minimum number of items recovered per second of CPU time.
 	recoveryBar = 1_000_000
-	// recoveryStarts is how often each is done; the median counts.
+	// recoveryStarts is how often each recovery is measured. The median is used.
 	recoveryStarts = 3
 	// recoveryLimit is how long a start may take.
 	recoveryLimit = 2 * time.Minute
 )
 
-// Recover measures what a start costs that has all of its items from a snapshot, or
-// from the log: time until it serves, and CPU until then.
+// Recover measures the elapsed and CPU time until a server serves, when it recovers all its items from a snapshot or
+// from the log.
 func Recover(ctx context.Context, o Options) (*verdict.Report, error) {
 	r := &verdict.Report{}
 	for _, source := range []string{"snapshot", "log"} {
@@ -76,7 +76,7 @@ func (o *Options) recover(ctx context.Context, r *verdict.Report, source string)
 	return nil
 }
 
-// hasAll reads all items that store stored.
+// hasAll checks that all stored items can be read.
 func (s *stage) hasAll(ctx context.Context, n int) error {
 	result, err := load.Run(ctx, load.Config{
 		Network: s.server.Network, Address: s.server.Address, Connections: 8, Depth: 64,

@@ -18,29 +18,29 @@ import (
 
 // Options say what to measure.
 type Options struct {
-	Panda     string // its binary
+	Panda     string // path of the binary
 	Memcached string // its binary; empty: from PATH
 	Quick     bool   // small, for development
 	Alone     bool   // ours only, one round: for development
 	Scenes    *regexp.Regexp
-	Folder    string    // where a data folder is made; empty: the system's for temporary files
+	Folder    string    // parent of the data directory; empty: the system's temporary directory
 	Log       io.Writer // progress; nil: none
 }
 
 const (
-	// threads of each server, and probes of it: one a thread.
+	// threads is the number of threads of each server, and of its probes.
 	threads = 2
-	// probeEvery is the pace of each probe.
+	// probeEvery is the interval between a probe's requests.
 	probeEvery = 2 * time.Millisecond
-	// onlyWhenAsked is how long the log gets before a snapshot is due by itself.
+	// onlyWhenAsked is a log size so large that no automatic snapshot starts.
 	onlyWhenAsked = 1 << 40
 )
 
-// outcome is what the probes saw of one kind of server, all rounds together.
+// An outcome holds the probes' results for one kind of server, over all rounds.
 type outcome struct {
 	baseline, action phase
 	note             string
-	grown            float64 // RSS in the event, as a multiple of that before, at most; 0: not looked at
+	grown            float64 // peak RSS during the event, relative to the baseline; 0: not measured
 }
 
 // Run plays the scenes.
@@ -75,7 +75,7 @@ func Run(ctx context.Context, o Options) (*verdict.Report, error) {
 	return r, nil
 }
 
-// judge adds the lines of a scene.
+// judge adds a scene's results to the report.
 func judge(r *verdict.Report, sc *scene, all map[peer.Kind]*outcome) {
 	r.Say("%-6s %-19s %s", sc.name, "", heading)
 	for _, kind := range []peer.Kind{peer.Memcached, peer.Panda} {
@@ -126,7 +126,7 @@ func (o *Options) play(ctx context.Context, sc *scene, kind peer.Kind, out *outc
 	}
 	s := &stage{server: server, quick: o.Quick}
 	err = sc.measure(ctx, s, idle, out)
-	if s.before > 0 && !o.Quick { // few items weigh less than what any snapshot takes
+	if s.before > 0 && !o.Quick { // with few items, a snapshot's fixed memory dominates
 		out.grown = max(out.grown, float64(s.within)/float64(s.before))
 	}
 	return errors.Join(err, idle.Stop(), server.Stop())

@@ -17,20 +17,20 @@ import (
 type scene struct {
 	name             string
 	memoryMB, quick  int                                           // -m
-	prepare          func(ctx context.Context, s *stage) error     // what must be there before
+	prepare          func(ctx context.Context, s *stage) error     // stores the initial data
 	baseline, action func(ctx context.Context, s *stage) error     // the load without and with the event
-	note             func(s *stage, stats map[string]int64) string // what shows that it took place
-	keeps            bool                                          // the server keeps a log, which memcached cannot
+	note             func(s *stage, stats map[string]int64) string // evidence that the event occurred
+	keeps            bool                                          // needs persistence, which memcached lacks
 }
 
-// stage is a server, loaded, of one run.
+// A stage is the loaded server of one run.
 type stage struct {
 	server  *peer.Server
 	quick   bool
-	expires time.Time     // of what expires together
+	expires time.Time     // when the items expire together
 	took    time.Duration // a snapshot, or all of them
-	before  int64         // RSS at its most in the baseline
-	within  int64         // and in the event
+	before  int64         // peak RSS during the baseline
+	within  int64         // peak RSS during the event
 }
 
 // pick chooses a size.
@@ -41,7 +41,7 @@ func (s *stage) pick(full, quick int) int {
 	return full
 }
 
-// Sizes of the scenes: those of acceptance, and small ones for development.
+// Sizes of the scenes: the full ones, and small ones for development.
 const (
 	smallValue = 10
 	growFrom   = 1_000_000
@@ -122,10 +122,9 @@ var scenes = []scene{
 	},
 }
 
-// overwrite stores items again that are there, for some time, and sees to the most of
-// RSS meanwhile.
+// overwrite rewrites existing items for the duration d, and records the peak RSS in most.
 func (s *stage) overwrite(ctx context.Context, d time.Duration, most *int64) error {
-	const piece = 500 * time.Millisecond // RSS is read so often
+	const piece = 500 * time.Millisecond // interval between RSS readings
 	for end := time.Now().Add(d); time.Now().Before(end); {
 		_, err := load.Run(ctx, load.Config{
 			Network: s.server.Network, Address: s.server.Address, Connections: 1, Depth: 16,
@@ -144,8 +143,7 @@ func (s *stage) overwrite(ctx context.Context, d time.Duration, most *int64) err
 	return nil
 }
 
-// snapshotWhileWriting has snapshots taken, one behind the other, for as long as the
-// baseline was, and for one snapshot at least.
+// snapshotWhileWriting takes one snapshot after another for the duration of the baseline, and at least one.
 func snapshotWhileWriting(ctx context.Context, s *stage) error {
 	begun := time.Now()
 	for time.Since(begun) < time.Duration(s.pick(10, 2))*time.Second {
@@ -225,14 +223,14 @@ func prepareExpiry(_ context.Context, s *stage) error {
 		}
 		for range batch {
 			if line, err := in.ReadSlice('\n'); err != nil || string(line) != "STORED\r\n" {
-				return fmt.Errorf("events: storing what expires: %q, %w", line, err)
+				return fmt.Errorf("events: storing expiring items: %q, %w", line, err)
 			}
 		}
 	}
 	return nil
 }
 
-// statistics are the numbers of "stats".
+// statistics returns the numeric fields of "stats".
 func statistics(s *peer.Server) (map[string]int64, error) {
 	conn, err := net.DialTimeout(s.Network, s.Address, 10*time.Second)
 	if err != nil {

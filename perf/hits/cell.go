@@ -14,13 +14,13 @@ const batchSize = 50
 // visits once before the trace begins: enough to fill memory twice.
 const warmUpVisits = 2
 
-// Side is what one server did.
+// Side holds one server's results.
 type Side struct {
 	Count
 	Items int64 // at the end
 }
 
-// Cell is what came out of a row.
+// Cell holds the results of a row.
 type Cell struct {
 	Name       string
 	Keys       int // of the footprint
@@ -32,7 +32,7 @@ func (c *Cell) String() string {
 		c.Ours.Ratio()-c.Peer.Ratio(), c.Ours.Items, c.Peer.Items)
 }
 
-// Pass says whether ours hits as often, in what is printed.
+// Pass reports whether our hit ratio is at least the peer's, at the printed precision.
 func (c *Cell) Pass() bool { return notBelow(c.Ours.Ratio(), c.Peer.Ratio()) }
 
 func (o *Options) cell(ctx context.Context, row Row) (*Cell, error) {

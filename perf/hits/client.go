@@ -17,13 +17,13 @@ const (
 	keyPrefix = "object:hits:" // with the digits, keys of 20 bytes
 	keyDigits = 8
 	keySize   = len(keyPrefix) + keyDigits
-	// valueMax: a value is a piece of pattern.
+	// valueMax limits values, which are slices of pattern.
 	valueMax = 64 << 10
-	// replyLimit is when a server that does not answer is given up.
+	// replyLimit is the timeout for a reply.
 	replyLimit = 30 * time.Second
 )
 
-// noMemory refuses a set.
+// noMemory is the reply to a refused set.
 const noMemory = "SERVER_ERROR out of memory storing object\r\n"
 
 var valueHeader = []byte("VALUE ")
@@ -38,12 +38,12 @@ type client struct {
 	pattern []byte
 	total   Count // since dial, for the check against the server's counts
 
-	// mayRefuse: memcached has no memory for a set when all of it belongs to other
-	// classes, until its pages have moved. A cache misses the item then, as here.
+	// mayRefuse allows failed sets. memcached refuses a set while all memory belongs to other classes, until it has
+	// moved pages. The item then counts as a miss.
 	mayRefuse bool
 }
 
-// Count is a number of keys asked for, and how many were there.
+// Count holds the number of requested keys and of hits.
 type Count struct{ Gets, Hits int64 }
 
 // Ratio is hits per get.
@@ -70,7 +70,7 @@ func newClient(conn net.Conn, size func(uint32) int) *client {
 
 func (c *client) close() { c.conn.Close() }
 
-// batch asks for keys, after the last batch's misses are stored.
+// batch stores the previous batch's misses and then requests keys.
 func (c *client) batch(keys []uint32) (Count, error) {
 	if err := c.exchange(keys); err != nil {
 		return Count{}, err
@@ -133,7 +133,7 @@ func appendKey(dst []byte, key uint32) []byte {
 	return dst
 }
 
-// value is what is stored under a key: always the same, and told from others.
+// value returns a key's value, which is constant and differs from those of other keys.
 func (c *client) value(key uint32) []byte {
 	at := int(trace.Hash(^key) % valueMax)
 	return c.pattern[at : at+c.size(key)]

@@ -17,7 +17,7 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write the expected texts anew")
+var rewrite = flag.Bool("rewrite", false, "regenerate the expected texts")
 
 func itoa(n int) string { return strconv.Itoa(n) }
 

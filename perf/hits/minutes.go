@@ -43,16 +43,16 @@ func (p Phase) keys() uint32 {
 	return uint32(minuteFootprint * (MemoryMB << 20) / (keySize + p.ValueSize))
 }
 
-// Minute is what came out of one minute.
+// Minute holds the results of one minute.
 type Minute struct {
 	ValueSize  int
 	Ours, Peer Count
 }
 
-// Pass says whether ours hits as often, in what is printed.
+// Pass reports whether our hit ratio is at least the peer's, at the printed precision.
 func (m Minute) Pass() bool { return notBelow(m.Ours.Ratio(), m.Peer.Ratio()) }
 
-// sizeOf tells a key's size by its number.
+// sizeOf returns the size of a key's value.
 func (c *Calcification) sizeOf(key uint32) int {
 	size := c.Phases[0].ValueSize
 	for _, p := range c.Phases {

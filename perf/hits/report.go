@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// Report is all that one command measured.
+// Report holds all results of one command.
 type Report struct {
 	Label      string
 	When       time.Time

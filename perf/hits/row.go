@@ -16,7 +16,7 @@ var sizes = trace.LogUniform{Min: 50, Max: 2000}
 // Row is a trace at one footprint.
 type Row struct {
 	Trace     trace.Trace
-	Footprint float64 // of all keys but a scan's, in multiples of the memory
+	Footprint float64 // size of all keys except a scan's, as a multiple of the memory
 }
 
 // Name is what the table calls the row.
@@ -27,8 +27,8 @@ func (r Row) keys() uint32 {
 	return uint32(r.Footprint * (MemoryMB << 20) / (float64(keySize) + sizes.Mean()))
 }
 
-// Rows returns the table's rows: five traces at three footprints each. Loops are
-// shorter, since what does not fit at all hits nowhere.
+// Rows returns the table's rows: five traces at three footprints each. Loops have smaller footprints, because a loop
+// far larger than memory never hits.
 func Rows() (rows []Row) {
 	add := func(t trace.Trace, footprints ...float64) {
 		for _, f := range footprints {

@@ -22,7 +22,7 @@ type Options struct {
 	Threads   int
 
 	Rows     *regexp.Regexp // of the table; nil: all
-	Requests int            // of a row that count; as many again, at most, warm up
+	Requests int            // counted requests per row; the warm-up uses at most as many
 	Seed     uint64
 
 	Minutes *Calcification // nil: none
@@ -117,8 +117,7 @@ func (o *Options) names() (ours, other string, versions []string, err error) {
 	return ours, other, versions, nil
 }
 
-// pair starts both servers, lets both be driven at once by drive, and stops them.
-// What fails on one side ends the other.
+// pair starts both servers, runs drive on both concurrently, and stops them. A failure on one side cancels the other.
 func (o *Options) pair(ctx context.Context, size func(uint32) int, drive func(ctx context.Context, side int, c *client) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)

@@ -18,8 +18,8 @@ const (
 	getExtras  = 4 // flags, of a reply
 	opaqueAt   = 12
 	statusMiss = 1
-	statusAuth = 0x20 // the server does not know who asks
-	statusBusy = 0x80 // from here on, and 3: the server could not, which is no wrong reply
+	statusAuth = 0x20 // the client is not authenticated
+	statusBusy = 0x80 // statuses from here on, and 3, are server errors, not wrong replies
 )
 
 // binaryTemplate is a request of the binary protocol.
@@ -40,8 +40,8 @@ func binaryTemplate(opcode byte, prefix string, extras int, value []byte) templa
 	return t
 }
 
-// useBinary makes the templates of the binary protocol. A pipeline is quiet:
-// nothing answers but hits, and a noop behind it.
+// useBinary makes the templates of the binary protocol. A pipeline uses quiet requests, so only hits and the final noop
+// are answered.
 func (t *templates) useBinary(c *Config) {
 	get, set := byte(opGet), byte(opSet)
 	if t.quiet = c.Depth > 1; t.quiet {
@@ -64,8 +64,7 @@ func (s *stream) noop(now int64) {
 	s.tail++
 }
 
-// binaryReply checks the reply that b begins with, but for its value, and
-// returns its length; 0: b is too short.
+// binaryReply checks the first reply in b, except for its value, and returns its length, or 0 if b is too short.
 func (s *stream) binaryReply(b []byte, now int64) (n int, err error) {
 	if len(b) < headerLen {
 		return 0, nil
@@ -92,8 +91,8 @@ func (s *stream) binaryReply(b []byte, now int64) (n int, err error) {
 	return n, s.status(b, status, now)
 }
 
-// settle closes the quiet requests before the one that is answered: a get that
-// stays silent missed, a set that does stored.
+// settle completes the quiet requests before the answered one. An unanswered get was a miss, and an unanswered set
+// succeeded.
 func (s *stream) settle(opaque uint32, now int64, b []byte) error {
 	for s.head != s.tail && uint32(s.head) != opaque {
 		switch r := s.waiting[s.head&uint(len(s.waiting)-1)]; {
@@ -112,7 +111,7 @@ func (s *stream) settle(opaque uint32, now int64, b []byte) error {
 	return nil
 }
 
-// hit checks the head of a value's reply.
+// hit checks the header of a reply with a value.
 func (s *stream) hit(b []byte, valueLen int) error {
 	s.key = s.asked[s.answered&uint(len(s.asked)-1)]
 	var want [digits]byte
@@ -128,7 +127,7 @@ func (s *stream) hit(b []byte, valueLen int) error {
 	return nil
 }
 
-// status closes a request whose reply is a status.
+// status completes a request whose reply is a status.
 func (s *stream) status(b []byte, status uint16, now int64) error {
 	r := s.waiting[s.head&uint(len(s.waiting)-1)]
 	switch {

@@ -9,9 +9,9 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// Limits of a Config, and why.
+// Limits of a Config.
 const (
-	// KeysMax is what 8 digits can name.
+	// KeysMax is the number of keys that 8 digits can name.
 	KeysMax = 100_000_000
 	// ConnectionsMax keeps a run below the usual limit of 1,024 descriptors.
 	ConnectionsMax = 1000
@@ -19,12 +19,12 @@ const (
 	DepthMax = 4096
 	// ValueSizeMax keeps a request's template (one per stream) affordable.
 	ValueSizeMax = 8 << 20
-	// DatagramValueMax fits into a datagram with its request, on any network.
+	// DatagramValueMax is the largest value that fits into a datagram with its request, on any network.
 	DatagramValueMax = 1000
 	// StallLimit is how long a run may go without any reply.
 	StallLimit = 10 * time.Second
-	// OutstandingMax bounds what an open loop leaves unanswered on one
-	// connection; what is due beyond it is sent later, late by its due time.
+	// OutstandingMax limits the unanswered requests of an open loop on one connection. Further requests are sent late,
+	// and their latency counts from their due time.
 	OutstandingMax = 1024
 )
 
@@ -33,8 +33,8 @@ const (
 type Config struct {
 	Network, Address string      // "tcp", "unix" or "udp"
 	TLS              *tls.Config // nil: plain text
-	// Login is called for each new connection, behind its handshake; nil: nothing is to be
-	// said before requests. What it reads must be all that the server says to it.
+	// Login, if not nil, is called for each new connection after its handshake. It must read all replies to what it
+	// sends.
 	Login func(net.Conn) error
 
 	Connections int // default 50
@@ -42,7 +42,7 @@ type Config struct {
 	Depth       int // requests per write of the closed loop, default 1
 
 	Meta       bool    // mg and ms instead of get and set
-	Binary     bool    // the binary protocol; deeper than 1 its quiet requests, with a noop behind
+	Binary     bool    // the binary protocol; pipelines use quiet requests and end with a noop
 	RESP       bool    // redis's protocol: GET and SET
 	SetShare   float64 // share of requests that store: 0 all GET, 1 all SET
 	KeysPerGet int     // keys of one get, default 1
@@ -53,8 +53,8 @@ type Config struct {
 	Sequential bool    // keys in order, each once: loads KeyCount keys
 	ValueSize  int     // bytes, default 100
 
-	Requests int64         // stop after so many
-	Duration time.Duration // or after so long
+	Requests int64         // stop after this many requests
+	Duration time.Duration // or after this time
 	Rate     float64       // requests per second of the open loop; 0: closed
 	Burst    int           // requests of the open loop that are due together, on one connection; default 1
 
@@ -67,8 +67,7 @@ type Config struct {
 	Seed    uint64 // of keys and of the mix
 }
 
-// Result is what a run did. A multiget is one request; its keys count one by
-// one in Hits and Misses.
+// Result holds the totals of a run. A multiget is one request, but each of its keys counts in Hits or Misses.
 type Result struct {
 	Requests int64
 	Hits     int64
@@ -129,7 +128,7 @@ func defaultInt(n, fallback int) int {
 	return n
 }
 
-// check reports the first thing in a config with defaults that cannot be run.
+// check returns the first problem of a Config whose defaults have been applied.
 func (c Config) check() error {
 	for _, r := range []struct {
 		name   string
@@ -157,7 +156,7 @@ func (c Config) check() error {
 	case c.Zipf < 0 || c.Rate < 0:
 		return fmt.Errorf("%w: negative zipf or rate", ErrConfig)
 	case c.RESP && (c.Meta || c.Binary || c.KeysPerGet > 1 || c.Network == "udp"):
-		return fmt.Errorf("%w: RESP is no protocol of memcached's, and GET takes one key", ErrConfig)
+		return fmt.Errorf("%w: RESP excludes memcached's protocols, and GET takes one key", ErrConfig)
 	case c.Meta && c.KeysPerGet > 1:
 		return fmt.Errorf("%w: mg takes one key", ErrConfig)
 	case c.Binary && (c.Meta || c.KeysPerGet > 1 || c.Rate > 0 && c.Depth > 1 || c.AnyKey):

@@ -8,7 +8,7 @@ import (
 var (
 	// ErrConfig says that a Config cannot be run.
 	ErrConfig = errors.New("load: bad config")
-	// ErrReply says that the server's answer is not one to our request.
+	// ErrReply means that a reply does not match its request.
 	ErrReply = errors.New("load: wrong reply")
 	// ErrStalled says that no reply came within StallLimit.
 	ErrStalled = errors.New("load: the server stopped answering")

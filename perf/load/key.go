@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/perf/trace"
 )
 
-// zipfDraws is the number of zipf keys drawn before a run: drawing costs two
-// logarithms and an exponential, reading them back in order costs nothing.
+// zipfDraws is the number of zipf keys that are drawn before a run, because each draw costs two logarithms and an
+// exponential.
 const zipfDraws = 1 << 20
 
 // keyTable draws zipf keys, hot ones scattered over the key numbers, since

@@ -14,8 +14,8 @@ const eventsMax = 128
 // timerID is the id of the poller's own timer among the ids of connections.
 const timerID = -1
 
-// poller is an edge-triggered epoll with a timer of nanoseconds (epoll_wait
-// itself knows only milliseconds, Go's own timers no better).
+// poller is an edge-triggered epoll with a nanosecond timer. epoll_wait and Go's timers have only millisecond
+// resolution.
 type poller struct {
 	epoll, timer int
 	events       [eventsMax]unix.EpollEvent
@@ -33,7 +33,7 @@ func (p *poller) openRing() bool {
 	return p.ring != nil
 }
 
-// queueSend is c.flush, together with that of other connections.
+// queueSend is like c.flush, but batches the write with those of other connections.
 func (p *poller) queueSend(c *conn) error {
 	if p.queued = append(p.queued, c); len(p.queued) < sendsMax {
 		return nil

@@ -5,7 +5,7 @@ import "time"
 // NewResult returns an empty Result, for a generator of another protocol.
 func NewResult() *Result { return &Result{Latency: newHistogram()} }
 
-// Count adds a request that took so long.
+// Count adds a request with its latency.
 func (r *Result) Count(took time.Duration) {
 	r.Requests++
 	_ = r.Latency.RecordValue(min(int64(took), latencyMax)) // it is within the bounds

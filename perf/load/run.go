@@ -9,8 +9,8 @@ import (
 	"time"
 )
 
-// Run sends what c says and waits for all replies. It returns the first thing
-// that went wrong; misses and error replies are counted, not errors of the run.
+// Run sends the load that c describes and waits for all replies. It returns the first failure. Misses and error replies
+// are only counted.
 func Run(ctx context.Context, c Config) (*Result, error) {
 	c = c.withDefaults()
 	if err := c.check(); err != nil {
@@ -39,8 +39,8 @@ func Run(ctx context.Context, c Config) (*Result, error) {
 	return total(workers, elapsed), nil
 }
 
-// newWorkers makes the workers and connects their streams. What it made is
-// returned with an error too, to be closed.
+// newWorkers creates the workers and connects their streams. After an error it also returns the workers, which the
+// caller must close.
 func newWorkers(c *Config, stop *atomic.Bool) ([]*worker, error) {
 	t := newTemplates(c)
 	var table []uint32

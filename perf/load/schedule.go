@@ -1,8 +1,7 @@
 package load
 
-// schedule is the plan of an open loop: request i is due at start + i*interval,
-// whatever became of the ones before, or with the first one of its burst. Times are
-// nanoseconds.
+// schedule is the plan of an open loop. Request i is due at start + i*interval, or with the first request of its burst,
+// regardless of earlier replies. Times are in nanoseconds.
 type schedule struct {
 	start    int64
 	interval float64
@@ -23,8 +22,7 @@ func newSchedule(count int64, perSecond float64, worker, workers int) schedule {
 	}
 }
 
-// quota is the share of one of several in a count: every index that is its own
-// modulo their number.
+// quota returns the share of worker one in count: the number of indexes that equal one modulo of.
 func quota(count int64, one, of int) int64 {
 	return (count - int64(one) + int64(of) - 1) / int64(of)
 }
@@ -35,13 +33,13 @@ func (s *schedule) due() int64 {
 	return s.start + int64(float64(s.index-s.index%s.burst)*s.interval)
 }
 
-// begins says whether the next request is the first of a burst.
+// begins reports whether the next request is the first of a burst.
 func (s *schedule) begins() bool { return s.index%s.burst == 0 }
 
 func (s *schedule) done() bool { return s.index >= s.count }
 
-// issue makes the next request on st, if it is due and st has room. Otherwise
-// it says false; the request keeps its due time.
+// issue adds the next request to st if it is due and st has room. Otherwise it returns false, and the request keeps its
+// due time.
 func (s *schedule) issue(st *stream, now int64) bool {
 	due := s.due()
 	if s.done() || due > now || st.full() {

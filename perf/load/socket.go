@@ -21,8 +21,8 @@ type conn struct {
 	frame  []byte // udp: the request on its way
 }
 
-// frameLen is the length of the header of a datagram: request id, number of
-// this datagram, how many there are, nothing.
+// frameLen is the length of a datagram's header: request ID, sequence number, number of datagrams, and a reserved
+// field.
 const frameLen = 8
 
 // open makes a conn of a connected socket.
@@ -49,7 +49,7 @@ func (w *worker) open(nc net.Conn, s *stream) (*conn, error) {
 	return c, nil
 }
 
-// waits reports whether something is to be written.
+// waits reports whether there is unwritten output.
 func (c *conn) waits() bool {
 	return len(c.unsent()) > 0 || c.secure != nil && c.secure.sent < len(c.secure.out)
 }
@@ -109,8 +109,8 @@ func writeAll(fd int, b []byte) (n int, err error) {
 	return n, nil
 }
 
-// receive reads what the socket has into p: 0 if that is nothing yet, io.EOF's
-// place is ErrClosed. more: there may be more at once.
+// receive reads from the socket into p. It returns 0 if no data is available, and ErrClosed instead of io.EOF. more
+// means that another read may return data immediately.
 func (c *conn) receive(p []byte) (n int, more bool, err error) {
 	n, err = unix.Read(c.fd, p)
 	switch {
@@ -134,7 +134,7 @@ func (c *conn) unframe(p []byte) (n int, more bool, err error) {
 	return copy(p, p[frameLen:]), true, nil
 }
 
-// receiveSecure reads records, and what is in them into p.
+// receiveSecure reads TLS records and decrypts them into p.
 func (c *conn) receiveSecure(scratch, p []byte) (n int, more bool, err error) {
 	s := c.secure
 	for {

@@ -8,7 +8,7 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// request is one that waits for its reply.
+// A request is a sent command that awaits its reply.
 type request struct {
 	due   int64 // nanoseconds, on the worker's clock
 	store bool
@@ -25,8 +25,7 @@ type stream struct {
 	out  []byte // formatted requests
 	sent int    // bytes of out that were written
 
-	// waiting and asked are rings, as long as a power of two; heads and tails
-	// only grow.
+	// waiting and asked are ring buffers whose lengths are powers of two. Their heads and tails only grow.
 	waiting          []request
 	head, tail       uint
 	asked            []uint32
@@ -34,7 +33,7 @@ type stream struct {
 
 	body  int // bytes of the data block that are to come
 	key   uint32
-	found int // keys of the get at the head that were answered or passed over
+	found int // keys of the oldest get that were answered or skipped
 
 	left    int64 // requests that may still be made
 	counts  Result
@@ -104,7 +103,7 @@ func (s *stream) batch(n int, now int64) {
 	s.endBatch(now)
 }
 
-// endBatch has a quiet batch answered.
+// endBatch ends a quiet batch with a noop, so that it is answered.
 func (s *stream) endBatch(now int64) {
 	if s.t.quiet {
 		s.noop(now)
@@ -150,9 +149,8 @@ func (s *stream) fill(t *template, dst []byte, due int64) {
 	s.left--
 }
 
-// replies checks b, the bytes that follow the ones it consumed before, and
-// returns how many it consumed. What remains is the start of a line: it is to
-// be given again with more behind it.
+// replies checks the next received bytes and returns how many it consumed. The rest is an incomplete line, which the
+// caller must pass again with more data.
 func (s *stream) replies(b []byte, now int64) (n int, err error) {
 	for n < len(b) {
 		if s.body > 0 {
@@ -210,8 +208,8 @@ func (s *stream) line(line []byte, now int64) error {
 	return nil
 }
 
-// valueLine checks a line of a get's reply: the end, or the announcement of a
-// value. Keys that the server passed over were missed.
+// valueLine checks a line of a get's reply, which is the end or a value's header. Keys that the server skipped are
+// misses.
 func (s *stream) valueLine(line []byte, now int64) error {
 	if string(line) == s.t.end {
 		s.counts.Misses += int64(len(s.t.get.keys) - s.found)
@@ -239,9 +237,8 @@ func (s *stream) valueLine(line []byte, now int64) error {
 	return wrongReply("a key that was asked for", line)
 }
 
-// compareMax bounds what is compared of each piece of a data block: all of a
-// small value, the beginning of every piece of a large one, since comparing
-// 500 KB would cost as much as reading them.
+// compareMax limits how many bytes of each piece of a data block are compared. Small values are checked whole, but
+// comparing 500 KB would cost as much as reading it.
 const compareMax = 256
 
 // block checks the part of a data block that b begins with.
@@ -267,7 +264,7 @@ func (s *stream) block(b []byte) (n int, err error) {
 	return n, nil
 }
 
-// done closes the request at the head.
+// done completes the oldest request.
 func (s *stream) done(now int64) {
 	r := s.waiting[s.head&uint(len(s.waiting)-1)]
 	s.head++
@@ -287,7 +284,7 @@ func (s *stream) done(now int64) {
 	}
 }
 
-// refused counts an error, and keeps what the first one says.
+// refused counts an error reply, and keeps the text of the first.
 func (s *stream) refused(text []byte) {
 	s.counts.Errors++
 	if s.counts.Refusal == "" {

@@ -27,14 +27,12 @@ type templates struct {
 	quiet    bool // binary, and only hits and noops are answered
 	anyKey   bool
 
-	// head and tail stand before and after the digits in the line that
-	// announces a value ("VALUE key:" and " 0 100\r\n"); when it is bare, head is the
-	// whole line ("VA 100\r\n").
+	// head and tail are the text before and after the digits in a value's header line ("VALUE key:" and " 0 100\r\n").
+	// If bare is set, head is the whole line ("VA 100\r\n").
 	head, tail string
 	end        string // what ends a get's reply, or says that it missed
 	stored     string
-	// value is a reply's data block with its line end; its first digits
-	// places, when it has so many, are the key's.
+	// value is a reply's data block with its line end. If it is long enough, it begins with the key's digits.
 	value []byte
 }
 

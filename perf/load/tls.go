@@ -6,9 +6,8 @@ import (
 	"time"
 )
 
-// secure is the TLS of a connection. The handshake goes over the socket; from
-// then on records lie in memory on their way to and from it, so that the
-// worker's own reads and writes serve it.
+// secure is the TLS state of a connection. The handshake uses the socket directly. Afterwards records pass through
+// memory buffers, which the worker's own reads and writes fill and drain.
 type secure struct {
 	conn   *tls.Conn
 	socket net.Conn // of the handshake; nil afterwards
@@ -33,8 +32,7 @@ func handshake(nc net.Conn, c *tls.Config, login func(net.Conn) error) (*secure,
 	return s, err
 }
 
-// errLater says that no byte is there yet; crypto/tls goes on after a
-// temporary error.
+// errLater means that no data is available yet. It is temporary, so crypto/tls can continue afterwards.
 type errLater struct{}
 
 func (errLater) Error() string   { return "load: later" }

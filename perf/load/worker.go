@@ -108,7 +108,7 @@ func (w *worker) openLoop() error {
 		if w.plan.done() && w.outstanding() == 0 {
 			return nil
 		}
-		// A plan that is behind waits for replies, not for the time.
+		// A plan that is behind schedule waits only for replies.
 		if wait := w.plan.due() - w.now(); wait > 0 && !w.plan.done() && !w.c.Saturate {
 			if err := w.poll.wake(time.Duration(wait)); err != nil {
 				return err
@@ -120,7 +120,7 @@ func (w *worker) openLoop() error {
 	}
 }
 
-// issue makes the next requests that are due together, if any, and returns where.
+// issue adds the next burst of due requests, if any, and returns their connection.
 func (w *worker) issue() *conn {
 	c := w.conns[w.plan.index/w.plan.burst%int64(len(w.conns))]
 	now := w.now()
@@ -170,7 +170,7 @@ func (w *worker) turn() error {
 	return nil
 }
 
-// serve moves what a socket has or takes.
+// serve reads from and writes to a ready socket.
 func (w *worker) serve(c *conn, readable, writable bool) error {
 	if writable && c.waits() {
 		if err := c.flush(); err != nil {

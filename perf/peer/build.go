@@ -7,7 +7,7 @@ import (
 	"path/filepath"
 )
 
-// Build builds our server into dir as a user would, and returns the program.
+// Build builds panda into dir as a user would, and returns the binary's path.
 func Build(ctx context.Context, dir string) (string, error) {
 	program := filepath.Join(dir, string(Panda))
 	const source = "github.com/pandabeardb/panda/appliance/cmd/panda"

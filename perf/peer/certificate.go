@@ -18,13 +18,13 @@ import (
 // certificateLife is longer than any comparison.
 const certificateLife = 48 * time.Hour
 
-// certificate is what a server of TLS shows, and what its clients believe.
+// A certificate is what a TLS server presents and its clients trust.
 type certificate struct {
 	chain, key string // files
 	clients    *tls.Config
 }
 
-// newCertificate makes a certificate for loopback, signed by itself.
+// newCertificate creates a self-signed certificate for the loopback address.
 func newCertificate(dir string) (*certificate, error) {
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// threadTimes is the last seen time on a core of each thread of a process.
+// threadTimes holds the last seen CPU time of each thread of a process.
 type threadTimes map[string]int64 // by thread id
 
 // read brings the times up to date and returns their sum.
@@ -36,8 +36,8 @@ func (t threadTimes) read(proc string) (time.Duration, error) {
 	return time.Duration(sum), nil
 }
 
-// parseSchedstat returns the nanoseconds on a core of a schedstat file: "time
-// on a core, time waiting for one, number of turns".
+// parseSchedstat returns the CPU time in nanoseconds from a schedstat file, whose fields are run time, wait time and
+// number of time slices.
 func parseSchedstat(b []byte) (int64, error) {
 	f := bytes.Fields(b)
 	if len(f) != 3 {
@@ -54,8 +54,8 @@ func parseSchedstat(b []byte) (int64, error) {
 // architecture that Go knows.
 const statTick = 10 * time.Millisecond
 
-// Fields of /proc/PID/stat, user time with system time behind it, counted from behind
-// the name: of the process, and of its children that are gone and were waited for.
+// Positions of the user time in /proc/PID/stat, counted from after the program name; the system time follows it. One is
+// for the process, the other for its children that have exited and were reaped.
 const (
 	statOwn  = 11 // fields 14 and 15
 	statGone = 13 // fields 16 and 17
@@ -79,8 +79,8 @@ func parseStat(b []byte, field int) (time.Duration, error) {
 	return time.Duration(ticks) * statTick, nil
 }
 
-// CPU returns the time on a core of all threads since the server's start, and that of
-// the processes it forks: redis rewrites its file in one.
+// CPU returns the CPU time of all threads since the server started, including its child processes. Redis forks one to
+// rewrite its file.
 func (s *Server) CPU() (time.Duration, error) {
 	own, err := s.times.read(s.proc())
 	if err != nil || s.Spec.Kind != Redis {
@@ -90,8 +90,7 @@ func (s *Server) CPU() (time.Duration, error) {
 	return own + children, err
 }
 
-// children is the CPU of the processes that the server has forked: of those that are
-// gone in hundredths of a second.
+// children returns the CPU time of the server's child processes. For those that have exited, the resolution is 10 ms.
 func (s *Server) children() (time.Duration, error) {
 	b, err := os.ReadFile(filepath.Join(s.proc(), "stat"))
 	if err != nil {
@@ -106,7 +105,7 @@ func (s *Server) children() (time.Duration, error) {
 		return 0, err
 	}
 	for _, pid := range bytes.Fields(list) {
-		// One that has just ended is with the gone ones the next time.
+		// A child that has just exited is counted with the reaped ones next time.
 		if running, err := (threadTimes{}).read(filepath.Join("/proc", string(pid))); err == nil {
 			sum += running
 		}
@@ -114,8 +113,7 @@ func (s *Server) children() (time.Duration, error) {
 	return sum, nil
 }
 
-// CoarseCPU is CPU as /proc/PID/stat has it, in hundredths of a second: a
-// second opinion.
+// CoarseCPU returns the CPU time from /proc/PID/stat, with a resolution of 10 ms, as a cross-check.
 func (s *Server) CoarseCPU() (time.Duration, error) {
 	b, err := os.ReadFile(filepath.Join(s.proc(), "stat"))
 	if err != nil {

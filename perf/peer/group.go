@@ -18,12 +18,12 @@ const (
 	groupEnds = 2 * time.Second
 )
 
-// A memoryGroup is a control group of the kernel's: it bounds the memory of a server together
-// with the page cache of the files that it reads, as a machine of that size would.
+// A memoryGroup is a control group that limits a server's memory together with the page cache of its files, as a
+// machine of that size would.
 type memoryGroup struct{ path string }
 
-// newMemoryGroup makes one below the own group. ErrNoGroup: the system, or who runs it, has no
-// control groups to give.
+// newMemoryGroup creates a group below this process's group. It returns ErrNoGroup if the system has no control groups
+// or the user may not create one.
 func newMemoryGroup(name string, bytes int64) (*memoryGroup, error) {
 	parent, limit, err := memoryGroups("/proc/self/cgroup")
 	if err != nil {
@@ -40,8 +40,8 @@ func newMemoryGroup(name string, bytes int64) (*memoryGroup, error) {
 	return g, nil
 }
 
-// memoryGroups is where the own group lies below groupsRoot, and the name of its limit: of the
-// memory controller of version 1, or of version 2 (cgroups(7)).
+// memoryGroups returns the path of this process's group below groupsRoot, and the name of its limit file, for version 1
+// or 2 of the memory controller (cgroups(7)).
 func memoryGroups(file string) (parent, limit string, err error) {
 	f, err := os.Open(file)
 	if err != nil {
@@ -69,7 +69,7 @@ func memoryGroups(file string) (parent, limit string, err error) {
 	return unified, "memory.max", nil
 }
 
-// add moves a process there; its memory of before stays uncounted.
+// add moves a process into the group. Memory that it allocated earlier is not counted.
 func (g *memoryGroup) add(pid int) error {
 	return os.WriteFile(filepath.Join(g.path, "cgroup.procs"), strconv.AppendInt(nil, int64(pid), 10), 0)
 }
@@ -77,6 +77,6 @@ func (g *memoryGroup) add(pid int) error {
 // remove ends the group, whose processes have ended.
 func (g *memoryGroup) remove() {
 	for limit := time.Now().Add(groupEnds); os.Remove(g.path) != nil && time.Now().Before(limit); {
-		time.Sleep(dialEvery) // nobody tells when the kernel has let go of the last process
+		time.Sleep(dialEvery) // the kernel sends no notification when it has released the last process
 	}
 }

@@ -37,7 +37,7 @@ func TestBox(t *testing.T) {
 	path := s.group.path
 	list, err := os.ReadFile(filepath.Join(path, "cgroup.procs"))
 	if err != nil || strings.TrimSpace(string(list)) == "" {
-		t.Errorf("nobody is in it: %q, %v", list, err)
+		t.Errorf("the group has no process: %q, %v", list, err)
 	}
 	if err := s.Stop(); err != nil {
 		t.Error(err)

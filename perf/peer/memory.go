@@ -23,8 +23,8 @@ func (s *Server) Memory() (Memory, error) {
 	return parseRollup(rollup)
 }
 
-// RSS is Memory.RSS as the kernel counts it, roughly and without walking over the pages:
-// a server that is measured does not notice.
+// RSS returns the kernel's approximate counter for Memory.RSS. It does not walk the page tables, so it does not disturb
+// a measurement.
 func (s *Server) RSS() (int64, error) {
 	b, err := os.ReadFile(filepath.Join(s.proc(), "statm"))
 	if err != nil {

@@ -9,8 +9,7 @@ import (
 	"strings"
 )
 
-// Metrics reads what a server that serves profiles says of itself at /metrics: values by
-// name, labels included.
+// Metrics reads /metrics of a server that serves profiles, and returns the values by name, including labels.
 func (s *Server) Metrics() (map[string]float64, error) {
 	response, err := http.Get("http://" + s.Pprof + "/metrics")
 	if err != nil {
@@ -31,7 +30,7 @@ func (s *Server) Metrics() (map[string]float64, error) {
 	return all, lines.Err()
 }
 
-// Snapshot has panda take a snapshot of what it keeps, and waits for it.
+// Snapshot makes panda take a snapshot, and waits for it.
 func (s *Server) Snapshot(ctx context.Context) error {
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://"+s.Pprof+"/snapshot", nil)
 	if err != nil {

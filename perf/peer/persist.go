@@ -2,22 +2,22 @@ package peer
 
 import "strconv"
 
-// Persist is what a server keeps of its data, and where.
+// Persist configures a server's persistence.
 type Persist struct {
-	Mode   string // panda's persist.mode; redis: everything but "off" is its append-only file
+	Mode   string // panda's persist.mode; for Redis, anything but "off" enables the append-only file
 	Fsync  string // always, everysec or no
-	Folder string // that exists
+	Folder string // must exist
 	// SnapshotAfter is panda's persist.snapshot_after, in bytes; 0: its default.
 	SnapshotAfter int64
-	// FlashMB is the size of panda's file for values that memory has no room for, or that
-	// were not used for a second; it lies beside the folder. 0: none.
+	// FlashMB is the size of panda's file for values that do not fit in memory or have been idle for a second. The file
+	// is next to Folder. 0 means none.
 	FlashMB int
 }
 
-// flashFile is the file's name.
+// flashFile returns the path of the flash file.
 func (p *Persist) flashFile() string { return p.Folder + ".flash" }
 
-// serveArguments are those of panda under its own name, which knows persistence.
+// serveArguments returns the arguments for panda under its own name, which supports persistence.
 func (s *Spec) serveArguments(address, admin string) []string {
 	a := []string{"serve", "--log-format", "text", "-t", strconv.Itoa(max(s.Threads, 1)),
 		"-m", strconv.Itoa(max(s.MemoryMB, 64)) + "MB", "--admin", admin}
@@ -40,7 +40,7 @@ func (s *Spec) serveArguments(address, admin string) []string {
 	return append(a, s.Extra...)
 }
 
-// redisArguments are those of redis-server, which snapshots nothing by itself.
+// redisArguments returns the arguments for redis-server, with automatic snapshots off.
 func (s *Spec) redisArguments(address string) []string {
 	a := []string{"--bind", "127.0.0.1", "--port", address, "--save", "", "--daemonize", "no",
 		"--maxmemory", strconv.Itoa(max(s.MemoryMB, 64)) + "mb", "--enable-debug-command", "local"}

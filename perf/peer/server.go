@@ -17,15 +17,15 @@ import (
 	"github.com/pandabeardb/panda/internal/ports"
 )
 
-// Limits of waiting, generous since the machine may be busy with other work.
+// Timeouts. They are generous because the machine may be busy with other work.
 const (
 	startLimit = 10 * time.Second
 	stopLimit  = 10 * time.Second
 	// dialEvery is the pause between two attempts to reach a starting server.
 	dialEvery = 5 * time.Millisecond
-	// portAttempts: somebody may take a free port before the server does.
+	// portAttempts allows retries, because another process may take a free port before the server does.
 	portAttempts = 3
-	// logMax is how much of a server's last words an error repeats.
+	// logMax is how much of a server's last output an error quotes.
 	logMax = 4 << 10
 )
 
@@ -35,8 +35,8 @@ type Server struct {
 	Network string // "tcp" or "unix"
 	Address string
 	PID     int
-	Pprof   string      // address of its profiles by HTTP, if Spec asked for it
-	TLS     *tls.Config // of its clients, if Spec asked for it
+	Pprof   string      // HTTP address of its profiles, if Spec.Pprof is set
+	TLS     *tls.Config // for clients, if Spec.TLS is set
 
 	command *exec.Cmd
 	ended   chan error // gets the one result of Wait
@@ -67,7 +67,7 @@ func Start(spec Spec) (*Server, error) {
 	}
 }
 
-// Launch starts a server and waits for nothing. Reach does; Stop or Kill ends it.
+// Launch starts a server without waiting. Reach waits for it, and Stop or Kill ends it.
 func Launch(spec Spec) (*Server, error) {
 	program, err := spec.program()
 	if err != nil {
@@ -106,7 +106,7 @@ func Launch(spec Spec) (*Server, error) {
 	return s, nil
 }
 
-// enclose bounds the server's memory, if that is wanted.
+// enclose limits the server's memory if the Spec asks for that.
 func (s *Server) enclose() (err error) {
 	if s.Spec.BoxMB == 0 {
 		return nil
@@ -117,8 +117,7 @@ func (s *Server) enclose() (err error) {
 	return s.group.add(s.PID)
 }
 
-// place chooses the server's addresses, and returns the one of its clients as
-// the server's argument has it.
+// place chooses the server's addresses, and returns the client address in the form of the server's argument.
 func (s *Server) place() (argument string, err error) {
 	if s.Spec.Pprof || s.Spec.Kind == Panda && s.Spec.Persist != nil {
 		port, err := ports.Find()
@@ -182,7 +181,7 @@ func (s *Server) reach(network, address string) error {
 // itself or had to be killed.
 func (s *Server) Stop() error { return s.StopBy(syscall.SIGTERM, stopLimit) }
 
-// StopBy is Stop by another signal, and with so much time.
+// StopBy is like Stop, with the given signal and timeout.
 func (s *Server) StopBy(signal syscall.Signal, within time.Duration) error {
 	defer s.clean()
 	select {
@@ -196,7 +195,7 @@ func (s *Server) StopBy(signal syscall.Signal, within time.Duration) error {
 	}
 	select {
 	case err := <-s.ended:
-		// Dying of our signal is how a server without a handler ends.
+		// A server without a handler is terminated by the signal, which is not an error.
 		if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 			return fmt.Errorf("%w: %w", ErrStop, err)
 		}
@@ -213,7 +212,7 @@ func (s *Server) Kill() {
 	s.clean()
 }
 
-// Said is the last of what the server printed.
+// Said returns the end of the server's output.
 func (s *Server) Said() string { return s.log.String() }
 
 func (s *Server) kill() {
@@ -231,8 +230,7 @@ func (s *Server) clean() {
 	}
 }
 
-// tail keeps the last words of a server. The goroutine of exec writes it, an
-// error may show it.
+// tail keeps the end of a server's output. A goroutine of os/exec writes it while an error may read it.
 type tail struct {
 	mu sync.Mutex
 	b  []byte

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// Kind is a server that we know how to start.
+// Kind is a kind of server that the package can start.
 type Kind string
 
 // The kinds. The name is also what reports call the server.
@@ -27,17 +27,17 @@ type Spec struct {
 	Threads   int    // -t; the floor has one
 	MemoryMB  int    // -m, default 64 as memcached's
 	Unix      bool   // a unix socket instead of a port
-	TLS       bool   // of the port, with a certificate of our own: Server.TLS
+	TLS       bool   // on the port, with a generated certificate; see Server.TLS
 	UDP       bool   // at the same port, too
-	ValueSize int    // what the floor answers with
+	ValueSize int    // size of the values that the floor returns
 	Pprof     bool   // Panda: serve profiles, see Server.Pprof
 	RESP      bool   // Panda: under redis-server's name
-	// Persist is what Panda and Redis keep; nil: nothing. With it panda is started
-	// under its own name, and always serves profiles.
+	// Persist configures the persistence of Panda and Redis; nil means none. With it, panda is started under its own
+	// name and always serves profiles.
 	Persist *Persist
 	Extra   []string
-	// BoxMB bounds the server's memory and the page cache of its files together, by a control
-	// group; 0: nothing does. ErrNoGroup: there are none here.
+	// BoxMB limits the server's memory and the page cache of its files together, with a control group. 0 means no
+	// limit. Starting fails with ErrNoGroup if control groups are unavailable.
 	BoxMB int
 	// StartLimit is how long the server may take until it answers; 0: 10 s.
 	StartLimit time.Duration
@@ -99,7 +99,7 @@ func (s *Spec) program() (string, error) {
 	return path, nil
 }
 
-// Version returns what a memcached, redis or panda binary says it is, in one line.
+// Version returns the version line of a memcached, Redis or panda binary.
 func (s *Spec) Version() (string, error) {
 	if s.Kind == Floor {
 		return string(Floor), nil

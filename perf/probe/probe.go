@@ -14,9 +14,9 @@ import (
 
 // Sample is one reply.
 type Sample struct {
-	At   time.Duration // since the probe's beginning: when it was sent
+	At   time.Duration // when the request was sent, relative to the start
 	Took time.Duration // from the write to the read
-	Late time.Duration // how much later than planned it was sent: the machine's doing, or a slow reply's before
+	Late time.Duration // delay of the send, caused by the machine or by a slow previous reply
 }
 
 // Probe is one connection, with a thread of its own that waits in the kernel and
@@ -34,11 +34,11 @@ type Probe struct {
 	done    chan error
 }
 
-// stall is how long a reply may take before it counts as none.
+// stall is the timeout for a reply.
 const stall = 30 * time.Second
 
-// Start connects and begins to send request every so often, and to wait for
-// reply, until Stop. At of a sample counts from start.
+// Start connects, and then sends request at the interval every and expects reply, until Stop. Sample.At is relative to
+// start.
 func Start(network, address string, start time.Time, every time.Duration, request, reply string) (*Probe, error) {
 	conn, err := net.DialTimeout(network, address, stall)
 	if err != nil {
@@ -67,7 +67,7 @@ func (p *Probe) loop() error {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()
 	for due := time.Since(p.start); !p.stop.Load(); {
-		time.Sleep(due - time.Since(p.start)) // questions have their times; how late this wakes is measured, too
+		time.Sleep(due - time.Since(p.start)) // a late wake-up is measured too
 		sent := time.Since(p.start)
 		if err := p.ask(); err != nil {
 			return fmt.Errorf("probe after %v: %w", sent, err)
@@ -102,7 +102,7 @@ func (p *Probe) ask() error {
 	return nil
 }
 
-// Stop ends it and returns what it saw, in order.
+// Stop stops the probe and returns its samples in order.
 func (p *Probe) Stop() ([]Sample, error) {
 	p.stop.Store(true)
 	err := <-p.done
@@ -110,7 +110,7 @@ func (p *Probe) Stop() ([]Sample, error) {
 	return p.samples, err
 }
 
-// Quantiles are of the times that replies took, zero without samples.
+// Quantiles returns quantiles of the latencies, or zeros if there are no samples.
 func Quantiles(samples []Sample, at ...float64) []time.Duration {
 	took := make([]time.Duration, len(samples))
 	for i, s := range samples {

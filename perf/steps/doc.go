@@ -14,7 +14,7 @@
 // # What is counted
 //
 // Attach freezes the program's clock, so no timer fires, nothing expires and the scheduler preempts
-// nobody. The instructions of the allocator, of stack growth and of the scheduler's bookkeeping
+// no goroutine. The instructions of the allocator, of stack growth and of the scheduler's bookkeeping
 // around system calls depend on the runtime's history, and are left out. An instruction with a REP
 // prefix counts once. The kernel's work is not seen, nor are the operands of AVX instructions.
 //

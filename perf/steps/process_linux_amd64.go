@@ -134,8 +134,8 @@ func (p *Process) freezeClock() error {
 	return p.Set("runtime.vdsoClockgettimeSym", place.Value)
 }
 
-// AdvanceClock moves the frozen clock forward by 17 ms, at most 59 times. The runtime's monitor then
-// polls the network once, which nobody else may do while a Thread is stopped.
+// AdvanceClock moves the frozen clock forward by 17 ms, at most 59 times. The runtime's monitor then polls the network
+// once, which no other thread may do while a Thread is stopped.
 func (p *Process) AdvanceClock() error {
 	if p.clockSteps++; int(p.clockSteps)<<24 >= int(time.Second) {
 		return errors.New("steps: the clock cannot advance any further")

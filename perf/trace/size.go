@@ -2,9 +2,8 @@ package trace
 
 import "math"
 
-// LogUniform gives each key a size between Min and Max, whose logarithm is
-// evenly distributed: as many values between 50 and 100 bytes as between 1000
-// and 2000, which is about how the values of real caches lie.
+// LogUniform gives each key a size between Min and Max whose logarithm is uniformly distributed. There are as many
+// values between 50 and 100 bytes as between 1000 and 2000, roughly as in real caches.
 type LogUniform struct{ Min, Max float64 }
 
 // Of returns the size of a key.

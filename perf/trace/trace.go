@@ -83,7 +83,7 @@ func Scatter(rank, keys uint32) uint32 {
 type scanSource struct {
 	draws *zipfSource
 	turn  int    // in the cycle of draws and scan
-	fresh uint32 // the next key that nobody asked for yet
+	fresh uint32 // the next key that has never been requested
 }
 
 func (s *scanSource) Next() uint32 {

@@ -26,7 +26,7 @@ func (r *Report) Hold(held bool, format string, args ...any) {
 	r.Say(mark+" "+format, args...)
 }
 
-// Held says whether all figures held their bars.
+// Held reports whether all figures met their thresholds.
 func (r *Report) Held() bool { return r.failed == 0 }
 
 // String is the report as text, lines with their ends.

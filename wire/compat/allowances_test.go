@@ -79,8 +79,8 @@ var allowances = []allowance{
 	},
 	{
 		name: "beyond the key",
-		reason: "stat of the original compares names without looking at the key's length: with what lies behind it in " +
-			"the buffer, when a header lies, \"res\" is \"reset\".",
+		reason: "stat of the original compares names without looking at the key's length: with the following bytes in " +
+			"the buffer, when a header is wrong, \"res\" is \"reset\".",
 		holds: func(b burst, original, ours answer) bool {
 			return b.hasLongStat() && original.end == closed && ours.end == closed
 		},

@@ -82,7 +82,7 @@ func TestGomemcache(t *testing.T) {
 		"TCP": func(t *testing.T) (err error) {
 			words, networkErr := ownNetwork(tool(t, "perl"))
 			if networkErr != nil && portTaken("11211") {
-				t.Skipf("gomemcache's TestLocalhost wants localhost:11211, where somebody listens already; its own network: %v", networkErr)
+				t.Skipf("gomemcache's TestLocalhost needs localhost:11211, which is in use; a private network failed: %v", networkErr)
 			}
 			words = append(words, "sh", "-c", serverBeside)
 			// The test sends flush_all on one connection, does not wait for the reply,
@@ -143,7 +143,7 @@ func testMemccapable(t *testing.T, s *server, wantFailed ...string) {
 
 var memccapableFailed = regexp.MustCompile(`(?m)^(.*?) +\[FAIL\]`)
 
-// portTaken reports whether somebody listens on a port of this machine.
+// portTaken reports whether a process listens on a port of this machine.
 func portTaken(port string) bool {
 	c, err := net.DialTimeout("tcp", net.JoinHostPort("localhost", port), time.Second)
 	if err != nil {

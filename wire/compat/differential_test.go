@@ -75,9 +75,8 @@ func differential(t *testing.T, v version) {
 // progress is after how many sequences a run by hand says how far it is.
 const progress = 5000
 
-// chancesMax is one in how many scripts may differ by chance: by what allowances
-// call so, or once and never again. Silence, too, is told from slowness by
-// waiting, on a machine that may be busy.
+// chancesMax means that one in this many scripts may differ by chance: in a way that the allowances list as such, or
+// only once. Silence is distinguished from slowness only by waiting, on a machine that may be busy.
 const chancesMax = 200
 
 // A duel holds two servers against each other.
@@ -171,7 +170,7 @@ func play(t *testing.T, s *server, script script, prefix string) (answers []answ
 type endMark struct{ request, reply []byte }
 
 var (
-	textEnd   = endMark{[]byte("mg - Oend-of-burst\r\n"), []byte("EN Oend-of-burst\r\n")} // nobody stores "-"
+	textEnd   = endMark{[]byte("mg - Oend-of-burst\r\n"), []byte("EN Oend-of-burst\r\n")} // no script stores "-"
 	binaryEnd = endMark{noop(0x80), noop(0x81)}
 )
 
@@ -334,7 +333,7 @@ func (a answer) print(sign string) string {
 	return escapeLines(sign, clip(a.text)) + [...]string{"", sign + "(closed)\n", sign + "(waiting)\n"}[a.end]
 }
 
-// clip shortens what nobody reads to its end.
+// clip shortens a text that is too long to read.
 func clip(text string) string {
 	const most = 600
 	if len(text) > most {

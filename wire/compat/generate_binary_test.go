@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// A packet is a request of the binary protocol. Its header says how long the
-// parts are, unless it lies.
+// A packet is a request of the binary protocol. Its header holds the lengths of its parts, which may be wrong on
+// purpose.
 type packet struct {
 	opcode             byte
 	extras, key, value string // with places for keys' prefix in the key
@@ -230,7 +230,7 @@ func (g generator) damage(p *packet) {
 		p.lie = func(h []byte) { h[0] = byte(a) }
 	case 1:
 		p.lie = func(h []byte) { h[1] = byte(a) }
-	case 2: // looked at by nobody: the data type, the vbucket
+	case 2: // fields that servers ignore: the data type, the vbucket
 		p.lie = func(h []byte) { h[5], h[6], h[7] = byte(a), byte(b), byte(b>>8) }
 	case 3:
 		p.lie = func(h []byte) { h[atExtras] = byte(a) }

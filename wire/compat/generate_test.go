@@ -142,9 +142,8 @@ func (g generator) of(texts ...string) string { return texts[g.IntN(len(texts))]
 // often is true n times in 100.
 func (g generator) often(n int) bool { return g.IntN(100) < n }
 
-// undamaged is what stays whole: what is left of it may be stats, which nobody
-// answers alike, a walk over all items, which takes the original its time, or a
-// reassignment of pages that only one of two servers has.
+// undamaged matches the requests that are never corrupted. The result could be a stats command, whose replies always
+// differ, a slow walk over all items, or a reassignment of pages that only one server has.
 var undamaged = regexp.MustCompile(`^(stats|lru_crawler|slabs)`)
 
 func (g generator) command() string {
@@ -257,7 +256,7 @@ func (g generator) body() (length, data string) {
 		case r < 19:
 			n = g.IntN(40000)
 		case r == 24:
-			n = 1048100 + g.IntN(600) // the largest item lies here
+			n = 1048100 + g.IntN(600) // around the largest item size
 		case r == 25:
 			n = 500000 + g.IntN(60000)
 		}

@@ -52,8 +52,7 @@ func growth(t *testing.T, s *server, before, limit int64) {
 	}
 }
 
-// settled is the server's memory as soon as it stands still: the store touches
-// pages ahead of their use.
+// settled returns the server's memory once it stops changing. The store touches pages ahead of their use.
 func settled(t *testing.T, s *server) int64 {
 	t.Helper()
 	const still, stillFor = 64 << 10, 300 * time.Millisecond
@@ -68,7 +67,7 @@ func settled(t *testing.T, s *server) int64 {
 	return s.rss(t)
 }
 
-// served checks that the server serves somebody else, now.
+// served checks that the server still serves another client.
 func served(t *testing.T, s *server) {
 	t.Helper()
 	c := s.client(t)
@@ -205,7 +204,7 @@ func TestHostilePushAtPausedConnection(t *testing.T) {
 	s := hostile(t, "-m", "1024")
 	store(t, s, "big", 100<<10)
 	c := s.dial(t)
-	push(t, c, bytes.Repeat([]byte("get big\r\n"), 1000), 20) // its output is full, and nobody reads it
+	push(t, c, bytes.Repeat([]byte("get big\r\n"), 1000), 20) // the output buffer fills, because the client does not read
 	before := settled(t, s)
 	body := bytes.Repeat([]byte("x"), 1_000_000)
 	set := append(fmt.Appendf(nil, "set pushed 0 0 %d\r\n", len(body)), append(body, "\r\n"...)...)

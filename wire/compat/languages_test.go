@@ -265,9 +265,8 @@ func (s *server) lives(t *testing.T, key string, most int) {
 	}
 }
 
-// datagrams runs a client that only writes, by UDP, and reads by the other
-// protocol what became of it. Whoever answers by text receives datagrams, too: a
-// client whose first one finds nobody is refused its second one.
+// datagrams runs a client that only writes, by UDP, and reads the results over the other protocol. A server that speaks
+// the text protocol must receive datagrams too: if a client's first one finds no listener, its second one is refused.
 func (d dialect) datagrams(t *testing.T, s *server, program []string, port string) {
 	c, err := s.drive(d.text())
 	if err != nil {

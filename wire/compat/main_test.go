@@ -26,7 +26,7 @@ var buildDir string
 const parallel = 4
 
 func TestMain(m *testing.M) {
-	flag.Set("test.parallel", strconv.Itoa(parallel)) // whoever gives -parallel has the last word
+	flag.Set("test.parallel", strconv.Itoa(parallel)) // an explicit -parallel overrides this
 	var err error
 	if buildDir, err = os.MkdirTemp("", "panda-compat-"); err != nil {
 		log.Fatal(err)
@@ -66,11 +66,11 @@ func (p program) with(variables ...string) program {
 // subject is the program under test in the mode of a version.
 func subject(t testing.TB, v version) program {
 	t.Helper()
-	stands := map[version]string{v1618: os.Getenv("PANDA_COMPAT_BINARY"), v1645: os.Getenv("PANDA_COMPAT_BINARY_1645")}
-	if stands[v] != "" {
-		return program{path: stands[v], original: true}
+	overrides := map[version]string{v1618: os.Getenv("PANDA_COMPAT_BINARY"), v1645: os.Getenv("PANDA_COMPAT_BINARY_1645")}
+	if overrides[v] != "" {
+		return program{path: overrides[v], original: true}
 	}
-	if stands[v1618]+stands[v1645] != "" {
+	if overrides[v1618]+overrides[v1645] != "" {
 		t.Skipf("a stand-in is set for the other mode, but none for %s", v)
 	}
 	return program{path: testenv.Binary(t), prefix: []string{"memcached", "--compat=" + string(v)}}

@@ -187,7 +187,7 @@ func suiteEnvironment(t *testing.T, name string) (variables []string) {
 	return variables
 }
 
-// fixedPorts is the file that wants the ports 11211 to 11272, whoever has them.
+// fixedPorts is the file that needs the ports 11211 to 11272, even if they are in use.
 const fixedPorts = "issue_67"
 
 func runSuiteFile(t *testing.T, perl, work string, file suiteFile) suiteResult {

@@ -263,8 +263,8 @@ func TestDamemtop(t *testing.T) {
 	}
 }
 
-// damemtopConfig shows columns of all kinds: computed, general, and those of both
-// tables of classes. hit_rate is NA: nobody gets anything while it looks.
+// damemtopConfig shows columns of all kinds: computed, general, and those of both tables of classes. hit_rate is NA,
+// because no gets run meanwhile.
 const damemtopConfig = `delay: 1
 mode: t
 no_clear: 1

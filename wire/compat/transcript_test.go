@@ -27,8 +27,8 @@ import (
 //	! an empty line …      why we answer otherwise,
 //	~ ERROR\r\n            and what
 //
-// Bytes are written as in a Go string; {{x*251}} stands for 251 times x, and in
-// an input {{cas3}} for the third CAS token that the server has shown.
+// Bytes are written as in a Go string; {{x*251}} means 251 times x, and in
+// an input {{cas3}} means the third CAS token that the server has shown.
 type exchange struct {
 	note  string // the comment lines before it
 	later string // why it is not sent

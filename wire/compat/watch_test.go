@@ -22,7 +22,7 @@ import (
 //	+ quit\r\n             sent on a connection of its own, which then ends
 //	< ts=T gid=N type=…    a line, masked: time, number, descriptor, port; an expiry that is over
 //
-// Where memcached prints what lies on its stack (class and descriptor of an item
+// Where memcached prints uninitialized stack memory (class and descriptor of an item
 // that is too large), that is masked too.
 type watched struct {
 	note  string // the comment lines before it
@@ -50,7 +50,7 @@ func watchTranscript(t *testing.T, v version) {
 	for _, e := range list[1:] {
 		got := w.exchange(e)
 		if !*rewrite && !slices.Equal(got, e.lines) {
-			t.Errorf("%s\n%s %s\nwas told of as\n%s\nwanted\n%s", name, e.sign, e.input, strings.Join(got, "\n"), strings.Join(e.lines, "\n"))
+			t.Errorf("%s\n%s %s\nwas reported as\n%s\nwanted\n%s", name, e.sign, e.input, strings.Join(got, "\n"), strings.Join(e.lines, "\n"))
 		}
 		e.lines = got
 	}

@@ -1,6 +1,6 @@
 package mysql
 
-// A capability is what one side of a connection understands.
+// A capability is a protocol feature that a client or server supports.
 type capability uint32
 
 // The names are the protocol's (CLIENT_…).
@@ -9,26 +9,26 @@ const (
 	capFoundRows                  // an UPDATE counts rows that were found, not changed
 	capLongFlag                   // two bytes of column flags
 	capConnectWithDB              // a schema follows the password
-	capNoSchema                   // schema.table.column is no name
+	capNoSchema                   // schema.table.column is not allowed
 	capCompress                   // packets travel in compressed frames
-	capODBC                       // means nothing
-	capLocalFiles                 // it gives files for LOAD DATA LOCAL
-	capIgnoreSpace                // blanks may stand before a function's parenthesis
-	capProtocol41                 // 4.1's packets
-	capInteractive                // interactive_timeout counts, not wait_timeout
+	capODBC                       // has no effect
+	capLocalFiles                 // the client sends files for LOAD DATA LOCAL
+	capIgnoreSpace                // spaces may precede a function's parenthesis
+	capProtocol41                 // the packet formats of MySQL 4.1
+	capInteractive                // interactive_timeout applies instead of wait_timeout
 	capSSL                        // TLS follows
-	capIgnoreSIGPIPE              // the client library's own
+	capIgnoreSIGPIPE              // used only by the client library
 	capTransactions               // status flags are sent
-	capReserved                   // 4.1's, once
-	capSecure                     // 20 bytes prove the password
-	capMultiStatements            // several statements in a text
+	capReserved                   // obsolete flag for the 4.1 protocol
+	capSecure                     // authentication with a 20-byte scramble
+	capMultiStatements            // several statements in one query
 	capMultiResults               // a statement may have several results
-	capPSMultiResults             // so may a prepared one
-	capPluginAuth                 // names of ways to log in
+	capPSMultiResults             // a prepared statement may have several results
+	capPluginAuth                 // authentication plugins are named
 
-	capRemember capability = 1 << 31 // means nothing to a server, which sends it
+	capRemember capability = 1 << 31 // has no effect, but MySQL sends it
 
-	// offered is what a server 5.5 offers; TLS comes on top.
+	// offered is what MySQL 5.5 offers. capSSL is added if TLS is configured.
 	offered = (capPluginAuth<<1-1)&^capSSL | capRemember
 )
 

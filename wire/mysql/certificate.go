@@ -6,13 +6,13 @@ import (
 	"strings"
 )
 
-// attributes are the short names of parts of a certificate's names.
+// attributes holds the abbreviations of the attributes in a certificate's distinguished names.
 var attributes = map[string]string{
 	"2.5.4.3": "CN", "2.5.4.6": "C", "2.5.4.7": "L", "2.5.4.8": "ST", "2.5.4.10": "O", "2.5.4.11": "OU",
 	"1.2.840.113549.1.9.1": "emailAddress", "0.9.2342.19200300.100.1.25": "DC",
 }
 
-// slashed writes a name of a certificate as GRANT … REQUIRE SUBJECT has it: /C=SE/O=MySQL AB.
+// slashed formats a distinguished name as in GRANT … REQUIRE SUBJECT: /C=SE/O=MySQL AB.
 func slashed(name pkix.Name) string {
 	var b strings.Builder
 	for _, part := range name.Names {
@@ -26,8 +26,8 @@ func slashed(name pkix.Name) string {
 	return b.String()
 }
 
-// cipherParts turn the standard's name of a cipher into OpenSSL's, which GRANT … REQUIRE CIPHER
-// has. Since TLS 1.3 both are the same.
+// cipherParts converts the standard name of a cipher to OpenSSL's, which GRANT … REQUIRE CIPHER uses. In TLS 1.3 the
+// names are the same.
 var cipherParts = strings.NewReplacer("TLS_RSA_WITH_", "", "TLS_", "", "_WITH_", "-", "AES_128", "AES128", "AES_256", "AES256", "_CBC_", "-",
 	"POLY1305_SHA256", "POLY1305", "_", "-")
 

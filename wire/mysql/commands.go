@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// commands are what a client may send, by the packet's first byte. A handler's error is told to
-// the client if it is one of SQL's; any other ends the connection.
+// commands maps a packet's first byte to its handler. If a handler returns an SQL error, the client receives it; any
+// other error closes the connection.
 var commands = [256]func(c *conn, p []byte) error{
 	0x01: (*conn).quit,           // COM_QUIT
 	0x02: (*conn).use,            // COM_INIT_DB
@@ -35,7 +35,7 @@ var commands = [256]func(c *conn, p []byte) error{
 	0x1c: (*conn).fetch,          // COM_STMT_FETCH
 }
 
-// command runs what a packet asks for.
+// command executes the command in a packet.
 func (c *conn) command(p []byte) error {
 	run := (*conn).unknown
 	if len(p) > 0 && commands[p[0]] != nil {
@@ -72,10 +72,10 @@ func (c *conn) use(p []byte) error {
 	return c.done()
 }
 
-// scratchMax is how much memory for texts a connection keeps from query to query.
+// scratchMax is how much scratch memory a connection keeps between queries.
 const scratchMax = 1 << 10
 
-// query runs statements. A zero at the end is some clients' habit.
+// query handles COM_QUERY. Some clients end the text with a NUL byte.
 func (c *conn) query(p []byte) error {
 	if len(p) > 0 && p[len(p)-1] == 0 {
 		p = p[:len(p)-1]
@@ -103,7 +103,7 @@ func (c *conn) fields(p []byte) error {
 	return c.session.Fields(table, string(rest), &result{conn: c, defaults: true})
 }
 
-// refreshes are what the bits of COM_REFRESH stand for.
+// refreshes holds the statement for each bit of COM_REFRESH.
 var refreshes = []string{"FLUSH PRIVILEGES", "FLUSH LOGS", "FLUSH TABLES", "FLUSH HOSTS", "FLUSH STATUS", "", "RESET SLAVE", "RESET MASTER"}
 
 func (c *conn) refresh(p []byte) error {
@@ -128,7 +128,7 @@ func (c *conn) shutdown([]byte) error {
 	return c.eof(c.settings.Status, 0)
 }
 
-// statistics sends a text without any head.
+// statistics handles COM_STATISTICS. The reply is a bare string.
 func (c *conn) statistics([]byte) error {
 	start := c.begin()
 	c.out = append(c.out, c.session.Statistics()...)
@@ -147,8 +147,8 @@ func (c *conn) kill(p []byte) error {
 	return c.done()
 }
 
-// debug is for those who may see everything. What a server 5.5 writes to its log then, its
-// threads and locks, is in SHOW ENGINE INNODB STATUS.
+// debug handles COM_DEBUG, which requires the privilege for SHOW ENGINE INNODB STATUS. That statement shows the threads
+// and locks that MySQL 5.5 would log.
 func (c *conn) debug([]byte) error {
 	if err := c.session.Run([]byte("SHOW ENGINE INNODB STATUS"), silence{}); err != nil {
 		return err
@@ -156,7 +156,7 @@ func (c *conn) debug([]byte) error {
 	return c.eof(c.settings.Status, 0)
 }
 
-// option turns several statements in a text on or off.
+// option handles COM_SET_OPTION, which turns multi-statement queries on or off.
 func (c *conn) option(p []byte) error {
 	switch on, _ := number(p, 2); on {
 	case 0:
@@ -169,7 +169,7 @@ func (c *conn) option(p []byte) error {
 	return c.eof(c.settings.Status, 0)
 }
 
-// number reads a number of so many bytes, fewer if there are not so many.
+// number reads an integer of size bytes, or of fewer if p is shorter.
 func number(p []byte, size int) (n uint64, rest []byte) {
 	size = min(size, len(p))
 	for i := size - 1; i >= 0; i-- {
@@ -178,7 +178,7 @@ func number(p []byte, size int) (n uint64, rest []byte) {
 	return n, p[size:]
 }
 
-// silence is an Output for what the client gets no result of.
+// silence is an Output that discards results.
 type silence struct{}
 
 func (silence) Columns([]results.Column) error { return nil }

@@ -10,20 +10,19 @@ import (
 	"github.com/pandabeardb/panda/netio/stream"
 )
 
-// With CLIENT_COMPRESS the stream of packets travels in frames: a head of seven bytes (length,
-// a number of its own, length before compression) and zlib's format. Length 0 before it: the
-// frame is not compressed.
+// With CLIENT_COMPRESS, packets travel in frames. A frame has a seven-byte header (length, sequence number,
+// uncompressed length) and a zlib payload. An uncompressed length of 0 means that the payload is not compressed.
 const (
 	frameHead = 7
-	frameMin  = 50 // shorter ones are sent as they are
+	frameMin  = 50 // shorter frames are not compressed
 )
 
-// input is where packets are read from.
+// input is the source of a connection's packets.
 type input struct {
 	stream     *stream.Conn
 	compressed bool
 	frame      byte   // the next frame's number
-	plain      []byte // of frames; from at on nobody has read it
+	plain      []byte // decompressed data; unread from at on
 	at         int
 	inflater   io.ReadCloser
 }
@@ -41,7 +40,7 @@ func (in *input) next(n int) ([]byte, error) {
 	return in.plain[in.at-n : in.at : in.at], nil
 }
 
-// release gives up what next has returned.
+// release frees the bytes that next has returned.
 func (in *input) release() {
 	if !in.compressed {
 		in.stream.Release()
@@ -50,7 +49,7 @@ func (in *input) release() {
 	}
 }
 
-// waiting says whether there are bytes that no event will tell of.
+// waiting reports whether decompressed bytes are unread. The poller reports no event for them.
 func (in *input) waiting() bool { return in.at < len(in.plain) }
 
 func (in *input) inflate() error {
@@ -69,7 +68,7 @@ func (in *input) inflate() error {
 		return err
 	}
 	defer in.stream.Release()
-	rest := in.plain[in.at:] // what was returned before stays where it is
+	rest := in.plain[in.at:] // slices returned earlier stay valid
 	if plain == 0 {
 		in.plain, in.at = append(append(make([]byte, 0, len(rest)+size), rest...), body...), 0
 		return nil
@@ -95,7 +94,7 @@ func (in *input) unpack(dst, body []byte) (err error) {
 	return err
 }
 
-// deflaters are large, and used for a moment.
+// deflaters are pooled because they are large and used only briefly.
 var deflaters = sync.Pool{New: func() any {
 	w, err := zlib.NewWriterLevel(nil, zlib.BestSpeed)
 	if err != nil {
@@ -116,11 +115,11 @@ func (c *conn) deflate(p []byte) error {
 		} else {
 			w := deflaters.Get().(*zlib.Writer)
 			w.Reset(frame)
-			w.Write(p[:n]) // a buffer takes everything
+			w.Write(p[:n]) // writing to a buffer cannot fail
 			w.Close()
 			deflaters.Put(w)
 		}
-		if frame.Len()-frameHead >= n && plain > 0 { // it does not get shorter
+		if frame.Len()-frameHead >= n && plain > 0 { // compression saves nothing
 			frame.Truncate(frameHead)
 			frame.Write(p[:n])
 			plain = 0

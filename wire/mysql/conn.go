@@ -20,10 +20,10 @@ type conn struct {
 	in     input
 
 	out        []byte  // packets that were not sent yet
-	buffer     *[]byte // whose memory they are in
+	buffer     *[]byte // the pooled memory of out
 	sequence   byte    // the next packet's number
 	compressed bool
-	quits      bool  // the client has said that it goes
+	quits      bool  // the client has sent COM_QUIT
 	loginError error // why its login failed
 
 	greeting      Greeting
@@ -32,14 +32,14 @@ type conn struct {
 	capabilities  capability
 	client        *sql.Client
 	account       *accounts.Login
-	failedChanges int     // of the user
-	session       Session // nil: nobody has logged in
+	failedChanges int     // failed COM_CHANGE_USER commands
+	session       Session // nil before login
 	settings      Settings
 	reply         result // of the running query or prepared statement
 
 	statements map[uint32]*statement
-	prepared   uint32 // the last one's number
-	received   uint64 // what Traffic was told
+	prepared   uint32 // ID of the last prepared statement
+	received   uint64 // already reported to Session.Traffic
 	sent       uint64
 }
 
@@ -66,8 +66,8 @@ func (c *conn) Serve() (err error) {
 	for {
 		err := c.serve()
 		if err != nil {
-			if told := (fatal{}); errors.As(err, &told) {
-				c.fail(told)
+			if fatalErr := (fatal{}); errors.As(err, &fatalErr) {
+				c.fail(fatalErr)
 			}
 		}
 		if flushed := c.finish(); err == nil {
@@ -98,7 +98,7 @@ func (c *conn) serve() error {
 	if c.session == nil {
 		err := c.login()
 		c.loginError = err
-		if c.session != nil { // it may be long until the first command
+		if c.session != nil { // the first command may not come for a long time
 			c.stream.IdleTimeout(c.session.Settings().Wait)
 		}
 		return err
@@ -112,7 +112,7 @@ func (c *conn) serve() error {
 		return err
 	}
 	err = c.command(packet)
-	if c.session == nil { // COM_CHANGE_USER has failed for good
+	if c.session == nil { // COM_CHANGE_USER has failed and left no session
 		return err
 	}
 	c.session.Traffic(c.stream.Received-c.received, c.stream.Sent-c.sent)
@@ -147,7 +147,7 @@ func (c *conn) closeSession() {
 	}
 }
 
-// fail tells the client of an error.
+// fail sends an error to the client.
 func (c *conn) fail(err error) error {
 	e := &errno.Error{}
 	if !errors.As(err, &e) {
@@ -164,7 +164,7 @@ func (c *conn) fail(err error) error {
 
 const utf8General = 33
 
-// text appends a text of the server's in the client's character set.
+// text appends a server message in the client's character set.
 func (c *conn) text(dst []byte, text string) []byte {
 	if info, _ := collation.Lookup(c.settings.Results); c.settings.Results == 0 || info.CharMin == 1 && isASCII(text) {
 		return append(dst, text...)
@@ -182,7 +182,7 @@ func isASCII(text string) bool {
 	return true
 }
 
-// ok tells the client that something is done.
+// ok sends an OK packet.
 func (c *conn) ok(s *results.Status) error {
 	start := c.begin()
 	c.out = appendLength(append(c.out, 0), s.Affected)
@@ -194,10 +194,10 @@ func (c *conn) ok(s *results.Status) error {
 	return c.end(start)
 }
 
-// done is ok for what has nothing to tell.
+// done sends an OK packet with only the status flags.
 func (c *conn) done() error { return c.ok(&results.Status{Flags: c.session.Settings().Status}) }
 
-// eof ends columns, or rows.
+// eof sends the EOF packet that follows the columns or the rows.
 func (c *conn) eof(flags results.StatusFlags, warnings int) error {
 	start := c.begin()
 	c.out = append(c.out, 0xfe, byte(warnings), byte(warnings>>8), byte(flags), byte(flags>>8))

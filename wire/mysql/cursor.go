@@ -10,18 +10,18 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A cursor keeps a result's rows, in the form in which they are sent, until the client fetches
-// them. What memory has no room for lies in a file without a name.
+// A cursor keeps a result's encoded rows until the client fetches them. Rows that exceed the memory limit are spilled
+// to an unnamed temporary file.
 type cursor struct {
-	memory []byte // each row after its length
+	memory []byte // rows, each preceded by its length
 	at     int
 	file   *os.File
 	writer *bufio.Writer
-	reader *bufio.Reader // of the file, which is read first
+	reader *bufio.Reader // reads the file, whose rows come first
 	row    []byte
 }
 
-// cursorMemoryMax is what a server 5.5 allows a temporary table by default, too.
+// cursorMemoryMax equals MySQL 5.5's default limit for an in-memory temporary table.
 const cursorMemoryMax = 16 << 20
 
 func (k *cursor) add(r *result, row []values.Value) error {
@@ -54,7 +54,7 @@ func (k *cursor) spill() error {
 
 func full(err error) error { return errno.New(errno.ErrorOnWrite, "a cursor's rows", err) }
 
-// next returns the next row, which is good until the one after it; nil: there is none.
+// next returns the next row, or nil at the end. The row is valid until the next call.
 func (k *cursor) next() ([]byte, error) {
 	if k.file != nil && k.reader == nil {
 		if err := k.writer.Flush(); err != nil {

@@ -14,13 +14,13 @@ import (
 const (
 	protocolVersion = 10
 	scrambleSize    = 20
-	loginMax        = 1 << 20 // a login's packet
+	loginMax        = 1 << 20 // size limit of a login packet
 	nativePassword  = "mysql_native_password"
 	oldPassword     = "mysql_old_password"
 )
 
-// newScramble makes the text that the client mixes with its password: no zeros, since it ends
-// with one.
+// newScramble generates the challenge that the client combines with its password. It contains no NUL byte, because one
+// terminates it.
 func newScramble() []byte {
 	s := make([]byte, scrambleSize)
 	rand.Read(s)
@@ -51,14 +51,14 @@ func (c *conn) greet() {
 	c.end(start)
 }
 
-// credentials are what a client says of itself.
+// credentials are the fields of a client's login packet.
 type credentials struct {
 	user, schema, plugin string
 	token                []byte
 	collation            uint16
 }
 
-// login takes the answer to the greeting.
+// login handles the client's response to the greeting.
 func (c *conn) login() error {
 	answer, err := c.read(loginMax)
 	if err != nil {
@@ -75,7 +75,7 @@ func (c *conn) login() error {
 	}
 	who, ok := c.parseLogin(answer)
 	if !ok {
-		c.capabilities |= capProtocol41 // the error has its SQLSTATE
+		c.capabilities |= capProtocol41 // so that the error includes its SQLSTATE
 		return fatal{errno.New(errno.HandshakeError)}
 	}
 	login, err := c.authenticate(who)
@@ -100,7 +100,7 @@ func (c *conn) login() error {
 	return nil
 }
 
-// deadly ends the connection after its error was told.
+// deadly marks an error as fatal: the connection closes after it is sent.
 func deadly(err error) error {
 	if e, ok := err.(*errno.Error); ok {
 		return fatal{e}
@@ -108,7 +108,7 @@ func deadly(err error) error {
 	return err
 }
 
-const loginHead = 32 // capabilities, longest packet, character set, nothing
+const loginHead = 32 // capabilities, maximum packet size, character set, filler
 
 func (c *conn) parseLogin(p []byte) (who credentials, ok bool) {
 	if len(p) <= loginHead || !capability(binary.LittleEndian.Uint32(p)).has(capProtocol41) {
@@ -138,7 +138,7 @@ func (c *conn) parseLogin(p []byte) (who credentials, ok bool) {
 	return who, true
 }
 
-// terminated reads a text that ends with a zero, or with the packet.
+// terminated reads a string that ends with a NUL byte or at the end of the packet.
 func terminated(p []byte) (text string, rest []byte, ok bool) {
 	end := bytes.IndexByte(p, 0)
 	if end < 0 {
@@ -147,7 +147,7 @@ func terminated(p []byte) (text string, rest []byte, ok bool) {
 	return string(p[:end]), p[end+1:], true
 }
 
-// authenticate finds the account, and has the client prove its password.
+// authenticate finds the account and verifies the client's password.
 func (c *conn) authenticate(who credentials) (*accounts.Login, error) {
 	login, err := c.findAccount(who)
 	if err != nil {
@@ -156,7 +156,7 @@ func (c *conn) authenticate(who credentials) (*accounts.Login, error) {
 	if check := c.server.Account; login != nil && check != nil {
 		login = check(login, c.stream)
 	}
-	if login == nil { // the client is asked all the same, so that it learns nothing
+	if login == nil { // the exchange continues anyway, so that the client cannot detect unknown accounts
 		login = &accounts.Login{Password: "none"}
 	}
 	if login.SkipGrants {
@@ -210,8 +210,8 @@ func (c *conn) authenticateOld(who credentials, login *accounts.Login, denied *e
 	return nil
 }
 
-// ask has the client prove its password in another way. Clients that know no names of ways
-// know one other: the old one.
+// ask requests authentication with another plugin. A client without plugin support can only switch to the pre-4.1
+// method.
 func (c *conn) ask(plugin string) ([]byte, error) {
 	start := c.begin()
 	c.out = append(c.out, 0xfe)
@@ -228,7 +228,7 @@ func (c *conn) ask(plugin string) ([]byte, error) {
 	return c.read(loginMax)
 }
 
-// fulfils says whether the connection is encrypted as the account wants it.
+// fulfils reports whether the connection meets the account's TLS requirement.
 func (c *conn) fulfils(want *accounts.TLSRequirement) bool {
 	state := c.stream.TLS()
 	if want.Type == "" {
@@ -284,7 +284,7 @@ func (c *conn) connect(who credentials, login *accounts.Login) error {
 	return nil
 }
 
-// changeUser is COM_CHANGE_USER: another login on the same connection.
+// changeUser handles COM_CHANGE_USER, a new login on the same connection.
 func (c *conn) changeUser(p []byte) error {
 	var who credentials
 	var ok bool
@@ -302,7 +302,7 @@ func (c *conn) changeUser(p []byte) error {
 	who.token = bytes.Clone(who.token)
 	who.plugin, _, _ = terminated(p)
 	if c.capabilities.has(capPluginAuth) {
-		who.plugin = "" // a new scramble is due, as from any server 5.5
+		who.plugin = "" // forces a new scramble, as in MySQL 5.5
 		token, err := c.ask(nativePassword)
 		if err != nil {
 			return err
@@ -318,7 +318,7 @@ func (c *conn) changeUser(p []byte) error {
 		}
 		c.closeSession()
 	}
-	// The session is reset even so, and the client stays who it was, unless it keeps guessing passwords.
+	// The session is reset anyway. The client keeps its previous account, unless it has failed too often.
 	if c.failedChanges++; c.failedChanges >= failedChangesMax || c.connect(before, account) != nil {
 		return deadly(refused)
 	}

@@ -8,25 +8,25 @@ import (
 	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
-// A packet has a head of four bytes: its length, and a number that counts up from 0 in both
-// directions together. One of packetMax bytes goes on in the next.
+// A packet has a four-byte header: its length, and a sequence number that starts at 0 and is shared by both directions.
+// A payload of packetMax bytes continues in the next packet.
 const (
 	headSize  = 4
 	packetMax = 1<<24 - 1
 )
 
-// errClosed ends a connection without a word.
-var errClosed = errors.New("the connection ends")
+// errClosed closes a connection without a reply.
+var errClosed = errors.New("the connection is closed")
 
-// A fatal error is told to the client before the connection ends.
+// A fatal error is sent to the client before the connection closes.
 type fatal struct{ error }
 
 func (f fatal) Unwrap() error { return f.error }
 
-// read returns the next packet, which is good until its command has ended. Longer ones than
-// most are refused at their head.
+// read returns the next packet, which is valid until its command has ended. A packet longer than most is rejected as
+// soon as its header is read.
 func (c *conn) read(most int) ([]byte, error) {
-	var long []byte // of a packet in parts
+	var long []byte // collects a payload that spans several packets
 	for {
 		head, err := c.in.next(headSize)
 		if err != nil {
@@ -34,7 +34,7 @@ func (c *conn) read(most int) ([]byte, error) {
 		}
 		n := int(head[0]) | int(head[1])<<8 | int(head[2])<<16
 		if c.compressed {
-			c.sequence = c.in.frame // frames count, and the packets' numbers follow them
+			c.sequence = c.in.frame // with compression, packet numbers follow the frame numbers
 		} else if head[3] != c.sequence {
 			return nil, fatal{errno.New(errno.NetPacketsOutOfOrder)}
 		} else {
@@ -61,11 +61,11 @@ func (c *conn) read(most int) ([]byte, error) {
 	}
 }
 
-// Output is collected, and sent when there is this much or the command has ended.
+// Output is buffered, and sent when it reaches sendSize or the command ends.
 const (
 	sendSize   = 16 << 10
-	bufferSize = sendSize + 2<<10 // so that the last row fits, mostly
-	bufferMax  = 64 << 10         // larger ones are not kept
+	bufferSize = sendSize + 2<<10 // so that the last row usually fits
+	bufferMax  = 64 << 10         // larger buffers are not reused
 )
 
 var buffers = sync.Pool{New: func() any {
@@ -73,7 +73,7 @@ var buffers = sync.Pool{New: func() any {
 	return &b
 }}
 
-// begin starts a packet at the end of the output and returns where that is.
+// begin starts a packet at the end of the output and returns its offset.
 func (c *conn) begin() int {
 	if c.out == nil {
 		c.buffer = buffers.Get().(*[]byte)
@@ -83,7 +83,7 @@ func (c *conn) begin() int {
 	return len(c.out) - headSize
 }
 
-// end writes the packet's head, and sends the output if there is enough of it.
+// end writes the packet's header, and flushes the output if enough has accumulated.
 func (c *conn) end(start int) error {
 	if n := len(c.out) - start - headSize; n < packetMax {
 		c.head(start, n)
@@ -96,11 +96,11 @@ func (c *conn) end(start int) error {
 	return nil
 }
 
-// split divides a payload of n bytes into packets, and writes their heads.
+// split divides a payload of n bytes into packets, and writes their headers.
 func (c *conn) split(start, n int) {
 	full := n / packetMax
 	c.out = append(c.out, make([]byte, full*headSize)...)
-	for i := full; i > 0; i-- { // make room for the further heads, from the end
+	for i := full; i > 0; i-- { // make room for the additional headers, starting at the end
 		from := start + headSize + i*packetMax
 		copy(c.out[from+i*headSize:], c.out[from:min(from+packetMax, start+headSize+n)])
 	}
@@ -114,7 +114,7 @@ func (c *conn) head(at, n int) {
 	c.sequence++
 }
 
-// flush sends what was collected, and waits until it was taken.
+// flush sends the buffered output and waits until it is written.
 func (c *conn) flush() error {
 	if len(c.out) == 0 {
 		return nil
@@ -126,14 +126,14 @@ func (c *conn) flush() error {
 		err = c.stream.Send(c.out)
 	}
 	if err != nil {
-		c.out, c.buffer = nil, nil // it may still be read
+		c.out, c.buffer = nil, nil // a pending write may still read the buffer
 		return errClosed
 	}
 	c.out = c.out[:0]
 	return nil
 }
 
-// finish sends the rest and gives up the buffer: an idle connection has none.
+// finish flushes the output and releases the buffer, so that an idle connection holds none.
 func (c *conn) finish() error {
 	err := c.flush()
 	if c.buffer != nil && cap(c.out) <= bufferMax {
@@ -144,7 +144,7 @@ func (c *conn) finish() error {
 	return err
 }
 
-// appendLength writes a length, or another number, in one to nine bytes.
+// appendLength appends a length-encoded integer of one to nine bytes.
 func appendLength(dst []byte, n uint64) []byte {
 	switch {
 	case n < 251:
@@ -161,7 +161,7 @@ func appendText[T string | []byte](dst []byte, text T) []byte {
 	return append(appendLength(dst, uint64(len(text))), text...)
 }
 
-// length reads what appendLength wrote.
+// length reads a length-encoded integer.
 func length(p []byte) (n uint64, rest []byte, ok bool) {
 	if len(p) == 0 {
 		return 0, nil, false
@@ -188,7 +188,7 @@ func length(p []byte) (n uint64, rest []byte, ok bool) {
 	return n, p[size+1:], true
 }
 
-// counted reads a length and so many bytes.
+// counted reads a length-encoded string.
 func counted(p []byte) (text, rest []byte, ok bool) {
 	n, rest, ok := length(p)
 	if !ok || n > uint64(len(rest)) {

@@ -13,17 +13,17 @@ import (
 	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
-// A statement is one that a client has prepared.
+// A statement is a client's prepared statement.
 type statement struct {
 	Statement
 	types  []parameterType
-	long   [][]byte // what came by COM_STMT_SEND_LONG_DATA; nil: nothing
-	broken error    // what went wrong there, told to the next command
+	long   [][]byte // data from COM_STMT_SEND_LONG_DATA; nil: none
+	broken error    // its error, which the next command reports
 	values []values.Value
 	cursor *cursor
 }
 
-// A parameterType is what the client says of a parameter.
+// A parameterType is the type that the client declares for a parameter.
 type parameterType struct {
 	column   disk.Type
 	unsigned bool
@@ -32,7 +32,7 @@ type parameterType struct {
 const unsignedFlag = 0x80
 
 func (c *conn) prepare(p []byte) error {
-	c.prepared++ // a statement that fails has a number, too
+	c.prepared++ // a failed statement uses up an ID too
 	s, err := c.session.Prepare(p)
 	if err != nil {
 		return err
@@ -66,7 +66,7 @@ func (c *conn) prepare(p []byte) error {
 	return c.eof(c.settings.Status, 0)
 }
 
-// parameters describes question marks, of which nothing is known.
+// parameters sends a generic description for each of n placeholders.
 func (c *conn) parameters(n int) error {
 	mark := results.Column{Name: "?", Flags: results.ColumnBinary, Type: values.Type{Column: disk.TypeVarString, Collation: collation.Binary}}
 	r := &result{conn: c}
@@ -78,7 +78,7 @@ func (c *conn) parameters(n int) error {
 	return c.eof(c.settings.Status, 0)
 }
 
-// find reads a statement's number. command is what an error calls the command.
+// find reads a statement ID and looks it up. command is the command's name in error messages.
 func (c *conn) find(p []byte, command string) (*statement, []byte, error) {
 	id, rest := number(p, 4)
 	if s := c.statements[uint32(id)]; s != nil {
@@ -89,7 +89,7 @@ func (c *conn) find(p []byte, command string) (*statement, []byte, error) {
 
 const (
 	cursorReadOnly = 1
-	executeHead    = 5 // a byte of flags, and how often: always 1
+	executeHead    = 5 // a byte of flags, and an iteration count that is always 1
 )
 
 func (c *conn) execute(p []byte) error {
@@ -162,7 +162,7 @@ func (s *statement) bind(p []byte) bool {
 	return true
 }
 
-// fixed is how many bytes numbers have.
+// fixed returns the size in bytes of a numeric type.
 func (t parameterType) fixed() int {
 	switch t.column {
 	case disk.TypeTiny:
@@ -177,7 +177,7 @@ func (t parameterType) fixed() int {
 	return 0
 }
 
-// read takes a value from the packet. Texts stay where they are.
+// read decodes a value. Strings point into the packet.
 func (t parameterType) read(p []byte) (v values.Value, rest []byte, ok bool) {
 	if t.column == disk.TypeNull {
 		return v, p, true
@@ -207,12 +207,12 @@ func (t parameterType) read(p []byte) (v values.Value, rest []byte, ok bool) {
 	return v, rest, ok
 }
 
-// isString says whether a value of the type may be sent as long data.
+// isString reports whether a value of the type may be sent as long data.
 func (t parameterType) isString() bool {
 	return t.column >= disk.TypeTinyBlob && t.column <= disk.TypeString
 }
 
-// text is the value of a string parameter. Those of the BLOB types have no character set.
+// text returns the value of a string parameter. Parameters of the BLOB types have no character set.
 func (t parameterType) text(text []byte) values.Value {
 	if t.column >= disk.TypeTinyBlob && t.column <= disk.TypeBlob {
 		return values.OfString(text).WithCharset(collation.Binary)
@@ -258,7 +258,7 @@ func readDate(p []byte, t disk.Type) (values.Value, bool) {
 	return values.OfDateTime(&m), true
 }
 
-// hoursMax is the longest span that TIME has.
+// hoursMax is the most hours that a TIME can hold.
 const hoursMax = 838
 
 func readTime(p []byte) (values.Value, bool) {
@@ -280,7 +280,7 @@ func readTime(p []byte) (values.Value, bool) {
 	return values.OfTime(&m), true
 }
 
-// longData adds to a parameter. It is never answered: what is wrong is told later.
+// longData appends data to a parameter. The command has no reply, so an error is reported later.
 func (c *conn) longData(p []byte) error {
 	s, p, err := c.find(p, "mysqld_stmt_send_long_data")
 	if err != nil {
@@ -331,7 +331,7 @@ func (c *conn) resetStatement(p []byte) error {
 	return c.done()
 }
 
-// closeStatement is never answered.
+// closeStatement handles COM_STMT_CLOSE, which has no reply.
 func (c *conn) closeStatement(p []byte) error {
 	id, _ := number(p, 4)
 	c.forget(uint32(id))

@@ -14,18 +14,18 @@ import (
 type result struct {
 	conn     *conn
 	columns  []results.Column
-	targets  []uint16 // the collation that a column's texts are sent in; 0: as they are
-	binary   bool     // rows as a prepared statement has them
+	targets  []uint16 // the collation in which each column is sent; 0: no conversion
+	binary   bool     // the binary row format of prepared statements
 	defaults bool     // COM_FIELD_LIST: columns only, with their defaults
 	cursor   *cursor  // nil: rows are sent at once
 	scratch  []byte
 }
 
-// Columns tells the client what the rows will have. With a cursor that waits until the rows are
-// there, since an error could not follow.
+// Columns sends the column definitions. With a cursor they are held back until all rows are stored, because no error
+// can follow them.
 func (r *result) Columns(columns []results.Column) error {
 	c := r.conn
-	c.settings = c.session.Settings() // SET NAMES may stand before, in the same text
+	c.settings = c.session.Settings() // an earlier statement of the same query may have been SET NAMES
 	r.columns = columns
 	if c.settings.Status&results.StatusMoreResults != 0 { // the results of a procedure have no cursor
 		r.cursor = nil
@@ -46,7 +46,7 @@ func (r *result) Columns(columns []results.Column) error {
 	return r.describe(c.settings.Status)
 }
 
-// describe sends what is known of the columns.
+// describe sends the column definitions.
 func (r *result) describe(flags results.StatusFlags) error {
 	c := r.conn
 	if !r.defaults {
@@ -67,7 +67,7 @@ func (r *result) describe(flags results.StatusFlags) error {
 	return c.eof(flags, 0)
 }
 
-// target is the collation that texts of a type are sent in; 0: in their own.
+// target returns the collation in which values of a type are sent, or 0 if they are not converted.
 func (c *conn) target(t *values.Type) uint16 {
 	if !textual(t) || t.Column == disk.TypeJSON && t.Name != "" || c.settings.Results == 0 || t.Collation == collation.Binary || c.settings.Results == collation.Binary {
 		return 0
@@ -80,7 +80,7 @@ func (c *conn) target(t *values.Type) uint16 {
 	return c.settings.Results
 }
 
-// textual says whether values of a type are texts of a character set.
+// textual reports whether values of a type have a character set.
 func textual(t *values.Type) bool {
 	return (t.Column.IsString() || t.Column == disk.TypeEnum || t.Column == disk.TypeSet) && t.Column != disk.TypeGeometry
 }
@@ -109,15 +109,15 @@ func (r *result) column(column *results.Column) error {
 	return c.end(start)
 }
 
-// ofKeys are flags that a column has by its table's keys and defaults.
+// ofKeys are the column flags that derive from the table's keys and defaults.
 const ofKeys = results.ColumnPrimary | results.ColumnUnique | results.ColumnIndexed | results.ColumnAutoIncrement | results.ColumnTimestamp |
 	results.ColumnNoDefault | results.ColumnOnUpdateNow
 
-// intDigits is from how many digits on a temporary table keeps a number as BIGINT.
+// intDigits is the number of digits from which a temporary table stores an integer as BIGINT.
 const intDigits = 10
 
-// stored is a column as a cursor's clients are told of it: a server 5.5 has put the rows into a
-// table without keys.
+// stored returns a column as it is described for a cursor. MySQL 5.5 stores a cursor's rows in a temporary table
+// without keys.
 func stored(c results.Column) results.Column {
 	switch t := &c.Type; {
 	case c.TableOrigin != "":
@@ -179,7 +179,7 @@ func (r *result) End(s *results.Status) error {
 	return c.eof(s.Flags, s.Warnings)
 }
 
-// File is LOAD DATA LOCAL: the client sends a file in packets, and an empty one at its end.
+// File implements LOAD DATA LOCAL. The client sends the file in packets, followed by an empty packet.
 func (r *result) File(name string, each func(piece []byte) error) error {
 	c := r.conn
 	if !c.client.LocalFiles {
@@ -202,7 +202,7 @@ func (r *result) File(name string, each func(piece []byte) error) error {
 		if len(piece) == 0 {
 			break
 		}
-		if failed == nil { // else the rest is read away, since the client sends it in any case
+		if failed == nil { // after an error the rest is discarded, because the client sends it anyway
 			failed = each(piece)
 		}
 		c.in.release()

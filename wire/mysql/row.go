@@ -12,10 +12,10 @@ import (
 
 const isNull = 0xfb
 
-// shortMax is the longest text whose length has one byte.
+// shortMax is the longest string whose length is encoded in one byte.
 const shortMax = 250
 
-// A row is built in memory before it is sent. No client takes one above rowMax.
+// A row is built in memory before it is sent. No client accepts one above rowMax.
 const (
 	largeRow = 1 << 20
 	rowMax   = 1 << 30
@@ -43,10 +43,10 @@ func checkRow(row []values.Value) (size int, err error) {
 	case !memlimit.Fits(2 * int64(size)): // the network keeps a copy
 		return 0, errno.NoMemory("a row of the result")
 	}
-	return size + size>>16, nil // with the heads of its packets
+	return size + size>>16, nil // including the packet headers
 }
 
-// appendText appends a row as the text protocol has it: each value's text with its length.
+// appendText appends a row in the text protocol: each value is a length-encoded string.
 func (r *result) appendText(dst []byte, row []values.Value) []byte {
 	for i := range row {
 		v := &row[i]
@@ -76,15 +76,15 @@ func (r *result) appendValue(dst []byte, v *values.Value, column int) []byte {
 		dst[start] = byte(n)
 		return dst
 	}
-	r.scratch = append(r.scratch[:0], dst[start+1:]...) // ZEROFILL with a width like no number
+	r.scratch = append(r.scratch[:0], dst[start+1:]...) // ZEROFILL with a width beyond that of any number
 	return appendText(dst[:start], r.scratch)
 }
 
-// nullOffset is where the first column's bit stands in a row's bitmap.
+// nullOffset is the position of the first column's bit in a row's NULL bitmap.
 const nullOffset = 2
 
-// appendBinary appends a row as prepared statements have it: a zero, a bitmap of NULLs, and
-// the values that are none in their type's own form.
+// appendBinary appends a row in the binary protocol: a zero byte, a NULL bitmap, and the other values in the encodings
+// of their types.
 func (r *result) appendBinary(dst []byte, row []values.Value) []byte {
 	dst = append(dst, 0)
 	bitmap := len(dst)
@@ -121,13 +121,13 @@ func (r *result) appendBinary(dst []byte, row []values.Value) []byte {
 	return dst
 }
 
-// whole is a value's whole number, whatever its sign.
+// whole returns the bits of a signed or unsigned integer value.
 func whole(v *values.Value) uint64 {
 	n, _, _ := v.ToInteger()
 	return n
 }
 
-// appendDate appends a date's length and its parts, without those at the end that are zero.
+// appendDate appends a date's length and its fields, omitting trailing fields that are zero.
 func appendDate(dst []byte, v *values.Value) []byte {
 	m, _, _ := v.ToDateTime(values.AllowZeroParts | values.AllowInvalid)
 	clock := m.HasTime() && v.Kind != values.Date
@@ -152,7 +152,7 @@ func appendDate(dst []byte, v *values.Value) []byte {
 	return dst
 }
 
-// appendTime appends a span's length, its sign, days and parts.
+// appendTime appends a TIME value's length, sign, days and remaining fields.
 func appendTime(dst []byte, v *values.Value) []byte {
 	m, _, _ := v.ToTime()
 	if !m.HasTime() {

@@ -10,16 +10,16 @@ import (
 	"github.com/pandabeardb/panda/netio/stream"
 )
 
-// A Config is what a Server wants to know.
+// A Config configures a Server.
 type Config struct {
 	Engine Engine
-	// TLS gives the current configuration; nil: no TLS is offered.
+	// TLS returns the current TLS configuration. If it is nil, TLS is not offered.
 	TLS func() *tls.Config
-	// Host names an address; nil: it is left as a number.
+	// Host resolves an address to a host name. If it is nil, addresses are not resolved.
 	Host func(ip net.IP) string
 	// Account may replace the account that matches a client, or refuse it by returning nil. It may be nil.
 	Account func(found *accounts.Login, from Socket) *accounts.Login
-	// Recovered takes a panic that ends a connection, and may panic again; nil: a panic ends the process.
+	// Recovered receives a panic that closes a connection, and may panic again. If it is nil, a panic ends the process.
 	Recovered func(cause any)
 	// LoggedIn is called once for a connection, before the client learns that its login succeeded. An error
 	// ends the connection. It may be nil.
@@ -70,9 +70,9 @@ func (s *Server) Open() int { return int(s.open.Load()) }
 // Close ends listeners and connections, and returns when all sessions are closed.
 func (s *Server) Close() { s.streams.Close() }
 
-// A peer is where a client comes from, as accounts and SHOW PROCESSLIST have it.
+// A peer is a client's origin, as used by accounts and SHOW PROCESSLIST.
 type peer struct {
-	host, ip string // ip "": a Unix socket
+	host, ip string // ip is empty for a Unix socket
 	port     int
 }
 

@@ -28,7 +28,7 @@ var (
 	ErrReset = errors.New("the log was reset")
 	// ErrBadMagic means that a file is not a log file.
 	ErrBadMagic = errors.New("the file does not start with the magic number of a binary log")
-	// ErrBadOffset means that a position lies outside its file.
+	// ErrBadOffset means that a position is outside its file.
 	ErrBadOffset = errors.New("the position is outside the log file")
 	// ErrTruncated means that a file ends within an event.
 	ErrTruncated = errors.New("the log file ends in the middle of an event")

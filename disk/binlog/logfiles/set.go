@@ -48,7 +48,7 @@ type Set struct {
 	paths      []string         // the index; replaced, never modified
 	end        disk.LogPosition // the published end of the file that was created last
 	generation int              // counts the calls of Reset
-	changed    chan struct{}    // closed at the next change; nil: nobody waits
+	changed    chan struct{}    // closed at the next change; nil: no waiters
 	readers    map[*Reader]struct{}
 }
 

@@ -2,7 +2,7 @@
 //
 // wire/mysql receives COM_REGISTER_SLAVE and COM_BINLOG_DUMP, package sql checks the privileges, and a Master does the
 // rest. Each dump runs on its connection's goroutine and reads the files with its own descriptor, so a slow slave delays
-// nobody.
+// no other session.
 //
 // # The stream
 //

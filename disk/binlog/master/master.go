@@ -63,7 +63,7 @@ func (m *Master) Slaves() int {
 }
 
 // track ends an older dump to the same slave, whose connection the slave has given up. It returns the function that
-// forgets the new one. Server ID 0 stands for a tool, of which there may be many.
+// forgets the new one. Server ID 0 denotes a tool, of which there may be many.
 func (m *Master) track(d *dump) (forget func()) {
 	id := d.request.ServerID
 	if id == 0 {

@@ -37,7 +37,7 @@ type SemiSync struct {
 	status   SemiSyncStatus
 	acked    disk.LogPosition // the furthest that any slave has received
 	latest   disk.LogPosition // the end of the last commit
-	changed  chan struct{}    // closed when acked or status.On changes; nil: nobody waits
+	changed  chan struct{}    // closed when acked or status.On changes; nil: no waiters
 }
 
 // Configure applies the variables.

@@ -36,7 +36,7 @@ func (t *Trx) Relock(rows *Index, key [][]byte) {
 }
 
 // CompactLocks bounds the memory of the transaction's locks. It first drops those of rows that it has changed in the
-// pages. If too many remain, it escalates: neighbouring locks become one that also covers what lies between them. The
+// pages. If too many remain, it escalates: neighbouring locks become one that also covers the gaps between them. The
 // latch is held.
 func (t *Trx) CompactLocks() {
 	c := &t.compaction

@@ -34,8 +34,9 @@ type Version struct {
 	fewEntries [2]*indexEntry // the memory of entries, if it suffices
 }
 
-// InPages reports whether the version stands for what the pages and their undo records hold. Readers then use the pages.
-// Its Values are those of the stored record while an uncommitted version follows it, and are otherwise not reliable.
+// InPages reports whether the version represents what the pages and their undo records hold. Readers then use the
+// pages. Its Values are those of the stored record while an uncommitted version follows it, and are otherwise not
+// reliable.
 func (v *Version) InPages() bool { return v.inPages }
 
 // Older returns the version that an uncommitted one replaces.
@@ -159,7 +160,7 @@ func (r *VersionChain) removeEntries(v *Version, first int) {
 	}
 }
 
-// setStored replaces the values of the newest version, which stands for the pages.
+// setStored replaces the values of the newest version, which represents the pages.
 func (r *VersionChain) setStored(values [][]byte) {
 	r.removeEntries(r.newest, 1)
 	r.newest.Values = values

@@ -183,8 +183,8 @@ func (o *Index) NextVisible(view *ReadView, from [][]byte, open bool, until [][]
 	return key, v
 }
 
-// FirstChanged returns the key of the first changed row at or, if open, after from, whoever sees it. It returns nil if
-// there is none.
+// FirstChanged returns the key of the first changed row at or, if open, after from, regardless of visibility. It
+// returns nil if there is none.
 func (o *Index) FirstChanged(from [][]byte, open bool, p *Probe) (key [][]byte) {
 	edge := edgeBefore
 	if open && len(from) > 0 {

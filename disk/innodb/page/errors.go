@@ -4,7 +4,7 @@ import "errors"
 
 var (
 	// ErrRecord means that a record's lengths extend beyond its page.
-	ErrRecord = errors.New("a record does not lie in its page")
+	ErrRecord = errors.New("a record extends beyond its page")
 	// ErrList means that the record list leaves its page or has a cycle.
 	ErrList = errors.New("the list of records is broken")
 	// ErrCompressed means that a compressed page cannot be decompressed.

@@ -175,8 +175,8 @@ func (k *Packer) deflate(fields int) []byte {
 	return binary.BigEndian.AppendUint32(k.out.Bytes(), adler32.Checksum(k.in))
 }
 
-// PackedRecordMax returns the size of the longest record with so many fields that fits a compressed page even if it does
-// not compress.
+// PackedRecordMax returns the size of the longest record with the given number of fields that fits a compressed page
+// even if it does not compress.
 func PackedRecordMax(size, fields int) int {
 	const streamOverhead = 32
 	return size - indexData - streamOverhead - 2*(fields+1) - zipSpare

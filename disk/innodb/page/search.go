@@ -71,8 +71,8 @@ func SearchInteger(p []byte, size int, key uint64) (last int, found bool, err er
 	return 0, false, ErrList
 }
 
-// PrefetchAhead serves a scan that has moved from one record to the next. It loads as many bytes further on in the page, where
-// later records lie if they were inserted in order.
+// PrefetchAhead serves a scan that has moved from one record to the next. It prefetches bytes further on in the page,
+// where later records are stored if they were inserted in order.
 func PrefetchAhead(p []byte, from, to int) {
 	const distance, most = 16 * lineSize, 8 * lineSize
 	for at, end := (from+distance)&^(lineSize-1), min(min(to, from+most)+distance, Size); at+lineSize <= end; at += lineSize {

@@ -87,7 +87,7 @@ func (l *Log) read() (err error) {
 	}
 	h, ok := page.ParseLogBlock(l.block[:])
 	if !ok || h.Number != page.LogNumber(l.lsn) || h.Length < int(l.lsn%page.LogBlock) {
-		return fmt.Errorf("%w: the checkpoint's block is not there", ErrDamaged)
+		return fmt.Errorf("%w: the checkpoint's block is missing", ErrDamaged)
 	}
 	return nil
 }

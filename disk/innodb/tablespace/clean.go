@@ -26,14 +26,14 @@ func (s *Space) CheckClean(folder dio.FS, canRollBack func(first []byte) bool) e
 	case err != nil:
 		return err
 	case checkpoint.LSN != flushed:
-		return fmt.Errorf("%w: %s was complete at %d, and the log goes on from %d", ErrUnclean, s.Name(), flushed, checkpoint.LSN)
+		return fmt.Errorf("%w: %s was complete at %d, but the log continues from %d", ErrUnclean, s.Name(), flushed, checkpoint.LSN)
 	}
 	more, err := hasRedoAfter(folder, checkpoint)
 	if err != nil {
 		return err
 	}
 	if more {
-		return fmt.Errorf("%w: the log has changes behind its last checkpoint, %d", ErrUnclean, checkpoint.LSN)
+		return fmt.Errorf("%w: the log has changes after its last checkpoint, %d", ErrUnclean, checkpoint.LSN)
 	}
 	return s.checkTransactions(math.MaxUint64, canRollBack)
 }

@@ -58,8 +58,8 @@ func (j *Files) openMode() dio.Mode {
 	return dio.Direct
 }
 
-// bytesFor returns the size of a file with so many pages. MySQL ignores what follows the last whole megabyte of a larger
-// file, which extents of compressed pages do not fill by themselves.
+// bytesFor returns the size of a file with the given number of pages. MySQL ignores what follows the last whole
+// megabyte of a larger file, and extents of compressed pages may not fill that megabyte.
 func (j *Files) bytesFor(pages uint32) int64 {
 	const megabyte = 1 << 20
 	size := max(int64(pages)*int64(j.PageSize()), fileBytesMin)

@@ -336,7 +336,7 @@ func (a *Accounts) grantTable(s *ast.Grant, by *Grantor, db, name, host string) 
 	}
 	var ofSome Privileges
 	for _, c := range slices.Sorted(maps.Keys(columns)) {
-		if s.Revoke { // what is taken of the table is taken of its columns, too
+		if s.Revoke { // revoking a table privilege also revokes it on the columns
 			columns[c] &^= given
 		}
 		ofSome |= columns[c]

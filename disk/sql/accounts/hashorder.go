@@ -30,7 +30,7 @@ func hashOrder(n int, hash func(i int) uint32) []int {
 		h := hash(i)
 		at := bucket(h, size, count+1)
 		next := -1
-		if at != free { // who is there makes room
+		if at != free { // the occupant is moved
 			slots[free] = slots[at]
 			if owner := bucket(slots[at].hash, size, count+1); owner == at {
 				next = free

@@ -5,7 +5,7 @@ import "strings"
 // Privileges is a set of privileges.
 type Privileges uint32
 
-// The bits stand in the order in which SHOW GRANTS lists them.
+// The bits are in the order in which SHOW GRANTS lists them.
 const (
 	Select Privileges = 1 << iota
 	Insert

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// The schemaSQL of the mysql schema, as SHOW CREATE TABLE prints them on a server 5.5.9. Its logs
-// are MyISAM here, which it allows, too.
+// schemaSQL defines the tables of the mysql schema, as SHOW CREATE TABLE prints them in MySQL 5.5.9. The log
+// tables use MyISAM here, which MySQL allows too.
 //
 //go:embed schema.sql
 var schemaSQL string

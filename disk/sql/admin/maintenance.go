@@ -33,12 +33,12 @@ func MaintainTables(s Session, q *ast.Admin, schema string) (columns []results.C
 		}
 		source, rewritten, err := openForMaintenance(s, q.Action, in, t.Name, func(text string) { said("warning", text) })
 		if err != nil {
-			told := s.ClientError(err)
-			if told == nil {
+			sqlErr := s.ClientError(err)
+			if sqlErr == nil {
 				return nil, nil, err
 			}
-			said("Error", told.Text)
-			if errno.IsTableFileError(err) && told.Code != errno.FileNotFound {
+			said("Error", sqlErr.Text)
+			if errno.IsTableFileError(err) && sqlErr.Code != errno.FileNotFound {
 				said("error", "Corrupt")
 			} else {
 				said("status", "Operation failed")

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// StartOfLog stands in a stored position for the empty file name, which means the master's oldest file.
+// StartOfLog represents the empty file name in a stored position, which means the master's oldest file.
 const StartOfLog = "/"
 
 // Options configure an Applier.

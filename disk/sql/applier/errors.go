@@ -16,7 +16,7 @@ var ErrInterrupted = errors.New("the applier was stopped")
 
 // A Failure is an event that could not be applied.
 type Failure struct {
-	Cause *errno.Error // what a client would have been told
+	Cause *errno.Error // the error that a client would have received
 	Text  string       // with the event's description, for SHOW SLAVE STATUS
 }
 

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/txn"
 )
 
-// ErrSkipTable is returned by RowHost.OpenForRows for a table whose events are to be passed over.
+// ErrSkipTable is returned by RowHost.OpenForRows for a table whose events are to be skipped.
 var ErrSkipTable = errors.New("the table is not replicated")
 
 // A RowHost is the session in which row events are applied.

@@ -69,7 +69,7 @@ func (w *rowWriter) differs(row *disk.Row, present binlog.Bitmap) bool {
 	return !bytes.Equal(w.encode(&w.other, row.Values, present), w.encode(&w.encoded, w.before, present))
 }
 
-// countLookup returns how often the statement has looked up the current key before. The engine passes over the rows that
+// countLookup returns how often the statement has looked up the current key before. The engine skips the rows that
 // those lookups have deleted or moved, which costs as much as reading them.
 func (w *rowWriter) countLookup() int64 {
 	var h maphash.Hash

@@ -88,7 +88,7 @@ func (w *rowWriter) applyEvent(events []rowEvent) error {
 	return nil
 }
 
-// ignores reports whether a row that failed is passed over.
+// ignores reports whether a row that failed is skipped.
 func (w *rowWriter) ignores(err error) bool {
 	switch w.host.MySQLError(err).Code {
 	case errno.KeyNotFound, errno.DupEntry, errno.NoReferencedRow2, errno.RowIsReferenced2:

@@ -27,7 +27,7 @@ func (d *Builder) Alter(changes []ast.AlterSpec, options *ast.TableOptions) erro
 	if len(changes) == 0 || slices.ContainsFunc(changes, func(c ast.AlterSpec) bool {
 		return c.Kind != ast.AddKey && c.Kind != ast.DropKey && c.Kind != ast.SetDefault
 	}) {
-		// A server 5.5 reads them again, by their names, when it copies the table.
+		// MySQL 5.5 rereads the foreign keys in name order when it copies the table.
 		d.Details.ForeignKeys = slices.SortedStableFunc(slices.Values(d.Details.ForeignKeys), func(a, b disk.ForeignKey) int {
 			return strings.Compare(strings.ToUpper(a.Name), strings.ToUpper(b.Name))
 		})

@@ -183,11 +183,11 @@ func (d *Builder) checkComment(text []byte, code errno.Code, name string, most i
 	if len(text) <= most || utf8.RuneCount(text) <= most {
 		return text, nil
 	}
-	told := errno.New(code, name, most)
+	sqlErr := errno.New(code, name, most)
 	if d.context.Strict {
-		return nil, told
+		return nil, sqlErr
 	}
-	d.context.Warn("Warning", told)
+	d.context.Warn("Warning", sqlErr)
 	return []byte(string([]rune(string(text))[:most])), nil
 }
 
@@ -242,7 +242,7 @@ func (d *Builder) setDefault(c *disk.Column, def *ast.ColumnDefinition) ([]byte,
 		return nil, nil
 	}
 	if c.Type.IsBlob() {
-		if l, ok := def.Default.(*ast.Literal); ok && len(l.Text) == 0 && !d.context.Strict { // it is passed over
+		if l, ok := def.Default.(*ast.Literal); ok && len(l.Text) == 0 && !d.context.Strict { // the default is ignored
 			c.Flags |= disk.FlagNoDefault
 			d.context.Warn("Warning", errno.New(errno.BlobCantHaveDefault, c.Name))
 			return nil, nil

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write testdata/views.txt anew, from a real server")
+var rewrite = flag.Bool("rewrite", false, "regenerate testdata/views.txt from a real server")
 
 const tables = "CREATE DATABASE d CHARACTER SET utf8; USE d; SET NAMES utf8; " +
 	"CREATE TABLE t (a INT, b VARCHAR(20), c DATETIME, d INT, ` x``y` INT, KEY k(a), FULLTEXT(b)) ENGINE=MyISAM; " +

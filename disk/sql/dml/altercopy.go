@@ -74,11 +74,11 @@ func (w *Writer) copyRows(from *planner.Source, next func() (*disk.Row, error), 
 		case errors.As(err, &duplicate) && w.ignore, isNoPartitionError(err) && w.ignore:
 			w.Dropped++
 		case errors.As(err, &duplicate):
-			told := w.duplicateKeyError(duplicate, made)
+			sqlErr := w.duplicateKeyError(duplicate, made)
 			if duplicate.Index == 0 && w.table.Indexes[0].Parts[0].Column == w.autoColumn {
-				told.Text = "ALTER TABLE causes auto_increment resequencing, resulting in d" + told.Text[1:] // errno.DupEntryAutoincrementCase
+				sqlErr.Text = "ALTER TABLE causes auto_increment resequencing, resulting in d" + sqlErr.Text[1:] // errno.DupEntryAutoincrementCase
 			}
-			return copied, told
+			return copied, sqlErr
 		case err != nil:
 			return copied, err
 		}
@@ -103,8 +103,8 @@ func (w *Writer) unchangedColumns(from *planner.Source, origin []int) []bool {
 
 // isNoPartitionError reports whether err says that a row fits no partition.
 func isNoPartitionError(err error) bool {
-	var told *errno.Error
-	return errors.As(err, &told) && told.Code == errno.NoPartitionForGivenValue
+	var sqlErr *errno.Error
+	return errors.As(err, &sqlErr) && sqlErr.Code == errno.NoPartitionForGivenValue
 }
 
 // convertColumn converts the value of an old column to the type of the new one.
@@ -120,11 +120,11 @@ func (w *Writer) convertColumn(from *planner.Source, old, now int, row *disk.Row
 		} else if v.Kind == values.String {
 			v = values.OfString(values.Narrow(v.Bytes(), &t))
 			if _, _, lost := v.ToInteger(); (bool(lost) || len(v.Bytes()) == 0) && !c.Type.IsBlob() {
-				told := errno.New(errno.TruncatedWrongValue, "INTEGER", values.Printable(v.Bytes()))
+				sqlErr := errno.New(errno.TruncatedWrongValue, "INTEGER", values.Printable(v.Bytes()))
 				if w.isStrict() {
-					return nil, told
+					return nil, sqlErr
 				}
-				w.Warn("Warning", told)
+				w.Warn("Warning", sqlErr)
 			}
 		}
 		v, t = v.AsInteger(), values.Type{Column: disk.TypeLongLong, Collation: collation.Binary}
@@ -132,11 +132,11 @@ func (w *Writer) convertColumn(from *planner.Source, old, now int, row *disk.Row
 		v, t = values.OfString(values.AppendText(nil, &v, &t)), values.Type{Column: disk.TypeVarString, Collation: collation.DefaultOf("ascii")}
 	}
 	value, err := w.convertValue(now, &v, &t)
-	told, refused := err.(*errno.Error)
+	sqlErr, refused := err.(*errno.Error)
 	switch to := &w.table.Columns[now]; { // ALTER TABLE has other codes than INSERT for these
-	case refused && told.Code == errno.DataTooLong && onlyShortens(c, to):
+	case refused && sqlErr.Code == errno.DataTooLong && onlyShortens(c, to):
 		err = errno.New(errno.WarnDataTruncated, to.Name, w.rowNumber())
-	case refused && told.Code == errno.TruncatedWrongValueForField && to.Type == disk.TypeDecimal && hasNumericPrefix(&v, &t):
+	case refused && sqlErr.Code == errno.TruncatedWrongValueForField && to.Type == disk.TypeDecimal && hasNumericPrefix(&v, &t):
 		err = errno.New(errno.TruncatedWrongValue, "DECIMAL", values.Printable(values.Narrow(v.Text(nil), &t)))
 	}
 	return value, err

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/datadir"
 )
 
-// A statement tries to become a bulk load after so many rows or bytes. Smaller ones gain nothing from it.
+// A statement tries to become a bulk load after this many rows or bytes. Smaller ones gain nothing from it.
 const bulkLoadRows, bulkLoadBytes = 500, 128 << 10
 
 // A bulkLoad is the state of a Writer whose rows may fill an empty InnoDB table bottom up.

@@ -128,7 +128,7 @@ func (d *Delete) deleteOrPostpone(table int, row *disk.Row, refused *executor.Fo
 	return refused.Add(d.Context, alone)
 }
 
-// retry tries so many times to delete rows that a foreign key has refused.
+// retry makes up to tries attempts to delete rows that a foreign key has refused.
 func (d *Delete) retry(rows *executor.FoundRows, tries int) error {
 	var refused *executor.FoundRows
 	if tries > 1 {

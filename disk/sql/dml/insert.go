@@ -128,7 +128,7 @@ func (i *Insert) Run() (err error) {
 	if i.query != nil {
 		return i.endBulkLoad(i.insertSelect(i.query))
 	}
-	if err = i.insertValues(); err == nil && i.isDelayed() { // nobody has counted yet
+	if err = i.insertValues(); err == nil && i.isDelayed() { // the rows of a delayed insert are not counted yet
 		i.Copied, i.Records, i.Duplicates = i.Records, 0, 0
 		if i.firstGeneratedID > 0 { // numbers are made later
 			i.firstGeneratedID, i.LastExplicitID = 0, 0
@@ -153,8 +153,8 @@ func (i *Insert) checkNewRow(row [][]byte) *errno.Error {
 	return i.checkViewOptions()
 }
 
-// isDelayed reports whether this is an INSERT DELAYED, whose client learns how many rows were supplied but not what
-// became of them.
+// isDelayed reports whether this is an INSERT DELAYED, whose client learns how many rows were supplied but not how many
+// were stored.
 func (i *Insert) isDelayed() bool {
 	return i.statement.Delayed && i.query == nil && len(i.updates) == 0
 }

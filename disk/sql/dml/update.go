@@ -84,7 +84,7 @@ func (u *Update) Run() (err error) {
 		return u.runRowByRow(t)
 	}
 	u.buffersRows = true
-	u.StrictWriter = nil // what is found first is found as by a SELECT
+	u.StrictWriter = nil // the search phase evaluates expressions as a SELECT does
 	rows := executor.CollectRows(u.f, u.plan.Select, u.plan.Select.Tables)
 	defer rows.Close()
 	u.StrictWriter = w
@@ -240,9 +240,9 @@ func (u *Update) writeRow(t *updateTarget, row *disk.Row, changed [][]byte) erro
 	if err != nil {
 		var duplicate *disk.DuplicateError
 		if errors.As(err, &duplicate) {
-			told := w.duplicateKeyError(duplicate, changed)
+			sqlErr := w.duplicateKeyError(duplicate, changed)
 			if !w.ignore {
-				return told
+				return sqlErr
 			}
 			return nil
 		}

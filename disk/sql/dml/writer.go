@@ -161,18 +161,18 @@ func (w *Writer) convertValue(column int, v *values.Value, t *values.Type) ([]by
 		return value, nil
 	}
 	strict := w.isStrict() && problem.FailsInStrictMode()
-	told := problem.Error(c.Name, w.rowNumber(), strict)
+	sqlErr := problem.Error(c.Name, w.rowNumber(), strict)
 	if strict {
-		return nil, told
+		return nil, sqlErr
 	}
 	level := "Warning"
 	if problem.Note {
 		level = "Note"
 	}
-	w.warnTruncated(level, told)
+	w.warnTruncated(level, sqlErr)
 	if v.Kind == values.DecimalKind && (c.Type.IsInteger() && c.Type != disk.TypeLongLong || c.Type == disk.TypeBit) {
 		if d := v.Decimal(); overflowsInt64(&d) { // for it becomes a whole number first
-			w.warnTruncated(level, told)
+			w.warnTruncated(level, sqlErr)
 		}
 	}
 	return value, nil
@@ -296,17 +296,17 @@ func (w *Writer) checkHasDefault(c *disk.Column, strict bool) error {
 	if c.Flags&disk.FlagNoDefault == 0 || c.Type == disk.TypeEnum {
 		return nil
 	}
-	told := errno.New(errno.NoDefaultForField, c.Name)
+	sqlErr := errno.New(errno.NoDefaultForField, c.Name)
 	if w.view != nil {
-		told = errno.New(errno.NoDefaultForViewField, w.view.Schema, w.view.Name)
+		sqlErr = errno.New(errno.NoDefaultForViewField, w.view.Schema, w.view.Name)
 	}
 	if strict {
-		return told
+		return sqlErr
 	}
 	if w.hasSpatialIndex(c) {
 		return errno.New(errno.CantCreateGeometryObject)
 	}
-	w.Warn("Warning", told)
+	w.Warn("Warning", sqlErr)
 	return nil
 }
 

@@ -19,7 +19,7 @@ type Comparator struct {
 	tolerance        float64 // floats with fixed decimals are equal within this distance; 0: exact
 	elements         []Comparator
 	IgnoreSign       bool // integers are compared by their bits, as in CASE, and in IN unless all are constants
-	longNumbers      bool // AsDecimals stands in for AsDoubles; see needsAllDigits
+	longNumbers      bool // AsDecimals replaces AsDoubles; see needsAllDigits
 	Ordered          bool // an inequality: for rows, the first NULL makes the result NULL
 	subqueryConstant *subqueryComparison
 	dateFallback     *stringFallback

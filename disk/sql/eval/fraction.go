@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// ToFractional converts a value to a DateTime or Time with so many fractional digits, by MySQL 5.7's rules. A value
-// that is none gives NULL and a warning.
+// ToFractional converts a value to a DateTime or Time with the given number of fractional digits, by MySQL 5.7's rules.
+// An invalid value gives NULL and a warning.
 func (f *Context) ToFractional(v *values.Value, kind values.Kind, digits uint8) values.Value {
 	switch {
 	case v.IsNull():

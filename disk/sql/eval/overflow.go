@@ -15,12 +15,12 @@ func (f *Context) DivisionByZero() values.Value {
 }
 
 func (f *Context) OutOfRange(what string, e Expression) values.Value {
-	told := errno.New(errno.DataOutOfRange, what, Format(e))
+	sqlErr := errno.New(errno.DataOutOfRange, what, Format(e))
 	if !f.ZeroOnOverflow {
-		f.Fail(told)
+		f.Fail(sqlErr)
 		return values.Value{}
 	}
-	f.AddWarning("Error", told)
+	f.AddWarning("Error", sqlErr)
 	if e.Type().Class() == values.ClassDouble {
 		return values.OfDouble(0)
 	}

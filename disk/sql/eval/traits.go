@@ -10,7 +10,7 @@ import (
 
 // A trait is an optional interface of an Expression. Each type that has one asserts so beside its methods.
 //
-// A Wrapper stands for one other expression, whose value it caches or converts. It passes on the traits of the tree,
+// A Wrapper represents one other expression, whose value it caches or converts. It passes on the traits of the tree,
 // because Walk finds them in its operand, and hides the traits of a node. A Wrapper must therefore embed the interface
 // Expression or nothing: embedding a concrete type would give it that type's traits.
 type Wrapper interface {

@@ -195,7 +195,7 @@ func (sc *scanner) readBatches(batches *vector.Scan, reads *uint32) bool {
 	}
 }
 
-// accumulate adds the current row to a group, or all the rows that it stands for.
+// accumulate adds the current row to a group, or all the rows that it represents.
 func (g *aggregator) accumulate(into *group) {
 	if g.batches != nil && g.batches.GroupRows() > 0 {
 		into.rows += int(g.batches.GroupRows())

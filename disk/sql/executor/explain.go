@@ -322,7 +322,7 @@ func explainTable(op *planner.Scan) explainRow {
 		return l
 	case a.IndexMerge != nil:
 		return explainIndexMerge(l, op)
-	case at < 0 && t.Table.Kind() == disk.InnoDB: // its rows lie in the primary key
+	case at < 0 && t.Table.Kind() == disk.InnoDB: // its rows are stored in the primary key
 		at = slices.IndexFunc(t.Table.Indexes, func(x disk.Index) bool { return x.Primary() && t.IsCoveringIndex(&x) })
 	}
 	if at < 0 {

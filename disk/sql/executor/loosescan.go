@@ -12,7 +12,7 @@ import (
 type looseScanner struct {
 	*scanner
 	emit       func() bool
-	needsValue bool     // rows in which the argument of MIN and MAX is NULL are passed over
+	needsValue bool     // rows in which the argument of MIN and MAX is NULL are skipped
 	group      [][]byte // the key prefix of the row found last; nil: none was found
 	null       bool     // its argument is NULL
 	more       bool

@@ -64,7 +64,7 @@ func (d *distinctAccumulator) Result(f *eval.Context) values.Value {
 		mark := f.Mark()
 		defer f.Release(mark)
 		cells = append(cells[:0], row[:len(d.args)]...)
-		for j, v := range cells { // they are read as texts, without a word on what is no number
+		for j, v := range cells { // they are read as strings, without a warning for non-numeric ones
 			if v.IsTemporal() || v.Kind == values.String && !v.IsEnum() {
 				cells[j] = values.OfString(f.ToString(&v, nil)).WithoutWarning()
 			}

@@ -64,12 +64,12 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 			}
 		}
 	}
-	if !once { // 5.5 looks at constants beside a column only if all are some, of one type
+	if !once { // 5.5 converts the list to a column's type only if all its items are constants of one type
 		defer func(warn func(string, *errno.Error)) { s.Warn = warn }(s.Warn)
 		s.Warn = nil
 	}
 	for i := range in.List {
-		if !once { // a parameter is compared as the literal that it stands for
+		if !once { // a parameter is compared like the literal that it replaces
 			eval.InlineParameter(s, &in.List[i])
 		}
 		_, literal := in.List[i].(*eval.Literal)

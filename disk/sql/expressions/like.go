@@ -194,8 +194,8 @@ func matchCharacters(m *eval.Matcher, text, pattern, escape []byte) (matches, de
 func matchBytes(classes *eval.ByteClasses, text, pattern []byte, escape int) (matches, decided bool) {
 	retries := retriedMax + 8*len(text)
 	at, in := 0, 0
-	back, backIn := -1, 0 // behind the last %
-	sought := -1          // the class of the character behind that, by its first; -1: it may be any
+	back, backIn := -1, 0 // positions after the last %
+	sought := -1          // the class of the pattern character after it, by its first member; -1: any character
 	for {
 		if in < len(pattern) {
 			c, next := pattern[in], in+1

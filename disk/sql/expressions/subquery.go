@@ -187,7 +187,7 @@ func (s *cachedOperand) Eval(f *eval.Context) values.Value {
 	if kept, ok := f.State(s).(*values.Value); ok {
 		return *kept
 	}
-	return s.Expression.Eval(f) // who only looks at a constant
+	return s.Expression.Eval(f) // the caller only inspects a constant
 }
 
 // refresh evaluates the operand and caches its value.
@@ -314,14 +314,14 @@ func (q *SubqueryExpr) scalarValue(f *eval.Context, column int) (only values.Val
 // reportTooManyRows reports a second row in a scalar subquery. With IGNORE, an uncorrelated subquery warns only
 // once.
 func (q *SubqueryExpr) reportTooManyRows(f *eval.Context) {
-	told := errno.New(errno.SubqueryNo1Row)
+	sqlErr := errno.New(errno.SubqueryNo1Row)
 	switch {
 	case !f.IgnoreErrors:
-		f.Fail(told)
+		f.Fail(sqlErr)
 	case q.Subquery.Correlated():
-		f.AddWarning("Error", told)
+		f.AddWarning("Error", sqlErr)
 	case f.State(q) == nil:
-		f.AddWarning("Error", told)
+		f.AddWarning("Error", sqlErr)
 		f.SetState(q, true)
 	}
 }

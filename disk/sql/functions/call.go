@@ -172,7 +172,7 @@ func New(s *eval.Session, written *ast.Call, args []eval.Expression) (eval.Expre
 	return c, nil
 }
 
-// The following are what prepare functions are made of.
+// The following are the building blocks of prepare functions.
 
 // setStringType makes the result a string of the given character length and collation.
 func (c *Call) setStringType(characters int, won eval.Derivation) {

@@ -132,7 +132,7 @@ func findSubstring(f *eval.Context, m *eval.Matcher, text, what []byte, start in
 	if int(start-1) > values.CharLength(text, m.Info.ID) {
 		return 0
 	}
-	if len(what) == 0 { // 5.5 tells where it stands in bytes
+	if len(what) == 0 { // MySQL 5.5 returns this position in bytes
 		return int64(len(head)) + 1
 	}
 	text = text[len(head):]

@@ -122,7 +122,7 @@ func fillTables(w *filler) error {
 			}
 		}
 		rows, bytes := disk.EstimateRows(s.Rows), s.Rows.Bytes()
-		if t.Kind() == disk.CSV { // which does not tell
+		if t.Kind() == disk.CSV { // CSV reports no statistics
 			bytes = 0
 		}
 		if s.Schema != Schema {
@@ -388,7 +388,7 @@ func cardinality(s *planner.Source, x *disk.Index, columns int) any {
 		return rows / n
 	}
 	if g, ok := s.Rows.(disk.RangeEstimator); ok && s.Table.Kind() == disk.InnoDB {
-		return rows / max(int64(g.RecordsPerKey(at, columns)/2), 1) // InnoDB tells half of them
+		return rows / max(int64(g.RecordsPerKey(at, columns)/2), 1) // InnoDB reports half the estimate
 	}
 	return rows
 }

@@ -240,11 +240,11 @@ func (w *filler) eachTable(each func(s *planner.Source) error) error {
 				continue
 			}
 			s, err := w.server.Table(schema, name)
-			var told *errno.Error
+			var sqlErr *errno.Error
 			switch {
 			case err == nil:
 				err = each(s)
-			case w.addBroken == nil || errors.As(err, &told) && told.Code == errno.NoSuchTable: // it was dropped just now
+			case w.addBroken == nil || errors.As(err, &sqlErr) && sqlErr.Code == errno.NoSuchTable: // it was dropped just now
 				err = nil
 			default:
 				err = w.addBroken(schema, name, err)

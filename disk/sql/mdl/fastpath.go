@@ -8,9 +8,9 @@ import (
 	"sync/atomic"
 )
 
-// The locks of ordinary statements never conflict with each other. While nobody holds or awaits a stronger lock on a key,
-// an owner records them only in its own memory. Whoever wants a stronger lock first announces that in Manager.strong, and
-// then moves the owners' records into Manager.granted.
+// The locks of ordinary statements never conflict with each other. While no session holds or awaits a stronger lock on
+// a key, an owner records them only in its own memory. A session that wants a stronger lock first announces that in
+// Manager.strong, and then moves the owners' records into Manager.granted.
 
 const (
 	privateLocksMax  = 16   // of one owner; they are searched one by one

@@ -363,7 +363,7 @@ func (l *Manager) canGrant(h *Owner, table string, mode Mode) bool {
 		return l.pendingExclusive[table] == 0 || len(h.TransactionLocks) > 0
 	}
 	mine, waits := l.requests[h]
-	for other, want := range l.requests { // who came first, and can have it now, is about to take it
+	for other, want := range l.requests { // an earlier request that can now be granted is about to take the lock
 		if other != h && want.table == table && want.mode == Exclusive && (!waits || want.sequence < mine.sequence) && l.isCompatible(other, table, Exclusive) {
 			return false
 		}
@@ -384,8 +384,8 @@ func (l *Manager) queuesBehindFence(h *Owner, table string) bool {
 	return false
 }
 
-// queuesBehindCopy reports whether a new writer must let an ALTER TABLE go first, which overlapping writers would starve.
-// Nobody can be waiting for a writer that has only read this table, so no deadlock comes of it.
+// queuesBehindCopy reports whether a new writer must let an ALTER TABLE go first, which overlapping writers would
+// starve. No session can be waiting for a writer that has only read this table, so this cannot deadlock.
 func (l *Manager) queuesBehindCopy(h *Owner, table string) bool {
 	for other, want := range l.requests {
 		if other != h && want.table == table && want.mode == SharedNoWrite && want.sequence > 0 {

@@ -40,8 +40,8 @@ func TestFirstComeFirstServed(t *testing.T) {
 	}
 }
 
-// TestWhoeverGivesUpLetsOthersGoOn: those behind somebody who could have had the table.
-func TestWhoeverGivesUpLetsOthersGoOn(t *testing.T) {
+// TestCancelledWaitUnblocksOthers checks that a cancelled wait unblocks the compatible requests queued after it.
+func TestCancelledWaitUnblocksOthers(t *testing.T) {
 	l, first, second, third := New(), holder(), holder(), holder()
 	if err := l.Acquire(first, "t", Exclusive, &first.TransactionLocks); err != nil {
 		t.Fatal(err)

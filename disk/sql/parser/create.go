@@ -342,7 +342,7 @@ func (p *parser) parseCreateIndex() ast.Statement {
 	}
 	p.Expect(lexer.On)
 	a := &ast.AlterTable{Table: p.parseTableName(), Index: true}
-	if !p.Is('(') { // an algorithm may not stand here
+	if !p.Is('(') { // an algorithm is not allowed here
 		p.Fail()
 	}
 	p.parseKeyPartsAndOptions(&k)

@@ -152,7 +152,7 @@ func (r *normalizer) wordEnd(at int) int {
 func (r *normalizer) scanWord() bool {
 	end := r.wordEnd(r.at)
 	word := r.text[r.at:end]
-	r.afterComparison, r.afterIn, r.inList = false, false, r.insert == inValues // NULL may stand before a value
+	r.afterComparison, r.afterIn, r.inList = false, false, r.insert == inValues // NULL may precede a value
 	switch {
 	case r.insert == afterValues, r.insert == beforeValues && isKeyword(word, "set"):
 		return false

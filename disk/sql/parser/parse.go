@@ -17,8 +17,8 @@ type Options struct {
 	// and cp932 the second byte of a character may be a backslash.
 	Charset uint16
 	Version int // for version comments: 50509; 0 means that
-	// Program: the text is a stored program's body, whose statements are allowed and whose
-	// variables may stand in LIMIT and INTO.
+	// Program means that the text is a stored program's body, whose statements are allowed and whose variables may
+	// appear in LIMIT and INTO.
 	Program bool
 	// NoPlaceholders makes ? an error, because the statement is not being prepared.
 	NoPlaceholders bool

@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write testdata anew, from a real server")
+var rewrite = flag.Bool("rewrite", false, "regenerate testdata from a real server")
 
 // A judge asks a real server what it says to a statement's text, without running it.
 type judge struct {

@@ -82,7 +82,7 @@ func (p *parser) parseSetVariable(scope ast.Scope) ast.Assignment {
 		a.Group, a.Name = "default", p.ParseIdentifier()
 	} else if a.Name = p.ParseIdentifier(); p.Accept('.') {
 		switch lexer.Lower(a.Name) {
-		case "global", "session", "local": // scopes have no point behind them
+		case "global", "session", "local": // a scope keyword is not followed by a dot
 			p.Fail()
 		}
 		a.Group, a.Name = a.Name, p.ParseIdentifier()

@@ -278,7 +278,7 @@ func checkPartitionColumns(by *ast.Partitioning, t *disk.Table) error {
 		}
 		at := t.Column(name)
 		if at < 0 {
-			continue // who looks for it will say so
+			continue // a later lookup reports the error
 		}
 		c := &t.Columns[at]
 		if by.Kind != ast.ByKey {

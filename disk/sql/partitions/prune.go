@@ -87,7 +87,7 @@ func (p *pruner) subpartitions() int {
 	return p.sub.parts
 }
 
-// A box is the rows within a keyrange.Range: some columns have one value each, and the next lies between two bounds.
+// A box is the rows within a keyrange.Range: some columns have one value each, and the next is between two bounds.
 type box struct {
 	row               [][]byte // a row of the table with those values
 	fixed             []int    // the columns that have one

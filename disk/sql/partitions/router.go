@@ -388,7 +388,7 @@ func (p *Router) compareBounds(a, b *bound) int {
 	for i := range a.values {
 		x, y := &a.values[i], &b.values[i]
 		switch {
-		case a.isMaxValue[i] && b.isMaxValue[i]: // what is behind it does not count
+		case a.isMaxValue[i] && b.isMaxValue[i]: // the following columns are ignored
 			return 0
 		case x.IsNull() && y.IsNull() && !a.isMaxValue[i] && !b.isMaxValue[i]:
 			continue

@@ -147,7 +147,7 @@ func Attach(d *ddl.Builder, parts *Definition, client *eval.Session) error {
 	return parts.Apply(&d.Table, &d.Details, p)
 }
 
-// Maintenance returns the table maintenance that an operation on partitions stands for, if any.
+// Maintenance returns the table maintenance that corresponds to an operation on partitions, if any.
 func Maintenance(operation ast.PartitionOperation) (action ast.AdminAction, ok bool) {
 	switch operation {
 	case ast.PartitionAnalyze, ast.PartitionCheck, ast.PartitionOptimize, ast.PartitionRepair:

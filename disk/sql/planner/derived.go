@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/eval"
 )
 
-// 5.5 runs the queries that stand in FROM before it looks at the statement around them: how many rows they have
-// decides its plan, and what they warn of comes first.
+// MySQL 5.5 executes the subqueries in FROM before it analyzes the outer statement. Their row counts determine its
+// plan, and their warnings come first.
 
 // MaterializeDerived executes the derived tables of the given statement parts before the statement is planned.
 func (p *Planner) MaterializeDerived(parts *ast.Query) error {
@@ -48,7 +48,7 @@ func (p *Planner) materializeAll(q *ast.Query) error {
 	if len(all) == 0 {
 		return nil
 	}
-	if err := p.checkTablesExist(named); err != nil { // who waits for one of them has read none yet
+	if err := p.checkTablesExist(named); err != nil { // a statement that waits for one table has not read any yet
 		return err
 	}
 	slices.SortStableFunc(all, func(a, b ast.DerivedTableUse) int { return cmp.Compare(b.SelectNumber, a.SelectNumber) })
@@ -56,7 +56,7 @@ func (p *Planner) materializeAll(q *ast.Query) error {
 	declare := p.declaredVariables()
 	for _, d := range all {
 		before := p.Session.LastRowNumber
-		p.Session.LastRowNumber = 0 // 5.5 looks at all of them before it runs the first
+		p.Session.LastRowNumber = 0 // 5.5 resolves all of them before it runs the first
 		restore := declare()
 		t, err := p.planDerivedTable(d.Query)
 		restore()

@@ -231,7 +231,7 @@ func (s *scope) resolveJoin(j *ast.Join, in *joinNest) (fromNames, error) {
 	if err != nil {
 		return fromNames{}, err
 	}
-	if j.Straight { // what stands to the left is read first
+	if j.Straight { // the left side is read first
 		for i := range in.elements[after:] {
 			for _, t := range left.tables {
 				in.elements[after+i].dependsOn = in.elements[after+i].dependsOn.Union(t.baseTables())

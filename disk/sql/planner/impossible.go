@@ -146,8 +146,8 @@ func (q *Query) ForMetadata(nothing, rows bool) *Query {
 	if !nothing || q.Union != nil || rows && (!s.Grouped || len(s.Group) > 0) {
 		return q
 	}
-	told, one := *q, *s
+	emptyQuery, one := *q, *s
 	one.knownEmpty = true
-	told.Selects = []*Select{&one}
-	return &told
+	emptyQuery.Selects = []*Select{&one}
+	return &emptyQuery
 }

@@ -48,7 +48,7 @@ func (s *scope) countLookup() error {
 	return nil
 }
 
-// countExpansion counts the expression that stands in for a column of a merged view.
+// countExpansion counts the expression that replaces a column of a merged view.
 func (p *Planner) countExpansion(column eval.Expression) error {
 	eval.Walk(column, func(eval.Expression) bool {
 		p.expanded++

@@ -268,7 +268,7 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 	if err := s.compileSelectList(items, compile); err != nil {
 		return nil, nil, err
 	}
-	if err := checkListLengths(q, len(sel.Items)); err != nil { // with what its stars stand for
+	if err := checkListLengths(q, len(sel.Items)); err != nil { // after the expansion of stars
 		return nil, nil, err
 	}
 	sel.hasWhere = q.Where != nil

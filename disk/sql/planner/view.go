@@ -72,12 +72,12 @@ func (s *scope) ViewDefiner() string { return s.planner.viewDefiner }
 
 // WrapViewError turns an error about a missing object into ER_VIEW_INVALID, and reports the original as a warning.
 func (p *Planner) WrapViewError(source *Source, err error) error {
-	var told *errno.Error
-	if errors.As(err, &told) {
-		switch told.Code {
+	var sqlErr *errno.Error
+	if errors.As(err, &sqlErr) {
+		switch sqlErr.Code {
 		case errno.NoSuchTable, errno.BadFieldError, errno.BadDbError, errno.SpDoesNotExist:
 			if p.Session.Warn != nil {
-				p.Session.Warn("Error", told)
+				p.Session.Warn("Error", sqlErr)
 			}
 			return errno.New(errno.ViewInvalid, source.Schema, source.Name)
 		}

@@ -15,7 +15,7 @@ func (g *Checker) checkShow(q *ast.Show) error {
 			return g.CheckSchemaAccess(schema)
 		}
 	case ast.ShowProcesslist:
-		if strings.HasPrefix(g.Account(), "@") { // nobody in particular
+		if strings.HasPrefix(g.Account(), "@") { // the anonymous user
 			return g.RequireGlobal(accounts.Process)
 		}
 	case ast.ShowEvents, ast.ShowCreateEvent:

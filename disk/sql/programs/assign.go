@@ -23,7 +23,7 @@ func (c *compiler) compileExpr(e ast.Expr) *expression {
 		return v
 	}
 	if compiled, err := expressions.Compile(e, &localResolver{c.program, c.scope, c.settings.Session}); err == nil && eval.ColumnCount(compiled) == 1 {
-		v.compiled = compiled // an error is found again, and told, when the program runs
+		v.compiled = compiled // an error recurs, and is reported, when the program runs
 	}
 	return v
 }

@@ -145,8 +145,8 @@ func (c *compiler) checkAllowed(s ast.Statement) error {
 	if c.program.Kind == Function || c.program.Kind == Trigger {
 		return err
 	}
-	if told, ok := err.(*errno.Error); ok && (c.program.SubStatementErr == nil || told.Code == errno.StmtNotAllowedInSfOrTrg) {
-		c.program.SubStatementErr = told
+	if sqlErr, ok := err.(*errno.Error); ok && (c.program.SubStatementErr == nil || sqlErr.Code == errno.StmtNotAllowedInSfOrTrg) {
+		c.program.SubStatementErr = sqlErr
 	}
 	return nil
 }

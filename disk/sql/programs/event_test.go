@@ -63,7 +63,7 @@ func TestScheduleErrors(t *testing.T) {
 		"EVERY 1 DAY STARTS '2031-01-01' ENDS '2030-01-01'": errno.EventEndsBeforeStarts,
 	} {
 		_, err := event(t, schedule)
-		if told, ok := err.(*errno.Error); !ok || told.Code != want {
+		if sqlErr, ok := err.(*errno.Error); !ok || sqlErr.Code != want {
 			t.Errorf("%s: %v", schedule, err)
 		}
 	}

@@ -56,7 +56,7 @@ func (e *EventQueue) Drop(d *EventDefinition) {
 
 func (e *EventQueue) wake() {
 	select {
-	case e.changed <- struct{}{}: // of a nil channel nobody hears
+	case e.changed <- struct{}{}: // never ready if the channel is nil
 	default:
 	}
 }
@@ -97,7 +97,7 @@ func (d *EventDefinition) nextDue(now time.Time) time.Time {
 	return next
 }
 
-// earliest returns the event that is due first, or nil. held reports that it has passed over some.
+// earliest returns the event that is due first, or nil. held reports that it has skipped some.
 func (e *EventQueue) earliest() (first *queuedEvent, held bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

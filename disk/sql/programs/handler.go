@@ -48,7 +48,7 @@ func (c *compiler) compileHandler(b *block, d *ast.DeclareHandler) error {
 	return err
 }
 
-// How exactly a handler's condition names what has happened.
+// How specifically a handler matches a condition.
 const (
 	matchesErrorCode = iota
 	matchesSQLState

@@ -20,7 +20,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-var rewrite = flag.Bool("rewrite", false, "write testdata/answers.txt anew, from a real server")
+var rewrite = flag.Bool("rewrite", false, "regenerate testdata/answers.txt from a real server")
 
 const utf8ID = 33
 
@@ -175,9 +175,9 @@ func (h *host) answer(text string) string {
 	if err == nil {
 		err = h.RunStatement(s, nil)
 	}
-	var told *errno.Error
-	if errors.As(err, &told) {
-		h.answers = append(h.answers, fmt.Sprintf("%d %s", told.Code, told.Text))
+	var sqlErr *errno.Error
+	if errors.As(err, &sqlErr) {
+		h.answers = append(h.answers, fmt.Sprintf("%d %s", sqlErr.Code, sqlErr.Text))
 	} else if err != nil {
 		h.answers = append(h.answers, err.Error())
 	}
@@ -197,9 +197,9 @@ func serverAnswer(s *mysqld.Server, text string) string {
 		answers = append(answers, strings.Join(texts, ","))
 		return nil
 	})
-	var told *mysqld.Error
-	if errors.As(err, &told) {
-		answers = append(answers, fmt.Sprintf("%d %s", told.Code, told.Text))
+	var sqlErr *mysqld.Error
+	if errors.As(err, &sqlErr) {
+		answers = append(answers, fmt.Sprintf("%d %s", sqlErr.Code, sqlErr.Text))
 	}
 	return strings.Join(answers, "|")
 }

@@ -69,7 +69,7 @@ func TestTriggerErrors(t *testing.T) {
 		if err == nil {
 			err = p.MissingColumn
 		}
-		if told, ok := err.(*errno.Error); !ok || told.Code != want {
+		if sqlErr, ok := err.(*errno.Error); !ok || sqlErr.Code != want {
 			t.Errorf("%s: %v", text, err)
 		}
 	}

@@ -62,18 +62,18 @@ func (v *variable) convert(s *eval.Session, from *values.Value, t *values.Type) 
 	}
 	if problem.Code != 0 {
 		strict := s.Mode&(eval.ModeStrictAllTables|eval.ModeStrictTransTables) != 0 && problem.FailsInStrictMode()
-		told := problem.Error(v.column.Name, 1, strict)
+		sqlErr := problem.Error(v.column.Name, 1, strict)
 		if strict {
-			return values.Value{}, told
+			return values.Value{}, sqlErr
 		}
 		level := "Warning"
 		if problem.Note {
 			level = "Note"
 		}
-		s.Warn(level, told)
+		s.Warn(level, sqlErr)
 	}
 	if v.column.Type == disk.TypeString && v.column.Collation == collation.Binary && len(stored) < v.column.Length {
-		stored = append(stored, make([]byte, v.column.Length-len(stored))...) // BINARY has zeros behind its value
+		stored = append(stored, make([]byte, v.column.Length-len(stored))...) // BINARY is padded with zeros
 	}
 	return v.decode(disk.FormRow, stored, s), nil
 }

@@ -45,7 +45,7 @@ type unit struct {
 	context      []byte // RAND and user variable events
 	load         *load
 
-	afterwards [][]byte // events that cannot stand among its rows
+	afterwards [][]byte // events that cannot be placed between its rows
 }
 
 // Enabled reports whether the session's changes are logged.
@@ -410,7 +410,7 @@ func (r *Recorder) finishText(failure error) error {
 	return r.cacheError(s, err)
 }
 
-// logUnsafe tells the error log of an unsafe statement, unless log_warnings is 0.
+// logUnsafe reports an unsafe statement in the error log, unless log_warnings is 0.
 func (r *Recorder) logUnsafe(why traits) {
 	if why == 0 || r.server.Warn == nil || r.server.Variables.Number("log_warnings") == 0 {
 		return

@@ -48,7 +48,7 @@ type twoShards struct {
 	home, target *shard
 	moved        atomic.Bool
 
-	// around stands between the home shard and a Receiver.
+	// around intercepts the calls from the home shard to a Receiver.
 	around func(p sql.Purpose, d *sql.Delivery, r *sql.Receiver) (*sql.Receipt, error)
 	// beforeOpen may delay a link.
 	beforeOpen func(context.Context, sql.Purpose)

@@ -9,7 +9,7 @@ import (
 )
 
 // In a cluster only the leader is a slave. The applied position is in the entries of the cluster's log, and so is a
-// sharedState. The files of the slave are the leader's own, and each term makes them anew.
+// sharedState. The files of the slave are the leader's own, and each term recreates them.
 
 // sharedState is what a new leader needs to go on.
 type sharedState struct {
@@ -117,7 +117,7 @@ func (s *Slave) Series() uint64 {
 }
 
 // beginSeries must precede storing a position that the operator has set. A new leader that found that position with the
-// old series would pass over events. The caller holds control.
+// old series would skip events. The caller holds control.
 func (s *Slave) beginSeries() error {
 	s.update(func() { s.series = rand.Uint64() })
 	return s.share(Threads{})

@@ -75,7 +75,7 @@ func (t *Cache) Open(schema, name string) (*planner.Source, error) {
 		return nil, err
 	}
 	t.mu.Lock()
-	if busy := cmp.Or(t.redefining[found.Path], t.recovering[found.Path]); busy != nil { // of who has no lock of the table's, as information_schema
+	if busy := cmp.Or(t.redefining[found.Path], t.recovering[found.Path]); busy != nil { // only for callers without a lock on the table, such as information_schema
 		t.mu.Unlock()
 		<-busy
 		return t.Open(schema, name)

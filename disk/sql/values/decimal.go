@@ -4,7 +4,7 @@ package values
 // digits.
 type Decimal struct {
 	Negative         bool
-	IntDigits, Scale uint8 // digits before and behind the point
+	IntDigits, Scale uint8 // digits before and after the point
 	words            [decimalWords]uint32
 }
 

@@ -144,7 +144,7 @@ func ParseDecimal(text []byte) (d Decimal, n int, lost bool) {
 		return d, s.end, true
 	}
 	var words [decimalWords]uint32
-	point := len(whole) + exponent // the index of the first digit behind the point
+	point := len(whole) + exponent // the index of the first digit after the point
 	for i := range words {
 		for j := range wordDigits {
 			words[i] = words[i]*10 + digit(point+(i-wholeWords)*wordDigits+j)

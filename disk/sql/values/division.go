@@ -12,7 +12,7 @@ func (d *Decimal) Divide(e *Decimal, more int) (quotient Decimal, ok bool) {
 	f, g := d.fractionWords(), e.fractionWords()
 	more = max(0, more-(f*wordDigits-int(d.Scale))-(g*wordDigits-int(e.Scale)))
 	scale := wordsFor((f+g)*wordDigits + more)
-	// With the points left out, d has f words behind it and e has g: d × base^shift / e has scale.
+	// d has f fractional words and e has g. Treated as integers, d × base^shift / e has scale fractional words.
 	shift := scale + g - f
 	var numerator [4*decimalWords + 2]uint32
 	n := copy(numerator[1:], d.words[:d.intWords()+f]) + shift

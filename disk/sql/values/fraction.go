@@ -41,19 +41,19 @@ func (t *Type) TemporalKind() Kind {
 // Fraction returns the number of digits that WithFraction has set, or 0.
 func (v *Value) Fraction() uint8 { return v.fraction }
 
-// WithFraction marks a DateTime or Time as having so many fractional digits. Its microseconds must fit them.
+// WithFraction sets the number of fractional digits of a DateTime or Time. Its microseconds must fit them.
 func (v Value) WithFraction(digits uint8) Value {
 	v.fraction = digits
 	return v
 }
 
-// OfFractional returns a DateTime or Time that is rounded to so many fractional digits.
+// OfFractional returns a DateTime or Time that is rounded to the given number of fractional digits.
 func OfFractional(kind Kind, m Temporal, digits uint8) Value {
 	m.Round(kind, int(digits))
 	return OfTemporal(kind, &m).WithFraction(digits)
 }
 
-// OfClock returns the wall-clock time of t, cut to so many fractional digits.
+// OfClock returns the wall-clock time of t, truncated to the given number of fractional digits.
 func OfClock(t time.Time, kind Kind, digits uint8) Value {
 	m := TemporalOf(t)
 	m.Micros = t.Nanosecond() / 1000 / microsPerDigit[digits] * microsPerDigit[digits]
@@ -71,7 +71,8 @@ func (v *Value) RoundToSeconds() Value {
 	return v.Rounded(0)
 }
 
-// Rounded returns a DateTime or Time with so many fractional digits. A TIMESTAMP stays in its pass of a repeated hour.
+// Rounded rounds a DateTime or Time to the given number of fractional digits. A TIMESTAMP stays in its pass of a
+// repeated hour.
 func (v *Value) Rounded(digits uint8) Value {
 	rounded := OfFractional(v.Kind, v.AsTemporal(), digits)
 	if v.Kind == DateTime {

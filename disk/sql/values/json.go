@@ -40,8 +40,8 @@ func (v *Value) ownedBytes() []byte {
 	return v.text
 }
 
-// jsonScalar returns what a document stands for in numeric and temporal context. Anything but a scalar stays a text
-// that is no number.
+// jsonScalar returns a document's value in numeric and temporal context. Anything but a scalar stays a non-numeric
+// string.
 func (v *Value) jsonScalar() Value {
 	switch doc := v.JSON(); doc.Kind() {
 	case jsondoc.Int:

@@ -80,7 +80,7 @@ func nullPlaceholder(t *disk.Table, c *disk.Column) []byte {
 	case c.Type == disk.TypeString && c.Collation != collation.Binary:
 		return bytes.Repeat([]byte(" "), c.Pack)
 	case c.Type == disk.TypeDecimal:
-		nothing[0] = 0x80 // the sign of what is not below 0
+		nothing[0] = 0x80 // the sign bit of a non-negative number
 	}
 	return nothing
 }

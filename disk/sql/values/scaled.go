@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// ScaledMax is the highest scale of a scaled integer: an int64 that stands for its value divided by 10^scale.
+// ScaledMax is the highest scale of a scaled integer: an int64 that represents its value divided by 10^scale.
 const ScaledMax = 2 * wordDigits
 
 // PowerOfTen returns 10^n, for n up to ScaledMax.

@@ -201,7 +201,7 @@ func incorrectInteger(v *Value, t *Type) StoreWarning {
 
 func toDouble(v *Value, c *disk.Column) (x float64, problem StoreWarning) {
 	x, lost := v.ToDouble()
-	if v.Kind == String && !v.isEnum { // blanks behind the number count, too
+	if v.Kind == String && !v.isEnum { // trailing spaces count too
 		lost = lost || len(v.text) == 0 || scanNumber(v.text).end != len(v.text)
 	}
 	if lost {

@@ -219,7 +219,7 @@ func (m *Temporal) Unix(zone *time.Location) (seconds int64, gap bool) {
 	if back.Hour == m.Hour && back.Minute == m.Minute {
 		return firstOccurrence(t).Unix(), false
 	}
-	// The first moment behind the gap.
+	// The first moment after the gap.
 	_, start := t.ZoneBounds()
 	if s, _ := t.ZoneBounds(); !s.IsZero() && t.Sub(s) < 3*time.Hour && t.Sub(s) >= 0 {
 		return s.Unix(), true

@@ -176,7 +176,7 @@ func (t *Type) Precision() int {
 	return min(n, PrecisionMax)
 }
 
-// SetPrecision sets the length of a number with so many digits.
+// SetPrecision sets the length of a number with the given precision and scale.
 func (t *Type) SetPrecision(precision int, decimals uint8) {
 	t.Decimals = decimals
 	if decimals > 0 {

@@ -3,7 +3,7 @@ package variables
 // A Counter identifies a status variable.
 type Counter uint16
 
-// The counters stand in the order in which a server 5.5.9 shows them.
+// The counters are in the order in which MySQL 5.5.9 shows them.
 const (
 	AbortedClients Counter = iota
 	AbortedConnects

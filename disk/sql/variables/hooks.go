@@ -51,7 +51,7 @@ func installHooks() {
 		}
 		return s.global.get(connections).number
 	}
-	never := func(*Session) uint64 { return 0 } // who knew them could guess RAND()
+	never := func(*Session) uint64 { return 0 } // revealing the seeds would make RAND() predictable
 	getters[indexes["rand_seed1"]], getters[indexes["rand_seed2"]] = never, never
 }
 

@@ -22,7 +22,7 @@ type Status struct {
 // stripeCount is how many sessions can count without writing to the same cache line.
 const stripeCount = 64
 
-// pointReads is a hidden counter of point selects that found their row. It stands for one increment of each counter in
+// pointReads is a hidden counter of point selects that found their row. It counts as one increment of each counter in
 // includesPointReads, which saves the fastest statement two atomic additions.
 const pointReads = counterCount
 

@@ -28,7 +28,7 @@ var Support = support.Lists{
 		{Note: "table locks of MyISAM and MEMORY; `concurrent_insert = ALWAYS` acts as `AUTO`", Names: `concurrent_insert low_priority_updates sql_low_priority_updates`},
 		{Note: "OFF limits a column of an InnoDB key to 767 bytes", Names: `innodb_large_prefix`},
 		{Note: "with FORCE, the repair of a MyISAM table at its opening may drop damaged rows", Names: `myisam_recover_options`},
-		{Note: "panda's own: the version that clients are told, such as 5.7.44", Names: `panda_reported_version`},
+		{Note: "panda's own: the version that is reported to clients, such as 5.7.44", Names: `panda_reported_version`},
 		{Note: "replication as a slave", Names: `init_slave max_relay_log_size relay_log relay_log_index relay_log_info_file relay_log_purge relay_log_recovery
 			relay_log_space_limit report_host report_password report_port report_user slave_compressed_protocol slave_exec_mode slave_load_tmpdir
 			slave_net_timeout slave_skip_errors slave_transaction_retries slave_type_conversions sql_slave_skip_counter`},

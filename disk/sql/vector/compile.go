@@ -22,7 +22,7 @@ type compiler struct {
 	f          eval.Context // evaluates constants without a trace in the statement's own context
 	warned     bool
 	kernels    int
-	mayDecline bool // a kernel stands for an operation that can raise a warning or an error
+	mayDecline bool // a kernel implements an operation that can raise a warning or an error
 }
 
 func newCompiler(f *eval.Context, table *Table) *compiler {

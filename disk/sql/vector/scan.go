@@ -57,7 +57,7 @@ type Scan struct {
 	row      disk.Row
 	position int64
 	checked  int
-	group    int // of row; -1: it stands for itself
+	group    int // of row; -1: it is an ordinary row
 }
 
 // NewScan returns a Scan that continues a cursor of a read without locks. It returns nil if no kernel applies. The values
@@ -219,7 +219,7 @@ func (s *Scan) Position() int64 { return s.position }
 // Checked returns how many of the leading conditions the current row is known to satisfy.
 func (s *Scan) Checked() int { return s.checked }
 
-// GroupRows returns how many rows the current row stands for, or 0 if it is an ordinary row. If it is not 0, the caller
+// GroupRows returns how many rows the current row represents, or 0 if it is an ordinary row. If it is not 0, the caller
 // calls MergeGroup instead of adding the row to its accumulators.
 func (s *Scan) GroupRows() int64 {
 	if s.group < 0 {
@@ -228,7 +228,7 @@ func (s *Scan) GroupRows() int64 {
 	return s.queue[0].grouper.rows[s.group]
 }
 
-// MergeGroup adds the rows that the current row stands for to the accumulators of Grouping.Aggregates. The row must be
+// MergeGroup adds the rows that the current row represents to the accumulators of Grouping.Aggregates. The row must be
 // current in the context.
 func (s *Scan) MergeGroup(into []expressions.Accumulator) {
 	s.queue[0].grouper.merge(s.f, s.group, &s.row, into)

@@ -26,7 +26,7 @@ func (s *settings) spec(memoryMB int) peer.Spec {
 	return p
 }
 
-// lasts is the duration of a check: what was asked, else quick or full.
+// lasts returns the duration of a check: the one given by the flag, or else quick or full.
 func (s *settings) lasts(quick, full time.Duration) time.Duration {
 	switch {
 	case s.duration > 0:
@@ -40,7 +40,7 @@ func (s *settings) lasts(quick, full time.Duration) time.Duration {
 const (
 	soakMB   = 64
 	soakFull = 10 * time.Minute
-	// soakRestarts is how often a server that keeps its data is started again.
+	// soakRestarts is how often a persistent server is restarted.
 	soakRestarts = 5
 )
 
@@ -53,7 +53,7 @@ func soak(ctx context.Context, s *settings) (bool, error) {
 	return s.check(s.spec(soakMB), soakFull, func(c checker.Config) (fmt.Stringer, error) { return soakOf(ctx, s, c) })
 }
 
-// soakOf runs it.
+// soakOf runs the soak with a configuration.
 func soakOf(ctx context.Context, s *settings, c checker.Config) (fmt.Stringer, error) {
 	c.Evicts, c.LimitMoves, c.FlushEvery = true, true, 17*time.Second
 	report, err := checker.Run(ctx, c)
@@ -63,7 +63,7 @@ func soakOf(ctx context.Context, s *settings, c checker.Config) (fmt.Stringer, e
 	return report, err
 }
 
-// exhaust is a server that may not evict, and whose memory is exhausted.
+// exhaust checks a server that must not evict while its memory is exhausted.
 func exhaust(ctx context.Context, s *settings) (bool, error) {
 	spec := s.spec(64)
 	spec.Extra = append(spec.Extra, "-M")
@@ -115,7 +115,7 @@ func (s *settings) check(spec peer.Spec, full time.Duration, run func(checker.Co
 	return err == nil, err
 }
 
-// fsyncs are the promises that are checked: those asked for, else both.
+// fsyncs returns the fsync modes to check: those given by the flag, or else always and everysec.
 func (s *settings) fsyncs() []string {
 	if s.fsync != "" {
 		return strings.Split(s.fsync, ",")
@@ -123,15 +123,13 @@ func (s *settings) fsyncs() []string {
 	return []string{"always", "everysec"}
 }
 
-// soakAfter is the persist.snapshot_after of a soak, the least there is: snapshots go on
-// all the time.
+// soakAfter is the persist.snapshot_after of a soak. It is the minimum, so that snapshots run constantly.
 const soakAfter = 1 << 20
 
-// soakFlashMB is less than what is stored: pages are dropped and compacted.
+// soakFlashMB is smaller than the stored data, so that pages are dropped and compacted.
 const soakFlashMB = 256
 
-// soaksThatKeep is the soak of a server that keeps a log, with small memory, and is started
-// again now and then.
+// soaksThatKeep runs the soak on a persistent server with little memory, and restarts it occasionally.
 func soaksThatKeep(ctx context.Context, s *settings) (held bool, err error) {
 	for _, fsync := range s.fsyncs() {
 		fmt.Fprintf(s.log, "soak: fsync=%s\n", fsync)
@@ -149,7 +147,7 @@ func soaksThatKeep(ctx context.Context, s *settings) (held bool, err error) {
 			return soakOf(ctx, s, c)
 		})
 		if !held || err != nil {
-			fmt.Fprintln(s.log, "the data folder, as it is:", folder)
+			fmt.Fprintln(s.log, "the data directory was kept:", folder)
 			return held, err
 		}
 		if err := os.RemoveAll(folder); err != nil {
@@ -159,7 +157,7 @@ func soaksThatKeep(ctx context.Context, s *settings) (held bool, err error) {
 	return true, nil
 }
 
-// crashes are kills under load, and what comes back.
+// crashes kills a server under load and checks its recovery.
 func crashes(ctx context.Context, s *settings) (bool, error) {
 	o := crash.Options{Panda: s.panda, Rounds: s.or(s.rounds, 10, 0), Seed: s.orTime(), Folder: s.dir, Flash: s.flash, Log: s.log}
 	for _, o.Fsync = range s.fsyncs() {

@@ -15,7 +15,7 @@ import (
 	"github.com/pandabeardb/panda/perf/verdict"
 )
 
-// options are those of package perf.
+// options converts the flags to the options of package perf.
 func (s *settings) options() *perf.Options {
 	o := &perf.Options{
 		Subject: peer.Kind(s.subject), Panda: s.panda, Memcached: s.memcached, Base: s.base, Folder: s.dir, Rows: s.rows,
@@ -27,7 +27,7 @@ func (s *settings) options() *perf.Options {
 	return o
 }
 
-// compare is speed beside memcached and the floor, or beside another build.
+// compare measures speed against memcached and the floor, or against another build.
 func compare(ctx context.Context, s *settings) (bool, error) {
 	o := s.options()
 	switch s.against {
@@ -59,7 +59,7 @@ func redis(ctx context.Context, s *settings) (bool, error) {
 	return s.figures(ctx, o)
 }
 
-// guide writes the profile by which the Makefile has panda compiled.
+// guide writes the profile that the Makefile uses for profile-guided optimization.
 func guide(ctx context.Context, s *settings) (bool, error) {
 	if s.profile == "" {
 		return false, fmt.Errorf("%w: -profile names no file", perf.ErrOptions)
@@ -87,11 +87,11 @@ func (s *settings) figures(ctx context.Context, o *perf.Options) (bool, error) {
 	return report.Failed() == 0, perf.WriteBench(s.out, report)
 }
 
-// hitRequests are those of a row of hit ratios that count.
+// hitRequests is the number of counted requests in a row of hit ratios.
 const hitRequests = 1_500_000
 
-// hitRatios compares hit ratios on traces, then while values change their size; with
-// -rows, only the rows that match, of which "minutes" is the latter.
+// hitRatios compares hit ratios on traces, and then while value sizes change. -rows selects rows; the second test is
+// named "minutes".
 func hitRatios(ctx context.Context, s *settings) (bool, error) {
 	o := hits.Options{
 		Subject: peer.Kind(s.subject), Panda: s.panda, Memcached: s.memcached, Base: s.base, Threads: s.threads,
@@ -128,7 +128,7 @@ func densityOf(measure func(context.Context, density.Options) (*verdict.Report, 
 	}
 }
 
-// eventsOf runs package events, with those scenes if none are asked for.
+// eventsOf returns a check that runs package events, with scenes as the default selection.
 func eventsOf(measure func(context.Context, events.Options) (*verdict.Report, error), scenes string) func(context.Context, *settings) (bool, error) {
 	return func(ctx context.Context, s *settings) (bool, error) {
 		o := events.Options{Panda: s.panda, Memcached: s.memcached, Quick: s.quick, Alone: s.alone, Scenes: s.rows, Folder: s.dir, Log: s.log}

@@ -49,7 +49,7 @@ var accidents = map[string]accident{
 	}),
 }
 
-// undetectable lists the damage that cannot be told from a legitimate state, by a pattern for STATE/FILE/ACCIDENT.
+// undetectable lists the damage that is indistinguishable from a legitimate state, by a pattern for STATE/FILE/ACCIDENT.
 var undetectable = map[string]string{
 	`\.CSV/(content|emptied)$`:   "users edit, replace and empty these files",
 	`^killed/.*\.CSV/truncated$`: "a crash can cut off the rows that were added since the table was closed",

@@ -76,7 +76,7 @@ func (g *generator) someClass(s *scope, exact bool) class {
 	return pick(g, integer, integer, decimal, word, date)
 }
 
-// constant returns a literal that has its class's type wherever it stands.
+// constant returns a literal that has its class's type in any context.
 func (g *generator) constant(c class) *node {
 	v := g.value(c)
 	if cast := castTypes[c]; cast != "" {

@@ -204,7 +204,8 @@ func (r *registers) check(t *testing.T) {
 		},
 	}
 	for key, history := range r.history {
-		// A write with an unknown outcome that nobody read may as well not have happened. Each one doubles the search.
+		// A write with an unknown outcome that no client read may as well not have happened. Each one doubles the
+		// search.
 		seen := map[any]bool{}
 		for _, o := range history {
 			seen[o.Output] = true

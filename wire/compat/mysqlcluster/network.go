@@ -105,8 +105,8 @@ func (n *Network) Command(host int, program string, args ...string) *exec.Cmd {
 // Drop silently loses all packets from one host to another, until Heal. That stalls TCP in both directions.
 func (n *Network) Drop(from, to int) {
 	n.t.Helper()
-	const nobody = "02:00:00:00:00:ff"
-	n.ip("-n", n.namespace(from), "neighbor", "replace", n.IP(to), "lladdr", nobody, "dev", "eth0", "nud", "permanent")
+	const unusedMAC = "02:00:00:00:00:ff"
+	n.ip("-n", n.namespace(from), "neighbor", "replace", n.IP(to), "lladdr", unusedMAC, "dev", "eth0", "nud", "permanent")
 	n.undo = append(n.undo, []string{"-n", n.namespace(from), "neighbor", "flush", "to", n.IP(to), "nud", "all"})
 }
 

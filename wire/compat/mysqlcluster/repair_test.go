@@ -72,7 +72,7 @@ func TestRepairNeedsForce(t *testing.T) {
 	c := Start(t, Options{Loopback: true})
 	leader := c.Leader(0)
 	leader.Must("CREATE DATABASE d; CREATE TABLE d.t SELECT 1 v")
-	Await(t, "a description of the repair", func() bool { // once gossip has told the other nodes' releases
+	Await(t, "a description of the repair", func() bool { // once gossip has spread the other nodes' releases
 		_, err := leader.TryOrder("repair-mysql", "0")
 		return err != nil && strings.Contains(err.Error(), "nothing has been changed; with --force")
 	})

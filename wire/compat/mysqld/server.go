@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// Home is where mysql-peers.sh puts what these tests need; without it, the test skips.
+// Home returns the directory in which mysql-peers.sh installs a peer. It skips the test if the peer is missing.
 func Home(t testing.TB, name string) string {
 	t.Helper()
 	if testing.Short() {
@@ -26,7 +26,7 @@ func Home(t testing.TB, name string) string {
 	return home
 }
 
-// NewDir is a new data directory, with the mysql schema, as the server was shipped.
+// NewDir returns a new data directory with the mysql schema that MySQL ships.
 func NewDir(t testing.TB) string {
 	t.Helper()
 	dir := t.TempDir()
@@ -36,7 +36,7 @@ func NewDir(t testing.TB) string {
 	return dir
 }
 
-// A Server is a MySQL 5.5.9 that runs, or panda in its place.
+// A Server is a running MySQL 5.5.9, or panda in its place.
 type Server struct {
 	*Conn
 	Dir    string
@@ -48,10 +48,10 @@ type Server struct {
 	ended  bool
 }
 
-// startMax is how long a server may take to answer: it makes its files first.
+// startMax is how long a server may take to answer, including the creation of its files.
 const startMax = 2 * time.Minute
 
-// Start starts a server on a data directory, with options beside ours.
+// Start starts a server on a data directory, with additional options.
 func Start(t testing.TB, dir string, options ...string) *Server {
 	t.Helper()
 	home := Home(t, "mysql-5.5.9")
@@ -150,16 +150,16 @@ func launch(t testing.TB, program, dir string, options []string) *Server {
 	return nil
 }
 
-// Pid is the server's process.
+// Pid returns the server's process ID.
 func (s *Server) Pid() int { return s.cmd.Process.Pid }
 
-// Socket is where clients reach it.
+// Socket returns the path of the server's socket.
 func (s *Server) Socket() string { return s.socket }
 
 // As connects a user who needs no password.
 func (s *Server) As(user string) (*Conn, error) { return Dial(s.socket, user) }
 
-// Log is what the server has written.
+// Log returns the server's log.
 func (s *Server) Log() string {
 	text, err := os.ReadFile(s.log)
 	if err != nil {
@@ -168,8 +168,8 @@ func (s *Server) Log() string {
 	return string(text)
 }
 
-// Wrong is whether InnoDB found an error when it started, but for files of tables that were being made:
-// the original's own are so, too, when it is killed.
+// Wrong reports whether InnoDB logged an error at startup. It ignores errors for the files of tables that were being
+// created, which a killed MySQL leaves too.
 func (s *Server) Wrong() bool {
 	unborn := strings.NewReplacer("InnoDB: Error: tablespace id 0 in file", "", "InnoDB: Error: the size of single-table tablespace file", "")
 	return strings.Contains(unborn.Replace(s.Log()), "InnoDB: Error")
@@ -197,7 +197,7 @@ func (s *Server) Query(statement string) [][][]byte {
 	return rows
 }
 
-// Stop stops the server as an operator does.
+// Stop shuts the server down cleanly.
 func (s *Server) Stop() {
 	s.t.Helper()
 	if err := s.end(syscall.SIGTERM); err != nil {
@@ -205,7 +205,7 @@ func (s *Server) Stop() {
 	}
 }
 
-// Kill ends it at once.
+// Kill kills the server with SIGKILL.
 func (s *Server) Kill() { s.end(syscall.SIGKILL) }
 
 func (s *Server) end(signal os.Signal) error {

@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// TestDocuments compares the manual's list of collations with the one that TestCollations
-// proves. -rewrite writes it anew.
+// TestDocuments compares the manual's list of collations with the one that TestCollations proves. -rewrite regenerates
+// it.
 func TestDocuments(t *testing.T) {
 	manual := filepath.Join("..", "..", "..", "docs", "mysql-files.md")
 	text, err := os.ReadFile(manual)

@@ -35,7 +35,7 @@ var fixtures = []string{
 
 var rewrite = flag.Bool("rewrite", false, "write disk/disktest/testdata and the manual's list of collations again")
 
-// TestFixture makes disk/disktest's data directory anew, if it is asked to.
+// TestFixture regenerates disk/disktest's data directory on request.
 func TestFixture(t *testing.T) {
 	if !*rewrite {
 		t.Skip("it writes disk/disktest/testdata only with -rewrite")

@@ -33,7 +33,7 @@ type life struct {
 	t       *testing.T
 	program string                 // that runs
 	rows    map[string]map[int]int // by qualified name, n by id
-	limit   int                    // root's max_updates, which stands for the grant tables
+	limit   int                    // root's max_updates, which represents the grant tables
 	copies  map[string]tableCopy   // by unqualified name
 	events  []string
 }

@@ -44,7 +44,7 @@ func given(t *disk.Table) *disk.Table {
 	return &g
 }
 
-// compareLayout makes a definition anew from what SQL says of it: the file is the same.
+// compareLayout rebuilds a definition from its SQL attributes, and checks that the file is the same.
 func compareLayout(t *testing.T, name string, table *disk.Table, file []byte) {
 	t.Helper()
 	g := given(table)
@@ -79,5 +79,5 @@ func compareLayout(t *testing.T, name string, table *disk.Table, file []byte) {
 	for at < min(len(have), len(file)) && have[at] == file[at] {
 		at++
 	}
-	t.Errorf("%s: made anew it differs from byte %d on (%v)\ndefaults want %x\nhave %x", name, at, err, table.Defaults, g.Defaults)
+	t.Errorf("%s: the rebuilt file differs from byte %d on (%v)\ndefaults want %x\nhave %x", name, at, err, table.Defaults, g.Defaults)
 }

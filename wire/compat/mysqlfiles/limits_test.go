@@ -94,7 +94,7 @@ func readAll(t *testing.T, d *datadir.Dir, name string, index int, each func(n i
 	}
 }
 
-// TestUnclean refuses a directory whose server was killed, or reads it as it lies.
+// TestUnclean checks that a directory whose server was killed is refused, or read without recovery.
 func TestUnclean(t *testing.T) {
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir)

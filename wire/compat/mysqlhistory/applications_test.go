@@ -70,7 +70,7 @@ func TestGuards(t *testing.T) {
 		})
 		s.expectNoRows(t, "groups are too large", "select n, count(*) from seat group by n having count(*) > 2")
 		if s.text(t, "select count(*) from seat") == "(0)" {
-			t.Error("nobody has got a seat")
+			t.Error("no client got a seat")
 		}
 		s.checkSlave(t, "select id, n from d.seat order by id")
 	})

@@ -18,7 +18,7 @@
 // compared with MySQL, too. The steps after a difference are played on new tables.
 //
 // A failure is excused in two cases. One is an outcome that MySQL leaves open, such as a race of two waiters, and only until
-// nobody waits. The other is a replay that passes although panda does the same again.
+// no session waits. The other is a replay that passes although panda does the same again.
 //
 // # Clients that run at once
 //

@@ -173,7 +173,7 @@ func (c *comparison) finish(p *play) {
 	if p.tables[0] != nil {
 		return
 	}
-	for range sessionCount { // each round ends a transaction, and the last one releases nobody
+	for range sessionCount { // each round ends a transaction, and the last one releases no waiter
 		for _, s := range commits {
 			p.add(c.stages, s)
 		}

@@ -154,19 +154,19 @@ func TestScenes(t *testing.T) {
 }
 
 func compareScene(t *testing.T, stages pair, name, level, steps string) {
-	var told [2]string
+	var outcomes [2]string
 	var raced [2]bool
 	have := ""
 	for range replays {
-		stages.both(func(i int, g *stage) { told[i], raced[i] = playScene(g, level, steps) })
+		stages.both(func(i int, g *stage) { outcomes[i], raced[i] = playScene(g, level, steps) })
 		if have == "" || raced[0] { // panda has another try only if two sessions are released together
-			have = told[1]
+			have = outcomes[1]
 		}
-		if alike(told[0], have) {
+		if alike(outcomes[0], have) {
 			return
 		}
 	}
-	t.Errorf("%s, %s\nwant\n%s\nhave\n%s", name, level, told[0], have)
+	t.Errorf("%s, %s\nwant\n%s\nhave\n%s", name, level, outcomes[0], have)
 }
 
 // alike reports whether two plays are the same, or would be if B were C. When a step of A releases both, they race in
@@ -207,7 +207,7 @@ func playScene(g *stage, level, steps string) (_ string, raced bool) {
 		"create table t (id int primary key, k int, v int, key (k)) engine=innodb; insert into t values (10, 1, 100), (20, 2, 200), (30, 3, 300);" +
 		"create table u (id int primary key, n int, unique (n)) engine=innodb; insert into u values (1, 1)")
 	g.connect("use scene; set session transaction isolation level " + level + "; begin")
-	var told []string
+	var outcomes []string
 	for _, text := range strings.Split(steps+"; A commit; B commit; C commit; A commit; B commit; C commit; A select * from t", "; ") {
 		s := step{int(text[0] - 'A'), text[2:]}
 		var got outcome
@@ -220,9 +220,9 @@ func playScene(g *stage, level, steps string) (_ string, raced bool) {
 		raced = raced || g.busyCount() > 1
 		for i, result := range got {
 			if result != "" {
-				told = append(told, fmt.Sprintf("%s: %c %s", text, 'A'+i, result))
+				outcomes = append(outcomes, fmt.Sprintf("%s: %c %s", text, 'A'+i, result))
 			}
 		}
 	}
-	return strings.Join(told, "\n"), raced
+	return strings.Join(outcomes, "\n"), raced
 }

@@ -88,7 +88,7 @@ func asked(t testing.TB, s *mysqld.Server, expression string) *reply {
 	return r
 }
 
-// session is what the server was told by settings.
+// session returns a session with the same settings as the server's.
 func session() *eval.Session {
 	return &eval.Session{
 		Zone: time.UTC, Now: time.Unix(nowSeconds, 0), Charset: utf8General, Collation: utf8General,

@@ -17,8 +17,8 @@ import (
 
 // A payer moves money between accounts, and counts what it has done, there and here.
 type payer struct {
-	id, told, sent int // its last payment that was acknowledged, and that it asked to commit
-	table, row     fate
+	id, acked, sent int // its last payment that was acknowledged, and that it asked to commit
+	table, row      fate
 }
 
 // A fate is what is known of a thing that comes and goes.
@@ -69,7 +69,7 @@ func TestKills(t *testing.T) {
 	}
 	t.Logf("%d kills, %d payments came back", kills, total)
 	if total == 0 {
-		t.Error("nobody paid anything")
+		t.Error("no payment was made")
 	}
 }
 
@@ -86,7 +86,7 @@ func (p *payer) pay(t *testing.T, s *mysqld.Server) {
 			err = p.define(c)
 			continue
 		}
-		n := p.told + 1
+		n := p.acked + 1
 		statements := []string{"begin",
 			fmt.Sprintf("update b.accounts set n=n-%d where id=%d", n%50, r.IntN(accounts)),
 			fmt.Sprintf("update b.accounts set n=n+%d where id=%d", n%50, r.IntN(accounts)),
@@ -103,7 +103,7 @@ func (p *payer) pay(t *testing.T, s *mysqld.Server) {
 		refused := (*mysqld.Error)(nil)
 		switch {
 		case err == nil:
-			p.told = n
+			p.acked = n
 		case errors.As(err, &refused) && refused.Code != 1213: // a deadlock
 			t.Errorf("%v", err)
 			return
@@ -130,7 +130,7 @@ func (p *payer) define(c *mysqld.Conn) error {
 	return err
 }
 
-// checkBank compares what is there with what the payers were told, and goes on from there.
+// checkBank compares the stored data with the payers' acknowledged payments, and continues from it.
 func checkBank(t *testing.T, s *mysqld.Server, all []*payer) (payments int) {
 	t.Helper()
 	whole := func(query string) (n int) {
@@ -149,8 +149,8 @@ func checkBank(t *testing.T, s *mysqld.Server, all []*payer) (payments int) {
 	}
 	for _, p := range all[1:] {
 		n := whole(fmt.Sprint("select n from b.payers where id=", p.id))
-		if n < p.told || n > p.sent {
-			t.Errorf("payer %d: %d payments, but %d were acknowledged, and %d sent", p.id, n, p.told, p.sent)
+		if n < p.acked || n > p.sent {
+			t.Errorf("payer %d: %d payments, but %d were acknowledged, and %d sent", p.id, n, p.acked, p.sent)
 		}
 		for _, index := range []string{"primary", "n"} {
 			if have := whole(fmt.Sprintf("select count(*) from b.payments force index (%s) where payer=%d and n between 1 and %d", index, p.id, n)); have != n {
@@ -178,7 +178,7 @@ func checkBank(t *testing.T, s *mysqld.Server, all []*payer) (payments int) {
 func settlePayers(s *mysqld.Server, all []*payer) {
 	for _, p := range all[1:] {
 		rows := s.Query(fmt.Sprint("select n from b.payers where id=", p.id))
-		fmt.Sscan(string(rows[0][0]), &p.told)
+		fmt.Sscan(string(rows[0][0]), &p.acked)
 	}
 	all[0].table = fate{len(s.Query("show tables from b like 'comes'")) > 0, true}
 }

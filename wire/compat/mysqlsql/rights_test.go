@@ -38,7 +38,7 @@ func compareRights(t *testing.T, s *mysqld.Server, users map[string]*mysqld.Conn
 		if !ok {
 			continue
 		}
-		if users[user] == nil { // behind # stands which connection of the user's it is
+		if users[user] == nil { // a suffix after # distinguishes the connections of one user
 			name, _, _ := strings.Cut(user, "#")
 			c, err := s.As(name)
 			if err != nil {

@@ -74,7 +74,7 @@ func preparation(seed uint64) []string {
 	return all
 }
 
-// source adds a table, or a query, to the fields that can be named, and returns what stands in FROM.
+// source adds a table, or a query, to the fields that can be named, and returns its FROM item.
 func (g *generator) source(alias string) *node {
 	if g.depth < 2 && g.IntN(10) == 0 {
 		outer := g.fields

@@ -201,7 +201,7 @@ func (o *outcome) apart(p *outcome, ordered bool) (kind, want, have string) {
 			show := func(lines []string) string {
 				return fmt.Sprintf("%d: %.300s", len(lines), strings.Join(lines[min(i, len(lines)):min(i+3, len(lines))], " / "))
 			}
-			if part.name == "warnings" && maps.Equal(told(part.want), told(part.have)) {
+			if part.name == "warnings" && maps.Equal(warningTexts(part.want), warningTexts(part.have)) {
 				return "repeats", show(part.want), show(part.have)
 			}
 			if part.name == "errors" {
@@ -216,8 +216,8 @@ func (o *outcome) apart(p *outcome, ordered bool) (kind, want, have string) {
 	return "", "", ""
 }
 
-// tied reports whether two results differ only in which of several strings that compare equal, such as
-// 'abc' and 'ABC', stands for a group. SQL leaves that open.
+// tied reports whether two results differ only in which of several strings that compare equal, such as 'abc' and 'ABC',
+// represents a group. SQL leaves that open.
 func (o *outcome) tied(p *outcome, s *statement) bool {
 	ours, theirs := keysOf(o.rows), keysOf(p.rows)
 	if !s.ordered() {
@@ -228,9 +228,9 @@ func (o *outcome) tied(p *outcome, s *statement) bool {
 
 var picksOne = regexp.MustCompile(`group by|select distinct|union (distinct|select)`)
 
-// told are the texts of warnings. How often each comes, and for which row, depends on how often 5.5 computes an
-// expression while it plans, sorts and sends.
-func told(warnings []string) map[string]bool {
+// warningTexts returns the distinct texts of warnings. How often each comes, and for which row, depends on how often
+// 5.5 computes an expression while it plans, sorts and sends.
+func warningTexts(warnings []string) map[string]bool {
 	texts := map[string]bool{}
 	for _, w := range warnings {
 		texts[rowNumbers.ReplaceAllString(w, "")] = true
@@ -379,8 +379,8 @@ func TestStatements(t *testing.T) {
 	wrong.check(t, "statements", count, 15)
 }
 
-// spoilt ends a server that has overwritten its one empty text, as 5.5.9 does: functions that have nothing to give return
-// what stands there.
+// spoilt ends a server that has overwritten its shared empty string, as 5.5.9 does. Functions with an empty result then
+// return the new content.
 func (s *side) spoilt() bool {
 	rows, err := s.Rows("select left('a',0)")
 	if err == nil && len(rows) == 1 && len(rows[0][0]) == 0 {

@@ -44,7 +44,8 @@ func runSingle(t *testing.T, suite *suite, name string) string {
 	return r.compare(name, socket, test, result)
 }
 
-// files are where a test and its result are: suite.name is in a folder of the suite's, and ~ stands for a slash.
+// files returns the paths of a test and its result. suite.name is in a folder of the suite, and ~ is replaced by a
+// slash.
 func (s *suite) files(name string) (test, result string) {
 	group, short, ok := strings.Cut(name, ".")
 	if !ok {

@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// A shape makes a statement of any size: each «text» in it is repeated n times, with its number in
-// place of #. {N} stands for n itself.
+// A shape makes a statement of any size: each «text» in it is repeated n times, with its number in place of #. {N} is
+// replaced by n itself.
 type shape struct {
 	name, text string
 	// works is the size up to which the statement must succeed, because programs generate such ones.

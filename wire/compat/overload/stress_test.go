@@ -267,7 +267,8 @@ func (w *worker) run(statement string) (rows [][][]byte, code int) {
 	return rows, code
 }
 
-// visitAsGuest checks that an account keeps the privilege that nobody revokes, and never has one that nobody grants.
+// visitAsGuest checks that an account keeps the privilege that is never revoked, and never has one that is never
+// granted.
 func (w *worker) visitAsGuest() {
 	conn, err := w.server.As("guest")
 	if err != nil {

@@ -148,7 +148,7 @@ func show(v resp.Value) string {
 	return list(parts...)
 }
 
-// readContent reads all keys of a server that nobody changes.
+// readContent reads all keys of a server that has no writers.
 func (c *connection) readContent() string {
 	var requests [][]string
 	for db := range databases {

@@ -71,7 +71,7 @@ type mix struct {
 	publishes bool
 	blocks    bool
 	expires   bool
-	flush     []string // the template of a command for whole databases. With SWAPDB nobody blocks: Redis would serve them in any order
+	flush     []string // the template of a command for whole databases. With SWAPDB no client blocks: Redis would serve them in any order
 }
 
 func newMix(g *rand.Rand, flushes []string) mix {

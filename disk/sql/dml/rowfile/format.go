@@ -44,5 +44,5 @@ func (f Format) ForReading() (*Format, error) {
 	return &f, nil
 }
 
-// Fixed says whether fields are told apart by their widths alone.
+// Fixed reports whether fields are delimited by their widths alone.
 func (f *Format) Fixed() bool { return len(f.fieldEnd) == 0 && len(f.quote) == 0 }

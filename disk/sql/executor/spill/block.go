@@ -19,7 +19,8 @@ var blocks = sync.Pool{New: func() any { return new(Block) }}
 // TakeBlock returns a Block whose Rows and Values are zero.
 func TakeBlock() *Block { return blocks.Get().(*Block) }
 
-// Release gives a Block back, of which at most so many rows and values were used. Nothing may point into it any more.
+// Release returns a Block to its pool. rows and values are upper bounds of what was used. Nothing may point into it any
+// more.
 func (b *Block) Release(rows, values int) {
 	clear(b.Rows[:min(rows, len(b.Rows))])
 	clear(b.Values[:min(values, len(b.Values))])

@@ -198,7 +198,7 @@ func (r *Buffer) writeRun() error {
 			b = row[i].AppendEncoded(b)
 		}
 		n := binary.PutUvarint(head[:], uint64(len(b)))
-		out.Write(head[:n]) // Flush tells of an error
+		out.Write(head[:n]) // Flush reports any error
 		out.Write(b)
 		to += int64(n + len(b))
 	}

@@ -48,7 +48,8 @@ func (c *Chains) Append(last Chunk, n int, row func(i int) []values.Value) (_ Ch
 	return last, nil
 }
 
-// Read calls each with the rows of a list, in no particular order. A row has so many values, and is valid during the call.
+// Read calls each with the rows of a list, in no particular order. A row has width values, and is valid during the
+// call.
 func (c *Chains) Read(last Chunk, width int, each func(row []values.Value) error) error {
 	row := make([]values.Value, width)
 	for last.size > 0 {

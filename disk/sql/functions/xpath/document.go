@@ -172,7 +172,7 @@ func (r *xmlParser) parseEndTag() error {
 	if last == 0 {
 		return r.fail(fmt.Sprintf("'</%s>' unexpected (END-OF-INPUT wanted)", name))
 	}
-	if opened := r.nodes[last]; len(name) != opened.end-opened.start { // the server looks at no more
+	if opened := r.nodes[last]; len(name) != opened.end-opened.start { // MySQL compares only the lengths
 		return r.fail(fmt.Sprintf("'</%s>' unexpected ('</%s>' wanted)", name, r.text[opened.start:opened.end]))
 	}
 	r.skipSpace()

@@ -127,7 +127,7 @@ var axes = map[string]axis{
 	},
 }
 
-// anyDepth is the step that // stands for.
+// anyDepth is the step that // abbreviates.
 var anyDepth = step{name: "*", axis: func(d *Document, from int) []int {
 	return append([]int{from}, d.between(elementNode, from+1, d.nodes[from].after)...)
 }}

@@ -120,7 +120,7 @@ type fit uint8
 
 const (
 	exact      fit = iota
-	nearest        // no value of the column lies between the two
+	nearest        // the column has no value between the two
 	outOfRange     // like nearest, and no value of the column is equal
 	unordered      // the comparison does not follow the index order, and only the stored value can be equal
 	unequal        // like unordered, and no value of the column is equal

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// A cut lies between two values of a key part: just before or just after one value, or above all.
+// A cut is a position between two values of a key part: just before or just after one value, or above all.
 type cut struct {
 	value []byte // nil is NULL
 	side  side

@@ -16,7 +16,7 @@ const (
 	sampleBytesMax = 1 << 20
 	// staleFraction of the rows may change before the sample is taken again.
 	staleFraction = 0.1
-	// scannedRowsMax bounds the rows that are read to sample a table whose engine is no disk.Sampler.
+	// scannedRowsMax bounds the rows that are read to sample a table whose engine is not a disk.Sampler.
 	scannedRowsMax = 32 * sampleRows
 )
 
