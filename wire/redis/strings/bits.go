@@ -79,8 +79,8 @@ func setBit(c *command.Call) {
 			c.Fail(err)
 			return
 		}
+		c.Notify(command.ClassString, "setbit", key)
 	}
-	c.Notify(command.ClassString, "setbit", key)
 	if old&mask != 0 {
 		c.Int(1)
 	} else {
