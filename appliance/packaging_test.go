@@ -118,7 +118,7 @@ func TestImageTakesMemcachedsFlags(t *testing.T) {
 		"\nENTRYPOINT [\"memcached\"]\n",
 		" --chown=11211:11211 /data /var/lib/panda\n",
 		" /image/etc /data ",
-		" -m 1777 /image/tmp ",
+		" -m 1777 /image/tmp /image/var/tmp ",
 	} {
 		if !strings.Contains(image, want) {
 			t.Errorf("the image has no %q", want)
@@ -195,7 +195,8 @@ func TestWatchdogWhileTheMemoryIsSaved(t *testing.T) {
 }
 
 func TestImageRunsTheServerThatItIsGiven(t *testing.T) {
-	for command, want := range map[string]string{"redis-server --version": "Redis server", "mysqld --version": "5.5", "serve --help": "panda serve"} {
+	for command, want := range map[string]string{"redis-server --version": "Redis server", "mysqld --version": "5.5", "serve --help": "panda serve",
+		"panda serve --help": "panda serve", "/usr/bin/mysqld --version": "5.5"} {
 		if code, printed := runProgram(t, exec.Command(program(t, "memcached"), strings.Fields(command)...)); code != 0 || !strings.Contains(printed, want) {
 			t.Errorf("%s: exit code %d: %s", command, code, printed)
 		}

@@ -155,7 +155,10 @@ func (v *logSurvey) examine(shard int, h *binlog.Header) {
 // replay restores the whole series into a temporary directory.
 func (v *logSurvey) replay(p *Progress) (err error) {
 	parent := cmp.Or(os.Getenv("TMPDIR"), "/var/tmp")
-	if free, _, _ := dio.Space(parent); free < 2*Size(v.backup.Files()) {
+	if err := os.MkdirAll(parent, 0o700); err != nil {
+		return fmt.Errorf("no place to replay the binary log; set TMPDIR: %w", err)
+	}
+	if free, _, err := dio.Space(parent); err == nil && free < 2*Size(v.backup.Files()) {
 		v.note(fmt.Sprintf("not checked, since %s has no room to replay their statements; set TMPDIR", parent), time.Time{})
 		return nil
 	}

@@ -26,7 +26,7 @@ var programs = map[string]func(program string, args []string, stdout, stderr io.
 
 // imageCommands replace memcached if they are its first argument. The image's entry point is memcached, which would
 // ignore such a word and open a port without a login.
-var imageCommands = []string{"redis-server", "mysqld", "serve"}
+var imageCommands = []string{"redis-server", "mysqld", "serve", "panda"}
 
 // HideArguments removes passwords from the process list, and returns the command line as it was.
 func HideArguments() []string {
@@ -43,8 +43,10 @@ func Main(args []string, stdout, stderr io.Writer) int {
 		boot.Run()
 	}
 	if run := programs[filepath.Base(args[0])]; run != nil {
-		if len(args) == 1 || !slices.Contains(imageCommands, args[1]) {
+		if len(args) == 1 || !slices.Contains(imageCommands, filepath.Base(args[1])) {
 			return run(args[0], args[1:], stdout, stderr)
+		} else if args[1] != "serve" {
+			return Main(args[1:], stdout, stderr)
 		}
 	}
 	if len(args) > 1 && programs[args[1]] != nil {

@@ -5,7 +5,8 @@
 #     docker run -p 11211:11211 panda -m 1024
 #     docker run -p 11211:11211 panda memcached -m 1024
 #     docker run -p 6379:6379 -v panda:/var/lib/panda panda redis-server --protected-mode no
-#     docker run -p 3306:3306 -v panda:/var/lib/panda panda mysqld --datadir=/var/lib/panda
+#     docker run --name db -p 3306:3306 -v panda:/var/lib/panda panda mysqld --datadir=/var/lib/panda
+#     docker exec db panda sql 127.0.0.1:3306 -e "GRANT ALL ON shop.* TO app@'%' IDENTIFIED BY 'secret'"
 #     docker run --entrypoint panda panda version
 #     docker run -p 11211:11211 -v panda:/var/lib/panda panda -o panda_persist=log,panda_data=/var/lib/panda
 
@@ -18,7 +19,7 @@ RUN CGO_ENABLED=0 go build -trimpath -o /image/usr/local/bin/panda ./appliance/c
 # Add the official image's user, and the link that makes the binary act as memcached.
 RUN ln -s panda /image/usr/local/bin/memcached \
 	&& mkdir -p /image/etc /data \
-	&& mkdir -m 1777 /image/tmp \
+	&& mkdir -p -m 1777 /image/tmp /image/var/tmp \
 	&& echo 'memcache:x:11211:11211::/:/' > /image/etc/passwd \
 	&& echo 'memcache:x:11211:' > /image/etc/group
 
@@ -32,5 +33,5 @@ USER memcache
 WORKDIR /var/lib/panda
 EXPOSE 11211 6379
 # getopt skips arguments that are not flags, so "memcached" may precede the flags.
-# A first argument of "redis-server", "mysqld" or "serve" runs that command instead.
+# A first argument of "redis-server", "mysqld", "serve" or "panda" runs that command instead.
 ENTRYPOINT ["memcached"]
