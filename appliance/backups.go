@@ -26,8 +26,12 @@ const backupPrefix = "@panda/backup/"
 // names, and whose servers have the same process id.
 func backupSockets(pid int) []string {
 	name := backupPrefix + strconv.Itoa(pid)
+	return []string{name, name + namespaceSuffix()}
+}
+
+func namespaceSuffix() string {
 	namespace, _ := os.Readlink("/proc/self/ns/pid") // without it, both names may be taken
-	return []string{name, name + "/" + namespace}
+	return "/" + namespace
 }
 
 var errNoBackups = errors.New("backups of a running node need Linux")

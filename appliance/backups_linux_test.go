@@ -4,6 +4,7 @@ import (
 	"net"
 	"os"
 	"os/exec"
+	"slices"
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/ports"
@@ -32,4 +33,8 @@ func TestBackupOfANodeWhoseSocketNameIsTaken(t *testing.T) {
 		conn, err := DialBackup(pid)
 		return err == nil && conn.Close() == nil
 	})
+	other.Close()
+	if pids, err := BackupNodes(); !slices.Contains(pids, pid) {
+		t.Errorf("process %d is not among %v, %v", pid, pids, err)
+	}
 }

@@ -96,7 +96,8 @@ type succession struct {
 	spare   []*givenSocket // duplicates of the listeners, with which it can start anew
 	waiting syscall.Signal // came when it had ended: for who serves next; 0: none
 
-	takesChanges bool // the successor has said that it reads carried
+	takesChanges bool   // the successor has said that it reads carried
+	releaseSlave func() // of checkChanges; may be nil
 }
 
 // step tells, and logs, what goes on.
@@ -146,7 +147,11 @@ func (s *succession) run() (os.Signal, error) {
 		return nil, err
 	}
 	defer s.carried.Close()
-	defer func() { s.node.freezeChanges(s.left) }()
+	defer func() {
+		if s.node.freezeChanges(s.left); s.releaseSlave != nil {
+			s.releaseSlave()
+		}
+	}()
 	keepPollersFromChildren()
 	s.child, err = s.launch.start(childOptions{program: program, purpose: forUpgrade, sockets: s.node.handover(), memory: s.memory, items: items, carried: s.carried})
 	if err != nil {
@@ -263,6 +268,7 @@ func (s *succession) keepListeners() error {
 func (s *succession) leave(complaint string) {
 	s.left = true
 	s.node.drainMySQL()
+	s.warnOfLosses()
 	last, addTableState, hasMySQL := s.node.runtimeChanges(), s.node.mysql.TableState(), s.node.mysql != nil
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
 	defer cancel()

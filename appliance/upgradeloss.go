@@ -7,6 +7,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -29,20 +30,29 @@ func lossError(verb string, losses []string) error {
 		"then run panda upgrade --allow-loss", verb, strings.Join(losses, "; "))
 }
 
-// checkChanges refuses to lose run-time changes or the rows of MEMORY tables, unless the request allows that.
-func (s *succession) checkChanges() error {
+func (s *succession) findLosses() []string {
 	losses := s.node.mysql.UpgradeLosses(s.takesChanges)
 	if names := s.node.runtimeChanges().Names(); !s.takesChanges && len(names) > 0 {
 		losses = append(losses, "the run-time changes of "+strings.Join(names, ", ")+", which the new program does not take")
 	}
-	switch {
-	case len(losses) == 0:
-	case s.request.AllowLoss:
-		s.step("WARNING: the upgrade loses %s", strings.Join(losses, "; "))
-	default:
+	return losses
+}
+
+// checkChanges refuses to lose run-time changes or the rows of MEMORY tables, unless the request allows that. From here on
+// the slave creates no temporary table.
+func (s *succession) checkChanges() error {
+	s.releaseSlave = s.node.mysql.HoldSlave(stopTimeout)
+	if losses := s.findLosses(); len(losses) > 0 && !s.request.AllowLoss {
 		return lossError("would", losses)
 	}
 	return nil
+}
+
+// warnOfLosses names what the request allows to be lost, and what the last statements have added since checkChanges.
+func (s *succession) warnOfLosses() {
+	if losses := s.findLosses(); len(losses) > 0 {
+		s.step("WARNING: the upgrade loses %s", strings.Join(losses, "; "))
+	}
 }
 
 // checkPredecessor is checkChanges in the successor, for an old process that passes no changes on.
@@ -61,38 +71,41 @@ func (p *process) checkPredecessor() error {
 			return errFlashItems
 		}
 	}
-	warn := func(text string, what []string) {
-		if len(what) == 0 {
-			return
-		}
-		text += strings.Join(what, "; ")
+	if len(found.Losses) > 0 && !options.AllowLoss {
+		return fmt.Errorf("the running release passes no run-time changes on, so %w", lossError("may", found.Losses))
+	} else if len(found.Losses) > 0 {
+		found.Warnings = append(found.Warnings, "the upgrade may lose "+strings.Join(found.Losses, "; "))
+	}
+	for _, text := range found.Warnings {
 		if p.log.Warn(text); requester != nil {
 			fmt.Fprintln(requester, text)
 		}
 	}
-	if len(found.Losses) > 0 && !options.AllowLoss {
-		return fmt.Errorf("the running release passes no run-time changes on, so %w", lossError("may", found.Losses))
-	}
-	warn("the upgrade may lose ", found.Losses)
-	warn("the previous release shows these only after a login, so they now have their configured values: ", found.Unchecked)
 	return nil
 }
 
 func (p *process) examinePredecessor() (found predecessor.Findings, err error) {
-	c := &p.config
-	next := predecessor.Successor{MemoryBytes: c.Memcache.Settings.MaxBytes, OnlyRedis: c.AsRedis, DataDir: c.MySQL.DataDir}
+	c, started := &p.config, predecessor.StartOf(os.Getppid())
+	isEdited := func(file string) bool {
+		info, err := os.Stat(file)
+		return err == nil && info.ModTime().After(started)
+	}
+	next := predecessor.Successor{
+		Memory: predecessor.Setting{Value: strconv.FormatInt(c.Memcache.Settings.MaxBytes, 10), Edited: isEdited(c.File)}, Tuning: memcacheTuning(c),
+		OnlyRedis: c.AsRedis, Redis: redisAccess(c), Variables: map[string]predecessor.Setting{}, DataDir: c.MySQL.DataDir,
+	}
 	if next.ReplicaDir, err = replicaDir(&c.Cluster); err != nil {
 		return found, err
 	}
-	if c.Redis.Settings != nil {
-		next.RedisPassword = c.Redis.Settings.Text("requirepass")
-	}
 	if c.MySQL.DataDir != "" {
 		options, err := mysqld.ReadBeside(&c.MySQL)
-		if err == nil {
-			next.Variables, err = options.SettableVariables()
-		}
 		if err != nil {
+			return found, err
+		}
+		edited := isEdited(c.File) || slices.ContainsFunc(options.OptionFiles(), isEdited)
+		if err := options.EachSettableVariable(func(name, value string, isConfigured bool) {
+			next.Variables[name] = predecessor.Setting{Value: value, Edited: edited && isConfigured}
+		}); err != nil {
 			return found, err
 		}
 	}
@@ -103,6 +116,36 @@ func (p *process) examinePredecessor() (found predecessor.Findings, err error) {
 		}
 	}
 	return predecessor.Examine(listeners, next), nil
+}
+
+// memcacheTuning returns rows of stats settings.
+func memcacheTuning(c *config.Config) map[string]string {
+	s, yes := &c.Memcache.Settings, map[bool]string{false: "no", true: "yes"}
+	return map[string]string{
+		"lru_crawler": yes[s.LRUCrawler], "lru_crawler_sleep": strconv.Itoa(s.LRUCrawlerSleepUS), "lru_crawler_tocrawl": strconv.Itoa(s.LRUCrawlerToCrawl),
+		"lru_segmented": yes[s.LRUSegmented], "hot_lru_pct": strconv.Itoa(s.HotLRUPct), "warm_lru_pct": strconv.Itoa(s.WarmLRUPct),
+		"temp_lru": yes[s.TempLRU], "temporary_ttl": strconv.Itoa(s.TemporaryTTL),
+	}
+}
+
+func redisAccess(c *config.Config) (a predecessor.RedisAccess) {
+	set := c.Redis.Settings
+	if set == nil {
+		return a
+	}
+	a.Password, a.CertFile, a.KeyFile = set.Text("requirepass"), set.Text("tls-cert-file"), set.Text("tls-key-file")
+	for _, d := range set.Directives {
+		if d.Name == "user" {
+			a.Users = append(a.Users, d.Args)
+		}
+	}
+	text, _ := os.ReadFile(set.Text("aclfile")) // the start reports a file that is named and cannot be read
+	for line := range strings.Lines(string(text)) {
+		if words := strings.Fields(line); len(words) > 1 && words[0] == "user" {
+			a.Users = append(a.Users, words[1:])
+		}
+	}
+	return a
 }
 
 // dialRequester connects to the panda upgrade that root or this user runs for a process. conn is nil if there is none.

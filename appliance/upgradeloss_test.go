@@ -1,13 +1,16 @@
 package appliance
 
 import (
+	"errors"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"testing"
+	"time"
 
 	"github.com/pandabeardb/panda/internal/ports"
 	"github.com/pandabeardb/panda/internal/testenv"
@@ -19,16 +22,18 @@ type upgradedNode struct {
 	t                      *testing.T
 	pid                    int
 	memcache, redis, mysql string
+	myCnf                  string
 }
 
 func startUpgradedNode(t *testing.T, binary, myCnf string) *upgradedNode {
 	needUpgrades(t)
 	folder, n := t.TempDir(), &upgradedNode{t: t, memcache: ports.Address(t), redis: ports.Address(t), mysql: ports.Address(t)}
-	if err := os.WriteFile(folder+"/my.cnf", []byte("[mysqld]\n"+myCnf), 0o600); err != nil {
+	n.myCnf = folder + "/my.cnf"
+	if err := os.WriteFile(n.myCnf, []byte("[mysqld]\n"+myCnf), 0o600); err != nil {
 		t.Fatal(err)
 	}
 	n.pid = launchProgram(t, exec.Command(binary, "serve", "--config", os.DevNull, "--listen", n.memcache, "--redis-listen", n.redis, "--admin", ports.Address(t),
-		"--mysql-listen", n.mysql, "--mysql-datadir", filepath.Join(folder, "mysql"), "--mysql-binary-log", "--set", "mysql.config="+folder+"/my.cnf")).Process.Pid
+		"--mysql-listen", n.mysql, "--mysql-datadir", filepath.Join(folder, "mysql"), "--mysql-binary-log", "--set", "mysql.config="+n.myCnf)).Process.Pid
 	until(t, "the node", func() bool {
 		pids, _ := Nodes()
 		return slices.Contains(pids, n.pid) && n.ask("SELECT 1 v") == "v 1"
@@ -93,6 +98,41 @@ func TestUpgradeFromAnEarlierReleaseWithPasswords(t *testing.T) {
 	n.wantRefusal(current, "CONFIG SET", "d.m", "max_connections", "STOP SLAVE")
 }
 
+func TestUpgradeFromAnEarlierReleaseTakesAnEditedFile(t *testing.T) {
+	testenv.LongOnly(t)
+	n, later := startUpgradedNode(t, mysqlcluster.BuildRelease(t, "1.0.0-rc1"), "max_connections=40\n"), time.Now().Add(time.Minute)
+	if err := errors.Join(os.WriteFile(n.myCnf, []byte("[mysqld]\nmax_connections=50\ncharacter_set_server=utf8\n"), 0o600), os.Chtimes(n.myCnf, later, later)); err != nil {
+		t.Fatal(err)
+	}
+	n.ask("SET GLOBAL read_only = 1")
+	n.wantRefusal(program(t, "panda"), "read_only")
+	n.ask("SET GLOBAL read_only = 0")
+	exchangeLines(t, n.memcache, "lru temp_ttl 30; quit")
+	_, printed := upgradeWithReport(t, n.pid, "--binary", program(t, "panda"))
+	if !strings.Contains(printed, `max_connections changes from "40" to the configured "50"`) || !strings.Contains(printed, "temporary_ttl") || strings.Contains(printed, "lru_crawler") {
+		t.Error(printed)
+	}
+}
+
+func TestUpgradeFromAnEarlierRedisWithUsers(t *testing.T) {
+	testenv.LongOnly(t)
+	needUpgrades(t)
+	for _, command := range []string{"PING", "ACL SETUSER new"} {
+		users, port := filepath.Join(t.TempDir(), "users.acl"), ports.Free(t)
+		if err := os.WriteFile(users, []byte("user default off\nuser app on >a ~* +@read\nuser admin on >b ~* &* +@all\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		n := &upgradedNode{t: t}
+		n.pid = launchProgram(t, exec.Command(mysqlcluster.BuildRelease(t, "1.0.0-rc1"), "redis-server", "--bind", "127.0.0.1", "--port", port, "--save", "", "--aclfile", users)).Process.Pid
+		until(t, "the node", func() bool { pids, _ := Nodes(); return slices.Contains(pids, n.pid) })
+		if exchangeLines(t, "127.0.0.1:"+port, "AUTH admin b; "+command+"; QUIT"); command != "PING" {
+			n.wantRefusal(program(t, "panda"), "ACL SETUSER")
+		} else if _, printed := upgradeWithReport(t, n.pid, "--binary", program(t, "panda")); strings.Contains(printed, "WARNING") {
+			t.Error(printed)
+		}
+	}
+}
+
 func TestUpgradeFromAnEarlierReleaseWithFlash(t *testing.T) {
 	testenv.LongOnly(t)
 	needUpgrades(t)
@@ -125,7 +165,20 @@ func TestUpgradeOfASlave(t *testing.T) {
 	}
 
 	slave.ask("START SLAVE")
-	launchProgram(t, exec.Command(current, "sql", master.mysql, "-e", "CREATE TEMPORARY TABLE d.brief (a INT); DO SLEEP(600)"))
+	launchProgram(t, exec.Command(current, "sql", slave.mysql, "-e", "DO SLEEP(600)")) // the old process gives it some seconds
+	awaitStatus("SHOW PROCESSLIST", "SLEEP(600)")
+	next, err := RequestUpgrade(slave.pid, UpgradeOptions{}, func(step string) {
+		if strings.HasPrefix(step, "the memory goes over") {
+			launchProgram(t, exec.Command(current, "sql", master.mysql, "-e", "CREATE TEMPORARY TABLE d.brief (a INT); DO SLEEP(600)"))
+		}
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { syscall.Kill(next, syscall.SIGKILL) })
 	awaitStatus("SHOW STATUS LIKE 'Slave_open_temp_tables'", "tables,1")
+	slave.pid = next
 	slave.wantRefusal(current, "temporary tables")
+	master.ask("INSERT INTO d.t VALUES (4)")
+	awaitStatus("SELECT SUM(a) v FROM d.t", "v 7")
 }

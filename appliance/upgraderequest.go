@@ -42,8 +42,8 @@ func RequestUpgrade(pid int, o UpgradeOptions, step func(text string)) (int, err
 		return 0, fmt.Errorf("process %d: %w (%v)", pid, errNotTheNode, err)
 	}
 	warnings, err := listenAsRequester(pid, uid, o)
-	if err != nil && o.AllowLoss {
-		return 0, fmt.Errorf("is another upgrade running? %w", err)
+	if err != nil {
+		step(fmt.Sprintf("WARNING: if it runs 1.0.0-rc1 or earlier, --allow-loss has no effect, and only its log has the warnings: %v", err))
 	}
 	defer warnings()
 	conn.SetDeadline(time.Now().Add(2*successorTimeout + putBackTimeout + killTimeout))
@@ -84,10 +84,10 @@ func nodesIn(sockets string) []int { return socketOwners(sockets, controlPrefix)
 
 // socketOwners returns the process ids that follow prefix in the names of sockets.
 func socketOwners(sockets, prefix string) (pids []int) {
-	seen := map[int]bool{}
+	seen, ownNamespace := map[int]bool{}, namespaceSuffix()
 	for line := range strings.Lines(sockets) {
 		_, number, found := strings.Cut(line, " "+prefix)
-		pid, err := strconv.Atoi(strings.TrimSpace(number))
+		pid, err := strconv.Atoi(strings.TrimSuffix(strings.TrimSpace(number), ownNamespace))
 		if found && err == nil && pid > 0 && !seen[pid] {
 			seen[pid] = true
 			pids = append(pids, pid)

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"fmt"
 	"log/slog"
+	"slices"
 	"strings"
+	"time"
 
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -109,18 +111,43 @@ func (s *Service) UpgradeLosses(carried bool) (losses []string) {
 	return losses
 }
 
-// SettableVariables returns the values that the options give the global variables that clients can set.
-func (c *Config) SettableVariables() (map[string]string, error) {
-	g, values := variables.NewGlobal(nil), map[string]string{}
+// HoldSlave is slave.Slave.Hold for whichever server has the slave. s may be nil.
+func (s *Service) HoldSlave(patience time.Duration) (release func()) {
+	release = func() {}
+	if s != nil {
+		s.eachServer(func(shard int, m *Server) {
+			if shard == homeShard && m.slave != nil {
+				release = m.slave.Hold(patience)
+			}
+		})
+	}
+	return release
+}
+
+// EachSettableVariable calls f with the value that the options give each global variable that clients can set, and with
+// whether they name it or make it differ from its default.
+func (c *Config) EachSettableVariable(f func(name, value string, isConfigured bool)) error {
+	g, defaults := variables.NewGlobal(nil), map[string]string{}
+	g.NewSession(0).Each(ast.ScopeGlobal, func(name, value string) { defaults[name] = value })
 	if err := c.clone().configure(g); err != nil {
-		return nil, err
+		return err
 	}
 	g.NewSession(0).Each(ast.ScopeGlobal, func(name, value string) {
-		if variables.IsSettable(name) {
-			values[name] = value
+		if _, named := c.given[name]; variables.IsSettable(name) {
+			f(name, value, named || value != defaults[name])
 		}
 	})
-	return values, nil
+	return nil
+}
+
+// OptionFiles returns the files that options have come from.
+func (c *Config) OptionFiles() (files []string) {
+	for _, o := range c.given {
+		if file, _, ok := strings.Cut(o.Where, ", line "); ok && !slices.Contains(files, file) {
+			files = append(files, file)
+		}
+	}
+	return files
 }
 
 // TableState returns a function that adds to c what the tables of the node's own server have only in memory. Call that

@@ -36,19 +36,19 @@ func serve(t *testing.T, greeting, reply string) Listener {
 }
 
 func TestExamine(t *testing.T) {
-	memcache, secured := serve(t, "VERSION 1.6\r\n", "STAT maxbytes 64\r\nEND\r\n"), serve(t, "\x15\x03\x01\x00\x02", "")
+	memcache, secured := serve(t, "VERSION 1.6\r\n", "STAT maxbytes 64\r\nSTAT temp_lru yes\r\nEND\r\n"), serve(t, "\x15\x03\x01\x00\x02", "")
 	lockedRedis, lockedMySQL := serve(t, "-NOAUTH\r\n", "-NOAUTH\r\n"), serve(t, "\x01\x00\x00\x00\xff", "")
 	redis := func(stats string) Listener {
-		return serve(t, "-ERR unknown command\r\n", "$9\r\n# Commandstats\r\n"+stats)
+		return serve(t, "-ERR unknown command\r\n", "$9\r\n# Commandstats\r\n"+stats+"+OK\r\n")
 	}
 	admin := func(series ...string) Listener {
 		return serve(t, "HTTP/1.1 400", "HTTP/1.1 200 OK\r\n\r\n# HELP x\nmemcached_limit_bytes 6.4e+01\nredis_up 1\nmysql_up 1\n"+strings.Join(series, "\n"))
 	}
-	next := Successor{MemoryBytes: 64, Variables: map[string]string{"read_only": "OFF", "tx_isolation": "REPEATABLE-READ"}, DataDir: t.TempDir(), ReplicaDir: t.TempDir()}
-	want := func(lost, unchecked string, listeners ...Listener) {
+	next := Successor{Memory: Setting{Value: "64"}, Variables: map[string]Setting{"read_only": {Value: "OFF"}, "tx_isolation": {Value: "REPEATABLE-READ"}}, DataDir: t.TempDir(), ReplicaDir: t.TempDir()}
+	want := func(lost, warned string, listeners ...Listener) {
 		t.Helper()
 		found := Examine(listeners, next)
-		for _, c := range [][2]string{{strings.Join(found.Losses, "; "), lost}, {strings.Join(found.Unchecked, "; "), unchecked}} {
+		for _, c := range [][2]string{{strings.Join(found.Losses, "; "), lost}, {strings.Join(found.Warnings, "; "), warned}} {
 			if !strings.Contains(c[0], c[1]) || (c[0] == "") != (c[1] == "") {
 				t.Errorf("got %q, want %q", c[0], c[1])
 			}
@@ -57,8 +57,8 @@ func TestExamine(t *testing.T) {
 	want("", "", secured, memcache, secured, redis("cmdstat_config|get:calls=3,\r\ncmdstat_config|set:calls=0,"), serve(t, "HTTP/1.1 400", "HTTP/1.1 404 Not Found\r\n\r\n"))
 	want("", "memory limit", secured)
 	want("CONFIG SET, REPLICAOF", "", memcache, redis("cmdstat_config|set:calls=1,\r\ncmdstat_replicaof:calls=20,"))
-	want("Redis, which cannot be asked", "", memcache, lockedRedis)
-	want("MySQL's SET GLOBAL", "", memcache, lockedMySQL)
+	want("does not admit the configured login", "", memcache, lockedRedis)
+	want("", "MySQL's global variables", memcache, lockedMySQL)
 
 	want("", "sql_mode", secured, lockedRedis, lockedMySQL, admin("mysql_global_variables_read_only 0", `mysql_transaction_isolation{level="REPEATABLE-READ"} 1`))
 	want("ACL SETUSER", "sql_mode", lockedRedis, admin(`redis_commands_total{cmd="acl|setuser"} 1`))
@@ -74,7 +74,16 @@ func TestExamine(t *testing.T) {
 	want("", "", lockedMySQL, admin("panda_mysql_shards 2", "mysql_global_variables_read_only 1", `panda_mysql_shard_leader{shard="1"} 0`))
 	want("MEMORY tables d.m", "", lockedMySQL, admin("panda_mysql_shards 2", `panda_mysql_shard_leader{shard="1"} 1`))
 
-	next.MemoryBytes = 128
-	want("limit of 64 bytes", "", memcache)
-	want("limit of 64 bytes", "sql_mode", secured, admin())
+	want("MEMORY tables d.m", "MySQL's global variables", memcache, lockedMySQL)
+
+	next.Redis.Users = [][]string{{"default", "on", "#0123"}}
+	want("", "Redis's role", memcache, lockedRedis)
+
+	next.Memory.Value = "128"
+	want(`limit = "64"`, "", memcache)
+	want(`limit = "64"`, "sql_mode", secured, admin())
+	next.Memory.Edited = true
+	want("", `from "64" to the configured "128"`, memcache)
+	next.Tuning = map[string]string{"temp_lru": "no"}
+	want("", "temp_lru changes", memcache)
 }

@@ -35,11 +35,22 @@ type mysqlState struct {
 	memoryTables []string
 }
 
+func (e *examination) examineMySQL() {
+	switch {
+	case e.ask(mysqlProtocol, e.askMySQL):
+	case e.metrics["mysql_up"] == 1:
+		e.readMySQLMetrics()
+	case e.listeners[mysqlProtocol] != nil:
+		e.cannotCheck("MySQL's global variables and slave threads")
+		e.judgeMySQL(mysqlState{memoryTables: append(definedMemoryTables(e.DataDir, "*/*.frm"), definedMemoryTables(e.ReplicaDir, "shard-*/data/*/*.frm")...)})
+	}
+}
+
 func (e *examination) judgeMySQL(s mysqlState) {
 	if !s.inCluster {
 		for _, name := range slices.Sorted(maps.Keys(s.variables)) {
-			if want, known := e.Variables[name]; known && want != s.variables[name] && !slices.Contains(logFiles, name) {
-				e.lose("MySQL's %s = %q, where the configuration has %q", name, s.variables[name], want)
+			if want, known := e.Variables[name]; known && !slices.Contains(logFiles, name) {
+				e.compare("MySQL's "+name, s.variables[name], want)
 			}
 		}
 		if s.movedSlave {
@@ -114,11 +125,11 @@ func (e *examination) readMySQLMetrics() {
 	}
 	if _, s.inCluster = m["panda_mysql_shards"]; !s.inCluster {
 		s.memoryTables = definedMemoryTables(e.DataDir, "*/*.frm")
-		e.Unchecked = append(e.Unchecked, "MySQL's global variables that have a text value, such as sql_mode and time_zone")
+		e.cannotCheck("MySQL's variables with a text value, such as sql_mode and time_zone,")
 	}
 	for series, value := range m {
 		if name, ok := strings.CutPrefix(series, "mysql_global_variables_"); ok {
-			if want, isNumber := metricOf(e.Variables[name]); isNumber && want != value {
+			if want, isNumber := metricOf(e.Variables[name].Value); isNumber && want != value {
 				s.variables[name] = strconv.FormatFloat(value, 'f', -1, 64)
 			}
 		}

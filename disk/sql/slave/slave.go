@@ -5,6 +5,7 @@ import (
 	"errors"
 	"log/slog"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/pandabeardb/panda/disk"
@@ -84,6 +85,8 @@ type Slave struct {
 	inGroup   bool   // and does so within a group
 
 	heartbeats, retries uint64
+
+	held, applying atomic.Bool // see Hold; the SQL thread is within a group
 }
 
 // A thread is the receiver or the SQL thread.

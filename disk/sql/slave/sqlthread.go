@@ -67,6 +67,7 @@ func (s *Slave) applyRelayLog(ctx context.Context, session Session) *errno.Error
 	defer close(ended)
 	go t.interruptOnStop(ctx, session, ended)
 	defer s.update(func() { s.starved = false })
+	defer s.applying.Store(false)
 	if _, err := os.Stat(o.Variables.Text("slave_load_tmpdir")); err != nil {
 		const errorNoDirectory = 12 // EE_DIR
 		return &errno.Error{Code: errorNoDirectory, Text: "Unable to use slave's temporary directory: " + err.Error()}
@@ -162,6 +163,9 @@ func (t *sqlThread) run(ctx context.Context) (err error) {
 			}
 		}
 		event, err := t.nextEvent(ctx)
+		if err == nil && !t.applier.InGroup() {
+			err = t.beginGroup(ctx)
+		}
 		if err == nil {
 			err = t.apply(event)
 		}
@@ -174,6 +178,7 @@ func (t *sqlThread) run(ctx context.Context) (err error) {
 // betweenGroups commits what has been applied, unless the next group can join it, and checks whether to stop.
 func (t *sqlThread) betweenGroups(ctx context.Context) (stop error) {
 	a := t.applier
+	t.applying.Store(false)
 	t.boundary = t.reader.Position()
 	switch reached, comparable := t.until.reached(progress{t.boundary, a.Position()}); {
 	case !comparable:

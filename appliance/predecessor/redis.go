@@ -1,0 +1,93 @@
+package predecessor
+
+import (
+	"bytes"
+	"crypto/tls"
+	"fmt"
+	"io"
+	"net"
+	"strings"
+)
+
+// RedisAccess is what the configuration says of logging in to Redis.
+type RedisAccess struct {
+	Password          string     // requirepass
+	Users             [][]string // the words of each ACL line, from the user's name on
+	CertFile, KeyFile string     // of its TLS port
+}
+
+// logins returns the arguments of each AUTH that may succeed. The first is nil, for none.
+func (a RedisAccess) logins() [][]string {
+	logins := [][]string{nil}
+	if a.Password != "" {
+		logins = append(logins, []string{a.Password})
+	}
+	for _, words := range a.Users {
+		for _, word := range words[min(1, len(words)):] {
+			if password, ok := strings.CutPrefix(word, ">"); ok || word == "nopass" {
+				logins = append(logins, []string{words[0], password})
+				break
+			}
+		}
+	}
+	return logins
+}
+
+func (e *examination) examineRedis() {
+	for _, login := range e.Redis.logins() {
+		if e.ask(redisProtocol, func(conn net.Conn) error { return e.askRedis(conn, login) }) || e.OnlyRedis && e.askRedisByTLS(login) {
+			return
+		}
+	}
+	switch {
+	case e.metrics["redis_up"] == 1:
+		e.findRedisChanges(func(command string) bool { return e.metrics[`redis_commands_total{cmd="`+command+`"}`] > 0 })
+	case e.listeners[redisProtocol] != nil && e.Redis.Users == nil:
+		e.lose("Redis's run-time changes, since it does not admit the configured login")
+	case e.listeners[redisProtocol] != nil || e.OnlyRedis:
+		e.cannotCheck("Redis's role, users and settings")
+	}
+}
+
+func (e *examination) askRedisByTLS(login []string) (answered bool) {
+	own, err := tls.LoadX509KeyPair(e.Redis.CertFile, e.Redis.KeyFile)
+	return err == nil && e.ask("", func(conn net.Conn) error {
+		// This process holds the listener itself, so nobody else can answer there.
+		return e.askRedis(tls.Client(conn, &tls.Config{Certificates: []tls.Certificate{own}, InsecureSkipVerify: true}), login)
+	})
+}
+
+func (e *examination) askRedis(conn net.Conn, login []string) error {
+	requests := ""
+	if login != nil {
+		requests = fmt.Sprintf("*%d\r\n$4\r\nAUTH\r\n", 1+len(login))
+	}
+	for _, word := range login {
+		requests += fmt.Sprintf("$%d\r\n%s\r\n", len(word), word)
+	}
+	io.WriteString(conn, requests+"INFO commandstats\r\nQUIT\r\n") // if that fails, so does the read
+	reply, _ := io.ReadAll(io.LimitReader(conn, replyBytesMax))
+	if !bytes.Contains(reply, []byte("# Commandstats")) || !bytes.HasSuffix(reply, []byte("+OK\r\n")) {
+		return errLogin
+	}
+	e.findRedisChanges(func(command string) bool {
+		_, calls, found := bytes.Cut(reply, []byte("cmdstat_"+command+":calls="))
+		return found && !bytes.HasPrefix(calls, []byte("0"))
+	})
+	return nil
+}
+
+// redisChanges are the commands whose effect ends with the process. CONFIG RESETSTAT hides the others.
+var redisChanges = []string{"config|set", "config|resetstat", "acl|setuser", "acl|deluser", "replicaof", "slaveof", "failover"}
+
+func (e *examination) findRedisChanges(hasRun func(command string) bool) {
+	var commands []string
+	for _, command := range redisChanges {
+		if hasRun(command) {
+			commands = append(commands, strings.ToUpper(strings.ReplaceAll(command, "|", " ")))
+		}
+	}
+	if commands != nil {
+		e.lose("Redis's run-time changes, since it has run %s", strings.Join(commands, ", "))
+	}
+}

@@ -1,0 +1,42 @@
+package slave
+
+import (
+	"context"
+	"time"
+
+	"github.com/pandabeardb/panda/disk/sql/applier"
+)
+
+// Hold keeps the SQL thread from beginning another group until release is called. It waits for the current group, for at
+// most patience. The thread still counts as running, and can be stopped.
+func (s *Slave) Hold(patience time.Duration) (release func()) {
+	s.held.Store(true)
+	for began := time.Now(); s.applying.Load() && time.Since(began) < patience; {
+		time.Sleep(interruptInterval)
+	}
+	return func() { s.update(func() { s.held.Store(false) }) }
+}
+
+// beginGroup waits while the thread is held. It sets applying before it reads held, and Hold does the reverse, so at
+// least one of them sees the other.
+func (t *sqlThread) beginGroup(ctx context.Context) error {
+	for t.applying.Store(true); t.held.Load(); t.applying.Store(true) {
+		if t.applier.Merged() > 0 { // clients must not wait for their locks
+			if err := t.applier.Commit(); err != nil {
+				return err
+			}
+		}
+		t.applying.Store(false)
+		t.mu.Lock()
+		changed := t.nextChange()
+		t.mu.Unlock()
+		if t.held.Load() {
+			select {
+			case <-changed:
+			case <-ctx.Done():
+				return applier.ErrInterrupted
+			}
+		}
+	}
+	return nil
+}
