@@ -1,6 +1,7 @@
 package csv
 
 import (
+	"encoding/binary"
 	"errors"
 	"fmt"
 	"strings"
@@ -251,6 +252,29 @@ func TestTruncated(t *testing.T) {
 		if err := x.Insert(r, row(7, "b")); (err != nil) != refused || refused && textOf(t, folder, "t.CSV") != text {
 			t.Errorf("%q: %v", text, err)
 		}
+	}
+}
+
+// A power failure tears the line that follows a deletion.
+func TestTornLineIsNoTruncation(t *testing.T) {
+	folder := diotest.New()
+	write(t, folder, "t.CSV", "1,a,a,1\n2,a,a,2\n")
+	writeMeta(folder, "t", 2, false)
+	folder = folder.Crash(diotest.Tears(1)[2]) // which keeps all writes
+	r, x := begin(t, folder)
+	for _, id := range []uint64{0, 8} {
+		if err := x.Delete(r, &disk.Row{ID: binary.BigEndian.AppendUint64(nil, id)}); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := x.Commit(); err != nil {
+		t.Fatal(err)
+	}
+	folder = folder.Crash(diotest.Tears(1)[0]) // which loses all that is not synced
+	write(t, folder, "t.CSV", "7,\"b")
+	r, _ = begin(t, folder)
+	if rows, err := read(t, r); len(rows) != 0 || err != nil {
+		t.Errorf("%v %v", rows, err)
 	}
 }
 

@@ -41,6 +41,8 @@ func writeMeta(folder dio.FS, path string, rows int64, used bool) error {
 	if used {
 		meta[metaUsed] = 1
 	}
-	_, err = f.WriteAt(meta[:], 0)
+	if _, err = f.WriteAt(meta[:], 0); err == nil && used { // or a line that a power failure tears would look like a truncation
+		err = f.Sync()
+	}
 	return errors.Join(err, f.Close())
 }
