@@ -134,6 +134,10 @@ type Appender interface {
 // A RowEstimator is an OpenTable that keeps no row count but can estimate it.
 type RowEstimator interface{ Estimate() int64 }
 
+// KeyDisabler is implemented by an OpenTable in which MySQL's DISABLE KEYS or myisamchk may have left ordered indexes
+// unmaintained. They cannot be scanned.
+type KeyDisabler interface{ IsKeyDisabled(index int) bool }
+
 // KeyStatistics is implemented by an OpenTable that stores the index cardinalities found by the last analysis.
 type KeyStatistics interface {
 	// PerKey returns how many rows share a value of an index's leading columns, or 0 if the table was never analyzed.

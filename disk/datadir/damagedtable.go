@@ -78,6 +78,11 @@ func (d *Dir) HasMismatch(t *disk.Table) bool {
 	return slices.ContainsFunc(d.myisamParts(t), func(p *disk.Table) bool { return d.myisam.Mismatch(p) != nil })
 }
 
+// IsSuspect reports whether Mend may find something to do in a table, which may be open.
+func (d *Dir) IsSuspect(t *disk.Table) bool {
+	return d.o.Write && slices.ContainsFunc(d.myisamParts(t), d.myisam.IsSuspect)
+}
+
 // Protect verifies an open table's checksums and trigger files, and adds what detects damage in those that another
 // program has written.
 func (d *Dir) Protect(t *disk.Table) error {
@@ -97,7 +102,7 @@ func (d *Dir) NeedsRecovery(t *disk.Table) bool {
 	return slices.ContainsFunc(d.myisamParts(t), d.myisam.NeedsRecovery)
 }
 
-// Mend rebuilds the parts of a closed table that have wrong checksums, and returns warnings for the user.
+// Mend rebuilds the damaged MyISAM parts of a closed table, and returns warnings for the user.
 func (d *Dir) Mend(t *disk.Table) (warnings []string, err error) {
 	for _, part := range d.myisamParts(t) {
 		more, err := d.myisam.Mend(part)

@@ -25,7 +25,6 @@
 // The first change marks the table as open in its .MYI file, and closing the table clears the mark.
 // If the mark is found later, the files are checked before they are changed. If they are
 // inconsistent, they are rebuilt from the readable rows (repair.go), unless more than one row would be lost.
-// A table in which another program has disabled a B-tree is rebuilt, too.
 //
 // # Checksums
 //
@@ -62,5 +61,5 @@
 //     rows change.
 //  3. Saved checksums apply only to bytes that no program has changed since. Losing them never fails a statement.
 //  4. Only an explicit repair accepts rows that do not match their checksums.
-//  5. Opening and reading a table that was closed properly, with all its keys, changes no file.
+//  5. Opening and reading a table that was closed properly changes no file.
 package myisam

@@ -20,6 +20,8 @@ var (
 	// ErrMismatch means that a block has changed since its checksum was computed.
 	ErrMismatch = errors.New("the checksum is wrong; restore the table's files, or use REPAIR TABLE, which keeps the rows as they are now")
 	errHeader   = fmt.Errorf("in the header, %w", ErrMismatch)
+	// ErrKeyDisabled means that another program has stopped maintaining an index.
+	ErrKeyDisabled = errors.New("it is disabled; ALTER TABLE ... ENABLE KEYS builds it")
 	// ErrOpen means that the server that had the table open did not shut down cleanly.
 	ErrOpen = errors.New("the table was not closed properly")
 	// ErrRowsLost means that a repair after a crash would drop rows.

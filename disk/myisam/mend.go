@@ -1,10 +1,13 @@
 package myisam
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/dio"
 )
 
 // Mismatch reads a table, which may be open, and returns the first place in each file that does not match its checksum.
@@ -73,18 +76,41 @@ func (e *Engine) restoreHeader(table string, damaged *Header) (restored bool, er
 	return true, errors.Join(err, f.Sync(), f.Close())
 }
 
-// Mend rebuilds a closed table from its readable rows if it has a Mismatch, and returns warnings for the user.
+// IsSuspect reports whether Mend may find something to do. The table may be open.
+func (e *Engine) IsSuspect(t *disk.Table) bool {
+	h, err := ReadHeader(e.disk, t.Path+".MYI")
+	if err != nil {
+		return false
+	}
+	data, size, err := e.open(t.Path+".MYD", dio.ReadOnly)
+	if err != nil || data.Close() != nil {
+		return false
+	}
+	saved, _ := e.validSums(t.Path, h) // a damaged header gives none
+	return saved == nil || slices.Contains(saved.data.sums, unknownSum) && !h.unclean() || size != h.State.DataBytes || e.Mismatch(t) != nil
+}
+
+// findDamage returns a closed table's first Mismatch, or else what Verify finds.
+func (e *Engine) findDamage(t *disk.Table, h *Header) (found error) {
+	if found = e.Mismatch(t); found != nil || h.unclean() || !h.canChange() { // if it is unclean, its recovery has refused to lose rows
+		return found
+	}
+	_, _ = e.Verify(t, func(err error) { found = cmp.Or(found, err) }) // a table that it cannot open cannot be copied either
+	return found
+}
+
+// Mend rebuilds a closed table from its readable rows if it is damaged, and returns warnings for the user.
 func (e *Engine) Mend(t *disk.Table) (warnings []string, err error) {
 	if err := e.idle(t); err != nil {
 		return nil, err
 	}
-	found := e.Mismatch(t)
-	if found == nil {
-		return nil, nil
-	}
 	before, err := ReadHeader(e.disk, t.Path+".MYI")
 	if err != nil {
 		return nil, err
+	}
+	found := e.findDamage(t, before)
+	if found == nil {
+		return nil, nil
 	}
 	restored, err := e.restoreHeader(t.Path, before)
 	if restored && err == nil {
@@ -104,7 +130,7 @@ func (e *Engine) Mend(t *disk.Table) (warnings []string, err error) {
 	if isInData(found) {
 		warnings = append(warnings, t.Path+".MYD did not match its checksums. Its readable rows were kept, and some may have wrong values")
 	} else {
-		warnings = append(warnings, t.Path+".MYI did not match its checksums, and was rebuilt from the rows")
+		warnings = append(warnings, t.Path+".MYI was damaged or did not match the rows, and was rebuilt from them")
 	}
 	if after.State.Records != before.State.Records {
 		warnings = append(warnings, fmt.Sprintf("Number of rows changed from %d to %d", before.State.Records, after.State.Records))

@@ -2,7 +2,6 @@ package myisam
 
 import (
 	"cmp"
-	"encoding/binary"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -15,7 +14,7 @@ import (
 // RepairSuffix is appended to a table's name to name its replacement files.
 const RepairSuffix = "#repaired"
 
-// NeedsRecovery reports whether Open would first read a whole table, because it was not closed properly or lacks keys.
+// NeedsRecovery reports whether Open would first read a whole table, because it was not closed properly.
 func (e *Engine) NeedsRecovery(t *disk.Table) bool {
 	if !e.write || e.idle(t) != nil {
 		return false
@@ -24,17 +23,7 @@ func (e *Engine) NeedsRecovery(t *disk.Table) bool {
 	return err == nil && h.needsRecovery()
 }
 
-func (h *Header) needsRecovery() bool { return h.canChange() && (h.unclean() || h.disabledKeys() != 0) }
-
-// disabledKeys has a bit for each B-tree that another program has disabled, as with DISABLE KEYS. Queries need them all.
-func (h *Header) disabledKeys() (keys uint64) {
-	for i, k := range h.Keys {
-		if k.Flags&(disk.IndexFulltext|disk.IndexSpatial) == 0 {
-			keys |= 1 << i
-		}
-	}
-	return keys &^ h.State.KeyMap
-}
+func (h *Header) needsRecovery() bool { return h.canChange() && h.unclean() }
 
 // unclean reports whether a table was open when its server crashed, or is marked as damaged.
 func (h *Header) unclean() bool { return h.State.OpenCount > 0 || h.State.Changed&stateCrashed != 0 }
@@ -49,11 +38,7 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 	if err != nil || !h.needsRecovery() {
 		return h, err
 	}
-	if !h.unclean() {
-		_ = e.rewrite(t, h) // if it fails, as on a full disk, the rows and the other keys can still be read
-		return ReadHeader(e.disk, name)
-	}
-	whole := h.State.Changed&stateCrashed == 0 && h.disabledKeys() == 0
+	whole := h.State.Changed&stateCrashed == 0
 	var mismatch error // in rows that the crash cannot have touched
 	_, err = e.Verify(t, func(err error) {
 		if whole = whole && errors.Is(err, ErrOpen); mismatch == nil && isInData(err) {
@@ -161,11 +146,6 @@ func (e *Engine) Optimize(t *disk.Table) error {
 	if err != nil || !e.write || !h.canChange() || h.State.FreeBytes == 0 {
 		return err
 	}
-	return e.rewrite(t, h)
-}
-
-// rewrite replaces the files of a closed table by new ones with the same rows.
-func (e *Engine) rewrite(t *disk.Table, h *Header) error {
 	if linked, err := e.isLinked(t.Path); linked || err != nil { // the copy would land on the data directory's volume
 		return err
 	}
@@ -196,7 +176,7 @@ func (e *Engine) copyTable(from, to *disk.Table, want int64) error {
 	if err := e.emptyLike(from.Path+".MYI", to); err != nil {
 		return err
 	}
-	source, err := (&Engine{disk: e.disk}).Open(from)
+	source, err := e.Open(from)
 	if err != nil {
 		return err
 	}
@@ -219,10 +199,9 @@ func (e *Engine) emptyLike(index string, copied *disk.Table) error {
 	}
 	header := make([]byte, h.Base.KeyStart)
 	n, err := f.ReadAt(header, 0)
-	if err = errors.Join(err, f.Close()); err != nil || n < max(h.Size, h.State.keyMapAt()+8) {
+	if err = errors.Join(err, f.Close()); err != nil || n < h.Size {
 		return errors.Join(ErrDamaged, err)
 	}
-	binary.BigEndian.PutUint64(header[h.State.keyMapAt():], h.State.KeyMap|h.disabledKeys())
 	h.State = State{DeletedFirst: -1, IndexBytes: h.Base.KeyStart, AutoIncrement: h.State.AutoIncrement, Roots: h.State.Roots, FreePages: h.State.FreePages}
 	for i := range h.State.Roots {
 		h.State.Roots[i] = -1

@@ -253,6 +253,19 @@ func (r *rows) Form() disk.Form    { return disk.FormRow }
 func (r *rows) Count() int64       { return r.header.State.Records }
 func (r *rows) Bytes() int64       { return r.size }
 
+// IsKeyDisabled implements disk.KeyDisabler.
+func (r *rows) IsKeyDisabled(index int) bool {
+	return r.index != nil && r.header.State.KeyMap>>index&1 == 0 && index < len(r.table.Indexes) && r.table.Indexes[index].Ordered()
+}
+
+func (r *rows) unreadableKey(index int) error {
+	err := fmt.Errorf("%s: key %s cannot be read", r.table, r.table.Indexes[index].Name)
+	if r.IsKeyDisabled(index) {
+		return fmt.Errorf("%w: %w", err, ErrKeyDisabled)
+	}
+	return err
+}
+
 // Close closes the table's files.
 func (r *rows) Close() error {
 	err := r.data.Close()

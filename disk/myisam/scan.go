@@ -1,8 +1,6 @@
 package myisam
 
 import (
-	"fmt"
-
 	"github.com/pandabeardb/panda/disk"
 )
 
@@ -23,7 +21,7 @@ type keyCursor struct {
 func (r *rows) scanKey(s *disk.Scan) (disk.Cursor, error) {
 	h := r.header
 	if s.Index >= len(h.Keys) || h.Keys[s.Index].Algorithm > 1 || h.State.KeyMap>>s.Index&1 == 0 {
-		return nil, fmt.Errorf("%s: key %s cannot be read", r.table, r.table.Indexes[s.Index].Name)
+		return nil, r.unreadableKey(s.Index)
 	}
 	key := &h.Keys[s.Index]
 	c := &keyCursor{cursor: *r.newCursor(s, windowLookup), highOpen: s.HighOpen}

@@ -53,6 +53,12 @@ func (t *table) Close() error {
 	return t.store.release()
 }
 
+func (t *table) IsKeyDisabled(index int) bool {
+	t.store.mu.RLock()
+	defer t.store.mu.RUnlock()
+	return t.rows.IsKeyDisabled(index)
+}
+
 func (t *table) Count() int64 {
 	t.store.mu.RLock()
 	defer t.store.mu.RUnlock()
@@ -202,7 +208,7 @@ func (t *table) scan(s *disk.Scan) (*changingCursor, error) {
 	}
 	x := t.store.trees[s.Index]
 	if x == nil {
-		return nil, fmt.Errorf("%s: key %s cannot be read", t.table, t.table.Indexes[s.Index].Name)
+		return nil, t.unreadableKey(s.Index)
 	}
 	c.keys, c.covered = newKeyWay(x, t.table, s), x.covers(t.table, s.Columns)
 	return c, nil

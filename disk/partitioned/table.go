@@ -182,6 +182,16 @@ func (t *Table) Close() (err error) {
 	return err
 }
 
+// IsKeyDisabled implements disk.KeyDisabler.
+func (t *Table) IsKeyDisabled(index int) bool {
+	for _, p := range t.parts {
+		if d, ok := p.(disk.KeyDisabler); ok && d.IsKeyDisabled(index) {
+			return true
+		}
+	}
+	return false
+}
+
 // Details returns those of the first part, with the highest AUTO_INCREMENT value of all parts.
 func (t *Table) Details() (*disk.Details, error) {
 	all := &disk.Details{}

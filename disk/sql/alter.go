@@ -38,7 +38,7 @@ func (s schemaChange) execAlterTable(q *ast.AlterTable, out Output) error {
 		}
 	}
 	var copied uint64
-	redefines := len(p.changes) > 0 || len(p.order) > 0 || op != nil || q.Options.HasAny() || p.moves() && p.temporary
+	redefines := len(p.changes) > 0 || p.enablesKeys || len(p.order) > 0 || op != nil || q.Options.HasAny() || p.moves() && p.temporary
 	if redefines {
 		if copied, err = p.run(); err != nil {
 			return err
@@ -66,7 +66,8 @@ func (p *alterPlan) sortSpecs() error {
 		switch c.Kind {
 		case ast.RenameTo:
 			p.newName = c.Table
-		case ast.DisableKeys, ast.EnableKeys: // indexes are always maintained
+		case ast.DisableKeys, ast.EnableKeys: // only another program disables them
+			p.enablesKeys = c.Kind == ast.EnableKeys && len(p.source.DisabledKeys) > 0
 			if p.source.Table.Transactional() {
 				p.session.warn("Note", errno.New(errno.IllegalHa, p.source.Name))
 			}

@@ -21,6 +21,7 @@ type alterPlan struct {
 	newName     *ast.TableName  // the old one unless the statement renames the table
 	changes     []ast.AlterSpec // of columns, keys and constraints
 	order       []ast.OrderItem // of ORDER BY
+	enablesKeys bool            // some are disabled, and a copy has them all
 	partitionOp *ast.AlterSpec  // nil if there is none
 
 	definition *ddl.Builder

@@ -37,17 +37,20 @@ func (r adminHost) Rebuild(schema, name string) (rows int64, err error) {
 	return r.server.tables.Rebuild(schema, name)
 }
 
-// Mend rebuilds a MyISAM table that does not match its checksums. It holds its exclusive lock only meanwhile.
+// Mend rebuilds a damaged MyISAM table. It holds its exclusive lock only meanwhile.
 func (r adminHost) Mend(schema, name string) (warnings []string, err error) {
 	dir, ok := r.server.tables.Dir.(*datadir.Dir)
 	source, err := r.Find(schema, name)
 	if errno.IsTableFileError(err) {
 		source, err = r.server.tables.OpenDefinition(schema, name)
 	}
-	if err != nil || !ok || source.View != nil || r.isTemporary(schema, name) || !dir.HasMismatch(source.Table) {
+	if err != nil || !ok || source.View != nil || r.isTemporary(schema, name) || !dir.IsSuspect(source.Table) {
 		return nil, err
 	}
 	if r.replica != nil { // this replica alone would keep wrong values, or lose rows
+		if !dir.HasMismatch(source.Table) {
+			return nil, nil
+		}
 		refusal := errno.New(errno.CrashedOnUsage, name)
 		refusal.Text += "; in a cluster, `panda cluster slots --check` replaces this replica with a copy of a good one"
 		return nil, refusal

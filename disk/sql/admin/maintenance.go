@@ -149,7 +149,7 @@ func maintainTable(s Session, action ast.AdminAction, source *planner.Source, re
 // which is never generated.
 func scanAllIndexes(s Session, source *planner.Source) (zero bool, err error) {
 	for i := -1; i < len(source.Table.Indexes); i++ {
-		if i >= 0 && !source.Table.Indexes[i].Ordered() {
+		if i >= 0 && (!source.Table.Indexes[i].Ordered() || source.IsDisabled(&source.Table.Indexes[i])) {
 			continue
 		}
 		var counted *disk.Column

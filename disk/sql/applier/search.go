@@ -100,7 +100,7 @@ func (w *rowWriter) chooseIndex(present binlog.Bitmap) (index int, unique bool) 
 	candidates := buffer[:0]
 	for i := range w.table.Indexes {
 		x := &w.table.Indexes[i]
-		if !x.Ordered() || slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return !w.has(present, p.Column) }) {
+		if !x.Ordered() || w.source.IsDisabled(x) || slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return !w.has(present, p.Column) }) {
 			continue
 		}
 		if x.Unique && !slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return w.before[p.Column] == nil }) {

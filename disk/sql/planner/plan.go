@@ -22,9 +22,15 @@ type Source struct {
 	Rows         disk.OpenTable
 	View         *View // nil for a table; a view has no Rows
 	Statistics   statistics.Table
+	DisabledKeys []string     // the names of the indexes that cannot be scanned; see disk.KeyDisabler
 	Partitioner  Partitioner  // nil unless scans can skip partitions
 	Triggers     atomic.Value // cache owned by the code that fires triggers
 	wordIndexes  sync.Map     // see scope.WordIndex, by the number of the FULLTEXT index
+}
+
+// IsDisabled reports whether an index is among DisabledKeys. s may be nil.
+func (s *Source) IsDisabled(x *disk.Index) bool {
+	return s != nil && slices.Contains(s.DisabledKeys, x.Name)
 }
 
 // A View is a named query.

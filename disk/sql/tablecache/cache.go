@@ -110,6 +110,7 @@ func (t *Cache) Open(schema, name string) (*planner.Source, error) {
 	case err == nil:
 		if s.Rows, err = t.Dir.Open(s.Table); err == nil {
 			t.statistics.Attach(s.Table, &s.Statistics)
+			s.DisabledKeys = disabledKeys(s)
 		}
 	}
 	if err != nil {
@@ -120,6 +121,15 @@ func (t *Cache) Open(schema, name string) (*planner.Source, error) {
 	}
 	t.open[found.Path] = s
 	return s, nil
+}
+
+func disabledKeys(s *planner.Source) (names []string) {
+	for i := range s.Table.Indexes {
+		if d, ok := s.Rows.(disk.KeyDisabler); ok && d.IsKeyDisabled(i) {
+			names = append(names, s.Table.Indexes[i].Name)
+		}
+	}
+	return names
 }
 
 func (t *Cache) anyBusyTable() chan struct{} {

@@ -149,8 +149,41 @@ func TestWrongChecksums(t *testing.T) {
 	s.Must("flush tables")
 	s.edit("dynamic.MYI", "eedle", "oodle")
 	s.want("select id from dynamic force index (v) where v = 'needle'", "checksum is wrong")
-	s.want("lock tables dynamic write; repair table dynamic; unlock tables", "rebuilt from the rows")
+	s.want("lock tables dynamic write; repair table dynamic; unlock tables", "rebuilt from them")
 	s.want("select count(*) from dynamic force index (v) where v = 'needle'", "2;")
+}
+
+// REPAIR TABLE takes the rows of a data file that was replaced alone, whether or not the table has checksums.
+func TestReplacedDataFile(t *testing.T) {
+	s := newCheckedDir(t)
+	s.Must("create table empty like fixed; create table same like fixed; insert into same select id + 10, n, v from fixed; flush tables")
+	s.write("same.crc.opt", nil)
+	for _, table := range []string{"empty", "same"} {
+		s.write(table+".MYD", s.read("fixed.MYD"))
+		s.want("repair table "+table, "rebuilt")
+		s.want("insert into "+table+" values (4, 0, ''); select sum(id) from "+table+" where id > 0", "10;")
+	}
+}
+
+// Queries do without the keys that MySQL has disabled, and change no file, until ENABLE KEYS builds them.
+func TestDisabledKeys(t *testing.T) {
+	s := newCheckedDir(t).restart(mysqld.Start)
+	s.Must("alter table parts add key (v); alter table parts disable keys; alter table dynamic disable keys; insert into dynamic values (4, 0, 'more')")
+	s = s.restart(mysqld.StartPanda)
+	before := s.read("dynamic.MYI")
+	s.want("select id from dynamic force index (v) where v = 'more'", "4;")
+	s.want("select min(v), max(v) from dynamic", "more needle;")
+	s.want("select v from dynamic order by v limit 1", "more;")
+	s.want("select count(*) from dynamic group by v", "1;3;")
+	s.want("select count(*) from fixed join dynamic using (v) join parts using (v)", "27;")
+	if s.Must("flush tables"); !bytes.Equal(before, s.read("dynamic.MYI")) {
+		t.Error("reading has changed the index file")
+	}
+	for _, table := range []string{"dynamic", "parts"} {
+		s.want("update "+table+" set n = 1 where v = 'needle'; check table "+table, "status OK")
+		s.want("explain select id from "+table+" force index (v) where v = 'x'", " ALL ")
+		s.want("alter table "+table+" enable keys; explain select id from "+table+" force index (v) where v = 'x'", " ref ")
+	}
 }
 
 // Files from a backup are accepted, also when they are copied over an open table before FLUSH TABLES.

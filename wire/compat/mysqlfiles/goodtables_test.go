@@ -292,7 +292,8 @@ func (l *life) backUp(_, _ string) {
 func (l *life) verify() {
 	l.t.Helper()
 	for _, name := range slices.Sorted(maps.Keys(l.rows)) {
-		for _, query := range []string{"select id, n from %s ignore index (primary)", "select id, n from %s force index (primary) where id > 0"} {
+		for _, query := range []string{"select id, n from %s ignore index (primary)", "select id, n from %s force index (primary) where id > 0",
+			"select id, n from %s where v like 'need%%' order by v"} {
 			have := map[int]int{}
 			rows := l.Query(fmt.Sprintf(query, name))
 			for _, row := range rows {
