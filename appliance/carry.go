@@ -51,5 +51,5 @@ func checkCarriedFolder(c *config.Config) error {
 	if old == "" || c.Persist.On() && isSameFile(old, c.Persist.Folder) {
 		return nil
 	}
-	return fmt.Errorf("%w: they are in %s, which the configuration no longer names as the data folder; --without-items upgrades nevertheless", errItems, old)
+	return fmt.Errorf("%w: they are in %s, which the configuration no longer names as the data folder; --without-items upgrades anyway", errItems, old)
 }

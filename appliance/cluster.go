@@ -45,7 +45,7 @@ type clusterPart struct {
 // bodySlack is the room for a request's overhead around the largest item.
 const bodySlack = 4 << 10
 
-var errClusterDir = errors.New("cluster.listen needs cluster.dir, the folder in which the node remembers its cluster, or --data")
+var errClusterDir = errors.New("cluster.listen needs --data or cluster.dir, the folder in which the node stores its cluster state")
 
 // openCluster starts the cluster components and listens for other nodes, before the client listeners are bound.
 func (n *Node) openCluster() error {
@@ -192,7 +192,7 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 	if c := &n.config.Cluster; c.HintWindow > 0 {
 		disk, err := dio.Folder(filepath.Join(c.Dir, "hints"))
 		if err != nil {
-			n.log.Warn("nothing can be kept for nodes that are away", "error", err)
+			n.log.Warn("cannot store hints for unreachable nodes", "error", err)
 		} else {
 			env.Hints, env.HintsMaxBytes, env.HintsMaxAge = disk, c.HintLimit, c.HintWindow
 		}
@@ -282,7 +282,7 @@ func (n *Node) resign() {
 	defer cancel()
 	defer m.EndLease()
 	if err := m.Resign(ctx); err != nil {
-		n.log.Warn("the other nodes do not take over in time what this one had", "error", err)
+		n.log.Warn("the other nodes did not take over this node's slots in time", "error", err)
 		return
 	}
 	for tick := time.NewTicker(time.Millisecond); !n.replica.Resigned(); {

@@ -21,8 +21,8 @@ func redisTLSSettings(t *testing.T, more ...string) ([]string, *tls.Config) {
 	return append(more, "redis.tls", "true", "tls.certificate", a.file("server.pem"), "tls.key", a.file("server.key")), a.trusts()
 }
 
-// A worker's host never gets a job that lies behind a large reply. The framing of the earlier replies, which is longer
-// than that one, must not count as a receipt.
+// A worker's host never gets a job that is queued after a large reply. The framing of the earlier replies, which is
+// longer than that one, must not count as a receipt.
 func TestJobOfATLSWorkerGoesBack(t *testing.T) {
 	testenv.LongOnly(t)
 	set, trust := redisTLSSettings(t, "cluster.level", "quorum")

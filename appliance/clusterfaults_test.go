@@ -286,7 +286,7 @@ func (l *islands) history(seed uint64, lasts time.Duration) porcupine.CheckResul
 	var clients sync.WaitGroup
 	var mu sync.Mutex
 	var history []porcupine.Operation
-	l.first += keysOfHistory // what nobody knows of an earlier history may yet happen
+	l.first += keysOfHistory // a request of an earlier history with an unknown outcome may still take effect
 	for i := range 12 {
 		clients.Go(func() {
 			h := l.client(i%3, i+1, stop)
@@ -309,7 +309,7 @@ func (l *islands) history(seed uint64, lasts time.Duration) porcupine.CheckResul
 		}
 	}
 	result := porcupine.CheckOperationsTimeout(register, history, 10*patience) // a key of which much is unknown takes minutes
-	l.t.Logf("seed %d: %d requests, of %d nobody knows, are %s; %s", seed, len(history), unknown, result, strings.Join(faults, ", "))
+	l.t.Logf("seed %d: %d requests, %d with an unknown outcome, are %s; %s", seed, len(history), unknown, result, strings.Join(faults, ", "))
 	if result != porcupine.Ok {
 		l.keep(seed, faults, history)
 	}

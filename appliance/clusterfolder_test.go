@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// TestClusterIsStoppedAndStarted: with data folders all is there, whoever has stored it.
+// TestClusterIsStoppedAndStarted checks that a cluster with data folders keeps all keys, whichever node stored them.
 func TestClusterIsStoppedAndStarted(t *testing.T) {
 	var nodes []*Node
 	for _, host := range []string{"host0", "host1"} {
@@ -48,7 +48,8 @@ func TestClusterIsStoppedAndStarted(t *testing.T) {
 	exchange(t, dial(t, nodes[1].Addrs()[0]), get, want)
 }
 
-// silence is what other nodes see of a host without power: nobody says that a process is gone. It ends with what is returned.
+// silence imitates a host without power: other nodes get no sign that its process is gone. The returned function ends
+// it.
 func (p *clusterProcess) silence(t *testing.T) (end func()) {
 	t.Helper()
 	host, port, err := net.SplitHostPort(p.nodes)
@@ -88,8 +89,8 @@ func launchKept(t *testing.T, level string) (nodes []*clusterProcess) {
 	return nodes
 }
 
-// TestClusterAfterAPowerFailure: all hosts lose their power at once, and get it back one after the other. What was answered is
-// there, whoever had it as a copy.
+// TestClusterAfterAPowerFailure cuts the power of all hosts at once, and restores it one host at a time. Every
+// acknowledged write must survive, whichever node had its copy.
 func TestClusterAfterAPowerFailure(t *testing.T) {
 	nodes := launchKept(t, "quorum")
 	nodes[2].Process.Signal(syscall.SIGTERM) // what it then owns came to it as copies
@@ -146,7 +147,7 @@ func powerFails(t *testing.T, nodes []*clusterProcess) (ends []func()) {
 	return ends
 }
 
-// again starts a node anew.
+// again restarts a node.
 func (p *clusterProcess) again(t *testing.T) {
 	t.Helper()
 	p.running = launchProgram(t, exec.Command(p.Path, p.Args[1:]...))

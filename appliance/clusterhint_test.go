@@ -19,7 +19,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// standing asks the node how its cluster stands.
+// standing returns the node's view of its cluster.
 func (p *clusterProcess) standing(t *testing.T) (s member.Status) {
 	t.Helper()
 	p.ask(t, member.PathStatus, &s)
@@ -44,7 +44,7 @@ func (p *clusterProcess) ask(t *testing.T, path string, into any) {
 	}
 }
 
-// answersSoon: nobody waits for a node that stands still.
+// answersSoon checks that requests do not wait for a stalled node.
 func (p *clusterProcess) answersSoon(t *testing.T) {
 	t.Helper()
 	asked := time.Now()
@@ -74,15 +74,15 @@ func untilWhole(t *testing.T, asked *clusterProcess, n int) {
 	})
 }
 
-// untilEqual waits until all replicas have what their owners have. An owner answers before that, and what nobody
-// else has is lost when it dies or stands still: docs/cluster.md, level one.
+// untilEqual waits until all replicas match their owners. An owner acknowledges earlier, and loses unreplicated writes
+// if it dies or stalls; see level one in docs/cluster.md.
 func untilEqual(t *testing.T, asked *clusterProcess) {
 	t.Helper()
 	until(t, "equal replicas", func() bool {
-		var told []member.NodeReport
-		asked.ask(t, member.PathCheck, &told)
+		var reports []member.NodeReport
+		asked.ask(t, member.PathCheck, &reports)
 		equal := 0
-		for _, node := range told {
+		for _, node := range reports {
 			var c replica.Comparison
 			if node.Error != "" || json.Unmarshal(node.Reply, &c) != nil {
 				return false

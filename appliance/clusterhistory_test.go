@@ -20,7 +20,7 @@ type request struct {
 	key   int
 	verb  string // set, add, get, gets, delete, incr, cas
 	value int
-	reply string // "": nobody knows whether it was executed
+	reply string // "": it is unknown whether it was executed
 	seen  seen   // of gets, and for cas
 }
 
@@ -143,8 +143,8 @@ func client(address string, id int, stop <-chan struct{}) (history []porcupine.O
 	}
 }
 
-// TestQuorumIsLinearizable: clients see one register for each key while a node is killed, or stands still
-// for so long that others take it for dead, and goes on.
+// TestQuorumIsLinearizable checks that each key behaves as one register while a node is killed, or stalls until the
+// others declare it dead and then resumes.
 func TestQuorumIsLinearizable(t *testing.T) {
 	t.Run("killed", func(t *testing.T) {
 		checkHistory(t, []int{0, 2}, func(victim *clusterProcess) {
@@ -187,7 +187,7 @@ func checkHistory(t *testing.T, asked []int, happens func(victim *clusterProcess
 			unknown++
 		}
 	}
-	t.Logf("%d requests, of %d nobody knows", len(history), unknown)
+	t.Logf("%d requests, %d with an unknown outcome", len(history), unknown)
 	if result := porcupine.CheckOperationsTimeout(register, history, patience); result != porcupine.Ok {
 		t.Errorf("%d requests are %s", len(history), result)
 	}

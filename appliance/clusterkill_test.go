@@ -75,8 +75,8 @@ func launchThree(t *testing.T, copies string, args ...string) []*clusterProcess 
 	return nodes
 }
 
-// untilCopied waits until three nodes have what they should, and are the voters: who leaves is one for a moment
-// more, and nobody could decide if that was dead and another died.
+// untilCopied waits until three nodes have all their copies and are the voters. A leaving node remains a voter for a
+// moment, and if it were dead, another failure would lose the majority.
 func untilCopied(t *testing.T, n *clusterProcess) {
 	t.Helper()
 	until(t, "two copies, and three voters that stay", func() bool {
@@ -128,8 +128,8 @@ func TestQuorumLosesNothing(t *testing.T) {
 	}
 }
 
-// TestKilledOwners: when a node is killed, whoever leads or not, clients of another one wait for a moment, get
-// no error, and miss nothing but what was changed just before.
+// TestKilledOwners kills a node, which may be the leader. Clients of another node must wait only briefly, get no error,
+// and lose only the very last changes.
 func TestKilledOwners(t *testing.T) {
 	nodes := launchCluster(t)
 	const keys = 1000
@@ -270,8 +270,8 @@ func TestUpgradeInACluster(t *testing.T) {
 	})
 }
 
-// TestDeathsAreShort: clients of another node wait, or see errors, for two seconds at most after a kill, and for six when a
-// node stands still. They notice nothing of one that is stopped in order.
+// TestDeathsAreShort checks that clients of another node wait or see errors for at most two seconds after a kill, and
+// six after a stall. They must not notice a clean shutdown.
 func TestDeathsAreShort(t *testing.T) {
 	testenv.BenchOnly(t)
 	deaths := testenv.Scale(1, 10)

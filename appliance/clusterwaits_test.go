@@ -59,7 +59,7 @@ func TestRedisClientsWaitAtOtherNodes(t *testing.T) {
 	io.WriteString(near, "BLPOP "+key+" 100\r\n")
 	until(t, "two that wait", func() bool { return waits(nodes[2]) == 2 })
 	drain(t, nodes, nodes[2])
-	until(t, "nobody waits at the old owner", func() bool { return waits(nodes[2]) == 0 && waits(nodes[0])+waits(nodes[1]) == 2 })
+	until(t, "no client waits at the old owner", func() bool { return waits(nodes[2]) == 0 && waits(nodes[0])+waits(nodes[1]) == 2 })
 	exchange(t, clients[1], "RPUSH "+key+" x x\r\n", ":2\r\n")
 	exchange(t, far, "", popped(key))
 	exchange(t, near, "", popped(key))
@@ -68,7 +68,7 @@ func TestRedisClientsWaitAtOtherNodes(t *testing.T) {
 	io.WriteString(far, "BLPOP "+key+" 0\r\n")
 	until(t, "one that waits", func() bool { return waits(nodes[0])+waits(nodes[1]) == 1 })
 	far.Close()
-	until(t, "nobody waits", func() bool { return waits(nodes[0])+waits(nodes[1]) == 0 })
+	until(t, "no client waits", func() bool { return waits(nodes[0])+waits(nodes[1]) == 0 })
 }
 
 // drain has a node own nothing any more, as all know.
@@ -100,7 +100,7 @@ func untilWaits(t *testing.T, n *Node) {
 	until(t, "a command that waits", func() bool { return waits(n) == 1 })
 }
 
-// TestRedisClientsWatchKeysOfOtherNodes: EXEC runs only if nobody has changed them.
+// TestRedisClientsWatchKeysOfOtherNodes checks that EXEC runs only if the watched keys are unchanged.
 func TestRedisClientsWatchKeysOfOtherNodes(t *testing.T) {
 	nodes, clients := startRedisCluster(t, 2)
 	const queued = "+OK\r\n+QUEUED\r\n"

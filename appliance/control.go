@@ -12,16 +12,15 @@ import (
 	"time"
 )
 
-// controlTimeout is how long who asks for an upgrade may take to say so, and to
-// take a line.
+// controlTimeout limits how long a client may take to send its upgrade request, or to read a line of the reply.
 const controlTimeout = 2 * time.Second
 
-// controlPrefix and a process id are the address at which a node can be asked
-// for an upgrade: an abstract unix socket, which is no file and ends with the process.
+// controlPrefix, followed by a process id, names the abstract Unix socket on which a node accepts upgrade requests.
+// Such a socket has no file and disappears with the process.
 const controlPrefix = "@panda/upgrade/"
 
-// control is where a node is asked for an upgrade. Only root and the node's own
-// user are heard: they can have its memory in any case. A nil one hears nobody.
+// control receives upgrade requests. It admits only root and the node's own user, who can read its memory anyway. A nil
+// control receives nothing.
 type control struct {
 	requests chan upgradeRequest
 	listener net.Listener // nil: only SIGUSR2
@@ -29,8 +28,8 @@ type control struct {
 	serving  sync.WaitGroup
 }
 
-// listenControl opens it, where the system has such sockets. A name that is
-// taken, by a process of another container with the same id, leaves SIGUSR2.
+// listenControl opens the control socket if the system has abstract sockets. If a process in another container has the
+// same id and holds the name, only SIGUSR2 can request an upgrade.
 func listenControl(log *slog.Logger) *control {
 	c := &control{requests: make(chan upgradeRequest, 1), log: log}
 	if !peersKnown {
@@ -38,7 +37,7 @@ func listenControl(log *slog.Logger) *control {
 	}
 	l, err := net.Listen("unix", controlPrefix+strconv.Itoa(os.Getpid()))
 	if err != nil {
-		log.Info("panda upgrade will not find this process; SIGUSR2 does it", "error", err)
+		log.Info("panda upgrade will not find this process; use SIGUSR2 instead", "error", err)
 		return c
 	}
 	c.listener = l
@@ -54,7 +53,7 @@ func (c *control) requested() <-chan upgradeRequest {
 	return c.requests
 }
 
-// request is SIGUSR2's.
+// request queues an upgrade request from SIGUSR2.
 func (c *control) request(r upgradeRequest) {
 	select {
 	case c.requests <- r:
@@ -62,7 +61,7 @@ func (c *control) request(r upgradeRequest) {
 	}
 }
 
-// serve hears one after the other.
+// serve handles connections one at a time.
 func (c *control) serve() {
 	for {
 		conn, err := c.listener.Accept()
@@ -73,13 +72,13 @@ func (c *control) serve() {
 	}
 }
 
-// hear takes a request. The connection then is the request's, to be told.
+// hear reads a request. The request then owns the connection and sends its replies there.
 func (c *control) hear(conn *net.UnixConn) {
 	conn.SetDeadline(time.Now().Add(controlTimeout))
 	out := json.NewEncoder(conn)
 	uid, _, err := peerOf(conn)
 	if err == nil && uid != 0 && uid != os.Geteuid() {
-		err = fmt.Errorf("user %d may not: only root and user %d", uid, os.Geteuid())
+		err = fmt.Errorf("user %d may not upgrade this node: only root and user %d may", uid, os.Geteuid())
 	}
 	var r upgradeRequest
 	if err == nil {
@@ -101,11 +100,11 @@ func (c *control) hear(conn *net.UnixConn) {
 	select {
 	case c.requests <- r:
 	default:
-		r.tell(upgradeReply{Error: "another upgrade is asked for already"})
+		r.tell(upgradeReply{Error: "another upgrade has already been requested"})
 	}
 }
 
-// close ends it. Who waits for an answer sees the end of the connection.
+// close stops accepting requests. A client that waits for a reply sees its connection close.
 func (c *control) close() {
 	if c != nil && c.listener != nil {
 		c.listener.Close()

@@ -7,11 +7,10 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// peersKnown: the kernel says who is at the other end of a unix socket, and has
-// abstract ones.
+// peersKnown is true because Linux has abstract Unix sockets and reports the credentials of their peers.
 const peersKnown = true
 
-// peerOf is the user and the process at the other end.
+// peerOf returns the user and process ids of the peer.
 func peerOf(conn *net.UnixConn) (uid, pid int, err error) {
 	raw, err := conn.SyscallConn()
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"net"
 )
 
-// peersKnown is false: here an upgrade is asked for by SIGUSR2.
+// peersKnown is false, so only SIGUSR2 can request an upgrade.
 const peersKnown = false
 
 func peerOf(*net.UnixConn) (uid, pid int, err error) {

@@ -13,14 +13,14 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
-// ErrSASL is why -S could not be had.
+// ErrSASL means that SASL (-S) could not be initialized.
 var ErrSASL = errors.New("Error initializing sasl.") //lint:ignore ST1005 memcached's sentence
 
-// authLogEvery is the shortest time between two lines about failed attempts: who
-// guesses passwords does not fill the log.
+// authLogEvery is the minimum interval between log lines about failed logins, so that password guessing cannot fill the
+// log.
 const authLogEvery = time.Second
 
-// authentication is who may come in, and who tried.
+// authentication holds the accepted credentials and rate-limits the logging of failed logins.
 type authentication struct {
 	tokens *credentials.Tokens // -Y; nil: none
 	sasl   *credentials.SASL   // -S; nil: none
@@ -29,7 +29,7 @@ type authentication struct {
 	silent   atomic.Int64 // attempts that were not logged since
 }
 
-// openCredentials reads what the configuration names, and tells the sessions.
+// openCredentials reads the configured credential files and passes them to the sessions through env.
 func (n *Node) openCredentials(env *memcache.Env) (err error) {
 	c, a := &n.config, &n.auth
 	if c.AuthFile != "" {
@@ -52,39 +52,38 @@ func (n *Node) openCredentials(env *memcache.Env) (err error) {
 	return nil
 }
 
-// noteTokens tells of lines in the file of users that may not mean what they say.
+// noteTokens logs the lines of the authentication file that are probably mistakes.
 func (n *Node) noteTokens() {
 	for _, note := range n.auth.tokens.Notes() {
-		n.log.Warn("the file of users: "+note, "file", n.config.AuthFile)
+		n.log.Warn("the authentication file: "+note, "file", n.config.AuthFile)
 	}
 }
 
-// warnReadable tells of a file of passwords that everybody on this host can read.
+// warnReadable logs a warning if every user of this host can read a password file.
 func warnReadable(log *slog.Logger, name string) {
 	if info, err := os.Stat(name); err == nil && info.Mode()&0o004 != 0 {
 		log.Info("every user of this host can read the passwords", "file", name)
 	}
 }
 
-// reloadCredentials reads the files again. memcached says nothing of it, whether
-// it works or not.
+// reloadCredentials reads the files again. memcached prints nothing about this, even on failure.
 func (n *Node) reloadCredentials() {
 	a := &n.auth
 	if a.tokens != nil {
 		if err := a.tokens.Reload(); err != nil {
-			n.log.Warn("the users stay as they were", "error", err)
+			n.log.Warn("keeping the previous users", "error", err)
 		} else {
-			n.log.Info("users were read again", "users", a.tokens.Users())
+			n.log.Info("reloaded the users", "users", a.tokens.Users())
 			n.noteTokens()
 		}
 	}
 	if a.sasl != nil {
 		a.sasl.Reload()
-		n.log.Info("SASL's passwords were read again")
+		n.log.Info("reloaded the SASL passwords")
 	}
 }
 
-// authFailed hears of a failed attempt, on a loop.
+// authFailed records a failed login. It runs on an event loop.
 func (n *Node) authFailed(peer *wire.Peer) {
 	a, now := &n.auth, time.Now().UnixNano()
 	last := a.loggedAt.Load()

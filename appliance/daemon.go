@@ -13,12 +13,11 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 )
 
-// -d: Go cannot fork, so the program runs itself again, in a session of its own,
-// and ends when that process serves, or with its exit code when it does not
-// come to it. (memcached forks before it binds: its exit code is 0 whatever
-// becomes of the daemon.) Until it serves, the daemon has its parent's stderr.
+// Go cannot fork, so for -d the program starts itself again in a new session. The parent exits when the child is
+// serving, or with the child's exit code if the start fails. (memcached forks before it binds, so its exit code is
+// always 0.) Until it serves, the daemon writes to its parent's stderr.
 
-// daemonize is the parent's part.
+// daemonize starts the daemon and waits until it serves. It runs in the parent.
 func (l *launch) daemonize(stderr io.Writer) int {
 	c, err := l.start(childOptions{program: l.self, purpose: forDaemon, sockets: l.sockets, session: true})
 	if err != nil {
@@ -33,26 +32,26 @@ func (l *launch) daemonize(stderr io.Writer) int {
 	if errors.As(<-c.ended, &exit) && exit.ExitCode() > 0 {
 		return exit.ExitCode()
 	}
-	return config.ExitFailure // killed, or ended in order before it served
+	return config.ExitFailure // it was killed, or exited cleanly before it served
 }
 
-// leaveFolder is memcached's: a daemon keeps no folder busy, unless it is to
-// dump core there. Relative names are relative to / from here on.
+// leaveFolder changes to the root directory, as memcached does, unless the daemon is to dump core in its current one.
+// Relative paths then start at /.
 func leaveFolder(c *config.Config) error {
-	if !c.Daemon || c.CoreDumps || c.AsRedis { // its dir is the folder that it is in
+	if !c.Daemon || c.CoreDumps || c.AsRedis { // redis-server's dir is its working directory
 		return nil
 	}
 	return os.Chdir("/")
 }
 
-// detach is memcached's, too: without -v, a daemon prints nothing.
+// detach discards a daemon's output unless -v is given, as memcached does.
 func detach(c *config.Config) {
 	if !c.Daemon || c.Memcache.Verbosity > 0 {
 		return
 	}
 	null, err := unix.Open(os.DevNull, unix.O_RDWR|unix.O_CLOEXEC, 0)
 	if err != nil {
-		return // a root without devices
+		return // a chroot without /dev
 	}
 	for fd := range 3 {
 		unix.Dup2(null, fd)

@@ -9,13 +9,13 @@ import (
 	"github.com/pandabeardb/panda/appliance/dashboard"
 )
 
-// Why the console cannot connect.
+// Errors for a console that cannot connect.
 var (
 	errNoRedisPort = errors.New("this node does not serve Redis on a TCP port")
 	errNoMySQLPort = errors.New("this node does not serve MySQL on a TCP port")
 )
 
-// consoleServers gives the console its way to the data: the node's own TCP listeners.
+// consoleServers returns the node's own TCP listeners, through which the console reads data.
 func (n *Node) consoleServers() dashboard.Servers {
 	if n.config.NoDataPages {
 		return dashboard.Servers{}

@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/disk/persist"
 )
 
-// dataFolderMode is for the operator's data: the user's, and the group's to back up.
+// dataFolderMode gives the user full access, and lets the group read the data for backups.
 const dataFolderMode = 0o750
 
 // Directories within the data folder, unless the settings name others.
@@ -23,9 +23,8 @@ const (
 	clusterFolder = "cluster"
 )
 
-// findDataFolder makes the data folder's name absolute: a daemon leaves the folder in
-// which it was started. A relative name is in the folder that systemd keeps for the
-// unit (StateDirectory=), if there is one.
+// findDataFolder makes the data folder's path absolute, because a daemon changes its working directory. A relative path
+// starts at the systemd unit's StateDirectory=, if there is one.
 func findDataFolder(c *config.Config) (err error) {
 	if err := findArchiveFolder(&c.Archive); err != nil {
 		return err
@@ -53,13 +52,13 @@ func findDataFolder(c *config.Config) (err error) {
 		c.Cluster.Dir = filepath.Join(c.Persist.Folder, clusterFolder)
 	}
 	if !c.Persist.On() {
-		return nil // it is looked at only, see warnUnusedFolder
+		return nil // it is only inspected; see warnUnusedFolder
 	}
 	return err
 }
 
-// checkStateFolder refuses to begin a new data folder beside data that lies in the unit's folder itself, as after a restore
-// into that. The node would be empty, and its MySQL without passwords.
+// checkStateFolder refuses to create a new data folder if the unit's state directory itself contains data, as it does
+// after a restore into it. The node would start empty, and its MySQL would have no passwords.
 func checkStateFolder(c *config.Config, state string) error {
 	if used, _ := os.ReadDir(c.Persist.Folder); len(used) > 0 {
 		return nil
@@ -76,51 +75,49 @@ func checkStateFolder(c *config.Config, state string) error {
 	return nil
 }
 
-// keyspaceFile is in every data folder that was used.
+// keyspaceFile exists in every data folder that has been used.
 const keyspaceFile = "KEYSPACE"
 
-// warnUnusedFolder tells of a keyspace that lies where this node would have its own,
-// if it kept one.
+// warnUnusedFolder logs a warning if persistence is off but the data folder contains a keyspace.
 func (n *Node) warnUnusedFolder() {
 	p := &n.config.Persist
 	if p.On() || n.config.AsMemcached || p.Folder == "" {
 		return
 	}
 	if _, err := os.Stat(filepath.Join(p.Folder, keyspaceFile)); err == nil {
-		n.log.Warn("there is a keyspace in the data folder, and it is not used: persist.mode is off", "folder", p.Folder)
+		n.log.Warn("the data folder contains a keyspace, which is not used because persist.mode is off", "folder", p.Folder)
 	}
 }
 
-// giveDataFolder makes the data folder, if it is not there, for the user that the
-// process is about to become: who may well make none where root may. What is there
-// stays as it is, and what fails is told when the folder is opened.
+// giveDataFolder creates a missing data folder for the user that the process is about to become, who may lack the
+// permission to create it. An existing folder is not changed. Errors are reported later, when the folder is opened.
 func giveDataFolder(c *config.Config, uid, gid int) {
 	if (c.Persist.On() || c.MySQL.Enabled) && os.Mkdir(c.Persist.Folder, dataFolderMode) == nil {
 		os.Lchown(c.Persist.Folder, uid, gid)
 	}
 }
 
-// persistHint is what an operator can do about an error of opening the data folder.
+// persistHint returns advice for the operator about an error in opening the data folder.
 func persistHint(err error) string {
 	switch {
 	case errors.Is(err, dio.ErrInUse):
-		return " (another node uses it: end that one, or give this one a folder of its own)"
+		return " (another node is using it; stop that node, or give this one its own folder)"
 	case persist.IsVersion(err):
-		return " (start the version of panda that wrote it, or begin with another folder)"
+		return " (start the version of panda that wrote it, or use another folder)"
 	case errors.Is(err, persist.ErrMemory):
 		return " (raise memory.limit, or allow memory.evictions)"
 	case errors.Is(err, syscall.EROFS):
-		return " (it is read-only: another folder, or a mount that may be written; of a systemd unit: StateDirectory= or ReadWritePaths=)"
+		return " (it is read-only; use another folder or a writable mount, or in a systemd unit set StateDirectory= or ReadWritePaths=)"
 	case errors.Is(err, fs.ErrPermission):
-		return " (it must belong to the user that panda runs as, with all that is in it)"
+		return " (the folder and its contents must belong to the user that panda runs as)"
 	case errors.Is(err, syscall.ENOSPC), errors.Is(err, syscall.EDQUOT):
-		return " (a start needs a little room on the disk: 1 MB)"
+		return " (starting needs 1 MB of free disk space)"
 	case errors.Is(err, syscall.ENOTDIR):
-		return " (it is no folder)"
+		return " (it is not a folder)"
 	case persist.IsDamage(err):
-		return " (persist.salvage = true begins with what is whole; copy the folder before)"
+		return " (persist.salvage = true loads the intact parts; copy the folder first)"
 	case errors.Is(err, persist.ErrFolder):
-		return " (what is it? A folder that is given to panda must be its own, or empty)"
+		return " (the data folder must be empty or contain only panda's files)"
 	}
 	return ""
 }

@@ -40,7 +40,7 @@ func TestDataFolderReadOnly(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := keep(t, folder, silent)
-	if err == nil || !strings.Contains(err.Error(), "(it is read-only: another folder, or a mount that may be written") {
+	if err == nil || !strings.Contains(err.Error(), "(it is read-only; use another folder or a writable mount") {
 		t.Errorf("%v", err)
 	}
 }
@@ -133,7 +133,7 @@ func TestSmallDisk(t *testing.T) {
 	n := startKept(t, folder, silent)
 	defer stop(t, n)
 	exchange(t, dial(t, n.Addrs()[0]), "get key\r\n", "VALUE key 0 5\r\nvalue\r\nEND\r\n")
-	if _, err := keep(t, mounted(t, "tmpfs", "size=4k"), silent); err == nil || !strings.Contains(err.Error(), "(a start needs a little room on the disk: 1 MB)") {
+	if _, err := keep(t, mounted(t, "tmpfs", "size=4k"), silent); err == nil || !strings.Contains(err.Error(), "(starting needs 1 MB of free disk space)") {
 		t.Errorf("%v", err)
 	}
 }
@@ -227,7 +227,7 @@ func TestStopOnFullDisk(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), 100*time.Millisecond)
 	defer cancel()
 	err := n.Stop(ctx)
-	if !errors.Is(err, ErrPersist) || !errors.Is(err, persist.ErrFull) || !strings.Contains(err.Error(), "connections were cut") {
+	if !errors.Is(err, ErrPersist) || !errors.Is(err, persist.ErrFull) || !strings.Contains(err.Error(), "connections were closed forcibly") {
 		t.Errorf("stopped with %v", err)
 	}
 	count := <-stored

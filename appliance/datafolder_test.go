@@ -75,8 +75,8 @@ func change(t *testing.T, path string, offset int, text string) {
 	}
 }
 
-// TestDataFolderRefusals: what an operator is told of a folder that cannot be used,
-// and what to do; and nothing in the folder is changed.
+// TestDataFolderRefusals checks the error and advice for each kind of unusable folder, and that the folder is not
+// changed.
 func TestDataFolderRefusals(t *testing.T) {
 	for name, c := range map[string]struct {
 		spoil func(t *testing.T, folder string)
@@ -85,16 +85,16 @@ func TestDataFolderRefusals(t *testing.T) {
 		"in use": {func(t *testing.T, folder string) {
 			n := startKept(t, folder, silent)
 			t.Cleanup(func() { stop(t, n) })
-		}, []string{"in use by another process (another node uses it: end that one, or give this one a folder of its own)"}},
+		}, []string{"in use by another process (another node is using it; stop that node, or give this one its own folder)"}},
 		"later version": {func(t *testing.T, folder string) {
 			change(t, filepath.Join(folder, "KEYSPACE"), len("panda keyspace\nversion "), "9")
-		}, []string{"by another version: format 9, but this program supports format 1 (start the version of panda that wrote it, or begin with another folder)"}},
+		}, []string{"by another version: format 9, but this program supports format 1 (start the version of panda that wrote it, or use another folder)"}},
 		"not ours": {func(t *testing.T, folder string) {
 			change(t, filepath.Join(folder, "KEYSPACE"), 0, "somebody's")
-		}, []string{"KEYSPACE file is damaged (what is it? A folder that is given to panda must be its own, or empty)"}},
+		}, []string{"KEYSPACE file is damaged (the data folder must be empty or contain only panda's files)"}},
 		"damaged": {func(t *testing.T, folder string) {
 			change(t, theLog(t, folder), dio.BlockSize+60, "x")
-		}, []string{".log, offset 4096", "(persist.salvage = true begins with what is whole; copy the folder before)"}},
+		}, []string{".log, offset 4096", "(persist.salvage = true loads the intact parts; copy the folder first)"}},
 		"a file": {func(t *testing.T, folder string) {
 			if err := os.RemoveAll(folder); err != nil {
 				t.Fatal(err)
@@ -102,7 +102,7 @@ func TestDataFolderRefusals(t *testing.T) {
 			if err := os.WriteFile(folder, nil, 0o600); err != nil {
 				t.Fatal(err)
 			}
-		}, []string{"not a directory (it is no folder)"}},
+		}, []string{"not a directory (it is not a folder)"}},
 	} {
 		t.Run(name, func(t *testing.T) {
 			folder := filepath.Join(t.TempDir(), "data")
@@ -159,7 +159,7 @@ func TestSalvage(t *testing.T) {
 	n := startKept(t, folder, log, "persist.salvage", "true")
 	exchange(t, dial(t, n.Addrs()[0]), "get key0 key99\r\nset more 0 0 1\r\nx\r\n", "VALUE key99 0 5\r\nvalue\r\nEND\r\nSTORED\r\n")
 	stop(t, n)
-	if text := printed.String(); !strings.Contains(text, "[persist] damage: what is whole is used") || !strings.Contains(text, ", record ") {
+	if text := printed.String(); !strings.Contains(text, "[persist] damage found: loading the intact parts") || !strings.Contains(text, ", record ") {
 		t.Errorf("%s", text)
 	}
 	again := startKept(t, folder, silent) // without salvage
@@ -167,7 +167,7 @@ func TestSalvage(t *testing.T) {
 	stop(t, again)
 }
 
-// asNobody is a command that becomes nobody, with a data folder.
+// asNobody returns a command that switches to an unprivileged user, with a data folder.
 func asNobody(t *testing.T, data string, args ...string) (cmd *exec.Cmd, folder string) {
 	t.Helper()
 	if os.Geteuid() != 0 {
@@ -231,24 +231,24 @@ func TestDataFolderWithoutRights(t *testing.T) {
 		t.Fatal(err)
 	}
 	code, printed := runProgram(t, cmd)
-	if code != 1 || !strings.Contains(printed, "permission denied (it must belong to the user that panda runs as, with all that is in it)") {
+	if code != 1 || !strings.Contains(printed, "permission denied (the folder and its contents must belong to the user that panda runs as)") {
 		t.Errorf("exit code %d: %s", code, printed)
 	}
 }
 
-// TestUnusedKeyspaceIsTold: a node that keeps nothing says that somebody did.
+// TestUnusedKeyspaceIsTold checks that a node without persistence warns of an existing keyspace.
 func TestUnusedKeyspaceIsTold(t *testing.T) {
 	folder := t.TempDir()
 	if err := os.WriteFile(filepath.Join(folder, keyspaceFile), nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
 	for mode, want := range map[string]bool{"off": true, "log": false} {
-		var told safeBuffer
+		var logged safeBuffer
 		n := &Node{config: config.Config{Persist: config.Persist{Mode: mode, Folder: folder}}}
-		n.log, _ = newLog(&told, "text", 0)
+		n.log, _ = newLog(&logged, "text", 0)
 		n.warnUnusedFolder()
-		if got := strings.Contains(told.String(), "persist.mode is off"); got != want {
-			t.Errorf("mode %s: %q", mode, told.String())
+		if got := strings.Contains(logged.String(), "persist.mode is off"); got != want {
+			t.Errorf("mode %s: %q", mode, logged.String())
 		}
 	}
 }

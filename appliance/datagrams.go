@@ -11,8 +11,7 @@ import (
 	"github.com/pandabeardb/panda/netio"
 )
 
-// listenDatagrams binds the addresses of UDP, unless systemd has, and says which
-// networks may use them.
+// listenDatagrams binds the UDP addresses, unless systemd has done so, and sets the networks that may use them.
 func (n *Node) listenDatagrams(ctx context.Context) error {
 	if len(n.config.UDP) == 0 {
 		return nil
@@ -38,8 +37,7 @@ func (n *Node) listenDatagrams(ctx context.Context) error {
 	return nil
 }
 
-// listenUDP binds all addresses of one listener, or this host's own in their
-// place: what nobody else may use is not offered to anybody else either.
+// listenUDP binds all addresses of one listener. If other hosts may not use UDP, it binds loopback addresses instead.
 func (n *Node) listenUDP(ctx context.Context, l config.Listener) error {
 	hosts, err := resolve(ctx, l.Host)
 	if err != nil {
@@ -54,8 +52,7 @@ func (n *Node) listenUDP(ctx context.Context, l config.Listener) error {
 	})
 }
 
-// datagramHost is where a host of the configuration is bound: on loopback, unless
-// other hosts may use it.
+// datagramHost returns the host to bind for a configured host: loopback, unless other hosts may use UDP.
 func (n *Node) datagramHost(host string) string {
 	ip, err := netip.ParseAddr(host)
 	switch {
@@ -72,7 +69,7 @@ func (n *Node) servesDatagrams(address string) bool {
 	return slices.ContainsFunc(n.addrs, func(a net.Addr) bool { return a.Network() == "udp" && a.String() == address })
 }
 
-// bindDatagrams gives one address to the loops.
+// bindDatagrams binds one address and adds it to the event loops.
 func (n *Node) bindDatagrams(g *givenSocket, l netio.DatagramListener) (err error) {
 	l.Clients = n.clients
 	l.Open = n.memcache.OpenDatagrams

@@ -26,7 +26,7 @@ func askDatagram(t *testing.T, address string) string {
 	b := make([]byte, 2048)
 	for deadline := time.Now().Add(patience); time.Now().Before(deadline); {
 		if _, err := c.Write([]byte("\x12\x34\x00\x00\x00\x01\x00\x00version\r\n")); err != nil {
-			continue // nobody was there a moment ago
+			continue // the port was not bound yet
 		}
 		c.SetReadDeadline(time.Now().Add(100 * time.Millisecond))
 		if n, err := c.Read(b); err == nil {
@@ -101,7 +101,7 @@ func TestDatagramPortTaken(t *testing.T) {
 	}
 }
 
-// TestDatagramSocketOfSystemd stands in the place of the addresses.
+// TestDatagramSocketOfSystemd checks that systemd's socket replaces the configured addresses.
 func TestDatagramSocketOfSystemd(t *testing.T) {
 	c, err := net.ListenPacket("udp4", "127.0.0.1:0")
 	if err != nil {

@@ -161,7 +161,7 @@ func (s *sqlText) Row(values [][]byte) error {
 	return err
 }
 
-// mysqlSays runs statements as root, and returns their values and errors. SHUTDOWN stands for COM_SHUTDOWN.
+// mysqlSays runs statements as root, and returns their values and errors. SHUTDOWN sends COM_SHUTDOWN.
 func (g guardedNode) mysqlSays(logIn bool, statements ...string) string {
 	password := ""
 	if logIn && g.logins[access.MySQL] {

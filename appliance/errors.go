@@ -8,7 +8,7 @@ import (
 	"syscall"
 )
 
-// Errors of New. Each is wrapped with what it concerns.
+// Errors that New returns, each wrapped with its details.
 var (
 	ErrResolve = errors.New("getaddrinfo()")
 	ErrListen  = errors.New("failed to listen")
@@ -16,8 +16,8 @@ var (
 	ErrTLS     = errors.New("TLS")
 )
 
-// listenError is an ErrListen as memcached prints it: a line of what failed,
-// unless the address was only taken, and a sentence with the reason behind.
+// listenError is an ErrListen in memcached's format: a line that names the failed call, unless the address was merely
+// in use, and then a sentence that ends with the reason.
 type listenError struct {
 	where string // "on TCP port 11211"
 	cause error
@@ -43,7 +43,7 @@ func (e *listenError) Error() string {
 	return text
 }
 
-// addressError is what is wrong with one address.
+// addressError is the error for one address.
 type addressError struct {
 	address string
 	cause   error
@@ -52,18 +52,18 @@ type addressError struct {
 func (e *addressError) Error() string { return e.address + ": " + e.cause.Error() }
 func (e *addressError) Unwrap() error { return e.cause }
 
-// taken is what can be done about an address that somebody has.
+// taken returns advice for an address that is already in use.
 func (e *addressError) taken() string {
 	if strings.HasPrefix(e.address, "/") {
-		return "Another process serves " + e.address + ": end that one, or choose another path."
+		return "Another process serves " + e.address + ": stop that process, or choose another path."
 	}
-	return "Another process has " + e.address + ": `ss -ltnp` shows which. End that one, or choose another port."
+	return "Another process has " + e.address + ": `ss -ltnp` shows which. Stop that process, or choose another port."
 }
 
-// Unwrap makes it an ErrListen, and its cause.
+// Unwrap returns ErrListen and the cause.
 func (e *listenError) Unwrap() []error { return []error{ErrListen, e.cause} }
 
-// redisListenError is an address that redis-server could not bind, in its words.
+// redisListenError is a failure to bind an address, in redis-server's wording.
 type redisListenError struct {
 	host  string
 	port  int
@@ -75,10 +75,10 @@ func (e *redisListenError) Error() string {
 		e.host, e.port, reasonText(e.cause))
 }
 
-// Unwrap makes it an ErrListen, and its cause.
+// Unwrap returns ErrListen and the cause.
 func (e *redisListenError) Unwrap() []error { return []error{ErrListen, e.cause} }
 
-// resolveText is the C library's words for a name that was not found.
+// resolveText returns the C library's message for a failed name lookup.
 func resolveText(err error) string {
 	var failed *net.DNSError
 	switch {
@@ -90,7 +90,7 @@ func resolveText(err error) string {
 	return err.Error()
 }
 
-// reasonText is why something failed, as memcached says it: without what and where.
+// reasonText returns the bare cause of an error, without the operation and address, as memcached prints it.
 func reasonText(err error) string {
 	if number := syscall.Errno(0); errors.As(err, &number) {
 		return errnoText(number)
@@ -98,13 +98,13 @@ func reasonText(err error) string {
 	return err.Error()
 }
 
-// errnoText is the C library's words, which begin with a capital.
+// errnoText returns the C library's message for an error number, which begins with a capital.
 func errnoText(number syscall.Errno) string {
 	text := number.Error()
 	return strings.ToUpper(text[:1]) + text[1:]
 }
 
-// certificateError is what is wrong with the files of TLS, as memcached prints it.
+// certificateError is an error in the TLS files, in memcached's format.
 type certificateError struct {
 	what   string // "loading the key"
 	file   string
@@ -116,18 +116,18 @@ func (e *certificateError) Error() string {
 	case e.reason == reasonOtherKind:
 		return "Error " + e.what + ": " + e.reason
 	case e.file == "":
-		return "Error " + e.what + ": no file is named; TLS wants tls.certificate and tls.key, or -o ssl_chain_cert=FILE,ssl_key=FILE"
+		return "Error " + e.what + ": no file is named; TLS requires tls.certificate and tls.key, or -o ssl_chain_cert=FILE,ssl_key=FILE"
 	}
 	return "Error " + e.what + ": " + e.file + " : " + e.reason
 }
 
-// Unwrap makes it an ErrTLS.
+// Unwrap returns ErrTLS.
 func (e *certificateError) Unwrap() error { return ErrTLS }
 
-// cipherError is a list of ciphers of which there is none.
+// cipherError reports a cipher list that has no supported cipher.
 type cipherError struct{ list string }
 
 func (e *cipherError) Error() string { return "Error setting the provided cipher(s): " + e.list }
 
-// Unwrap makes it an ErrTLS.
+// Unwrap returns ErrTLS.
 func (e *cipherError) Unwrap() error { return ErrTLS }

@@ -16,13 +16,12 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// The items of a plain cache go over an upgrade, too: the old process moves its memory
-// into two memory files that both have open, and the new one moves it out again
-// (slab.Handover). New connections wait meanwhile, about a second for some gigabytes.
-// So that nobody waits for a successor that cannot serve, it builds its whole node
-// once with an empty store, before it asks for the memory (process.rehearse).
+// An upgrade also transfers the items of a plain cache. The old process moves its memory into two memory files that
+// both processes have open, and the new one moves it out again (slab.Handover). New connections wait meanwhile, about a
+// second for several gigabytes. So that clients never wait for a successor that cannot serve, the successor first
+// builds its whole node with an empty store (process.rehearse), and only then asks for the memory.
 
-// errItems: who wants that must say so.
+// errItems refuses an upgrade that would lose the items, unless the request allows that.
 var errItems = errors.New("the items would be lost")
 
 var errFlashItems = fmt.Errorf("%w: a node with flash keeps them only with a memory file or a data folder; --without-items upgrades nevertheless", errItems)
@@ -30,10 +29,10 @@ var errFlashItems = fmt.Errorf("%w: a node with flash keeps them only with a mem
 // storesItems reports whether the next process finds the node's items in files.
 func storesItems(c *config.Config) bool { return c.MemoryFile != "" || c.Persist.On() }
 
-// plain reports whether the node's items are in the memory of its process alone.
+// plain reports whether the node's items exist only in the memory of its process.
 func plain(c *config.Config) bool { return !exclusive(c) }
 
-// inherited is the memory that a node takes over; nil: none.
+// inherited returns the memory that the node takes over, or nil.
 func inherited(c *config.Config) *slab.Handover {
 	if c.Inherited[0] == nil || !plain(c) {
 		return nil
@@ -51,7 +50,7 @@ func memoryFrom(text string) (*slab.Handover, error) {
 	for i := range files {
 		fd, err := strconv.Atoi(numbers[min(i, len(numbers)-1)])
 		if err != nil || fd <= 2 || len(numbers) != len(files) {
-			return nil, fmt.Errorf("%s=%q names no two descriptors", envMemory, text)
+			return nil, fmt.Errorf("%s=%q does not name two descriptors", envMemory, text)
 		}
 		syscall.CloseOnExec(fd)
 		files[i] = os.NewFile(uintptr(fd), "memory")
@@ -59,12 +58,12 @@ func memoryFrom(text string) (*slab.Handover, error) {
 	return &slab.Handover{Arena: files[0], Metadata: files[1]}, nil
 }
 
-// describedMemory is what memoryFrom reads.
+// describedMemory formats the descriptors for memoryFrom.
 func describedMemory(arena, metadata int) string {
 	return fmt.Sprintf("%s=%d,%d", envMemory, arena, metadata)
 }
 
-// closeMemory gives the files of a handover back.
+// closeMemory closes the files of a handover.
 func closeMemory(h *slab.Handover) {
 	if h != nil {
 		h.Arena.Close()
@@ -72,14 +71,13 @@ func closeMemory(h *slab.Handover) {
 	}
 }
 
-// takeMemory is the successor's part of an upgrade in which it gets memory: it asks
-// for it, once it knows that it can serve.
+// takeMemory runs in the successor. It asks the old process for its memory, after checking that it can serve.
 func (p *process) takeMemory() error {
 	l := p.launch
 	switch {
 	case l.memory == nil || !plain(&p.config):
 		return nil
-	case l.anew: // it has what it handed over itself
+	case l.restarted: // it restarted itself, and already has its own memory
 	case !l.parent.inUpgrade():
 		return nil
 	default:
@@ -95,9 +93,8 @@ func (p *process) takeMemory() error {
 	return nil
 }
 
-// rehearse builds the node with an empty store and duplicates of the sockets, and
-// gives all of it back: what would fail does so now. The old process is the member of
-// their cluster meanwhile, and has MySQL's data directory.
+// rehearse builds the node with an empty store and duplicates of the sockets, and then closes it, so that any startup
+// error occurs now. Meanwhile the old process remains the cluster member and holds MySQL's data directory.
 func (p *process) rehearse() error {
 	var sockets inheritance
 	for _, g := range p.launch.sockets {
@@ -121,8 +118,8 @@ func (p *process) rehearse() error {
 	return node.Stop(ctx)
 }
 
-// offerMemory is what the successor of a plain cache is given; nil: this system has
-// no memory files, or there is nothing in memory alone.
+// offerMemory returns the memory files for the successor of a plain cache. It returns nil if the system has no memory
+// files, or the cache is not plain.
 func (s *succession) offerMemory() *slab.Handover {
 	if s.node.store == nil || !plain(&s.config) {
 		return nil
@@ -135,8 +132,8 @@ func (s *succession) offerMemory() *slab.Handover {
 	return h
 }
 
-// checkLoss refuses to go on with a successor that does not take the items, unless who
-// asked for the upgrade wants that. SIGUSR2 cannot say: the log does.
+// checkLoss refuses a successor that does not take the items, unless the request allows that. SIGUSR2 has no such
+// option, so the loss is only logged.
 func (s *succession) checkLoss() error {
 	if s.left || s.node == nil || s.node.store == nil || storesItems(&s.config) {
 		return nil
@@ -145,12 +142,12 @@ func (s *succession) checkLoss() error {
 	switch {
 	case items == 0:
 	case s.request.reply == nil, s.request.WithoutItems:
-		s.step("%d items stay behind: the new process begins without them", items)
+		s.step("%d items are not transferred: the new process starts without them", items)
 	case s.config.Flash.On():
 		return errFlashItems
 	default:
-		return fmt.Errorf("%w: the new process, by its version or its settings, cannot take over the %d items of this one; "+
-			"--without-items upgrades nevertheless", errItems, items)
+		return fmt.Errorf("%w: because of its version or its settings, the new process cannot take over the %d items of this one; "+
+			"--without-items upgrades anyway", errItems, items)
 	}
 	return nil
 }

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// newHandover makes the memory files: they have no name, and end with who has them open.
+// newHandover creates the memory files. They are anonymous, and disappear when the last process closes them.
 func newHandover() (*slab.Handover, error) {
 	var files [2]*os.File
 	for i, name := range []string{"panda-items", "panda-metadata"} {

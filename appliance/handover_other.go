@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// newHandover needs memory files.
+// newHandover fails, because this system has no memory files.
 func newHandover() (*slab.Handover, error) { return nil, errors.ErrUnsupported }
 
 func newAnonymousFile(name string) (*os.File, error) {

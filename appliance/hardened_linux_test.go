@@ -84,9 +84,8 @@ func dialWhenReady(t *testing.T, socket string, ended <-chan error) net.Conn {
 	return nil
 }
 
-// denyWritableCode forbids this process, for ever, to make memory executable
-// that is or was writable, and runs it anew. systemd asks the kernel for the same
-// (since 6.3), or refuses the same calls by a filter.
+// denyWritableCode permanently forbids this process to make writable memory executable, and then re-executes it.
+// systemd asks the kernel for the same (since 6.3), or rejects the same calls with a filter.
 func denyWritableCode(t *testing.T) {
 	if err := unix.Prctl(unix.PR_SET_MDWE, unix.PR_MDWE_REFUSE_EXEC_GAIN, 0, 0, 0); err != nil {
 		t.Fatal(err)

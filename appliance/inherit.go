@@ -22,11 +22,11 @@ const (
 	// systemdFirst is the first descriptor of socket activation (SD_LISTEN_FDS_START).
 	systemdFirst = 3
 
-	// socketsMax bounds what the environment may claim to be given.
+	// socketsMax limits the number of sockets that the environment may declare.
 	socketsMax = 1024
 
 	// Names that a socket unit's FileDescriptorName may have.
-	nameAdmin = "admin" // the operator's port
+	nameAdmin = "admin" // the admin port
 	namePlain = "notls"
 	nameTLS   = "btls"
 	nameMTLS  = "mtls"
@@ -36,15 +36,15 @@ const (
 // its predecessor.
 type givenSocket struct {
 	fd      int
-	foreign bool   // systemd's: it bound the address, and keeps it
+	foreign bool   // bound by systemd, which keeps it open
 	name    string // FileDescriptorName of a foreign one
 	network string // "tcp4", "tcp6", "unix", "udp4", "udp6"
 	address string
 	claimed bool
 }
 
-// described is a socket in envSockets: "7", or "7=name" for a foreign one, whose
-// name may hold whatever can be printed: it is escaped, as in an URL.
+// described formats a socket for envSockets: "7", or "7=name" for a foreign one. The name is URL-escaped, because it
+// may contain any printable character.
 func (g *givenSocket) described(fd int) string {
 	if g.foreign {
 		return fmt.Sprintf("%d=%s", fd, url.PathEscape(g.name))
@@ -55,13 +55,13 @@ func (g *givenSocket) described(fd int) string {
 // inheritance is the sockets that the process was started with.
 type inheritance []*givenSocket
 
-// readInheritance reads what systemd's protocol (sd_listen_fds) and our own
-// say in the environment.
+// readInheritance reads the inherited sockets from the environment, in both systemd's format (sd_listen_fds) and
+// panda's.
 func readInheritance(env func(string) string, pid int) (in inheritance, err error) {
 	if env("LISTEN_PID") == strconv.Itoa(pid) {
 		n, err := strconv.Atoi(env("LISTEN_FDS"))
 		if err != nil || n < 0 || n > socketsMax {
-			return nil, fmt.Errorf("LISTEN_FDS=%q is no number of sockets", env("LISTEN_FDS"))
+			return nil, fmt.Errorf("LISTEN_FDS=%q is not a number of sockets", env("LISTEN_FDS"))
 		}
 		names := strings.Split(env("LISTEN_FDNAMES"), ":")
 		for i := range n {
@@ -80,7 +80,7 @@ func readInheritance(env func(string) string, pid int) (in inheritance, err erro
 				name, err = url.PathUnescape(name)
 			}
 			if err != nil || fd <= 2 || len(in) >= socketsMax {
-				return nil, fmt.Errorf("%s=%q is no list of descriptors", envSockets, text)
+				return nil, fmt.Errorf("%s=%q is not a list of descriptors", envSockets, text)
 			}
 			in = append(in, &givenSocket{fd: fd, foreign: foreign, name: name})
 		}
@@ -95,7 +95,7 @@ func readInheritance(env func(string) string, pid int) (in inheritance, err erro
 
 var errNoSocket = errors.New("it is neither a listening stream socket nor a bound datagram socket of TCP, UDP or unix")
 
-// identify asks the kernel what the socket is.
+// identify asks the kernel for the socket's type and address.
 func (g *givenSocket) identify() error {
 	kind, err := unix.GetsockoptInt(g.fd, unix.SOL_SOCKET, unix.SO_TYPE)
 	if err != nil {
@@ -123,8 +123,7 @@ func (g *givenSocket) identify() error {
 	return nil
 }
 
-// claim is the socket that is bound to an address already; nil: none is. Port 0
-// is any port of its host.
+// claim returns the inherited socket that is bound to an address, or nil. Port 0 matches any port of the host.
 func (in inheritance) claim(network, address string) *givenSocket {
 	host, port, _ := net.SplitHostPort(address)
 	for _, g := range in {
@@ -140,7 +139,7 @@ func (in inheritance) claim(network, address string) *givenSocket {
 	return nil
 }
 
-// claimNamed is a foreign socket by its name; nil: there is none.
+// claimNamed returns the foreign socket with this name, or nil.
 func (in inheritance) claimNamed(name string) *givenSocket {
 	for _, g := range in {
 		if !g.claimed && g.foreign && g.name == name {
@@ -151,8 +150,7 @@ func (in inheritance) claimNamed(name string) *givenSocket {
 	return nil
 }
 
-// foreign lists systemd's sockets whose network begins with one of the given,
-// but the operator's port.
+// foreign lists systemd's sockets whose network begins with one of networks, except the admin port.
 func (in inheritance) foreign(networks ...string) (list []*givenSocket) {
 	for _, g := range in {
 		for _, network := range networks {
@@ -164,7 +162,7 @@ func (in inheritance) foreign(networks ...string) (list []*givenSocket) {
 	return list
 }
 
-// closeRest gives back what nobody claimed.
+// closeRest closes the unclaimed sockets.
 func (in inheritance) closeRest(log *slog.Logger) {
 	for _, g := range in {
 		if !g.claimed {
@@ -175,8 +173,8 @@ func (in inheritance) closeRest(log *slog.Logger) {
 	}
 }
 
-// listenGiven serves the sockets of socket activation, if there are any: they
-// stand in the place of the addresses of the configuration, which are not bound.
+// listenGiven serves the sockets of socket activation, if there are any. They replace the configured addresses, which
+// are not bound.
 func (n *Node) listenGiven() (activated bool, err error) {
 	for _, g := range n.given.foreign("tcp", "unix") {
 		security := n.security(g)
@@ -193,10 +191,10 @@ func (n *Node) listenGiven() (activated bool, err error) {
 	return true, nil
 }
 
-// security is how a foreign socket's connections are protected: as its name
-// says, else as the listener with its address, else as ssl_verify_mode says, or
-// more strictly, when a listener of its port wants certificates: a name may lead
-// to any address. Plain text is for the very address that it was wanted for.
+// security returns the TLS mode of a foreign socket. The socket's name decides first, then a configured listener with
+// the same address, and otherwise ssl_verify_mode. In the last case, a listener on the same port that requires
+// certificates makes the mode stricter, because its host name may resolve to any address. Plain text is allowed only on
+// the exact address for which it was configured.
 func (n *Node) security(g *givenSocket) config.Security {
 	switch {
 	case n.config.TLS == nil || g.network == "unix" || g.name == namePlain:
@@ -223,8 +221,8 @@ func (n *Node) security(g *givenSocket) config.Security {
 	return security
 }
 
-// hostIs reports whether a listener's host is an address, as resolve has it, but
-// for names: "" is all addresses of a family.
+// hostIs reports whether a listener's host matches an address. It follows resolve, but looks up no names; "" is the
+// wildcard address of either family.
 func hostIs(host string, ip netip.Addr) bool {
 	switch host {
 	case "":
@@ -245,8 +243,7 @@ func (n *Node) listenOrAdopt(g *givenSocket, l netio.Listener) (net.Addr, error)
 	return n.net.Adopt(g.fd, l)
 }
 
-// bindAdmin binds the operator's port, unless it is bound already, and remembers
-// its socket for the next process.
+// bindAdmin binds the admin port, unless it was inherited, and remembers its socket for the next process.
 func (n *Node) bindAdmin(g *givenSocket, network, address string) (l net.Listener, err error) {
 	if g == nil {
 		g = n.given.claim("tcp4", address)
@@ -272,9 +269,8 @@ func (n *Node) bindAdmin(g *givenSocket, network, address string) (l net.Listene
 	return l, err
 }
 
-// handover lists the sockets that this process serves, as the next one is to be
-// given them: in the order in which it claims them, since port 0 claims the first socket of its host.
-// They stay open until it says so.
+// handover lists the sockets to pass to the next process. They are in the order in which it claims them, because port 0
+// claims the first socket of its host. They stay open until the next process confirms.
 func (n *Node) handover() (list []*givenSocket) {
 	for _, l := range append(n.net.Listeners(), n.net.DatagramSockets()...) {
 		s := &givenSocket{fd: l.FD}

@@ -9,7 +9,8 @@ import (
 // keepAliveSecondsMax is what the kernel accepts.
 const keepAliveSecondsMax = 32767
 
-// setKeepAlive has a socket probe a peer that is silent for some seconds, three times within as many; 0: never.
+// setKeepAlive makes a socket probe a peer that has been silent for seconds, three times within another such period. 0
+// turns probing off.
 func setKeepAlive(fd, seconds int) error {
 	if seconds == 0 {
 		return unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_KEEPALIVE, 0)

@@ -59,7 +59,7 @@ func TestWhatIsKept(t *testing.T) {
 		for range 2 {
 			n = startKept(t, folder, silent, "persist.mode", mode)
 			got := answers(t, n, look)
-			if got != want && strings.Replace(got, "Z X", "X W", 1) != want { // whether somebody has won the stale one is not always kept
+			if got != want && strings.Replace(got, "Z X", "X W", 1) != want { // the win token of a stale item is not always persisted
 				t.Errorf("%s:\n%q\nwant\n%q", mode, strings.ReplaceAll(got, "l", ""), strings.ReplaceAll(want, "l", ""))
 			}
 			for _, key := range []string{"lives", "touched"} {

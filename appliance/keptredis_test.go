@@ -155,8 +155,8 @@ func keptText(c *redistest.Client, client int) string {
 	return all.String()
 }
 
-// TestRedisAfterKill: what Redis's clients were told is done is there after SIGKILL, and nothing of which half is
-// missing. Redis itself says what there should be.
+// TestRedisAfterKill checks that every acknowledged write survives SIGKILL, and that none is partly applied. A real
+// Redis provides the expected data.
 func TestRedisAfterKill(t *testing.T) {
 	const clients, inFlight = 4, 4
 	judge := redistest.Start(t).Dial()

@@ -15,56 +15,54 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// What a process of ours tells the next one, in its environment.
+// Environment variables that a panda process passes to the next one.
 const (
 	envParent  = "PANDA_PARENT"  // the descriptor of the connection to the process that waits for this one's start
 	envSockets = "PANDA_SOCKETS" // listeners that are inherited: see givenSocket
-	envMemory  = "PANDA_MEMORY"  // the descriptors of slab.Handover's files, with a comma between
-	envItems   = "PANDA_ITEMS"   // config.ItemSettings of the process before, or AnyItems
-	envAgain   = "PANDA_AGAIN"   // the process has started itself anew: the signal that waits for it, 0: none
+	envMemory  = "PANDA_MEMORY"  // the descriptors of slab.Handover's files, separated by a comma
+	envItems   = "PANDA_ITEMS"   // config.ItemSettings of the previous process, or AnyItems
+	envAgain   = "PANDA_AGAIN"   // set if the process restarted itself: the pending signal, or 0
 
 	forDaemon  = "daemon"  // the parent ends when the child serves
 	forUpgrade = "upgrade" // the parent serves until the child does
 )
 
-// ownVariables are meant for this process alone: whoever it starts gets its own.
+// ownVariables apply only to this process, and are not passed on to its children.
 var ownVariables = []string{
 	envParent, envSockets, envMemory, envItems, envAgain, config.CarriedVariable,
 	"NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID", "LISTEN_FDS", "LISTEN_PID", "LISTEN_FDNAMES",
 }
 
-// launch is how this process was started, what it was given, and what another
-// one needs to be started likewise.
+// launch records how this process was started and what it inherited, so that it can start another in the same way.
 type launch struct {
-	program string   // path under which it was called: another version may be there by now
-	self    string   // path of the file that runs
+	program string   // the path that was invoked, which may now be another version
+	self    string   // the path of the running executable
 	args    []string // argv
-	dir     string   // the working directory, then
+	dir     string   // the working directory at startup
 	env     []string // without ownVariables
 
-	sockets  inheritance    // listeners that it was given
-	memory   *slab.Handover // what a process hands over through it; nil: nothing
-	items    string         // envItems
-	parent   *parent        // the process that waits for the start; nil: none does
-	manager  *manager       // systemd, or who speaks as it does; nil: none
-	watchdog string         // WATCHDOG_USEC, for the next process
-	unit     bool           // started by systemd as a unit's main process
-	first    bool           // process 1, of a container: it takes all others with it
-	anew     bool           // the process has started itself anew: it is a daemon already, if it is to be one
+	sockets   inheritance    // inherited listeners
+	memory    *slab.Handover // the memory being handed over; nil: none
+	items     string         // envItems
+	parent    *parent        // the process that waits for the start; nil: none does
+	manager   *manager       // systemd or a compatible manager; nil: none
+	watchdog  string         // WATCHDOG_USEC, for the next process
+	unit      bool           // started by systemd as a unit's main process
+	first     bool           // process 1 of a container, whose exit kills all others
+	restarted bool           // the process restarted itself, and has already daemonized if it should
 
-	waiting syscall.Signal // came before it started anew; 0: none did
+	waiting syscall.Signal // a signal that arrived before the restart; 0: none
 }
 
-// readLaunch takes what concerns the start out of the environment. What it is
-// given, it has to close.
-// startDir is the original working directory, if the process has left it.
+// readLaunch reads the startup variables and removes them from the environment. The caller must close the inherited
+// files. startDir is the original working directory, if the process has left it.
 func readLaunch(startDir string) (*launch, error) {
 	l := &launch{self: os.Args[0], args: credentials.Arguments(), unit: os.Getenv("SYSTEMD_EXEC_PID") == strconv.Itoa(os.Getpid())}
 	var err error
 	if startDir != "" {
 		l.dir = startDir
 	} else if l.dir, err = os.Getwd(); err != nil {
-		l.dir = "/" // it was removed, or is not ours to see
+		l.dir = "/" // it was removed, or is not accessible
 	}
 	l.program = programPath(os.Args[0], l.dir)
 	if path, err := os.Executable(); err == nil {
@@ -89,7 +87,7 @@ func readLaunch(startDir string) (*launch, error) {
 	l.watchdog = os.Getenv("WATCHDOG_USEC")
 	if again := os.Getenv(envAgain); again != "" {
 		number, _ := strconv.Atoi(again)
-		l.anew, l.waiting = true, syscall.Signal(number)
+		l.restarted, l.waiting = true, syscall.Signal(number)
 	}
 	l.first = os.Getpid() == 1
 	for _, name := range ownVariables {
@@ -99,8 +97,8 @@ func readLaunch(startDir string) (*launch, error) {
 	return l, nil
 }
 
-// programPath is where the program lies, found as a shell finds it, so that a
-// link that leads to another version by now is followed anew.
+// programPath finds the program as a shell would. It does not resolve symbolic links, so an upgrade follows a link that
+// now points to another version.
 func programPath(name, dir string) string {
 	if path, err := exec.LookPath(name); err == nil || errors.Is(err, exec.ErrDot) {
 		if !filepath.IsAbs(path) {
@@ -114,8 +112,8 @@ func programPath(name, dir string) string {
 // A child is a process of the same program that this one started.
 type child struct {
 	process *os.Process
-	conn    *os.File   // to it
-	ended   chan error // its end, told once
+	conn    *os.File   // the connection to the child
+	ended   chan error // receives its exit status once
 }
 
 // childOptions are what differs between the starts of children.
@@ -173,7 +171,7 @@ func (l *launch) start(o childOptions) (*child, error) {
 	return c, nil
 }
 
-// managed is what the next process needs to know of systemd.
+// managed returns the systemd variables for the next process.
 func (l *launch) managed() []string {
 	if l.manager == nil {
 		return nil
@@ -189,7 +187,7 @@ func (c *child) wait() {
 	c.ended <- err
 }
 
-// connectedPair is two connected sockets that no other child inherits.
+// connectedPair returns two connected sockets that no other child inherits.
 func connectedPair() (pair [2]int, err error) {
 	syscall.ForkLock.RLock()
 	defer syscall.ForkLock.RUnlock()
@@ -200,6 +198,6 @@ func connectedPair() (pair [2]int, err error) {
 	for _, fd := range pair {
 		syscall.CloseOnExec(fd)
 	}
-	err = os.NewSyscallError("fcntl", syscall.SetNonblock(pair[0], true)) // ours can have deadlines
+	err = os.NewSyscallError("fcntl", syscall.SetNonblock(pair[0], true)) // so that our end supports deadlines
 	return pair, err
 }

@@ -15,8 +15,7 @@ import (
 	"github.com/pandabeardb/panda/netio"
 )
 
-// listen binds every address of the configuration. What goes wrong is said in
-// memcached's sentences.
+// listen binds every configured address. Errors use memcached's wording.
 func (n *Node) listen(ctx context.Context) error {
 	activated, err := n.listenGiven()
 	if err == nil && !activated {
@@ -28,7 +27,7 @@ func (n *Node) listen(ctx context.Context) error {
 	return err
 }
 
-// listenConfigured binds the addresses of connections.
+// listenConfigured binds the configured stream addresses.
 func (n *Node) listenConfigured(ctx context.Context) error {
 	if u := n.config.Unix; u != nil {
 		if err := n.bind("unix", u.Path, u.Mode, config.Listener{Protocol: n.config.Memcache.Protocol}); err != nil {
@@ -47,10 +46,9 @@ func (n *Node) listenConfigured(ctx context.Context) error {
 	return nil
 }
 
-// listenTCP binds all addresses of one listener. As memcached, and under its
-// name, it is content when at least one of them could be bound and the others
-// are taken, but says so: who takes the free one of two families takes the
-// clients of half the names. Our own name wants all or nothing.
+// listenTCP binds all addresses of one listener. When run as memcached, it succeeds if at least one could be bound and
+// the others are in use, as memcached does. It logs that, because the other process then gets the clients of one
+// address family. Under panda's own name, every address must be bound.
 func (n *Node) listenTCP(ctx context.Context, l config.Listener) error {
 	hosts, err := resolve(ctx, l.Host)
 	if err != nil {
@@ -69,7 +67,7 @@ func (n *Node) bindTCP(l config.Listener) func(network, host string, port int) e
 // listenHosts binds the addresses of a listener's name, of TCP or UDP.
 func (n *Node) listenHosts(hosts []string, port int, transport string, bind func(network, host string, port int) error) error {
 	bound := 0
-	var missed []error // bearable, as long as one is bound
+	var missed []error // tolerated if at least one address is bound
 	for _, host := range hosts {
 		network := transport + "4"
 		if strings.Contains(host, ":") {
@@ -79,7 +77,7 @@ func (n *Node) listenHosts(hosts []string, port int, transport string, bind func
 		switch {
 		case err == nil:
 			bound++
-			if port == 0 { // a free port once found serves both families
+			if port == 0 { // use the same free port for both families
 				port = int(netip.MustParseAddrPort(n.addrs[len(n.addrs)-1].String()).Port())
 			}
 		case len(hosts) > 1 && network == transport+"6" && noIPv6(err):
@@ -97,7 +95,7 @@ func (n *Node) listenHosts(hosts []string, port int, transport string, bind func
 		if noIPv6(err) {
 			n.log.Info("no IPv6 on this host", "error", err)
 		} else {
-			n.log.Warn("an address is taken by another process, and not served", "error", err)
+			n.log.Warn("skipping an address that another process is using", "error", err)
 		}
 	}
 	return nil
@@ -108,8 +106,8 @@ func noIPv6(err error) bool {
 	return errors.Is(err, syscall.EAFNOSUPPORT) || errors.Is(err, syscall.EADDRNOTAVAIL)
 }
 
-// resolve turns a listener's host into addresses: all of both families for "",
-// and loopback's two for localhost, whatever this host's files say of it.
+// resolve returns the addresses of a listener's host. "" gives the wildcard addresses of both families, and localhost
+// gives both loopback addresses, regardless of the hosts file.
 func resolve(ctx context.Context, host string) ([]string, error) {
 	if host == "" {
 		return []string{"0.0.0.0", "::"}, nil
@@ -127,7 +125,7 @@ func resolve(ctx context.Context, host string) ([]string, error) {
 	return hosts, nil
 }
 
-// bind gives one address to the loops.
+// bind binds one address and adds it to the event loops.
 func (n *Node) bind(network, address string, mode os.FileMode, l config.Listener) error {
 	addr, err := n.listenOrAdopt(n.given.claim(network, address), netio.Listener{
 		Network: network,

@@ -6,44 +6,44 @@ import (
 )
 
 const (
-	// memoryOutside is what the process needs beside the store's limit: program,
-	// connections' buffers, the Go heap, half a huge page; docs/memory.md has the parts.
+	// memoryOutside is the memory that the process needs beyond the store's limit: the program, connection buffers, the
+	// Go heap and half a huge page. See docs/memory.md.
 	memoryOutside = 24 << 20
 	// memoryShare is the precision to which the store keeps to its limit, in percent.
 	memoryShare = 1
 )
 
-// memoryBound is one limit of what this process can have.
+// memoryBound is one limit on this process's memory.
 type memoryBound struct {
 	bytes int64
-	where string // file that says so; "": the machine's memory
+	where string // the file that sets it; "": the machine's memory
 }
 
-// memoryNeed is what a process whose store is full may come to.
+// memoryNeed returns the size that the process may reach when its store is full.
 func memoryNeed(storeBytes int64) int64 {
 	return storeBytes + storeBytes/100*memoryShare + memoryOutside
 }
 
-// warnMemory says what the store will not get, before it is missing.
+// warnMemory logs a warning if a bound is too low for the store's limit.
 func warnMemory(log *slog.Logger, storeBytes int64, bounds []memoryBound) {
 	for _, b := range bounds {
 		switch {
 		case b.bytes >= memoryNeed(storeBytes):
 		case b.where == "":
-			log.Warn("-m is more than this machine's memory allows: it swaps, or the kernel ends a process, before the store is full",
+			log.Warn("-m is more than this machine's memory allows: the machine will swap, or the kernel will kill a process, before the store is full",
 				"memory_bytes", storeBytes, "needed_bytes", memoryNeed(storeBytes), "machine_bytes", b.bytes)
 		case strings.HasSuffix(b.where, "memory.high"):
-			log.Warn("-m is more than the cgroup's memory.high: the kernel slows this process down before the store is full",
+			log.Warn("-m is more than the cgroup's memory.high: the kernel will throttle this process before the store is full",
 				"memory_bytes", storeBytes, "needed_bytes", memoryNeed(storeBytes), "cgroup_bytes", b.bytes, "cgroup", b.where)
 		default:
-			log.Warn("-m is more than the cgroup's memory limit allows: the kernel ends this process before the store is full",
+			log.Warn("-m is more than the cgroup's memory limit allows: the kernel will kill this process before the store is full",
 				"memory_bytes", storeBytes, "needed_bytes", memoryNeed(storeBytes), "cgroup_bytes", b.bytes, "cgroup", b.where)
 		}
 	}
 }
 
-// memoryRefused is told by the store that the kernel gives it no more.
+// memoryRefused is the store's callback for when the kernel refuses more memory.
 func (n *Node) memoryRefused(haveBytes int64, err error) {
-	n.log.Warn("the kernel refuses more memory before -m is reached: the store goes on with what it has, as if it were full",
+	n.log.Warn("the kernel refuses more memory before -m is reached: the store continues at its current size, as if it were full",
 		"memory_bytes", n.config.Memcache.Settings.MaxBytes, "got_bytes", haveBytes, "error", err)
 }

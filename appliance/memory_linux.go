@@ -10,8 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// memoryBounds are the machine's memory and the smallest limit of the cgroups
-// that this process is in.
+// memoryBounds returns the machine's memory and the smallest limit of this process's cgroups.
 func memoryBounds() []memoryBound {
 	var bounds []memoryBound
 	var info unix.Sysinfo_t
@@ -21,8 +20,8 @@ func memoryBounds() []memoryBound {
 	return append(bounds, cgroupBounds(os.DirFS("/"))...)
 }
 
-// cgroupBounds finds the smallest memory limit from this process's cgroups up,
-// since each also holds for all below it. root is the file system.
+// cgroupBounds finds the smallest memory limit among this process's cgroups and their ancestors, whose limits also
+// apply. root is the file system.
 func cgroupBounds(root fs.FS) []memoryBound {
 	mounts, _ := fs.ReadFile(root, "proc/self/mountinfo")
 	groups, _ := fs.ReadFile(root, "proc/self/cgroup")
@@ -53,7 +52,7 @@ func cgroupBounds(root fs.FS) []memoryBound {
 			}
 		}
 	}
-	// A container may show its own group at the usual place, and hide the files that say so.
+	// A container may mount its own group at the usual path, and hide the files that describe the mount.
 	for _, name := range []string{"/sys/fs/cgroup/memory.max", "/sys/fs/cgroup/memory/memory.limit_in_bytes"} {
 		if n, ok := readLimit(root, name); ok && (len(least) == 0 || n < least[0].bytes) {
 			least = []memoryBound{{n, name}}
@@ -62,8 +61,8 @@ func cgroupBounds(root fs.FS) []memoryBound {
 	return least
 }
 
-// cgroupMount finds where the hierarchy of a kind is mounted, of version 1 the
-// one with memory, and where in it the group is.
+// cgroupMount returns the mount point of a cgroup hierarchy, and the group's directory in it. For version 1, it uses
+// the hierarchy with the memory controller.
 func cgroupMount(mounts, kind, group string) (point, dir string) {
 	for line := range strings.Lines(mounts) {
 		// number parent device root point options ... - type source options
@@ -82,7 +81,7 @@ func cgroupMount(mounts, kind, group string) (point, dir string) {
 	return "", ""
 }
 
-// mountEscapes undoes what the kernel does to paths in mountinfo.
+// mountEscapes unescapes the paths in mountinfo.
 var mountEscapes = strings.NewReplacer(`\040`, " ", `\011`, "\t", `\012`, "\n", `\134`, `\`)
 
 func hasWord(list, word string) bool {
@@ -94,7 +93,7 @@ func hasWord(list, word string) bool {
 	return false
 }
 
-// readLimit reads a number of bytes. "max", like no file, is no limit.
+// readLimit reads a number of bytes. "max" and a missing file both mean no limit.
 func readLimit(root fs.FS, name string) (int64, bool) {
 	text, err := fs.ReadFile(root, strings.TrimPrefix(name, "/"))
 	if err != nil {

@@ -63,7 +63,7 @@ func TestMemoryThatIsNotThereIsSaid(t *testing.T) {
 	warnMemory(log, 1<<30, []memoryBound{{1 << 29, "/sys/fs/cgroup/memory.max"}})
 	warnMemory(log, 1<<30, []memoryBound{{1 << 29, "/sys/fs/cgroup/memory.high"}})
 	said := strings.Split(strings.TrimSpace(b.String()), "\n")
-	if len(said) != 3 || !strings.Contains(said[2], "slows this process down") || !strings.Contains(said[0], strconv.FormatInt(need-1, 10)) ||
+	if len(said) != 3 || !strings.Contains(said[2], "throttle this process") || !strings.Contains(said[0], strconv.FormatInt(need-1, 10)) ||
 		!strings.Contains(said[1], `"memory_bytes":1073741824`) || !strings.Contains(said[1], `"cgroup_bytes":536870912`) {
 		t.Errorf("said: %s", b.String())
 	}

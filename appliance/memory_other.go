@@ -2,5 +2,5 @@
 
 package appliance
 
-// memoryBounds: nothing is known of them here.
+// memoryBounds returns nil, because the limits are unknown on this system.
 func memoryBounds() []memoryBound { return nil }

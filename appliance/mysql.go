@@ -69,7 +69,7 @@ func (n *Node) startMySQL() error {
 		err = n.shards.Start(shardServer{n.mysql, logDir})
 	}
 	if err == nil && n.shards.Report().Serves == sqlcluster.ServesOwn {
-		n.log.Info("[mysql] this node's tables are its own until `panda cluster enable-mysql`, while panda.keys and panda.items show all nodes' keys")
+		n.log.Info("[mysql] this node serves its own tables until you run `panda cluster enable-mysql`, but panda.keys and panda.items show all nodes' keys")
 	}
 	return err
 }
@@ -116,9 +116,9 @@ func checkMySQL(c *config.MySQL) (err error) {
 	return err
 }
 
-// takeNewMySQL takes MySQL out of what a node is to serve from its first moment, if its data directory is yet to be
-// made: that takes seconds, in which the others' clients are served. Not in an upgrade, where another process serves
-// until nothing can fail any more.
+// takeNewMySQL removes MySQL from the startup configuration if its data directory must first be created. That takes
+// seconds, during which the other protocols can already serve. It does nothing in an upgrade, where the old process
+// serves until the new one can no longer fail.
 func takeNewMySQL(c *config.Config, l *launch) (later config.MySQL) {
 	files, err := os.ReadDir(c.MySQL.DataDir)
 	if (err == nil || errors.Is(err, fs.ErrNotExist)) && len(files) == 0 && !l.parent.inUpgrade() {
@@ -130,7 +130,7 @@ func takeNewMySQL(c *config.Config, l *launch) (later config.MySQL) {
 // RunMySQL is `panda mysqld`: it serves until a signal or a client ends it.
 func RunMySQL(c *mysqld.Config, version string, stderr io.Writer) int {
 	if os.Geteuid() == 0 && c.User == "" {
-		fmt.Fprintln(stderr, "panda mysqld: it runs as root only when --user=root says so")
+		fmt.Fprintln(stderr, "panda mysqld: running as root requires --user=root")
 		return config.ExitFailure
 	}
 	if c.LogFile != "" {
@@ -160,7 +160,7 @@ func RunMySQL(c *mysqld.Config, version string, stderr io.Writer) int {
 	if c.Admin != "" {
 		port, err := listenMySQLAdmin(c.Admin, version, log)
 		if err != nil {
-			log.Error("mysqld ends", "error", err)
+			log.Error("mysqld is stopping", "error", err)
 			return config.ExitFailure
 		}
 		defer port.Close()
@@ -174,7 +174,7 @@ func RunMySQL(c *mysqld.Config, version string, stderr io.Writer) int {
 		}
 	}
 	if err := c.Run(log, signals, attach); err != nil {
-		log.Error("mysqld ends", "error", err)
+		log.Error("mysqld is stopping", "error", err)
 		return config.ExitFailure
 	}
 	log.Info("stopped")

@@ -9,8 +9,9 @@ import (
 	"time"
 )
 
-// TestNewMySQLDirectory: while MySQL's data directory is made, memcache's clients are served, and nobody is told that the
-// node is ready. A signal waits until the directory is whole, and what is wrong ends the node as at any start.
+// TestNewMySQLDirectory checks that memcache serves while MySQL's data directory is being created, but that the node
+// does not report ready yet. A signal waits until the directory is complete, and an error stops the node as at any
+// start.
 func TestNewMySQLDirectory(t *testing.T) {
 	for _, c := range []struct {
 		statements string
@@ -36,15 +37,15 @@ func TestNewMySQLDirectory(t *testing.T) {
 		cmd := serveCommand(t, "--unix-socket", file("socket"), "--mysql-datadir", file("data"), "--mysql-listen", "127.0.0.1:0", "--set", "mysql.config="+file("my.cnf"))
 		cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+s.address)
 		r := launchProgram(t, cmd)
-		s.expect(t, "^STATUS=.*making MySQL's data directory$")
+		s.expect(t, "^STATUS=.*creating MySQL's data directory$")
 		if got := talk("unix", file("socket"), "version"); !strings.HasPrefix(got, "VERSION ") {
 			t.Errorf("memcache's client reads %q", got)
 		}
 		if c.signal {
 			r.Process.Signal(syscall.SIGTERM)
 		}
-		if m := s.told(20 * time.Millisecond); m != "" {
-			t.Errorf("told %q before MySQL's clients are served", m)
+		if m := s.nextMessage(20 * time.Millisecond); m != "" {
+			t.Errorf("received %q before MySQL's clients are served", m)
 		}
 		if err := os.WriteFile(file("init"), []byte(c.statements), 0); err != nil {
 			t.Fatal(err)

@@ -32,7 +32,7 @@ const (
 	// work small and a delayed flush_all close to its time.
 	tickEvery = 100 * time.Millisecond
 
-	// reject is what connections over the limit get, memcached's bytes.
+	// reject is memcached's reply to a connection over the limit.
 	reject = "ERROR Too many open connections\r\n"
 )
 
@@ -63,7 +63,7 @@ type Node struct {
 	clients   *netio.Clients // memcache's
 	tls       *certificates
 	addrs     []net.Addr
-	reach     reach // of all of them
+	reach     reach // the widest of all listeners
 	auth      authentication
 	logins    logins
 	cluster   func() string // the nodes, for `config get cluster`; nil: there is no cluster, and no answer
@@ -72,15 +72,15 @@ type Node struct {
 	started   time.Time
 	pulse     *pulse
 	saves     bool           // see saveAtEnd
-	next      *slab.Handover // where the memory goes at the end; nil: nowhere
+	next      *slab.Handover // receives the memory at shutdown; nil: it is freed
 	given     inheritance    // sockets that the process was started with
 
 	monitored   atomic.Pointer[mysqld.Service] // mysql, for the admin port, which may start before it
-	adminSocket *givenSocket                   // the operator's port, for the next process
+	adminSocket *givenSocket                   // the admin port, for the next process
 }
 
-// New builds a node and binds its addresses; Start makes it serve. level is
-// the log's, which the verbosity command changes; nil: nothing changes.
+// New builds a node and binds its addresses; Start makes it serve. level, which may be nil, is the log level that the
+// verbosity command changes.
 func New(ctx context.Context, c config.Config, log *slog.Logger, level *slog.LevelVar) (*Node, error) {
 	return newNode(ctx, c, log, level, nil)
 }
@@ -261,9 +261,8 @@ func (n *Node) Start() error {
 	return nil
 }
 
-// Stop ends the node in order: what was read is answered, output is flushed,
-// connections are closed, as long as ctx allows; then the memory is given back.
-// The admin port says so meanwhile, and ends last.
+// Stop shuts the node down cleanly. Until ctx ends, it answers the requests already read, flushes output and closes
+// connections. It then frees the memory. The admin port reports the shutdown meanwhile, and closes last.
 func (n *Node) Stop(ctx context.Context) error { return n.end(ctx, n.net.Stop) }
 
 // delayed returns a context with a later deadline.
@@ -301,7 +300,7 @@ func (n *Node) end(ctx context.Context, endLoops func(context.Context) error) er
 	}
 	err := endLoops(ctx)
 	if err != nil {
-		err = fmt.Errorf("connections were cut: %w", err)
+		err = fmt.Errorf("connections were closed forcibly: %w", err)
 	}
 	err = errors.Join(err, n.closeMySQL(), n.closeCluster(), n.closeStore())
 	if n.admin != nil {
@@ -313,7 +312,7 @@ func (n *Node) end(ctx context.Context, endLoops func(context.Context) error) er
 // Addrs returns the addresses of the listeners.
 func (n *Node) Addrs() []net.Addr { return n.addrs }
 
-// ShutdownRequested delivers what the shutdown command asked for: true is graceful.
+// ShutdownRequested receives a value when a client sends the shutdown command; true means graceful.
 func (n *Node) ShutdownRequested() <-chan bool { return n.shutdown }
 
 // requestShutdown runs on a loop, so it must not block.

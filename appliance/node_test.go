@@ -174,9 +174,9 @@ func TestTwoNodesOnOnePort(t *testing.T) {
 	}
 }
 
-// TestOneFamilyTaken: with a server on 127.0.0.1 only ::1 is left. Whoever
-// asked for memcached gets that with a warning, as memcached would; `panda
-// serve` must not succeed while clients of 127.0.0.1 talk to somebody else.
+// TestOneFamilyTaken starts with another server on 127.0.0.1, so only ::1 is free. Run as memcached, the node binds
+// that and warns, as memcached would. `panda serve` must fail, because clients of 127.0.0.1 would reach the other
+// server.
 func TestOneFamilyTaken(t *testing.T) {
 	taken := start(t, "-l 127.0.0.1 -p -1").Addrs()[0].(*net.TCPAddr).String()
 	_, port, _ := net.SplitHostPort(taken)
@@ -198,7 +198,7 @@ func TestOneFamilyTaken(t *testing.T) {
 	c = serveConfig(t, "memcache.port", port, "admin.address", "")
 	_, err = New(t.Context(), c, slog.New(slog.DiscardHandler), nil)
 	want := "failed to listen on one of interface(s) localhost: Address already in use\nAnother process has 127.0.0.1:" + port +
-		": `ss -ltnp` shows which. End that one, or choose another port."
+		": `ss -ltnp` shows which. Stop that process, or choose another port."
 	if !errors.Is(err, ErrListen) || err.Error() != want {
 		t.Errorf("panda serve: %v, want %s", err, want)
 	}
@@ -211,7 +211,7 @@ func TestNoAddressOfAnyKind(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer stop(t, n)
-	elsewhere := []string{"2001:db8::1", "2001:db8::2"} // for documentation: nobody's
+	elsewhere := []string{"2001:db8::1", "2001:db8::2"} // reserved for documentation, so unassigned
 	if err := n.listenHosts(elsewhere, 0, "tcp", n.bindTCP(config.Listener{})); err == nil {
 		t.Error("nothing could be bound, and that was no error")
 	}

@@ -13,12 +13,12 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
-// errAtLimit is what /healthz says at the limit of connections.
-var errAtLimit = errors.New("the limit of connections is reached: no further client is served")
+// errAtLimit is the reply of /healthz at the connection limit.
+var errAtLimit = errors.New("the connection limit is reached: new clients are not served")
 
 var errMySQLStarts = errors.New("MySQL is starting")
 
-// listenAdmin binds the operator's port, if there is to be one.
+// listenAdmin binds the admin port, if one is configured.
 func (n *Node) listenAdmin() (err error) {
 	address := n.config.Admin
 	given := n.given.claimNamed(nameAdmin)
@@ -59,13 +59,12 @@ func (n *Node) listenAdmin() (err error) {
 		return n.bindAdmin(given, network, address)
 	}, address, source, n.log)
 	if err != nil {
-		return fmt.Errorf("%w: %w (another: %s)", ErrAdmin, err, n.adminOption())
+		return fmt.Errorf("%w: %w (choose another with %s)", ErrAdmin, err, n.adminOption())
 	}
 	return nil
 }
 
-// adminOption is how the operator's port is moved, under either name: a second
-// node on a host has to.
+// adminOption returns the option that moves the admin port, which a second node on a host must use.
 func (n *Node) adminOption() string {
 	if n.config.AsMemcached {
 		return "-o panda_admin=HOST:PORT"
@@ -73,10 +72,10 @@ func (n *Node) adminOption() string {
 	if n.config.AsRedis {
 		return "panda-admin HOST:PORT"
 	}
-	return `--admin HOST:PORT, or admin.address; "" is none`
+	return `--admin HOST:PORT or admin.address; "" turns it off`
 }
 
-// AdminAddr is the operator's port; nil without one.
+// AdminAddr returns the address of the admin port, or nil if there is none.
 func (n *Node) AdminAddr() net.Addr {
 	if n.admin == nil {
 		return nil
@@ -84,9 +83,8 @@ func (n *Node) AdminAddr() net.Addr {
 	return n.admin.Addr()
 }
 
-// health is asked while the node serves; a node that stops is detached. A loop
-// that hangs serves none of its clients. At the limit of connections new ones
-// wait, or are told and closed: neither is served.
+// health returns an error if the node cannot serve clients: an event loop hangs, or the connection limit is reached, so
+// that new connections wait or are rejected. It is not called once a stopping node has been detached.
 func (n *Node) health() error {
 	if hung := n.pulse.hung(n.pulse.limit); hung != nil {
 		return hung
@@ -100,12 +98,11 @@ func (n *Node) health() error {
 	return nil
 }
 
-// turnTimes is the loops' own measure of how long a connection waits for its
-// reply.
+// turnTimes converts the event loops' latency samples to a histogram.
 func turnTimes(l netio.Latency) admin.Histogram {
 	h := admin.Histogram{
 		Name: "panda_turn_duration_seconds",
-		Help: "From a connection's input being seen to its replies being written; one batch of events in 64 is measured.",
+		Help: "Time from receiving a connection's input to writing its replies; one batch of events in 64 is measured.",
 		Sum:  float64(l.SumNS) / 1e9,
 	}
 	for _, b := range l.Buckets {

@@ -116,8 +116,8 @@ func TestTurnsAreMeasured(t *testing.T) {
 	}
 }
 
-// TestStopUnderScrapes: a node that stops while it is scraped and served ends,
-// says that it is unwell meanwhile, and nobody reads memory that was given back.
+// TestStopUnderScrapes stops a node while it is scraped and serves clients. It must exit, report itself unhealthy
+// meanwhile, and never read freed memory.
 func TestStopUnderScrapes(t *testing.T) {
 	n := startServe(t, slog.New(slog.DiscardHandler))
 	var running sync.WaitGroup
@@ -171,7 +171,7 @@ func TestHealthWhileStopping(t *testing.T) {
 	slow := dial(t, n.Addrs()[0])
 	value := strings.Repeat("v", 1000_000)
 	exchange(t, slow, "set k 0 0 1000000\r\n"+value+"\r\n", "STORED\r\n")
-	if _, err := io.WriteString(slow, "get "+strings.Repeat("k ", 100)+"\r\n"); err != nil { // 100 MB that nobody reads
+	if _, err := io.WriteString(slow, "get "+strings.Repeat("k ", 100)+"\r\n"); err != nil { // 100 MB that the client never reads
 		t.Fatal(err)
 	}
 	if _, err := bufio.NewReader(slow).ReadByte(); err != nil {
@@ -190,7 +190,7 @@ func TestHealthWhileStopping(t *testing.T) {
 			t.Fatal(err)
 		}
 		if status == http.StatusServiceUnavailable {
-			if body != "the node stops\n" {
+			if body != "the node is stopping\n" {
 				t.Errorf("%q", body)
 			}
 			break
@@ -202,8 +202,8 @@ func TestHealthWhileStopping(t *testing.T) {
 	}
 }
 
-// TestHealthAtTheLimit: 503 while a further client would not be served, whether
-// it would be told so or would wait, and 200 when there is room again.
+// TestHealthAtTheLimit checks that /healthz answers 503 while a new client would be rejected or have to wait, and 200
+// when there is room again.
 func TestHealthAtTheLimit(t *testing.T) {
 	for _, refuse := range []string{"true", "false"} {
 		n := startServe(t, slog.New(slog.DiscardHandler), "memcache.connections", "1", "memcache.refuse_over_limit", refuse)

@@ -11,23 +11,22 @@ import (
 	"syscall"
 )
 
-// A process that is started by -d or for an upgrade, and the one that waits for
-// it, speak lines:
+// A process that is started by -d or for an upgrade exchanges these lines with its waiting parent:
 //
-//	child                           parent
-//	changes                         I take config.Carried; 1.0.0-rc1 and earlier neither say nor heed this
-//	memory                          I want the memory file: stop serving, and save
-//	memory items                    the same for the memory of a plain cache
-//	                                go
-//	ready                           all addresses are bound, nobody is served yet
-//	                                go
-//	serving                         clients are served
-//	                                main (an upgrade: the service manager knows the new process)
-//	failed "text"                   and the process ends
+//	child            parent
+//	changes                   the child accepts config.Carried; 1.0.0-rc1 and earlier neither send nor read this
+//	memory                    the child needs the memory file: stop serving, and save
+//	memory items              the same for the memory of a plain cache
+//	                 go
+//	ready                     all addresses are bound, but no client is served yet
+//	                 go
+//	serving                   clients are served
+//	                 main     (in an upgrade: the service manager knows the new process)
+//	failed "text"             the child exits
 const (
 	sayChanges = "changes"
 	sayMemory  = "memory"
-	sayItems   = "items" // after it: there is no memory file, but slab.Handover
+	sayItems   = "items" // follows sayMemory: use slab.Handover instead of a memory file
 	sayReady   = "ready"
 	sayServing = "serving"
 	sayFailed  = "failed"
@@ -39,11 +38,11 @@ const (
 type parent struct {
 	conn    *os.File
 	lines   *bufio.Reader
-	upgrade bool // it serves, and hands over
+	upgrade bool // the parent is serving, and will hand over
 }
 
-// FailedStart tells the process that waits for this one's start, if there is one, why
-// there will be none: flags or settings are wrong. Run tells everything else.
+// FailedStart reports an error in the flags or settings to the waiting parent, if there is one. Run reports all other
+// errors.
 func FailedStart(why string) {
 	if p, err := parentFrom(os.Getenv(envParent)); err == nil && p != nil {
 		p.failed(errors.New(strings.TrimSpace(why)))
@@ -59,7 +58,7 @@ func parentFrom(text string) (*parent, error) {
 	number, purpose, _ := strings.Cut(text, ":")
 	fd, err := strconv.Atoi(number)
 	if err != nil || fd <= 2 {
-		return nil, fmt.Errorf("%s=%q names no descriptor", envParent, text)
+		return nil, fmt.Errorf("%s=%q does not name a descriptor", envParent, text)
 	}
 	syscall.CloseOnExec(fd)
 	conn := os.NewFile(uintptr(fd), "parent")
@@ -69,26 +68,26 @@ func parentFrom(text string) (*parent, error) {
 // inUpgrade reports whether another process serves until this one does.
 func (p *parent) inUpgrade() bool { return p != nil && p.upgrade }
 
-// say tells the parent something. One that is gone does not listen, and is not needed.
+// say sends a line to the parent. Errors are ignored, because a parent that has exited is not needed.
 func (p *parent) say(word string) {
 	if p != nil {
 		io.WriteString(p.conn, word+"\n")
 	}
 }
 
-// await waits until the parent of an upgrade says word. It reports whether it did.
+// await waits until the parent of an upgrade sends word, and reports whether it did.
 func (p *parent) await(word string) bool {
 	line, err := p.lines.ReadString('\n')
 	return err == nil && line == word+"\n"
 }
 
-// failed tells why the start failed.
+// failed sends the parent the reason why the start failed.
 func (p *parent) failed(err error) {
 	p.say(sayFailed + " " + strconv.Quote(err.Error()))
 	p.close()
 }
 
-// close ends the conversation.
+// close closes the connection to the parent.
 func (p *parent) close() {
 	if p != nil {
 		p.conn.Close()

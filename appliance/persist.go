@@ -15,10 +15,10 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
-// ErrPersist: the data folder cannot be used.
+// ErrPersist means that the data folder cannot be used.
 var ErrPersist = errors.New("[persist] the data folder cannot be used")
 
-// recoveryProgressEvery is how often recovery says how far it is.
+// recoveryProgressEvery is how often recovery logs its progress.
 const recoveryProgressEvery = time.Second
 
 // startReserveBytes is room for the files that a start writes to the data folder.
@@ -30,7 +30,7 @@ var persistFsyncs = map[string]persist.Fsync{
 	"always": persist.FsyncAlways, "everysec": persist.FsyncEverySecond, "no": persist.FsyncNo,
 }
 
-// openKeyspace recovers what the data folder has, if there is to be one.
+// openKeyspace recovers the keyspace from the data folder, if persistence is on.
 func (n *Node) openKeyspace() error {
 	p := &n.config.Persist
 	if !p.On() {
@@ -51,7 +51,7 @@ func (n *Node) openKeyspace() error {
 		Note:     n.persistNote,
 	}
 	if p.Salvage {
-		c.Salvage = func(damage error) { n.log.Error("[persist] damage: what is whole is used", "error", damage) }
+		c.Salvage = func(damage error) { n.log.Error("[persist] damage found: loading the intact parts", "error", damage) }
 	}
 	c.Held = n.restoredMark()
 	n.heldMark = c.Held
@@ -68,7 +68,7 @@ func (n *Node) openKeyspace() error {
 		err = open()
 	}
 	if errors.Is(err, persist.ErrHeld) {
-		n.log.Warn("[persist] the memory file is not what the data folder has: the keyspace is recovered from the folder", "file", n.config.MemoryFile, "folder", p.Folder)
+		n.log.Warn("[persist] the memory file does not match the data folder: recovering the keyspace from the folder", "file", n.config.MemoryFile, "folder", p.Folder)
 		c.Held = ""
 		if err = n.reopenStore(); err == nil {
 			c.Effects = n.effects
@@ -79,14 +79,14 @@ func (n *Node) openKeyspace() error {
 		return fmt.Errorf("%w: %s: %w%s", ErrPersist, p.Folder, err, persistHint(err))
 	}
 	r := n.keyspace.Recovery()
-	n.log.Info("[persist] the keyspace goes on as it was kept", "folder", p.Folder, "items", n.store.Stats().Items,
+	n.log.Info("[persist] recovered the keyspace", "folder", p.Folder, "items", n.store.Stats().Items,
 		"snapshot", r.Snapshot, "snapshot_records", r.SnapshotRecords, "log_records", r.LogRecords, "log_bytes", r.LogBytes,
 		"took", r.Took.Round(time.Millisecond).String())
 	if r.Torn != nil {
-		n.log.Warn("[persist] the log ended in an interrupted write, which nobody was told of as done", "at", r.Torn)
+		n.log.Warn("[persist] the log ended in an interrupted write, which had not been acknowledged", "at", r.Torn)
 	}
 	if r.Evicted > 0 {
-		n.log.Warn("[persist] the memory limit is too small for what was kept: items were evicted", "items", r.Evicted)
+		n.log.Warn("[persist] the memory limit is too small for the recovered data: items were evicted", "items", r.Evicted)
 	}
 	return nil
 }
@@ -94,20 +94,20 @@ func (n *Node) openKeyspace() error {
 // markField is the saved state's field that has the keyspace's mark.
 const markField = "keyspace"
 
-// Marks that never fit.
+// Marks that never match a keyspace.
 const (
 	withoutFolder = "saved without the folder"
-	withoutFlash  = "saved with other files of flash"
+	withoutFlash  = "saved with different flash files"
 )
 
-// restoredMark is what keyspace.Config.Held is to be.
+// restoredMark returns the value for keyspace.Config.Held.
 func (n *Node) restoredMark() string {
 	r := n.store.Restart()
 	if !r.Restored {
 		return ""
 	}
 	if n.tier != nil && fieldOf(r.State, tierField) != "" && len(n.tier.NotKept()) > 0 {
-		return withoutFlash // values that are gone are in the folder
+		return withoutFlash // the lost values are still in the data folder
 	}
 	if mark := fieldOf(r.State, markField); mark != "" {
 		return mark
@@ -115,8 +115,8 @@ func (n *Node) restoredMark() string {
 	return withoutFolder
 }
 
-// savedMark is the field for the next process. A start that was refused says of the memory
-// what it has found: how it is saved again does not show what is not in it any more.
+// savedMark returns the mark for the next process. After a refused start it repeats the mark that the start found,
+// because saving the memory again would hide that values were lost.
 func (n *Node) savedMark() []slab.Field {
 	mark := n.heldMark
 	if n.keyspace != nil {
@@ -128,8 +128,8 @@ func (n *Node) savedMark() []slab.Field {
 	return []slab.Field{{Name: markField, Value: mark}}
 }
 
-// reopenStore makes the store anew, empty: what the memory file had is not wanted. On an
-// error there is none. A tier, whose owner it is, begins empty, too.
+// reopenStore discards the contents of the memory file and creates an empty store. The flash tier, which the store
+// owns, also starts empty. After an error the node has no store.
 func (n *Node) reopenStore() error {
 	err := errors.Join(n.closeTier(), n.store.Close())
 	n.store = nil
@@ -142,7 +142,7 @@ func (n *Node) reopenStore() error {
 	return n.openTier()
 }
 
-// recoveryProgress logs how far recovery is.
+// recoveryProgress returns a function that logs the progress of recovery.
 func recoveryProgress(log *slog.Logger) func(done, total int64) {
 	said := time.Now()
 	return func(done, total int64) {
@@ -153,7 +153,7 @@ func recoveryProgress(log *slog.Logger) func(done, total int64) {
 	}
 }
 
-// persistNote logs what the keyspace says.
+// persistNote logs a note from the keyspace.
 func (n *Node) persistNote(note persist.Note) {
 	switch {
 	case errors.Is(note.Err, persist.ErrSpace):
@@ -161,21 +161,21 @@ func (n *Node) persistNote(note persist.Note) {
 	case note.Err != nil:
 		n.log.Error("[persist] "+note.Text, "folder", n.config.Persist.Folder, "error", note.Err)
 	default:
-		n.log.Warn("[persist] "+note.Text, "folder", n.config.Persist.Folder) // seen where its beginning was
+		n.log.Warn("[persist] "+note.Text, "folder", n.config.Persist.Folder) // at the same level as the problem that it ends
 	}
 }
 
-// passed is called by the log's writer, also before there are loops.
+// passed is called by the log writer, possibly before the event loops exist.
 func (n *Node) passed() {
 	if server := n.passing.Load(); server != nil {
 		(*server).Passed()
 	}
 }
 
-// passer is a netio.Server, or what lets replies pass that wait for other nodes as well.
+// passer releases waiting replies. It is a netio.Server, or the replicator if replies also wait for other nodes.
 type passer interface{ Passed() }
 
-// barrier is what replies wait for, nil without a log.
+// barrier returns the counter that replies wait for, or nil without a log.
 func (n *Node) barrier() *atomic.Uint64 {
 	if n.config.Cluster.Confirms() {
 		return &n.confirmed
@@ -186,7 +186,7 @@ func (n *Node) barrier() *atomic.Uint64 {
 	return n.keyspace.Released()
 }
 
-// beganToWait is called by a loop behind a batch of events whose replies wait.
+// beganToWait is called by an event loop after a batch of events whose replies wait.
 func (n *Node) beganToWait(loop int) {
 	if n.config.Cluster.Confirms() {
 		n.replica.FlushNow()
@@ -195,7 +195,7 @@ func (n *Node) beganToWait(loop int) {
 	n.keyspace.Loop(loop).EndBatch()
 }
 
-// durability is what keeps a flush_all that is yet to come.
+// durability returns the hooks that persist a delayed flush_all.
 func (n *Node) durability() *memcache.Durability {
 	k := n.keyspace
 	if k == nil {
@@ -207,10 +207,10 @@ func (n *Node) durability() *memcache.Durability {
 	}
 }
 
-// memcacheState is the name under which the protocol's state is kept.
+// memcacheState is the name under which memcache's state is persisted.
 const memcacheState = "memcache"
 
-// keptState is what sessions want back after a restart, of either kind.
+// keptState returns the session state to restore after a warm restart or a recovery.
 func (n *Node) keptState() []slab.Field {
 	if n.keyspace != nil && !n.store.Restart().Restored {
 		return memcache.KeptState(n.keyspace.State(memcacheState))
@@ -218,7 +218,7 @@ func (n *Node) keptState() []slab.Field {
 	return n.store.Restart().State
 }
 
-// persistFailed is closed when the keyspace cannot be kept any more; nil: never.
+// persistFailed returns a channel that is closed when persistence fails, or nil without persistence.
 func (n *Node) persistFailed() <-chan struct{} {
 	if n.keyspace == nil {
 		return nil
@@ -226,7 +226,7 @@ func (n *Node) persistFailed() <-chan struct{} {
 	return n.keyspace.Failed()
 }
 
-// closeKeyspace makes all durable. No loop runs any more.
+// closeKeyspace makes all changes durable. The event loops must have stopped.
 func (n *Node) closeKeyspace() error {
 	if n.stopReserve != nil {
 		n.stopReserve()
@@ -235,11 +235,11 @@ func (n *Node) closeKeyspace() error {
 		return nil
 	}
 	if err := n.keyspace.Close(); err != nil {
-		n.log.Error("[persist] the keyspace was not closed in order", "error", err)
+		n.log.Error("[persist] the keyspace was not closed cleanly", "error", err)
 		return fmt.Errorf("%w: %w", ErrPersist, err)
 	}
 	return nil
 }
 
-// exclusive reports whether the node has something that only one process can have.
+// exclusive reports whether the node uses files that only one process can have open.
 func exclusive(c *config.Config) bool { return c.MemoryFile != "" || c.Persist.On() || c.Flash.On() }

@@ -36,8 +36,7 @@ func TestUpgradeWithDataFolder(t *testing.T) {
 	}
 }
 
-// TestUpgradeThatFailsAfterClosing: the old process starts anew, with what it keeps
-// and its listeners.
+// TestUpgradeThatFailsAfterClosing checks that the old process restarts with its data and its listeners.
 func TestUpgradeThatFailsAfterClosing(t *testing.T) {
 	needUpgrades(t)
 	r, folder, address := startNodeProcess(t, "--persist", "log", "--data", filepath.Join(t.TempDir(), "data"))
@@ -57,7 +56,7 @@ func TestUpgradeThatFailsAfterClosing(t *testing.T) {
 	upgradeTo(t, r.Process.Pid) // and can be upgraded
 }
 
-// TestStopsKeep: however a process is told to end, what was acknowledged is there.
+// TestStopsKeep checks that acknowledged writes survive every kind of shutdown.
 func TestStopsKeep(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "data")
 	want := ""
@@ -139,7 +138,7 @@ func TestLogThatFails(t *testing.T) {
 	if code := r.exit(t); code != 1 || last < 10 || last > 16 { // the first segment has 16 MB
 		t.Errorf("exit code %d after %d", code, last)
 	}
-	if text := r.stderr.String(); !strings.Contains(text, "the keyspace cannot be kept any more, and the node ends") || !strings.Contains(text, "0000000000000002.log") {
+	if text := r.stderr.String(); !strings.Contains(text, "the keyspace can no longer be persisted, so the node is stopping") || !strings.Contains(text, "0000000000000002.log") {
 		t.Errorf("%s", text)
 	}
 	if err := os.Remove(filepath.Join(data, "0000000000000002.log")); err != nil {

@@ -47,7 +47,7 @@ func TestMemoryFileWithLog(t *testing.T) {
 	w.expect("delete kept", "DELETED\r\n")
 	w.stop(syscall.SIGTERM, 0)
 	w.startKept(folder, kept...)
-	w.said("the memory file is not what the data folder has")
+	w.said("the memory file does not match the data folder")
 	w.expect("get kept", "END\r\n")
 	w.expect("get more", "VALUE more 0 1\r\n1\r\nEND\r\n")
 	w.stop(syscall.SIGTERM, 0)

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/persist"
 )
 
-// addPersist tells the operator's port of the archive, and of the keyspace if it is kept.
+// addPersist gives the admin port access to the state of the archive and of a persistent keyspace.
 func (n *Node) addPersist(s *admin.Source) {
 	s.Archive = n.backups.archiveStatus
 	if n.keyspace == nil {
@@ -19,7 +19,7 @@ func (n *Node) addPersist(s *admin.Source) {
 	s.TakeSnapshot = n.takeSnapshot
 }
 
-// takeSnapshot has a snapshot taken.
+// takeSnapshot starts a snapshot.
 func (n *Node) takeSnapshot() (<-chan error, error) {
 	result, err := n.keyspace.StartSnapshot()
 	if errors.Is(err, persist.ErrBusy) {
@@ -28,7 +28,7 @@ func (n *Node) takeSnapshot() (<-chan error, error) {
 	return result, err
 }
 
-// persistStatus is how the keyspace stands.
+// persistStatus returns the state of persistence.
 func (n *Node) persistStatus() *status.Persist {
 	k, recovery := n.keyspace.Stats(), n.keyspace.Recovery()
 	p := &status.Persist{
@@ -57,7 +57,7 @@ func (n *Node) persistStatus() *status.Persist {
 	return p
 }
 
-// timesOf is a keyspace's histogram as a reading has it.
+// timesOf converts a keyspace's histogram for a status.Reading.
 func timesOf(h *persist.Histogram) *status.Latency {
 	l := &status.Latency{SumNS: uint64(h.Sum)}
 	for i, count := range h.Counts {

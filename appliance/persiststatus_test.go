@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/appliance/status"
 )
 
-// TestStopUnderSnapshots: a node that is scraped, asked for snapshots and written to
-// ends in order, and whoever waits for a snapshot is told.
+// TestStopUnderSnapshots checks that a node stops cleanly under scrapes, snapshot requests and writes, and that each
+// waiting snapshot request gets a reply.
 func TestStopUnderSnapshots(t *testing.T) {
 	for range 3 {
 		n := startKept(t, filepath.Join(t.TempDir(), "data"), silent, "admin.address", "127.0.0.1:0", "persist.fsync", "always")

@@ -10,22 +10,21 @@ import (
 	"syscall"
 )
 
-// What the process leaves for others to read: its id (-P), and the ports that it
-// bound (MEMCACHED_PORT_FILENAME). What goes wrong with them is said, and is no
-// reason not to serve.
+// The process writes its id (-P) and the ports that it bound (MEMCACHED_PORT_FILENAME) to files. Errors with these
+// files are logged, and do not stop the start.
 
-// writePIDFile is -P. A successor finds the process in it that it succeeds, and
-// who has started anew finds itself.
+// writePIDFile implements -P. The file may already name the predecessor in an upgrade, or this process if it has
+// restarted itself.
 func (p *process) writePIDFile() {
 	name := p.config.PIDFile
 	if name == "" {
 		return
 	}
-	if old, err := os.ReadFile(name); err == nil && !p.launch.parent.inUpgrade() && !p.launch.anew {
+	if old, err := os.ReadFile(name); err == nil && !p.launch.parent.inUpgrade() && !p.launch.restarted {
 		pid, err := strconv.Atoi(strings.TrimSpace(string(old)))
 		if err == nil && pid > 0 && syscall.Kill(pid, 0) == nil {
 			p.complain(fmt.Sprintf("WARNING: The pid file contained the following (running) pid: %d", pid),
-				"the pid file names a process that runs", "pid", pid)
+				"the pid file names a running process", "pid", pid)
 		}
 	}
 	if err := replaceFile(name, ".tmp", strconv.Itoa(os.Getpid())+"\n"); err != nil {
@@ -37,18 +36,18 @@ func (p *process) writePIDFile() {
 	}
 }
 
-// followPIDFiles is the successor's part. What it may not change, `panda upgrade` does,
-// if root runs it.
+// followPIDFiles makes the predecessor's pid files name this process. `panda upgrade`, if run by root, updates those
+// that this user cannot change.
 func (p *process) followPIDFiles() {
 	if !p.launch.parent.inUpgrade() {
 		return
 	}
 	if left := UpdatePIDFiles(os.Getppid(), os.Getpid()); len(left) > 0 {
-		p.log.Info("pid files still name the old process, and are not this user's to change: panda upgrade does it for root", "files", left)
+		p.log.Info("pid files still name the old process, because this user cannot change them; panda upgrade updates them when run as root", "files", left)
 	}
 }
 
-// removePIDFile is a daemon's, and redis-server's, at its end.
+// removePIDFile removes the pid file when a daemon or redis-server exits.
 func (p *process) removePIDFile() {
 	name := p.config.PIDFile
 	if !p.config.Daemon && !p.config.AsRedis || name == "" {
@@ -59,15 +58,15 @@ func (p *process) removePIDFile() {
 	}
 }
 
-// writePortFile tells the file named by MEMCACHED_PORT_FILENAME which ports
-// were bound: none, when -p and -U are 0. With -s alone there is no such file.
+// writePortFile writes the bound ports to the file named by MEMCACHED_PORT_FILENAME. The file is empty if -p and -U are
+// 0, and is not written with -s alone.
 func (p *process) writePortFile() {
 	name, text := os.Getenv("MEMCACHED_PORT_FILENAME"), portLines(p.node)
 	if name == "" || text == "" && p.config.Unix != nil {
 		return
 	}
 	if err := replaceFile(name, ".lck", text); err != nil {
-		p.complain(fmt.Sprintf("Failed to open \"%s.lck\": %s", name, reasonText(err)), "could not write the file of ports", "error", err)
+		p.complain(fmt.Sprintf("Failed to open \"%s.lck\": %s", name, reasonText(err)), "could not write the port file", "error", err)
 	}
 }
 
@@ -88,8 +87,7 @@ func portLines(n *Node) string {
 	return text.String()
 }
 
-// replaceFile writes a file under another name and renames it, so that nobody
-// reads half of it.
+// replaceFile writes a temporary file and renames it, so that readers never see a partial file.
 func replaceFile(name, suffix, text string) error {
 	if err := os.WriteFile(name+suffix, []byte(text), 0o644); err != nil {
 		return err

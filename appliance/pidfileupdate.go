@@ -43,7 +43,7 @@ func UpdatePIDFiles(old, next int) (left []string) {
 func updatePIDFile(name string, old, next int) error {
 	f, err := os.OpenFile(name, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
 	if err != nil {
-		return nil // whose content nobody knows
+		return nil // its content is unknown
 	}
 	defer f.Close()
 	info, err := f.Stat()

@@ -20,12 +20,12 @@ const (
 	// listeners, profiles, the runtime's own.
 	spareFiles = 64
 
-	// loopFiles is what a loop has: its poller, what wakes it up, and its io_uring.
+	// loopFiles is the number of descriptors per event loop: its poller, its wakeup descriptor and its io_uring.
 	loopFiles = 3
 )
 
-// prepareProcess sets what belongs to the process and not to the node, in
-// memcached's order: limits, then the user, then locked memory.
+// prepareProcess applies the process-wide settings in memcached's order: resource limits, then the user, then locked
+// memory.
 func prepareProcess(c *config.Config) *config.Exit {
 	followsRuntime := c.Loops == 0
 	chooseLoops(c)
@@ -54,9 +54,8 @@ func prepareProcess(c *config.Config) *config.Exit {
 	return nil
 }
 
-// chooseLoops settles the number of loops when -t does not: one for each
-// processor that the process may use, which a container's quota can make fewer
-// than the machine has. Go knows it until GOMAXPROCS is set.
+// chooseLoops sets the number of loops if -t does not: one for each processor that the process may use, taking a
+// container's quota into account. It must run before GOMAXPROCS is set, which hides Go's default.
 func chooseLoops(c *config.Config) {
 	if c.Loops == 0 {
 		c.Loops = runtime.GOMAXPROCS(0)
@@ -64,7 +63,7 @@ func chooseLoops(c *config.Config) {
 	}
 }
 
-// prepareRuntime sets the Go runtime, unless the environment did: processors is how many goroutines run at a time.
+// prepareRuntime configures the Go runtime, unless the environment has. processors is the value for GOMAXPROCS.
 func prepareRuntime(processors int) {
 	var memory int64
 	for i, b := range memoryBounds() {
@@ -78,12 +77,10 @@ func prepareRuntime(processors int) {
 	}
 }
 
-// processorsFor is how many goroutines run at the same time. One more than loops lets the
-// collector and the signal handling run while every loop is busy, without taking a loop's
-// turn, and so does one for each that waits for the disk all the time: not the keeper of the
-// log's segments, nor a snapshot. If none is idle while the log's writer waits for a sync,
-// the runtime's monitor looks every 20 µs for a processor to take away:
-// docs/decisions/event-loops.md.
+// processorsFor returns the value for GOMAXPROCS. One more than the number of loops lets the garbage collector and
+// signal handling run without preempting a busy loop. Each goroutine that constantly waits for the disk adds another;
+// the segment keeper and snapshots do not count. If no processor is idle while the log writer waits for a sync, the
+// runtime's monitor polls every 20 µs for one to retake; see docs/decisions/event-loops.md.
 func processorsFor(c *config.Config) int {
 	n := c.Loops + 1
 	if c.Persist.Mode == "log" {
@@ -95,7 +92,7 @@ func processorsFor(c *config.Config) int {
 	return n
 }
 
-// raiseCoreLimit is -r. Go dumps core only when it is told to.
+// raiseCoreLimit implements -r. Go dumps core only if that is enabled explicitly.
 func raiseCoreLimit() *config.Exit {
 	debug.SetTraceback("crash")
 	limit := unix.Rlimit{Cur: unix.RLIM_INFINITY, Max: unix.RLIM_INFINITY}
@@ -109,9 +106,8 @@ func raiseCoreLimit() *config.Exit {
 	return nil
 }
 
-// raiseFileLimit makes room for the connections that -c allows, and for what
-// the process has besides: wanted, and gone without when the hard limit leaves
-// no room, since -c allows some less than its number.
+// raiseFileLimit raises the limit of open files to cover the connections of -c and the spare descriptors. If the hard
+// limit has no room for the spare ones, it does without them, since -c admits somewhat fewer clients than its value.
 func raiseFileLimit(connections, spare uint64) *config.Exit {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
@@ -133,7 +129,7 @@ func raiseFileLimit(connections, spare uint64) *config.Exit {
 	return &config.Exit{Code: config.ExitOSError, Stderr: "failed to set rlimit for open files. Try starting as root or requesting smaller maxconns value.\n"}
 }
 
-// becomeUser is -u: root must say who it wants to be.
+// becomeUser implements -u, which root must give.
 func becomeUser(c *config.Config) *config.Exit {
 	if os.Getuid() != 0 && os.Geteuid() != 0 || !c.NeedsUser && c.User == "" {
 		return nil
@@ -156,7 +152,7 @@ func becomeUser(c *config.Config) *config.Exit {
 	}
 	if err := syscall.Setgroups(nil); err != nil {
 		text := "failed to drop supplementary groups: " + reasonText(err)
-		if err != syscall.EPERM { // which is who has no rights to drop
+		if err != syscall.EPERM { // EPERM: the process has no privileges to drop
 			return &config.Exit{Code: config.ExitOSError, Stderr: text + "\n"}
 		}
 		c.Warnings = append(c.Warnings, text)

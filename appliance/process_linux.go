@@ -2,10 +2,10 @@ package appliance
 
 import "golang.org/x/sys/unix"
 
-// rlimitValue is a number as a resource limit has it here.
+// rlimitValue converts n to this system's type for resource limits.
 func rlimitValue(n uint64) uint64 { return n }
 
-// monotonicMicroseconds is the time as systemd wants it of who reloads.
+// monotonicMicroseconds returns the timestamp that systemd requires in a reload notification.
 func monotonicMicroseconds() int64 {
 	var now unix.Timespec
 	if unix.ClockGettime(unix.CLOCK_MONOTONIC, &now) != nil {

@@ -2,5 +2,5 @@
 
 package appliance
 
-// monotonicMicroseconds is for systemd, which is not here.
+// monotonicMicroseconds returns 0, because this system has no systemd.
 func monotonicMicroseconds() int64 { return 0 }

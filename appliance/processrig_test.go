@@ -152,8 +152,7 @@ func until(t *testing.T, what string, condition func() bool) {
 	}
 }
 
-// talk connects, sends lines, and returns all that comes back; "" when nobody
-// answers.
+// talk connects, sends lines, and returns the whole reply, or "" if the server does not answer.
 func talk(network, address string, lines ...string) string {
 	c, err := net.DialTimeout(network, address, patience)
 	if err != nil {

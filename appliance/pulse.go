@@ -7,25 +7,24 @@ import (
 )
 
 const (
-	// hungAfter is when a loop that does not come to its tick counts as hung. Its
-	// longest step is some milliseconds of work; the rest is for machines that
-	// swap, or are suspended for a moment.
+	// hungAfter is how long a loop may go without a tick before it counts as hung. Its longest step takes milliseconds;
+	// the margin is for machines that swap or are briefly suspended.
 	hungAfter = 5 * time.Second
 
-	// hungMin is the least that a watchdog may ask for: a server without connections ticks
-	// every 2.5 seconds.
+	// hungMin is the shortest timeout that a watchdog may use, because a server without connections ticks only every
+	// 2.5 seconds.
 	hungMin = 40 * tickEvery
 )
 
-// pulse is when each loop last came to its tick.
+// pulse records the time of each loop's last tick.
 type pulse struct {
 	started time.Time
 	beats   []beat
-	limit   time.Duration // hungAfter; tests have less patience
-	resting atomic.Bool   // no loop has to run any more
+	limit   time.Duration // hungAfter, or less in tests
+	resting atomic.Bool   // the loops are no longer expected to tick
 }
 
-// beat has a cache line for itself: loops write them.
+// beat fills a cache line, because each loop writes its own.
 type beat struct {
 	sinceNS atomic.Int64 // since pulse.started
 	_       [56]byte
@@ -45,12 +44,11 @@ func (p *pulse) begin() {
 	}
 }
 
-// rest is called when the loops are told to end. What comes then, saving the memory
-// or waiting for a successor that takes it over, can last minutes, in which systemd
-// must not take the process for dead.
+// rest is called when the loops are asked to stop. Saving the memory or waiting for a successor can then take minutes,
+// during which systemd must not consider the process hung.
 func (p *pulse) rest() { p.resting.Store(true) }
 
-// hung names a loop that has not run for so long; nil: all run.
+// hung returns an error that names a loop whose last tick is older than after, or nil.
 func (p *pulse) hung(after time.Duration) error {
 	if p.resting.Load() {
 		return nil

@@ -7,12 +7,11 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 )
 
-// reach is who can read and write everything when nobody must say who he is, the
-// widest last.
+// reach describes which clients have full access when there is no authentication. Higher values are wider.
 type reach uint8
 
 const (
-	reachFiles        reach = iota // who may open a unix socket
+	reachFiles        reach = iota // users who may open the Unix socket
 	reachGivenLocal                // processes of this host, by systemd's sockets
 	reachLocal                     // processes of this host
 	reachCertificates              // other hosts, with a certificate
@@ -20,8 +19,7 @@ const (
 	reachAll                       // all hosts
 )
 
-// bound takes down an address that is listened on: how it is protected, and
-// whether systemd bound it.
+// bound records a listening address, its TLS mode, and whether systemd bound it.
 func (n *Node) bound(addr net.Addr, s config.Security, foreign bool) {
 	n.addrs = append(n.addrs, addr)
 	n.reach = max(n.reach, n.reachOf(addr, s, foreign))
@@ -29,7 +27,7 @@ func (n *Node) bound(addr net.Addr, s config.Security, foreign bool) {
 
 func (n *Node) reachOf(addr net.Addr, s config.Security, foreign bool) reach {
 	at, err := netip.ParseAddrPort(addr.String())
-	// Of other hosts' datagrams only those of UDPClients are taken.
+	// Datagrams from other hosts are accepted only from UDPClients.
 	local := at.Addr().Unmap().IsLoopback() || addr.Network() == "udp" && len(n.config.UDPClients) == 0
 	switch {
 	case err != nil: // a path
@@ -46,8 +44,7 @@ func (n *Node) reachOf(addr net.Addr, s config.Security, foreign bool) reach {
 	return reachAll
 }
 
-// logReach says how far a node without authentication can be reached, and where
-// that is decided.
+// logReach logs which clients can reach a node without authentication, and which setting controls that.
 func (n *Node) logReach() {
 	const (
 		all   = "listening beyond loopback without authentication: everyone who reaches this port can read and write everything; "
@@ -55,7 +52,7 @@ func (n *Node) logReach() {
 	)
 	switch {
 	case n.config.AsRedis && n.reach == reachAll:
-		n.log.Warn("other hosts need no password, since protected-mode is off: requirepass or bind restrict them")
+		n.log.Warn("other hosts need no password, since protected-mode is off: set requirepass or bind to restrict access")
 		return
 	case n.config.AsRedis:
 		return

@@ -291,7 +291,7 @@ func (p *redisPart) listen(ctx context.Context) error {
 			case err == nil:
 			case noIPv6(err) && (l.Optional || len(hosts) > 1):
 			case l.Optional && errors.Is(err, syscall.EADDRINUSE) && !c.AsRedis:
-				p.log.Warn("another server has Redis's port: Redis is not served there; redis.listen says where instead", "error", err)
+				p.log.Warn("another server has Redis's port, so Redis is not served there; set redis.listen to use another address", "error", err)
 			case c.AsRedis:
 				return &redisListenError{host, l.Port, err}
 			default:

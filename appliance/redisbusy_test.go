@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// TestScriptWithoutEnd: clients of every loop are told of a script that does not end, and each can
-// end it.
+// TestScriptWithoutEnd checks that clients of every loop get an error during an endless script, and that each can kill
+// it.
 func TestScriptWithoutEnd(t *testing.T) {
 	dir, err := os.MkdirTemp("", "panda") // a socket's path must be short
 	if err != nil {
@@ -60,7 +60,8 @@ func TestScriptWithoutEnd(t *testing.T) {
 	}
 }
 
-// TestScriptWithoutEndAtItsBeginning: nobody who comes before it is known to be one waits for its keys for ever.
+// TestScriptWithoutEndAtItsBeginning checks that a client that arrives before the script counts as busy does not wait
+// for its keys forever.
 func TestScriptWithoutEndAtItsBeginning(t *testing.T) {
 	dir, err := os.MkdirTemp("", "panda")
 	if err != nil {

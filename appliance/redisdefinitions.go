@@ -131,7 +131,7 @@ func (p *redisPart) reportSynced(ctx context.Context, c *topology.Copy) error {
 			switch err := p.exchangeDefinitions(ctx, own, []route.NodeID{c.To}); {
 			case mayPass(err):
 				return err
-			case err != nil: // it would stay no copy of the keys either
+			case err != nil: // the report of the key copy would fail as well
 				p.log.Warn("a replica has refused the functions or users", "error", err)
 			}
 		}

@@ -80,7 +80,7 @@ func (p *redisPart) loadFiles() (err error) {
 	for i, name := range names {
 		err := p.loadFile(name)
 		if errors.Is(err, aof.ErrEnd) && i == len(names)-1 && p.config.Redis.Settings.On("aof-load-truncated") {
-			p.log.Warn("[redis] the file ends within a command, which was not run", "file", name)
+			p.log.Warn("[redis] the file ends in an incomplete command, which was not run", "file", name)
 			err = nil
 		}
 		if err != nil {
@@ -132,7 +132,7 @@ func (p *redisPart) loadFile(name string) error {
 			if err := os.Link(name, kept); err != nil {
 				return err
 			}
-			p.log.Warn("[redis] the dump stays as " + kept)
+			p.log.Warn("[redis] the dump is kept as " + kept)
 		}
 	}
 	began, read := time.Now(), &counted{in: rest, show: show}
@@ -182,7 +182,7 @@ func (p *redisPart) loadDump(f io.Reader, whole bool, show func(int64)) (rest io
 	p.log.Info(fmt.Sprintf("DB loaded from disk: %.3f seconds", time.Since(began).Seconds()), "keys", l.loaded, "expired", l.expired)
 	left = len(r.Modules) > 0
 	if left {
-		p.log.Warn("[redis] what modules keep in the dump beside keys was left out", "modules", r.Modules)
+		p.log.Warn("[redis] skipped the auxiliary module data in the dump", "modules", r.Modules)
 	}
 	return r.Rest(), left, nil
 }

@@ -170,14 +170,14 @@ func TestRedisAppendOnlyFilesAreTakenOver(t *testing.T) {
 		if err := n.Stop(context.Background()); err != nil {
 			t.Fatal(err)
 		}
-		if round == 2 { // as if the load had been interrupted: it begins anew
+		if round == 2 { // imitate an interrupted load, which starts again
 			write("appendonlydir.loading", filepath.Join(dir, "appendonlydir.redis"))
 			n, err := redisNode(t, dir, "--appendonly", "yes")
 			if err != nil {
 				t.Fatal(err)
 			}
 			if got := askRedis(t, dir, "get n"); got != "$1\r\n7" {
-				t.Errorf("loaded anew, n is %q", got)
+				t.Errorf("after the reload, n is %q", got)
 			}
 			askRedis(t, dir, "set n 9")
 			if err := n.Stop(context.Background()); err != nil {

@@ -53,7 +53,7 @@ func (p *redisPart) findFiles() error {
 			return nil
 		}
 		aside := unused(folder + ".before")
-		p.log.Warn("[redis] another dump than the log's is there: the log is set aside, and the dump loaded", "dump", dump, "log", aside)
+		p.log.Warn("[redis] the dump file does not belong to the log: setting the log aside and loading the dump", "dump", dump, "log", aside)
 		s.path = dump
 		return s.setAside(folder, aside)
 	case isThere(old):
@@ -147,7 +147,7 @@ func (p *redisPart) replaceFolder() error {
 	if err := s.setAside(s.path, aside); err != nil {
 		return err
 	}
-	p.log.Info("[redis] append-only files of Redis were loaded, and are set aside", "folder", aside)
+	p.log.Info("[redis] Redis's append-only files were loaded and set aside", "folder", aside)
 	return s.staged.Rebase(filepath.Base(s.path))
 }
 

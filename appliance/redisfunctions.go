@@ -81,7 +81,7 @@ func (p *redisPart) restoreFunctions() error {
 		err = p.server.LoadFunctions(texts)
 	}
 	if err != nil {
-		return fmt.Errorf("[redis] functions that were kept: %w", err)
+		return fmt.Errorf("[redis] loading the stored functions: %w", err)
 	}
 	return nil
 }

@@ -21,7 +21,7 @@ type redisLog struct {
 // Enabled implements slog.Handler.
 func (l *redisLog) Enabled(_ context.Context, level slog.Level) bool { return level >= l.level.Level() }
 
-// redisWords are what scripts look for in Redis's log, for what ours says.
+// redisWords maps panda's log messages to the Redis messages that scripts look for.
 var redisWords = map[string]string{"stopping": "User requested shutdown...", "stopped": "Redis is now ready to exit, bye bye..."}
 
 // Handle implements slog.Handler.

@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/conf"
 )
 
-// nodeDecides names, for the parameters that `panda serve` does not use, the setting that counts instead.
+// nodeDecides maps each parameter that `panda serve` ignores to the setting that applies instead.
 var nodeDecides = map[string]string{
 	"panda-admin": "admin.address",
 	"bind":        "redis.listen", "port": "redis.listen", "unixsocket": "redis.listen", "unixsocketperm": "redis.listen",
@@ -74,7 +74,7 @@ func (p *redisPart) applyParameters(names []string) error {
 			p.node.level.Set(config.RedisLogLevel(set))
 		case slices.Contains(servingTLS, name) && p.tls != nil:
 			if failed := p.tls.reconfigure(config.RedisTLS(set)); failed != nil {
-				p.log.Warn("[redis] the TLS configuration stays as it was", "error", failed)
+				p.log.Warn("[redis] keeping the previous TLS configuration", "error", failed)
 				err = errors.New("Unable to update TLS configuration. Check server logs.") //lint:ignore ST1005 Redis's sentence
 			}
 		}
@@ -99,9 +99,9 @@ func (p *redisPart) applyLogParameter(name string) error {
 		return errors.New("this node keeps no log; start it with --data DIR")
 	case !c.AsRedis:
 	case name == "appendonly" && value == "yes" && !logs:
-		p.log.Warn("[redis] appendonly: the log begins at the next start with appendonly yes; until then the dump is saved after every second with a change")
+		p.log.Warn("[redis] appendonly: logging begins at the next start with appendonly yes; until then, the dump is saved every second if data has changed")
 	case logs && (name == "appendonly" && value == "no" || name == "appendfsync" && value != c.Persist.Fsync):
-		p.log.Warn("[redis] " + name + " takes effect at the next start: the log goes on as it is")
+		p.log.Warn("[redis] " + name + " takes effect at the next start; until then, the log is unchanged")
 	}
 	return nil
 }

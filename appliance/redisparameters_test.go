@@ -44,7 +44,7 @@ func TestRedisParametersWorkOrAreReported(t *testing.T) {
 	r = startRedisProgram(t, dir, ":", "--save", "")
 	expectRedis(t, dir, "EXISTS first", ":1")
 	expectRedis(t, dir, "CONFIG SET appendonly yes", "+OK")
-	r.said(t, "appendonly: the log begins at the next start")
+	r.said(t, "appendonly: logging begins at the next start")
 	expectRedis(t, dir, "SET second 1", "+OK")
 	until(t, "a dump in place of the log", func() bool {
 		dump, _ := os.ReadFile(filepath.Join(dir, "dump.rdb"))

@@ -15,8 +15,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
-// TestReplicaOfRedis: the node has what a real Redis has, also what changes while the dump comes, takes no writes
-// meanwhile, and keeps all of it when it is told to go on alone.
+// TestReplicaOfRedis checks that the node gets all data of a real Redis, including changes during the dump. It must
+// refuse writes meanwhile, and keep the data after REPLICAOF NO ONE.
 func TestReplicaOfRedis(t *testing.T) {
 	port := ports.Free(t)
 	master := redistest.Start(t, "--port", port, "--bind", "127.0.0.1", "--enable-debug-command", "yes", "--repl-diskless-sync-delay", "0")
@@ -70,7 +70,7 @@ func TestReplicaOfRedis(t *testing.T) {
 	}
 }
 
-// followItself has a node be told its own address as its master's: it keeps what it has.
+// followItself gives a node its own address as its master. The node must keep its data.
 func followItself(t *testing.T, m *redistest.Client, port string) {
 	t.Helper()
 	had := string(m.Call("dbsize"))

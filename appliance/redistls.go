@@ -66,13 +66,13 @@ func (p *redisPart) requirePassword() error {
 	return nil
 }
 
-// reloadCertificates is SIGHUP's part for Redis under panda serve.
+// reloadCertificates reloads Redis's certificates on SIGHUP under panda serve.
 func (p *redisPart) reloadCertificates() {
 	if p.tls == nil || p.config.AsRedis {
 		return
 	}
 	if err := p.tls.refresh(); err != nil {
-		p.log.Error("[redis] the certificates stay as they are", "error", err)
+		p.log.Error("[redis] keeping the previous certificates", "error", err)
 	}
 }
 

@@ -1,10 +1,9 @@
 package appliance
 
-// reload is SIGHUP: what can be read anew while clients are served is read. Each
-// step logs what it did, or why what was read before stays. It is called on the
-// goroutine that waits for signals, one call at a time.
+// reload handles SIGHUP by rereading the files that can change at run time. Each step logs its success, or why it kept
+// the previous contents. It runs on the goroutine that waits for signals, one call at a time.
 func (n *Node) reload() {
-	n.log.Info("reading again what can be read while clients are served")
+	n.log.Info("reloading the files that can change at run time")
 	n.reloadCertificates()
 	n.reloadCredentials()
 	if n.admin != nil {

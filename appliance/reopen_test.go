@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// TestStoreThatCannotBeMadeAnew: when the store that a memory file held is closed, and there
-// is no new one, nobody uses it any more.
+// TestStoreThatCannotBeMadeAnew checks that a closed store is not used again if creating its replacement fails.
 func TestStoreThatCannotBeMadeAnew(t *testing.T) {
 	folder := t.TempDir()
 	n, err := build(t, "-m 16 -t 1 -p -1 -l 127.0.0.1 -e "+filepath.Join(folder, "memory"))
@@ -19,7 +18,7 @@ func TestStoreThatCannotBeMadeAnew(t *testing.T) {
 	n.net.Stop(context.Background())
 	n.config.MemoryFile = filepath.Join(folder, "none", "memory")
 	if err := n.reopenStore(); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("made anew in a folder that is not there: %v", err)
+		t.Errorf("recreated in a folder that is not there: %v", err)
 	}
 	n.saves = true
 	n.putBackAtEnd()
@@ -28,7 +27,7 @@ func TestStoreThatCannotBeMadeAnew(t *testing.T) {
 	}
 }
 
-// TestClosedStoreIsGone: whoever ends a node twice does not touch memory that was given back.
+// TestClosedStoreIsGone checks that stopping a node twice does not touch freed memory.
 func TestClosedStoreIsGone(t *testing.T) {
 	n, err := build(t, "-m 16 -t 1 -p -1 -l 127.0.0.1 -e "+filepath.Join(t.TempDir(), "memory"))
 	if err != nil {

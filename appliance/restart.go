@@ -14,18 +14,17 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
-// A warm restart (-e): the store's memory is a file. SIGUSR1, `shutdown graceful`
-// and an upgrade save what else there is beside it; the next process with the same
-// file goes on with that. The other ways to end save nothing, as in memcached.
+// For a warm restart (-e), the store's memory is a file. SIGUSR1, `shutdown graceful` and an upgrade save the remaining
+// metadata beside it, and the next process with the same file resumes from there. Other kinds of shutdown save nothing,
+// as in memcached.
 
-// ErrSave: the process ends, and the next one will begin empty.
+// ErrSave means that the metadata could not be saved, so the next process will start empty.
 var ErrSave = errors.New("[restart] failed to save metadata")
 
-// saveProgressEvery is how often a save says how far it is: it takes a second for
-// some gigabytes.
+// saveProgressEvery is how often a save logs its progress. Several gigabytes take about a second.
 const saveProgressEvery = time.Second
 
-// openStore makes the store, or takes over the one that the memory file holds.
+// openStore creates the store, or restores it from the memory file.
 func (n *Node) openStore(startedMS int64) error {
 	c, from := &n.config, time.Now()
 	options := slab.Config{
@@ -55,7 +54,7 @@ func (n *Node) openStore(startedMS int64) error {
 	}
 	if c.LockMemory {
 		if err := n.store.LockMemory(); err != nil {
-			n.log.Warn("warning: -k invalid, the memory of items is not locked: RLIMIT_MEMLOCK must allow the whole limit", "error", err)
+			n.log.Warn("warning: -k invalid, item memory is not locked: RLIMIT_MEMLOCK must cover the whole memory limit", "error", err)
 		}
 	}
 	if c.MemoryFile != "" || options.Handover != nil {
@@ -67,11 +66,11 @@ func (n *Node) openStore(startedMS int64) error {
 	return nil
 }
 
-// logRestart says what the memory file held.
+// logRestart logs what was restored from the memory file.
 func (n *Node) logRestart(took time.Duration) {
 	switch r := n.store.Restart(); {
 	case r.Restored:
-		n.log.Info("[restart] the cache goes on as it was saved", "file", n.config.MemoryFile, "items", r.Items,
+		n.log.Info("[restart] restored the cache from the memory file", "file", n.config.MemoryFile, "items", r.Items,
 			"down", r.Down.String(), "took", took.Round(time.Millisecond).String())
 	case r.Field != "":
 		n.log.Warn("[restart] restart incompatible due to setting for ["+r.Field+"], starting with a clean cache",
@@ -81,12 +80,10 @@ func (n *Node) logRestart(took time.Duration) {
 	}
 }
 
-// saveAtEnd has the node's end save what a warm restart needs, if there is a
-// memory file.
+// saveAtEnd makes the shutdown save the state for a warm restart, if there is a memory file or a handover.
 func (n *Node) saveAtEnd() { n.saves = n.config.MemoryFile != "" || n.next != nil }
 
-// putBackAtEnd is saveAtEnd of a node that never served: what it took over is
-// for the next one.
+// putBackAtEnd is saveAtEnd for a node that never served: it saves what it took over for the next process.
 func (n *Node) putBackAtEnd() {
 	if n.store != nil && n.store.Restart().Restored {
 		n.next = inherited(&n.config)
@@ -94,7 +91,7 @@ func (n *Node) putBackAtEnd() {
 	}
 }
 
-// closeStore gives the memory back: then there is no store. No loop runs any more.
+// closeStore closes the store and frees its memory. The event loops must have stopped.
 func (n *Node) closeStore() error {
 	err := errors.Join(n.redis.saveDump(), n.endTierLoops(), n.closeKeyspace(), n.closeTier()) // a snapshot may read the tier
 	err = errors.Join(err, n.redis.restoreFiles())
@@ -109,7 +106,7 @@ func (n *Node) closeStore() error {
 	return err
 }
 
-// setField puts a field into a state, in the place of one of its name.
+// setField adds a field to a state, replacing any field of the same name.
 func setField(state []slab.Field, f slab.Field) []slab.Field {
 	for i := range state {
 		if state[i].Name == f.Name {
@@ -120,7 +117,7 @@ func setField(state []slab.Field, f slab.Field) []slab.Field {
 	return append(state, f)
 }
 
-// fieldOf is the value of a state's field, or "".
+// fieldOf returns the value of a state's field, or "".
 func fieldOf(state []slab.Field, name string) string {
 	for _, f := range state {
 		if f.Name == name {

@@ -135,7 +135,7 @@ func TestWarmRestartKeepsFlush(t *testing.T) {
 	w.expect("get kept new", "VALUE new 0 1\r\nx\r\nEND\r\n")
 }
 
-// TestColdRestart: only SIGUSR1 saves; what other ends left behind is nobody's.
+// TestColdRestart checks that only SIGUSR1 saves, and that the memory left by any other shutdown is discarded.
 func TestColdRestart(t *testing.T) {
 	w := newWarm(t)
 	for _, c := range []struct {

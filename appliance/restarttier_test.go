@@ -157,7 +157,7 @@ func TestWarmRestartWithOtherFlash(t *testing.T) {
 			w.save()
 			change(w)
 			w.start(w.args...)
-			w.said("[flash] files are not as they were when the memory was saved: the values in them are given up")
+			w.said("[flash] the files have changed since the memory was saved: dropping the values in them")
 			if n := w.missing(); n == 0 || n == flashItems {
 				t.Errorf("%d of %d are missing", n, flashItems)
 			}
@@ -221,7 +221,7 @@ func TestMemoryFileWithLogAndFlash(t *testing.T) {
 	w.save()
 	os.Remove(w.flash)
 	w.startKept(folder, kept...)
-	w.said("the memory file is not what the data folder has")
+	w.said("the memory file does not match the data folder")
 	if n := w.missing(); n > 0 {
 		t.Errorf("without what was on flash: %d of %d are missing", n, flashItems)
 	}

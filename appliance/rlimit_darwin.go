@@ -1,4 +1,4 @@
 package appliance
 
-// rlimitValue is a number as a resource limit has it here.
+// rlimitValue converts n to this system's type for resource limits.
 func rlimitValue(n uint64) uint64 { return n }

@@ -22,8 +22,8 @@ const (
 	// startTimeout bounds looking up the names of -l.
 	startTimeout = 10 * time.Second
 
-	// stopTimeout is how long a stop waits for clients to take their replies.
-	// Start scripts wait longer than that before they kill.
+	// stopTimeout is how long a shutdown waits for clients to read their replies. Init scripts wait longer than that
+	// before they kill the process.
 	stopTimeout = 3 * time.Second
 )
 
@@ -35,14 +35,14 @@ func Run(c config.Config, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "panda: %v\n", err)
 		return config.ExitOSError
 	}
-	if c.Daemon && l.parent == nil && !l.anew {
+	if c.Daemon && l.parent == nil && !l.restarted {
 		return l.daemonize(stderr)
 	}
 	p := &process{config: c, launch: l, stderr: stderr, signals: make(chan os.Signal, 4)}
 	if l.waiting != 0 {
 		p.signals <- l.waiting
 	}
-	signal.Ignore(syscall.SIGPIPE) // of a log that nobody reads any more
+	signal.Ignore(syscall.SIGPIPE) // the reader of the log may have exited
 	signal.Notify(p.signals, syscall.SIGINT, syscall.SIGTERM, syscall.SIGUSR1, syscall.SIGUSR2, syscall.SIGHUP)
 	defer signal.Stop(p.signals)
 	if code, err := p.start(); err != nil {
@@ -52,7 +52,7 @@ func Run(c config.Config, stderr io.Writer) int {
 	return p.serve()
 }
 
-// sayFailure tells why there was no start, and returns the exit code.
+// sayFailure reports why the start failed, and returns the exit code.
 func (p *process) sayFailure(code int, err error) int {
 	if !p.config.AsRedis {
 		fmt.Fprintln(p.stderr, err)
@@ -65,7 +65,7 @@ func (p *process) sayFailure(code int, err error) int {
 	return config.ExitFailure // always, as Redis
 }
 
-// process is a node, and what is its process's.
+// process holds a node and the process-wide state around it.
 type process struct {
 	config  config.Config
 	launch  *launch
@@ -74,10 +74,10 @@ type process struct {
 	stderr  io.Writer
 	signals chan os.Signal
 	control *control // nil: none
-	failed  error    // why the node ends although nobody asked it to; nil: somebody did
+	failed  error    // the error that stops the node; nil: the stop was requested
 }
 
-// start makes the process serve. Its error is for the user, the code for who waits.
+// start makes the process serve. On failure it returns the exit code and an error for the user.
 func (p *process) start() (code int, err error) {
 	c := &p.config
 	if err := findDataFolder(c); err != nil {
@@ -111,7 +111,7 @@ func (p *process) start() (code int, err error) {
 	return 0, nil
 }
 
-// served tells everybody who waits for it that clients are served.
+// served notifies the parent and the service manager that clients are being served.
 func (p *process) served() {
 	l := p.launch
 	p.control = listenControl(p.log)
@@ -132,7 +132,7 @@ func (p *process) served() {
 	memlimit.ReleaseProgramPages()
 }
 
-// serve waits for the end, and returns the exit code.
+// serve waits for the shutdown, and returns the exit code.
 func (p *process) serve() int {
 	defer p.control.close()
 	defer p.launch.manager.close()
@@ -145,8 +145,7 @@ func (p *process) serve() int {
 	return code
 }
 
-// complain tells of what is no reason not to serve: called as memcached, by
-// memcached's sentence.
+// complain logs a problem that does not stop the node. When run as memcached, it prints memcached's sentence instead.
 func (p *process) complain(sentence, message string, args ...any) {
 	if p.config.AsMemcached {
 		fmt.Fprintln(p.stderr, sentence)
@@ -155,7 +154,7 @@ func (p *process) complain(sentence, message string, args ...any) {
 	p.log.Warn(message, args...)
 }
 
-// newLog is the node's log: what level and format say.
+// newLog returns the node's logger with the given format and level.
 func newLog(w io.Writer, format string, at slog.Level) (*slog.Logger, *slog.LevelVar) {
 	level := new(slog.LevelVar)
 	level.Set(at)
@@ -196,7 +195,7 @@ func startNode(c config.Config, log *slog.Logger, level *slog.LevelVar, l *launc
 	}
 	err = node.Start()
 	if err == nil && newMySQL.DataDir != "" {
-		l.manager.tell("STATUS=serving memcache, making MySQL's data directory")
+		l.manager.tell("STATUS=serving memcache, creating MySQL's data directory")
 		err = node.openMySQL(&newMySQL)
 	}
 	if err != nil {
@@ -206,7 +205,7 @@ func startNode(c config.Config, log *slog.Logger, level *slog.LevelVar, l *launc
 	return node, nil
 }
 
-// logStart says what was started, and where it can be reached.
+// logStart logs what was started, and on which addresses.
 func (n *Node) logStart() {
 	c := &n.config
 	warnMemory(n.log, c.Memcache.Settings.MaxBytes, memoryBounds())
@@ -215,7 +214,7 @@ func (n *Node) logStart() {
 	if names := carried.Names(); names != nil {
 		n.log.Info("changes that were made at run time override the configuration until a restart", "changes", strings.Join(names, ", "))
 	}
-	if !c.Authenticated() { // else openCredentials says so
+	if !c.Authenticated() { // otherwise openCredentials logs the logins
 		n.logReach()
 	}
 	for _, addr := range n.addrs[:len(n.addrs)-n.redis.bound] {
@@ -242,7 +241,7 @@ func (n *Node) logStart() {
 		"memory_bytes", set.MaxBytes, "evictions", set.Evictions, "connections", c.Clients, "compat", c.Memcache.Compat.Version())
 }
 
-// startCode is the exit code of a node that did not start, memcached's.
+// startCode returns memcached's exit code for a failed start.
 func startCode(err error) int {
 	switch {
 	case errors.Is(err, ErrListen), errors.Is(err, ErrAdmin):
@@ -253,7 +252,7 @@ func startCode(err error) int {
 	return config.ExitFailure
 }
 
-// wait returns when the node is to end, or has handed over to another process.
+// wait returns when the node must stop, or has handed over to another process.
 func (p *process) wait() (handedOver bool) {
 	for {
 		graceful, reason := false, "the shutdown command"
@@ -261,7 +260,7 @@ func (p *process) wait() (handedOver bool) {
 		case graceful = <-p.node.shutdown:
 		case <-p.node.persistFailed():
 			p.failed = p.node.keyspace.Err()
-			p.log.Error("[persist] the keyspace cannot be kept any more, and the node ends: replies that wait for the disk are not given", "error", p.failed)
+			p.log.Error("[persist] the keyspace can no longer be persisted, so the node is stopping; replies that wait for the disk are not sent", "error", p.failed)
 			return false
 		case r := <-p.control.requested():
 			s, over := p.upgrade(r)
@@ -295,7 +294,7 @@ func (p *process) wait() (handedOver bool) {
 	}
 }
 
-// sayStop says why the node ends; called as memcached, in memcached's words.
+// sayStop logs why the node stops, in memcached's wording when run as memcached.
 func (p *process) sayStop(graceful bool, reason string) {
 	switch {
 	case !p.config.AsMemcached:
@@ -307,7 +306,7 @@ func (p *process) sayStop(graceful bool, reason string) {
 	}
 }
 
-// signalName is a signal as operators call it.
+// signalName returns a signal's usual name, such as SIGTERM.
 func signalName(s os.Signal) string {
 	if number, ok := s.(syscall.Signal); ok {
 		return unix.SignalName(number)
@@ -315,7 +314,7 @@ func signalName(s os.Signal) string {
 	return s.String()
 }
 
-// stop ends the node; a second signal ends it at once.
+// stop shuts the node down; a second signal stops it at once.
 func (p *process) stop() int {
 	n := p.node
 	ctx, cancel := context.WithTimeout(context.Background(), stopTimeout)
@@ -327,10 +326,10 @@ func (p *process) stop() int {
 		select {
 		case err := <-done:
 			switch {
-			case err != nil && n.config.AsMemcached: // which says nothing of it
+			case err != nil && n.config.AsMemcached: // memcached does not report this
 				n.log.Info("stopped", "error", err)
 			case err != nil:
-				n.log.Warn("the stop was not in order", "error", err)
+				n.log.Warn("the node did not stop cleanly", "error", err)
 			}
 			if !n.config.AsMemcached {
 				n.log.Info("stopped", "uptime", time.Since(n.started).Round(time.Millisecond).String(), "items", items,

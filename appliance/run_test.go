@@ -67,7 +67,7 @@ func TestPIDFileReplacesAnOldOne(t *testing.T) {
 	if got, err := os.ReadFile(name); err != nil || string(got) != strconv.Itoa(os.Getpid())+"\n" {
 		t.Errorf("%q %v", got, err)
 	}
-	if !strings.Contains(b.String(), "names a process that runs") {
+	if !strings.Contains(b.String(), "names a running process") {
 		t.Errorf("no warning of the running process: %q", b.String())
 	}
 	p.config.PIDFile = filepath.Join(name, "impossible")

@@ -5,7 +5,8 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// protectedKeys says whose keys the other protocol's clients would reach without a login, if they were shared.
+// protectedKeys returns the protocol whose keys the other protocol's clients could reach without a login, if keys were
+// shared.
 func (p *redisPart) protectedKeys() slab.Shield {
 	d := p.node.keyDoors()
 	switch {
@@ -54,6 +55,6 @@ func (p *redisPart) logSharing() {
 		p.log.Info("memcache and Redis share their keys (database 0); redis.share_keys = off separates them")
 	}
 	if p.protectedKeys() == slab.ShieldCache && p.config.Redis.ShareKeys != "on" {
-		p.log.Info("memcache leaves an eighth of the memory to Redis, which may not evict its items; a login for Redis or redis.listen = [] ends that")
+		p.log.Info("memcache leaves an eighth of the memory to Redis, which may not evict memcache's items; to end this, give Redis a login or set redis.listen = []")
 	}
 }

@@ -7,11 +7,10 @@ import (
 	"github.com/pandabeardb/panda/netio"
 )
 
-// hotKeysTold is how many hot keys /status names: what a screen holds, and more
-// for who reads the JSON.
-const hotKeysTold = 50
+// hotKeysListed is the number of hot keys in /status: more than a screen holds, for readers of the JSON.
+const hotKeysListed = 50
 
-// addStatus adds to a reading what no statistics command says.
+// addStatus adds the figures that no statistics command reports.
 func (n *Node) addStatus(r *status.Reading) {
 	r.TimeMS = time.Now().UnixMilli()
 	r.Server.UptimeSeconds = int64(time.Since(n.started).Seconds())
@@ -30,7 +29,7 @@ func (n *Node) addStatus(r *status.Reading) {
 			Gets: answered[i].Gets, Sets: answered[i].Sets,
 		})
 	}
-	if hot, sampled := n.loops.HotKeys(hotKeysTold); sampled {
+	if hot, sampled := n.loops.HotKeys(hotKeysListed); sampled {
 		r.HotKeys = &status.HotKeys{Samples: hot.Samples, Keys: []status.HotKey{}}
 		for _, k := range hot.Keys {
 			r.HotKeys.Keys = append(r.HotKeys.Keys, status.HotKey{Key: k.Key, Share: float64(k.Samples) / float64(max(1, hot.Samples))})
@@ -38,7 +37,7 @@ func (n *Node) addStatus(r *status.Reading) {
 	}
 }
 
-// addTransport adds what TLS and UDP count, where they are served.
+// addTransport adds the counters of TLS and UDP, if they are in use.
 func (n *Node) addTransport(r *status.Reading) {
 	t := n.net.Transport()
 	if n.config.TLS != nil {
@@ -54,7 +53,7 @@ func (n *Node) addTransport(r *status.Reading) {
 	}
 }
 
-// turnLatency is the loops' measure of waiting, as a reading has it.
+// turnLatency converts the event loops' latency samples for a status.Reading.
 func turnLatency(l netio.Latency) *status.Latency {
 	out := &status.Latency{Count: uint64(l.Count), SumNS: uint64(l.SumNS)}
 	for _, b := range l.Buckets {

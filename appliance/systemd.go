@@ -9,20 +9,19 @@ import (
 	"time"
 )
 
-// manager is who started this process and wants to know how it is: systemd, by
-// the protocol of sd_notify. A nil one is told nothing.
+// manager sends notifications to systemd with the sd_notify protocol. A nil manager sends nothing.
 type manager struct {
 	conn     *net.UnixConn
 	address  string        // NOTIFY_SOCKET
-	watchdog time.Duration // how long it waits for a sign of life; 0: for ever
+	watchdog time.Duration // the watchdog's timeout; 0: none
 	ended    chan struct{}
 	watching sync.WaitGroup
 }
 
-// newManager connects to NOTIFY_SOCKET; nil without one, or when nobody is there.
+// newManager connects to NOTIFY_SOCKET. It returns nil if that is not set, or the connection fails.
 func newManager(address string) *manager {
 	if !strings.HasPrefix(address, "/") && !strings.HasPrefix(address, "@") {
-		return nil // "", or of a kind that only virtual machines have
+		return nil // unset, or a vsock address
 	}
 	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: address, Net: "unixgram"})
 	if err != nil {
@@ -40,15 +39,15 @@ func (m *manager) watch(microseconds, pid string, self int) {
 	m.watchdog = time.Duration(n) * time.Microsecond
 }
 
-// tell sends variables. A manager that does not take them is none of our concern.
+// tell sends variables to the manager, and ignores errors.
 func (m *manager) tell(variables ...string) {
 	if m != nil {
 		m.conn.Write([]byte(strings.Join(variables, "\n")))
 	}
 }
 
-// ready tells that clients are served, and begins the signs of life: one in half
-// the time that the manager waits, as long as every loop runs.
+// ready reports that clients are being served, and starts the watchdog notifications. They are sent at half the
+// watchdog's timeout, as long as every loop runs.
 func (m *manager) ready(status string, p *pulse) {
 	m.tell("READY=1", "STATUS="+status)
 	if m == nil || m.watchdog == 0 {
@@ -84,7 +83,7 @@ func (m *manager) reloading(reload func()) {
 	m.tell("READY=1")
 }
 
-// close ends the signs of life.
+// close stops the watchdog notifications.
 func (m *manager) close() {
 	if m != nil {
 		close(m.ended)

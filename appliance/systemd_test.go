@@ -21,7 +21,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// supervisor is a NOTIFY_SOCKET: what systemd would be told.
+// supervisor is a NOTIFY_SOCKET that receives the messages meant for systemd.
 type supervisor struct {
 	conn    *net.UnixConn
 	address string
@@ -37,8 +37,8 @@ func newSupervisor(t *testing.T, address string) *supervisor {
 	return &supervisor{conn, address}
 }
 
-// told is the next message; "": none came for so long.
-func (s *supervisor) told(within time.Duration) string {
+// nextMessage returns the next message, or "" if none arrives in time.
+func (s *supervisor) nextMessage(within time.Duration) string {
 	b := make([]byte, 4096)
 	s.conn.SetReadDeadline(time.Now().Add(within))
 	n, err := s.conn.Read(b)
@@ -52,12 +52,12 @@ func (s *supervisor) told(within time.Duration) string {
 func (s *supervisor) expect(t *testing.T, pattern string) {
 	t.Helper()
 	for {
-		m := s.told(patience)
+		m := s.nextMessage(patience)
 		switch {
 		case regexp.MustCompile(pattern).MatchString(m):
 			return
 		case m != "WATCHDOG=1":
-			t.Fatalf("told %q, want %s", m, pattern)
+			t.Fatalf("received %q, want %s", m, pattern)
 		}
 	}
 }
@@ -79,8 +79,8 @@ func TestSystemdIsTold(t *testing.T) {
 		r := launchProgram(t, cmd)
 		s.expect(t, `^READY=1\nSTATUS=serving memcache`)
 		for range 2 {
-			if m := s.told(patience); m != "WATCHDOG=1" {
-				t.Errorf("told %q, want a sign of life", m)
+			if m := s.nextMessage(patience); m != "WATCHDOG=1" {
+				t.Errorf("received %q, want a sign of life", m)
 			}
 		}
 		r.Process.Signal(syscall.SIGHUP)
@@ -94,8 +94,7 @@ func TestSystemdIsTold(t *testing.T) {
 	}
 }
 
-// TestEnvironmentOfTheStartIsTaken: nobody that this process starts is to think
-// that it was meant.
+// TestEnvironmentOfTheStartIsTaken checks that child processes do not inherit the startup variables.
 func TestEnvironmentOfTheStartIsTaken(t *testing.T) {
 	s := newSupervisor(t, filepath.Join(t.TempDir(), "notify"))
 	t.Setenv("NOTIFY_SOCKET", s.address)
@@ -119,8 +118,8 @@ func TestEnvironmentOfTheStartIsTaken(t *testing.T) {
 		t.Errorf("%d sockets of process 1", len(l.sockets))
 	}
 	l.manager.tell("X=1", "Y=2")
-	if m := s.told(patience); m != "X=1\nY=2" {
-		t.Errorf("told %q", m)
+	if m := s.nextMessage(patience); m != "X=1\nY=2" {
+		t.Errorf("received %q", m)
 	}
 	if want := []string{"NOTIFY_SOCKET=" + s.address, "WATCHDOG_USEC=1000000"}; strings.Join(l.managed(), " ") != strings.Join(want, " ") {
 		t.Errorf("the next process gets %q, want %q", l.managed(), want)
@@ -155,8 +154,8 @@ func TestHungLoop(t *testing.T) {
 	m.ready("", n.pulse)
 	defer m.close()
 	s.expect(t, `^READY=1`)
-	if m := s.told(patience); m != "WATCHDOG=1" {
-		t.Fatalf("told %q", m)
+	if m := s.nextMessage(patience); m != "WATCHDOG=1" {
+		t.Fatalf("received %q", m)
 	}
 	untilHealth(t, n, http.StatusOK, "ok\n")
 	dial(t, addr)
@@ -164,15 +163,15 @@ func TestHungLoop(t *testing.T) {
 		status, body, err := ask(n, "/healthz")
 		return err == nil && status == http.StatusServiceUnavailable && strings.Contains(body, "hangs")
 	})
-	for s.told(time.Millisecond) != "" { // what was sent before
+	for s.nextMessage(time.Millisecond) != "" { // what was sent before
 	}
-	if m := s.told(3 * m.watchdog); m != "" {
-		t.Errorf("told %q while a loop hangs", m)
+	if m := s.nextMessage(3 * m.watchdog); m != "" {
+		t.Errorf("received %q while a loop hangs", m)
 	}
 	close(release)
 	untilHealth(t, n, http.StatusOK, "ok\n")
-	if m := s.told(patience); m != "WATCHDOG=1" {
-		t.Errorf("told %q after the loop came back", m)
+	if m := s.nextMessage(patience); m != "WATCHDOG=1" {
+		t.Errorf("received %q after the loop came back", m)
 	}
 }
 

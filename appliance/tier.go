@@ -16,12 +16,12 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
-// ErrFlash: the files of ext_path cannot be used.
+// ErrFlash means that the files of ext_path cannot be used.
 var ErrFlash = errors.New("[flash] the files of ext_path cannot be used")
 
 const (
-	// flashReaders is how many workers read what the kernel does not, at least: each is a
-	// thread of the system that waits. Flash answers 8 together about as soon as one.
+	// flashReaders is the minimum number of threads for reads that the kernel cannot do asynchronously. Flash serves 8
+	// parallel reads about as fast as one.
 	flashReaders    = 8
 	flashReadersMax = 64
 )
@@ -31,11 +31,11 @@ var tierBuckets = map[string]tier.Bucket{
 	"coldcompact": tier.Compacted, "old": tier.Compacted, // compaction moves what is old
 }
 
-// tierField is the saved state's field that says what the files of flash keep.
+// tierField is the field of the saved state that describes the contents of the flash files.
 const tierField = "flash"
 
-// openTier makes the second tier, if there is to be one. It begins empty, or goes on with
-// what it had when the store was saved.
+// openTier opens the flash tier, if one is configured. It starts empty, or resumes from the state that was saved with
+// the store.
 func (n *Node) openTier() (err error) {
 	f := &n.config.Flash
 	if !f.On() {
@@ -50,10 +50,10 @@ func (n *Node) openTier() (err error) {
 		Policy:  memcache.TierPolicy(&n.config.Memcache.Settings),
 		Owner:   memcache.TierOwner(n.store),
 		Fault: func(file string, err error) {
-			n.log.Error("[flash] a file takes no more values: memory only, what else it has can be read", "file", file, "error", err)
+			n.log.Error("[flash] a file accepts no more values: new values stay in memory, and those in the file can still be read", "file", file, "error", err)
 		},
 		Lost: func(file string, values int64, err error) {
-			n.log.Error("[flash] values cannot be read, and are given up", "file", file, "values", values, "error", err)
+			n.log.Error("[flash] dropping values that cannot be read", "file", file, "values", values, "error", err)
 		},
 	}
 	if restored {
@@ -64,7 +64,7 @@ func (n *Node) openTier() (err error) {
 		if folder == "" {
 			folder = "."
 		}
-		if _, err := os.Stat(folder); err != nil { // a folder that is not mounted must not be made
+		if _, err := os.Stat(folder); err != nil { // do not create a folder whose disk is not mounted
 			return fmt.Errorf("%w: failed to open file: %w", ErrFlash, err)
 		}
 		disk, err := dio.Folder(folder)
@@ -79,22 +79,22 @@ func (n *Node) openTier() (err error) {
 	memcache.UseTier(n.store, n.tier, &n.config.Memcache.Settings, true) // until sessions do
 	s := n.tier.Stats()
 	if names := n.tier.NotKept(); c.Kept != "" && len(names) > 0 {
-		n.log.Warn("[flash] files are not as they were when the memory was saved: the values in them are given up", "files", names)
+		n.log.Warn("[flash] the files have changed since the memory was saved: dropping the values in them", "files", names)
 	}
-	n.log.Info("[flash] values that memory has no room for go to flash", "files", len(c.Files), "pages", s.Pages, "bytes", s.BytesLimit, "values", s.ObjectsUsed)
+	n.log.Info("[flash] values that do not fit in memory go to flash", "files", len(c.Files), "pages", s.Pages, "bytes", s.BytesLimit, "values", s.ObjectsUsed)
 	return nil
 }
 
-// watchTier has the loops take what they have read from flash.
+// watchTier makes the event loops collect their completed flash reads.
 func (n *Node) watchTier() error {
 	if n.tier == nil {
 		return nil
 	}
-	t := n.tier // its loops' as long as they run
+	t := n.tier // valid for as long as the loops run
 	for i := range n.config.Loops {
 		q := t.Loop(i)
 		if q.FD() < 0 {
-			n.log.Info("[flash] threads read for a loop, since the kernel has no queue for it", "loop", i, "threads", readersOf(&n.config.Flash))
+			n.log.Info("[flash] using reader threads, because the kernel offers no asynchronous reads", "loop", i, "threads", readersOf(&n.config.Flash))
 			continue
 		}
 		ended := func() {
@@ -109,7 +109,7 @@ func (n *Node) watchTier() error {
 	return nil
 }
 
-// addFlash has the operator's port tell what compaction owes.
+// addFlash gives the admin port access to the compaction backlog.
 func (n *Node) addFlash(s *admin.Source) {
 	if n.tier == nil {
 		return
@@ -141,13 +141,13 @@ func (n *Node) fetchTier(list []persist.TierFetch) {
 	}
 }
 
-// readersOf is how many workers read.
+// readersOf returns the number of reader threads.
 func readersOf(f *config.Flash) int {
 	return min(max(f.Threads*max(f.Depth, 1), flashReaders), flashReadersMax)
 }
 
-// waking guards the loops from being woken when they are gone: a read may end
-// behind the connection that asked for it, and behind its loop.
+// waking prevents wakeups of loops that have stopped. A read may complete after its connection has closed, and after
+// its loop has ended.
 type waking struct {
 	lock  sync.RWMutex
 	ended bool
@@ -162,8 +162,8 @@ func (n *Node) wake(loop int) {
 	n.waking.lock.RUnlock()
 }
 
-// stopWaking comes before the loops' end, if others than loops may wake them. From
-// then on ticks resume who waits.
+// stopWaking must be called before the loops stop, if other goroutines may wake them. Afterwards, ticks resume the
+// waiting sessions.
 func (n *Node) stopWaking() {
 	if n.tier != nil {
 		n.waking.lock.Lock()
@@ -172,7 +172,7 @@ func (n *Node) stopWaking() {
 	}
 }
 
-// endTierLoops has nobody wait for what the loops have asked for and left behind.
+// endTierLoops releases the flash reads that the stopped loops have left behind, so that nothing waits for them.
 func (n *Node) endTierLoops() error {
 	if n.tier == nil {
 		return nil
@@ -180,7 +180,7 @@ func (n *Node) endTierLoops() error {
 	return n.tier.EndLoops()
 }
 
-// closeTier ends it. No loop runs any more, and the store still is.
+// closeTier closes the flash tier. The loops must have stopped, and the store must still be open.
 func (n *Node) closeTier() (err error) {
 	t := n.tier
 	n.tier = nil
@@ -191,7 +191,7 @@ func (n *Node) closeTier() (err error) {
 		return t.Close()
 	}
 	if n.tierMark, err = t.CloseKeeping(); err != nil {
-		n.log.Error("[flash] what is in the files is not kept: the next start gives values up", "error", err)
+		n.log.Error("[flash] the contents of the files were not saved: the next start will drop values", "error", err)
 	}
 	return err
 }

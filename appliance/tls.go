@@ -12,34 +12,31 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
-// certificates are what TLS is spoken with: they are read at the start, and
-// again by SIGHUP and refresh_certs. A connection keeps those it began with.
+// certificates holds the TLS configuration. It is loaded at startup, and reloaded by SIGHUP and refresh_certs. A
+// connection keeps the certificates that it started with.
 type certificates struct {
 	config  *config.TLS
 	tickets bool
 	suites  []uint16 // of TLS 1.2 and before; nil: Go's
 
-	mu          sync.Mutex // one reads at a time
+	mu          sync.Mutex // serializes reloads
 	current     atomic.Pointer[policies]
-	refreshedMS atomic.Int64 // of the last time they were read again; 0: they never were
+	refreshedMS atomic.Int64 // time of the last reload; 0: never
 
-	// bases are what listeners hand to crypto/tls, for as long as the node
-	// lives: tickets that one certificate's sessions were given are good under
-	// the next.
+	// bases are the configurations that listeners pass to crypto/tls. They last for the node's lifetime, so that
+	// session tickets stay valid after a reload.
 	bases policies
 }
 
-// policies are settings by how a listener is protected.
+// policies holds a configuration for each TLS mode of a listener.
 type policies [config.PolicyTLS + 1]*tls.Config
 
-// loadCertificates reads what -Z needs; nil without it. The error is memcached's
-// sentence.
+// loadCertificates loads the files for -Z, or returns nil without -Z. Errors use memcached's wording.
 func loadCertificates(c *config.Config) (*certificates, error) {
 	if c.TLS == nil {
 		return nil, nil
 	}
-	// memcached's sessions can be resumed whatever ssl_session_cache says, by
-	// tickets.
+	// memcached lets clients resume sessions by tickets, regardless of ssl_session_cache.
 	certs := &certificates{config: c.TLS, tickets: c.TLS.SessionCache || c.AsMemcached}
 	read := func(name string) ([]byte, error) {
 		if early, ok := c.TLS.Early[name]; ok {
@@ -66,7 +63,7 @@ func loadCertificates(c *config.Config) (*certificates, error) {
 	return certs, nil
 }
 
-// base is what a listener of this kind hands to crypto/tls; nil: plain text.
+// base returns the configuration for a listener with this TLS mode, or nil for plain text.
 func (c *certificates) base(s config.Security) *tls.Config {
 	if c == nil || s == config.PlainText {
 		return nil
@@ -74,8 +71,7 @@ func (c *certificates) base(s config.Security) *tls.Config {
 	return c.bases[s]
 }
 
-// load reads the files, and has new connections use what is in them. When
-// something is wrong with one, everything stays as it was.
+// load reads the files, and makes new connections use them. After an error, nothing has changed.
 func (c *certificates) load(read func(string) ([]byte, error)) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -91,14 +87,13 @@ func (c *certificates) load(read func(string) ([]byte, error)) error {
 	return nil
 }
 
-// policy is the settings of listeners that are protected in one way.
+// policy builds the configuration for one TLS mode.
 func (c *certificates) policy(s config.Security, files *tlsFiles) *tls.Config {
 	p := &tls.Config{
 		MinVersion:             uint16(tls.VersionTLS10 + c.config.MinVersion),
 		CipherSuites:           c.suites,
 		SessionTicketsDisabled: !c.tickets,
-		// A reply leaves in one write, so that cutting it into records of a
-		// segment each would only cost.
+		// A reply is sent in one write, so segment-sized records would only add overhead.
 		DynamicRecordSizingDisabled: true,
 	}
 	if files == nil {
@@ -115,7 +110,7 @@ func (c *certificates) policy(s config.Security, files *tlsFiles) *tls.Config {
 	return p
 }
 
-// reconfigure has new connections use other settings and files. After an error everything stays as it was.
+// reconfigure makes new connections use other settings and files. After an error, nothing has changed.
 func (c *certificates) reconfigure(t *config.TLS) error {
 	suites, err := cipherSuites(t.Ciphers)
 	if err != nil {
@@ -141,32 +136,32 @@ func (c *certificates) refresh() error {
 	return err
 }
 
-// readEarly keeps what the files hold now, since the user that the process is
-// about to become may not be allowed to read the key, as with memcached.
+// readEarly reads the files before privileges are dropped, as memcached does, because the new user may not be allowed
+// to read the key.
 func readEarly(c *config.TLS) {
 	if c == nil {
 		return
 	}
 	c.Early = map[string][]byte{}
 	for _, name := range []string{c.ChainCert, c.Key, c.CACert} {
-		if b, err := os.ReadFile(name); err == nil { // else it is read again, and complained of
+		if b, err := os.ReadFile(name); err == nil { // otherwise the later read reports the error
 			c.Early[name] = b
 		}
 	}
 }
 
-// refreshCertificates is the refresh_certs command: "", or what it answers. It
-// takes a millisecond of the loop that asks.
+// refreshCertificates implements the refresh_certs command, and returns its error reply or "". It blocks the calling
+// loop for about a millisecond.
 func (n *Node) refreshCertificates() string {
 	if err := n.tls.refresh(); err != nil {
-		n.log.Error("the certificates stay as they are", "error", err)
+		n.log.Error("keeping the previous certificates", "error", err)
 		return err.Error() + "\r\n"
 	}
-	n.log.Info("the certificates were read again")
+	n.log.Info("reloaded the certificates")
 	return ""
 }
 
-// reloadCertificates is SIGHUP's part of it.
+// reloadCertificates reloads the certificates on SIGHUP.
 func (n *Node) reloadCertificates() {
 	if n.tls != nil {
 		n.refreshCertificates()
@@ -174,7 +169,7 @@ func (n *Node) reloadCertificates() {
 	n.redis.reloadCertificates()
 }
 
-// refresher is what sessions know of it.
+// refresher returns the sessions' interface to the certificates.
 func (n *Node) refresher() *memcache.Certificates {
 	if n.tls == nil {
 		return nil
@@ -182,7 +177,7 @@ func (n *Node) refresher() *memcache.Certificates {
 	return &memcache.Certificates{Refresh: n.refreshCertificates, RefreshedMS: n.tls.refreshedMS.Load}
 }
 
-// cipherSuites are those of a list of OpenSSL's. "" is what Go thinks is safe.
+// cipherSuites parses an OpenSSL cipher list. "" selects Go's defaults.
 func cipherSuites(list string) ([]uint16, error) {
 	suites := ciphers.ParseCipherList(list)
 	if len(suites) == 0 && list != "" {

@@ -259,12 +259,12 @@ func TestTLSFilesThatAreWrong(t *testing.T) {
 	a.write("text", "", []byte("no certificate\n"))
 	cert, key, text, none := a.file("server.pem"), a.file("server.key"), a.file("text"), a.file("none")
 	for _, c := range []struct{ options, want string }{
-		{"", "Error loading the certificate chain: no file is named; TLS wants tls.certificate and tls.key, or -o ssl_chain_cert=FILE,ssl_key=FILE"},
+		{"", "Error loading the certificate chain: no file is named; TLS requires tls.certificate and tls.key, or -o ssl_chain_cert=FILE,ssl_key=FILE"},
 		{"ssl_chain_cert=" + none, "Error loading the certificate chain: " + none + " : error:80000002:system library::No such file or directory"},
 		{"ssl_chain_cert=" + text, "Error loading the certificate chain: " + text + " : error:0480006C:PEM routines::no start line"},
 		{"ssl_chain_cert=" + a.dir, "Error loading the certificate chain: " + a.dir + " : error:0480006C:PEM routines::no start line"},
 		{"ssl_chain_cert=" + key, "Error loading the certificate chain: " + key + " : error:0480006C:PEM routines::no start line"},
-		{"ssl_chain_cert=" + cert, "Error loading the key: no file is named; TLS wants tls.certificate and tls.key, or -o ssl_chain_cert=FILE,ssl_key=FILE"},
+		{"ssl_chain_cert=" + cert, "Error loading the key: no file is named; TLS requires tls.certificate and tls.key, or -o ssl_chain_cert=FILE,ssl_key=FILE"},
 		{"ssl_chain_cert=" + cert + ",ssl_key=" + none, "Error loading the key: " + none + " : error:80000002:system library::No such file or directory"},
 		{"ssl_chain_cert=" + cert + ",ssl_key=" + text, "Error loading the key: " + text + " : error:1E08010C:DECODER routines::unsupported"},
 		{"ssl_chain_cert=" + cert + ",ssl_key=" + cert, "Error loading the key: " + cert + " : error:1E08010C:DECODER routines::unsupported"},

@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 )
 
-// The reasons that memcached's sentences end with are OpenSSL's, numbers and all.
+// memcached's error messages end with these OpenSSL reasons, including their codes.
 const (
 	reasonAddress   = "error:8000000E:system library::Bad address" // no file is named
 	reasonNoPEM     = "error:0480006C:PEM routines::no start line"
@@ -35,13 +35,13 @@ const (
 // chainMax bounds the issuers that are added to a certificate.
 const chainMax = 10
 
-// tlsFiles is what the files of TLS hold.
+// tlsFiles holds the contents of the TLS files.
 type tlsFiles struct {
 	certificate tls.Certificate
-	authorities *x509.CertPool // of clients; empty: none is trusted
+	authorities *x509.CertPool // CAs for client certificates; empty: none is trusted
 }
 
-// readTLSFiles reads them, in memcached's order.
+// readTLSFiles reads the TLS files in memcached's order.
 func readTLSFiles(c *config.TLS, read func(string) ([]byte, error)) (*tlsFiles, error) {
 	f := &tlsFiles{authorities: x509.NewCertPool()}
 	text, reason := readTLSFile(c.ChainCert, read)
@@ -83,7 +83,7 @@ func readTLSFile(name string, read func(string) ([]byte, error)) (text []byte, r
 	text, err := read(name)
 	var number syscall.Errno
 	switch {
-	case err == nil, errors.Is(err, syscall.EISDIR): // which OpenSSL finds to be empty
+	case err == nil, errors.Is(err, syscall.EISDIR): // OpenSSL treats a directory as an empty file
 		return text, ""
 	case errors.As(err, &number):
 		return nil, fmt.Sprintf("error:%08X:system library::%s", 1<<31|uint32(number), errnoText(number))
@@ -91,7 +91,7 @@ func readTLSFile(name string, read func(string) ([]byte, error)) (text []byte, r
 	return nil, err.Error()
 }
 
-// parseChain takes the certificates out of a file, the server's first.
+// parseChain parses the certificates in a file. The server's comes first.
 func parseChain(text []byte) (chain [][]byte, leaf *x509.Certificate, reason string) {
 	for {
 		var block *pem.Block
@@ -112,7 +112,7 @@ func parseChain(text []byte) (chain [][]byte, leaf *x509.Certificate, reason str
 	return chain, leaf, ""
 }
 
-// parseKey takes the private key out of a file.
+// parseKey parses the private key in a file.
 func parseKey(text []byte, format int) (key crypto.Signer, reason string) {
 	switch format {
 	case keyPEM:
@@ -131,7 +131,7 @@ func parseKey(text []byte, format int) (key crypto.Signer, reason string) {
 		}
 		switch {
 		case block.Type == "ENCRYPTED PRIVATE KEY", strings.Contains(block.Headers["Proc-Type"], "ENCRYPTED"):
-			return nil, reasonPassword // nobody is there to be asked
+			return nil, reasonPassword // a server cannot prompt for the passphrase
 		case !strings.HasSuffix(block.Type, "PRIVATE KEY"):
 			continue
 		}
@@ -142,7 +142,7 @@ func parseKey(text []byte, format int) (key crypto.Signer, reason string) {
 	}
 }
 
-// parseKeyDER reads any of the three forms; nil: it is none.
+// parseKeyDER parses a key in any of the three formats, or returns nil.
 func parseKeyDER(der []byte) crypto.Signer {
 	if key, err := x509.ParsePKCS8PrivateKey(der); err == nil {
 		signer, _ := key.(crypto.Signer)
@@ -157,7 +157,7 @@ func parseKeyDER(der []byte) crypto.Signer {
 	return nil
 }
 
-// matchKey says what is wrong with a key for a certificate.
+// matchKey returns the reason why a key does not match a certificate, or "".
 func matchKey(leaf *x509.Certificate, key crypto.Signer) (reason string) {
 	public, err := x509.MarshalPKIXPublicKey(key.Public())
 	if err == nil && bytes.Equal(public, leaf.RawSubjectPublicKeyInfo) {
@@ -172,8 +172,8 @@ func matchKey(leaf *x509.Certificate, key crypto.Signer) (reason string) {
 	return reasonMismatch
 }
 
-// readAuthorities is ssl_ca_cert. The issuers of a certificate that comes alone
-// are looked for among them, and sent with it, as OpenSSL does.
+// readAuthorities loads ssl_ca_cert. If the server's certificate has no chain, its issuers are taken from this file and
+// sent with it, as OpenSSL does.
 func (f *tlsFiles) readAuthorities(name string, read func(string) ([]byte, error)) (reason string) {
 	text, reason := readTLSFile(name, read)
 	if reason != "" {
@@ -202,7 +202,7 @@ func (f *tlsFiles) readAuthorities(name string, read func(string) ([]byte, error
 	return ""
 }
 
-// appendIssuers appends what of list leads from a certificate to its root.
+// appendIssuers appends the certificates of list that lead from last to its root.
 func appendIssuers(chain [][]byte, last *x509.Certificate, list []*x509.Certificate) [][]byte {
 	for range chainMax {
 		issuer := issuerOf(last, list)
@@ -214,7 +214,7 @@ func appendIssuers(chain [][]byte, last *x509.Certificate, list []*x509.Certific
 	return chain
 }
 
-// issuerOf is who signed a certificate; nil: itself, or somebody else.
+// issuerOf returns the certificate in list that signed c, or nil if c is self-signed or its issuer is missing.
 func issuerOf(c *x509.Certificate, list []*x509.Certificate) *x509.Certificate {
 	if bytes.Equal(c.RawIssuer, c.RawSubject) {
 		return nil

@@ -129,7 +129,7 @@ func TestLimitsAreEachProtocols(t *testing.T) {
 	exchange(t, dial(t, n.Addrs()[1]), "", "-ERR max number of clients reached\r\n")
 	exchange(t, dial(t, n.Addrs()[0]), "mn\r\n", "MN\r\n")
 	if rest, err := io.ReadAll(r); err != nil || len(rest) > 0 {
-		t.Errorf("an idle client is told %q, %v", rest, err)
+		t.Errorf("an idle client received %q, %v", rest, err)
 	}
 	exchange(t, m, "mn\r\n", "MN\r\n")
 }

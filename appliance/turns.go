@@ -9,16 +9,17 @@ import (
 	"github.com/pandabeardb/panda/netio"
 )
 
-// turns tells when every loop has ended the turn that it was in: what it decided by then is done.
+// turns lets a goroutine wait until every loop has finished its current turn, and so has acted on its earlier
+// decisions.
 type turns struct {
 	net    *netio.Server
-	busy   []atomic.Uint64 // odd while the loop does something
+	busy   []atomic.Uint64 // odd while the loop is in a turn
 	asked  atomic.Uint64
 	passed []atomic.Uint64 // by each loop
-	idle   [2]*os.File     // a pipe that nobody writes to: loops watch it, and tell after each batch
+	idle   [2]*os.File     // a pipe that is never written; loops watch it to get a callback after each batch
 }
 
-// turnsMax is for a node that stops: its loops have ended.
+// turnsMax limits the wait, because the loops of a stopping node have already ended.
 const turnsMax = time.Second
 
 func watchTurns(server *netio.Server, loops int) (*turns, error) {
@@ -39,8 +40,8 @@ func watchTurns(server *netio.Server, loops int) (*turns, error) {
 	return t, err
 }
 
-// ended waits until no loop does what it did before. One that waits for clients is not woken: what it does next it
-// decides by what is true then.
+// ended waits until every loop has left its current turn. It does not wake an idle loop, which will see the current
+// state when it next runs.
 func (t *turns) ended() {
 	before := make([]uint64, len(t.busy))
 	for i := range t.busy {
@@ -57,7 +58,7 @@ func (t *turns) ended() {
 	}
 }
 
-// woken waits until all loops have done what they were asked for.
+// woken waits until all loops have handled their wakeups.
 func (t *turns) woken() {
 	asked := t.asked.Add(1)
 	for i := range t.passed {

@@ -18,7 +18,7 @@ func TestTurnsEnd(t *testing.T) {
 	}()
 	select {
 	case <-ended:
-		t.Error("nobody waits for a loop that does something")
+		t.Error("ended did not wait for a busy loop")
 	case <-time.After(10 * time.Millisecond): // it waits
 	}
 	turns.busy[1].Store(3) // the next turn

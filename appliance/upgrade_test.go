@@ -42,7 +42,7 @@ func upgradeWithReport(t *testing.T, pid int, args ...string) (next int, printed
 	t.Helper()
 	code, printed := askUpgrade(t, append(args, "--pid", strconv.Itoa(pid))...)
 	lines := strings.Split(strings.TrimSpace(printed), "\n")
-	fmt.Sscanf(lines[len(lines)-1], "process %d serves in the place of", &next)
+	fmt.Sscanf(lines[len(lines)-1], "process %d has taken over from process", &next)
 	if code != 0 || next == 0 || next == pid {
 		t.Fatalf("panda upgrade: exit code %d: %s", code, printed)
 	}
@@ -273,7 +273,7 @@ func TestUpgradeKeepsItems(t *testing.T) {
 	if code != 1 || !strings.Contains(printed, "--without-items") || talk("tcp", address, "get kept") != keptIsThere {
 		t.Errorf("a program that loses the items: exit code %d: %s", code, printed)
 	}
-	if code, printed = askUpgrade(t, "--pid", strconv.Itoa(pid), "--binary", older, "--without-items"); code != 0 || !strings.Contains(printed, "items stay behind") {
+	if code, printed = askUpgrade(t, "--pid", strconv.Itoa(pid), "--binary", older, "--without-items"); code != 0 || !strings.Contains(printed, "items are not transferred") {
 		t.Errorf("--without-items: exit code %d: %s", code, printed)
 	}
 }
@@ -362,8 +362,7 @@ func TestUpgradeWithFlash(t *testing.T) {
 	endProcess(t, pid)
 }
 
-// TestUpgradeThatFailsAfterSaving: the old process starts anew, with its memory
-// and its listeners.
+// TestUpgradeThatFailsAfterSaving checks that the old process restarts with its memory and its listeners.
 func TestUpgradeThatFailsAfterSaving(t *testing.T) {
 	needUpgrades(t)
 	r, folder, address := startNodeProcess(t, "--memory-file", filepath.Join(t.TempDir(), "memory"))
@@ -402,7 +401,7 @@ func successorOf(t *testing.T, p *process, program string, args ...string) *succ
 	return &succession{process: p, child: child, lines: make(chan string, 8)}
 }
 
-// script is a program that does what a shell is told.
+// script returns a program that runs the given shell commands.
 func script(t *testing.T, text string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "program")
@@ -412,8 +411,7 @@ func script(t *testing.T, text string) string {
 	return path
 }
 
-// TestListenersThatCannotBeKept: a node that could not start anew does not give
-// its memory away.
+// TestListenersThatCannotBeKept checks that a node that could not restart does not give its memory away.
 func TestListenersThatCannotBeKept(t *testing.T) {
 	n := start(t, "-l 127.0.0.1 -p -1 -e "+filepath.Join(t.TempDir(), "memory")+" -m 16")
 	n.adminSocket = &givenSocket{fd: -1} // the second: it cannot be duplicated
@@ -466,7 +464,7 @@ func TestSignalWhileTheMemoryGoesOver(t *testing.T) {
 	}
 }
 
-// TestSignalBeforeTheStartAnew is for the process that started anew: it saves, and ends.
+// TestSignalBeforeTheStartAnew checks that the restarted process handles a pending signal: it saves and exits.
 func TestSignalBeforeTheStartAnew(t *testing.T) {
 	needUpgrades(t)
 	file := filepath.Join(t.TempDir(), "memory")
@@ -494,7 +492,7 @@ func TestSuccessorPutsTheMemoryBack(t *testing.T) {
 	w.save()
 	command := w.command()
 	s := successorOf(t, new(process), command.Path, command.Args[1:]...)
-	s.left, s.spare = true, []*givenSocket{{fd: -1}} // with which the test does not start anew
+	s.left, s.spare = true, []*givenSocket{{fd: -1}} // an invalid socket keeps the test process from restarting
 	go s.child.read(s.lines)
 	for line := range s.lines {
 		if line == sayReady {
@@ -571,8 +569,8 @@ func TestUpgradeUnderSystemd(t *testing.T) {
 	next := upgradeTo(t, r.Process.Pid)
 	s.expect(t, fmt.Sprintf(`^MAINPID=%d$`, next))
 	s.expect(t, `^READY=1`)
-	if m := s.told(patience); m != "WATCHDOG=1" {
-		t.Errorf("told %q, want a sign of life", m)
+	if m := s.nextMessage(patience); m != "WATCHDOG=1" {
+		t.Errorf("received %q, want a sign of life", m)
 	}
 	if got := serverPID("tcp", tcp.Addr().String()); got != next {
 		t.Errorf("systemd's socket is served by process %d, not %d", got, next)
@@ -581,8 +579,8 @@ func TestUpgradeUnderSystemd(t *testing.T) {
 	s.expect(t, `^STOPPING=1$`)
 }
 
-// TestUpgradeThatWouldEndMore is refused before anything is started: the end of
-// a container's first process, or of a unit's whose manager is not told, ends all.
+// TestUpgradeThatWouldEndMore checks that an upgrade is refused at once if the old process's exit would stop the new
+// one too: in a container's first process, or in a unit whose manager cannot be notified.
 func TestUpgradeThatWouldEndMore(t *testing.T) {
 	for want, l := range map[error]*launch{errFirst: {first: true}, errUnit: {unit: true}} {
 		log, _ := newLog(new(safeBuffer), "text", 0)

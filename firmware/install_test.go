@@ -91,7 +91,7 @@ func TestMakeInstall(t *testing.T) {
 	to := filepath.Join(root, "opt/panda")
 	for name, want := range map[string]string{
 		"share/man/man1/panda.1":                     "\n.B status\n",
-		"share/man/man1/panda-status.1":              "\npanda\\-status \\- Show how a running node, or any memcached, stands\n",
+		"share/man/man1/panda-status.1":              "\npanda\\-status \\- Show the status of a running node, or of any memcached\n",
 		"share/man/man1/panda-inspect-log.1":         "\n.SH SYNOPSIS\n",
 		"share/man/man1/panda-memcached.1":           "\\-\\-memory\\-limit=<num>",
 		"share/bash-completion/completions/panda":    "complete -o default",

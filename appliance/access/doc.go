@@ -13,7 +13,7 @@
 // # Invariants
 //
 //  1. While no port has a login, everything is allowed.
-//  2. A port is judged as a whole, not by the client that asks: whoever administers an open port can create an
+//  2. A port is judged as a whole, not by the client that asks: a client that administers an open port can create an
 //     account there, and log in to it. For the same reason a port that strangers could administer counts as open
 //     until the next start.
 //  3. Something new is refused until it is declared harmless. That holds for the routes of appliance/admin and for the

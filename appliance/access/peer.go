@@ -16,7 +16,7 @@ import (
 // kernel answers no query for one socket.
 var socketTables = []string{"/proc/self/net/tcp", "/proc/self/net/tcp6"}
 
-var errUnknownPeer = errors.New("the system does not say which user made this connection")
+var errUnknownPeer = errors.New("the system does not report which user made this connection")
 
 // PeerUser returns the user who owns the client's end of a TCP connection within this host.
 func PeerUser(remote, local net.Addr) (uid int, err error) {

@@ -16,11 +16,11 @@ var archiveMetrics = []struct {
 	kind  prometheus.ValueType
 	value func(*status.Archive) float64
 }{
-	{archiveDesc("failing", "1: changes are not being archived, or the scheduled backup fails."), gauge, func(a *status.Archive) float64 { return truth(a.Failure != "") }},
+	{archiveDesc("failing", "1 if changes are not being archived, or the scheduled backup fails."), gauge, func(a *status.Archive) float64 { return truth(a.Failure != "") }},
 	{archiveDesc("through_timestamp_seconds", "The latest time to which a restore can go; 0: none since the start."), gauge,
 		func(a *status.Archive) float64 { return float64(a.ThroughMS) / 1000 }},
 	{archiveDesc("backup_timestamp_seconds", "The time of the full copy that is being continued."), gauge, func(a *status.Archive) float64 { return float64(a.BackupMS) / 1000 }},
-	{archiveDesc("gaps_total", "Times that a log broke off, so that a new full copy was needed."), counter, func(a *status.Archive) float64 { return float64(a.Gaps) }},
+	{archiveDesc("gaps_total", "Times that a log had a gap, so that a new full copy was needed."), counter, func(a *status.Archive) float64 { return float64(a.Gaps) }},
 }
 
 func (s *Source) archived() []status.Archive {

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/status"
 )
 
-// collector turns a snapshot into metrics, one snapshot a scrape.
+// collector converts a statistics snapshot to metrics. Each scrape takes one snapshot.
 type collector struct {
 	server  *Server
 	metrics []*prometheus.Desc // of memcached, row by row
@@ -62,12 +62,12 @@ func (s *Server) registry() *prometheus.Registry {
 func newCollector(s *Server) *collector {
 	c := &collector{
 		server:  s,
-		up:      prometheus.NewDesc("memcached_up", "1: the server answers.", nil, nil),
-		version: prometheus.NewDesc("memcached_version", "The version of memcached whose replies are given.", []string{"version"}, nil),
+		up:      prometheus.NewDesc("memcached_up", "1 if the server answers.", nil, nil),
+		version: prometheus.NewDesc("memcached_version", "The emulated memcached version.", []string{"version"}, nil),
 		build:   prometheus.NewDesc("panda_build_info", "The version of panda.", []string{"version"}, nil),
-		memory:  prometheus.NewDesc("panda_memory_bytes", "Memory of the store, by use; their sum is its limit, and more while it shrinks to a smaller one.", []string{"use"}, nil),
-		hold:    prometheus.NewDesc("panda_longest_lock_seconds", "The longest time for which a command of Redis's, or a sweep, has had keys locked, since the start or the last reset of statistics.", nil, nil),
-		scrape:  prometheus.NewDesc("panda_scrape_duration_seconds", "How long these statistics took.", nil, nil),
+		memory:  prometheus.NewDesc("panda_memory_bytes", "Memory of the store, by use. The sum equals the limit, or exceeds it while the store shrinks to a smaller limit.", []string{"use"}, nil),
+		hold:    prometheus.NewDesc("panda_longest_lock_seconds", "The longest time that a Redis command or a sweep has held key locks, since the start or the last reset of statistics.", nil, nil),
+		scrape:  prometheus.NewDesc("panda_scrape_duration_seconds", "Time taken to collect these statistics.", nil, nil),
 
 		transport: newTransportMetrics(),
 		persist:   newPersistDescs(),
@@ -84,8 +84,8 @@ func newCollector(s *Server) *collector {
 	return c
 }
 
-// Describe implements prometheus.Collector. Histograms are not among them: the
-// registry learns them as they come.
+// Describe implements prometheus.Collector. It omits the histograms, which the registry discovers when they are
+// collected.
 func (c *collector) Describe(out chan<- *prometheus.Desc) {
 	for _, d := range []*prometheus.Desc{c.up, c.version, c.build, c.memory, c.hold, c.scrape} {
 		out <- d
@@ -121,7 +121,7 @@ func (c *collector) Collect(out chan<- prometheus.Metric) {
 	}
 }
 
-// ask asks the node. It holds the gate, so it must not wait for a client.
+// ask reads the node's metrics. It holds the gate, so it must not wait for a client.
 func (c *collector) ask() (out []prometheus.Metric) {
 	source, start := &c.server.source, time.Now()
 	snapshot := source.Snapshot()
@@ -164,10 +164,10 @@ func (c *collector) ask() (out []prometheus.Metric) {
 	return out
 }
 
-// adder takes a value.
+// adder receives one metric value.
 type adder = func(d *prometheus.Desc, kind prometheus.ValueType, v float64, labels ...string)
 
-// add finds the values of one row.
+// add adds the values of one row.
 func (c *collector) add(m *metric, d *prometheus.Desc, t *tables, add adder) {
 	labels := strings.Fields(m.labels)
 	one := func(r rows, labels []string) {
@@ -196,8 +196,7 @@ func (c *collector) add(m *metric, d *prometheus.Desc, t *tables, add adder) {
 	}
 }
 
-// metric is the histogram as Prometheus has it: each bucket counts those below
-// it, too.
+// metric converts the histogram to Prometheus's form, with cumulative buckets.
 func (h *Histogram) metric() prometheus.Metric {
 	buckets := make(map[float64]uint64, len(h.Bounds))
 	total := uint64(0)

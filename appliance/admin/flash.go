@@ -2,13 +2,13 @@ package admin
 
 import "github.com/prometheus/client_golang/prometheus"
 
-// flashDescs are of a second tier, beside memcached_extstore_*.
+// flashDescs describe the flash metrics that panda adds to memcached_extstore_*.
 type flashDescs struct{ debtBytes, debtPages *prometheus.Desc }
 
 func newFlashDescs() flashDescs {
 	return flashDescs{
-		debtBytes: prometheus.NewDesc("panda_flash_compaction_debt_bytes", "Bytes of full pages of flash that are no values: of dead ones, padding and gaps. Compaction gives them back.", nil, nil),
-		debtPages: prometheus.NewDesc("panda_flash_compaction_debt_pages", "Pages of flash that wait for compaction: 0, as long as enough pages are free.", nil, nil),
+		debtBytes: prometheus.NewDesc("panda_flash_compaction_debt_bytes", "Bytes in full flash pages that hold deleted values, padding or gaps. Compaction reclaims them.", nil, nil),
+		debtPages: prometheus.NewDesc("panda_flash_compaction_debt_pages", "Flash pages that wait for compaction; 0 while enough pages are free.", nil, nil),
 	}
 }
 

@@ -5,8 +5,7 @@ import (
 	"sync"
 )
 
-// limited is a listener with at most so many connections open; further ones
-// wait in the kernel's queue.
+// limited is a listener that limits its open connections. Further ones wait in the kernel's queue.
 type limited struct {
 	net.Listener
 	places chan struct{}
@@ -18,7 +17,7 @@ func newLimited(l net.Listener, connections int) *limited {
 	return &limited{Listener: l, places: make(chan struct{}, connections), closed: make(chan struct{})}
 }
 
-// Accept waits for a place, then for a connection.
+// Accept waits for a free slot, then for a connection.
 func (l *limited) Accept() (net.Conn, error) {
 	select {
 	case l.places <- struct{}{}:
@@ -33,13 +32,13 @@ func (l *limited) Accept() (net.Conn, error) {
 	return &placed{Conn: c, places: l.places}, nil
 }
 
-// Close also ends an Accept that waits for a place.
+// Close also interrupts an Accept that waits for a slot.
 func (l *limited) Close() error {
 	l.once.Do(func() { close(l.closed) })
 	return l.Listener.Close()
 }
 
-// placed is a connection that holds a place.
+// placed is a connection that holds a slot.
 type placed struct {
 	net.Conn
 	places chan struct{}

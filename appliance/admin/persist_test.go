@@ -144,8 +144,8 @@ func TestSnapshotIsRefused(t *testing.T) {
 			t.Errorf("%s: %d %q, want %d %q", header, reply.StatusCode, got, code, text)
 		}
 	}
-	check(s, status.SnapshotHeader, 409, "a snapshot is being taken already")
-	check(s, "Content-Type", 403, "a snapshot wants the header X-Panda: snapshot")
+	check(s, status.SnapshotHeader, 409, "a snapshot is already being taken")
+	check(s, "Content-Type", 403, "a snapshot requires the header X-Panda: snapshot")
 	check(start(t, source()), status.SnapshotHeader, 409, "this node keeps nothing on disk: persist.mode is off")
 	for method, want := range map[string]int{"GET": 405, "HEAD": 405, "OPTIONS": 405, "PUT": 405} {
 		if got, text := do(t, s, method, status.SnapshotPath, ""); got != want {
@@ -156,7 +156,7 @@ func TestSnapshotIsRefused(t *testing.T) {
 		t.Errorf("under another name: %d", got)
 	}
 	s.Detach()
-	check(s, status.SnapshotHeader, 503, "the node stops")
+	check(s, status.SnapshotHeader, 503, "the node is stopping")
 }
 
 // TestSnapshotOutlivesTimeouts: the bounds of a request and of its reply are none of
@@ -182,7 +182,7 @@ func TestSnapshotOutlivesTimeouts(t *testing.T) {
 	select {
 	case result <- nil:
 	case <-time.After(patience): // of a failure only
-		t.Fatal("nobody waits for the snapshot any more")
+		t.Fatal("the handler has stopped waiting for the snapshot")
 	}
 	if last, err := r.ReadString('\n'); err != nil || !strings.Contains(last, `"done":true`) {
 		t.Errorf("%q, %v", last, err)

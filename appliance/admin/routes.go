@@ -44,7 +44,7 @@ func (s *Server) routes() []route {
 	return append(list, route{status.ClusterPath + "/", s.admitCluster, cluster})
 }
 
-// Patterns returns those of all routes.
+// Patterns returns the patterns of all routes.
 func (s *Server) Patterns() (patterns []string) {
 	for _, route := range s.routes() {
 		patterns = append(patterns, route.pattern)

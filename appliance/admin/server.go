@@ -20,22 +20,22 @@ import (
 const (
 	connectionsMax = 64               // scrapers, a profile or two, and up to six for each browser; each is two goroutines
 	headerMax      = 16 << 10         // a password and a session's token fit
-	headerTimeout  = 5 * time.Second  // of a client that connects and says nothing
+	headerTimeout  = 5 * time.Second  // for a client that connects and sends nothing
 	readTimeout    = 10 * time.Second // of a body
 	writeTimeout   = 2 * time.Minute  // the longest profile
 	idleTimeout    = 2 * time.Minute  // a scraper comes every minute at the latest
-	scrapesMax     = 2                // at once: a pair of Prometheus
-	readingsMax    = 2                // at once, of /status; further ones wait
+	scrapesMax     = 2                // concurrent: a redundant pair of Prometheus servers
+	readingsMax    = 2                // concurrent requests for /status; further ones wait
 	scrapeTimeout  = 10 * time.Second // Prometheus's own default
 )
 
 // Errors of Listen and of handlers.
 var (
 	ErrNotLoopback = errors.New("admin: not a loopback address")
-	errDetached    = errors.New("the node stops")
+	errDetached    = errors.New("the node is stopping")
 )
 
-// Server is the operator's port.
+// Server serves the admin port.
 type Server struct {
 	source   Source
 	log      *slog.Logger
@@ -43,14 +43,14 @@ type Server struct {
 	http     http.Server
 	console  *dashboard.Console
 	serving  sync.WaitGroup
-	readings chan struct{} // as many as are being made
+	readings chan struct{} // a semaphore for readings in progress
 
 	scraped      atomic.Pointer[status.Reading] // memcache's figures at the last scrape
 	metricsBytes atomic.Int64                   // room for Source.Metrics, from the last scrape
 
 	refusals refusals
 
-	gate     sync.RWMutex // held to ask the source, which Detach ends
+	gate     sync.RWMutex // held while calling the source; Detach waits for it
 	detached bool
 }
 
@@ -59,7 +59,7 @@ func Listen(address string, source Source, logger *slog.Logger) (*Server, error)
 	return ListenBy(net.Listen, address, source, logger)
 }
 
-// ListenBy is Listen with a way of its own to bind: the address may be bound already.
+// ListenBy is Listen with a custom bind function, which may return an inherited listener.
 func ListenBy(bind func(network, address string) (net.Listener, error), address string, source Source, logger *slog.Logger) (*Server, error) {
 	host, port, err := net.SplitHostPort(address)
 	if err != nil {
@@ -69,7 +69,7 @@ func ListenBy(bind func(network, address string) (net.Listener, error), address 
 		return nil, fmt.Errorf("%w: %s", ErrNotLoopback, address)
 	}
 	if host == "localhost" {
-		host = "127.0.0.1" // whatever this host's files say of it
+		host = "127.0.0.1" // regardless of the hosts file
 	}
 	listener, err := bind("tcp", net.JoinHostPort(host, port))
 	if err != nil {
@@ -96,20 +96,20 @@ func ListenBy(bind func(network, address string) (net.Listener, error), address 
 // Addr is the address that was bound.
 func (s *Server) Addr() net.Addr { return s.listener.Addr() }
 
-// Start answers, until Close.
+// Start serves requests until Close.
 func (s *Server) Start() {
 	if s.source.History {
 		s.console.Start()
 	}
 	s.serving.Go(func() {
 		if err := s.http.Serve(s.listener); !errors.Is(err, http.ErrServerClosed) {
-			s.log.Error("the admin port ended", "error", err)
+			s.log.Error("the admin port stopped serving", "error", err)
 		}
 	})
 }
 
-// Detach says that the node stops: /healthz and /metrics answer 503 from now on.
-// When it returns, nobody asks the source any more.
+// Detach marks the node as stopping, so that /healthz and /metrics answer 503. After it returns, the source is no
+// longer called.
 func (s *Server) Detach() {
 	s.gate.Lock()
 	s.detached = true
@@ -117,7 +117,7 @@ func (s *Server) Detach() {
 	s.console.Close()
 }
 
-// Close ends the port, and what runs on it.
+// Close closes the port and its connections.
 func (s *Server) Close() error {
 	s.Detach()
 	err := s.http.Close()
@@ -125,7 +125,7 @@ func (s *Server) Close() error {
 	return errors.Join(err, closed(s.listener.Close())) // Serve may never have begun
 }
 
-// closed forgives closing twice.
+// closed ignores the error of closing twice.
 func closed(err error) error {
 	if errors.Is(err, net.ErrClosed) {
 		return nil
@@ -133,8 +133,8 @@ func closed(err error) error {
 	return err
 }
 
-// guard refuses what no scraper and no person sends: changes, and requests that
-// a web page makes a browser send here under another name (DNS rebinding).
+// guard rejects requests that no scraper or operator sends: changes, and browser requests under a foreign host name
+// (DNS rebinding).
 func (s *Server) guard(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		host := r.Host
@@ -142,7 +142,7 @@ func (s *Server) guard(next http.Handler) http.Handler {
 			host = name
 		}
 		switch {
-		case host != "" && !loopback(host): // HTTP/1.0 of a health check may name none; a browser always does
+		case host != "" && !loopback(host): // an HTTP/1.0 health check may omit the host; a browser never does
 			http.Error(w, "this port answers to localhost only", http.StatusForbidden)
 		default:
 			w.Header().Set("X-Content-Type-Options", "nosniff")
@@ -161,7 +161,8 @@ func (s *Server) guard(next http.Handler) http.Handler {
 	})
 }
 
-// loopback: a name may lead anywhere, even one that begins with 127.
+// loopback reports whether host is certainly a loopback address. A name may resolve to anything, even if it begins with
+// 127.
 func loopback(host string) bool {
 	if len(host) > 2 && host[0] == '[' && host[len(host)-1] == ']' {
 		host = host[1 : len(host)-1]
@@ -182,7 +183,7 @@ func (s *Server) whileAttached(next http.Handler) http.Handler {
 	})
 }
 
-// ask runs f, which asks the source, unless the node stops.
+// ask runs f, which calls the source, unless the node is stopping.
 func (s *Server) ask(f func()) error {
 	s.gate.RLock()
 	defer s.gate.RUnlock()

@@ -203,12 +203,12 @@ func TestHealth(t *testing.T) {
 	want("/healthz", 503, "no room\n")
 	full.Store(false)
 	s.Detach()
-	want("/healthz", 503, "the node stops\n")
-	want("/metrics", 503, "the node stops\n")
+	want("/healthz", 503, "the node is stopping\n")
+	want("/metrics", 503, "the node is stopping\n")
 	want("/debug/pprof/goroutine?debug=1", 200, "")
 }
 
-// TestDetachWaits: when Detach returns, nobody asks the node any more.
+// TestDetachWaits checks that the source is no longer called after Detach returns.
 func TestDetachWaits(t *testing.T) {
 	asked, go1 := make(chan bool), make(chan bool)
 	var inside atomic.Bool

@@ -13,15 +13,14 @@ import (
 	"github.com/pandabeardb/panda/appliance/status"
 )
 
-// POST /snapshot has a node take a snapshot. The answer is lines of JSON while it is
-// taken, the last of which says what became of it; the request may end before, which
-// does not end the snapshot.
+// POST /snapshot makes the node take a snapshot. The response is a stream of JSON lines with the progress, and the last
+// line has the result. Ending the request early does not stop the snapshot.
 
-// snapshotWriteTimeout is for each line: a reader that takes none is given up.
+// snapshotWriteTimeout limits the write of each line. A client that does not read is disconnected.
 const snapshotWriteTimeout = 10 * time.Second
 
-// ErrBusy is what Source.TakeSnapshot returns when one is being taken.
-var ErrBusy = errors.New("a snapshot is being taken already")
+// ErrBusy is returned by Source.TakeSnapshot if a snapshot is already running.
+var ErrBusy = errors.New("a snapshot is already being taken")
 
 var errNotKept = errors.New("this node keeps nothing on disk: persist.mode is off")
 
@@ -65,7 +64,7 @@ func (s *Server) snapshot(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// snapshotEnd is the last line.
+// snapshotEnd returns the last line of the response.
 func (s *Server) snapshotEnd(err error) (line status.SnapshotLine) {
 	if err != nil {
 		return status.SnapshotLine{Error: err.Error()}
@@ -78,7 +77,7 @@ func (s *Server) snapshotEnd(err error) (line status.SnapshotLine) {
 	return line
 }
 
-// snapshotLine writes a line, and reports whether somebody takes it.
+// snapshotLine writes a line, and reports whether the client is still reading.
 func (s *Server) snapshotLine(w http.ResponseWriter, line status.SnapshotLine) bool {
 	c := http.NewResponseController(w)
 	if c.SetWriteDeadline(time.Now().Add(snapshotWriteTimeout)) != nil {
@@ -92,19 +91,19 @@ func (s *Server) snapshotLine(w http.ResponseWriter, line status.SnapshotLine) b
 func allowed(r *http.Request) (allow string, err error) {
 	switch site := r.Header.Get("Sec-Fetch-Site"); {
 	case (site == "cross-site" || site == "same-site") && r.URL.Path != "/" && r.Header.Get("Sec-Fetch-Dest") != "document":
-		return "", errors.New("this port does not answer requests that another site's page makes")
+		return "", errors.New("this port does not answer cross-site requests")
 	case site == "cross-site" && strings.HasPrefix(r.URL.Path, "/debug/"):
 		return "", errors.New("another site's page cannot start a profile")
 	case path.Clean(r.URL.Path) == status.ClusterPath+"/check" && r.Header.Get(status.SnapshotHeader) != status.ClusterValue:
-		return "", fmt.Errorf("a check of the cluster wants the header %s: %s", status.SnapshotHeader, status.ClusterValue)
+		return "", fmt.Errorf("a cluster check requires the header %s: %s", status.SnapshotHeader, status.ClusterValue)
 	case r.Method == http.MethodPost && strings.HasPrefix(r.URL.Path, dashboard.APIPath):
 		if origin := r.Header.Get("Origin"); origin != "" && origin != "http://"+r.Host && origin != "https://"+r.Host || r.Header.Get(status.SnapshotHeader) != dashboard.HeaderValue {
-			return "", fmt.Errorf("the console's API takes requests of its own pages, with the header %s: %s", status.SnapshotHeader, dashboard.HeaderValue)
+			return "", fmt.Errorf("the console's API accepts only requests from its own pages, with the header %s: %s", status.SnapshotHeader, dashboard.HeaderValue)
 		}
 		return "", nil
 	case r.Method == http.MethodPost && strings.HasPrefix(r.URL.Path, status.ClusterPath+"/"):
 		if r.Header.Get(status.SnapshotHeader) != status.ClusterValue {
-			return "", fmt.Errorf("a change of the cluster wants the header %s: %s", status.SnapshotHeader, status.ClusterValue)
+			return "", fmt.Errorf("a cluster change requires the header %s: %s", status.SnapshotHeader, status.ClusterValue)
 		}
 		return "", nil
 	case r.URL.Path != status.SnapshotPath:
@@ -115,12 +114,12 @@ func allowed(r *http.Request) (allow string, err error) {
 	case r.Method != http.MethodPost:
 		return "POST", errors.New("only POST")
 	case r.Header.Get(status.SnapshotHeader) != status.SnapshotValue:
-		return "", fmt.Errorf("a snapshot wants the header %s: %s", status.SnapshotHeader, status.SnapshotValue)
+		return "", fmt.Errorf("a snapshot requires the header %s: %s", status.SnapshotHeader, status.SnapshotValue)
 	}
 	return "", nil
 }
 
-// persisted is what the node keeps; nil: nothing. It is asked within Server.ask.
+// persisted returns the state of persistence, or nil without it. It must be called within Server.ask.
 func (s *Source) persisted() *status.Persist {
 	if s.Persist == nil {
 		return nil

@@ -33,8 +33,7 @@ func (s *Server) read() (r *status.Reading, err error) {
 	return r, err
 }
 
-// reading is the node's state, as /status answers it: what the statistics
-// commands say, and what the node adds.
+// reading returns the node's state for /status: the output of the statistics commands, and the node's additions.
 func (s *Server) reading() status.Reading {
 	r := status.Reading{Format: status.Format, Server: status.Server{Name: "panda"}, Classes: []status.Class{}}
 	if s.source.Snapshot != nil {
@@ -51,8 +50,8 @@ func (s *Server) reading() status.Reading {
 	return r
 }
 
-// status answers /status. It is encoding/json's: faster encoders make code at
-// run time, which Debian's unit for memcached forbids.
+// status answers /status. It uses encoding/json, because faster encoders generate code at run time, which Debian's unit
+// for memcached forbids.
 func (s *Server) status(w http.ResponseWriter, request *http.Request) {
 	s.readings <- struct{}{}
 	defer func() { <-s.readings }()

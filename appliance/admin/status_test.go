@@ -42,7 +42,7 @@ func TestStatus(t *testing.T) {
 		t.Errorf("%s", text)
 	}
 	s.Detach()
-	if code, text := get(t, s, "/status"); code != http.StatusServiceUnavailable || text != "the node stops\n" {
+	if code, text := get(t, s, "/status"); code != http.StatusServiceUnavailable || text != "the node is stopping\n" {
 		t.Errorf("once the node stops: %d %q", code, text)
 	}
 }

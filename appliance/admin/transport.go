@@ -6,17 +6,17 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// transportMetrics are what no exporter has names for: who could not log in,
-// what became of TLS connections and of datagrams.
+// transportMetrics are the metrics that no exporter defines: failed logins, and the outcomes of TLS connections and
+// datagrams.
 type transportMetrics struct {
 	auth, tls, datagrams *prometheus.Desc
 }
 
 func newTransportMetrics() transportMetrics {
 	return transportMetrics{
-		auth:      prometheus.NewDesc("panda_authentications_total", "Attempts of clients to say who they are.", []string{"outcome"}, nil),
-		tls:       prometheus.NewDesc("panda_tls_events_total", "Handshakes that resumed no session, handshakes that failed, connections that a bad record ended.", []string{"event"}, nil),
-		datagrams: prometheus.NewDesc("panda_udp_datagrams_total", "Datagrams: read and written; refused, from who may not ask; capped, whose source had its share; unsent, which the system did not take.", []string{"fate"}, nil),
+		auth:      prometheus.NewDesc("panda_authentications_total", "Authentication attempts by clients.", []string{"outcome"}, nil),
+		tls:       prometheus.NewDesc("panda_tls_events_total", "Full handshakes, failed handshakes, and connections closed because of a bad record.", []string{"event"}, nil),
+		datagrams: prometheus.NewDesc("panda_udp_datagrams_total", "Datagrams by outcome: read, written, refused (source not allowed), capped (source over its rate limit), unsent (rejected by the system).", []string{"fate"}, nil),
 	}
 }
 

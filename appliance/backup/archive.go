@@ -30,7 +30,7 @@ func OpenArchive(dir string) (*Archive, error) {
 	}
 	var id string
 	if fmt.Sscanf(string(text), archiveText, &id); string(text) != fmt.Sprintf(archiveText, id) {
-		return nil, fmt.Errorf("%s is damaged, or a later panda has written it", name)
+		return nil, fmt.Errorf("%s is damaged, or was written by a later version of panda", name)
 	}
 	return &Archive{dir, string(text)}, nil
 }
@@ -112,7 +112,7 @@ func (r *restorer) find(a *Archive, part string, t time.Time) (map[*series][]uin
 		}
 		if chosen := e.choose(part, t); chosen != nil {
 			if l.occursTwice(t) {
-				err = r.inexact(fmt.Sprintf("the clock was set back, so %s has occurred twice; of those times, the last one that the archive has is meant", formatTime(t)))
+				err = r.inexact(fmt.Sprintf("the clock was set back, so %s has occurred twice; using the last occurrence that the archive has", formatTime(t)))
 			}
 			return chosen, t, err
 		}
@@ -144,7 +144,7 @@ func (a *Archive) Restore(ctx context.Context, to Destination, p *Progress) (_ R
 		tables, r.TablesTime, err = r.find(a, tablesPart, to.Replay.Time)
 	}
 	if err == nil && keys == nil && tables == nil {
-		err = errors.New("the archive does not have the part that is asked for")
+		err = errors.New("the archive does not have the requested part")
 	}
 	if keys == nil {
 		r.KeysTime = time.Time{}
@@ -181,7 +181,7 @@ func (r *restorer) writeOwnerFile(a *Archive) error {
 	for part, wanted := range map[string]bool{keysPart: r.to.Parts.Keys, tablesPart: r.to.Parts.Tables} {
 		if !wanted && a.has(part) {
 			text += lackingLine(part)
-			r.warn(fmt.Sprintf("the %s were left out, so a node on this folder does not add its own to %s; its status says how to go on", part, a.Dir))
+			r.warn(fmt.Sprintf("the %s were left out, so a node on this folder does not add its own to %s; panda status explains how to continue", part, a.Dir))
 		}
 	}
 	return durable.WriteFile(filepath.Join(r.staging, OwnerFile), []byte(text), fileMode)

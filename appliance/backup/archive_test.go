@@ -80,7 +80,7 @@ func TestArchiveReportsFailuresAndDamage(t *testing.T) {
 	run("FLUSH LOGS; INSERT INTO d.t VALUES (2); FLUSH LOGS")
 	awaitMetric(`failing{part="tables"} 1`)
 	run("PURGE BINARY LOGS TO 'mysql-bin.000003'; INSERT INTO d.t VALUES (3)")
-	if log, _ := os.ReadFile(n.log); !strings.Contains(string(log), "archiving fails") || !strings.Contains(n.get("/status"), "is a directory") {
+	if log, _ := os.ReadFile(n.log); !strings.Contains(string(log), "archiving failed") || !strings.Contains(n.get("/status"), "is a directory") {
 		t.Errorf("the log or the status lacks the failure: %s", n.get("/status"))
 	}
 	must(t, os.Remove(obstacle))
@@ -118,7 +118,7 @@ func TestArchiveReportsFailuresAndDamage(t *testing.T) {
 		await(t, text, func() bool { return strings.Contains(n.get("/status"), text) })
 	}
 	other := startNode(t, "--data", at("other"), "--archive", at("archive"))
-	awaitFailure(other, "is the archive of other data")
+	awaitFailure(other, "is the archive of different data")
 	other.kill()
 	restored.kill()
 	must(t, os.Rename(at("archive"), at("unmounted")))
@@ -141,7 +141,7 @@ func TestArchiveKnowsItsSeparateTables(t *testing.T) {
 	n.stop()
 	must(t, os.Rename(root+"/mysql", root+"/unmounted"))
 	n = startNode(t, args...)
-	await(t, "a refusal", func() bool { return strings.Contains(n.get("/status"), "is the archive of other data") })
+	await(t, "a refusal", func() bool { return strings.Contains(n.get("/status"), "is the archive of different data") })
 }
 
 func TestArchiveDeletesOnlyWhatHasExpired(t *testing.T) {
@@ -221,7 +221,7 @@ func TestArchiveRefusesAPartThatWasNotRestored(t *testing.T) {
 	n := startNode(t, "--data", root+"/data", "--mysql", "--archive", root+"/archive")
 	n.awaitArchived(time.Now())
 	n.stop()
-	for only, want := range map[string]string{"tables": "restored without its keys", "keys": "is the archive of other data"} {
+	for only, want := range map[string]string{"tables": "restored without its keys", "keys": "is the archive of different data"} {
 		dir := filepath.Join(root, only)
 		panda(t, 0, "restore", root+"/archive", "--data", dir, "--until", "end", "--only", only)
 		n = startNode(t, "--data", dir, "--mysql", "--archive", root+"/archive")

@@ -289,7 +289,7 @@ func createArchive(dir string, text []byte) error {
 	}
 	entries, err := os.ReadDir(dir)
 	if entries = slices.DeleteFunc(entries, isLostAndFound); len(entries) > 0 {
-		return fmt.Errorf("%s is no archive and is not empty: it has %s", dir, entries[0].Name())
+		return fmt.Errorf("%s is not an archive and is not empty: it has %s", dir, entries[0].Name())
 	} else if err != nil {
 		return err
 	}
@@ -364,7 +364,7 @@ func (a *Archiver) survey(p *part, owners []route.NodeID, now time.Time) *covera
 
 func (a *Archiver) noteGap(p *part, j *job, cause error) {
 	p.Gaps++
-	a.service.Log.Warn("[archive] a log breaks off, and a new full copy is taken; no restore reaches the time between them",
+	a.service.Log.Warn("[archive] a log has a gap, so a new full copy is being taken; times within the gap cannot be restored",
 		"part", p.Part, "after", formatTime(j.through), "cause", cause)
 }
 
@@ -427,7 +427,7 @@ func (a *Archiver) report(p *part, failure error) {
 		p.Failure = ""
 	case failure == nil:
 	case p.Failure == "" || time.Since(p.logged) > remindsEvery:
-		log.Error("[archive] archiving fails, and is tried again", "part", p.Part, "error", failure)
+		log.Error("[archive] archiving failed and will be retried", "part", p.Part, "error", failure)
 		p.logged = time.Now()
 		fallthrough
 	default:

@@ -222,7 +222,7 @@ func (s *tableSeries) round(ctx context.Context) (more bool, err error) {
 	case nodes == nil:
 		return false, err
 	case (layout != nil) != s.backup.Tables.Replica:
-		return false, gapError{errors.New("the node has begun or ceased to serve a cluster's tables")}
+		return false, gapError{errors.New("the node has started or stopped serving a cluster's tables")}
 	case !placesAlike(layout, s.backup.Layout):
 		return false, gapError{errors.New("databases are being spread")}
 	}

@@ -55,8 +55,8 @@ func (c *call) wrap(err error) error {
 
 // writeError returns the reason that the node gave for ending the connection, or else err.
 func (c *call) writeError(err error) error {
-	if _, _, told := c.in.next(); told != nil {
-		err = told
+	if _, _, nodeErr := c.in.next(); nodeErr != nil {
+		err = nodeErr
 	}
 	return c.wrap(err)
 }

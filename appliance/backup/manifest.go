@@ -193,7 +193,7 @@ func missingManifest(dir string) error {
 	if isUnfinished(dir) {
 		return fmt.Errorf("%s is an incomplete backup: it lacks the file %s, which is written last", dir, manifestName)
 	}
-	return fmt.Errorf("%s is no backup: it lacks the file %s", dir, manifestName)
+	return fmt.Errorf("%s is not a backup: it lacks the file %s", dir, manifestName)
 }
 
 // isUnfinished reports whether a directory has what Take creates first.

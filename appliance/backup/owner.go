@@ -43,7 +43,7 @@ func (a *Archiver) claim() error {
 }
 
 func (a *Archiver) refuseOtherData(ownFile string) error {
-	return fmt.Errorf("%s is the archive of other data than that in %s; if the disk of that data is missing, mount it. Otherwise name a new folder, "+
+	return fmt.Errorf("%s is the archive of different data than that in %s; if the disk with that data is missing, mount it. Otherwise name a new folder, "+
 		"or to continue the archive with this data, copy its file %s to %s", a.Dir, filepath.Dir(ownFile), archiveName, ownFile)
 }
 

@@ -172,7 +172,7 @@ func (l *logPlayer) checkStart(h *binlog.Header) error {
 	case format.Created == 0:
 		return fmt.Errorf("%s before it is cut short at offset %d", l.reached.File, l.reached.Offset)
 	default:
-		l.warn(l.reached.File + " has no last event. A crash leaves that in a log of this release, and so would a copy that was cut between two transactions")
+		l.warn(l.reached.File + " has no closing event. This happens after a crash of this release, but also if a copy was truncated between two transactions")
 	}
 	if format.Created != 0 && l.sealed { // a start has read the options again, and may have undone a SET GLOBAL before the backup
 		l.changed = l.origin.Settings != "" && format.Origin.Settings != "" && format.Origin.Settings != l.digest
@@ -191,7 +191,7 @@ func (l *logPlayer) checkLaterFiles(stop *binlog.Header, name string) error {
 	}
 	for _, next := range l.log.files[slices.Index(l.log.files, name)+1:] {
 		if h, err := readFirstHeader(filepath.Join(l.log.dir, next)); err == nil && int64(h.Timestamp)+1 < int64(stop.Timestamp) {
-			return l.inexact(fmt.Sprintf("the time to stop at is reached at %s, but the log goes on with earlier times in %s, as when the clock is set back; --until also takes a position", l.applied, next))
+			return l.inexact(fmt.Sprintf("the time to stop at is reached at %s, but the log continues with earlier times in %s, as when the clock is set back; --until also takes a position", l.applied, next))
 		}
 	}
 	return nil
@@ -210,7 +210,7 @@ func readFirstHeader(path string) (h binlog.Header, err error) {
 	return binlog.ParseHeader(header)
 }
 
-// isIndexed reports whether the log's index, if it lies beside the files, lists a file.
+// isIndexed reports whether the log's index lists a file, if the index is in the same directory as the files.
 func (l *logPlayer) isIndexed(name string) bool {
 	base, _, _ := logNumber(name)
 	index, _ := os.ReadFile(filepath.Join(l.log.dir, base+".index"))
@@ -225,7 +225,7 @@ func (l *logPlayer) checkReach() error {
 	case continues && (!toEnd || l.log.original):
 		return l.missing()
 	case continues:
-		l.warn("the server went on with " + l.next + ", which is not in " + l.log.dir)
+		l.warn("the server continued with " + l.next + ", which is not in " + l.log.dir)
 	case l.log.stop.File != "":
 		return fmt.Errorf("the log ends at %s, before %s", l.reached, l.log.stop)
 	case !toEnd && !l.log.original:
@@ -247,7 +247,7 @@ func (l *logPlayer) playFile(path string, offset uint64) error {
 	defer file.Close()
 	in := bufio.NewReaderSize(file, copyBytes)
 	if magic, _ := in.Peek(len(binlog.Magic)); string(magic) != binlog.Magic {
-		return errors.New("it is no binary log")
+		return errors.New("it is not a binary log")
 	}
 	in.Discard(len(binlog.Magic))
 	end := mysqld.Position{File: filepath.Base(path), Offset: uint64(len(binlog.Magic))}

@@ -95,7 +95,7 @@ func (r *restorer) warn(text string) {
 // inexact returns the error for a reason why the result may differ from the server's data, unless the operator accepts that.
 func (r *restorer) inexact(reason string) error {
 	if !r.to.Inexact {
-		return fmt.Errorf("%s; --allow-inexact restores in spite of this", reason)
+		return fmt.Errorf("%s; --allow-inexact restores anyway", reason)
 	}
 	if r.onInexact != nil {
 		r.onInexact(reason, r.eventTime)
@@ -111,7 +111,7 @@ func (b *Backup) Restore(ctx context.Context, to Destination, p *Progress) (_ Re
 	var logs map[int]*shardLog
 	switch {
 	case !keys && !tables:
-		err = errors.New("the backup does not have the part that is asked for")
+		err = errors.New("the backup does not have the requested part")
 	case to.Replay != nil && !tables:
 		err = errors.New("the binary log applies to tables, and none are restored; only an archive has the log of the keys")
 	case isWithin(to.Dir, b.Dir):

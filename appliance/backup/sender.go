@@ -252,7 +252,7 @@ func (s *sender) flush() {
 func (s *sender) awaitGroup(ctx context.Context, group record.Group) error {
 	for began := time.Now(); s.service.Keys.Stream.Given() < group; time.Sleep(time.Millisecond) {
 		if ctx.Err() != nil || time.Since(began) > deliveryWaitMax {
-			return cmp.Or(ctx.Err(), errors.New("the last changes of the keys do not arrive: a script runs, or the log's disk is full"))
+			return cmp.Or(ctx.Err(), errors.New("the last changes to the keys have not arrived: a script is running, or the log's disk is full"))
 		}
 		s.flush()
 	}

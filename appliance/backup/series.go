@@ -24,9 +24,10 @@ import (
 const (
 	archiveName = "ARCHIVE"
 	archiveText = "panda archive\nid %s\nversion 1\n"
-	// OwnerFile is a copy of the file ARCHIVE that lies with the data. Only a node that has it writes to that archive.
+	// OwnerFile is a copy of the file ARCHIVE that is stored with the data. Only a node that has it writes to that
+	// archive.
 	OwnerFile = "archive-id"
-	// offName stands in the directory of a part that was never archived.
+	// offName is a marker file in the directory of a part that was never archived.
 	offName = "OFF"
 	// unfinishedSuffix names an empty file beside a series that is being begun or removed, and so may lack its journal.
 	unfinishedSuffix = ".unfinished"

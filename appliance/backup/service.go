@@ -153,7 +153,7 @@ func (s *Service) perform(ctx context.Context, q *request, local bool, in *frame
 	for began := time.Now(); s.checkOwned(q.Slots) != nil && time.Since(began) < handoverWaitMax && ctx.Err() == nil; {
 		time.Sleep(drainEvery)
 	}
-	s.Log.Info("[backup] an operation begins", "operation", q.Op, "slots", len(q.Slots), "tables", q.Tables)
+	s.Log.Info("[backup] starting an operation", "operation", q.Op, "slots", len(q.Slots), "tables", q.Tables)
 	switch {
 	case q.Op == opBackup:
 		return (&sender{service: s, request: q, slots: newSlotSet(q.Slots), out: out}).run(ctx, in)

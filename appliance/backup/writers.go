@@ -199,7 +199,7 @@ func (w *tableWriter) advance() (err error) {
 	return err
 }
 
-// add appends data, which lies within one file.
+// add appends data, which must belong to a single file.
 func (w *tableWriter) add(data []byte) error {
 	if w.current == nil || int64(len(data)) > w.left {
 		return errProtocol

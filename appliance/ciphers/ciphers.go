@@ -68,7 +68,7 @@ func ParseCipherList(list string) (chosen []uint16) {
 	return chosen
 }
 
-// named reports whether a word of a list, groups with "+" between, means c.
+// named reports whether c matches a word of a cipher list, which may combine groups with "+".
 func (c *tlsCipher) named(word string) bool {
 	switch word {
 	case "":

@@ -7,14 +7,14 @@ import (
 	"testing"
 )
 
-// TestApplianceNeedsWords: what is missing is told before anybody is asked.
+// TestApplianceNeedsWords checks that missing arguments are reported before the command connects.
 func TestApplianceNeedsWords(t *testing.T) {
 	nowhere := filepath.Join(t.TempDir(), "nothing")
 	for _, one := range []struct {
 		args []string
 		want string
 	}{
-		{[]string{"status"}, "--to says which machine"},
+		{[]string{"status"}, "--to must name the machine"},
 		{[]string{"status", "--to", "127.0.0.1:1", "--key", nowhere}, "no such file"},
 		{[]string{"update", nowhere, "--to", "127.0.0.1:1"}, "no such file"},
 		{[]string{"read"}, "panda appliance read NAME"},

@@ -11,24 +11,24 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 )
 
-// helpWidth is that of the columns of flags: a terminal shows it beside something else.
+// helpWidth is the width at which flag descriptions are wrapped.
 const helpWidth = 110
 
-// sayWhatIsWanted has all commands tell who mistypes what would be right.
+// addUsageHints makes every command suggest the correct usage after a mistake.
 func sayWhatIsWanted(root *cobra.Command) {
 	root.SetFlagErrorFunc(flagError)
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), "FlagUsages ", fmt.Sprintf("FlagUsagesWrapped %d ", helpWidth)))
 	for _, c := range root.Commands() {
-		sayArguments(c)
+		addArgumentHint(c)
 	}
 }
 
-// sayArguments shows a command's line to who gives too few arguments, or too many.
-func sayArguments(c *cobra.Command) {
+// addArgumentHint makes a command print its usage line if it gets too few or too many arguments.
+func addArgumentHint(c *cobra.Command) {
 	for _, below := range c.Commands() {
-		sayArguments(below)
+		addArgumentHint(below)
 	}
-	if c.HasSubCommands() && !c.Runnable() { // else a mistyped one is answered by help, as if all were well
+	if c.HasSubCommands() && !c.Runnable() { // otherwise a mistyped subcommand prints the help and succeeds
 		c.Args, c.RunE = cobra.NoArgs, func(c *cobra.Command, _ []string) error { return c.Help() }
 	}
 	check := c.Args
@@ -40,11 +40,11 @@ func sayArguments(c *cobra.Command) {
 		if err == nil || !strings.Contains(err.Error(), " arg(s)") && (c.HasSubCommands() || !strings.HasPrefix(err.Error(), "unknown command")) {
 			return err
 		}
-		return fmt.Errorf("it is used so: %s", c.UseLine())
+		return fmt.Errorf("usage: %s", c.UseLine())
 	}
 }
 
-// flagError names the flag, or the command, that was meant most likely.
+// flagError adds the flag or command that the user probably meant to an error.
 func flagError(c *cobra.Command, err error) error {
 	var unknown interface {
 		error
@@ -56,21 +56,21 @@ func flagError(c *cobra.Command, err error) error {
 	}
 	name, short := unknown.GetSpecifiedName(), unknown.GetSpecifiedShortnames() != ""
 	if c.Name() == "serve" && (name == "d" || strings.HasPrefix(name, "daemon")) {
-		return fmt.Errorf("%w; panda serve stays in the foreground, where systemd and containers want it; `panda memcached -d` does not", err)
+		return fmt.Errorf("%w; panda serve always runs in the foreground, as systemd and containers expect; use `panda memcached -d` for a daemon", err)
 	}
 	if serve, _, none := c.Root().Find([]string{"serve"}); none == nil && !c.HasParent() &&
 		(short && serve.Flags().ShorthandLookup(name) != nil || !short && serve.Flags().Lookup(name) != nil) {
-		return fmt.Errorf("%w; it is one of panda serve", err)
+		return fmt.Errorf("%w; that flag belongs to panda serve", err)
 	}
 	var known []string
 	c.Flags().VisitAll(func(f *pflag.Flag) { known = append(known, f.Name) })
 	if meant := config.Nearest(name, known); meant != "" && !short {
 		return fmt.Errorf("%w; did you mean --%s?", err, meant)
 	}
-	return fmt.Errorf("%w; `%s --help` lists them", err, c.CommandPath())
+	return fmt.Errorf("%w; `%s --help` lists the flags", err, c.CommandPath())
 }
 
-// noArguments refuses arguments. example is a switch of the command.
+// noArguments rejects positional arguments. example returns a boolean flag of the command, for the message.
 func noArguments(example func(c *cobra.Command) string) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
 		if len(args) == 0 {
@@ -79,21 +79,20 @@ func noArguments(example func(c *cobra.Command) string) cobra.PositionalArgs {
 		if err := switchValue(args, example(c)); err != nil {
 			return err
 		}
-		return fmt.Errorf("%s takes flags only, and %q is none", c.Name(), args[0])
+		return fmt.Errorf("%s takes only flags, and %q is not a flag", c.Name(), args[0])
 	}
 }
 
-// named is an example that is always the same.
+// named returns an example function that always returns flag.
 func named(flag string) func(*cobra.Command) string {
 	return func(*cobra.Command) string { return flag }
 }
 
-// switchValue refuses "true" and "false" where an argument could stand: they are
-// meant as the value of a switch, which is read from behind an = only, since a
-// switch stands alone, too.
+// switchValue rejects "true" and "false" as arguments. The user meant them as the value of a boolean flag, which must
+// follow an =, because such a flag is also valid without a value.
 func switchValue(args []string, example string) error {
 	if len(args) > 0 && (args[0] == "true" || args[0] == "false") {
-		return fmt.Errorf("%q stands alone: the value of a switch stands behind an =, as in --%s=%s", args[0], example, args[0])
+		return fmt.Errorf("unexpected argument %q: the value of a boolean flag must follow an =, as in --%s=%s", args[0], example, args[0])
 	}
 	return nil
 }

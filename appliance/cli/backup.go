@@ -20,19 +20,20 @@ import (
 	"github.com/pandabeardb/panda/appliance/console"
 )
 
-const backupLong = `Copy a running node into the directory TARGET, which must be new or empty: its keys, and
-MySQL's tables, accounts and binlog position, all of one moment. Clients go on writing.
-In a cluster the backup has the keys of all nodes, and all MySQL shards or this node's own tables.
+const backupLong = `Copy a running node into the directory TARGET, which must be new or empty. The backup holds
+the keys and MySQL's tables, accounts and binlog position, all from the same moment. Clients
+can continue to write. In a cluster, the backup holds the keys of all nodes, and either all
+MySQL shards or this node's own tables.
 
 Run it on the node's host, as root or as the node's user. It works for panda serve, and for
-panda as memcached, redis-server or mysqld. Configuration files are not copied.
+panda running as memcached, redis-server or mysqld. Configuration files are not copied.
 
 --verify checks every file and InnoDB page of an existing backup against its checksum, and
-needs no node. For an archive it also prints the times to which that can be restored, and
-those between them for which a restore is refused. A binary log that has statements instead
-of rows is replayed for this, on a copy of the tables in $TMPDIR or /var/tmp.
+needs no node. For an archive, it also prints the time ranges that can be restored and the
+gaps between them. To do so, it replays a statement-based binary log on a copy of the tables
+in $TMPDIR or /var/tmp.
 
-Exit code: 0 done, 1 failed or damaged, 2 an undamaged archive lacks some times,
+Exit code: 0 done, 1 failed or damaged, 2 the archive is undamaged but has gaps,
 64 wrong arguments, 130 interrupted.`
 
 const exitGaps = 2
@@ -49,15 +50,15 @@ func onlyFlag(c *cobra.Command, only *string) {
 
 func parseParts(only string) (backup.Parts, error) {
 	if only != "" && only != "keys" && only != "tables" {
-		return backup.Parts{}, fmt.Errorf("--only wants keys or tables, not %q", only)
+		return backup.Parts{}, fmt.Errorf("--only must be keys or tables, not %q", only)
 	}
 	return backup.Parts{Keys: only != "tables", Tables: only != "keys"}, nil
 }
 
-// checkDirectoryArgument refuses what looks like a place that panda cannot write to by itself.
+// checkDirectoryArgument rejects an argument that looks like a remote location.
 func checkDirectoryArgument(dir string) error {
 	if dir == "" || dir == "-" || strings.Contains(dir, "://") {
-		return fmt.Errorf("a backup is a directory on this host, which %q is not", dir)
+		return fmt.Errorf("a backup must be a directory on this host, and %q is not", dir)
 	}
 	return nil
 }
@@ -210,7 +211,7 @@ func describeBackup(m *backup.Manifest) string {
 	if t := m.Tables; t != nil {
 		fmt.Fprintf(&b, "  tables   %s\n", console.Bytes(float64(backup.Size(t.Files))))
 		if len(m.Shards) > 0 {
-			fmt.Fprintf(&b, "  shards   %d beside the home shard, %s; each has its own moment\n", len(m.Shards), console.Bytes(float64(backup.Size(m.ShardFiles()))))
+			fmt.Fprintf(&b, "  shards  %d besides the home shard, %s; each was copied at a different moment\n", len(m.Shards), console.Bytes(float64(backup.Size(m.ShardFiles()))))
 		}
 		if t.Binlog != nil {
 			fmt.Fprintf(&b, "  binlog   %s\n", t.Binlog)

@@ -22,28 +22,28 @@ import (
 	"github.com/pandabeardb/panda/perf/load"
 )
 
-const benchLong = `Put load on a running panda, memcached, Redis or MySQL, and say how fast it answered.
+const benchLong = `Put load on a running panda, memcached, Redis or MySQL, and report throughput and latency.
 
-ADDRESS is host:port, the path of a unix socket, redis://HOST or mysql://HOST (default
-127.0.0.1:11211). The ports 6379 and 3306 imply their protocols. It stores keys
-panda-bench:00000000 and so on, which stay there and may evict what others stored:
-so an address that is not surely on this host wants --yes.
+ADDRESS is host:port, the path of a Unix socket, redis://HOST or mysql://HOST (default
+127.0.0.1:11211). The ports 6379 and 3306 imply their protocols. The benchmark stores the
+keys panda-bench:00000000 and so on. They remain on the server and may evict other data,
+so an address that may be on another host requires --yes.
 
 For MySQL, the keys are rows of an InnoDB table in the database panda_bench. A get
-is a SELECT by primary key, and a set an INSERT … ON DUPLICATE KEY UPDATE that
-commits. It logs in as root unless --auth-file names another account.
+is a SELECT by primary key, and a set is an INSERT … ON DUPLICATE KEY UPDATE that
+commits. The benchmark logs in as root unless --auth-file names another account.
 
-First all keys are stored once (--fill=false leaves that out), then gets and sets
-follow as --ratio says, for --duration, or until --requests are answered. Without
---rate each connection sends --depth requests, waits for all replies, and goes on;
-with --rate requests are sent when they are due, replies or not, and latency counts
-from then, so that a stall of the server shows. Every reply is checked. The load
-runs on this machine: what it burns, a server here does not have.
+It first stores every key once (--fill=false skips this). It then sends gets and sets
+in the given --ratio, for --duration or until --requests have been answered. Without
+--rate, each connection sends --depth requests and waits for all replies before it sends
+more. With --rate, requests are sent on a fixed schedule and latency is measured from the
+scheduled time, so server stalls show in the result. Every reply is checked. The load
+generator competes for CPU time with a server on the same machine.
 
-Exit code: 0 done, 1 not done, 2 done but the server refused requests, 64 wrong
+Exit code: 0 done, 1 failed, 2 done but the server refused requests, 64 wrong
 arguments, 130 interrupted.`
 
-// benchSizesMax: each size has connections of its own.
+// benchSizesMax limits the number of value sizes, each of which needs its own connections.
 const benchSizesMax = 16
 
 // benchOptions are the flags of `panda bench`.
@@ -69,7 +69,7 @@ type benchOptions struct {
 	login       login
 }
 
-// benchTLS are the flags of it that are about TLS.
+// benchTLS holds the TLS flags of `panda bench`.
 type benchTLS struct {
 	on, insecure        bool
 	ca, cert, key, name string
@@ -101,28 +101,28 @@ func (o *benchOptions) bind(c *cobra.Command) {
 	f := c.Flags()
 	f.SortFlags = false
 	f.IntVarP(&o.connections, "connections", "c", 50, fmt.Sprintf("connections, at most %d", load.ConnectionsMax))
-	f.IntVarP(&o.threads, "threads", "t", 1, "threads that drive them")
-	f.IntVarP(&o.depth, "depth", "P", 1, "requests that a connection sends at once")
-	f.IntVar(&o.keysPerGet, "keys-per-get", 1, "keys of a get")
-	f.IntSliceVarP(&o.sizes, "value-size", "s", []int{100}, "bytes of a value; several: a part of keys and connections each")
-	f.IntVarP(&o.keys, "keys", "k", 100_000, "how many keys")
+	f.IntVarP(&o.threads, "threads", "t", 1, "threads that drive the connections")
+	f.IntVarP(&o.depth, "depth", "P", 1, "pipeline depth: requests that a connection sends at once")
+	f.IntVar(&o.keysPerGet, "keys-per-get", 1, "keys in each get")
+	f.IntSliceVarP(&o.sizes, "value-size", "s", []int{100}, "value size in bytes; with several sizes, each gets a share of the keys and connections")
+	f.IntVarP(&o.keys, "keys", "k", 100_000, "number of keys")
 	f.Float64Var(&o.zipf, "zipf", 0, "skew of the keys' distribution, such as 1.0; 0: all are equally likely")
-	f.StringVar(&o.ratio, "ratio", "9:1", "gets to sets")
-	f.Int64VarP(&o.requests, "requests", "n", 0, "stop after so many requests, not after a time")
+	f.StringVar(&o.ratio, "ratio", "9:1", "ratio of gets to sets")
+	f.Int64VarP(&o.requests, "requests", "n", 0, "stop after this many requests instead of after a time")
 	f.DurationVarP(&o.duration, "duration", "d", 10*time.Second, "stop after this time")
-	f.Float64Var(&o.rate, "rate", 0, "requests a second, sent when they are due; 0: as fast as replies come")
-	f.StringVar(&o.protocol, "protocol", "", "text, meta, binary, redis or mysql (default: by ADDRESS, else text)")
-	f.BoolVar(&o.udp, "udp", false, "datagrams: one request at a time")
-	f.BoolVar(&o.fill, "fill", true, "store all keys before")
-	f.Uint64Var(&o.seed, "seed", 1, "of the keys' order")
+	f.Float64Var(&o.rate, "rate", 0, "requests per second, sent on a fixed schedule; 0: as fast as replies arrive")
+	f.StringVar(&o.protocol, "protocol", "", "text, meta, binary, redis or mysql (default: implied by ADDRESS, otherwise text)")
+	f.BoolVar(&o.udp, "udp", false, "use UDP, with one request at a time")
+	f.BoolVar(&o.fill, "fill", true, "store all keys before measuring")
+	f.Uint64Var(&o.seed, "seed", 1, "random seed for the order of keys")
 	f.BoolVar(&o.tls.on, "tls", false, "TLS")
-	f.StringVar(&o.tls.ca, "tls-ca", "", "file of the certificates that are trusted (PEM; default: the system's)")
-	f.StringVar(&o.tls.cert, "tls-cert", "", "file of our certificate (PEM)")
-	f.StringVar(&o.tls.key, "tls-key", "", "file of its key (PEM)")
-	f.StringVar(&o.tls.name, "tls-name", "", "the name that the server's certificate must have (default: ADDRESS's)")
+	f.StringVar(&o.tls.ca, "tls-ca", "", "file of trusted CA certificates (PEM; default: the system's)")
+	f.StringVar(&o.tls.cert, "tls-cert", "", "client certificate file (PEM)")
+	f.StringVar(&o.tls.key, "tls-key", "", "private key file of the client certificate (PEM)")
+	f.StringVar(&o.tls.name, "tls-name", "", "the name that the server's certificate must have (default: the host of ADDRESS)")
 	f.BoolVar(&o.tls.insecure, "tls-insecure", false, "accept any certificate")
 	o.login.flag(c, "auth-file", "log in")
-	f.BoolVar(&o.yes, "yes", false, "yes, put load on an address that is not on this host")
+	f.BoolVar(&o.yes, "yes", false, "confirm load on an address that is not on this host")
 	f.BoolVar(&o.json, "json", false, "print JSON")
 	for _, flag := range []string{"connections", "threads", "depth", "keys-per-get", "value-size", "keys", "zipf", "ratio", "requests", "duration",
 		"rate", "seed", "tls-name"} {
@@ -131,7 +131,7 @@ func (o *benchOptions) bind(c *cobra.Command) {
 	complete(c, "protocol", "text\tget and set", "meta\tmg and ms", "binary\tthe binary protocol", "redis\tGET and SET", "mysql\tSELECT and INSERT")
 }
 
-// check refuses what makes no sense before anything is sent.
+// check validates the flags before anything is sent.
 func (o *benchOptions) check(args []string) (err error) {
 	given := "127.0.0.1"
 	if len(args) > 0 {
@@ -144,7 +144,7 @@ func (o *benchOptions) check(args []string) (err error) {
 		return err
 	}
 	if !loopback(o.address) && !o.yes {
-		return fmt.Errorf("%s may be another host: what it stores would make room for our keys. Say --yes to go on", o.address)
+		return fmt.Errorf("%s may be another host, and the benchmark's keys could evict its data. Pass --yes to continue", o.address)
 	}
 	if _, err := o.getShare(); err != nil {
 		return err
@@ -158,10 +158,10 @@ func (o *benchOptions) check(args []string) (err error) {
 	return o.login.read()
 }
 
-// checkNumbers compares each number with its bounds, which are load's.
+// checkNumbers checks each number against the limits of package load.
 func (o *benchOptions) checkNumbers() error {
 	if len(o.sizes) < 1 || len(o.sizes) > benchSizesMax {
-		return fmt.Errorf("--value-size wants 1 to %d sizes", benchSizesMax)
+		return fmt.Errorf("--value-size takes 1 to %d sizes", benchSizesMax)
 	}
 	type bound struct {
 		flag          string
@@ -180,61 +180,61 @@ func (o *benchOptions) checkNumbers() error {
 	}
 	for _, b := range bounds {
 		if b.n < b.least || b.n > b.max {
-			return fmt.Errorf("--%s wants %d to %d, not %d", b.flag, b.least, b.max, b.n)
+			return fmt.Errorf("--%s must be from %d to %d, not %d", b.flag, b.least, b.max, b.n)
 		}
 	}
 	switch {
 	case o.requests < 0:
-		return errors.New("--requests wants 0 or more")
+		return errors.New("--requests must be 0 or more")
 	case o.requests == 0 && o.duration <= 0:
-		return errors.New("--duration wants a time, such as 10s, or there must be --requests")
-	case !(o.rate >= 0 && o.zipf >= 0): // nor NaN
-		return errors.New("--rate and --zipf want 0 or more")
+		return errors.New("--duration must be a time, such as 10s, unless --requests is given")
+	case !(o.rate >= 0 && o.zipf >= 0): // also rejects NaN
+		return errors.New("--rate and --zipf must be 0 or more")
 	}
 	return nil
 }
 
-// checkTogether refuses flags that do not go together.
+// checkTogether rejects conflicting flags.
 func (o *benchOptions) checkTogether() error {
 	switch {
 	case o.protocol != "text" && o.protocol != "meta" && o.protocol != "binary" && usualPorts[o.protocol] == "":
-		return fmt.Errorf("--protocol wants text, meta, binary, redis or mysql, not %q", o.protocol)
+		return fmt.Errorf("--protocol must be text, meta, binary, redis or mysql, not %q", o.protocol)
 	case o.udp && usualPorts[o.protocol] != "":
-		return errors.New("--udp: only memcached's protocols have datagrams")
+		return errors.New("--udp: only memcached's protocols support UDP")
 	case o.protocol == "mysql" && (o.depth > 1 || o.threads > 1 || o.tls.on):
-		return errors.New("--protocol mysql sends one statement at a time, from a goroutine for each connection: without --depth, --threads and --tls")
+		return errors.New("--protocol mysql sends one statement at a time on each connection, and does not support --depth, --threads or --tls")
 	case o.connections < len(o.sizes):
-		return errors.New("--value-size: each size wants a connection")
+		return errors.New("--value-size: each size needs at least one connection")
 	case o.keys < len(o.sizes):
-		return errors.New("--value-size: each size wants a key")
+		return errors.New("--value-size: each size needs at least one key")
 	case o.protocol != "text" && o.keysPerGet > 1:
 		return fmt.Errorf("--keys-per-get: a get of --protocol %s has one key", o.protocol)
 	case o.protocol == "binary" && o.rate > 0 && o.depth > 1:
 		return errors.New("--depth: with --rate, requests of the binary protocol are sent one by one")
 	case o.udp && strings.HasPrefix(o.address, "/"):
-		return errors.New("--udp: a unix socket takes no datagrams")
+		return errors.New("--udp cannot be used with a Unix socket")
 	case o.udp && o.login.file != "":
-		return errors.New("--udp: nobody can log in by a datagram: without --auth-file")
+		return errors.New("--udp cannot be used with --auth-file: UDP has no login")
 	case o.udp && (o.depth > 1 || o.rate > 0 || o.tls.on):
-		return errors.New("--udp: a datagram is one request, and the next one waits for its reply: without --depth, --rate and --tls")
+		return errors.New("--udp sends one request at a time, and does not support --depth, --rate or --tls")
 	case (o.tls.ca != "" || o.tls.cert != "" || o.tls.key != "" || o.tls.name != "" || o.tls.insecure) && !o.tls.on:
-		return errors.New("--tls-…: there is no --tls")
+		return errors.New("the --tls-… flags require --tls")
 	}
 	return nil
 }
 
-// getShare is the share of gets that --ratio says.
+// getShare returns the share of gets in --ratio.
 func (o *benchOptions) getShare() (float64, error) {
 	g, s, ok := strings.Cut(o.ratio, ":")
 	gets, err1 := strconv.ParseFloat(g, 64)
 	sets, err2 := strconv.ParseFloat(s, 64)
 	if !ok || err1 != nil || err2 != nil || !(gets >= 0 && sets >= 0 && gets+sets > 0 && gets+sets < 1e9) {
-		return 0, fmt.Errorf("--ratio wants GETS:SETS, such as 9:1, not %q", o.ratio)
+		return 0, fmt.Errorf("--ratio must be GETS:SETS, such as 9:1, not %q", o.ratio)
 	}
 	return gets / (gets + sets), nil
 }
 
-// config makes TLS's configuration of the flags.
+// config builds the TLS configuration from the flags.
 func (t *benchTLS) config(address string) (*tls.Config, error) {
 	if !t.on {
 		return nil, nil
@@ -263,7 +263,7 @@ func (t *benchTLS) config(address string) (*tls.Config, error) {
 	return c, nil
 }
 
-// loads are the configurations of a phase: one for each size of values.
+// loads returns the load configurations of a phase, one for each value size.
 func (o *benchOptions) loads(fill bool, secure *tls.Config) (list []benchLoad) {
 	share, _ := o.getShare()
 	network := "tcp"
@@ -308,10 +308,10 @@ func (o *benchOptions) loads(fill bool, secure *tls.Config) (list []benchLoad) {
 	return list
 }
 
-// portion is part i of n nearly equal parts of a total.
+// portion returns part i of a total that is split into n nearly equal parts.
 func portion(total, i, n int) int { return (i+1)*total/n - i*total/n }
 
-// run puts the load on and prints the result.
+// run runs the benchmark and prints the result.
 func (o *benchOptions) run(ctx context.Context, stdout, stderr io.Writer) int {
 	secure, err := o.tls.config(o.address)
 	if err != nil {
@@ -335,7 +335,7 @@ func (o *benchOptions) run(ctx context.Context, stdout, stderr io.Writer) int {
 		fmt.Fprintf(stderr, "panda: bench: %v\n", err)
 		return config.ExitUsage
 	case err != nil:
-		fmt.Fprintf(stderr, "panda: bench not done: %v%s\n", err, o.protocolHint(err))
+		fmt.Fprintf(stderr, "panda: bench failed: %v%s\n", err, o.protocolHint(err))
 		return config.ExitFailure
 	}
 	if o.json {

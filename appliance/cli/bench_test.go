@@ -54,44 +54,44 @@ func TestBenchRefuses(t *testing.T) {
 	}
 	check("10.0.0.1:11211 may be another host", "10.0.0.1")
 	check("cache:11211 may be another host", "cache")
-	check("--ratio wants GETS:SETS", "--ratio", "9")
-	check("--ratio wants GETS:SETS", "--ratio", "0:0")
-	check("--ratio wants GETS:SETS", "--ratio", "-1:2")
-	check("--ratio wants GETS:SETS", "--ratio", "NaN:1")
-	check("--protocol wants text, meta, binary, redis or mysql", "--protocol", "resp")
+	check("--ratio must be GETS:SETS", "--ratio", "9")
+	check("--ratio must be GETS:SETS", "--ratio", "0:0")
+	check("--ratio must be GETS:SETS", "--ratio", "-1:2")
+	check("--ratio must be GETS:SETS", "--ratio", "NaN:1")
+	check("--protocol must be text, meta, binary, redis or mysql", "--protocol", "resp")
 	check("cache:6379 may be another host", "redis://cache")
 	check("db:3306 may be another host", "db", "--protocol", "mysql")
-	check("--auth-file logs in", "mysql://root:secret@localhost")
+	check("--auth-file to log in", "mysql://root:secret@localhost")
 	check("contradicts redis://", "redis://localhost", "--protocol", "meta")
 	check("one statement at a time", "3306", "-P", "2")
-	check("only memcached's protocols have datagrams", "127.0.0.1:6379", "--udp")
-	check("--value-size wants 1 to 16 sizes", "--value-size", strings.TrimSuffix(strings.Repeat("1,", 17), ","))
-	check("each size wants a connection", "-s", "1,2", "-c", "1")
-	check("each size wants a key", "-s", "1,2", "-k", "1")
-	check("--connections wants 1 to 1000, not 0", "-c", "0")
-	check("--depth wants 1 to 4096, not 0", "-P", "0")
-	check("--threads wants 1 to 1000, not -1", "-t", "-1")
-	check("--keys wants 1 to 100000000, not 0", "-k", "0")
-	check("--value-size wants 1 to 8388608, not 0", "-s", "100,0")
-	check("--value-size wants 1 to 1000, not 1001", "-s", "1001", "--udp")
-	check("--requests wants 0 or more", "-n", "-1")
-	check("--duration wants a time", "-d", "0")
-	check("--rate and --zipf want 0 or more", "--rate", "-1")
-	check("--rate and --zipf want 0 or more", "--zipf", "NaN")
+	check("only memcached's protocols support UDP", "127.0.0.1:6379", "--udp")
+	check("--value-size takes 1 to 16 sizes", "--value-size", strings.TrimSuffix(strings.Repeat("1,", 17), ","))
+	check("each size needs at least one connection", "-s", "1,2", "-c", "1")
+	check("each size needs at least one key", "-s", "1,2", "-k", "1")
+	check("--connections must be from 1 to 1000, not 0", "-c", "0")
+	check("--depth must be from 1 to 4096, not 0", "-P", "0")
+	check("--threads must be from 1 to 1000, not -1", "-t", "-1")
+	check("--keys must be from 1 to 100000000, not 0", "-k", "0")
+	check("--value-size must be from 1 to 8388608, not 0", "-s", "100,0")
+	check("--value-size must be from 1 to 1000, not 1001", "-s", "1001", "--udp")
+	check("--requests must be 0 or more", "-n", "-1")
+	check("--duration must be a time", "-d", "0")
+	check("--rate and --zipf must be 0 or more", "--rate", "-1")
+	check("--rate and --zipf must be 0 or more", "--zipf", "NaN")
 	check("a get of --protocol meta has one key", "--protocol", "meta", "--keys-per-get", "2")
 	check("are sent one by one", "--protocol", "binary", "--rate", "9", "-P", "2")
-	check("a datagram is one request", "--udp", "-P", "2")
-	check("a datagram is one request", "--udp", "--tls")
-	check(`"false" stands alone: the value of a switch stands behind an =, as in --fill=false`, "--fill", "false")
-	check("a unix socket takes no datagrams", "/run/s", "--udp")
-	check("there is no --tls", "--tls-insecure")
+	check("--udp sends one request at a time", "--udp", "-P", "2")
+	check("--udp sends one request at a time", "--udp", "--tls")
+	check(`unexpected argument "false": the value of a boolean flag must follow an =, as in --fill=false`, "--fill", "false")
+	check("cannot be used with a Unix socket", "/run/s", "--udp")
+	check("flags require --tls", "--tls-insecure")
 	if _, err := parsed(t, "10.0.0.1", "--yes"); err != nil {
 		t.Error(err)
 	}
-	if code, _, notes := run(t, "bench", filepath.Join(t.TempDir(), "nowhere")); code != 1 || !strings.Contains(notes, "panda: bench not done: ") {
+	if code, _, notes := run(t, "bench", filepath.Join(t.TempDir(), "nowhere")); code != 1 || !strings.Contains(notes, "panda: bench failed: ") {
 		t.Errorf("exit code %d, %s", code, notes)
 	}
-	if code, _, notes := run(t, "bench", "-s", "999999999", "--duration", "1s"); code != 64 || !strings.Contains(notes, "--value-size wants 1 to 8388608, not 999999999") {
+	if code, _, notes := run(t, "bench", "-s", "999999999", "--duration", "1s"); code != 64 || !strings.Contains(notes, "--value-size must be from 1 to 8388608, not 999999999") {
 		t.Errorf("exit code %d, %s", code, notes)
 	}
 }
@@ -167,8 +167,8 @@ func TestBenchResult(t *testing.T) {
 	}
 }
 
-// TestBenchBar: with the time, or in circles, and gone in the end, with whoever drew
-// it: a bubble does not end before its goroutines.
+// TestBenchBar checks the timed bar and the spinner. Both must be erased at the end and leave no goroutine, which the
+// synctest bubble would wait for.
 func TestBenchBar(t *testing.T) {
 	for _, duration := range []time.Duration{time.Minute, 0} {
 		synctest.Test(t, func(t *testing.T) {

@@ -19,7 +19,7 @@ func (o *benchOptions) chooseAddress(given string) (err error) {
 		given = strings.TrimSuffix(rest, "/")
 		switch {
 		case usualPorts[scheme] == "" || strings.ContainsAny(given, "@/"):
-			return errors.New("a URL is redis://HOST[:PORT] or mysql://HOST[:PORT]; --auth-file logs in")
+			return errors.New("the URL must be redis://HOST[:PORT] or mysql://HOST[:PORT]; use --auth-file to log in")
 		case o.protocol != "" && o.protocol != scheme:
 			return fmt.Errorf("--protocol %s contradicts %s://", o.protocol, scheme)
 		}
@@ -48,7 +48,7 @@ func (o *benchOptions) protocolHint(err error) string {
 	if strings.Contains(err.Error(), "wrong reply") {
 		return " (does the port speak another protocol? --protocol takes text, redis and mysql)"
 	}
-	return hangUp(err, "does it want --tls?")
+	return hangUp(err, "does it require --tls?")
 }
 
 // redis logs in with AUTH.

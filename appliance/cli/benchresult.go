@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/perf/load"
 )
 
-// benchFormat is the version of the JSON: fields may be added in it.
+// benchFormat is the version of the JSON output. Adding a field does not change it.
 const benchFormat = 1
 
 var benchPageSize = console.Size{Width: 200}
@@ -41,7 +41,7 @@ type benchResult struct {
 	Run         *benchPhase `json:"run"`
 }
 
-// benchPhase is what one phase did. Bytes are those of values.
+// benchPhase is the result of one phase. Byte counts cover only values.
 type benchPhase struct {
 	Seconds   float64      `json:"seconds"`
 	Requests  int64        `json:"requests"`
@@ -53,7 +53,7 @@ type benchPhase struct {
 	refusal   string       // the first error's text
 }
 
-// benchGets are gets by key: a request of several counts once for each.
+// benchGets counts gets by key, so a request for several keys counts once for each.
 type benchGets struct {
 	Keys           int64    `json:"keys"`
 	PerSecond      float64  `json:"keys_per_second"`
@@ -69,8 +69,8 @@ type benchSets struct {
 	BytesPerSecond float64 `json:"bytes_per_second"`
 }
 
-// benchLatency is in nanoseconds, to the read of the reply: from the write, or
-// with a rate from the time that the request was due. Of gets and sets together.
+// benchLatency is the latency of gets and sets together, in nanoseconds. It is measured until the reply is read, from
+// the write or, with --rate, from the time at which the request was due.
 type benchLatency struct {
 	Mean int64 `json:"mean_ns"`
 	P50  int64 `json:"p50_ns"`
@@ -95,7 +95,7 @@ func (o *benchOptions) newResult() *benchResult {
 	}
 }
 
-// phase runs loads side by side, and shows how far they are.
+// phase runs loads concurrently, and shows their progress.
 func (o *benchOptions) phase(ctx context.Context, stderr io.Writer, what string, loads []benchLoad) (*benchPhase, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -128,8 +128,8 @@ func (o *benchOptions) phase(ctx context.Context, stderr io.Writer, what string,
 	return newPhase(loads, results)
 }
 
-// showPhase moves a bar until done: with the time, where that ends the phase,
-// else round in circles, since the generator does not say how far it is.
+// showPhase shows progress until done is closed. A timed phase gets a bar; any other gets a spinner, because the
+// generator does not report its progress.
 func showPhase(w io.Writer, what string, duration time.Duration, done <-chan struct{}) {
 	total := duration.Milliseconds()
 	if total == 0 {
@@ -141,7 +141,7 @@ func showPhase(w io.Writer, what string, duration time.Duration, done <-chan str
 		progressbar.OptionFullWidth(),
 		progressbar.OptionSetPredictTime(false),
 		progressbar.OptionSetElapsedTime(true),
-		progressbar.OptionSetSpinnerChangeInterval(0), // otherwise a goroutine draws it, behind the end, too
+		progressbar.OptionSetSpinnerChangeInterval(0), // otherwise a goroutine keeps drawing it after the end
 		progressbar.OptionClearOnFinish(),
 	)
 	start := time.Now()
@@ -156,7 +156,7 @@ func showPhase(w io.Writer, what string, duration time.Duration, done <-chan str
 			if total < 0 {
 				bar.Add(1)
 			} else {
-				bar.Set64(min(time.Since(start).Milliseconds(), total-1)) // a bar that is full has ended
+				bar.Set64(min(time.Since(start).Milliseconds(), total-1)) // a full bar would stop updating
 			}
 		}
 	}
@@ -166,19 +166,19 @@ var (
 	errNoRequests = errors.New("no request was answered")
 )
 
-// nothingStored is why a run makes no sense.
+// nothingStored returns the error for a run in which the server refused every store.
 func nothingStored(refusal string) error {
 	hint := ""
 	switch {
 	case strings.Contains(strings.ToLower(refusal), "auth"):
-		hint = " (--auth-file logs in)"
+		hint = " (use --auth-file to log in)"
 	case strings.Contains(strings.ToLower(refusal), "too large"):
 		hint = " (its -I is smaller than --value-size)"
 	}
 	return fmt.Errorf("the server refused every store: %s%s", refusal, hint)
 }
 
-// newPhase adds up what loads did at the same time.
+// newPhase sums the results of concurrent loads.
 func newPhase(loads []benchLoad, results []*load.Result) (*benchPhase, error) {
 	p := &benchPhase{}
 	all := &load.Result{}
@@ -221,7 +221,7 @@ func (r *benchResult) refused() bool {
 	return r.Run.Errors > 0 || r.Fill != nil && r.Fill.Errors > 0
 }
 
-// refusal is what the first refused request was told.
+// refusal returns the server's reply to the first refused request.
 func (r *benchResult) refusal() string {
 	if r.Fill != nil && r.Fill.refusal != "" {
 		return r.Fill.refusal
@@ -229,7 +229,7 @@ func (r *benchResult) refusal() string {
 	return r.Run.refusal
 }
 
-// page is the result for people.
+// page formats the result as text.
 func (r *benchResult) page() *console.Page {
 	page := &console.Page{}
 	page.Heading("%s at %s: %d connections, depth %d", r.protocolName(), r.Address, r.Connections, r.Depth)

@@ -17,18 +17,19 @@ import (
 
 const checkLong = `Verify the files of a stopped MySQL or panda server.
 
-DIR is its data directory. Without a further argument every table is checked, and
-InnoDB's system tablespace; else the databases (db) or tables (db.table) that are named.
+DIR is its data directory. By default, the command checks every table and InnoDB's system
+tablespace. Further arguments limit it to the named databases (db) or tables (db.table).
 
-InnoDB: the checksum of every page in use, every B-tree and long value, the lists of free
-and used pages, and that each index matches the rows. MyISAM: the rows, their checksum,
-each index, and the lists of deleted rows and free pages. CSV and ARCHIVE: every row.
-Tables that use a feature of MySQL 5.6 or 5.7, which 5.5 cannot open, are listed.
+For InnoDB, it checks the checksum of every page in use, every B-tree and long value, the
+lists of free and used pages, and that each index matches the rows. For MyISAM, it checks the
+rows, their checksum, each index, and the lists of deleted rows and free pages. For CSV and
+ARCHIVE, it checks every row. It also lists tables that 5.5 cannot open because they use a
+feature of MySQL 5.6 or 5.7.
 
 Nothing is changed, except that --repair rebuilds damaged MyISAM tables from the rows that
 can be read. It keeps each old data file as TABLE-TIME.BAK.
 
-Exit code: 0 all is intact or was repaired, 1 something is damaged, 64 wrong arguments.`
+Exit code: 0 intact or repaired, 1 damage found, 64 wrong arguments.`
 
 // problemsShown bounds the lines about one table.
 const problemsShown = 10
@@ -37,7 +38,7 @@ func newCheck(code *int, stderr io.Writer) *cobra.Command {
 	var repair bool
 	c := &cobra.Command{
 		Use:     "check DIR [db[.table]]...",
-		Short:   "Verify the tables in MySQL's own files, and repair MyISAM's",
+		Short:   "Verify the tables in a MySQL data directory, and repair MyISAM tables",
 		Long:    checkLong,
 		Example: "  panda check /var/lib/mysql\n  panda check /var/lib/mysql shop.log --repair",
 		Args:    cobra.MinimumNArgs(1),

@@ -29,30 +29,30 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-const clusterLong = `Form a cluster of running nodes, and see how it stands. Each node is started by
-panda serve with --cluster-listen and --data or --cluster-dir, and is alone at first:
+const clusterLong = `Form a cluster of running nodes, and show its state. Start each node with panda serve,
+--cluster-listen, and --data or --cluster-dir. It runs alone until you run these commands:
 
   panda cluster init                      on the first node
-  panda cluster token                     there, for each further node
-  panda cluster join ADDRESS TOKEN        on the new node; ADDRESS is the first one's cluster.listen.
-                                          What the new node has is given up
+  panda cluster token                     on the first node, once for each further node
+  panda cluster join ADDRESS TOKEN        on the new node; ADDRESS is the first node's cluster.listen.
+                                          The new node's keys are discarded
 
-With init --mysql, the nodes that were started with --mysql serve the first one's tables together.
+With init --mysql, all nodes that were started with --mysql serve the first node's tables.
 
-Every command talks to the node of this machine by its operator's port; --at
+Every command talks to the node on this machine through its admin port; --at
 names another port.
 
-Exit code: 0 done, 1 not done, 64 wrong arguments.`
+Exit code: 0 done, 1 failed, 64 wrong arguments.`
 
 const (
-	clusterTimeout = member.CommandTimeout + 15*time.Second // the node says first that something takes too long
+	clusterTimeout = member.CommandTimeout + 15*time.Second // so that the node's own timeout is reported first
 	viewTimeout    = 3 * time.Minute
 )
 
-// clusterWidth fits all columns: a terminal breaks lines that are too long for it.
+// clusterWidth is wide enough for all columns; a narrower terminal wraps the lines.
 const clusterWidth = 200
 
-// clusterCommand is what the commands of `panda cluster` have in common.
+// clusterCommand holds the state shared by the subcommands of `panda cluster`.
 type clusterCommand struct {
 	at     string
 	wait   bool
@@ -62,15 +62,15 @@ type clusterCommand struct {
 	stderr io.Writer
 }
 
-// clusterCommands are those that form a cluster.
+// clusterCommands returns `panda cluster` with its subcommands.
 func clusterCommands(code *int, stderr io.Writer) []*cobra.Command {
 	o := &clusterCommand{code: code, stderr: stderr}
-	c := &cobra.Command{Use: "cluster", Short: "Form a cluster of nodes, and see how it stands", Long: clusterLong}
-	c.PersistentFlags().StringVar(&o.at, "at", operatorAddress, "the node's operator's port, host:port")
+	c := &cobra.Command{Use: "cluster", Short: "Form a cluster of nodes, and show its state", Long: clusterLong}
+	c.PersistentFlags().StringVar(&o.at, "at", operatorAddress, "the node's admin port, as host:port")
 	copies, force := 2, false
 	var oneOwner bool
 	var start *cobra.Command
-	start = o.order("init", "Begin a cluster, of which this node is the first", cobra.NoArgs, func([]string) (member.Order, error) {
+	start = o.order("init", "Create a cluster with this node as its first member", cobra.NoArgs, func([]string) (member.Order, error) {
 		if oneOwner && !start.Flags().Changed("copies") {
 			copies = route.CopiesMax
 		}
@@ -78,39 +78,39 @@ func clusterCommands(code *int, stderr io.Writer) []*cobra.Command {
 		order.OneOwner = oneOwner
 		return order, err
 	})
-	start.Flags().IntVar(&copies, "copies", copies, "how many nodes have each key")
+	start.Flags().IntVar(&copies, "copies", copies, "number of nodes that store each key")
 	start.Flags().BoolVar(&oneOwner, "one-owner", false, "one node owns all keys, and up to four others are its replicas: Redis works as on a single server")
-	start.Flags().BoolVar(&o.mysql, "mysql", false, "serve MySQL from the cluster too, beginning with this node's tables")
-	leave := o.order("leave [NODE]", "Take a node out of the cluster; this one, unless its number is given", cobra.MaximumNArgs(1), func(args []string) (member.Order, error) {
+	start.Flags().BoolVar(&o.mysql, "mysql", false, "also serve MySQL from the cluster, starting with this node's tables")
+	leave := o.order("leave [NODE]", "Remove a node from the cluster: this node, or the one whose number is given", cobra.MaximumNArgs(1), func(args []string) (member.Order, error) {
 		order, err := orderOfNode(args)
 		if order.Force = force; force && order.Node != 0 {
-			err = errors.New("--force is for the node that is asked: --at names another")
+			err = errors.New("--force applies only to the node that receives the command; use --at to reach another node")
 		}
 		return order, err
 	})
-	leave.Flags().BoolVar(&force, "force", false, "leave a cluster whose voters are gone for good, and keep what is here")
+	leave.Flags().BoolVar(&force, "force", false, "leave a cluster whose voters are permanently lost, and keep this node's data")
 	c.AddCommand(
 		start,
 		o.order("join ADDRESS TOKEN", "Join the cluster of the node whose cluster.listen is ADDRESS", cobra.ExactArgs(2), orderToJoin),
-		o.order("replace NODE ADDRESS TOKEN", "Join likewise, in the place of a dead node", cobra.ExactArgs(3), func(args []string) (member.Order, error) {
+		o.order("replace NODE ADDRESS TOKEN", "Join a cluster as the replacement for a dead node", cobra.ExactArgs(3), func(args []string) (member.Order, error) {
 			dead, err := orderOfNode(args[:1])
 			order, wrong := orderToJoin(args[1:])
 			order.Node = dead.Node
 			return order, errors.Join(err, wrong)
 		}),
-		o.order("token", "Print a token with which one node may join, within an hour", cobra.NoArgs, noOrder),
-		o.order("drain [NODE]", "Have a node give its slots away, so that it can be stopped", cobra.MaximumNArgs(1), orderOfNode),
-		o.order("resume [NODE]", "Have a node that drains, or leaves, get slots again", cobra.MaximumNArgs(1), orderOfNode),
+		o.order("token", "Print a token that lets one node join within an hour", cobra.NoArgs, noOrder),
+		o.order("drain [NODE]", "Move a node's slots to other nodes, so that it can be stopped", cobra.MaximumNArgs(1), orderOfNode),
+		o.order("resume [NODE]", "Let a draining or leaving node receive slots again", cobra.MaximumNArgs(1), orderOfNode),
 		leave,
-		o.order("copies N", "Change how many nodes have each key", cobra.ExactArgs(1), func(args []string) (member.Order, error) {
-			n, _ := strconv.Atoi(args[0]) // what is no number is refused as 0 is
+		o.order("copies N", "Change the number of nodes that store each key", cobra.ExactArgs(1), func(args []string) (member.Order, error) {
+			n, _ := strconv.Atoi(args[0]) // a non-number gives 0, which is rejected
 			return orderOfCopies(n)
 		}),
-		o.order("keys", "Change the key of gossip, without a pause", cobra.NoArgs, noOrder),
+		o.order("keys", "Rotate the gossip encryption key without interrupting service", cobra.NoArgs, noOrder),
 		o.view("status", "Show the cluster and its nodes", o.status),
-		o.view("nodes", "List the nodes: places, addresses, versions", o.nodes),
+		o.view("nodes", "List the nodes with their locations, addresses and versions", o.nodes),
 		o.slotsView(),
-		o.view("hints", "List what is kept for nodes that are away", o.hints),
+		o.view("hints", "List the changes that are stored for unreachable nodes", o.hints),
 	)
 	c.AddCommand(o.mysqlCommands()...)
 	return []*cobra.Command{c}
@@ -118,14 +118,14 @@ func clusterCommands(code *int, stderr io.Writer) []*cobra.Command {
 
 func orderOfCopies(n int) (member.Order, error) {
 	if n < 1 || n > route.CopiesMax {
-		return member.Order{}, fmt.Errorf("a key has 1 to %d copies", route.CopiesMax)
+		return member.Order{}, fmt.Errorf("the number of copies must be from 1 to %d", route.CopiesMax)
 	}
 	return member.Order{Copies: n}, nil
 }
 
 func orderToJoin(args []string) (member.Order, error) {
 	if _, _, err := net.SplitHostPort(args[0]); err != nil {
-		return member.Order{}, fmt.Errorf("%q: the other node's cluster.listen is HOST:PORT", args[0])
+		return member.Order{}, fmt.Errorf("%q: the address must be the other node's cluster.listen, as HOST:PORT", args[0])
 	}
 	return member.Order{Address: args[0], Token: args[1]}, nil
 }
@@ -138,13 +138,13 @@ func orderOfNode(args []string) (o member.Order, err error) {
 	}
 	n, err := strconv.ParseUint(args[0], 10, 16)
 	if err != nil || n == 0 {
-		return o, fmt.Errorf("%q is no node's number; `panda cluster nodes` lists them", args[0])
+		return o, fmt.Errorf("%q is not a node number; `panda cluster nodes` lists them", args[0])
 	}
 	o.Node = route.NodeID(n)
 	return o, nil
 }
 
-// order makes a command that changes something.
+// order creates a subcommand that changes the cluster.
 func (o *clusterCommand) order(use, short string, args cobra.PositionalArgs, make func([]string) (member.Order, error)) *cobra.Command {
 	var order member.Order
 	c := &cobra.Command{
@@ -178,7 +178,7 @@ func (o *clusterCommand) order(use, short string, args cobra.PositionalArgs, mak
 	}
 	switch name, _, _ := strings.Cut(use, " "); name {
 	case "join", "replace", "drain", "resume", "leave", "copies":
-		c.Flags().BoolVar(&o.wait, "wait", false, "return when everything is where it belongs")
+		c.Flags().BoolVar(&o.wait, "wait", false, "wait until all data has moved")
 	}
 	return c
 }
@@ -189,15 +189,15 @@ func (o *clusterCommand) waitIfAsked(c *cobra.Command) {
 	}
 }
 
-// copiesEvery is how often is looked how far copies are.
+// copiesEvery is how often the progress of slot copies is polled.
 const copiesEvery = 500 * time.Millisecond
 
-// untilCopied waits until no copy of a slot is on its way, and shows how far that is.
+// untilCopied waits until no slot is being copied, and shows the progress.
 func (o *clusterCommand) untilCopied(c *cobra.Command) {
 	ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	var bar *progressbar.ProgressBar
-	most, told := 0, false
+	most, announced := 0, false
 	for {
 		s, err := o.read(ctx)
 		if m := shardsOf(&s); m != nil {
@@ -212,22 +212,22 @@ func (o *clusterCommand) untilCopied(c *cobra.Command) {
 			return
 		case s.Missing == s.Waiting && !isLeaving(s):
 			if bar != nil {
-				_ = bar.Finish() // it only decorates
+				_ = bar.Finish() // the bar is only cosmetic
 			}
 			if s.Waiting > 0 {
 				fmt.Fprintf(o.stderr, "panda: cluster %s: %d copies wait for a node that is down\n", c.Name(), s.Waiting)
 			}
 			return
-		case s.Waiting > 0 && s.Missing == s.Waiting && !told: // its slots have too few copies without it
-			told = true
-			fmt.Fprintf(o.stderr, "panda: cluster %s: the rest waits for a node that is down, for 10 minutes; if it is gone for good, have it leave\n", c.Name())
+		case s.Waiting > 0 && s.Missing == s.Waiting && !announced: // its slots have too few copies without it
+			announced = true
+			fmt.Fprintf(o.stderr, "panda: cluster %s: the remaining moves wait up to 10 minutes for a node that is down; if it is permanently lost, remove it with panda cluster leave\n", c.Name())
 		}
 		if bar == nil && console.Terminal(o.stderr) {
 			bar = progressbar.NewOptions(1, progressbar.OptionSetWriter(o.stderr), progressbar.OptionSetDescription("slots"),
 				progressbar.OptionFullWidth(), progressbar.OptionShowCount(), progressbar.OptionClearOnFinish())
 		}
 		if most = max(most, s.Missing); bar != nil {
-			bar.ChangeMax(most + 1) // a bar that is full has ended
+			bar.ChangeMax(most + 1) // a full bar would stop updating
 			_ = bar.Set(most - s.Missing)
 		}
 		select {
@@ -237,14 +237,14 @@ func (o *clusterCommand) untilCopied(c *cobra.Command) {
 	}
 }
 
-// isLeaving reports whether a node that lives still has slots that it gives away.
+// isLeaving reports whether a live node is still handing over slots.
 func isLeaving(s member.Status) bool {
 	return slices.ContainsFunc(s.Nodes, func(n member.NodeStatus) bool {
 		return n.Alive && (n.Phase == "leaving" || n.Phase == "draining" && n.Replicas > 0)
 	})
 }
 
-// view makes a command that shows something.
+// view creates a read-only subcommand.
 func (o *clusterCommand) view(use, short string, show func(context.Context, io.Writer) error) *cobra.Command {
 	c := &cobra.Command{
 		Use: use, Short: short, Args: cobra.NoArgs, ValidArgsFunction: noFiles,
@@ -254,7 +254,7 @@ func (o *clusterCommand) view(use, short string, show func(context.Context, io.W
 	return c
 }
 
-// run does something that takes so long at most.
+// run calls f with the timeout most.
 func (o *clusterCommand) run(c *cobra.Command, most time.Duration, f func(context.Context, io.Writer) error) {
 	ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -268,7 +268,7 @@ func (o *clusterCommand) run(c *cobra.Command, most time.Duration, f func(contex
 
 var errNoCluster = errors.New("that node was started without cluster.listen")
 
-// ask asks the node.
+// ask sends a request to the node's admin port.
 func (o *clusterCommand) ask(ctx context.Context, method, path string, body []byte, reply any) error {
 	r, err := http.NewRequestWithContext(ctx, method, "http://"+o.at+path, bytes.NewReader(body))
 	if err == nil {
@@ -282,7 +282,7 @@ func (o *clusterCommand) ask(ctx context.Context, method, path string, body []by
 	defer client.CloseIdleConnections()
 	got, err := client.Do(r)
 	if err != nil {
-		return fmt.Errorf("the node's operator's port does not answer (--at names another): %w", err)
+		return fmt.Errorf("the node's admin port does not answer (--at names another): %w", err)
 	}
 	defer got.Body.Close()
 	switch got.StatusCode {
@@ -295,7 +295,7 @@ func (o *clusterCommand) ask(ctx context.Context, method, path string, body []by
 	return errors.Join(errors.New(strings.TrimSpace(string(text))), err)
 }
 
-// printed prints v as JSON, if that is wanted.
+// printed prints v as JSON if --json was given, and reports whether it did.
 func (o *clusterCommand) printed(w io.Writer, v any) (done bool, err error) {
 	if !o.json {
 		return false, nil
@@ -314,7 +314,7 @@ func (o *clusterCommand) read(ctx context.Context) (s member.Status, err error) 
 	return s, err
 }
 
-const alone = "This node is in no cluster. `panda cluster init` begins one, `panda cluster join` joins one."
+const alone = "This node is in no cluster. Create one with `panda cluster init`, or join one with `panda cluster join`."
 
 func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 	s, err := o.read(ctx)
@@ -329,7 +329,7 @@ func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 		p.Line(alone)
 		return o.print(w, p)
 	}
-	leader := "nobody: nothing can change until a majority of the voters is there"
+	leader := "none (nothing can change until a majority of the voters is up)"
 	if s.Leader != 0 {
 		leader = fmt.Sprint("node ", s.Leader)
 	}
@@ -345,10 +345,10 @@ func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 		p.Line("%s", problem)
 	}
 	if n := hostsOf(&s); n > 0 {
-		p.Line("Each key is on %d only: nodes of one host keep no copies for each other. `panda cluster nodes` lists their hosts, cluster.host sets them.", n)
+		p.Line("Each key is on %d only, because nodes on the same host do not replicate each other. `panda cluster nodes` lists their hosts, and cluster.host sets them.", n)
 	}
 	if n := s.Missing - s.Waiting; n > 0 {
-		p.Line("%d copies of slots are on their way", n)
+		p.Line("%d copies of slots are being transferred", n)
 	}
 	if s.Waiting > 0 {
 		p.Line("%d copies of slots wait for a node that is down", s.Waiting)
@@ -369,8 +369,8 @@ func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 	return o.print(w, p)
 }
 
-// hostsOf is how many hosts there are, if that keeps keys from having all of their copies; 0: it does not. Machines that
-// were cloned from one image often have the same id.
+// hostsOf returns the number of hosts if there are too few for all copies of a key, and otherwise 0. Machines that were
+// cloned from one image often have the same id.
 func hostsOf(s *member.Status) int {
 	hosts, serving := map[string]bool{}, 0
 	for _, n := range s.Nodes {
@@ -385,12 +385,12 @@ func hostsOf(s *member.Status) int {
 	return len(hosts)
 }
 
-// stateOf is a node's state in a word or two.
+// stateOf returns a short description of a node's state.
 func stateOf(n member.NodeStatus) string {
 	switch {
 	case !n.Alive && n.Release == "":
 		return "not seen yet"
-	case !n.Alive && n.Phase == "leaving": // nobody else has what it was to give away: it is to be told again, or to return
+	case !n.Alive && n.Phase == "leaving": // it has the only copy of some slots, so it must return or leave must be repeated
 		return "leaving, down for " + console.Span(n.SinceS)
 	case !n.Alive:
 		return "down for " + console.Span(n.SinceS)
@@ -429,7 +429,7 @@ func (o *clusterCommand) nodes(ctx context.Context, w io.Writer) error {
 // slotsView is `panda cluster slots`.
 func (o *clusterCommand) slotsView() *cobra.Command {
 	check := false
-	c := o.view("slots", "List who has which slots, the owner first", o.slots)
+	c := o.view("slots", "List the nodes that store each slot, the owner first", o.slots)
 	list := c.Run
 	c.Run = func(c *cobra.Command, args []string) {
 		if check {
@@ -438,12 +438,12 @@ func (o *clusterCommand) slotsView() *cobra.Command {
 			list(c, args)
 		}
 	}
-	c.Flags().BoolVar(&check, "check", false, "compare all replicas with their owners, and copy those again that differ")
+	c.Flags().BoolVar(&check, "check", false, "compare all replicas with their owners, and resynchronize those that differ")
 	return c
 }
 
-// told asks all nodes, and gives what each said to f.
-func (o *clusterCommand) told(ctx context.Context, w io.Writer, path string, f func(t member.NodeReport) error) error {
+// forEachReport queries all nodes, and calls f with each node's report.
+func (o *clusterCommand) forEachReport(ctx context.Context, w io.Writer, path string, f func(t member.NodeReport) error) error {
 	var list []member.NodeReport
 	if err := o.ask(ctx, http.MethodGet, path, nil, &list); err != nil {
 		return err
@@ -468,14 +468,14 @@ func (o *clusterCommand) hints(ctx context.Context, w io.Writer) error {
 		console.Column{Name: "since", Left: true}, console.Column{Name: "state", Left: true},
 	)
 	rows := 0
-	err := o.told(ctx, w, member.PathHints, func(told member.NodeReport) error {
+	err := o.forEachReport(ctx, w, member.PathHints, func(report member.NodeReport) error {
 		var list []replica.Hint
-		if err := json.Unmarshal(told.Reply, &list); err != nil {
+		if err := json.Unmarshal(report.Reply, &list); err != nil {
 			return err
 		}
 		for _, h := range list {
 			rows++
-			t.Row(fmt.Sprint(told.Node), fmt.Sprint(h.For), fmt.Sprint(h.Slots), console.Bytes(float64(h.Bytes)), console.Span(h.SinceS),
+			t.Row(fmt.Sprint(report.Node), fmt.Sprint(h.For), fmt.Sprint(h.Slots), console.Bytes(float64(h.Bytes)), console.Span(h.SinceS),
 				map[bool]string{true: "being sent", false: "waits"}[h.Sends])
 		}
 		return nil
@@ -495,7 +495,7 @@ func (o *clusterCommand) hints(ctx context.Context, w io.Writer) error {
 	if shards != nil {
 		p.Table(shards)
 	} else if rows == 0 {
-		p.Line("Nothing is kept: no node is away, or it will get a full copy.")
+		p.Line("No hints are stored: either all nodes are reachable, or the unreachable ones will get a full copy.")
 	}
 	return errors.Join(err, unread, o.print(w, p))
 }
@@ -525,7 +525,7 @@ func (o *clusterCommand) slots(ctx context.Context, w io.Writer) error {
 	return nil
 }
 
-// slotSet is the slots that the same nodes have.
+// slotSet is a set of slots that are stored on the same nodes.
 type slotSet struct {
 	count int
 	text  strings.Builder

@@ -11,16 +11,16 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// TestClusterWaits says how `panda cluster` goes on while a node is down: who waits is told so, and nobody waits for what
-// only that node can have.
+// TestClusterWaits checks `panda cluster` while a node is down. The command says that it is waiting, and does not wait
+// for copies that only that node can receive.
 func TestClusterWaits(t *testing.T) {
 	for name, c := range map[string]struct {
 		order  []string
-		phases []string // of the node that lives, each time that somebody asks
+		phases []string // of the live node, one for each request
 		says   string
 	}{
 		"a node joins": {[]string{"join", "127.0.0.1:1", "token"}, []string{"serving"}, "3 copies wait for a node that is down"},
-		"one leaves":   {[]string{"leave"}, []string{"leaving", "leaving", "serving"}, "if it is gone for good, have it leave"},
+		"one leaves":   {[]string{"leave"}, []string{"leaving", "leaving", "serving"}, "if it is permanently lost, remove it"},
 	} {
 		asked := 0
 		node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -40,7 +40,8 @@ func TestClusterWaits(t *testing.T) {
 	}
 }
 
-// TestClusterHosts: machines with one id look like one host, and nobody is told that by the number of copies.
+// TestClusterHosts checks the warning for machines that share an id, and so look like one host. The number of copies
+// does not reveal that.
 func TestClusterHosts(t *testing.T) {
 	for hosts, want := range map[string]string{"a a a": "Each key is on 1 only", "a a b": "", "a": ""} {
 		s := member.Status{Cluster: "c", Copies: 2}

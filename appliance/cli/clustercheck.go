@@ -128,7 +128,7 @@ func (c *clusterCheck) print(w io.Writer) error {
 			fmt.Fprintf(w, ", %d changed meanwhile", n.Changing)
 		}
 		for _, id := range n.Evicting {
-			fmt.Fprintf(w, "; node %d has no room for all and cannot be compared", id)
+			fmt.Fprintf(w, "; node %d is evicting keys and cannot be compared", id)
 		}
 		fmt.Fprintln(w)
 		for _, shard := range n.MySQL {
@@ -138,7 +138,7 @@ func (c *clusterCheck) print(w io.Writer) error {
 		}
 	}
 	for _, shard := range c.missed {
-		failed = errors.Join(failed, fmt.Errorf("MySQL shard %d: it was not compared, because it has no leader or keeps changing it; see `panda cluster status`", shard))
+		failed = errors.Join(failed, fmt.Errorf("MySQL shard %d: it was not compared, because it has no stable leader; see `panda cluster status`", shard))
 	}
 	return failed
 }

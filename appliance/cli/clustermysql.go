@@ -32,18 +32,19 @@ directory becomes the home shard. No node's own directory is changed.
 A node that joins later does this by itself, unless it has tables of its own.`
 
 const spreadLong = `Declare that the databases whose names match a LIKE pattern are independent of each
-other, such as those of tenants. Each is hashed to one of the shards. A statement or transaction
-that uses such a database together with another fails with error 1235.
-Those that exist are moved under load, one by one, and the command waits for that. The moves
-go on if it is interrupted; --cancel ends them.`
+other, such as one database per tenant. Each is hashed to one of the shards. A statement or
+transaction that uses such a database together with another fails with error 1235.
 
-const recoverLong = `Remove nodes that are gone for good, and continue each shard that loses its majority, or has
-no usable replica, from its most advanced directory. Commits may be lost, so without --force
-it only says what it would do.`
+Existing databases are moved online, one at a time, and the command waits for the moves. They
+continue if the command is interrupted; --cancel stops them.`
 
-const repairLong = `Declare that this node's replica of a shard is right, after "panda cluster slots --check" has
-found that the replicas disagree. All others are copied from it, and their directories are
-set aside. Without --force it only says what it would do.`
+const recoverLong = `Remove nodes that are permanently lost. Each shard that has lost its majority, or has no
+usable replica, restarts from its most advanced directory. Commits may be lost, so without
+--force the command only prints what it would do.`
+
+const repairLong = `Declare that this node's replica of a shard is correct, after "panda cluster slots --check" has
+found that the replicas disagree. All other replicas are copied from it, and their directories
+are set aside. Without --force, the command only prints what it would do.`
 
 // mysqlCommands are the subcommands for MySQL in the cluster.
 func (o *clusterCommand) mysqlCommands() []*cobra.Command {
@@ -57,14 +58,14 @@ func (o *clusterCommand) mysqlCommands() []*cobra.Command {
 			Run:     func(c *cobra.Command, _ []string) { o.orderMySQL(c, order); o.waitIfAsked(c) },
 		}
 	}
-	enable := command(sqlcluster.OrderEnable, "enable-mysql", "Have this node serve the cluster's MySQL tables; the first one supplies them", enableLong, cobra.NoArgs,
+	enable := command(sqlcluster.OrderEnable, "enable-mysql", "Make this node serve the cluster's MySQL tables; the first node to do so supplies them", enableLong, cobra.NoArgs,
 		func([]string) (err error) {
 			order.Trust, err = parseNodes(trusted)
 			return errors.Join(err, checkReplicas(order.Replicas))
 		})
 	enable.Flags().StringSliceVar(&trusted, "trust", nil, "the other nodes that have ever joined, to confirm that they may read all tables")
-	enable.Flags().IntVar(&order.Replicas, "replicas", 0, "how many nodes have each shard: 1, 3 or 5 (at first 3)")
-	enable.Flags().BoolVar(&o.wait, "wait", false, "return when everything is where it belongs")
+	enable.Flags().IntVar(&order.Replicas, "replicas", 0, "number of nodes that store each shard: 1, 3 or 5 (initially 3)")
+	enable.Flags().BoolVar(&o.wait, "wait", false, "wait until all data has moved")
 	spread := command(sqlcluster.OrderSpread, "spread PATTERN", "Spread the databases whose names match PATTERN over the shards", spreadLong, cobra.ExactArgs(1),
 		func(args []string) error {
 			if order.Pattern = args[0]; cancel {
@@ -74,8 +75,8 @@ func (o *clusterCommand) mysqlCommands() []*cobra.Command {
 		})
 	spread.Flags().BoolVar(&cancel, "cancel", false, "leave the matching databases that have not moved yet in the home shard")
 	spread.Flags().BoolVar(&order.Force, "force", false, "accept that the home shard's slaves get no further changes of the databases that move")
-	spread.Flags().IntVar(&order.Shards, "shards", 0, "over how many shards (at first 32); it cannot change once a database is spread")
-	recovery := command(sqlcluster.OrderRecover, "recover-mysql [NODE...]", "Continue the shards whose majority is gone for good", recoverLong, cobra.ArbitraryArgs,
+	spread.Flags().IntVar(&order.Shards, "shards", 0, "number of shards (initially 32); it cannot change once a database is spread")
+	recovery := command(sqlcluster.OrderRecover, "recover-mysql [NODE...]", "Recover the shards whose majority is permanently lost", recoverLong, cobra.ArbitraryArgs,
 		func(args []string) (err error) { order.Remove, err = parseNodes(args); return err })
 	recovery.Flags().BoolVar(&order.Force, "force", false, "accept that commits may be lost")
 	repair := command(sqlcluster.OrderRepair, "repair-mysql SHARD", "Copy this node's replica of a shard to all others", repairLong, cobra.ExactArgs(1),
@@ -84,7 +85,7 @@ func (o *clusterCommand) mysqlCommands() []*cobra.Command {
 	root := command(sqlcluster.OrderRoot, "reset-mysql-root", "Give MySQL's local root account a new password, and print it", "", cobra.NoArgs,
 		func([]string) error { return nil })
 	locate := &cobra.Command{
-		Use: "locate DATABASE", Short: "Print the number of the shard that has a database", Args: cobra.ExactArgs(1), ValidArgsFunction: noFiles,
+		Use: "locate DATABASE", Short: "Print the number of the shard that holds a database", Args: cobra.ExactArgs(1), ValidArgsFunction: noFiles,
 		Run: func(c *cobra.Command, args []string) {
 			o.run(c, clusterTimeout, func(ctx context.Context, w io.Writer) error {
 				var at sqlcluster.Location
@@ -130,7 +131,7 @@ func (o *clusterCommand) orderMySQL(c *cobra.Command, order sqlcluster.Order) {
 		var reply sqlcluster.Reply
 		if err := o.ask(ctx, http.MethodPost, sqlcluster.PathOrder, body, &reply); err != nil {
 			if order.Name == sqlcluster.OrderEnable && c.Name() != "enable-mysql" {
-				return fmt.Errorf("the node is a member now, but `panda cluster enable-mysql` remains to be done: %w", err)
+				return fmt.Errorf("the node is a member now, but you still need to run `panda cluster enable-mysql`: %w", err)
 			}
 			return err
 		}

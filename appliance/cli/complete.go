@@ -8,15 +8,15 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 )
 
-// What a shell is told of: subcommands and flags are cobra's, the words that
-// flags want come from config's tables. `panda completion` prints the scripts.
+// cobra completes subcommands and flags, and the values of flags come from config's tables. `panda completion` prints
+// the shell scripts.
 
-// noFiles completes nothing: what is wanted is no file.
+// noFiles offers no completions, not even file names.
 func noFiles(*cobra.Command, []string, string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	return nil, cobra.ShellCompDirectiveNoFileComp
 }
 
-// complete gives a flag's values, each with a tab and what it means behind it.
+// complete registers the completions of a flag. Each is a value, a tab and a description.
 func complete(c *cobra.Command, flag string, values ...cobra.Completion) {
 	register(c, flag, cobra.FixedCompletions(values, cobra.ShellCompDirectiveNoFileComp))
 }
@@ -27,7 +27,7 @@ func register(c *cobra.Command, flag string, f cobra.CompletionFunc) {
 	}
 }
 
-// completions are words with what they mean, as cobra has them.
+// completions converts words and their descriptions to cobra's format.
 func completions(words []config.Word) (list []cobra.Completion) {
 	for _, w := range words {
 		list = append(list, cobra.CompletionWithDesc(w.Name, strings.ReplaceAll(w.Help, "`", "")))
@@ -35,7 +35,7 @@ func completions(words []config.Word) (list []cobra.Completion) {
 	return list
 }
 
-// completeServe gives the values of panda serve's flags.
+// completeServe registers the completions of panda serve's flags.
 func completeServe(c *cobra.Command) {
 	if err := c.MarkFlagFilename("config", "toml"); err != nil {
 		panic("BUG: cli: " + err.Error())
@@ -50,8 +50,8 @@ func completeServe(c *cobra.Command) {
 	}
 }
 
-// completeMemcached gives memcached's flags, and the names of its -o. Behind a
-// flag that wants something else the shell completes files.
+// completeMemcached completes memcached's flags and the names of -o. After a flag that takes another kind of value, the
+// shell completes file names.
 func completeMemcached(_ *cobra.Command, args []string, begin string) ([]cobra.Completion, cobra.ShellCompDirective) {
 	last := ""
 	if len(args) > 0 {

@@ -18,7 +18,7 @@ func TestCompletion(t *testing.T) {
 		}
 	}
 	const noFile, noFileNorSpace, byEnding, folders, any = "\n:4\n", "\n:6\n", "\n:8\n", "\n:16\n", "\n:0\n"
-	check("st", "status\tShow how a running node, or any memcached, stands"+noFile)
+	check("st", "status\tShow the status of a running node, or of any memcached"+noFile)
 	check("comp", "completion\t")
 	check("completion ", "bash\tGenerate the autocompletion script for bash\n")
 	check("serve --set memcache.ca", "memcache.cas=\t")
@@ -39,14 +39,14 @@ func TestCompletion(t *testing.T) {
 	check("status ", noFile[1:])
 	check("snapshot ", noFile[1:])
 	check("inspect ", strings.Join([]string{
-		"frm\tShow a table's, or a view's, definition",
-		"ibd\tShow an InnoDB table's own file: its pages, indexes, how full they are",
-		"ibdata\tShow InnoDB's shared space: its tables, pages, indexes",
-		"log\tShow segments, frames and records of a log, and damage",
+		"frm\tShow the definition of a table or view",
+		"ibd\tShow the pages and indexes of an InnoDB table's .ibd file",
+		"ibdata\tShow the tables, pages and indexes of InnoDB's system tablespace",
+		"log\tShow the segments, frames and records of a log, and report damage",
 		"myd\tShow a MyISAM table's rows",
 		"myi\tShow a MyISAM table's index file",
-		"redo\tShow a log file of InnoDB",
-		"snapshot\tShow frames and records of a snapshot, and damage",
+		"redo\tShow an InnoDB redo log file",
+		"snapshot\tShow the frames and records of a snapshot, and report damage",
 	}, "\n")+noFile)
 	check("inspect log ", any[1:])
 }

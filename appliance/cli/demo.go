@@ -31,7 +31,7 @@ func newDemo(code *int, stderr io.Writer) *cobra.Command {
 		Args:    cobra.NoArgs,
 		PreRunE: func(*cobra.Command, []string) error {
 			if o.Nodes < 1 || o.Nodes > demo.NodesMax {
-				return fmt.Errorf("--nodes wants 1 to %d", demo.NodesMax)
+				return fmt.Errorf("--nodes must be from 1 to %d", demo.NodesMax)
 			}
 			return nil
 		},
@@ -46,9 +46,9 @@ func newDemo(code *int, stderr io.Writer) *cobra.Command {
 		ValidArgsFunction: noFiles,
 	}
 	f := c.Flags()
-	f.IntVar(&o.Nodes, "nodes", 1, "how many nodes; more than one form a cluster")
+	f.IntVar(&o.Nodes, "nodes", 1, "number of nodes; two or more form a cluster")
 	f.BoolVar(&o.Idle, "no-load", false, "only store the sample data")
-	f.BoolVar(&o.OtherPorts, "other-ports", false, "leave the usual ports alone, even if they are free")
+	f.BoolVar(&o.OtherPorts, "other-ports", false, "do not use the usual ports, even if they are free")
 	complete(c, "nodes", "1", "3", "5")
 	return c
 }

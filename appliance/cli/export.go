@@ -19,20 +19,20 @@ import (
 	"github.com/pandabeardb/panda/disk/myisam"
 )
 
-const exportLong = `Write the tables of a stopped MySQL 5.0 to 5.5 server, without that server.
+const exportLong = `Export the tables of a stopped MySQL 5.0 to 5.5 server directly from its files.
 
-DIR is its data directory, or any folder with tables: a .frm with its .ibd, or with its
-.MYD and .MYI, is enough; it may also be one of these files. Without a further argument
-all databases are written but MySQL's own (mysql, performance_schema); else those that
-are named (db), or tables (db.table, or table alone). Nothing in DIR is changed.
+DIR is its data directory, any folder that contains tables, or one file of a table. A table
+needs only its .frm file and either its .ibd or its .MYD and .MYI files. By default, all
+databases except mysql and performance_schema are exported. Further arguments name databases
+(db) or tables (db.table, or table alone). Nothing in DIR is changed.
 
-SQL is what mysqldump would write: it makes databases, tables, triggers and views, and,
-of whole databases, procedures, functions and events. It goes into a server by the mysql
-client. CSV and JSON (an object a line) have rows only, in UTF-8. Bytes that are no text
-are 0x… in all of them. Several tables go to files of their own in the folder --output,
-as many at once as there are processors; one that is not whole ends in .part.
+SQL output is what mysqldump would write, and can be loaded with the mysql client. It creates
+databases, tables, triggers and views; for whole databases, it also creates procedures,
+functions and events. CSV and JSON (one object per line) contain only rows, in UTF-8. All
+formats write binary data as 0x…. With --output, each table goes to its own file in that
+folder, one table per processor at a time. The name of an incomplete file ends in .part.
 
-Exit code: 0 all was written, 1 something could not be read, 64 wrong arguments.`
+Exit code: 0 everything was written, 1 something could not be read, 64 wrong arguments.`
 
 // exportOptions are the flags of `panda export`.
 type exportOptions struct {
@@ -42,20 +42,20 @@ type exportOptions struct {
 	mark   bool
 }
 
-// errUsage is what the command line has wrong.
+// errUsage marks an error in the command line.
 var errUsage = errors.New("wrong arguments")
 
 func newExport(code *int, stderr io.Writer) *cobra.Command {
 	var o exportOptions
 	c := &cobra.Command{
 		Use:     "export DIR [db[.table]]...",
-		Short:   "Write the tables in MySQL's own files as SQL, CSV or JSON",
+		Short:   "Export the tables in a MySQL data directory as SQL, CSV or JSON",
 		Long:    exportLong,
 		Example: "  panda export /var/lib/mysql | mysql -h new-server\n  panda export /var/lib/mysql shop.orders --format csv > orders.csv",
 		Args:    cobra.MinimumNArgs(1),
 		Run: func(c *cobra.Command, args []string) {
 			if err := o.run(args[0], args[1:], c.OutOrStdout(), stderr); err != nil {
-				said := map[string]bool{} // what is wrong with all tables is said once
+				said := map[string]bool{} // report an error that affects all tables only once
 				for _, line := range strings.Split(err.Error()+o.advice(err), "\n") {
 					if !said[line] {
 						fmt.Fprintf(stderr, "panda: export: %s\n", line)
@@ -70,9 +70,9 @@ func newExport(code *int, stderr io.Writer) *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	f.StringVar(&o.format, "format", "sql", "sql, csv or json (an object a line)")
-	f.StringVarP(&o.output, "output", "o", "", "folder for a file a table (default: all go to standard output)")
-	f.BoolVar(&o.force, "force", false, "read files that were not closed cleanly, or are damaged, as they lie")
+	f.StringVar(&o.format, "format", "sql", "sql, csv or json (one object per line)")
+	f.StringVarP(&o.output, "output", "o", "", "write one file per table into this folder (default: standard output)")
+	f.BoolVar(&o.force, "force", false, "read files even if they are damaged or were not closed cleanly")
 	f.BoolVar(&o.mark, "bom", false, "CSV for a spreadsheet: a byte order mark, and ' before a text that begins with = + - or @")
 	complete(c, "format", "sql", "csv", "json")
 	if err := c.MarkFlagDirname("output"); err != nil {
@@ -81,23 +81,23 @@ func newExport(code *int, stderr io.Writer) *cobra.Command {
 	return c
 }
 
-// advice is what to do about an error, in a line of its own.
+// advice returns an extra line with advice about an error.
 func (o *exportOptions) advice(err error) string {
 	switch {
 	case o.force:
 	case errors.Is(err, myisam.ErrOpen): // a start alone does not close it
-		return "\nstart that server, run mysqlcheck --all-databases, and stop it; or read its files as they lie, with --force: rows may be missing or old"
+		return "\nstart that server, run mysqlcheck --all-databases, and stop it; or read its files as they are, with --force: rows may be missing or old"
 	case errors.Is(err, innodb.ErrUnclean):
-		return "\nstart that server once, and stop it; or read its files as they lie, with --force: rows may be missing or old"
+		return "\nstart that server once, and stop it; or read its files as they are, with --force: rows may be missing or old"
 	case datadir.IsDamage(err):
-		return "\n--force passes over what is damaged, and goes on with the rest"
+		return "\n--force skips the damaged parts and exports the rest"
 	}
 	return ""
 }
 
 func (o *exportOptions) run(path string, args []string, stdout, stderr io.Writer) error {
 	if !slices.Contains([]string{"sql", "csv", "json"}, o.format) {
-		return fmt.Errorf("%w: --format wants sql, csv or json, not %q", errUsage, o.format)
+		return fmt.Errorf("%w: --format must be sql, csv or json, not %q", errUsage, o.format)
 	}
 	folder, schema, table, err := exportPath(path)
 	if err != nil {
@@ -109,7 +109,7 @@ func (o *exportOptions) run(path string, args []string, stdout, stderr io.Writer
 	var lost atomic.Int64
 	dir, err := datadir.Open(folder, datadir.Options{Force: o.force, Damaged: func(err error) {
 		if lost.Add(1) <= lostShown {
-			fmt.Fprintf(stderr, "panda: passed over: %v\n", err)
+			fmt.Fprintf(stderr, "panda: skipped: %v\n", err)
 		}
 	}})
 	if err != nil {
@@ -135,7 +135,7 @@ func (o *exportOptions) run(path string, args []string, stdout, stderr io.Writer
 		return err
 	}
 	if o.output == "" && o.format != "sql" && len(e.tables) != 1 {
-		return fmt.Errorf("%w: %d tables: name one, or a folder for all of them (--output)", errUsage, len(e.tables))
+		return fmt.Errorf("%w: %d tables: name one table, or use --output to write all of them into a folder", errUsage, len(e.tables))
 	}
 	show := e.showProgress(stderr)
 	if o.output != "" {
@@ -145,15 +145,15 @@ func (o *exportOptions) run(path string, args []string, stdout, stderr io.Writer
 	}
 	show.end()
 	if n := lost.Load(); n > 0 {
-		err = errors.Join(err, fmt.Errorf("%d damaged places were passed over; rows may be missing", n))
+		err = errors.Join(err, fmt.Errorf("%d damaged places were skipped; rows may be missing", n))
 	}
 	return err
 }
 
-// lostShown is how many damaged places are named.
+// lostShown is the maximum number of damaged places that are listed.
 const lostShown = 100
 
-// exportPath is the folder that is read, and the database in it and the table that a path names.
+// exportPath splits a path into the folder to read, and the database and table that it names.
 func exportPath(path string) (folder, schema, table string, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -164,9 +164,9 @@ func exportPath(path string) (folder, schema, table string, err error) {
 			return filepath.Dir(path), "", "", nil
 		}
 		file := strings.TrimSuffix(filepath.Base(path), filepath.Ext(path))
-		file, _, _ = strings.Cut(file, "#P#") // of a partition: its table
+		file, _, _ = strings.Cut(file, "#P#") // a partition's file selects its table
 		if !hasDefinition(filepath.Dir(path), file) {
-			return "", "", "", fmt.Errorf("%s: the table's definition, %s.frm, is not beside it", path, file)
+			return "", "", "", fmt.Errorf("%s: the table's definition, %s.frm, is not in the same folder", path, file)
 		}
 		table = collation.TableName(file)
 		path = filepath.Dir(path)
@@ -178,13 +178,13 @@ func exportPath(path string) (folder, schema, table string, err error) {
 	return filepath.Dir(full), collation.TableName(filepath.Base(full)), table, nil // its tables may have their rows in ibdata1
 }
 
-// hasDefinition says whether a table's .frm is in a folder, whatever its letters' case.
+// hasDefinition reports whether a table's .frm file is in a folder, ignoring case.
 func hasDefinition(folder, file string) bool {
 	files, err := os.ReadDir(folder)
 	return err != nil || slices.ContainsFunc(files, func(f os.DirEntry) bool { return strings.EqualFold(f.Name(), file+".frm") })
 }
 
-// inDataDirectory says whether a folder is a database of a whole data directory.
+// inDataDirectory reports whether a folder is a database within a complete data directory.
 func inDataDirectory(folder string) bool {
 	_, err := os.Stat(filepath.Join(filepath.Dir(folder), "ibdata1"))
 	own, _ := filepath.Glob(filepath.Join(folder, "ibdata*"))

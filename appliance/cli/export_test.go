@@ -37,7 +37,7 @@ var exported = []string{
 	"create procedure noted() select 1 -- the end",
 	"set names latin1; create view latin as select '\xe9' `\xe9`; create event latin on schedule every 1 day disable do select '\xe9'", "set names utf8",
 	"create table `v/1.0` (a int)", "create table `v_1.0` (a int)", "create table `V_1.0` (a int); insert into `V_1.0` values (1)",
-	"create database `empty.db` charset latin2", "create database sys", // which is nobody's own before 5.7
+	"create database `empty.db` charset latin2", "create database sys", // not a system database before 5.7
 	"create database large", "create table large.a (b longblob)", "create table large.b like large.a", "insert into large.a values (repeat('x', 2000000))",
 	"create table large.c like large.a", "insert into large.c values (repeat('x', 250000)), (repeat('y', 300000))",
 	"create table `odd ``n/ame-ß` (`a b` int) engine=myisam comment 'x''y'; insert into `odd ``n/ame-ß` values (1)",
@@ -170,7 +170,7 @@ func exportPaths(t *testing.T, dir string) {
 			t.Fatal(err)
 		}
 		if end == ".MYI" {
-			data[25] = 1 // somebody has it open
+			data[25] = 1 // mark the table as open
 		}
 		if err = os.WriteFile(strings.TrimSuffix(open, ".frm")+end, data, 0o640); err != nil {
 			t.Fatal(err)
@@ -195,8 +195,8 @@ func exportPaths(t *testing.T, dir string) {
 		{dir + "/shop", "child", json},
 		{dir + "/shop/child.ibd", "", json},
 		{dir + "/shop/parts#P#p1.ibd", "", `{"id":3}` + "\n" + `{"id":1}` + "\n" + `{"id":4}` + "\n" + `{"id":2}` + "\n"},
-		{lone, "", "child.frm, is not beside it"},
-		{damaged, "", "--force passes over"},
+		{lone, "", "child.frm, is not in the same folder"},
+		{damaged, "", "--force skips"},
 		{open, "", "run mysqlcheck"},
 	} {
 		args := []string{"panda", "export", "--format", "json", c.path}

@@ -9,15 +9,15 @@ import (
 	"github.com/pandabeardb/panda/disk/datadir"
 )
 
-// An exportChoice is what of a directory is written.
+// An exportChoice lists the objects to export from a directory.
 type exportChoice struct {
 	dir     *datadir.Dir
-	schemas []datadir.Name // databases, as a whole
-	tables  []datadir.Name // theirs, and those that were named; views, too
+	schemas []datadir.Name // databases that are exported whole
+	tables  []datadir.Name // their tables and views, and those that were named
 }
 
-// chooseExport finds what arguments name: databases or tables. Without any it is all but MySQL's
-// own. within: the only database that is looked at.
+// chooseExport resolves arguments to databases and tables. Without arguments it chooses all but MySQL's system
+// databases. If within is set, only that database is searched.
 func chooseExport(dir *datadir.Dir, within string, args []string) (*exportChoice, error) {
 	all, err := dir.SchemaNames()
 	if err != nil {
@@ -55,9 +55,9 @@ func chooseExport(dir *datadir.Dir, within string, args []string) (*exportChoice
 	return c, nil
 }
 
-// isOwn says whether a server has a database for itself, and another makes it anew.
+// isOwn reports whether a database is a system database, which every server creates for itself.
 func (c *exportChoice) isOwn(n datadir.Name) bool {
-	if n.Schema == "sys" { // until 5.7 it is somebody's
+	if n.Schema == "sys" { // before 5.7 it is a user's database
 		_, err := c.dir.Find("sys", "sys_config")
 		return err == nil
 	}
@@ -66,13 +66,12 @@ func (c *exportChoice) isOwn(n datadir.Name) bool {
 
 var ownSchemas = []string{"mysql", "performance_schema", "information_schema"}
 
-// isWhole says whether all of a database is written.
+// isWhole reports whether a whole database is exported.
 func (c *exportChoice) isWhole(schema string) bool {
 	return slices.ContainsFunc(c.schemas, func(n datadir.Name) bool { return n.Schema == schema })
 }
 
-// add finds one argument: a database, a table with its database before it, or alone. Each of these
-// names may have dots.
+// add resolves one argument: a database, a database.table, or a table alone. Each of these names may contain dots.
 func (c *exportChoice) add(all []datadir.Name, within, arg string) error {
 	if within != "" {
 		name, err := c.dir.Find(within, strings.TrimPrefix(arg, within+"."))
@@ -103,7 +102,7 @@ func (c *exportChoice) add(all []datadir.Name, within, arg string) error {
 	return err
 }
 
-// schemaNamed is the database of a name, or the only one that differs by its letters' case; -1: there is none.
+// schemaNamed returns the index of the database with this name, or of the only one that differs from it in case, or -1.
 func schemaNamed(all []datadir.Name, name string) int {
 	var near []int
 	for i, s := range all {

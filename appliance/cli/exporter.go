@@ -17,15 +17,15 @@ type exporter struct {
 	dir    *datadir.Dir
 	o      *exportOptions
 	tables []exportTable
-	parts  []exportPart // all that is written, in an order in which a server can take it
+	parts  []exportPart // everything to write, in an order in which a server can load it
 	broken error        // definitions that could not be read
 
 	done atomic.Int64 // bytes of the tables' files
 }
 
-// An exportPart is what has a file of its own.
+// An exportPart is a unit of output that gets its own file.
 type exportPart struct {
-	file  string // without its ending
+	file  string // without the extension
 	write func(*exportStream) error
 }
 
@@ -78,7 +78,7 @@ func newExporter(o *exportOptions, chosen *exportChoice) (*exporter, error) {
 	case e.broken != nil:
 		return nil, e.broken
 	case len(views) > 0:
-		return nil, fmt.Errorf("%w: %s is a view, of which only --format sql has something", errUsage, views[0].name)
+		return nil, fmt.Errorf("%w: %s is a view, which only --format sql can export", errUsage, views[0].name)
 	default:
 		return nil, datadir.ErrNoTables
 	}
@@ -89,7 +89,7 @@ func (e *exporter) add(file string, write func(*exportStream) error) {
 	e.parts = append(e.parts, exportPart{file, write})
 }
 
-// toStream writes one part after the other.
+// toStream writes the parts in order to one stream.
 func (e *exporter) toStream(w io.Writer) error {
 	out := e.stream(w)
 	err := e.broken
@@ -130,14 +130,14 @@ func (e *exporter) table(out *exportStream, t *exportTable) (err error) {
 		f = s
 	}
 	err = e.rows(out, rows, f)
-	if err == nil || errors.Is(err, datadir.ErrUnsupportedEngine) { // which names the table
+	if err == nil || errors.Is(err, datadir.ErrUnsupportedEngine) { // the error names the table
 		return err
 	}
 	return fmt.Errorf("%s: %w", t.name, err)
 }
 
-// definitionOnly says whether a table's rows stay away: those of a MERGE table are other
-// tables'.
+// definitionOnly reports whether a table is exported without rows, as a MERGE table is, whose rows belong to other
+// tables.
 func (e *exporter) definitionOnly(t *exportTable) bool {
 	return e.o.format == "sql" && strings.EqualFold(t.table.Engine, "MRG_MYISAM")
 }
@@ -154,7 +154,7 @@ func (e *exporter) rows(out *exportStream, rows disk.OpenTable, f tableFormat) e
 	for {
 		row, err := cursor.Next()
 		if err != nil {
-			out.Write(f.end(buffer)) // what was read is whole
+			out.Write(f.end(buffer)) // the rows read so far are complete
 			return err
 		}
 		if row == nil {
@@ -163,7 +163,7 @@ func (e *exporter) rows(out *exportStream, rows disk.OpenTable, f tableFormat) e
 		buffer = f.row(buffer, row)
 		if len(buffer) > 64<<10 {
 			if out.Write(buffer); out.failed() {
-				return nil // who flushes it says why
+				return nil // the caller's flush reports the error
 			}
 			buffer = buffer[:0]
 			now := min(cursor.Bytes(), all)

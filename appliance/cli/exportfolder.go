@@ -14,10 +14,10 @@ import (
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
-// partEnd stands behind the name of a file that is not whole: it is being written, or something failed.
+// partEnd is the suffix of an incomplete file, which is still being written or has failed.
 const partEnd = ".part"
 
-// toFolder writes a file a part, several at once.
+// toFolder writes one file per part, several in parallel.
 func (e *exporter) toFolder(folder string) error {
 	if err := durable.MkdirAll(folder, 0o750); err != nil {
 		return err
@@ -64,10 +64,10 @@ func (e *exporter) toFile(name string, write func(*exportStream) error) (unread,
 	return unread, unwritten
 }
 
-// fileNameMax leaves room for what stands behind a name, which may have 255 bytes.
+// fileNameMax leaves room for suffixes within the limit of 255 bytes.
 const fileNameMax = 240
 
-// fileNames gives each part a file of its own, also where letters' case makes no difference.
+// fileNames gives each part a unique file name, even on a case-insensitive file system.
 func (e *exporter) fileNames() (names []string) {
 	taken := map[string]bool{}
 	for _, p := range e.parts {

@@ -21,14 +21,14 @@ type tableFormat interface {
 	end(dst []byte) []byte
 }
 
-// A valueKind is what a column's values are for somebody who writes them down.
+// A valueKind says how a column's values are formatted.
 type valueKind uint8
 
 const (
 	kindNumber valueKind = iota // digits
-	kindQuoted                  // a date, or ASCII in any case
-	kindText                    // to be converted
-	kindBytes                   // no text
+	kindQuoted                  // a date, or other text that is always ASCII
+	kindText                    // text that needs character set conversion
+	kindBytes                   // binary data
 )
 
 // A columnWriter writes one column's values.
@@ -38,7 +38,7 @@ type columnWriter struct {
 	charset *collation.Charset
 	raw     []byte
 	text    []byte
-	exact   bool // text is all that the value says
+	exact   bool // the converted text represents the value exactly
 }
 
 func newColumnWriters(t *disk.Table) []columnWriter {
@@ -64,7 +64,7 @@ func kindOf(c *disk.Column) valueKind {
 	return kindQuoted
 }
 
-// value is a value as text in UTF-8, or as its bytes, until the next call.
+// value returns a value as UTF-8 text or as raw bytes. The result is valid until the next call.
 func (w *columnWriter) value(value []byte, form disk.Form) []byte {
 	if w.column.Type == disk.TypeFloat && w.column.Decimals() > 30 { // all digits, not the server's six
 		w.raw = strconv.AppendFloat(w.raw[:0], float64(math.Float32frombits(uint32(disk.FormRow.Uint(value)))), 'g', -1, 32)
@@ -83,7 +83,7 @@ func (w *columnWriter) value(value []byte, form disk.Form) []byte {
 	return w.text
 }
 
-// csvFormat: RFC 4180. NULL is an empty field, and an empty text is "".
+// csvFormat writes CSV as in RFC 4180. NULL is an empty field, and an empty string is "".
 type csvFormat struct {
 	columns []columnWriter
 	mark    bool // for a spreadsheet: a byte order mark, and no text that looks like a formula
@@ -134,7 +134,7 @@ func (f *csvFormat) appendText(dst, text []byte) []byte {
 
 func (f *csvFormat) end(dst []byte) []byte { return dst }
 
-// jsonFormat: an object a line.
+// jsonFormat writes one JSON object per line.
 type jsonFormat struct {
 	columns []columnWriter
 	names   [][]byte
@@ -145,7 +145,7 @@ func newJSONFormat(t *disk.Table) *jsonFormat {
 	for i := range t.Columns {
 		name, err := json.Marshal(t.Columns[i].Name)
 		if err != nil {
-			panic("BUG: cli: a name is no text: " + err.Error())
+			panic("BUG: cli: cannot encode a name: " + err.Error())
 		}
 		f.names = append(f.names, append(name, ':'))
 	}
@@ -169,7 +169,7 @@ func (f *jsonFormat) row(dst []byte, r *disk.Row) []byte {
 		switch text := w.value(value, r.Form); w.kind {
 		case kindNumber:
 			if w.column.Zerofill() && len(text) > 1 || w.column.Type == disk.TypeYear || w.column.Type == disk.TypeOldDecimal {
-				dst = append(append(append(dst, '"'), text...), '"') // JSON's numbers have no zeros before them
+				dst = append(append(append(dst, '"'), text...), '"') // JSON numbers cannot have leading zeros
 			} else {
 				dst = append(dst, text...)
 			}
@@ -182,15 +182,14 @@ func (f *jsonFormat) row(dst []byte, r *disk.Row) []byte {
 	return append(dst, '}', '\n')
 }
 
-// sqlFormat: statements that make and fill the table.
+// sqlFormat writes the statements that create and fill a table.
 type sqlFormat struct {
 	columns []columnWriter
 	insert  []byte
 	begun   int // bytes of the open statement; 0: none is
 }
 
-// sqlStatementBytes is how long a statement of several rows grows: below max_allowed_packet's
-// default of 1 MiB.
+// sqlStatementBytes limits a multi-row statement to less than max_allowed_packet's default of 1 MiB.
 const sqlStatementBytes = 1000 << 10
 
 const nextRow = ",\n"
@@ -221,14 +220,14 @@ func (f *sqlFormat) row(dst []byte, r *disk.Row) []byte {
 			dst = strconv.AppendUint(dst, disk.FormIndex.Uint(text), 10)
 		case w.kind == kindBytes && len(text) > 0:
 			dst = sqlshell.AppendHex(dst, text)
-		case w.kind == kindText && !w.exact: // what is no text in its own character set stays as it is
+		case w.kind == kindText && !w.exact: // keep bytes that are invalid in their own character set unchanged
 			dst = sqlshell.AppendHex(append(append(append(dst, '_'), w.charset.Name()...), ' '), w.raw)
 		default:
 			dst = appendSQL(dst, text)
 		}
 	}
 	dst = append(dst, ')')
-	if f.begun > 0 && f.begun+len(dst)-before > sqlStatementBytes { // the row begins another
+	if f.begun > 0 && f.begun+len(dst)-before > sqlStatementBytes { // start a new statement with this row
 		dst, f.begun = slices.Replace(dst, before, before+len(nextRow), append([]byte(";\n"), f.insert...)...), 0
 	}
 	f.begun += len(dst) - before
@@ -243,7 +242,7 @@ func (f *sqlFormat) end(dst []byte) []byte {
 	return dst
 }
 
-// appendSQL appends text as a string of SQL.
+// appendSQL appends text as an SQL string literal.
 func appendSQL(dst, text []byte) []byte {
 	dst = append(dst, '\'')
 	for _, b := range text {

@@ -14,17 +14,17 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// An exportProgram is a trigger, a procedure, a function or an event: a statement, and what it
-// keeps of the session that runs it.
+// An exportProgram is a trigger, procedure, function or event: its statement, and the session settings that are stored
+// with it.
 type exportProgram struct {
 	create     string
 	mode       uint64
-	connection string // its texts' collation; "": the server did not say it
-	zone       string // an event's times are in it
+	connection string // the collation of its literals; "": not recorded
+	zone       string // the time zone of an event
 }
 
-// modesLeft are the SQL modes that MySQL 8 still has. It refuses the others, which say nothing
-// of what a program does: other products' names, options of SHOW CREATE TABLE, how GRANT makes users.
+// modesLeft are the SQL modes that MySQL 8 still has. It rejects the others, which do not affect what a program does:
+// the names of other products, and options of SHOW CREATE TABLE and GRANT.
 const modesLeft = 1<<32 - 1 - (0x3ff00 | 1<<28)
 
 func (p *exportProgram) write(out *exportStream) error {
@@ -37,7 +37,7 @@ func (p *exportProgram) write(out *exportStream) error {
 	return err
 }
 
-// addPrograms adds those of whole databases, which the server keeps in tables of its own.
+// addPrograms adds the stored programs of whole databases, which the server keeps in its system tables.
 func (e *exporter) addPrograms(chosen *exportChoice) error {
 	add := func(schema, file, create string, c *stored.Attributes, zone string) {
 		i := schemaNamed(chosen.schemas, schema)
@@ -64,8 +64,7 @@ func (e *exporter) addPrograms(chosen *exportChoice) error {
 	}))
 }
 
-// eachKept answers a query of columns of one of the server's tables; if it is not there,
-// there are no rows.
+// eachKept calls do with the queried columns of each row of a system table. A missing table has no rows.
 func (e *exporter) eachKept(query string, do func(row []values.Value)) (err error) {
 	columns, from, _ := strings.Cut(strings.TrimPrefix(query, "SELECT "), " FROM mysql.")
 	name := datadir.Name{Schema: "mysql", Table: from, Path: "mysql/" + from}
@@ -93,8 +92,8 @@ func (e *exporter) eachKept(query string, do func(row []values.Value)) (err erro
 	}
 }
 
-// keptValues are the values of columns; name+0 is a SET's number. What is a BLOB there has the
-// character set of who made the program, if its name does not say UTF-8.
+// keptValues returns the values of the named columns; name+0 gives a SET's number. A BLOB is in the character set of
+// the client that created the program, unless the column's name says UTF-8.
 func keptValues(t *disk.Table, row *disk.Row, names []string) []values.Value {
 	kept := make([]values.Value, len(names))
 	client := collation.CharsetOf(collation.DefaultOf("utf8"))
@@ -104,7 +103,7 @@ func keptValues(t *disk.Table, row *disk.Row, names []string) []values.Value {
 	for i, name := range names {
 		name, number := strings.CutSuffix(name, "+0")
 		at := t.Column(name)
-		if at < 0 || row.Values[at] == nil { // an older server has fewer
+		if at < 0 || row.Values[at] == nil { // an older server has fewer columns
 			continue
 		}
 		c, value := &t.Columns[at], row.Values[at]

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/console"
 )
 
-// An exportProgress is a bar of the bytes that were read, on a terminal.
+// An exportProgress shows a progress bar of the bytes read, on a terminal.
 type exportProgress struct {
 	stop, stopped chan struct{}
 }
@@ -34,7 +34,7 @@ func (p *exportProgress) end() {
 func (e *exporter) runProgress(w io.Writer, p *exportProgress) {
 	defer close(p.stopped)
 	total := int64(0)
-	for _, t := range e.tables { // an error is the writer's to report
+	for _, t := range e.tables { // the writer reports errors
 		if e.definitionOnly(&t) {
 			continue
 		}
@@ -45,7 +45,7 @@ func (e *exporter) runProgress(w io.Writer, p *exportProgress) {
 	}
 	bar := progressbar.NewOptions64(total, progressbar.OptionSetWriter(w), progressbar.OptionSetDescription("exporting"),
 		progressbar.OptionFullWidth(), progressbar.OptionShowBytes(true), progressbar.OptionClearOnFinish())
-	bar.RenderBlank() // from here on it measures time
+	bar.RenderBlank() // starts the bar's timer
 	ticks := time.NewTicker(barEvery)
 	defer ticks.Stop()
 	for {
@@ -55,7 +55,7 @@ func (e *exporter) runProgress(w io.Writer, p *exportProgress) {
 			return
 		case <-ticks.C:
 			done := e.done.Load()
-			bar.ChangeMax64(max(total, done) + 1) // a bar that is full has ended
+			bar.ChangeMax64(max(total, done) + 1) // a full bar would stop updating
 			bar.Set64(done)
 		}
 	}

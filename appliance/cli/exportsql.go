@@ -11,13 +11,13 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 )
 
-// An exportStream is where tables go, and which database its statements are in.
+// An exportStream is an output file, with the current database of its statements.
 type exportStream struct {
 	*bufio.Writer
 	schema string
 }
 
-// stream begins a file, with what its statements need to mean the same as in the old server.
+// stream starts a file with the settings that its statements need to mean the same as on the old server.
 func (e *exporter) stream(w io.Writer) *exportStream {
 	out := &exportStream{Writer: bufio.NewWriterSize(w, 1<<20)}
 	if e.o.format == "sql" {
@@ -26,13 +26,13 @@ func (e *exporter) stream(w io.Writer) *exportStream {
 	return out
 }
 
-// failed says whether something could not be written, and so all that follows.
+// failed reports whether a write has failed, after which all writes fail.
 func (s *exportStream) failed() bool {
 	_, err := s.Write(nil)
 	return err != nil
 }
 
-// use makes the database of a name, and moves into it.
+// use writes the statements that create and select a database.
 func (e *exporter) use(out *exportStream, name datadir.Name) error {
 	if out.schema == name.Schema {
 		return nil
@@ -70,7 +70,7 @@ func (e *exporter) sqlTable(out *exportStream, t *exportTable, rows disk.OpenTab
 	return &sqlFormat{columns: newColumnWriters(t.table), insert: insert}, nil
 }
 
-// triggers writes a table's, which must not see its rows come.
+// triggers writes a table's triggers. They follow its rows, so that loading the rows does not fire them.
 func (e *exporter) triggers(out *exportStream, name datadir.Name) error {
 	if e.o.format != "sql" {
 		return nil

@@ -14,8 +14,8 @@ type exportView struct {
 	*frm.View
 }
 
-// sortViews puts each view behind those that it asks. Last are those that ask what is not written, too:
-// a server that has it not refuses them, and its client reads no further.
+// sortViews puts each view after the views that it references. Views that reference objects outside the export come
+// last, because a server that lacks those objects rejects them, and its client then stops.
 func sortViews(views []exportView, written []datadir.Name) []exportView {
 	there := map[string]bool{}
 	for _, n := range written {
@@ -47,14 +47,14 @@ func behindEachOther(views []exportView) (sorted []exportView) {
 			}
 		}
 		if len(later) == len(views) {
-			return append(sorted, views...) // in circles: no server runs them
+			return append(sorted, views...) // circular references, which no server can run
 		}
 		views = later
 	}
 	return sorted
 }
 
-// askedTable is a table in a view's query.
+// askedTable matches a table reference in a view's query.
 var askedTable = regexp.MustCompile("(?:from|join) \\(*`((?:[^`]|``)+)`\\.`((?:[^`]|``)+)`")
 
 func asksOther(v exportView, there map[string]bool) bool {

@@ -10,23 +10,23 @@ import (
 	"github.com/pandabeardb/panda/firmware/tune"
 )
 
-// hostCommands are those that tune the host.
+// hostCommands returns the commands that tune the host.
 func hostCommands(code *int, stderr io.Writer) []*cobra.Command {
 	t := &tuning{code: code, stderr: stderr}
 	cmd := &cobra.Command{
 		Use:   "tune",
-		Short: "Show what this host should be set to, and set it",
-		Long: "Shows settings of the kernel that a node is better off with on this host, what they are now, and why.\n" +
-			"Nothing is changed without --apply, which needs root. The unit panda-tune does it at each start of the host.",
+		Short: "Show or apply the recommended kernel settings for this host",
+		Long: "Show the kernel settings that are recommended for a node on this host, with their current values and the reasons.\n" +
+			"Nothing is changed without --apply, which needs root. The panda-tune unit applies them at each boot.",
 		Args: cobra.NoArgs,
 		Run:  func(cmd *cobra.Command, _ []string) { t.run(cmd.OutOrStdout()) },
 	}
 	f := cmd.Flags()
-	f.BoolVar(&t.apply, "apply", false, "set what is not so yet")
-	f.BoolVar(&t.undo, "undo", false, "put back what --apply found")
-	f.BoolVar(&t.json, "json", false, "all settings as JSON")
-	f.StringVar(&t.kept, "state", "/var/lib/panda-tune/before.json", "`file` with what --apply found")
-	f.StringVar(&t.root, "root", "/", "`folder` whose proc and sys are read and set")
+	f.BoolVar(&t.apply, "apply", false, "apply the recommended values")
+	f.BoolVar(&t.undo, "undo", false, "restore the values that --apply replaced")
+	f.BoolVar(&t.json, "json", false, "print all settings as JSON")
+	f.StringVar(&t.kept, "state", "/var/lib/panda-tune/before.json", "`file` in which --apply saves the previous values")
+	f.StringVar(&t.root, "root", "/", "root `folder` that contains proc and sys")
 	cmd.MarkFlagsMutuallyExclusive("apply", "undo", "json")
 	return []*cobra.Command{cmd}
 }
@@ -65,7 +65,7 @@ func (t *tuning) run(out io.Writer) {
 	}
 }
 
-// show writes settings that have the same reason together.
+// show prints the settings, grouped by their reason.
 func (t *tuning) show(out io.Writer, host *tune.Host, list []tune.Setting) {
 	fmt.Fprintf(out, "%d processors, %d cores, %d MB; panda runs %d loops here\n", len(host.CPUs), host.Cores, host.MemoryMB, host.Loops())
 	reason, changes := "", 0
@@ -80,8 +80,8 @@ func (t *tuning) show(out io.Writer, host *tune.Host, list []tune.Setting) {
 		fmt.Fprintf(out, "  /%s: %s, now %s\n", s.File, s.Want, s.Now)
 	}
 	if changes == 0 {
-		fmt.Fprintln(out, "everything is as it should be")
+		fmt.Fprintln(out, "all settings have their recommended values")
 		return
 	}
-	fmt.Fprintf(out, "\n%d to set: sudo panda tune --apply; --undo puts them back. Reasons without figures were not measured.\n", changes)
+	fmt.Fprintf(out, "\n%d to set: run sudo panda tune --apply; --undo restores the old values. Reasons without figures were not measured.\n", changes)
 }

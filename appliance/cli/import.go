@@ -25,10 +25,10 @@ import (
 )
 
 const (
-	exitPartly      = 2   // all was done that could be, but some items need a look
-	exitInterrupted = 130 // as a shell says it of SIGINT
+	exitPartly      = 2   // the import finished, but some items were not copied
+	exitInterrupted = 130 // the shell's code for SIGINT
 
-	connectionsMax = 64                     // to either side; a source has clients to serve
+	connectionsMax = 64                     // to each side; the source also has clients to serve
 	barEvery       = 200 * time.Millisecond // on a terminal
 	lineEvery      = 10 * time.Second       // anywhere else
 )
@@ -40,35 +40,36 @@ type importOptions struct {
 	connections int
 	rate        int
 	spool       string
-	logins      [2]login // of from and to
+	logins      [2]login // for the source and the target
 	redis       redisImport
 	mysql       mysqlImport
 }
 
-// defaultTarget is where memcache's clients are served.
+// defaultTarget is the default memcache address.
 const defaultTarget = "127.0.0.1:11211"
 
-const importLong = `Fill a running cache from another one, which goes on serving: memcached 1.6 or panda.
+const importLong = `Fill a running cache from a memcached 1.6 or panda server, which continues to serve.
+Items keep their flags and remaining TTL. Items that the target already has are kept, unless you
+pass --overwrite. The import does not affect the source's eviction order, but it does raise the
+source's get counters.
 
-Items keep their flags and remaining time. What the target has already is kept, unless
---overwrite. The source's order of eviction is left alone; its counters of gets move.
+From redis://HOST, it copies all keys of a live Redis and then replicates its changes until
+Ctrl-C. --to must then be a URL (default redis://127.0.0.1:6379). With --pause, Ctrl-C blocks
+writes on the source for the given time, so that no change is missed. Until the import ends, only
+the source expires keys; expiry times on the target are postponed. If the import is killed,
+--restore-expiry restores them. From a file, such as dump.rdb, it loads the keys and functions of
+that dump. In both cases it refuses a target that has keys, unless you pass --overwrite.
 
-From redis://HOST it takes all keys of a live Redis, and goes on as its replica: what changes
-there changes here, until Ctrl-C. --to is a URL then, redis://127.0.0.1:6379 unless named. With
---pause the source takes no writes from Ctrl-C on, for so long, and nothing is missed. Until the
-import ends, only the source expires keys: their times on the target are postponed. If it is
-killed, --restore-expiry puts those back. From a file, such as dump.rdb, it loads the keys and
-functions of that dump. Both refuse a target that has keys, unless --overwrite.
+From mysql://USER@HOST, it copies the databases and accounts of MySQL 5.5, 5.7 or MariaDB from
+one snapshot, and makes the target a slave of the source until Ctrl-C switches over. --to
+defaults to mysql://root@127.0.0.1:3306. If panda cannot store something, the import fails before
+it changes anything. Passwords are read from a prompt or a file. --verify compares the tables
+instead of copying them.
 
-From mysql://USER@HOST it copies the databases and accounts of MySQL 5.5, 5.7 or MariaDB from
-one snapshot, and makes the target its slave, until Ctrl-C switches over. --to is
-mysql://root@127.0.0.1:3306 unless named. What panda cannot store is refused before anything
-changes. A password is asked for, or read from a file. --verify compares the tables instead.
-
-Exit code: 0 done, 1 not done, 2 done but items were refused, evicted or lost, or --verify found
+Exit code: 0 done, 1 failed, 2 done but items were refused, evicted or lost, or --verify found
 differences, 64 wrong arguments, 130 interrupted.`
 
-// newImport warms a node up.
+// newImport returns `panda import`.
 func newImport(code *int, stderr io.Writer) *cobra.Command {
 	var o importOptions
 	c := &cobra.Command{
@@ -99,18 +100,18 @@ func newImport(code *int, stderr io.Writer) *cobra.Command {
 	}
 	f := c.Flags()
 	f.StringVar(&o.from, "from", "", "the source: host, host:port, the path of a unix socket or of a Redis dump, redis://host:port, or mysql://user@host:port")
-	f.StringVar(&o.to, "to", defaultTarget, "the target, likewise")
-	f.BoolVar(&o.overwrite, "overwrite", false, "replace what the target has already")
-	f.IntVar(&o.connections, "connections", 4, fmt.Sprintf("connections to either side, at most %d", connectionsMax))
-	f.IntVar(&o.rate, "rate", 0, "items or rows a second, at most (0: no limit)")
-	f.StringVar(&o.spool, "spool", "", "folder for keys that wait, when there are many (default: the system's for temporary files)")
-	f.BoolVar(&o.redis.once, "once", false, "of Redis and MySQL: end when the target has all, and do not follow")
-	f.DurationVar(&o.redis.pause, "pause", 0, "of Redis and MySQL: at the end the source takes no writes for so long, and the target gets the last ones")
-	f.BoolVar(&o.redis.restoresExpiry, "restore-expiry", false, "of Redis: restore the expiry times that a killed import left on the target, and copy nothing")
-	f.BoolVar(&o.mysql.verify, "verify", false, "of MySQL: compare every table on both sides by checksums, and copy nothing")
-	f.StringSliceVar(&o.mysql.skip, "skip", nil, "of MySQL: leave out this DATABASE, DATABASE.NAME or USER@HOST; may be repeated")
-	o.logins[0].flag(c, "from-auth-file", "log in to a source that wants it (-Y)")
-	o.logins[1].flag(c, "to-auth-file", "log in to the target, likewise")
+	f.StringVar(&o.to, "to", defaultTarget, "the target, in the same form as --from")
+	f.BoolVar(&o.overwrite, "overwrite", false, "replace data that the target already has")
+	f.IntVar(&o.connections, "connections", 4, fmt.Sprintf("connections to each side, at most %d", connectionsMax))
+	f.IntVar(&o.rate, "rate", 0, "maximum items or rows per second (0: no limit)")
+	f.StringVar(&o.spool, "spool", "", "folder for spooling a long list of keys (default: the system's temporary folder)")
+	f.BoolVar(&o.redis.once, "once", false, "Redis and MySQL: exit when the copy is complete, without replicating later changes")
+	f.DurationVar(&o.redis.pause, "pause", 0, "Redis and MySQL: at the end, block writes on the source for this long, so that the target gets the last ones")
+	f.BoolVar(&o.redis.restoresExpiry, "restore-expiry", false, "Redis: restore the expiry times that a killed import left on the target, and copy nothing")
+	f.BoolVar(&o.mysql.verify, "verify", false, "MySQL: compare every table on both sides by checksums, and copy nothing")
+	f.StringSliceVar(&o.mysql.skip, "skip", nil, "MySQL: leave out this DATABASE, DATABASE.NAME or USER@HOST; may be repeated")
+	o.logins[0].flag(c, "from-auth-file", "log in to a source that requires it (-Y)")
+	o.logins[1].flag(c, "to-auth-file", "log in to the target")
 	for _, flag := range []string{"from", "to", "connections", "rate", "skip"} {
 		complete(c, flag)
 	}
@@ -120,7 +121,7 @@ func newImport(code *int, stderr io.Writer) *cobra.Command {
 	return c
 }
 
-// check completes addresses and refuses numbers that make no sense.
+// check completes the addresses and validates the numbers.
 func (o *importOptions) check() error {
 	switch {
 	case o.redis.restoresExpiry && (o.mysql.verify || len(o.mysql.skip) > 0 || o.from != "" && !migration.IsURL(o.from)):
@@ -137,10 +138,10 @@ func (o *importOptions) check() error {
 		return errors.New("a URL begins with redis://, rediss:// or mysql://, and --from and --to must be of the same kind")
 	}
 	if o.connections < 1 || o.connections > connectionsMax {
-		return fmt.Errorf("--connections wants 1 to %d", connectionsMax)
+		return fmt.Errorf("--connections must be from 1 to %d", connectionsMax)
 	}
 	if o.rate < 0 {
-		return errors.New("--rate wants 0 or more items a second")
+		return errors.New("--rate must be 0 or more items per second")
 	}
 	var err error
 	if o.from, err = address(o.from); err != nil {
@@ -155,7 +156,7 @@ func (o *importOptions) check() error {
 	return errors.Join(o.logins[0].read(), o.logins[1].read())
 }
 
-// dial connects to a side, and logs in.
+// dial connects to the source or the target, and logs in.
 func (o *importOptions) dial(ctx context.Context, network, address string) (net.Conn, error) {
 	if address == o.from {
 		return o.logins[0].connect(ctx, network, address)
@@ -163,16 +164,16 @@ func (o *importOptions) dial(ctx context.Context, network, address string) (net.
 	return o.logins[1].connect(ctx, network, address)
 }
 
-// portOnly reports whether an address is a port, which is then one of this host.
+// portOnly reports whether an address is only a port, which means a port on this host.
 func portOnly(text string) bool {
 	_, err := strconv.ParseUint(text, 10, 16)
 	return err == nil
 }
 
-// address completes what a user gave for a side.
+// address completes an address that the user gave.
 func address(given string) (string, error) {
 	if given == "" {
-		return "", errors.New("an address is wanted")
+		return "", errors.New("an address is required")
 	}
 	if strings.HasPrefix(given, "/") {
 		return given, nil
@@ -191,7 +192,7 @@ func address(given string) (string, error) {
 	return complete, err
 }
 
-// run imports, shows how far it is, and says at the end what was done.
+// run imports, shows the progress, and prints a summary.
 func (o *importOptions) run(ctx context.Context, stdout, stderr io.Writer) int {
 	var p warmup.Progress
 	show := newDisplay(&p, stderr, console.Terminal(stderr))
@@ -234,21 +235,20 @@ func summarize(p *warmup.Progress, err error, took time.Duration, stdout, stderr
 		fmt.Fprintf(stdout, "the first error about an item: %.200q\n", text)
 	}
 	if spill := p.Spill(); spill != nil {
-		fmt.Fprintf(stderr, "panda: keys could not wait in a file, so the source waited instead: %v\n", spill)
+		fmt.Fprintf(stderr, "panda: keys could not be spooled to a file, so the source had to wait: %v\n", spill)
 	}
 	switch {
 	case errors.Is(err, context.Canceled):
-		fmt.Fprintln(stderr, "panda: import interrupted: what is listed above was done, the rest was not")
+		fmt.Fprintln(stderr, "panda: import interrupted: only the items counted above were copied")
 		return exitInterrupted
 	case err != nil:
-		fmt.Fprintf(stderr, "panda: import not done: %v%s\n", err, hangUp(err, "is it a port with TLS? One without is wanted, such as notls:127.0.0.1:11212 in -l"))
+		fmt.Fprintf(stderr, "panda: import failed: %v%s\n", err, hangUp(err, "does the port use TLS? Import needs a port without TLS, such as notls:127.0.0.1:11212 in -l"))
 		return config.ExitFailure
 	}
 	return code
 }
 
-// A display shows how far an import is: by a bar that moves on a terminal, by a
-// line now and then anywhere else.
+// A display shows the progress of an import: as a bar on a terminal, and otherwise as periodic lines.
 type display struct {
 	progress *warmup.Progress
 	w        io.Writer
@@ -272,10 +272,10 @@ func newDisplay(p *warmup.Progress, w io.Writer, onTerminal bool) *display {
 	return d
 }
 
-// note shows something that a user should know while the import goes on.
+// note shows a message during the import.
 func (d *display) note(text string) { d.notes <- text }
 
-// run shows until ctx ends.
+// run updates the display until ctx ends.
 func (d *display) run(ctx context.Context) {
 	every := lineEvery
 	if d.bar != nil {
@@ -301,13 +301,13 @@ func (d *display) run(ctx context.Context) {
 	}
 }
 
-// step shows the state of the moment.
+// step shows the current progress.
 func (d *display) step() {
 	done, expected := d.progress.Done(), d.progress.Expected()
 	if d.bar == nil {
 		fmt.Fprintf(d.w, "panda: %d of about %d items, %s of values\n", done, expected, console.Bytes(float64(d.progress.Bytes())))
 		return
 	}
-	d.bar.ChangeMax64(max(expected, done) + 1) // a bar that is full has ended
+	d.bar.ChangeMax64(max(expected, done) + 1) // a full bar would stop updating
 	d.bar.Set64(done)
 }

@@ -90,7 +90,7 @@ func TestImport(t *testing.T) {
 	check("NS\r\n", 0, `^imported 0 items, .*\n +300  kept: the target had the key already\n$`)
 	check("SERVER_ERROR object too large for cache\r\n", 2,
 		`^imported 0 items, .*\n +300  too large for the target\nthe first error about an item: "SERVER_ERROR object too large for cache"\n$`)
-	check("HTTP\r\n", 1, `panda: import not done: target \S+: a reply that no meta command has: "HTTP`)
+	check("HTTP\r\n", 1, `panda: import failed: target \S+: unexpected reply to a meta command: "HTTP`)
 }
 
 func TestImportFails(t *testing.T) {
@@ -103,16 +103,16 @@ func TestImportFails(t *testing.T) {
 	}
 	nowhere := filepath.Join(t.TempDir(), "nowhere")
 	refuses := serve(t, map[string]string{"stats": "END\r\n", "lru_crawler": "ERROR metadump not allowed\r\n"})
-	check(1, "panda: import not done: source: dial unix", "--from", nowhere)
-	check(1, "panda: import not done: target: dial unix", "--from", source(t, 1), "--to", nowhere)
+	check(1, "panda: import failed: source: dial unix", "--from", nowhere)
+	check(1, "panda: import failed: target: dial unix", "--from", source(t, 1), "--to", nowhere)
 	check(1, "the source does not allow dumps (it was started with -X)", "--from", refuses, "--to", source(t, 1))
-	check(64, "--from: an address is wanted")
+	check(64, "--from: an address is required")
 	check(64, "--from and --to are the same", "--from", "127.0.0.1")
-	check(64, "--connections wants 1 to 64", "--from", "a", "--connections", "0")
-	check(64, "--connections wants 1 to 64", "--from", "a", "--connections", "65")
-	check(64, "--rate wants 0 or more", "--from", "a", "--rate", "-1")
-	check(64, "--to: an address is wanted", "--from", "a", "--to", "")
-	check(64, "panda: import takes flags only, and \"b\" is none", "--from", "a", "b")
+	check(64, "--connections must be from 1 to 64", "--from", "a", "--connections", "0")
+	check(64, "--connections must be from 1 to 64", "--from", "a", "--connections", "65")
+	check(64, "--rate must be 0 or more", "--from", "a", "--rate", "-1")
+	check(64, "--to: an address is required", "--from", "a", "--to", "")
+	check(64, "panda: import takes only flags, and \"b\" is not a flag", "--from", "a", "b")
 }
 
 // TestImportInterrupted: ctrl-C cancels the context.
@@ -128,7 +128,7 @@ func TestImportInterrupted(t *testing.T) {
 	}
 }
 
-// TestAddress: a path is told from a host by its slash, or by the socket that is there.
+// TestAddress checks that a path is distinguished from a host by its slash, or by an existing socket.
 func TestAddress(t *testing.T) {
 	here := t.TempDir()
 	t.Chdir(here)
@@ -147,7 +147,7 @@ func TestAddress(t *testing.T) {
 	}
 }
 
-// TestDisplay: lines where nobody watches, a bar that moves where somebody does.
+// TestDisplay checks that progress is a bar on a terminal, and lines otherwise.
 func TestDisplay(t *testing.T) {
 	var p warmup.Progress
 	c := warmup.Config{Source: source(t, 300), Target: serve(t, nil), Connections: 1}

@@ -35,13 +35,13 @@ func (o *importOptions) checkMySQL() error {
 		Overwrite: o.overwrite, Once: o.redis.once, Pause: o.redis.pause, TempDir: o.spool}
 	switch c := &m.config; {
 	case c.Connections < 1 || c.Connections > connectionsMax:
-		return fmt.Errorf("--connections wants 1 to %d", connectionsMax)
+		return fmt.Errorf("--connections must be from 1 to %d", connectionsMax)
 	case c.RowsPerSecond < 0 || c.Pause < 0:
 		return errors.New("--rate and --pause cannot be negative")
 	case m.verify && (c.Overwrite || c.Once || c.Pause > 0):
 		return errors.New("--verify only compares, and takes no --overwrite, --once or --pause; import first, then verify")
 	case c.Once && c.Pause > 0:
-		return errors.New("--pause belongs to the switch-over, which --once does not make")
+		return errors.New("--pause applies to the switch-over, and --once does not switch over")
 	}
 	for i, to := range []*mysqlimport.Endpoint{&m.config.Source, &m.config.Target} {
 		var err error
@@ -115,10 +115,10 @@ func (m *mysqlImport) run(ctx context.Context, stdout, stderr io.Writer) int {
 	case r.Switched:
 		fmt.Fprintf(stdout, "switched over: the target has the source's changes up to %s, and no longer follows it\n", r.Position)
 		if at := r.TargetPosition; at.File != "" {
-			fmt.Fprintf(stdout, "for the way back, the source can follow the target from MASTER_LOG_FILE='%s', MASTER_LOG_POS=%d\n", at.File, at.Offset)
+			fmt.Fprintf(stdout, "to allow switching back, the source can follow the target from MASTER_LOG_FILE='%s', MASTER_LOG_POS=%d\n", at.File, at.Offset)
 		}
 	case r.Position.File != "":
-		fmt.Fprintf(stdout, "the copy is of the source's binlog position %s\n", r.Position)
+		fmt.Fprintf(stdout, "the copy corresponds to the source's binlog position %s\n", r.Position)
 	case r.Databases+r.Accounts == 0:
 		fmt.Fprintln(stdout, "the source has nothing to import")
 	}
@@ -161,7 +161,7 @@ func importFailure(err error, stderr io.Writer) int {
 			"Run the import again to continue; with --pause it blocks the writers itself")
 		return exitInterrupted
 	}
-	fmt.Fprintf(stderr, "panda: import not done: %v%s\n", err, passwordHint(err))
+	fmt.Fprintf(stderr, "panda: import failed: %v%s\n", err, passwordHint(err))
 	return config.ExitFailure
 }
 
@@ -178,7 +178,7 @@ func summarizeComparison(c *mysqlimport.Comparison, err error, took time.Duratio
 		fmt.Fprintln(stderr, "panda: comparison interrupted")
 		return exitInterrupted
 	case err != nil:
-		fmt.Fprintf(stderr, "panda: not compared: %v%s\n", err, passwordHint(err))
+		fmt.Fprintf(stderr, "panda: comparison failed: %v%s\n", err, passwordHint(err))
 		return config.ExitFailure
 	}
 	for _, d := range c.Differences {

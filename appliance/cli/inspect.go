@@ -15,11 +15,11 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// newInspect is for those that show one kind of file each.
+// newInspect returns `panda inspect`, which has a subcommand for each kind of file.
 func newInspect(code *int, stderr io.Writer) *cobra.Command {
 	c := &cobra.Command{
 		Use:   "inspect",
-		Short: "Show what is in files of a data folder, and what is damaged",
+		Short: "Show the contents of the files in a data folder, and report damage",
 		Args:  cobra.NoArgs,
 		RunE:  func(c *cobra.Command, _ []string) error { return c.Help() },
 	}
@@ -28,7 +28,7 @@ func newInspect(code *int, stderr io.Writer) *cobra.Command {
 	return c
 }
 
-// inspectOptions are the flags of all of them.
+// inspectOptions are the flags of all inspect subcommands.
 type inspectOptions struct {
 	json    bool
 	values  bool
@@ -37,11 +37,11 @@ type inspectOptions struct {
 
 func (o *inspectOptions) flags(c *cobra.Command) {
 	f := c.Flags()
-	f.BoolVar(&o.json, "json", false, "print JSON, an object a line")
-	f.BoolVar(&o.values, "values", false, "print values, too, in place of their length only")
+	f.BoolVar(&o.json, "json", false, "print JSON, one object per line")
+	f.BoolVar(&o.values, "values", false, "print values instead of only their lengths")
 }
 
-// openInspected is the folder that a path leads to, and the file in it, if it is one.
+// openInspected opens the folder of a path. If the path is a file, it also returns its name.
 func openInspected(path string) (disk dio.FS, name string, err error) {
 	info, err := os.Stat(path)
 	if err != nil {
@@ -75,7 +75,7 @@ func (o *inspectOptions) lister(w io.Writer) *lister {
 // print prints an object as a line of JSON, or the text.
 func (l *lister) print(object any, format string, args ...any) {
 	if l.lines != nil {
-		if object != nil { // else it is for people only
+		if object != nil { // otherwise the line exists only in text output
 			l.lines.Encode(object) // the writer keeps an error for flush
 		}
 		return
@@ -85,8 +85,7 @@ func (l *lister) print(object any, format string, args ...any) {
 
 func (l *lister) flush() error { return l.out.Flush() }
 
-// quoted is bytes as text, if JSON can hold them as such; else Go's way of writing
-// them stands in their place.
+// quoted returns bytes as text if JSON can represent them, and otherwise with Go's escapes.
 func quoted(b []byte) string {
 	if utf8.Valid(b) {
 		return string(b)

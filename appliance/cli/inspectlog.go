@@ -17,26 +17,25 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-const inspectLogLong = `Show the log of a keyspace that survives (persist.mode = log): its segments, their
-frames, the records in them, and what is damaged. FOLDER is a data folder, which a
-server may be using; FILE is one segment.
+const inspectLogLong = `Show the log of a persistent keyspace (persist.mode = log): its segments, their frames
+and records, and any damage. FOLDER is a data folder, which a server may be using;
+FILE is one segment.
 
-A record's line has its offset in the file, its number in the segment, what it did,
-slot and sequence, and the key. Bytes that are no text are escaped. What follows the
-last whole frame of a log that was interrupted is called torn, and is no damage.
+Each record's line shows its offset in the file, its number in the segment, its operation,
+slot and sequence, and the key. Unprintable bytes are escaped. In an interrupted log, the
+bytes after the last complete frame are reported as torn; they do not count as damage.
 
---json prints one object a line: segments, frames, records, damage, and at the end
-a summary; "type" says which. A key or value that is no UTF-8 is escaped, and then
-"escaped" is true. --summary leaves frames and records out, and counts records by kind.
+--json prints one object per line: segments, frames, records, damage, and finally a
+summary. The field "type" identifies each. A key or value that is not UTF-8 is escaped, and
+"escaped" is then true. --summary omits frames and records, and counts records by kind.
 
-Exit code: 0 nothing is damaged, 1 something is, or could not be read, 64 wrong
-arguments.`
+Exit code: 0 no damage, 1 damaged or unreadable, 64 wrong arguments.`
 
 func newInspectLog(code *int, stderr io.Writer) *cobra.Command {
 	var o inspectOptions
 	c := &cobra.Command{
 		Use:     "log FILE|FOLDER",
-		Short:   "Show segments, frames and records of a log, and damage",
+		Short:   "Show the segments, frames and records of a log, and report damage",
 		Long:    inspectLogLong,
 		Example: "  panda inspect log /var/lib/panda\n  panda inspect log --json 0000000000000007.log | jq 'select(.type == \"damage\")'",
 		Args:    cobra.ExactArgs(1),
@@ -72,7 +71,7 @@ type logSummary struct {
 	Torn     bool           `json:"torn"`
 }
 
-// inspectLog prints what is there; an error says how much is damaged.
+// inspectLog prints a log. If there is damage, the error gives the count.
 func inspectLog(path string, o inspectOptions, stdout io.Writer) error {
 	disk, name, err := openInspected(path)
 	if err != nil {
@@ -101,7 +100,7 @@ func inspectLog(path string, o inspectOptions, stdout io.Writer) error {
 	case err != nil:
 		return err
 	case s.Segments == 0 && s.Damaged == 0:
-		return fmt.Errorf("%s: no segment of a log", path)
+		return fmt.Errorf("%s: no log segment found", path)
 	case s.Damaged > 0:
 		return fmt.Errorf("%s: damaged places: %d", path, s.Damaged)
 	}
@@ -120,7 +119,7 @@ func (l *logLister) segment(s *effectlog.Segment) {
 		Blank    bool         `json:"blank,omitempty"`
 	}{"segment", s.File, s.Serial, fmt.Sprintf("%016x", s.Identity), s.First, s.Bytes, s.Blank}
 	if s.Blank {
-		l.print(object, "segment %s: %d bytes, made ready, not begun", s.File, s.Bytes)
+		l.print(object, "segment %s: %d bytes, preallocated and unused", s.File, s.Bytes)
 		return
 	}
 	l.print(object, "segment %s: %d bytes, identity %s, epochs from %d", s.File, s.Bytes, object.Identity, s.First)
@@ -191,7 +190,7 @@ func (l *logLister) part(file string, p *effectlog.Part) {
 	}
 }
 
-// A logRecord is a record, as it is printed.
+// A logRecord is the printed form of a record.
 type logRecord struct {
 	Type     string    `json:"type"`
 	File     string    `json:"file"`
@@ -253,7 +252,7 @@ func (l *logLister) record(file string, offset int64, number int, r *record.Reco
 	l.print(nil, "    %d #%d %s", offset, number, o.text(r))
 }
 
-// text is the record in one line.
+// text formats the record as one line.
 func (o *logRecord) text(r *record.Record) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "%s slot %d sequence %d", o.Kind, o.Slot, o.Sequence)
@@ -288,13 +287,13 @@ func (l *logLister) damage(d *effectlog.DamageError) {
 	l.place("damage", d)
 }
 
-// place prints where the log cannot be believed, or ends.
+// place prints a position at which the log is damaged or torn.
 func (l *logLister) place(kind string, d *effectlog.DamageError) {
 	object := struct {
 		Type   string `json:"type"`
 		File   string `json:"file"`
 		Offset int64  `json:"offset"`
-		Record int    `json:"record"` // -1: a head
+		Record int    `json:"record"` // -1: a header
 		Error  string `json:"error"`
 	}{kind, d.File, d.Offset, d.Record, d.Err.Error()}
 	l.print(object, "%s: %v", kind, d)

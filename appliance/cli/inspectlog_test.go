@@ -110,7 +110,7 @@ func TestInspectDamage(t *testing.T) {
 		!strings.HasSuffix(text, "\n1 segments, 3 frames, 4 records, up to epoch 4; 1 damaged\n") {
 		t.Errorf("exit code %d, %q\n%s", code, notes, text)
 	}
-	if code, _, notes := run(t, "inspect", "log", t.TempDir()); code != 1 || !strings.Contains(notes, "no segment of a log") {
+	if code, _, notes := run(t, "inspect", "log", t.TempDir()); code != 1 || !strings.Contains(notes, "no log segment found") {
 		t.Errorf("an empty folder: exit code %d, %q", code, notes)
 	}
 	if code, _, _ := run(t, "inspect", "log", filepath.Join(folder, "none")); code != 1 {

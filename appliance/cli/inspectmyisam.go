@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/myisam"
 )
 
-// inspectMyISAM shows a table's rows and keys, or the bytes at a place of the file.
+// inspectMyISAM shows a table's rows and keys, or the bytes at an offset.
 func inspectMyISAM(f *mysqlFile, l *damageLister) error {
 	folder, err := datadir.Folder(f.folder)
 	if err != nil {
@@ -21,7 +21,7 @@ func inspectMyISAM(f *mysqlFile, l *damageLister) error {
 		return inspectBytes(folder, f, l)
 	}
 	if f.failed != nil {
-		return fmt.Errorf("the table's definition is needed beside it: %w", f.failed)
+		return fmt.Errorf("the table's definition must be in the same folder: %w", f.failed)
 	}
 	table := *f.table
 	table.Path = strings.TrimSuffix(f.name, filepath.Ext(f.name))
@@ -31,10 +31,10 @@ func inspectMyISAM(f *mysqlFile, l *damageLister) error {
 	}
 	s := &c.Header.State
 	l.print(map[string]any{"type": "table", "rows": c.Rows, "deleted": c.Free, "deleted_bytes": c.FreeBytes, "further_parts": c.Parts, "data_bytes": s.DataBytes, "index_bytes": s.IndexBytes},
-		"%d rows, %d deleted places with %d bytes, %d parts of rows that lie in several; %d bytes of data, %d of keys", c.Rows, c.Free, c.FreeBytes, c.Parts, s.DataBytes, s.IndexBytes)
+		"%d rows, %d deleted blocks with %d bytes, %d fragments of split rows; %d bytes of data, %d of keys", c.Rows, c.Free, c.FreeBytes, c.Parts, s.DataBytes, s.IndexBytes)
 	for i, k := range c.Keys {
 		if k.Skipped {
-			l.print(map[string]any{"type": "key", "name": k.Name, "skipped": true}, "key %s: switched off, of words, or of places: not looked at", k.Name)
+			l.print(map[string]any{"type": "key", "name": k.Name, "skipped": true}, "key %s: not checked, because it is disabled, full-text or spatial", k.Name)
 			continue
 		}
 		fill := int64(0)
@@ -47,7 +47,7 @@ func inspectMyISAM(f *mysqlFile, l *damageLister) error {
 	return nil
 }
 
-const bytesShown = 1024 // at a place: a page of keys
+const bytesShown = 1024 // the size of a key page
 
 func inspectBytes(folder dio.FS, f *mysqlFile, l *damageLister) error {
 	file, err := folder.Open(f.name, dio.ReadOnly)
@@ -64,7 +64,7 @@ func inspectBytes(folder dio.FS, f *mysqlFile, l *damageLister) error {
 	return nil
 }
 
-// inspectRedo shows a log file of InnoDB.
+// inspectRedo shows an InnoDB redo log file.
 func inspectRedo(f *mysqlFile, l *damageLister) error {
 	folder, err := datadir.Folder(f.folder)
 	if err != nil {
@@ -102,7 +102,7 @@ func inspectRedo(f *mysqlFile, l *damageLister) error {
 	return inspectBlocks(file, l)
 }
 
-// inspectBlocks finds runs of blocks that follow each other.
+// inspectBlocks finds runs of consecutive blocks.
 func inspectBlocks(file dio.File, l *damageLister) error {
 	size, err := file.Size()
 	if err != nil {
@@ -143,7 +143,7 @@ func inspectBlocks(file dio.File, l *damageLister) error {
 	}
 	show()
 	if !used {
-		l.print(map[string]any{"type": "unused"}, "no blocks: it was never used, or is no log file of InnoDB")
+		l.print(map[string]any{"type": "unused"}, "no blocks: the file was never used, or is not an InnoDB log file")
 	}
 	return nil
 }

@@ -26,28 +26,26 @@ type mysqlInspector struct {
 
 const inspectDamage = `
 
-What is damaged stands in lines that begin with "damaged". --json prints one object a line.
-
-Exit code: 0 nothing is damaged, 1 something is, or could not be read, 64 wrong
-arguments.`
+Damage is reported in lines that begin with "damaged". --json prints one object per line.
+Exit code: 0 no damage, 1 damaged or unreadable, 64 wrong arguments.`
 
 var mysqlInspectors = []mysqlInspector{
-	{"ibd FILE [PAGE]", "Show an InnoDB table's own file: its pages, indexes, how full they are", `Show the file of an InnoDB table: a letter for each page, each index with its levels, rows
-and how full its pages are. With a page's number: its bytes, and what each of them is; of
-rows their values, if the table's .frm lies beside.`, inspectSpace},
-	{"ibdata FILE... [PAGE]", "Show InnoDB's shared space: its tables, pages, indexes", `Show InnoDB's shared space: the tables in its dictionary, a letter for each page, and each
-index. ibdata2 and others that belong to it are found beside ibdata1. With a page's number:
-its bytes, and what each of them is.`, inspectSpace},
-	{"frm FILE", "Show a table's, or a view's, definition", `Show what a .frm file defines, as SHOW CREATE TABLE would, and how its rows are stored.`, inspectDefinition},
-	{"myi FILE [OFFSET]", "Show a MyISAM table's index file", `Show a MyISAM table's state and keys: how many there are, how full their pages, and whether
-they are in order. With an offset: the bytes of the page there.`, inspectMyISAM},
-	{"myd FILE [OFFSET]", "Show a MyISAM table's rows", `Show how many rows a MyISAM table's data file has, deleted places, and rows that lie in
-several. With an offset: the bytes there.`, inspectMyISAM},
-	{"redo FILE [BLOCK]", "Show a log file of InnoDB", `Show an ib_logfile: its checkpoints, and how far its blocks go. With a block's number: its
-bytes.`, inspectRedo},
+	{"ibd FILE [PAGE]", "Show the pages and indexes of an InnoDB table's .ibd file", `Show the file of an InnoDB table: a letter for each page, and each index with its levels, rows
+and page fill. With a page number, show that page's bytes and their meaning. Row values are
+decoded if the table's .frm file is in the same folder.`, inspectSpace},
+	{"ibdata FILE... [PAGE]", "Show the tables, pages and indexes of InnoDB's system tablespace", `Show InnoDB's system tablespace: the tables in its dictionary, a letter for each page, and each
+index. Its other files, such as ibdata2, must be in the same folder as ibdata1. With a page
+number, show that page's bytes and their meaning.`, inspectSpace},
+	{"frm FILE", "Show the definition of a table or view", `Show what a .frm file defines, as SHOW CREATE TABLE would, and how its rows are stored.`, inspectDefinition},
+	{"myi FILE [OFFSET]", "Show a MyISAM table's index file", `Show a MyISAM table's state and keys: their number, how full their pages are, and whether
+they are in order. With an offset, show the bytes of the page at that offset.`, inspectMyISAM},
+	{"myd FILE [OFFSET]", "Show a MyISAM table's rows", `Show the number of rows, deleted blocks and split rows in a MyISAM table's data file. With an
+offset, show the bytes at that offset.`, inspectMyISAM},
+	{"redo FILE [BLOCK]", "Show an InnoDB redo log file", `Show an ib_logfile: its checkpoints and the range of blocks in use. With a block number, show
+that block's bytes.`, inspectRedo},
 }
 
-// newInspectMySQL are the commands for MySQL's files.
+// newInspectMySQL returns the subcommands for MySQL's files.
 func newInspectMySQL(code *int, stderr io.Writer) (commands []*cobra.Command) {
 	for _, in := range mysqlInspectors {
 		var o inspectOptions
@@ -61,7 +59,7 @@ func newInspectMySQL(code *int, stderr io.Writer) (commands []*cobra.Command) {
 					return nil
 				}
 				if _, err := strconv.ParseUint(args[1], 0, 63); err != nil {
-					return fmt.Errorf("%q is no number", args[1])
+					return fmt.Errorf("%q is not a number", args[1])
 				}
 				return nil
 			},
@@ -73,7 +71,7 @@ func newInspectMySQL(code *int, stderr io.Writer) (commands []*cobra.Command) {
 				}
 			},
 		}
-		c.Flags().BoolVar(&o.json, "json", false, "print JSON, an object a line")
+		c.Flags().BoolVar(&o.json, "json", false, "print JSON, one object per line")
 		commands = append(commands, c)
 	}
 	return commands
@@ -91,7 +89,7 @@ func inspectMySQL(args []string, run func(*mysqlFile, *damageLister) error, l *d
 	return err
 }
 
-// A mysqlFile is the file that is looked at, and the table that it belongs to.
+// A mysqlFile is the inspected file, and the table that it belongs to.
 type mysqlFile struct {
 	folder string
 	schema string // the folder's own name
@@ -130,7 +128,7 @@ func openMySQLFile(args []string) (*mysqlFile, error) {
 	return f, nil
 }
 
-// A damageLister counts what is damaged.
+// A damageLister is a lister that counts damage.
 type damageLister struct {
 	*lister
 	count int
@@ -146,7 +144,7 @@ func (l *damageLister) damaged(err error) {
 	l.print(damageLine{"damage", err.Error()}, "damaged: %v", err)
 }
 
-// A bytesLine says what some bytes are.
+// A bytesLine describes a range of bytes.
 type bytesLine struct {
 	Type  string `json:"type"`
 	At    int64  `json:"at"`
@@ -154,9 +152,9 @@ type bytesLine struct {
 	Text  string `json:"text,omitempty"`
 }
 
-const hexBytes = 16 // a line
+const hexBytes = 16 // per line
 
-// hex prints bytes; the first line says what they are.
+// hex prints a hex dump, with text as the description on its first line.
 func (l *damageLister) hex(at int64, data []byte, text string) {
 	if len(data) == 0 {
 		l.print(bytesLine{"bytes", at, "", text}, "%06x  %-48s %s", at, "", text)
@@ -168,7 +166,7 @@ func (l *damageLister) hex(at int64, data []byte, text string) {
 	}
 }
 
-// printable is bytes as ASCII, with a dot for what is none.
+// printable returns bytes as ASCII, with a dot for each unprintable byte.
 func printable(data []byte) string {
 	return strings.Map(func(r rune) rune {
 		if r < ' ' || r > '~' {

@@ -47,13 +47,13 @@ func TestInspectMySQL(t *testing.T) {
 		{"frm f/compact.frm", "KEY `v` (`v`(5),`k`)"},
 		{"frm f/seen.frm", "VIEW `f`.`seen` AS select"},
 		{"myi f/mykeys.MYI", "key v: 237 keys on 2 levels"},
-		{"myd f/mydynamic.MYD", "237 rows, 25 deleted places"},
-		{"myd f/fixed_.MYD", "237 rows, 23 deleted places"},
-		{"myd f/mypacked.MYD", "237 rows, 0 deleted places"},
+		{"myd f/mydynamic.MYD", "237 rows, 25 deleted blocks"},
+		{"myd f/fixed_.MYD", "237 rows, 23 deleted blocks"},
+		{"myd f/mypacked.MYD", "237 rows, 0 deleted blocks"},
 		{"myi f/mykeys.MYI 0", "000000  fe fe 07 01"},
 		{"redo ib_logfile0", "checkpoint "},
 		{"redo ib_logfile0 1", "LSN "},
-		{"redo f/compact.frm", "no log file"},
+		{"redo f/compact.frm", "not an InnoDB log file"},
 	} {
 		if have := run(0, strings.Fields(c.args)...); !strings.Contains(have, c.want) {
 			t.Errorf("%s: have\n%.3000s\nwithout %q", c.args, have, c.want)
@@ -91,7 +91,7 @@ func TestInspectNothing(t *testing.T) {
 	for _, c := range []struct {
 		page, want string
 		code       int
-	}{{"0", "not one page", 1}, {"x", `"x" is no number`, 64}} {
+	}{{"0", "smaller than one page", 1}, {"x", `"x" is not a number`, 64}} {
 		var stdout, stderr bytes.Buffer
 		if code := Main([]string{"panda", "inspect", "ibd", name, c.page}, &stdout, &stderr); code != c.code || !strings.Contains(stderr.String(), c.want) {
 			t.Errorf("%s: exit code %d, %s", c.page, code, stderr.String())

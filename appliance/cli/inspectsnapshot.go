@@ -17,25 +17,24 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-const inspectSnapshotLong = `Show a snapshot of a keyspace that survives (persist.mode = log or snapshot): its
-head, its frames, the records in them, its trailer, and what is damaged. FILE is a
-snapshot; of a FOLDER, which a server may be using, it is the newest.
+const inspectSnapshotLong = `Show a snapshot of a persistent keyspace (persist.mode = log or snapshot): its header,
+frames, records and trailer, and any damage. FILE is a snapshot. For a FOLDER, which a
+server may be using, the newest snapshot is shown.
 
-A record's line has its offset in the file, its number in it, what it is, slot and
-sequence, and the key. Bytes that are no text are escaped.
+Each record's line shows its offset in the file, its number, its kind, slot and
+sequence, and the key. Unprintable bytes are escaped.
 
---json prints one object a line: snapshot, frames, records, trailer, damage, and at
-the end a summary; "type" says which. A key or value that is no UTF-8 is escaped, and
-then "escaped" is true.
+--json prints one object per line: snapshot, frames, records, trailer, damage, and finally
+a summary. The field "type" identifies each. A key or value that is not UTF-8 is escaped,
+and "escaped" is then true.
 
-Exit code: 0 nothing is damaged, 1 something is, or could not be read, 64 wrong
-arguments.`
+Exit code: 0 no damage, 1 damaged or unreadable, 64 wrong arguments.`
 
 func newInspectSnapshot(code *int, stderr io.Writer) *cobra.Command {
 	var o inspectOptions
 	c := &cobra.Command{
 		Use:     "snapshot FILE|FOLDER",
-		Short:   "Show frames and records of a snapshot, and damage",
+		Short:   "Show the frames and records of a snapshot, and report damage",
 		Long:    inspectSnapshotLong,
 		Example: "  panda inspect snapshot /var/lib/panda\n  panda inspect snapshot --json 0000000000000007.snapshot | jq 'select(.type == \"trailer\")'",
 		Args:    cobra.ExactArgs(1),
@@ -51,7 +50,7 @@ func newInspectSnapshot(code *int, stderr io.Writer) *cobra.Command {
 	return c
 }
 
-// A snapshotLister prints a snapshot. It has the log's way of printing records.
+// A snapshotLister prints a snapshot, with records in the same format as a log's.
 type snapshotLister struct {
 	logLister
 	name    string
@@ -65,7 +64,7 @@ type snapshotSummary struct {
 	Damaged int    `json:"damaged"`
 }
 
-// inspectSnapshot prints what is there; an error says how much is damaged.
+// inspectSnapshot prints a snapshot. If there is damage, the error gives the count.
 func inspectSnapshot(path string, o inspectOptions, stdout io.Writer) error {
 	disk, name, err := openInspected(path)
 	if err != nil {
@@ -95,12 +94,12 @@ func inspectSnapshot(path string, o inspectOptions, stdout io.Writer) error {
 	return err
 }
 
-// newestSnapshot is the one of a folder that a node would take.
+// newestSnapshot returns the snapshot that a node would load from a folder.
 func newestSnapshot(disk dio.FS) (name string, err error) {
 	name, _, found, err := snapshot.Newest(disk, ".")
 	var damage *snapshot.DamageError
 	switch {
-	case errors.As(err, &damage): // it is shown
+	case errors.As(err, &damage): // the listing reports it
 		return name, nil
 	case err == nil && !found:
 		return "", errors.New("no snapshot")
@@ -151,9 +150,9 @@ func (l *snapshotLister) trailer(t *snapshot.Trailer) {
 		Frames  uint64       `json:"frames"`
 		Records uint64       `json:"records"`
 		Bytes   uint64       `json:"bytes"`
-		Slots   int          `json:"slots"` // that anything was ever in
+		Slots   int          `json:"slots"` // slots that have ever been used
 		Highest uint64       `json:"sequence_max"`
 	}{"trailer", l.name, t.End, t.Frames, t.Records, t.Bytes, used, slices.Max(t.Seqs)}
-	l.print(object, "  trailer: nothing behind epoch %d, %d frames, %d records, %d bytes, sequences of %d slots up to %d",
+	l.print(object, "  trailer: nothing after epoch %d, %d frames, %d records, %d bytes, sequences of %d slots up to %d",
 		t.End, t.Frames, t.Records, t.Bytes, used, object.Highest)
 }

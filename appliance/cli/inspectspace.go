@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
-// pageLetters are what a space's map has for each kind of page.
+// pageLetters maps each page type to its letter in the map of a tablespace.
 var pageLetters = map[page.Type]byte{
 	page.TypeAllocated: '.', page.TypeUndo: 'u', page.TypeInode: 'n', page.TypeBufferFree: 'f', page.TypeBitmap: 'b', page.TypeSystem: 's',
 	page.TypeTrxSystem: 't', page.TypeSpace: 'h', page.TypeExtents: 'e', page.TypeBlob: 'L', page.TypeZBlob: 'Z', page.TypeZBlobNext: 'z', page.TypeIndex: 'I',
@@ -55,7 +55,7 @@ func inspectSpace(f *mysqlFile, l *damageLister) error {
 	}
 	defer in.Close()
 	if in.Pages() == 0 {
-		return fmt.Errorf("%s is no file of InnoDB: it has not one page", f.name)
+		return fmt.Errorf("%s is not an InnoDB file: it is smaller than one page", f.name)
 	}
 	if f.place >= 0 {
 		return inspectPage(f, in, l)
@@ -73,7 +73,7 @@ func inspectSpace(f *mysqlFile, l *damageLister) error {
 	return inspectPages(in, l)
 }
 
-// inspectPages reads all pages: the map, indexes, damage.
+// inspectPages reads all pages, and prints their map, the indexes and any damage.
 func inspectPages(in *innodb.Inspector, l *damageLister) error {
 	levels := map[[2]uint64]*indexLevel{}
 	var (
@@ -86,7 +86,7 @@ func inspectPages(in *innodb.Inspector, l *damageLister) error {
 	end := func(first uint32) {
 		if text := string(line); text != before {
 			if alike > 0 {
-				l.print(nil, "          … %d lines alike", alike)
+				l.print(nil, "  … %d similar lines", alike)
 			}
 			l.print(map[string]any{"type": "map", "page": first, "kinds": text}, "%8d  %s", first, text)
 			before, alike = text, 0
@@ -96,7 +96,7 @@ func inspectPages(in *innodb.Inspector, l *damageLister) error {
 		line = line[:0]
 	}
 	if l.lines == nil {
-		l.print(nil, "pages: h header, b bitmap of changes, n inodes, e extents, I index, L Z z long values, u undo, s t system, d copies, . unused, ? other, X damaged")
+		l.print(nil, "pages: h header, b change buffer bitmap, n inodes, e extents, I index, L Z z long values, u undo, s t system, d doublewrite, . unused, ? other, X damaged")
 	}
 	for no := range in.Pages() {
 		var err error
@@ -117,7 +117,7 @@ func inspectPages(in *innodb.Inspector, l *damageLister) error {
 		}
 	}
 	if alike > 0 {
-		l.print(nil, "          … %d lines alike", alike)
+		l.print(nil, "  … %d similar lines", alike)
 	}
 	sorted := make([]*indexLevel, 0, len(levels))
 	for _, x := range levels {
@@ -152,7 +152,7 @@ func countIndex(in *innodb.Inspector, levels map[[2]uint64]*indexLevel, data []b
 // inspectPage shows a page's bytes.
 func inspectPage(f *mysqlFile, in *innodb.Inspector, l *damageLister) error {
 	if f.place >= int64(in.Pages()) {
-		return fmt.Errorf("%s has %d pages, from 0 on", f.name, in.Pages())
+		return fmt.Errorf("%s has %d pages, numbered from 0", f.name, in.Pages())
 	}
 	data, err := in.Read(uint32(f.place), nil)
 	if err != nil {
@@ -163,7 +163,7 @@ func inspectPage(f *mysqlFile, in *innodb.Inspector, l *damageLister) error {
 	}
 	at := 0
 	for _, n := range in.Notes(data) {
-		if n.At < at || n.At+n.Size > len(data) { // a part of what stands above, or damaged
+		if n.At < at || n.At+n.Size > len(data) { // already covered by the previous field, or damaged
 			l.hex(int64(n.At), nil, n.Text)
 			continue
 		}

@@ -19,8 +19,8 @@ import (
 // loginLimit is how long a server may take to answer a login.
 const loginLimit = 10 * time.Second
 
-// A login is who a command says it is to a server that wants to know: a user of a file
-// as the server's own, which is no option that others see in the list of processes.
+// A login is the user and password that a command sends to a server. They come from a file in the server's own format,
+// because an option would be visible in the process list.
 type login struct {
 	file           string
 	user, password string
@@ -28,7 +28,7 @@ type login struct {
 
 // flag adds the option that names the file.
 func (l *login) flag(c *cobra.Command, name, help string) {
-	c.Flags().StringVar(&l.file, name, "", help+": the first user:password line of this file")
+	c.Flags().StringVar(&l.file, name, "", help+", with the first user:password line of this file")
 	if err := c.MarkFlagFilename(name); err != nil {
 		panic("BUG: cli: " + err.Error())
 	}
@@ -55,8 +55,8 @@ func (l *login) connect(ctx context.Context, network, address string) (net.Conn,
 	return c, nil
 }
 
-// text logs in to memcached's text protocol (-Y): the first set is the login. A server
-// that knows who asks, or does not want to, would store it: it is not told.
+// text logs in to memcached's text protocol (-Y), where the first set is the login. It sends no credentials to a server
+// that does not require them, which would store them as an item.
 func (l *login) text(c net.Conn) error {
 	if l.file == "" {
 		return nil
@@ -74,10 +74,10 @@ func (l *login) text(c net.Conn) error {
 }
 
 func (l *login) refused(said string) error {
-	return fmt.Errorf("%s: the server does not let user %q in: %s", l.file, l.user, said)
+	return fmt.Errorf("%s: the server rejected the login of user %q: %s", l.file, l.user, said)
 }
 
-// hangUp explains a connection that was reset: so does a server with TLS answer plain text.
+// hangUp adds a hint to a connection reset, which is how a TLS server answers plain text.
 func hangUp(err error, hint string) string {
 	if errors.Is(err, syscall.ECONNRESET) {
 		return " (" + hint + ")"
@@ -85,7 +85,7 @@ func hangUp(err error, hint string) string {
 	return ""
 }
 
-// ask sends text and returns the line that answers it, and reads no byte more.
+// ask sends text and returns the reply line, without reading beyond it.
 func ask(c net.Conn, text string) (string, error) {
 	if err := c.SetDeadline(time.Now().Add(loginLimit)); err != nil {
 		return "", err
@@ -104,7 +104,7 @@ func ask(c net.Conn, text string) (string, error) {
 	}
 }
 
-// Of the binary protocol: a header of 24 bytes, then the mechanism, then what it says.
+// A binary SASL request has a header of 24 bytes, then the mechanism, then the credentials.
 const (
 	binaryHeader  = 24
 	binaryAuth    = 0x21
@@ -132,7 +132,7 @@ func (l *login) sasl(c net.Conn) error {
 	}
 	size := binary.BigEndian.Uint32(b[8:])
 	if b[0] != 0x81 || size > 1<<10 {
-		return errors.New("login: what answers does not speak memcached's binary protocol")
+		return errors.New("login: the server does not speak memcached's binary protocol")
 	}
 	said := make([]byte, size)
 	if _, err := io.ReadFull(c, said); err != nil {

@@ -6,7 +6,7 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// mysqlCommands are those that read or serve MySQL's files.
+// mysqlCommands returns the commands that read or serve MySQL's files.
 func mysqlCommands(code *int, stderr io.Writer) []*cobra.Command {
 	return []*cobra.Command{newExport(code, stderr), newCheck(code, stderr), newMySQLD(), newSQL(code, stderr)}
 }

@@ -12,25 +12,28 @@ import (
 	"github.com/pandabeardb/panda/appliance/mysqld"
 )
 
-const mysqldHelp = `panda mysqld serves MySQL 5.5's clients on a data directory of MySQL's own.
+const mysqldHelp = `panda mysqld serves MySQL 5.5's clients from a MySQL data directory.
 
   panda mysqld --datadir=DIR [options of mysqld]
 
-An empty DIR becomes a data directory; root comes in from this host, without a
-password. It takes the options of MySQL 5.5's mysqld, and its my.cnf with the
-groups [mysqld] and [server]: --defaults-file=FILE names another file,
---no-defaults reads none. System variables are options, too: --max-connections=500.
-An option that is not supported is named in the log or refused: docs/options.md.
+An empty DIR is initialized as a data directory; root can then log in from this host
+without a password. The command takes the options of MySQL 5.5's mysqld, and reads the
+groups [mysqld] and [server] of my.cnf. --defaults-file=FILE names another file, and
+--no-defaults reads none. System variables are options too: --max-connections=500.
+An unsupported option is either logged or refused; see docs/options.md.
 
-  --bind-address=ADDRESS   listen there only        --port=N          3306
-  --socket=FILE            /tmp/mysql.sock          --skip-networking socket only
-  --skip-grant-tables      everybody may do all     --user=NAME       run as that user
+  --bind-address=ADDRESS   listen only on this address
+  --port=N                 TCP port (default: 3306)
+  --socket=FILE            Unix socket (default: /tmp/mysql.sock)
+  --skip-networking        listen only on the Unix socket
+  --skip-grant-tables      check no logins or privileges
+  --user=NAME              run as this user
   --panda-trial            run on a copy of a data directory, beside the original
   --panda-admin=ADDRESS    serve metrics, health and the console, e.g. 127.0.0.1:8088
   --verbose --help         list the variables after reading the options
 `
 
-// mysqlServer stands in for mysqld.
+// mysqlServer runs panda as mysqld.
 func mysqlServer(_ string, args []string, stdout, stderr io.Writer) int {
 	c, exit := mysqld.Read(args)
 	switch {
@@ -56,11 +59,11 @@ func mysqlServer(_ string, args []string, stdout, stderr io.Writer) int {
 	return appliance.RunMySQL(c, version(), stderr)
 }
 
-// newMySQLD is for the list of commands only: Main has handled it already.
+// newMySQLD exists only for the list of commands; Main handles the command itself.
 func newMySQLD() *cobra.Command {
 	return &cobra.Command{
 		Use:                "mysqld --datadir=DIR [mysqld's options]",
-		Short:              "Serve MySQL 5.5's clients with mysqld's own options; --help tells more",
+		Short:              "Serve MySQL 5.5's clients with mysqld's own options; see --help",
 		DisableFlagParsing: true,
 		Run:                func(*cobra.Command, []string) {},
 	}

@@ -10,21 +10,21 @@ import (
 	"github.com/spf13/cobra"
 )
 
-// nodeChoice is the flags that name the process of a running node.
+// nodeChoice holds the flags that select the process of a running node.
 type nodeChoice struct {
 	pid     int
 	pidFile string
 }
 
 func (n *nodeChoice) flags(c *cobra.Command) {
-	c.Flags().IntVar(&n.pid, "pid", 0, "the node's process (default: the only one there is)")
+	c.Flags().IntVar(&n.pid, "pid", 0, "the node's process id (default: the only running node)")
 	c.Flags().StringVar(&n.pidFile, "pid-file", "", "file with the node's process id")
 	c.MarkFlagsMutuallyExclusive("pid", "pid-file")
 }
 
 func (n *nodeChoice) isGiven() bool { return n.pid != 0 || n.pidFile != "" }
 
-// find returns the process to ask. list returns those that can be asked.
+// find returns the selected process. list returns the candidates.
 func (n *nodeChoice) find(list func() ([]int, error)) (int, error) {
 	switch {
 	case n.pid != 0:
@@ -46,9 +46,9 @@ func (n *nodeChoice) find(list func() ([]int, error)) (int, error) {
 	}
 	switch len(nodes) {
 	case 0:
-		return 0, errors.New("no node runs here that can be asked")
+		return 0, errors.New("no reachable node is running on this host")
 	case 1:
 		return nodes[0], nil
 	}
-	return 0, fmt.Errorf("several nodes run here: say which, by --pid: %s", strings.Trim(fmt.Sprint(nodes), "[]"))
+	return 0, fmt.Errorf("several nodes are running on this host; choose one with --pid: %s", strings.Trim(fmt.Sprint(nodes), "[]"))
 }

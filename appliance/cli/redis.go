@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/console"
 )
 
-// redisServer stands in for redis-server, which writes its log to standard output.
+// redisServer runs panda as redis-server, which writes its log to standard output.
 func redisServer(_ string, args []string, stdout, stderr io.Writer) int {
 	c, exit := config.RedisServer(args, os.Stdin)
 	if exit != nil {
@@ -29,14 +29,14 @@ func redisServer(_ string, args []string, stdout, stderr io.Writer) int {
 	return appliance.Run(c, log)
 }
 
-// loadBar is a bar of the bytes that were read.
+// loadBar returns a progress bar of the bytes read.
 func loadBar(w io.Writer, what string, total int64) (show func(done int64), end func()) {
 	bar := progressbar.NewOptions64(total+1, progressbar.OptionSetWriter(w), progressbar.OptionSetDescription(what),
 		progressbar.OptionFullWidth(), progressbar.OptionShowBytes(true), progressbar.OptionThrottle(barEvery), progressbar.OptionClearOnFinish())
 	return func(done int64) { bar.Set64(min(done, total)) }, func() { bar.Clear() }
 }
 
-// redisCommands are those that have to do with Redis.
+// redisCommands returns the commands for Redis.
 func redisCommands(code *int, stderr io.Writer) []*cobra.Command {
 	return []*cobra.Command{{ // for the list of commands only: Main has handled it already
 		Use:                "redis-server [redis.conf] [--name value]",

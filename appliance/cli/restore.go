@@ -21,22 +21,22 @@ import (
 	"github.com/pandabeardb/panda/appliance/console"
 )
 
-const restoreLong = `Bring back what panda backup has copied, or what an archive (archive.folder) has
-kept. Name one destination:
+const restoreLong = `Restore a backup that panda backup has written, or an archive (archive.folder).
+Name one destination:
 
---data DIR           a new or empty folder for panda serve --data DIR: keys and tables
---mysql-datadir DIR  a new or empty MySQL data directory, for panda or MySQL 5.5: the tables
---live               the running node on this host, or its whole cluster, of any size: the keys
+--data DIR           keys and tables, into a new or empty folder for panda serve --data DIR
+--mysql-datadir DIR  tables, into a new or empty data directory for panda or MySQL 5.5
+--live               keys, into the running node on this host or its cluster, of any size
 
 An archive needs --until: a time ("2026-05-01 14:30:00" in this host's zone, or RFC 3339),
 or end. Keys, tables and users are restored as they were when that second began.
 
-With a backup, --until applies the server's binary log to the tables, and stops before the
-first transaction at or after a time, at a position (bin.000007:1234), or at its end.
+With a backup, --until applies the server's binary log to the tables. It stops before the first
+transaction at or after a time, at a position (bin.000007:1234), or at the end of the log.
 
-A damaged or incomplete backup, a gap in the log, and a destination that has data are
-refused. So is whatever may make the result differ from the server's data, unless you
-pass --allow-inexact.
+The restore fails if the backup is damaged or incomplete, the log has a gap, or the
+destination has data. It also fails if the result might differ from the server's data,
+unless you pass --allow-inexact.
 
 Exit code: 0 done, 1 failed, 64 wrong arguments, 130 interrupted.`
 
@@ -87,7 +87,7 @@ func newRestore(code *int, stderr io.Writer) *cobra.Command {
 	f.BoolVar(&o.live, "live", false, "restore the keys into the running node or its cluster")
 	f.BoolVar(&o.overwrite, "overwrite", false, "with --live: replace keys of the same names, and keep the others")
 	f.StringVar(&o.until, "until", "", "replay the logs up to this time, FILE:POSITION, or end")
-	f.StringVar(&o.binlogDir, "binlog-dir", "", "where the binary log's files are (default: where the server had them)")
+	f.StringVar(&o.binlogDir, "binlog-dir", "", "directory of the binary log files (default: where the server kept them)")
 	f.BoolVar(&o.inexact, "allow-inexact", false, "warn instead of failing if the result may differ from the server's data")
 	complete(c, "until", "end")
 	onlyFlag(c, &o.only)
@@ -115,11 +115,11 @@ func (o *restoreOptions) check(source string) error {
 	case o.data != "" && o.mysqlDataDir != "" || o.live == (o.destination.Dir != ""):
 		return errors.New("name one destination: --data DIR, --mysql-datadir DIR or --live")
 	case !o.live && o.overwrite:
-		return errors.New("--overwrite belongs to --live; a directory is never overwritten, so move the old one away")
+		return errors.New("--overwrite requires --live; a directory is never overwritten, so move the old one away")
 	case o.live && o.inexact:
-		return errors.New("--allow-inexact belongs to a restore into a directory")
+		return errors.New("--allow-inexact applies only to a restore into a directory")
 	case !o.live && o.node.isGiven():
-		return errors.New("--pid and --pid-file belong to --live")
+		return errors.New("--pid and --pid-file require --live")
 	case o.live && !parts.Keys:
 		return errors.New("--live restores keys; tables are restored into a directory")
 	case archive && (o.until == "" || logPosition.MatchString(o.until) || o.binlogDir != ""):
@@ -250,7 +250,7 @@ func (o *restoreOptions) describe(r *backup.Restored, note func(string)) string 
 		fmt.Fprintf(&s, "  tables   %s\n", console.Bytes(float64(r.TableBytes)))
 	}
 	if r.Shards > 0 {
-		fmt.Fprintf(&s, "  shards   %d beside the home shard\n", r.Shards)
+		fmt.Fprintf(&s, "  shards  %d besides the home shard\n", r.Shards)
 		note("the spread databases are served once the node has --cluster-listen and you run panda cluster init --mysql")
 	}
 	if r.FoldsNames {
@@ -259,7 +259,7 @@ func (o *restoreOptions) describe(r *backup.Restored, note func(string)) string 
 	if r.Tables && to.Replay != nil {
 		fmt.Fprintf(&s, "  replayed %d transactions, up to %s", r.Replayed.Transactions, r.Replayed.Position)
 		if r.Replayed.Transactions > 0 {
-			fmt.Fprintf(&s, "; the last is of %s", r.Replayed.Last.Format(timeLayout))
+			fmt.Fprintf(&s, "; the last is from %s", r.Replayed.Last.Format(timeLayout))
 		}
 		s.WriteByte('\n')
 	}

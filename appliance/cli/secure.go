@@ -57,7 +57,7 @@ func newSecure(code *int, stderr io.Writer) *cobra.Command {
 		ValidArgsFunction: noFiles,
 	}
 	f := c.Flags()
-	f.StringArrayVar(&o.hosts, "host", nil, "a further `name` or address for the certificate, besides this host's own")
+	f.StringArrayVar(&o.hosts, "host", nil, "an additional `name` or address for the certificate, besides this host's own")
 	f.StringVar(&o.group, "group", "", "the group that may read the secrets (default: that of the node's user)")
 	o.bind(c)
 	for _, name := range []string{"print-config", "write-config", "verbose", "default"} {
@@ -155,7 +155,7 @@ func (o *secureOptions) findGroup(node *config.Config, file string) (gid int, er
 	if name == "" && strings.HasPrefix(file, systemFolder) {
 		name = serviceUser
 	}
-	if name == "" { // an earlier run has chosen, or the node's files tell
+	if name == "" { // use the group of an earlier run, or of the node's files
 		for _, path := range []string{filepath.Join(partsFolder(file), "key.pem"), node.Persist.Folder, file} {
 			if info, err := os.Stat(path); err == nil && info.Sys().(*syscall.Stat_t).Gid != 0 {
 				return int(info.Sys().(*syscall.Stat_t).Gid), nil

@@ -19,24 +19,24 @@ import (
 // configFiles are looked for, in this order, when --config names none.
 var configFiles = []string{"panda.toml", "/etc/panda/panda.toml"}
 
-// configBytesMax bounds what is read of a config file: one byte more than what
-// is accepted (appliance/config).
+// configBytesMax limits how much of a config file is read: one byte more than appliance/config accepts.
 const configBytesMax = 1<<20 + 1
 
-const serveLong = `Serve memcache, Redis and, with --mysql, MySQL: to this host alone unless --listen,
---redis-listen and --mysql-listen say otherwise. It stays in the foreground: Ctrl-C ends it.
+const serveLong = `Serve memcache, Redis and, with --mysql, MySQL. Only this host can connect, unless --listen,
+--redis-listen or --mysql-listen names other addresses. The server runs in the foreground;
+Ctrl-C stops it.
 
-  panda serve --data DIR --mysql     all three, with keys and tables kept in DIR
+  panda serve --data DIR --mysql     serve all three, and store keys and tables in DIR
 
-Settings come from one TOML file: --config, else ./panda.toml, else
-/etc/panda/panda.toml, where there is one. It wins over the *.toml files in panda.d
-beside it. Flags win over both; --set takes any setting by name.
---print-config prints the settings in force as such a
-file, with what each does, its default and its reason; --write-config FILE writes
-them to a file that is not there yet. (A shell's > would empty the file before
-panda has read it.)`
+Settings come from one TOML file: the one that --config names, or else ./panda.toml or
+/etc/panda/panda.toml if it exists. That file overrides the *.toml files in the panda.d
+folder beside it, and flags override both. --set changes any setting by name.
 
-// newServe runs a node with safe defaults.
+--print-config prints the effective settings in that format, each with its description,
+its default and the reason for it. --write-config FILE writes them to a new file. (Redirecting
+the output with > would empty an existing config file before panda reads it.)`
+
+// newServe returns `panda serve`, which runs a node with safe defaults.
 func newServe(code *int, stderr io.Writer) *cobra.Command {
 	var o serveOptions
 	c := &cobra.Command{
@@ -54,8 +54,7 @@ func newServe(code *int, stderr io.Writer) *cobra.Command {
 	return c
 }
 
-// serveOptions are the flags of `panda serve`: those of the settings, from
-// config's table, and a few about settings.
+// serveOptions are the flags of `panda serve`: the settings from config's table, and a few that manage settings.
 type serveOptions struct {
 	config  string
 	set     []string
@@ -71,20 +70,20 @@ func (o *serveOptions) bind(c *cobra.Command) {
 	f := c.Flags()
 	f.SortFlags = false
 	f.StringVar(&o.config, "config", "", "config file (default: ./panda.toml, else /etc/panda/panda.toml)")
-	f.BoolVar(&o.print, "print-config", false, "print the settings in force, and exit")
-	f.StringVar(&o.write, "write-config", "", "write the settings in force to a new file, and exit")
+	f.BoolVar(&o.print, "print-config", false, "print the effective settings, and exit")
+	f.StringVar(&o.write, "write-config", "", "write the effective settings to a new file, and exit")
 	for _, s := range config.Flags() {
 		f.VarP(&settingValue{text: s.Initial, flag: s}, s.Name, s.Short, s.Help)
 		if s.Switch {
 			f.Lookup(s.Name).NoOptDefVal = "true"
 		}
 	}
-	f.StringArrayVar(&o.initial, "default", nil, "another default of a setting, over which the file and other flags win: NAME=VALUE")
+	f.StringArrayVar(&o.initial, "default", nil, "change a setting's default, which the file and other flags still override: NAME=VALUE")
 	f.StringArrayVar(&o.set, "set", nil, "set any setting: NAME=VALUE, such as memcache.cas=false")
 	f.BoolVarP(&o.verbose, "verbose", "v", false, "short for --log-level=debug")
 }
 
-// settingValue is what a flag gives for a setting. Several of a list are one list.
+// settingValue is the value of a setting's flag. Repeated flags of a list setting form one list.
 type settingValue struct {
 	text  string
 	flag  config.Flag
@@ -102,8 +101,7 @@ func (v *settingValue) Set(text string) error {
 	return nil
 }
 
-// givenSwitch is the first switch among the settings that stands alone on the
-// command line, or would.
+// givenSwitch returns the first boolean setting on the command line, as the example for an error message.
 func givenSwitch(c *cobra.Command) (name string) {
 	for _, s := range config.Flags() {
 		if s.Switch && (name == "" || c.Flags().Changed(s.Name)) {
@@ -113,7 +111,7 @@ func givenSwitch(c *cobra.Command) (name string) {
 	return name
 }
 
-// read returns the settings of a file and the flags, and what they mean.
+// read returns the settings from a file and the flags, and the resulting Config.
 func (o *serveOptions) read(c *cobra.Command, file config.File) (config.Settings, config.Config, *config.Exit) {
 	defaults, err := namedSettings("--default", o.initial)
 	var overrides []config.Override
@@ -161,11 +159,11 @@ func (o *serveOptions) run(c *cobra.Command, stderr io.Writer) int {
 	return appliance.Run(node, stderr)
 }
 
-// writeNew writes a file that must not be there.
+// writeNew writes a file that must not exist yet.
 func writeNew(name, text string) error {
 	f, err := os.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o644)
 	if errors.Is(err, os.ErrExist) {
-		return fmt.Errorf("%s is there already, and stays as it is: name another file", name)
+		return fmt.Errorf("%s already exists and was not changed; name another file", name)
 	}
 	if err != nil {
 		return err
@@ -174,7 +172,7 @@ func writeNew(name, text string) error {
 	return errors.Join(err, f.Close())
 }
 
-// file reads the config file, and its parts. One that --config names must be there.
+// file reads the config file and its parts. A file that --config names must exist.
 func (o *serveOptions) file() (config.File, error) {
 	names := configFiles
 	if o.config != "" {
@@ -197,8 +195,8 @@ func (o *serveOptions) file() (config.File, error) {
 // partsFolder returns the directory with further settings: panda.d for panda.toml.
 func partsFolder(name string) string { return strings.TrimSuffix(name, ".toml") + ".d" }
 
-// readParts reads the *.toml files in that directory. One that cannot be read is an error, since it may set a password.
-// *.service.toml is only for a service of systemd, not for a node that somebody starts by hand on the same host.
+// readParts reads the *.toml files in that directory. An unreadable file is an error, since it may set a password.
+// *.service.toml applies only to a systemd service, not to a node that is started by hand on the same host.
 func readParts(name string) (parts []config.File, err error) {
 	entries, err := os.ReadDir(partsFolder(name))
 	if errors.Is(err, os.ErrNotExist) {
@@ -225,19 +223,19 @@ func readFile(name string) ([]byte, error) {
 	return io.ReadAll(io.LimitReader(f, configBytesMax))
 }
 
-// namedSettings are those that stand behind a flag, as NAME=VALUE.
+// namedSettings parses the NAME=VALUE arguments of a flag.
 func namedSettings(flag string, texts []string) (list []config.Override, err error) {
 	for _, text := range texts {
 		name, value, ok := strings.Cut(text, "=")
 		if !ok {
-			return nil, fmt.Errorf("%s %s: it wants NAME=VALUE", flag, strconv.Quote(text))
+			return nil, fmt.Errorf("%s %s: expected NAME=VALUE", flag, strconv.Quote(text))
 		}
 		list = append(list, config.Override{Spelling: flag + " " + name, Setting: name, Text: value})
 	}
 	return list, nil
 }
 
-// overrides are the settings that flags gave.
+// overrides returns the settings given by flags.
 func (o *serveOptions) overrides(c *cobra.Command) (list []config.Override, err error) {
 	if list, err = namedSettings("--set", o.set); err != nil {
 		return nil, err

@@ -20,23 +20,23 @@ import (
 	"github.com/pandabeardb/panda/appliance/status"
 )
 
-const snapshotLong = `Have a running node take a snapshot of its keyspace now, and wait until it is on
-the disk. The node must keep its keyspace (persist.mode), and goes on serving
-meanwhile. A snapshot makes the log short. It has no tables and stays in the data
-folder; panda backup makes a copy of everything.
+const snapshotLong = `Make a running node take a snapshot of its keyspace now, and wait until it is on
+disk. The node must have persistence enabled (persist.mode), and continues to serve.
+A snapshot shortens the log. It contains no tables and stays in the data folder; use
+panda backup to copy everything.
 
-ADDRESS is the operator's port, host:port (127.0.0.1:8088 of panda serve; -o
-panda_admin= of panda memcached). To interrupt this command does not end the snapshot.
+ADDRESS is the admin port, as host:port (127.0.0.1:8088 for panda serve; -o
+panda_admin= for panda memcached). Interrupting this command does not stop the snapshot.
 
-Exit code: 0 taken, 1 not taken, 64 wrong arguments, 130 interrupted.`
+Exit code: 0 done, 1 failed, 64 wrong arguments, 130 interrupted.`
 
-// newSnapshot has a node take a snapshot.
+// newSnapshot returns `panda snapshot`.
 func newSnapshot(code *int, stderr io.Writer) *cobra.Command {
 	var at string
 	c := &cobra.Command{
 		Use:        "snapshot [ADDRESS]",
 		SuggestFor: []string{"save"},
-		Short:      "Have a running node write a snapshot of its keyspace now",
+		Short:      "Make a running node write a snapshot of its keyspace now",
 		Long:       snapshotLong,
 		Example:    "  panda snapshot\n  panda snapshot 127.0.0.1:8089",
 		Args:       cobra.MaximumNArgs(1),
@@ -57,7 +57,7 @@ func newSnapshot(code *int, stderr io.Writer) *cobra.Command {
 	return c
 }
 
-// hostPort is the address of an operator's port, which is no unix socket.
+// hostPort validates the address of an admin port, which cannot be a Unix socket.
 func hostPort(text string) (string, error) {
 	if _, _, err := net.SplitHostPort(text); err == nil {
 		return text, nil
@@ -68,12 +68,12 @@ func hostPort(text string) (string, error) {
 	_, port, _ := net.SplitHostPort(operatorAddress)
 	at := net.JoinHostPort(strings.Trim(text, "[]"), port)
 	if _, _, err := net.SplitHostPort(at); err != nil || text == "" || text[0] == '/' {
-		return "", fmt.Errorf("%q: the operator's port is HOST:PORT", text)
+		return "", fmt.Errorf("%q: the admin port must be given as HOST:PORT", text)
 	}
 	return at, nil
 }
 
-// takeSnapshot asks, shows how far it is, and returns the exit code.
+// takeSnapshot requests a snapshot, shows its progress, and returns the exit code.
 func takeSnapshot(ctx context.Context, at string, stdout, stderr io.Writer) int {
 	show := func(status.SnapshotLine) {}
 	var bar *progressbar.ProgressBar
@@ -81,7 +81,7 @@ func takeSnapshot(ctx context.Context, at string, stdout, stderr io.Writer) int 
 		bar = progressbar.NewOptions64(1, progressbar.OptionSetWriter(stderr), progressbar.OptionSetDescription("snapshot"),
 			progressbar.OptionFullWidth(), progressbar.OptionShowCount(), progressbar.OptionClearOnFinish())
 		show = func(l status.SnapshotLine) {
-			bar.ChangeMax64(max(l.OfItems, l.DoneItems) + 1) // a bar that is full has ended
+			bar.ChangeMax64(max(l.OfItems, l.DoneItems) + 1) // a full bar would stop updating
 			bar.Set64(l.DoneItems)
 		}
 	}
@@ -95,17 +95,17 @@ func takeSnapshot(ctx context.Context, at string, stdout, stderr io.Writer) int 
 		fmt.Fprintf(stdout, "snapshot taken: %d items, %s, in %s\n", line.Items, console.Bytes(float64(line.Bytes)), took)
 		return config.ExitOK
 	case errors.Is(err, context.Canceled):
-		fmt.Fprintln(stderr, "panda: interrupted: the node goes on with the snapshot")
+		fmt.Fprintln(stderr, "panda: interrupted: the node continues the snapshot")
 		return exitInterrupted
 	}
 	fmt.Fprintf(stderr, "panda: no snapshot: %v%s\n", err, snapshotHint(err))
 	return config.ExitFailure
 }
 
-// snapshotHint is what to do about a port that does not answer.
+// snapshotHint returns advice for a port that does not answer.
 func snapshotHint(err error) string {
 	if errors.Is(err, syscall.ECONNREFUSED) {
-		return " (is this the node's operator's port: admin.address, -o panda_admin=?)"
+		return " (is this the node's admin port, as set by admin.address or -o panda_admin=?)"
 	}
 	return ""
 }

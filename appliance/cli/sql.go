@@ -19,19 +19,19 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql/client"
 )
 
-const sqlLong = `Run SQL on a server, or on a data directory that no server uses.
+const sqlLong = `Run SQL on a server, or on a data directory that no server is using.
 
-WHERE is a host with or without a port (3306), a server's Unix socket, or a data directory of
-MySQL 5.5 or panda; without it, it is this host, or for root the packaged service.
-A directory is served to this command alone, by
-the rights of its files: nobody is asked for a password.
+WHERE is a host with an optional port (default 3306), a server's Unix socket, or a data
+directory of MySQL 5.5 or panda. The default is this host, or for root the packaged service.
+A directory is opened for this command alone. Its file permissions control access, and no
+password is needed.
 
-Statements come from -e, from standard input, or from you: with history, and completion by the
-tab key. Results are tables, CSV, or JSON with an object a line, as panda export writes them.
-Warnings go to standard error. A script is in UTF-8 or UTF-16, or names its character set with
-SET NAMES.
+Statements come from -e, from standard input, or from an interactive prompt with history and
+tab completion. Results are printed as tables, CSV, or JSON with one object per line, as panda
+export writes them. Warnings go to standard error. A script must be in UTF-8 or UTF-16, or name
+its character set with SET NAMES.
 
-Exit code: 0 all ran, 1 a statement failed, and those behind it did not run, 64 wrong arguments.`
+Exit code: 0 all statements ran, 1 a statement failed and the rest did not run, 64 wrong arguments.`
 
 // sqlOptions are the flags of `panda sql`.
 type sqlOptions struct {
@@ -53,8 +53,8 @@ func newSQL(code *int, stderr io.Writer) *cobra.Command {
 				where = args[0]
 			}
 			err := o.run(where, c.InOrStdin(), c.OutOrStdout(), stderr)
-			if told := (*client.Error)(nil); errors.As(err, &told) {
-				fmt.Fprintln(stderr, told)
+			if serverErr := (*client.Error)(nil); errors.As(err, &serverErr) {
+				fmt.Fprintln(stderr, serverErr)
 			} else if err != nil {
 				fmt.Fprintln(stderr, "panda: sql:", err)
 			}
@@ -66,9 +66,9 @@ func newSQL(code *int, stderr io.Writer) *cobra.Command {
 		},
 	}
 	f := c.Flags()
-	f.StringVarP(&o.execute, "execute", "e", "", "run these `statements`, and end")
-	f.StringVar(&o.format, "format", "table", "table, csv or json (an object a line)")
-	f.StringVarP(&o.name, "user", "u", "root", "who to log in as; you are asked for a password if it has one")
+	f.StringVarP(&o.execute, "execute", "e", "", "run these `statements`, and exit")
+	f.StringVar(&o.format, "format", "table", "table, csv or json (one object per line)")
+	f.StringVarP(&o.name, "user", "u", "root", "the user to log in as; you are asked for a password if one is needed")
 	f.StringVarP(&o.schema, "database", "D", "", "the current database")
 	o.flag(c, "login", "log in with a password")
 	complete(c, "format", sqlshell.Formats...)
@@ -77,7 +77,7 @@ func newSQL(code *int, stderr io.Writer) *cobra.Command {
 
 func (o *sqlOptions) run(where string, in io.Reader, out, stderr io.Writer) error {
 	if !slices.Contains(sqlshell.Formats, o.format) {
-		return fmt.Errorf("%w: --format wants table, csv or json, not %q", errUsage, o.format)
+		return fmt.Errorf("%w: --format must be table, csv or json, not %q", errUsage, o.format)
 	}
 	if err := o.read(); err != nil {
 		return err
@@ -109,7 +109,7 @@ func (o *sqlOptions) run(where string, in io.Reader, out, stderr io.Writer) erro
 	case t == nil:
 		err = shell.Run(in)
 	default:
-		fmt.Fprintf(out, "Server %s, connection %d. Statements end with ; and help tells more.\n", conn.Version, conn.ID)
+		fmt.Fprintf(out, "Server %s, connection %d. End statements with a semicolon. Type help for help.\n", conn.Version, conn.ID)
 		return shell.Talk(t, func() { o.interrupt(network, address, conn.ID) })
 	}
 	if errors.Is(err, sqlshell.ErrQuit) {
@@ -126,10 +126,10 @@ func serviceAnswers() bool {
 	return err == nil && c.Close() == nil
 }
 
-// dial connects, and asks for the password if the server wants one.
+// dial connects, and prompts for the password if the server requires one.
 func (o *sqlOptions) dial(network, address string, t *sqlshell.Terminal) (*client.Conn, error) {
 	conn, err := client.Dial(context.Background(), network, address, o.name, o.password, o.schema)
-	if told := (*client.Error)(nil); t == nil || o.file != "" || !errors.As(err, &told) || told.Code != accessDenied {
+	if serverErr := (*client.Error)(nil); t == nil || o.file != "" || !errors.As(err, &serverErr) || serverErr.Code != accessDenied {
 		return conn, err
 	}
 	if o.password, err = t.Password("Password of " + o.name + ": "); err != nil {
@@ -148,14 +148,14 @@ func (o *sqlOptions) interrupt(network, address string, id uint32) {
 	conn.Run(fmt.Appendf(nil, "KILL QUERY %d", id), nothing{}) // if it has ended, there is nothing to do
 }
 
-// nothing is an Output that nobody reads.
+// nothing is an Output that discards results.
 type nothing struct{}
 
 func (nothing) Columns([]client.Column) error { return nil }
 func (nothing) Row([][]byte) error            { return nil }
 func (nothing) End(client.Status) error       { return nil }
 
-// historyFile is where typed lines are kept; "": nowhere.
+// historyFile returns the path of the history file, or "".
 func historyFile() string {
 	home, err := os.UserHomeDir()
 	if err != nil {
@@ -166,7 +166,7 @@ func historyFile() string {
 
 const sqlPort = "3306"
 
-// sqlServer finds what the argument means. end is to be called when it is used no more.
+// sqlServer resolves the WHERE argument to an address. The caller must call end when it has finished.
 func sqlServer(where string) (network, address string, end func(), err error) {
 	info, err := os.Stat(where)
 	switch {
@@ -179,7 +179,7 @@ func sqlServer(where string) (network, address string, end func(), err error) {
 	case err == nil && info.IsDir():
 		return serveFolder(where)
 	case strings.Contains(where, "/"):
-		return "", "", nil, fmt.Errorf("%s: it is no data directory and no socket", where)
+		return "", "", nil, fmt.Errorf("%s is neither a data directory nor a socket", where)
 	}
 	if _, _, err := net.SplitHostPort(where); err == nil {
 		return "tcp", where, func() {}, nil

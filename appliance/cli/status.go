@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	operatorAddress = "127.0.0.1:8088"  // panda serve's operator's port
+	operatorAddress = "127.0.0.1:8088"  // panda serve's admin port
 	cacheAddress    = "127.0.0.1:11211" // memcached's own
 
 	intervalMin = 100 * time.Millisecond // each reading takes all shards' locks, one by one
@@ -29,18 +29,17 @@ const (
 )
 
 const statusLong = `Show a running node's problems, the load and latency of each protocol, replication,
-memory and hot keys. On a terminal the tables are refreshed until interrupted;
-elsewhere, and with --once, they are printed once, over one interval.
+memory and hot keys. On a terminal, the tables are refreshed until you interrupt the
+command. Otherwise, or with --once, they are printed once and cover one interval.
 
-ADDRESS is host:port, or the path of a unix socket. What answers there decides:
-panda's operator's port (127.0.0.1:8088 of panda serve; -o panda_admin= of panda
-memcached) tells all; anything that speaks memcached's text protocol tells what
-memcached's statistics say, without latency, hot keys, loops and queues. Without
-ADDRESS it is 127.0.0.1:8088, or 127.0.0.1:11211 if nobody listens there.
+ADDRESS is host:port or the path of a Unix socket. panda's admin port (127.0.0.1:8088 for
+panda serve; -o panda_admin= for panda memcached) gives the full report. Any server that
+speaks memcached's text protocol gives memcached's statistics, without latency, hot keys,
+loops and queues. The default is 127.0.0.1:8088, or 127.0.0.1:11211 if nothing listens there.
 
---json prints one object a line and interval; docs/status.md explains its fields.
+--json prints one object per interval, each on one line; docs/status.md explains the fields.
 
-Exit code: 0 shown, 1 not shown, 64 wrong arguments.`
+Exit code: 0 done, 1 failed, 64 wrong arguments.`
 
 // statusOptions are the flags of `panda status`.
 type statusOptions struct {
@@ -52,13 +51,13 @@ type statusOptions struct {
 	getenv   func(string) string
 }
 
-// newStatus shows how a node stands.
+// newStatus returns `panda status`.
 func newStatus(code *int, stderr io.Writer) *cobra.Command {
 	o := statusOptions{getenv: os.Getenv}
 	c := &cobra.Command{
 		Use:        "status [ADDRESS]",
 		SuggestFor: []string{"stats", "info", "top"},
-		Short:      "Show how a running node, or any memcached, stands",
+		Short:      "Show the status of a running node, or of any memcached",
 		Long:       statusLong,
 		Example:    "  panda status\n  panda status 10.0.0.5:11211\n  panda status --json --interval 10s | jq .rates",
 		Args:       cobra.MaximumNArgs(1),
@@ -71,17 +70,17 @@ func newStatus(code *int, stderr io.Writer) *cobra.Command {
 		ValidArgsFunction: noFiles,
 	}
 	f := c.Flags()
-	f.BoolVar(&o.once, "once", false, "print once, over one interval, and end")
+	f.BoolVar(&o.once, "once", false, "print one interval, and exit")
 	f.BoolVar(&o.json, "json", false, "print JSON, an object for each interval")
 	f.DurationVar(&o.interval, "interval", time.Second, "time between two readings")
-	o.login.flag(c, "auth-file", "log in to a memcached that wants it (-Y)")
+	o.login.flag(c, "auth-file", "log in to a memcached that requires it (-Y)")
 	complete(c, "interval", "1s", "10s", "1m")
 	return c
 }
 
 func (o *statusOptions) check(args []string) error {
 	if o.interval < intervalMin || o.interval > intervalMax {
-		return fmt.Errorf("--interval wants %v to %v", intervalMin, intervalMax)
+		return fmt.Errorf("--interval must be from %v to %v", intervalMin, intervalMax)
 	}
 	if err := o.login.read(); err != nil {
 		return err
@@ -115,12 +114,12 @@ func (o *statusOptions) run(ctx context.Context, stdout, stderr io.Writer) int {
 	return statusFailed(ctx, err, stderr)
 }
 
-// statusFailed says why, and returns the exit code. To be interrupted is how it ends.
+// statusFailed prints the error and returns the exit code. An interrupt is the normal way to end, and not a failure.
 func statusFailed(ctx context.Context, err error, stderr io.Writer) int {
 	if err == nil || ctx.Err() != nil {
 		return config.ExitOK
 	}
-	fmt.Fprintf(stderr, "panda: status: %v%s\n", err, hangUp(err, "a port with TLS cannot be asked; panda's operator's port can"))
+	fmt.Fprintf(stderr, "panda: status: %v%s\n", err, hangUp(err, "panda status cannot use a TLS port; use panda's admin port instead"))
 	return config.ExitFailure
 }
 
@@ -137,15 +136,15 @@ func (o *statusOptions) open(ctx context.Context, stderr io.Writer) (status.Sour
 	o.address = cacheAddress
 	source, other := status.Open(ctx, o.address, o.login.text)
 	if other != nil {
-		return nil, fmt.Errorf("nobody answers at %s (panda serve) or %s (memcached): `panda serve` starts a node, `panda status ADDRESS` asks another (%w)",
+		return nil, fmt.Errorf("no server answers at %s (panda serve) or %s (memcached): start a node with `panda serve`, or name another with `panda status ADDRESS` (%w)",
 			operatorAddress, cacheAddress, other)
 	}
-	fmt.Fprintf(stderr, "panda: no operator's port at %s; asking %s by memcached's protocol\n", operatorAddress, cacheAddress)
+	fmt.Fprintf(stderr, "panda: no admin port at %s; querying %s with memcached's protocol\n", operatorAddress, cacheAddress)
 	return source, nil
 }
 
-// each calls f with a report of each interval, and first with one since the
-// server's start where that is wanted.
+// each calls f with a report for each interval. If first is set, it begins with a report that covers the time since the
+// server's start.
 func (o *statusOptions) each(ctx context.Context, source status.Source, first bool, f func(*status.Report) error) error {
 	before, err := source.Read(ctx)
 	if err != nil {
@@ -185,7 +184,7 @@ func (o *statusOptions) stream(ctx context.Context, source status.Source, w io.W
 	return o.each(ctx, source, false, func(r *status.Report) error { return lines.Encode(r) })
 }
 
-// show prints tables, or keeps them on a terminal.
+// show prints the tables, or refreshes them on a terminal.
 func (o *statusOptions) show(ctx context.Context, source status.Source, w io.Writer) error {
 	screen := console.NewScreen(w, o.getenv)
 	if o.once || !screen.Live() {

@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/status"
 )
 
-// cached is a memcached that stands still.
+// cached is a memcached whose statistics do not change.
 func cached(t *testing.T) string {
 	return serve(t, map[string]string{
 		"version": "VERSION 1.6.18\r\n",
@@ -82,16 +82,15 @@ func TestStatusFails(t *testing.T) {
 		}
 	}
 	check(1, "panda: status: dial unix", filepath.Join(t.TempDir(), "nowhere"))
-	check(1, "neither memcached nor panda's operator's port", serve(t, map[string]string{"version": "NO\r\n"}))
-	check(64, "--interval wants 100ms to 24h", "a", "--interval", "99ms")
-	check(64, "it is used so: panda status [ADDRESS]", "a", "b")
+	check(1, "neither memcached nor panda's admin port", serve(t, map[string]string{"version": "NO\r\n"}))
+	check(64, "--interval must be from 100ms to 24h", "a", "--interval", "99ms")
+	check(64, "usage: panda status [ADDRESS]", "a", "b")
 	check(64, "unknown flag: --jsn; did you mean --json?", "--jsn")
-	check(64, "an address is wanted", "")
+	check(64, "an address is required", "")
 	check(64, "as in --json=true", "--json", "true")
 }
 
-// TestArguments: where there are none, a switch's value that stands alone is told
-// where to stand.
+// TestArguments checks the hints for wrong arguments, such as a boolean flag's value without an =.
 func TestArguments(t *testing.T) {
 	check := func(want string, args ...string) {
 		t.Helper()
@@ -99,24 +98,24 @@ func TestArguments(t *testing.T) {
 			t.Errorf("%s: exit code %d, %s, want %s", args, code, notes, want)
 		}
 	}
-	check(`"false" stands alone: the value of a switch stands behind an =, as in --evictions=false`, "serve", "--evictions", "false")
+	check(`unexpected argument "false": the value of a boolean flag must follow an =, as in --evictions=false`, "serve", "--evictions", "false")
 	check("as in --tls=true", "serve", "--loops", "1", "--tls", "true")
 	check("as in --evictions=true", "serve", "true")
-	check("panda: unknown flag: --fast; `panda bench --help` lists them", "bench", "--fast")
+	check("panda: unknown flag: --fast; `panda bench --help` lists the flags", "bench", "--fast")
 	check("unknown flag: --maxmemory; `panda serve --help`", "serve", "--maxmemory", "1gb")
-	check("stays in the foreground", "serve", "-d")
-	check("it is one of panda serve", "-m", "1024")
-	check("it is one of panda serve", "--port", "1")
-	check("it is used so: panda inspect log", "inspect", "log")
-	check("it is used so: panda version", "version", "x")
+	check("always runs in the foreground", "serve", "-d")
+	check("that flag belongs to panda serve", "-m", "1024")
+	check("that flag belongs to panda serve", "--port", "1")
+	check("usage: panda inspect log", "inspect", "log")
+	check("usage: panda version", "version", "x")
 	check("unknown command \"x\" for \"panda cluster\"", "cluster", "x")
 	check("unknown command \"sh\" for \"panda completion\"", "completion", "sh")
 	check("Did you mean this?\n\tserve", "start")
-	check("11311 is a port without a host; localhost:11311 is this host alone", "serve", "--listen", "11311")
+	check("11311 is a port without a host; use localhost:11311 for this host only", "serve", "--listen", "11311")
 	check("6380 is a port without a host", "serve", "--redis-listen", "6380")
-	check("panda: serve takes flags only, and \"fast\" is none", "serve", "fast")
+	check("panda: serve takes only flags, and \"fast\" is not a flag", "serve", "fast")
 	check("as in --overwrite=false", "import", "--overwrite", "false", "--from", "a")
-	check("panda: import takes flags only", "import", "a", "b")
+	check("panda: import takes only flags", "import", "a", "b")
 }
 
 func TestLoopback(t *testing.T) {

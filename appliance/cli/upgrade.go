@@ -12,26 +12,27 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 )
 
-const upgradeLong = `Hand a running node over to a new process, so that no client is refused.
+const upgradeLong = `Hand a running node over to a new process without refusing any client.
 
-The node starts the new process with its listening sockets. Once that one serves, the
-old one answers who had connected to it, and ends. When the new one does not come to
-serve, the old one goes on, and this command says why. Flags and config files are read
-anew. The items, the rows of MEMORY tables and the settings that clients have changed
-go over. New connections wait until they are there: about a second for
-some gigabytes. Flash (flash.files, ext_path) begins empty, unless there is a memory
-file (-e, --memory-file) or a data folder (persist.mode).
+The node starts the new process and passes it the listening sockets. Once the new process
+is serving, the old one answers the clients that are already connected, and exits. If the new
+process fails to start, the old one continues, and this command prints the reason.
 
-A new program that cannot take the items over, since it is of another version, or its
-settings do not fit them, is refused, unless --without-items is given. A node of version
-0.2.5 cannot hand them over, so that the cache begins empty.
+Flags and config files are read again. The items, the rows of MEMORY tables and the settings
+that clients have changed are transferred. New connections wait for the transfer, which takes
+about a second for several gigabytes. Flash (flash.files, ext_path) starts empty, unless there
+is a memory file (-e, --memory-file) or a data folder (persist.mode).
 
-An upgrade that would lose settings or MEMORY rows is refused, unless --allow-loss is given.
-That concerns a cluster's MEMORY tables, and upgrades from or to 1.0.0-rc1 and earlier.
+If the new program cannot take over the items, because of its version or its settings, the
+upgrade is refused unless you pass --without-items. A node of version 0.2.5 cannot hand over
+its items, so the cache starts empty.
 
-Only root and the node's own user may ask. SIGUSR2 does the same without a report.
+An upgrade that would lose settings or MEMORY rows is refused unless you pass --allow-loss.
+This affects a cluster's MEMORY tables, and upgrades from or to 1.0.0-rc1 and earlier.
 
-Exit code: 0 done, 1 not done, 64 wrong arguments.`
+Only root and the node's own user may upgrade it. SIGUSR2 does the same without a report.
+
+Exit code: 0 done, 1 failed, 64 wrong arguments.`
 
 // upgradeOptions are the flags of `panda upgrade`.
 type upgradeOptions struct {
@@ -45,7 +46,7 @@ func newUpgrade(code *int, stderr io.Writer) *cobra.Command {
 	c := &cobra.Command{
 		Use:        "upgrade [--binary PATH] [--pid PID | --pid-file FILE]",
 		SuggestFor: []string{"restart", "reload"},
-		Short:      "Hand a running node over to a new process, and refuse no connection",
+		Short:      "Hand a running node over to a new process without refusing connections",
 		Long:       upgradeLong,
 		Example:    "  panda upgrade\n  panda upgrade --binary /opt/panda-0.3/panda --pid-file /run/panda.pid",
 		Args:       cobra.NoArgs,
@@ -60,8 +61,8 @@ func newUpgrade(code *int, stderr io.Writer) *cobra.Command {
 	}
 	f := c.Flags()
 	f.StringVar(&o.Binary, "binary", "", "the new program (default: the path under which the node was started)")
-	f.BoolVar(&o.WithoutItems, "without-items", false, "go on though the new process cannot take over the items")
-	f.BoolVar(&o.AllowLoss, "allow-loss", false, "go on though run-time changes or the rows of MEMORY tables may be lost")
+	f.BoolVar(&o.WithoutItems, "without-items", false, "upgrade even if the new process cannot take over the items")
+	f.BoolVar(&o.AllowLoss, "allow-loss", false, "upgrade even if run-time changes or the rows of MEMORY tables may be lost")
 	o.node.flags(c)
 	return c
 }
@@ -84,6 +85,6 @@ func (o *upgradeOptions) run(stdout io.Writer) error {
 	for _, name := range appliance.UpdatePIDFiles(pid, next) {
 		fmt.Fprintf(stdout, "%s still names process %d: this user may not change it\n", name, pid)
 	}
-	fmt.Fprintf(stdout, "process %d serves in the place of %d, after %s\n", next, pid, time.Since(from).Round(time.Millisecond))
+	fmt.Fprintf(stdout, "process %d has taken over from process %d, after %s\n", next, pid, time.Since(from).Round(time.Millisecond))
 	return nil
 }

@@ -2,10 +2,10 @@ package cli
 
 import "runtime/debug"
 
-// release is what the next release will be called.
+// release is the version number of the next release.
 const release = "1.0.0-rc1"
 
-// version is the release, and the commit it was built from.
+// version returns the release and the commit that it was built from.
 func version() string {
 	info, ok := debug.ReadBuildInfo()
 	if !ok {

@@ -13,7 +13,7 @@ type Archive struct {
 
 var archiveSettings = []setting{
 	{name: "archive.folder", kind: text, initial: "", flag: "archive", zero: "none",
-		help:   "Keep backups and logs of this node or its whole cluster in this directory, for `panda restore --until`: of the tables, and of the keys unless persist.mode is off. It implies mysql.binary_log. A relative path starts where that of persist.folder does.",
+		help:   "Keep backups and logs of this node or its whole cluster in this directory, for `panda restore --until`. The archive covers the tables, and the keys unless persist.mode is off. It implies mysql.binary_log. A relative path is resolved as for persist.folder.",
 		reason: "it belongs on another disk, which you must choose",
 		set:    func(p *parser, v value) error { p.c.Archive.Folder = v.text; return nil }},
 	{name: "archive.backup_every", kind: duration, initial: "1d", min: 1, max: secondsMax,
@@ -21,16 +21,16 @@ var archiveSettings = []setting{
 		reason: "a restore then replays at most a day of changes",
 		set:    func(p *parser, v value) error { p.c.Archive.BackupEvery = v.period(); return nil }},
 	{name: "archive.keep", kind: duration, initial: "7d", min: 1, max: secondsMax,
-		help:   "How far back a restore must be able to go. Copies and logs that only earlier times need are deleted.",
+		help:   "How far back a restore must be able to go. Copies and logs that are needed only for earlier times are deleted.",
 		reason: "most accidents are noticed within a week",
 		set:    func(p *parser, v value) error { p.c.Archive.Keep = v.period(); return nil }},
 }
 
-// finishArchive checks it against what else is set.
+// finishArchive checks the archive's settings against the others.
 func (p *parser) finishArchive() {
 	c := &p.c
 	c.MySQL.Archived = c.Archive.Folder != ""
 	if c.Archive.Folder != "" && !c.Persist.On() && !c.MySQL.Enabled && c.MySQL.DataDir == "" {
-		c.Warnings = append(c.Warnings, "archive.folder has nothing to keep: persist.mode is off, and MySQL is not served")
+		c.Warnings = append(c.Warnings, "archive.folder has nothing to archive: persist.mode is off, and MySQL is not served")
 	}
 }

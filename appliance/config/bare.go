@@ -9,20 +9,17 @@ import (
 	"github.com/pelletier/go-toml/v2"
 )
 
-// People write values as other files have them. What has one meaning only is taken:
-// level = INFO, limit = 64MB, flush = no, and a list on the command line with or
-// without brackets and quotes.
+// Users often write values in the syntax of other config files. Unambiguous ones are accepted: level = INFO, limit =
+// 64MB, flush = no, and a list on the command line with or without brackets and quotes.
 
-// bareValue is a line with a value of plain characters, or one between the quotes of
-// a word processor, which looks right and is no TOML.
+// bareValue matches a line whose value is unquoted or in typographic quotes, neither of which is valid TOML.
 var bareValue = regexp.MustCompile(`^(\s*[A-Za-z0-9_.-]+\s*=\s*)(?:[“”„]([^"“”„\\]*)[“”]|([^\s"'“”„#\[\]{},=\\](?:[^"'“”„#\[\]{},=\\]*[^\s"'“”„#\[\]{},=\\])?))(\s*(?:#.*)?)$`)
 
-// quoteBare puts quotes around the values of a file that are no TOML without. Lines
-// stay where they are.
+// quoteBare adds quotes to the values that need them to be valid TOML. Line numbers do not change.
 func quoteBare(data []byte) []byte {
 	lines := bytes.Split(data, []byte("\n"))
 	for i, line := range lines {
-		line = bytes.ReplaceAll(line, []byte("\u00a0"), []byte(" ")) // a web page's
+		line = bytes.ReplaceAll(line, []byte("\u00a0"), []byte(" ")) // no-break spaces, as copied from a web page
 		lines[i] = line
 		parts := bareValue.FindSubmatch(line)
 		var one map[string]any
@@ -34,7 +31,7 @@ func quoteBare(data []byte) []byte {
 	return bytes.Join(lines, []byte("\n"))
 }
 
-// badLine is the first line that is not UTF-8; 0: all are.
+// badLine returns the number of the first line that is not UTF-8, or 0.
 func badLine(data []byte) int {
 	for number, line := range bytes.Split(data, []byte("\n")) {
 		if !utf8.Valid(line) {
@@ -44,8 +41,8 @@ func badLine(data []byte) int {
 	return 0
 }
 
-// parseList reads a list as people type it: a,b or ["a", "b"] or [a, b]. No address,
-// [] and [ ] are the empty list; [::1] is an address.
+// parseList parses a list in any of the forms a,b or ["a", "b"] or [a, b]. An empty string, [] and [ ] are the empty
+// list; [::1] is an address.
 func parseList(text string) (list []string, ok bool) {
 	text = strings.TrimSpace(text)
 	if inner, isList := strings.CutPrefix(text, "["); isList {
@@ -70,13 +67,13 @@ func parseList(text string) (list []string, ok bool) {
 	return list, true
 }
 
-// ListText is one text for a list that was given in several parts.
+// ListText joins a list that was given in several parts into one string.
 func ListText(parts []string) string {
 	var all []string
 	for _, part := range parts {
 		list, ok := parseList(part)
 		if !ok {
-			return part // which is refused
+			return part // so that the caller rejects it
 		}
 		all = append(all, list...)
 	}

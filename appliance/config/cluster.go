@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// Cluster is how a node takes part in one.
+// Cluster holds a node's cluster settings.
 type Cluster struct {
 	Listen     string // where other nodes reach this one; "": it is alone
 	Dir        string // of the membership's files
@@ -15,11 +15,11 @@ type Cluster struct {
 	Rack       string
 	DataCenter string
 	TLS        string // auto, on, off
-	Quorum     bool   // replies wait until all replicas have what was changed
+	Quorum     bool   // replies wait until all replicas have the change
 	MinCopies  int    // writes are refused while fewer nodes have their key
 
-	HintWindow time.Duration // for how long changes are kept for a node that is away; 0: they are not
-	HintLimit  int64         // bytes of them, for each node
+	HintWindow time.Duration // how long hints are stored for an unreachable node; 0: not at all
+	HintLimit  int64         // bytes of hints per node
 
 	SentinelListen, SentinelMaster, SentinelUser, SentinelPasswordFile, SentinelTLS string
 
@@ -43,11 +43,11 @@ var clusterSettings = []setting{
 		help:   "The machine's name. Two replicas of a slot are never on the same host.",
 		reason: "processes on one machine fail together",
 		set:    func(p *parser, v value) error { p.c.Cluster.Host = v.text; return nil }},
-	{name: "cluster.rack", kind: text, initial: "", zero: "one for all",
+	{name: "cluster.rack", kind: text, initial: "", zero: "none",
 		help:   "The node's rack or other failure domain. Replicas are placed in different racks.",
 		reason: "it depends on your site",
 		set:    func(p *parser, v value) error { p.c.Cluster.Rack = v.text; return nil }},
-	{name: "cluster.data_center", kind: text, initial: "", zero: "one for all",
+	{name: "cluster.data_center", kind: text, initial: "", zero: "none",
 		help:   "The node's data center. Replicas are placed in different data centers.",
 		reason: "it depends on your site",
 		set:    func(p *parser, v value) error { p.c.Cluster.DataCenter = v.text; return nil }},
@@ -63,7 +63,7 @@ var clusterSettings = []setting{
 		help:   "The least number of copies, the owner's included, with which a node accepts writes. At level quorum, no write is acknowledged with fewer.",
 		reason: "writes go on while the other replicas are down",
 		set:    func(p *parser, v value) error { p.c.Cluster.MinCopies = int(v.n); return nil }},
-	{name: "cluster.hint_window", kind: duration, initial: "3h", min: 1, max: secondsMax, zero: "nothing is kept",
+	{name: "cluster.hint_window", kind: duration, initial: "3h", min: 1, max: secondsMax, zero: "no hints",
 		help:   "How long changes for an unreachable node are stored in cluster.dir. A node that returns later gets a full copy.",
 		reason: "most network failures end sooner",
 		set:    func(p *parser, v value) error { p.c.Cluster.HintWindow = time.Duration(v.n) * time.Second; return nil }},
@@ -113,7 +113,7 @@ func setClusterListen(p *parser, v value) error {
 	host, port, err := net.SplitHostPort(v.text)
 	n, bad := strconv.ParseUint(port, 10, 16)
 	if err != nil || bad != nil || n == 0 || n == 1<<16-1 || host == "" || net.ParseIP(host).IsUnspecified() {
-		return fmt.Errorf("%s is not allowed; it wants host:port, by which other nodes know this one", quote(v.text))
+		return fmt.Errorf("%s is not allowed; expected the host:port at which other nodes reach this one", quote(v.text))
 	}
 	return nil
 }
@@ -121,7 +121,7 @@ func setClusterListen(p *parser, v value) error {
 // Confirms reports whether replies wait for other nodes.
 func (c *Cluster) Confirms() bool { return c.Quorum && c.Listen != "" }
 
-// Secure reports whether nodes speak TLS.
+// Secure reports whether nodes use TLS with each other.
 func (c *Cluster) Secure() bool {
 	return c.TLS == "on" || c.TLS == "auto" && !loopbackAddress(c.Listen)
 }

@@ -2,11 +2,11 @@ package config
 
 import "strings"
 
-// Word is a name that a command line may be completed with, and what it is.
+// Word is a shell completion and its description.
 type Word struct{ Name, Help string }
 
-// SettingWords are the settings whose names begin so, as NAME=; and once a name
-// stands there, NAME=VALUE of those whose values are few.
+// SettingWords returns the settings whose names have the prefix begin, as NAME=. Once the name is complete, it returns
+// NAME=VALUE for a setting with a fixed set of values.
 func SettingWords(begin string) (words []Word) {
 	name, _, named := strings.Cut(begin, "=")
 	for i := range settings {
@@ -23,7 +23,7 @@ func SettingWords(begin string) (words []Word) {
 	return words
 }
 
-// FlagWords are the few values of a setting that a flag sets; nil: any.
+// FlagWords returns the fixed set of values of a setting, or nil if it has none.
 func FlagWords(setting string) (words []Word) {
 	for _, v := range settingNamed(setting).values() {
 		words = append(words, Word{Name: v})
@@ -31,7 +31,7 @@ func FlagWords(setting string) (words []Word) {
 	return words
 }
 
-// values are all that a setting may be, where they are few.
+// values returns the allowed values of a setting that has a fixed set of them.
 func (s *setting) values() []string {
 	if s.kind == truth {
 		return []string{"true", "false"}
@@ -39,13 +39,13 @@ func (s *setting) values() []string {
 	return s.choices
 }
 
-// File reports whether a flag's value is a text that may be a file's name.
+// File reports whether a flag's value may be a file name.
 func (f *Flag) File() bool {
 	s := settingNamed(f.Setting)
 	return s.kind == text && s.choices == nil
 }
 
-// MemcachedWords are memcached's flags that begin so.
+// MemcachedWords returns memcached's flags that have the prefix begin.
 func MemcachedWords(begin string) (words []Word) {
 	for i := range flags {
 		o := &flags[i]
@@ -62,7 +62,7 @@ func MemcachedWords(begin string) (words []Word) {
 	return beginning(words, begin)
 }
 
-// SuboptionWords are the names of memcached's -o that begin so.
+// SuboptionWords returns the names of -o that have the prefix begin.
 func SuboptionWords(begin string) (words []Word) {
 	for i := range suboptions {
 		o := &suboptions[i]

@@ -18,21 +18,21 @@ const (
 	itemSizePlain  = 1 << 20   // -I not given
 	slabPage       = 1 << 20   // memcached's slab page, which slab_chunk_max must divide
 	portMax        = 65535     //
-	threadsWarned  = 64        // -t above it is warned of
+	threadsWarned  = 64        // a larger -t gives a warning
 	slabClassesMax = 63        // of -o slab_sizes
-	slabClassStep  = 8         // bytes that one of slab_sizes has to be above the one before
+	slabClassStep  = 8         // the minimum difference in bytes between slab_sizes
 	reservedFDs    = 5         // per thread, kept back from -c
 	chunkMax       = 512 << 10 // slab_chunk_max not given
 )
 
-// Config is what the node is told, once, at its start.
+// Config is a node's configuration, which is fixed at startup.
 type Config struct {
-	Memcache memcache.Config // and, in its Settings, what `stats settings` prints
+	Memcache memcache.Config // its Settings are what `stats settings` prints
 
 	Listeners []Listener    // TCP; empty when Unix is set, or with -p 0
 	UDP       []Listener    // -U; empty: off
 	Unix      *UnixSocket   // -s
-	BindAll   bool          // an address that is taken is an error, though others are free
+	BindAll   bool          // fail if any address is in use, even if others are free
 	Backlog   int           // -b
 	Loops     int           // -t; 0: one per core
 	Clients   int           // connections served at once, see clientLimit
@@ -43,10 +43,10 @@ type Config struct {
 	TLS        *TLS           // -Z; nil: none
 	SASL       bool           // -S
 	AuthFile   string         // -Y; "": none
-	UDPClients []netip.Prefix // who may use UDP besides this host
+	UDPClients []netip.Prefix // networks that may use UDP besides this host
 
 	User        string // -u
-	NeedsUser   bool   // memcached's rule: root must say -u
+	NeedsUser   bool   // memcached's rule: root must give -u
 	Daemon      bool   // -d
 	MemoryFile  string // -e; "": none
 	Persist     Persist
@@ -61,15 +61,15 @@ type Config struct {
 	AdminCommands     string // admin.cluster_commands; "": auto
 	AdminPasswordFile string // "": none
 
-	Inherited [2]*os.File // of an upgrade: what the process before had in memory, see slab.Handover; nil: nothing
-	KeepItems bool        // likewise: the node does not start where it would begin without them
+	Inherited [2]*os.File // in an upgrade, the previous process's memory (see slab.Handover); nil: none
+	KeepItems bool        // in an upgrade, fail instead of starting without the items
 	Redis     Redis
 	MySQL     MySQL
 	Cluster   Cluster
 	Secure    Secure
 
-	AsMemcached bool       // called as memcached: its habits on stderr
-	AsRedis     bool       // called as redis-server: its habits on stdout
+	AsMemcached bool       // called as memcached: imitate its output on stderr
+	AsRedis     bool       // called as redis-server: imitate its output on stdout
 	LogLevel    slog.Level // what is logged
 	LogFormat   string     // json, text, or auto: text for a terminal
 	File        string     // the config file that was read
@@ -96,20 +96,19 @@ const (
 	PolicyTLS          // TLS as ssl_verify_mode says
 )
 
-// TLS is what -Z needs to know, by the names of -o.
+// TLS holds the settings of -Z, named after the options of -o.
 type TLS struct {
 	ChainCert, Key, CACert string // files
-	Ciphers                string // OpenSSL's names, with colons between; "": the default
-	VerifyMode             int    // 0 no client certificate is asked for, 1 one is checked if it comes, 2 one must come, 3 likewise
+	Ciphers                string // colon-separated OpenSSL names; "": the default
+	VerifyMode             int    // client certificates: 0 not requested, 1 verified if presented, 2 and 3 required
 	KeyFormat              int    // 1 PEM, 2 DER (ASN.1)
 	MinVersion             int    // 0 TLS 1.0, 1 1.1, 2 1.2, 3 1.3
 	SessionCache           bool
 
-	Early map[string][]byte // what files held before the process became another user
+	Early map[string][]byte // file contents read before privileges were dropped
 }
 
-// NeedsCertificate reports whether clients of a listener that is protected like
-// this must have a certificate.
+// NeedsCertificate reports whether clients of a listener with this Security must present a certificate.
 func (t *TLS) NeedsCertificate(s Security) bool {
 	return t != nil && (s == MutualTLS || s == PolicyTLS && t.VerifyMode >= 2)
 }
@@ -120,16 +119,17 @@ type UnixSocket struct {
 	Mode os.FileMode // -a
 }
 
-// Authenticated reports whether clients must say who they are.
+// Authenticated reports whether clients must log in.
 func (c *Config) Authenticated() bool { return c.SASL || c.AuthFile != "" }
 
-// loopback: a name may lead anywhere, even one that begins with 127.
+// loopback reports whether the host is certainly a loopback address. A name may resolve to anything, even if it begins
+// with 127.
 func (l Listener) loopback() bool {
 	ip, err := netip.ParseAddr(l.Host)
 	return l.Host == "localhost" || err == nil && ip.Unmap().IsLoopback()
 }
 
-// parser holds what flags say until all of them are read.
+// parser collects the flags until all of them have been read.
 type parser struct {
 	program string // argv[0], for getopt's own messages
 	c       Config
@@ -146,7 +146,7 @@ type parser struct {
 	tls            TLS
 	tlsOn          bool   // -Z
 	interfaces     string // -l, joined by commas
-	listenGiven    bool   // -l was given: then no address is none, and not all
+	listenGiven    bool   // -l was given, so an empty list means no address instead of all
 	unixPath       string
 	unixMode       int
 	threads        int
@@ -179,8 +179,7 @@ func Memcached(program string, args []string) (Config, *Exit) {
 	return p.c, nil
 }
 
-// LogLevel is what a number of -v's shows: problems, then the node's own
-// events, then everything.
+// LogLevel returns the log level for a number of -v flags: problems, then the node's own events, then everything.
 func LogLevel(verbosity int) slog.Level {
 	switch {
 	case verbosity <= 0:

@@ -260,7 +260,7 @@ func TestUDP(t *testing.T) {
 		c.UDPClients[0].String() != "10.0.0.0/8" || c.UDPClients[1].String() != "fd00::1/128" {
 		t.Errorf("%v", c.UDPClients)
 	}
-	wantExit(t, "-U 4000 -o panda_udp_clients=ten", ExitUsage, "panda_udp_clients: ten is no network; it wants 10.0.0.0/8 or fd00::/8")
+	wantExit(t, "-U 4000 -o panda_udp_clients=ten", ExitUsage, "panda_udp_clients: ten is not a network; expected a form such as 10.0.0.0/8 or fd00::/8")
 	wantExit(t, "-U 70000", ExitOSError, "getaddrinfo(): Servname not supported for ai_socktype\nfailed to listen on UDP port: Invalid argument")
 }
 

@@ -12,18 +12,17 @@ const (
 	notSupported = "panda: option %s (%s) is not supported yet"
 )
 
-// An Exit says that the program ends instead of serving: with a text the user
-// asked for (-h, -V), or because it cannot go on.
+// An Exit means that the program ends instead of serving, either with requested output (-h, -V) or with an error.
 type Exit struct {
 	Code   int
 	Stdout string
 	Stderr string
 }
 
-// Error is the text that goes to the user.
+// Error returns the text for the user.
 func (e *Exit) Error() string { return e.Stderr + e.Stdout }
 
-// fail is an Exit with one line on stderr.
+// fail returns an Exit with one line on stderr.
 func fail(code int, format string, args ...any) *Exit {
 	return &Exit{Code: code, Stderr: fmt.Sprintf(format, args...) + "\n"}
 }

@@ -16,10 +16,10 @@ import (
 )
 
 const (
-	// fileMax is more than a hundred times the file of --print-config.
+	// fileMax is the maximum size of a config file, over a hundred times the output of --print-config.
 	fileMax = 1 << 20
 
-	// problemsMax is how many mistakes of a file are told at once.
+	// problemsMax is the maximum number of errors reported for one file.
 	problemsMax = 20
 
 	// nestingMax is deeper than any section, and bounds the reader's recursion.
@@ -32,11 +32,10 @@ type problem struct {
 	text string
 }
 
-// given are the values of the settings that were given, by name.
+// given holds the explicitly set values, by setting name.
 type given map[string]value
 
-// readFile reads a config file. Only what the file says is in the result. lines are
-// those of its keys.
+// readFile parses a config file. values has only the settings in the file, and lines has their line numbers.
 func readFile(data []byte) (values given, lines map[string]int, problems []problem) {
 	if len(data) > fileMax {
 		return nil, nil, []problem{{1, fmt.Sprintf("the file has %d bytes; at most %d are read", len(data), fileMax)}}
@@ -46,7 +45,7 @@ func readFile(data []byte) (values given, lines map[string]int, problems []probl
 		return nil, nil, []problem{{1, err.Error()}}
 	}
 	if line := badLine(data); line > 0 {
-		return nil, nil, []problem{{line, "a letter is not in UTF-8; save the file as UTF-8"}}
+		return nil, nil, []problem{{line, "the file contains invalid UTF-8; save the file as UTF-8"}}
 	}
 	if deep := nesting(data); deep > nestingMax {
 		return nil, nil, []problem{{1, fmt.Sprintf("brackets are nested %d deep; at most %d are read", deep, nestingMax)}}
@@ -69,7 +68,7 @@ func readFile(data []byte) (values given, lines map[string]int, problems []probl
 	return r.out, r.lines, r.problems
 }
 
-// nesting bounds from above how deep brackets are nested.
+// nesting returns an upper bound for the nesting depth of brackets.
 func nesting(data []byte) (deepest int) {
 	depth := 0
 	for _, c := range data {
@@ -119,7 +118,7 @@ func (r *fileReader) table(name string, tree map[string]any) {
 	}
 }
 
-// join is a dotted name; parts that are no bare keys are quoted.
+// join returns a dotted name, quoting the parts that are not bare keys.
 func join(table, key string) string {
 	bare := key != "" && !strings.ContainsFunc(key, func(c rune) bool {
 		return c != '_' && c != '-' && (c < '0' || c > '9') && (c < 'a' || c > 'z') && (c < 'A' || c > 'Z')
@@ -142,11 +141,11 @@ func isSection(name string) bool {
 	return false
 }
 
-// shortenedMin is the letters from which a shortened name says what was meant.
+// shortenedMin is the minimum length of an abbreviation that gets a suggestion.
 const shortenedMin = 3
 
-// suggest names the setting that was meant, most likely: one with the same
-// name elsewhere, with up to two letters different, or with more behind it.
+// suggest returns the setting that the user probably meant: one with the same name in another section, one that differs
+// in up to two letters, or one that the name abbreviates.
 func suggest(name string) string {
 	last := name[strings.LastIndexByte(name, '.')+1:]
 	best, fewest := "", 3
@@ -169,8 +168,8 @@ func suggest(name string) string {
 	return "; did you mean " + best + "?"
 }
 
-// Nearest is the name that was meant, most likely: one with up to two letters different, or with
-// more behind it; "": none is near.
+// Nearest returns the known name that the user probably meant: one that differs in up to two letters, or one that name
+// abbreviates. It returns "" if none is close.
 func Nearest(name string, known []string) (best string) {
 	fewest := 3
 	for _, k := range known {
@@ -185,8 +184,7 @@ func Nearest(name string, known []string) (best string) {
 	return best
 }
 
-// distance is the number of letters to insert, delete or change. Long names
-// are far from every setting.
+// distance returns the edit distance between two names. Very long names count as far from every setting.
 func distance(a, b string) int {
 	if len(a) > 2*len(b) {
 		return len(a)
@@ -218,13 +216,13 @@ func (r *fileReader) setting(s *setting, raw any) {
 		return
 	}
 	if _, twice := r.out[s.name]; twice {
-		r.complain(s.name, "%s is given twice: its name may have small and large letters", s.name)
+		r.complain(s.name, "%s is given twice; names are not case-sensitive", s.name)
 		return
 	}
 	r.out[s.name] = v
 }
 
-// read takes a TOML value as the setting's kind.
+// read converts a TOML value to the setting's kind.
 func (s *setting) read(raw any) (v value, err error) {
 	fits := false
 	switch s.kind {
@@ -276,7 +274,7 @@ func texts(raw any) (list []string, ok bool) {
 	return list, true
 }
 
-// describe says what a value of the wrong type is.
+// describe describes a value of the wrong type for an error message.
 func describe(raw any) string {
 	switch v := raw.(type) {
 	case string:
@@ -293,7 +291,7 @@ func describe(raw any) string {
 	return "a date or a time"
 }
 
-// quoteShort keeps complaints readable.
+// quoteShort quotes a string, and truncates it to keep the message readable.
 func quoteShort(s string) string {
 	if len(s) > 60 {
 		s = s[:60] + "…"
@@ -319,8 +317,7 @@ func keyLines(data []byte) map[string]int {
 	return lines
 }
 
-// noteKey notes the line of a dotted key and of the tables that it leads
-// through, and returns its full name.
+// noteKey records the line of a dotted key and of its enclosing tables, and returns its full name.
 func noteKey(p *unstable.Parser, lines map[string]int, table string, e *unstable.Node) string {
 	for it := e.Key(); it.Next(); {
 		part := it.Node()
@@ -332,7 +329,7 @@ func noteKey(p *unstable.Parser, lines map[string]int, table string, e *unstable
 	return table
 }
 
-// noteValue notes a key with its value, which may be a table in braces.
+// noteValue records a key and its value, which may be an inline table.
 func noteValue(p *unstable.Parser, lines map[string]int, table string, e *unstable.Node) {
 	name := noteKey(p, lines, table, e)
 	if v := e.Value(); v.Kind == unstable.InlineTable {

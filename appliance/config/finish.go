@@ -9,8 +9,7 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
-// finish checks what no single flag can know, in memcached's order, and
-// completes the Config.
+// finish checks combinations of flags, in memcached's order, and completes the Config.
 func (p *parser) finish() *Exit {
 	for _, check := range []func() *Exit{p.finishItemSize, p.finishSlabSizes, p.finishLRU, p.finishAuth, p.finishUDP, p.finishPersistOptions, p.finishTLS, p.finishListeners, p.finishFlash, p.finishClients} {
 		if exit := check(); exit != nil {
@@ -21,7 +20,7 @@ func (p *parser) finish() *Exit {
 	return nil
 }
 
-// finishSettings tells `stats settings` what flags and settings said.
+// finishSettings fills in the values that `stats settings` prints.
 func (p *parser) finishSettings() {
 	s := &p.c.Memcache.Settings
 	s.Inter = p.interfaces
@@ -87,7 +86,7 @@ func (p *parser) finishSlabSizes() *Exit {
 		return nil
 	}
 	if p.slabSizes == "" {
-		return &Exit{Code: ExitUsage} // without a word, as memcached
+		return &Exit{Code: ExitUsage} // without a message, as in memcached
 	}
 	var last int64
 	sizes := strings.FieldsFunc(p.slabSizes, func(r rune) bool { return r == '-' })
@@ -154,7 +153,7 @@ func (p *parser) finishListeners() *Exit {
 	return nil
 }
 
-// listeners takes the addresses apart.
+// listeners parses the addresses of -l.
 func (p *parser) listeners() *Exit {
 	for _, text := range strings.FieldsFunc(p.interfaces, isAddressEnd) {
 		l, exit := p.listener(text)
@@ -166,11 +165,10 @@ func (p *parser) listeners() *Exit {
 	return nil
 }
 
-// isAddressEnd is what stands between the addresses of -l.
+// isAddressEnd reports whether r separates the addresses of -l.
 func isAddressEnd(r rune) bool { return r == ',' || r == ';' }
 
-// badService is what getaddrinfo makes of a port below 0, of which memcached
-// knows only -1.
+// badService returns getaddrinfo's error for a negative port; memcached handles only -1.
 func badService(where string) *Exit {
 	return fail(ExitOSError, "getaddrinfo(): Servname not supported for ai_socktype\nfailed to listen %s: Invalid argument", where)
 }
@@ -200,7 +198,7 @@ func (p *parser) listenerAddress(text string) (Listener, *Exit) {
 	if n < -1 {
 		return Listener{}, badService("on one of interface(s) " + p.interfaces)
 	}
-	if host == "" { // which would be all addresses: that is "*", and must be said
+	if host == "" { // an empty host would mean all addresses, which requires an explicit "*"
 		return Listener{}, p.badListener("getaddrinfo(): Name or service not known")
 	}
 	l := Listener{Host: host, Port: ephemeral(n), Security: p.security(), Protocol: p.c.Memcache.Protocol}
@@ -210,16 +208,15 @@ func (p *parser) listenerAddress(text string) (Listener, *Exit) {
 	return l, nil
 }
 
-// badListener is how memcached ends when it cannot make sense of -l.
+// badListener returns memcached's Exit for an invalid -l.
 func (p *parser) badListener(format string, args ...any) *Exit {
 	exit := fail(ExitOSError, format, args...)
 	exit.Stderr += "failed to listen on one of interface(s) " + p.interfaces + ": Invalid argument\n"
 	return exit
 }
 
-// finishClients works out how many clients -c allows: memcached counts its
-// listeners, five descriptors a thread and one more as connections, and people
-// have set -c by what they got.
+// finishClients computes how many clients -c allows. memcached counts its listeners, five descriptors per thread and
+// one more as connections, and users have tuned -c to that.
 func (p *parser) finishClients() *Exit {
 	p.c.Clients = p.c.Memcache.Settings.MaxConns - 1 - reservedFDs*p.threads - p.sockets()
 	if p.c.Clients <= 0 {
@@ -228,7 +225,7 @@ func (p *parser) finishClients() *Exit {
 	return nil
 }
 
-// sockets is the number of listening sockets: all addresses are two families.
+// sockets returns the number of listening sockets. The wildcard address needs two, one per family.
 func (p *parser) sockets() int {
 	n := 0
 	if p.c.Unix != nil {

@@ -6,14 +6,12 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
-// exitHelp stands for -h: the text is made from this table, so the table
-// cannot hold it.
+// exitHelp is a placeholder for the output of -h, which is generated from this table and so cannot be in it.
 var exitHelp = &Exit{}
 
-// flags are all of memcached's, short and long, of 1.6.18 and of 1.6.45, and
-// our own --compat. Columns: short and long name, value, what becomes of it,
-// what it sets, what -h says, what docs/flags.md says (of a refused one: what it
-// is called in the message).
+// flags lists all flags of memcached 1.6.18 and 1.6.45, and panda's --compat. The columns are the short and long name,
+// the argument, the State, the setter, the text for -h, and the text for docs/flags.md. For a refused flag, the last
+// column is its description in the error message.
 var flags = []option{
 	{short: 'p', long: "port", arg: required, state: Effective, set: setPort,
 		help: "-p, --port=<num>          TCP port (default: 11211; 0: none, -1: any free one)",
@@ -23,7 +21,7 @@ var flags = []option{
 			"                          -o panda_udp_clients names others",
 		note: "UDP port; this host only, unless `-o panda_udp_clients` names others"},
 	{short: 's', long: "unix-socket", arg: required, state: Effective, set: setUnixSocket,
-		help: "-s, --unix-socket=<file>  listen on a UNIX socket, and not on the network",
+		help: "-s, --unix-socket=<file>  listen on a UNIX socket instead of the network",
 		note: "a Unix socket instead of TCP"},
 	{short: 'a', long: "unix-mask", arg: required, state: Effective, set: setUnixMask,
 		help: "-a, --unix-mask=<mask>    access mode of the UNIX socket, in octal (default: 700)",
@@ -33,8 +31,8 @@ var flags = []option{
 		help: "-A, --enable-shutdown     allow the \"shutdown\" command",
 		note: "allow the `shutdown` command"},
 	{short: 'l', long: "listen", arg: required, state: Effective, set: setListen,
-		help: "-l, --listen=<addr>       address to listen on (default: all), or several with\n" +
-			"                          commas between; each may have its own port: host:port,\n" +
+		help: "-l, --listen=<addr>       comma-separated addresses to listen on (default: all);\n" +
+			"                          each may have its own port: host:port,\n" +
 			"                          [v6]:port, proto[ascii]:tag[name]:host:port",
 		note: "addresses: names, numbers, `host:port`, `[v6]:port`, lists, repeated; `proto[ascii]:` and `tag[…]:` prefixes"},
 	{short: 'd', long: "daemon", state: Effective,
@@ -44,10 +42,10 @@ var flags = []option{
 	{short: 'r', long: "enable-coredumps", state: Effective,
 		set:  func(p *parser, _ string) *Exit { p.c.CoreDumps = true; return nil },
 		help: "-r, --enable-coredumps    raise the core file limit, and dump core on a crash",
-		note: "core file limit to the maximum; a crash dumps core"},
+		note: "raise the core file limit to its maximum, and dump core on a crash"},
 	{short: 'u', long: "user", arg: required, state: Effective,
 		set:  func(p *parser, v string) *Exit { p.c.User = v; return nil },
-		help: "-u, --user=<user>         become this user (only, and needed, when run as root)",
+		help: "-u, --user=<user>         switch to this user (required for root, otherwise ignored)",
 		note: "switch to this user; required for root"},
 	{short: 'm', long: "memory-limit", arg: required, state: Effective, set: setMemory,
 		help: "-m, --memory-limit=<num>  memory for items, index and overhead, in megabytes\n" +
@@ -55,10 +53,10 @@ var flags = []option{
 		note: "memory in MB for items, index and overhead together"},
 	{short: 'M', long: "disable-evictions", state: Effective,
 		set:  func(p *parser, _ string) *Exit { p.c.Memcache.Settings.Evictions = false; return nil },
-		help: "-M, --disable-evictions   answer with an error when memory is full, evict nothing",
+		help: "-M, --disable-evictions   return an error when memory is full, instead of evicting",
 		note: "return an error instead of evicting"},
 	{short: 'c', long: "conn-limit", arg: required, state: Effective, set: setConnections,
-		help: "-c, --conn-limit=<num>    most connections at once (default: 1024)",
+		help: "-c, --conn-limit=<num>    maximum simultaneous connections (default: 1024)",
 		note: "connection limit, which includes the listeners and 5 descriptors per thread"},
 	{short: 'k', long: "lock-memory", state: Effective,
 		set:  func(p *parser, _ string) *Exit { p.c.LockMemory = true; return nil },
@@ -66,7 +64,7 @@ var flags = []option{
 		note: "lock item memory (Linux only)"},
 	{short: 'v', long: "verbose", arg: optional, state: Effective,
 		set:  func(p *parser, _ string) *Exit { p.c.Memcache.Verbosity++; return nil },
-		help: "-v, --verbose             log more; -vv more still",
+		help: "-v, --verbose             verbose logging; -vv for more",
 		note: "verbose logging; `-vv` for more"},
 	{short: 'h', long: "help", state: Effective, set: func(*parser, string) *Exit { return exitHelp },
 		help: "-h, --help                print this and exit",
@@ -77,7 +75,7 @@ var flags = []option{
 		note: "prints panda's licence"},
 	{short: 'V', long: "version", state: Effective,
 		set:  func(p *parser, _ string) *Exit { return &Exit{Stdout: "memcached " + p.version + "\n"} },
-		help: "-V, --version             print the version of memcached that is stood for, and exit",
+		help: "-V, --version             print the emulated memcached version and exit",
 		note: "prints `memcached 1.6.45`, or the version of a preceding `--compat`"},
 	{short: 'P', long: "pidfile", arg: required, state: Effective,
 		set:  func(p *parser, v string) *Exit { p.c.PIDFile = v; return nil },
@@ -88,16 +86,16 @@ var flags = []option{
 	{short: 'n', long: "slab-min-size", arg: required, state: Accepted, set: setChunkSize,
 		note: "as -f"},
 	{short: 't', long: "threads", arg: required, state: Effective, set: setThreads,
-		help: "-t, --threads=<num>       loops that serve connections (default: one per core)",
+		help: "-t, --threads=<num>       event loops that serve connections (default: one per core)",
 		note: "event loops; default one per core"},
 	{short: 'L', long: "enable-largepages", state: Accepted,
 		note: "huge pages are always requested"},
 	{short: 'R', long: "max-reqs-per-event", arg: required, state: Effective, set: setRequests,
-		help: "-R, --max-reqs-per-event=<num>  requests a connection may have before others have theirs",
+		help: "-R, --max-reqs-per-event=<num>  requests that one connection may run before others get a turn",
 		note: "requests that one connection may run before others get a turn"},
 	{short: 'C', long: "disable-cas", state: Effective,
 		set:  func(p *parser, _ string) *Exit { p.c.Memcache.CASDisabled = true; return nil },
-		help: "-C, --disable-cas         show no CAS tokens",
+		help: "-C, --disable-cas         disable CAS tokens",
 		note: "disable CAS"},
 	{short: 'b', long: "listen-backlog", arg: required, state: Effective,
 		set:  func(p *parser, v string) *Exit { p.c.Backlog = atoi(v); return nil },
@@ -108,7 +106,7 @@ var flags = []option{
 			"                          decides (default: auto)",
 		note: "`auto` (the default), `ascii`, `binary`"},
 	{short: 'I', long: "max-item-size", arg: required, state: Effective, set: setItemSize,
-		help: "-I, --max-item-size=<num> largest item, k and m may follow (default: 1m, min: 1k,\n" +
+		help: "-I, --max-item-size=<num> maximum item size, with suffix k or m (default: 1m, min: 1k,\n" +
 			"                          max: 1024m)",
 		note: "largest item, 1k to 1024m"},
 	{short: 'S', long: "enable-sasl", state: Effective,
@@ -129,7 +127,7 @@ var flags = []option{
 		note: "disable `watch`"},
 	{short: 'Y', long: "auth-file", arg: required, state: Effective,
 		set:  setAuthFile,
-		help: "-Y, --auth-file=<file>    users and passwords for ASCII authentication, a line each",
+		help: "-Y, --auth-file=<file>    file of user:password lines for ASCII authentication",
 		note: "authentication for the text protocol, by a file of `user:password` lines, up to 256 of them"},
 	{short: 'e', long: "memory-file", arg: required, state: Effective,
 		set: func(p *parser, v string) *Exit { p.c.MemoryFile = v; return nil },
@@ -138,21 +136,21 @@ var flags = []option{
 		note: "warm restart: memory in this file survives a stop by SIGUSR1"},
 	{short: 'Z', long: "enable-ssl", state: Effective,
 		set:  func(p *parser, _ string) *Exit { p.tlsOn = true; return nil },
-		help: "-Z, --enable-ssl          TLS on every TCP listener that does not say notls:",
+		help: "-Z, --enable-ssl          TLS on every TCP listener without the prefix notls:",
 		note: "TLS on every TCP listener without the prefix `notls:`"},
 	{short: 'D', arg: required, state: Effective, set: setDelimiter,
 		help: "-D <char>                 delimiter between prefix and rest of a key (default: \":\");\n" +
-			"                          turns the statistics per prefix on",
+			"                          turns on per-prefix statistics",
 		note: "prefix delimiter; turns `stats detail` on"},
 	{short: 'N', long: "napi-ids", arg: required, state: Accepted, set: setNAPI,
 		note: "threads are not chosen by NAPI id"},
 	{long: "compat", arg: required, state: Effective, set: setCompat,
-		help: "    --compat=<version>    replies of memcached 1.6.45 (default), or of 1.6.18, which\n" +
-			"                          those up to 1.6.39 give",
+		help: "    --compat=<version>    emulate the replies of memcached 1.6.45 (default) or 1.6.18\n" +
+			"                          (which are the same up to 1.6.39)",
 		note: "panda only: replies and version of memcached `1.6.45` (default), or of `1.6.18` (`1.6.38` is the same)"},
 	{short: 'o', long: "extended", arg: required, state: Effective,
 		set:  func(p *parser, v string) *Exit { return p.parseSuboptions(v) },
-		help: "-o, --extended=<list>     further options, with commas between:",
+		help: "-o, --extended=<list>     comma-separated list of further options:",
 		note: "see the next table"},
 }
 
@@ -166,8 +164,7 @@ func setUDPPort(p *parser, v string) *Exit {
 	return nil
 }
 
-// setListen collects -l; an address that is in what was given before is left
-// out, as memcached does.
+// setListen collects -l. As in memcached, it skips an address that an earlier -l contains.
 func setListen(p *parser, v string) *Exit {
 	p.listenGiven = true
 	switch {
@@ -186,12 +183,12 @@ func setUnixSocket(p *parser, v string) *Exit {
 
 func setUnixMask(p *parser, v string) *Exit {
 	if p.unixMode = strtol(v, 8); p.unixMode < 0 || p.unixMode > unixModeMax {
-		return fail(ExitUsage, "panda: -a: %q is not allowed; it wants an octal number from 0 to 0777", v)
+		return fail(ExitUsage, "panda: -a: %q is not allowed; expected an octal number from 0 to 0777", v)
 	}
 	return nil
 }
 
-// unixModeMax has the bits for which a socket has no use, too.
+// unixModeMax includes the mode bits that have no effect on a socket.
 const unixModeMax = 0o7777
 
 func setMemory(p *parser, v string) *Exit {
@@ -261,7 +258,7 @@ func setProtocol(p *parser, v string) *Exit {
 	return fail(ExitUsage, "Invalid value for binding protocol: %s\n -- should be one of auto, binary, or ascii", v)
 }
 
-// setItemSize reads a size with k or m behind it.
+// setItemSize parses a size with an optional suffix k or m.
 func setItemSize(p *parser, v string) *Exit {
 	size := atoi(v)
 	if v != "" {
@@ -276,7 +273,7 @@ func setItemSize(p *parser, v string) *Exit {
 	return nil
 }
 
-// setAuthFile is -Y. No name is no file, and not no authentication.
+// setAuthFile implements -Y. An empty name is an error; it does not turn authentication off.
 func setAuthFile(p *parser, v string) *Exit {
 	if v == "" {
 		return fail(ExitFailure, "Could not open authfile [] for reading, error No such file or directory: No such file or directory")

@@ -9,12 +9,12 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
-// Flash is where values go that memory has no room for: memcached's extstore.
+// Flash configures the storage for values that do not fit in memory, which memcached calls extstore.
 type Flash struct {
 	Files      []FlashFile // none: there is no flash
 	PageBytes  int
 	WriteBytes int // of a write buffer
-	Threads    int // ext_threads: workers that read are at least flashReaders
+	Threads    int // ext_threads; there are always at least flashReaders
 	Depth      int // ext_io_depth
 }
 
@@ -22,18 +22,17 @@ type Flash struct {
 type FlashFile struct {
 	Path   string
 	Bytes  int64
-	Bucket string // whose values go there first; "" and "default": nobody's
+	Bucket string // the kind of values that prefer this file; "" and "default": no preference
 }
 
-// On reports whether there is any.
+// On reports whether flash is configured.
 func (f *Flash) On() bool { return len(f.Files) > 0 }
 
 const (
 	flashPageMB  = 64 // memcached's
 	flashWriteMB = 4  // memcached's
-	// flashPart: compaction begins, and unread values are dropped, when no more than this
-	// part of the pages is free. memcached's was a quarter until 1.6.24; then it is a
-	// hundredth, and at least one page.
+	// Compaction starts, and unread values are dropped, when at most 1/flashPart of the pages are free. memcached used
+	// a quarter until 1.6.24, and since then a hundredth, but at least one page.
 	flashPart          = 4
 	flashPartMemcached = 100
 )
@@ -99,8 +98,7 @@ func setFlashWrite(p *parser, v string) *Exit {
 	return exit
 }
 
-// flashMegabytes reads a number of megabytes, of which there may be 1,024: what
-// is written at once.
+// flashMegabytes parses a size in megabytes. The limit of 1,024 is the largest single write.
 func flashMegabytes(at *int, v, name string) *Exit {
 	n, ok := safeStrtoul(v)
 	if ok && n <= 1024 {
@@ -110,7 +108,7 @@ func flashMegabytes(at *int, v, name string) *Exit {
 	return fail(ExitFailure, "could not parse argument to %s", name)
 }
 
-// setFlash sets a number of Settings.
+// setFlash returns a setter for a number in Settings.
 func setFlash(name string, put func(s *memcache.Settings, n uint32)) setter {
 	return func(p *parser, v string) *Exit {
 		n, ok := safeStrtoul(v)
@@ -144,7 +142,7 @@ func setFlashDropUnread(p *parser, _ string) *Exit {
 	return nil
 }
 
-// finishFlash checks it against what else is set.
+// finishFlash checks the flash options against the others.
 func (p *parser) finishFlash() *Exit {
 	f, s := &p.c.Flash, &p.c.Memcache.Settings
 	if !f.On() {
@@ -158,13 +156,13 @@ func (p *parser) finishFlash() *Exit {
 	case len(p.c.UDP) > 0:
 		return fail(ExitUsage, "Cannot use UDP with extstore enabled (-U 0 to disable)")
 	case !s.Evictions:
-		return fail(ExitUsage, "Cannot use extstore without evictions (-M): it is what moves values there")
+		return fail(ExitUsage, "Cannot use extstore without evictions (-M): eviction is what moves values to flash")
 	}
 	p.flashParts()
 	return nil
 }
 
-// flashSettings are the rows of settings that are about it.
+// flashSettings are the settings of the section flash.
 var flashSettings = []setting{
 	{name: "flash.files", kind: list, initial: "",
 		help:   "Files for values that do not fit in memory, each with its size: \"/mnt/d1/panda.flash:50GB\". Keys stay in memory. A start discards the files' contents, except in a warm restart from memory.file.",
@@ -178,7 +176,7 @@ var flashSettings = []setting{
 		help:   "The smallest value that is moved to flash.",
 		reason: "as in memcached; the key still takes 60 to 90 bytes of memory",
 		set:    func(p *parser, v value) error { p.c.Memcache.Settings.ExtItemSize = int(v.n); return nil }},
-	{name: "flash.idle_after", kind: duration, initial: "0s", min: 1, max: secondsMax, zero: "only when memory is full",
+	{name: "flash.idle_after", kind: duration, initial: "0s", min: 1, max: secondsMax, zero: "never",
 		help:   "Move values to flash after they have been idle this long, even if memory is not full.",
 		reason: "free memory should be used",
 		set:    setFlashIdle},
@@ -198,7 +196,7 @@ func setFlashFiles(p *parser, v value) error {
 		path, rest, ok := strings.Cut(t, ":")
 		bytes, okSize := parseUnits(size, rest)
 		if !ok || path == "" || !okSize || bytes < 1 {
-			return fmt.Errorf("%q wants a file and its size: \"/mnt/d1/panda.flash:50GB\"", t)
+			return fmt.Errorf("%q must name a file and its size, as in \"/mnt/d1/panda.flash:50GB\"", t)
 		}
 		p.c.Flash.Files = append(p.c.Flash.Files, FlashFile{Path: path, Bytes: bytes})
 	}
@@ -207,7 +205,7 @@ func setFlashFiles(p *parser, v value) error {
 
 func setFlashPageSize(p *parser, v value) error {
 	if v.n%(1<<20) != 0 {
-		return errors.New("it wants a multiple of 1MB")
+		return errors.New("it must be a multiple of 1MB")
 	}
 	p.c.Flash.PageBytes = int(v.n)
 	return nil
@@ -235,15 +233,15 @@ func (p *parser) finishServeFlash() error {
 	case p.c.Memcache.ItemSizeMax > f.PageBytes:
 		return errors.New("memcache.item_max is larger than flash.page_size")
 	case len(p.c.UDP) > 0:
-		return errors.New("flash.files has replies wait for disks, which memcache.udp_port cannot do; one of them must be off")
+		return errors.New("flash.files makes replies wait for the disk, which memcache.udp_port does not support; one of them must be off")
 	case !p.c.Memcache.Settings.Evictions:
-		return errors.New("flash.files wants memory.evictions: it is what moves values there")
+		return errors.New("flash.files requires memory.evictions: eviction is what moves values to flash")
 	}
 	p.flashParts()
 	return nil
 }
 
-// flashParts settles how many free pages compaction keeps.
+// flashParts sets the number of free pages that compaction maintains.
 func (p *parser) flashParts() {
 	f, s := &p.c.Flash, &p.c.Memcache.Settings
 	pages := 0

@@ -48,8 +48,8 @@ func TestFlashSettings(t *testing.T) {
 	for text, want := range map[string]string{
 		"memcache.item_max = \"3MB\"":  "",
 		"memcache.item_max = \"9MB\"":  "memcache.item_max is larger",
-		"memcache.udp_port = 11211":    "memcache.udp_port cannot do",
-		"memory.evictions = false":     "wants memory.evictions",
+		"memcache.udp_port = 11211":    "memcache.udp_port does not support",
+		"memory.evictions = false":     "requires memory.evictions",
 		"persist.mode = \"log\"":       "",
 		"memory.file = \"m\"":          "",
 		"flash.page_size = \"1500KB\"": "a multiple of 1MB",
@@ -60,7 +60,7 @@ func TestFlashSettings(t *testing.T) {
 		}
 	}
 	for _, v := range []string{"/a", "/a:", ":1GB", "/a:x", "/a:0"} {
-		if _, exit := read("flash.files = [\"" + v + "\"]"); exit == nil || !strings.Contains(exit.Stderr, "wants a file and its size") {
+		if _, exit := read("flash.files = [\"" + v + "\"]"); exit == nil || !strings.Contains(exit.Stderr, "must name a file and its size") {
 			t.Errorf("%q: %v", v, exit)
 		}
 	}
@@ -78,5 +78,5 @@ func TestFlashRefusals(t *testing.T) {
 	wantExit(t, "-o ext_page_size=8,ext_wbuf_size=9,ext_path=/x:1G", 64, "Failed to initialize external storage: page_size must be divisible by wbuf_size")
 	wantExit(t, "-I 4m -o ext_wbuf_size=2,ext_path=/x:1G", 64, "-I (item_size_max: 4194304) cannot be larger than ext_wbuf_size: 2097152")
 	wantExit(t, "-U 11211 -o ext_path=/x:1G", 64, "Cannot use UDP with extstore enabled (-U 0 to disable)")
-	wantExit(t, "-M -o ext_path=/x:1G", 64, "Cannot use extstore without evictions (-M): it is what moves values there")
+	wantExit(t, "-M -o ext_path=/x:1G", 64, "Cannot use extstore without evictions (-M): eviction is what moves values to flash")
 }

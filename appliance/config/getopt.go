@@ -14,13 +14,13 @@ const (
 	optional // --long only, and only as --long=value
 )
 
-// State says what becomes of an option.
+// State says how panda treats an option.
 type State uint8
 
 const (
-	Effective State = iota // does what memcached's does
-	Accepted               // read, checked, and without effect: it cannot matter here
-	Refused                // the program ends and names it: we would be wrong
+	Effective State = iota // works as in memcached
+	Accepted               // validated but ignored, because it makes no difference to panda
+	Refused                // rejected by name, because ignoring it would be wrong
 )
 
 func (s State) String() string { return [...]string{"effective", "accepted", "refused"}[s] }
@@ -34,7 +34,7 @@ type option struct {
 	set   func(p *parser, value string) *Exit
 	help  string // what -h says; "": not listed there
 	note  string // what docs/flags.md says
-	want  string // of -o names: the complaint when the value is missing
+	want  string // for -o names: the error for a missing value
 }
 
 // spelling is how messages and tables name the option.
@@ -48,9 +48,8 @@ func (o *option) spelling() string {
 	return "-o " + o.long
 }
 
-// parseFlags walks args as getopt_long does: short flags may be joined, a value
-// may stand in the same word or in the next, long names may be shortened as far
-// as they stay unique, "--" ends the flags, and what is no flag is passed over.
+// parseFlags parses args as getopt_long does. Short flags may be combined, a value may be in the same argument or the
+// next, long names may be abbreviated while they stay unique, "--" ends the flags, and other arguments are skipped.
 func (p *parser) parseFlags(args []string) *Exit {
 	for len(args) > 0 {
 		word := args[0]
@@ -118,9 +117,8 @@ func (p *parser) parseLong(word string, args []string) ([]string, *Exit) {
 	return args, p.apply(o, value)
 }
 
-// withoutBlanks takes off what stands between an option and its value when both are
-// one argument, as in lists of arguments for containers: "-l 127.0.0.1". memcached
-// does so since 1.6.32.
+// withoutBlanks trims the blanks between an option and its value when both are in one argument, as in a container's "-l
+// 127.0.0.1". memcached has done so since 1.6.32.
 func withoutBlanks(value string) string {
 	if rest := strings.TrimLeft(value, space); rest != "" {
 		return rest
@@ -137,14 +135,14 @@ func findShort(c byte) *option {
 	return nil
 }
 
-// findLong finds a long name, or the only one that begins so.
+// findLong finds an option by its long name or a unique prefix.
 func (p *parser) findLong(name, word string) (*option, *Exit) {
 	var found []*option
 	for i := range flags {
 		if flags[i].long == name && name != "" {
 			return &flags[i], nil
 		}
-		// Only memcached's own may be shortened, so that ours make none ambiguous.
+		// Only memcached's own flags may be abbreviated, so that panda's never make an abbreviation ambiguous.
 		if flags[i].short != 0 && flags[i].long != "" && strings.HasPrefix(flags[i].long, name) {
 			found = append(found, &flags[i])
 		}
@@ -162,7 +160,7 @@ func (p *parser) findLong(name, word string) (*option, *Exit) {
 	return nil, p.illegal("option '--%s' is ambiguous; possibilities:%s", word, names.String())
 }
 
-// illegal is what getopt and then memcached say of a flag that is none.
+// illegal returns the messages of getopt and memcached for an invalid flag.
 func (p *parser) illegal(format string, args ...any) *Exit {
 	return fail(ExitFailure, "%s: %s\nIllegal argument \"?\"", p.program, fmt.Sprintf(format, args...))
 }
@@ -197,7 +195,7 @@ func findSuboption(name string) *option {
 	return nil
 }
 
-// apply does what the row says.
+// apply handles an option according to its row.
 func (p *parser) apply(o *option, value string) *Exit {
 	switch {
 	case o.state == Refused && o.set == nil:
@@ -208,8 +206,7 @@ func (p *parser) apply(o *option, value string) *Exit {
 	return o.set(p, value)
 }
 
-// refuse names an option that we would get wrong. The codes are those of a
-// memcached built without it.
+// refuse returns the error for an unsupported option. The exit codes are those of a memcached built without it.
 func (o *option) refuse() *Exit {
 	code := ExitUsage
 	if o.short == 0 {

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// license is what -i says.
+// license is the output of -i.
 const license = `Panda Bear Database, licensed under the Apache License, Version 2.0;
 you may not use it except in compliance with the License. A copy is at
 http://www.apache.org/licenses/LICENSE-2.0
@@ -13,8 +13,8 @@ http://www.apache.org/licenses/LICENSE-2.0
 memcached's own licence does not apply: no code of it is in this program.
 `
 
-// help is the text of -h: what works, and nothing else, since tests and start
-// scripts read it to learn what this server can do.
+// help returns the output of -h. It lists only options that work, because tests and start scripts read it to detect
+// features.
 func help(version string) string {
 	var b strings.Builder
 	fmt.Fprintf(&b, "memcached %s\n", version)
@@ -26,7 +26,7 @@ func help(version string) string {
 			b.WriteString(o.help + "\n")
 		}
 	}
-	b.WriteString("Other options of memcached are accepted where they cannot matter here, and refused\n" +
-		"by name where they would.\n")
+	b.WriteString("Other memcached options are accepted if they make no difference to panda. Otherwise\n" +
+		"they are refused with an error that names them.\n")
 	return b.String()
 }

@@ -8,10 +8,10 @@ import (
 	"strings"
 )
 
-// MySQL is what is served of MySQL.
+// MySQL holds the settings of the MySQL server.
 type MySQL struct {
 	Enabled   bool     // it is served even if DataDir is not named
-	DataDir   string   // "": MySQL is not served, or its directory is yet to be put into the data folder
+	DataDir   string   // "": MySQL is not served, or the default within the data folder is not set yet
 	Socket    string   // "": the one that File names, if any
 	Addresses []string // host:port
 	File      string   // a my.cnf
@@ -39,7 +39,7 @@ var mysqlSettings = []setting{
 		help:   "Also serve MySQL, with its tables in the subdirectory mysql of persist.folder. Setting mysql.datadir implies this.",
 		reason: "tables are always stored on disk, which a plain cache does not need",
 		set:    func(p *parser, v value) error { p.c.MySQL.Enabled = v.truth; return nil }},
-	{name: "mysql.datadir", kind: text, initial: "", flag: "mysql-datadir", zero: "as mysql.enabled says",
+	{name: "mysql.datadir", kind: text, initial: "", flag: "mysql-datadir", zero: "the default of mysql.enabled",
 		help:   "The MySQL 5.5 data directory to serve. An empty or missing directory is initialized.",
 		reason: "existing tables are opened only on request",
 		set:    func(p *parser, v value) error { p.c.MySQL.DataDir = v.text; return nil }},
@@ -70,7 +70,7 @@ var mysqlSettings = []setting{
 		reason: "as in MySQL 5.5; a new installation of the Debian package chooses socket",
 		set:    func(p *parser, v value) error { p.c.MySQL.RootBySocket = v.text == "socket"; return nil }},
 	{name: "mysql.root_password_file", kind: text, initial: "", zero: "none",
-		help:   "A file with a password, which every root account that has none gets at the start. Other passwords are not changed.",
+		help:   "A file with a password. At startup, every root account without a password gets this one. Other passwords are not changed.",
 		reason: "as in MySQL 5.5, root starts without one",
 		set:    func(p *parser, v value) error { p.c.MySQL.RootPasswordFile = v.text; return nil }},
 	{name: "mysql.binary_log", kind: truth, initial: "false", flag: "mysql-binary-log",
@@ -94,7 +94,7 @@ func parseMySQLAddresses(v value, defaultPort string) ([]string, error) {
 			host, port = strings.Trim(text, "[]"), defaultPort
 		}
 		if _, err := strconv.ParseUint(port, 10, 16); err != nil || host == "" {
-			return nil, fmt.Errorf("%s is no address; it wants host, host:port, or [v6]:port", quote(text))
+			return nil, fmt.Errorf("%s is not an address; expected host, host:port, or [v6]:port", quote(text))
 		}
 		if host == "*" {
 			host = ""

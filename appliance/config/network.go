@@ -8,12 +8,11 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
-// udpClientsMax bounds the networks that may use UDP: each datagram is held
-// against all of them.
+// udpClientsMax limits the networks that may use UDP, because each datagram is checked against all of them.
 const udpClientsMax = 16
 
-// finishAuth checks authentication against protocols and UDP: SASL is of the
-// binary protocol, tokens are of the text protocol.
+// finishAuth checks authentication against the protocols and UDP. SASL needs the binary protocol, and tokens need the
+// text protocol.
 func (p *parser) finishAuth() *Exit {
 	c := &p.c.Memcache
 	if c.Settings.NumNAPIIDs > p.threads && p.threads > 0 {
@@ -44,7 +43,7 @@ func (p *parser) finishAuth() *Exit {
 	return nil
 }
 
-// finishUDP settles the port of -U, which is TCP's when no other is given.
+// finishUDP sets the port of -U, which also becomes the TCP port if none is given.
 func (p *parser) finishUDP() *Exit {
 	if p.udpGiven && p.udpPort != 0 && !p.portGiven {
 		p.port = p.udpPort
@@ -58,10 +57,10 @@ func (p *parser) finishUDP() *Exit {
 	return clientsExit(err)
 }
 
-// finishServeUDP is finishUDP of `panda serve`: TCP has its own port.
+// finishServeUDP is finishUDP for `panda serve`, where the TCP port is independent.
 func (p *parser) finishServeUDP() *Exit {
 	if p.udpPort != 0 && p.interfaces == "" {
-		return fail(ExitUsage, "memcache.udp_port wants an address in memcache.listen")
+		return fail(ExitUsage, "memcache.udp_port requires an address in memcache.listen")
 	}
 	p.c.Memcache.Settings.UDPPort = p.udpPort
 	var err error
@@ -79,22 +78,22 @@ func clientsExit(err error) *Exit {
 	return fail(ExitUsage, "panda_udp_clients: %v", err)
 }
 
-// setUDPClients is -o panda_udp_clients. The commas of -o are taken, so that
-// there are pluses between networks.
+// setUDPClients implements -o panda_udp_clients. Networks are separated by +, because commas separate the options of
+// -o.
 func setUDPClients(p *parser, v string) *Exit {
 	_, err := udpClients(v)
 	p.udpClients = v
 	return clientsExit(err)
 }
 
-// udpClients reads networks with pluses between. A bare address is itself.
+// udpClients parses networks separated by +. A bare address is a network of one host.
 func udpClients(text string) (list []netip.Prefix, err error) {
 	for _, word := range strings.FieldsFunc(text, func(r rune) bool { return r == '+' }) {
 		prefix, err := netip.ParsePrefix(word)
 		if err != nil {
 			address, bad := netip.ParseAddr(word)
 			if bad != nil {
-				return nil, errors.New(word + " is no network; it wants 10.0.0.0/8 or fd00::/8")
+				return nil, errors.New(word + " is not a network; expected a form such as 10.0.0.0/8 or fd00::/8")
 			}
 			prefix = netip.PrefixFrom(address, address.BitLen())
 		}
@@ -106,8 +105,8 @@ func udpClients(text string) (list []netip.Prefix, err error) {
 	return list, nil
 }
 
-// udpListeners are the addresses of UDP: those of TCP, with -U's port. A port
-// that an address names is TCP's and UDP's, as with memcached.
+// udpListeners returns the UDP addresses, which are the TCP addresses with the port of -U. As in memcached, a port
+// within an address applies to both TCP and UDP.
 func (p *parser) udpListeners() (list []Listener) {
 	if p.udpPort == 0 {
 		return nil
@@ -119,15 +118,13 @@ func (p *parser) udpListeners() (list []Listener) {
 		return []Listener{{Port: ephemeral(p.udpPort), Protocol: p.c.Memcache.Protocol}}
 	}
 	if udp.listeners() != nil {
-		return nil // TCP's complaint is the same, and comes
+		return nil // the TCP listeners report the same error
 	}
 	return udp.c.Listeners
 }
 
-// listener reads one address of -l:
-// {notls,btls,mtls}:proto[ascii]:tag[name]:host:port, of which all but the host
-// may be missing. An IPv6 address with a port stands in brackets; one without
-// may stand bare.
+// listener parses one address of -l: {notls,btls,mtls}:proto[ascii]:tag[name]:host:port. Only the host is required. An
+// IPv6 address needs brackets if it has a port.
 func (p *parser) listener(text string) (Listener, *Exit) {
 	rest, security, exit := p.listenerSecurity(text)
 	if exit != nil {
@@ -152,7 +149,7 @@ func (p *parser) listener(text string) (Listener, *Exit) {
 	return l, exit
 }
 
-// security is that of listeners which say nothing.
+// security returns the Security of listeners without a prefix.
 func (p *parser) security() Security {
 	if p.tlsOn {
 		return PolicyTLS
@@ -160,8 +157,7 @@ func (p *parser) security() Security {
 	return PlainText
 }
 
-// listenerSecurity takes "notls:", "btls:" or "mtls:" off, which are there only
-// with -Z.
+// listenerSecurity removes the prefix "notls:", "btls:" or "mtls:", which is valid only with -Z.
 func (p *parser) listenerSecurity(text string) (rest string, security Security, exit *Exit) {
 	for i, name := range []string{"notls", "btls", "mtls"} {
 		if rest, ok := strings.CutPrefix(text, name+":"); ok {
@@ -174,7 +170,7 @@ func (p *parser) listenerSecurity(text string) (rest string, security Security, 
 	return text, p.security(), nil
 }
 
-// listenerProtocol takes "proto[name]:" off.
+// listenerProtocol removes the prefix "proto[name]:".
 func (p *parser) listenerProtocol(text string) (rest string, protocol memcache.Protocol, exit *Exit) {
 	protocol = p.c.Memcache.Protocol
 	if !strings.HasPrefix(text, "proto[") {

@@ -6,9 +6,8 @@ import (
 	"strings"
 )
 
-// The readers below take numbers as C's atoi, atof, strtol and memcached's
-// safe_strtol do, since start scripts were written against those: leading
-// space, a sign, and, for the first three, whatever follows the digits.
+// These functions parse numbers like C's atoi, atof and strtol, and memcached's safe_strtol, because start scripts rely
+// on them. They accept leading space and a sign, and the first three ignore whatever follows the digits.
 
 const space = " \t\n\v\f\r"
 
@@ -28,8 +27,7 @@ func digits(s string, base int) (prefix, rest string) {
 	return s[:i], s[i:]
 }
 
-// atoi reads a number as atoi does: 0 for what is none. What an int of 32 bits
-// cannot hold becomes its largest or smallest value.
+// atoi parses a number like C's atoi, and returns 0 for invalid input. Values are clamped to 32 bits.
 func atoi(s string) int { return strtol(s, 10) }
 
 // strtol reads a number in the base as strtol does.
@@ -42,21 +40,21 @@ func strtol(s string, base int) int {
 	return int(min(max(n, math.MinInt32), math.MaxInt32))
 }
 
-// safeStrtol reads a whole number and nothing else but trailing space.
+// safeStrtol parses an integer that only white space may follow.
 func safeStrtol(s string) (n int, ok bool) {
 	prefix, rest := digits(strings.TrimLeft(s, space), 10)
 	v, err := strconv.ParseInt(prefix, 10, 32)
 	return int(v), err == nil && (rest == "" || strings.Contains(space, rest[:1]))
 }
 
-// safeStrtoul is safeStrtol for numbers of 32 bits without sign.
+// safeStrtoul is safeStrtol for unsigned 32-bit numbers.
 func safeStrtoul(s string) (n uint32, ok bool) {
 	prefix, rest := digits(strings.TrimLeft(s, space), 10)
 	v, err := strconv.ParseUint(strings.TrimPrefix(prefix, "+"), 10, 32)
 	return uint32(v), err == nil && (rest == "" || strings.Contains(space, rest[:1]))
 }
 
-// atof reads a decimal fraction as atof does: 0 for what is none.
+// atof parses a decimal fraction like C's atof, and returns 0 for invalid input.
 func atof(s string) float64 {
 	s = strings.TrimLeft(s, space)
 	whole, rest := digits(s, 10)
@@ -83,8 +81,7 @@ func atof(s string) float64 {
 	return f
 }
 
-// isFraction reports whether s is a whole decimal number and nothing else but
-// what follows a space.
+// isFraction reports whether s is a valid decimal number, ignoring anything after a space.
 func isFraction(s string) bool {
 	s = strings.TrimLeft(s, space)
 	if i := strings.IndexAny(s, space); i >= 0 {

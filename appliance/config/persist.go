@@ -8,23 +8,23 @@ import (
 	"time"
 )
 
-// PersistFolder is where `panda serve` keeps what it persists.
+// PersistFolder is the default data folder of `panda serve`.
 const PersistFolder = "panda-data"
 
-// Persist is how the keyspace is kept.
+// Persist holds the persistence settings of the keyspace.
 type Persist struct {
 	Mode          string        // off, snapshot or log
 	Fsync         string        // always, everysec or no: of the log
 	Folder        string        //
 	SnapshotEvery time.Duration // mode snapshot; 0: only when asked, and at the end
-	SnapshotBytes int64         // mode log: how long the log gets before a snapshot makes it short
-	Salvage       bool          // begin with what is whole, if something is damaged
+	SnapshotBytes int64         // mode log: the log size that triggers a snapshot
+	Salvage       bool          // load the intact parts of damaged files
 }
 
-// On reports whether anything is kept.
+// On reports whether persistence is enabled.
 func (p *Persist) On() bool { return p.Mode != "off" && p.Mode != "" }
 
-// persistSettings are the rows of settings that are about it.
+// persistSettings are the settings of the section persist.
 var persistSettings = []setting{
 	{name: "persist.mode", kind: text, initial: "off", flag: "persist", choices: []string{"off", "snapshot", "log"},
 		help:   "Persistence of keys: none, periodic snapshots, or a log of every change. See docs/durability.md.",
@@ -38,7 +38,7 @@ var persistSettings = []setting{
 		help:   "The data directory for logs and snapshots, on a local disk. A relative path starts at the current directory, or at a systemd unit's StateDirectory=.",
 		reason: "it works without any setup",
 		set:    func(p *parser, v value) error { p.c.Persist.Folder = v.text; return nil }},
-	{name: "persist.snapshot_every", kind: duration, initial: "5m", min: 1, max: secondsMax, zero: "at the end only",
+	{name: "persist.snapshot_every", kind: duration, initial: "5m", min: 1, max: secondsMax, zero: "shutdown only",
 		help:   "Interval between snapshots in mode snapshot, if data has changed. `panda snapshot` takes one at any time.",
 		reason: "as in Redis for a busy keyspace",
 		set:    func(p *parser, v value) error { p.c.Persist.SnapshotEvery = v.period(); return nil }},
@@ -58,21 +58,21 @@ func persistSetting(name string) *setting {
 	return &persistSettings[i]
 }
 
-// persistDefaults are what memcached's command line does not say.
+// persistDefaults sets the defaults for memcached's command line.
 func (p *parser) persistDefaults() {
 	for i := range persistSettings {
 		row := &persistSettings[i]
-		row.set(p, row.initialValue()) // which is in range
+		row.set(p, row.initialValue()) // a default is always valid
 	}
 }
 
-// setPersist is an option of -o that means a setting.
+// setPersist returns the setter for an option of -o that maps to a setting.
 func setPersist(option, name string) setter {
 	return func(p *parser, text string) *Exit {
 		row := persistSetting(name)
 		v := value{text: text}
 		if len(row.choices) > 0 && !slices.Contains(row.choices, text) {
-			return fail(ExitUsage, "panda: %s: %q is none of %s", option, text, strings.Join(row.choices, ", "))
+			return fail(ExitUsage, "panda: %s: %q is not one of %s", option, text, strings.Join(row.choices, ", "))
 		}
 		if err := row.set(p, v); err != nil {
 			return fail(ExitUsage, "panda: %s: %v", option, err)
@@ -87,10 +87,10 @@ func setPersist(option, name string) setter {
 // finishPersistOptions is finishPersist of memcached's command line.
 func (p *parser) finishPersistOptions() *Exit {
 	if p.folderGiven && !p.modeGiven {
-		p.c.Persist.Mode = "log" // who names a folder wants it used
+		p.c.Persist.Mode = "log" // naming a folder implies persistence
 	}
 	if !p.c.Persist.On() && p.persistOption != "" && p.persistOption != "panda_persist" {
-		return fail(ExitUsage, "panda: -o %s means nothing without -o panda_persist=log or panda_persist=snapshot", p.persistOption)
+		return fail(ExitUsage, "panda: -o %s requires -o panda_persist=log or panda_persist=snapshot", p.persistOption)
 	}
 	if err := p.finishPersist(); err != nil {
 		return fail(ExitUsage, "panda: %v", err)
@@ -98,7 +98,7 @@ func (p *parser) finishPersistOptions() *Exit {
 	return nil
 }
 
-// finishPersist checks it against what else is set.
+// finishPersist checks the persistence settings against the others.
 func (p *parser) finishPersist() error {
 	c := &p.c.Persist
 	fsync, udp := "persist.fsync = always", "memcache.udp_port"
@@ -109,9 +109,9 @@ func (p *parser) finishPersist() error {
 	case !c.On():
 		return nil
 	case c.Folder == "":
-		return errors.New("persist.folder is empty, and persist.mode wants one")
+		return errors.New("persist.folder is empty, but persist.mode requires a folder")
 	case c.Mode == "log" && c.Fsync == "always" && p.udpPort != 0:
-		return fmt.Errorf("%s holds replies back, which %s cannot do; one of them must be off", fsync, udp)
+		return fmt.Errorf("%s delays replies, which %s does not support; one of them must be off", fsync, udp)
 	}
 	return nil
 }

@@ -19,11 +19,11 @@ func TestPersistOptions(t *testing.T) {
 	if got := parse(t, "-o panda_persist=snapshot -e /dev/shm/memory").Persist; got.Mode != "snapshot" {
 		t.Errorf("%+v", got)
 	}
-	wantExit(t, "-o panda_persist=yes", ExitUsage, `panda: panda_persist: "yes" is none of off, snapshot, log`)
-	wantExit(t, "-o panda_persist=log,panda_fsync=1s", ExitUsage, `panda: panda_fsync: "1s" is none of always, everysec, no`)
-	wantExit(t, "-o panda_fsync=always", ExitUsage, "panda: -o panda_fsync means nothing without -o panda_persist=log or panda_persist=snapshot")
-	wantExit(t, "-o panda_persist=off,panda_data=/x", ExitUsage, "panda: -o panda_data means nothing without -o panda_persist=log or panda_persist=snapshot")
-	wantExit(t, "-U 11211 -o panda_persist=log,panda_fsync=always", ExitUsage, "panda: -o panda_fsync=always holds replies back, which -U cannot do; one of them must be off")
+	wantExit(t, "-o panda_persist=yes", ExitUsage, `panda: panda_persist: "yes" is not one of off, snapshot, log`)
+	wantExit(t, "-o panda_persist=log,panda_fsync=1s", ExitUsage, `panda: panda_fsync: "1s" is not one of always, everysec, no`)
+	wantExit(t, "-o panda_fsync=always", ExitUsage, "panda: -o panda_fsync requires -o panda_persist=log or panda_persist=snapshot")
+	wantExit(t, "-o panda_persist=off,panda_data=/x", ExitUsage, "panda: -o panda_data requires -o panda_persist=log or panda_persist=snapshot")
+	wantExit(t, "-U 11211 -o panda_persist=log,panda_fsync=always", ExitUsage, "panda: -o panda_fsync=always delays replies, which -U does not support; one of them must be off")
 	parse(t, "-U 11211 -o panda_persist=log")
 	parse(t, "-o panda_persist=off")
 }
@@ -45,9 +45,9 @@ func TestFolderIsUsed(t *testing.T) {
 		"": {mode: "off"},
 	} {
 		c, exit := read(text)
-		told := strings.Join(c.Warnings, "\n")
-		if exit != nil || c.Persist.Mode != want.mode || (told != "") != (want.ignored != "") || !strings.HasPrefix(told, want.ignored) {
-			t.Errorf("%q: mode %s, told %q, %v", text, c.Persist.Mode, told, exit)
+		warnings := strings.Join(c.Warnings, "\n")
+		if exit != nil || c.Persist.Mode != want.mode || (warnings != "") != (want.ignored != "") || !strings.HasPrefix(warnings, want.ignored) {
+			t.Errorf("%q: mode %s, warnings %q, %v", text, c.Persist.Mode, warnings, exit)
 		}
 	}
 	c, exit := read("", Override{"--persist", "persist.mode", "off"}, Override{"--data", "persist.folder", "panda-data"})

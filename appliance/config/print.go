@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// sections say what the settings with a dot in their name are about.
+// sections describes each section of the config file.
 var sections = map[string]string{
 	"memory":   "The store, which all protocols share.",
 	"persist":  "Persistence of keys; see docs/durability.md.",
@@ -24,12 +24,11 @@ var sections = map[string]string{
 
 const printWidth = 100 // columns of comments
 
-// Print is a config file that says the same: what was given, and as comments
-// what was not. It names every setting.
+// Print returns an equivalent config file that lists every setting. Settings that were not given are commented out.
 func (s Settings) Print() string {
 	var b strings.Builder
 	b.WriteString("# Settings of `panda serve`: ./panda.toml, or else /etc/panda/panda.toml, or --config.\n" +
-		"# A line with # in front of its name is the default. Flags win over this file.\n")
+		"# A commented-out setting shows its default. Flags override this file.\n")
 	section := ""
 	for i := range settings {
 		row := &settings[i]
@@ -50,7 +49,7 @@ func (s Settings) Print() string {
 	return b.String()
 }
 
-// place is the setting's section, and its name there.
+// place returns the setting's section and its name within it.
 func (s *setting) place() (section, name string) {
 	if before, after, ok := strings.Cut(s.name, "."); ok {
 		return before, after
@@ -58,13 +57,13 @@ func (s *setting) place() (section, name string) {
 	return "", s.name
 }
 
-// why is what is allowed, and the reason of the default.
+// why describes the allowed values and the reason for the default.
 func (s *setting) why() string {
 	allowed := s.allowed()
 	return fmt.Sprintf("%s%s. Default %s: %s.", strings.ToUpper(allowed[:1]), allowed[1:], s.show(s.initialValue()), s.reason)
 }
 
-// writeComment writes a text as lines of comment.
+// writeComment writes text as wrapped comment lines.
 func writeComment(b *strings.Builder, text string) {
 	line := "#"
 	for _, word := range strings.Fields(text) {
@@ -78,10 +77,7 @@ func writeComment(b *strings.Builder, text string) {
 }
 
 // manualTerms rewords the allowed values for the manual. Error messages keep the original wording.
-var manualTerms = strings.NewReplacer("a whole number", "an integer", "a text", "a string", "texts", "strings", "a time in", "a duration in",
-	"for nobody else", "for no change", "for as mysql.enabled says", "to follow mysql.enabled", "for nothing is kept", "for no hints",
-	"for one for all", "for none", "for at the end only", "for shutdown only", "for only when memory is full", "for never",
-	"for as much as", "for up to", ", and `:` once `stats detail on` was said", " (`:` after `stats detail on`)")
+var manualTerms = strings.NewReplacer("a whole number", "an integer", "a text", "a string", "a time in", "a duration in")
 
 // AppendSettings appends docs/settings.md.
 func AppendSettings(dst []byte) []byte {

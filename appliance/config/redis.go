@@ -16,16 +16,16 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/conf"
 )
 
-// Redis is what is served of Redis.
+// Redis holds the settings of the Redis server.
 type Redis struct {
 	Listeners []RedisListener
 	Unix      *UnixSocket
 	File      string    // a redis.conf that is read at the start; "": none
 	ShareKeys string    // with memcache: auto, on, off
-	Settings  *conf.Set // what redis-server was told; nil: File has them
+	Settings  *conf.Set // redis-server's parameters; nil: read them from File
 	StartDir  string    // the working directory before redis-server entered dir; "": it has not changed
 
-	// Progress shows how much of a dump was loaded, until end; nil: the log does.
+	// Progress shows the progress of loading a dump, until end is called. If it is nil, progress is logged.
 	Progress func(what string, total int64) (show func(done int64), end func())
 }
 
@@ -34,12 +34,12 @@ type RedisListener struct {
 	Host     string // "": all addresses of IPv4, "::" all of IPv6
 	Port     int
 	TLS      bool
-	Optional bool // that it cannot be bound is no reason not to start
+	Optional bool // failing to bind it does not stop the start
 }
 
 const (
 	redisPort    = "6379"      // where clients look for Redis
-	redisDefault = "localhost" // of redis.listen: who names the port asks for it
+	redisDefault = "localhost" // redis.listen's default, which is optional; naming the port makes it required
 )
 
 // redisSettings are the rows of settings that are about Redis.
@@ -71,7 +71,7 @@ func setRedisAddresses(p *parser, v value) error {
 		}
 		n, err := strconv.ParseUint(port, 10, 16)
 		if err != nil || host == "" {
-			return fmt.Errorf("%s is no address; it wants host, host:port, or [v6]:port", quote(text))
+			return fmt.Errorf("%s is not an address; expected host, host:port, or [v6]:port", quote(text))
 		}
 		if host == "*" {
 			host = ""
@@ -81,8 +81,8 @@ func setRedisAddresses(p *parser, v value) error {
 	return nil
 }
 
-// guardRedis leaves the default address out where not everybody on this host may see memcache's items: Redis's
-// clients see the same ones. Who names an address, or a redis.conf, has decided.
+// guardRedis drops Redis's default address if access to memcache is restricted, because Redis's clients would see the
+// same items. An explicit address or redis.conf overrides this.
 func (p *parser) guardRedis() {
 	c := &p.c
 	guarded := c.Authenticated() || c.TLS.NeedsCertificate(PolicyTLS) || p.interfaces == "" && c.Unix != nil
@@ -117,7 +117,7 @@ func RedisServer(args []string, stdin io.Reader) (Config, *Exit) {
 	if p.c.Admin = set.Text("panda-admin"); p.c.Admin != "" && !loopbackAddress(p.c.Admin) {
 		return Config{}, fail(ExitFailure, "redis-server: panda-admin: %q is not a loopback address with a port, such as %s", p.c.Admin, AdminAddress)
 	}
-	if dir, err := os.Getwd(); err == nil { // it has been entered, and CONFIG GET tells the whole path
+	if dir, err := os.Getwd(); err == nil { // the process has changed to it, and CONFIG GET returns the absolute path
 		set.Put("dir", dir)
 	}
 	p.c.Redis.Settings = set
@@ -126,20 +126,20 @@ func RedisServer(args []string, stdin io.Reader) (Config, *Exit) {
 	return p.c, nil
 }
 
-// CheckRedisTLS refuses a port of TLS that nobody could use.
+// CheckRedisTLS rejects a TLS port to which no client could connect.
 func CheckRedisTLS(set *conf.Set) error {
 	switch {
 	case set.Int("tls-port") == 0:
 	case set.Text("tls-cert-file") == "" || set.Text("tls-key-file") == "":
-		return errors.New("tls-port: it wants a certificate and its key: tls-cert-file, tls-key-file")
+		return errors.New("tls-port: a certificate and its key are required: set tls-cert-file and tls-key-file")
 	case set.Text("tls-ca-cert-file") == "" && set.Text("tls-auth-clients") != "no":
-		return errors.New("tls-port: clients need a certificate, and tls-ca-cert-file says who has signed it; tls-auth-clients no asks for none")
+		return errors.New("tls-port: client certificates are required, so tls-ca-cert-file must name their CA; tls-auth-clients no turns them off")
 	}
 	return nil
 }
 
-// RefuseRedis is what of a redis.conf would leave a server open, or with other data, if it were
-// passed over.
+// RefuseRedis rejects the directives of a redis.conf that would leave the server open, or with different data, if they
+// were ignored.
 func RefuseRedis(set *conf.Set) error {
 	for _, d := range set.Directives {
 		if d.Name == "loadmodule" {
@@ -170,7 +170,7 @@ func readRedis(set *conf.Set, args []string, stdin io.Reader) *Exit {
 		if err != nil {
 			return &Exit{Code: ExitFailure, Stderr: fmt.Sprintf("Fatal error, can't open config file '%s': %v\n", set.File, errors.Unwrap(err))}
 		}
-		if text, err := textfile.Decode(data); err == nil { // else a password may have other bytes
+		if text, err := textfile.Decode(data); err == nil { // otherwise keep the raw bytes, which a password may contain
 			data = text
 		}
 		if err := set.Read(set.File, data); err != nil {
@@ -202,7 +202,7 @@ func readRedis(set *conf.Set, args []string, stdin io.Reader) *Exit {
 	return nil
 }
 
-// RedisTLS is how TLS is spoken. As with Redis, clients need a certificate unless tls-auth-clients says no.
+// RedisTLS returns Redis's TLS settings. As in Redis, clients need a certificate unless tls-auth-clients is no.
 func RedisTLS(set *conf.Set) *TLS {
 	t := &TLS{
 		ChainCert: set.Text("tls-cert-file"), Key: set.Text("tls-key-file"), CACert: set.Text("tls-ca-cert-file"), Ciphers: set.Text("tls-ciphers"),
@@ -218,13 +218,13 @@ func RedisTLS(set *conf.Set) *TLS {
 	return t
 }
 
-// RedisLogLevel is what loglevel says.
+// RedisLogLevel returns the log level for the parameter loglevel.
 func RedisLogLevel(set *conf.Set) slog.Level {
 	return map[string]slog.Level{"debug": slog.LevelDebug, "verbose": slog.LevelDebug, "notice": slog.LevelInfo, "warning": slog.LevelWarn,
 		"nothing": slog.LevelError + 1}[set.Text("loglevel")]
 }
 
-// finishRedis makes of redis.conf's parameters what the node wants to know.
+// finishRedis fills the Config from redis.conf's parameters.
 func (p *parser) finishRedis(set *conf.Set) {
 	c := &p.c
 	c.Daemon = set.On("daemonize")
@@ -290,8 +290,8 @@ func (r *Redis) OpenLog(stdout io.Writer) (io.Writer, error) {
 	return logFile(name), err
 }
 
-// logFile is a file that is opened for each line, as Redis does: who rotates logs renames it, and
-// tells nobody.
+// logFile is a log file that is reopened for each line, as in Redis, because log rotation renames it without sending a
+// signal.
 type logFile string
 
 // Write implements io.Writer.

@@ -52,9 +52,9 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 func TestAmbiguousFilesAreRefused(t *testing.T) {
 	for text, want := range map[string]string{
 		"[memory]\nlimit = \"64MB\"\nLimit = \"1GB\"\n": "memory.limit is given twice",
-		"\n[memcache]\nflush = perhaps\n":               "panda.toml:3: memcache.flush: \"perhaps\" is not allowed; it wants true or false",
+		"\n[memcache]\nflush = perhaps\n":               "panda.toml:3: memcache.flush: \"perhaps\" is not allowed; expected true or false",
 		"user = \"a\"\nuser = \"b\"\n":                  "panda.toml:2: ",
-		"# gr\xf6\xdfer\n":                              "panda.toml:1: a letter is not in UTF-8; save the file as UTF-8",
+		"# gr\xf6\xdfer\n":                              "panda.toml:1: the file contains invalid UTF-8; save the file as UTF-8",
 	} {
 		if _, exit := read(text); exit == nil || exit.Code != ExitConfig || !strings.Contains(exit.Stderr, want) {
 			t.Errorf("%q: %v, want %s", text, exit, want)

@@ -10,7 +10,7 @@ import (
 // ExitConfig is the code of a config file that cannot be used (EX_CONFIG).
 const ExitConfig = 78
 
-// File is a config file: the name is for messages.
+// File is a config file. Its name is used in messages.
 type File struct {
 	Name string // "": there is none
 	Data []byte
@@ -22,9 +22,9 @@ type Flag struct {
 	Setting     string
 	Initial     string // the default
 	Help        string
-	Wants       string // what its value is, in a word, or all that it may be
+	Wants       string // the value's type in one word, or the allowed values
 	Switch      bool   // true without a value
-	Repeats     bool   // several are one list
+	Repeats     bool   // repeated flags form one list
 }
 
 // Flags are the settings that have a flag of their own. All others are given
@@ -46,7 +46,7 @@ func Flags() (flags []Flag) {
 	return flags
 }
 
-// wants says in a word what a value is.
+// wants returns the type of the setting's value in one word.
 func (s *setting) wants() string {
 	switch {
 	case s.kind == truth:
@@ -61,27 +61,28 @@ func (s *setting) wants() string {
 	return map[kind]string{integer: "number", fraction: "number", size: "size", duration: "time"}[s.kind]
 }
 
-// Override is a setting that the command line gave: it wins over the file.
+// Override is a setting from the command line, which overrides the file.
 type Override struct {
 	Spelling string // for messages: "--memory"
 	Setting  string
 	Text     string
 }
 
-// Settings are what `panda serve` was told.
+// Settings are the settings given to `panda serve`.
 type Settings struct {
 	given     given
 	file      string
 	spellings map[string]string // of settings that the command line gave
 }
 
-// ReadSettings reads a file and what the command line adds. What is wrong is
-// told with the file's line and the setting's name, all of it at once. Over defaults the file wins, too.
+// ReadSettings reads a file and the command line's overrides. It reports all errors at once, each with its line and
+// setting. The file overrides defaults.
 func ReadSettings(file File, overrides []Override, defaults ...Override) (Settings, *Exit) {
 	return ReadSettingsOf(nil, file, overrides, defaults...)
 }
 
-// ReadSettingsOf is ReadSettings with further files. A later part wins over an earlier one, and the file over all.
+// ReadSettingsOf is ReadSettings with further files. A later part overrides an earlier one, and file overrides all
+// parts.
 func ReadSettingsOf(parts []File, file File, overrides []Override, defaults ...Override) (Settings, *Exit) {
 	s := Settings{given: given{}, file: file.Name, spellings: map[string]string{}}
 	for _, f := range append(slices.Clone(parts), file) {
@@ -122,7 +123,7 @@ func ReadSettingsOf(parts []File, file File, overrides []Override, defaults ...O
 	return s, nil
 }
 
-// trySettings applies values one by one, to tell what is wrong with each.
+// trySettings applies the values one at a time, so that it can report an error for each.
 func trySettings(lines map[string]int, values given) (problems []problem) {
 	for i := range settings {
 		row := &settings[i]
@@ -153,10 +154,9 @@ func complaints(file string, problems []problem) string {
 	return b.String()
 }
 
-// Serve makes the Config of `panda serve`: memcache on loopback unless it is
-// told otherwise, so that a node without authentication is not open to others
-// by default; root need not say who it wants to be; and an address that
-// another server has is an error, though the other family's be free.
+// Serve builds the Config of `panda serve`. Unlike memcached, it listens on loopback by default, so that a node without
+// authentication is not open to other hosts. It lets root run without naming a user, and fails if an address is in use
+// even if that of the other family is free.
 func Serve(s Settings) (Config, *Exit) {
 	p := newParser("panda serve")
 	p.c.BindAll = true
@@ -183,15 +183,15 @@ func Serve(s Settings) (Config, *Exit) {
 	return p.c, nil
 }
 
-// useFolder has a data folder that was named used: who names one wants that.
+// useFolder turns persistence on if a data folder was named.
 func (s *Settings) useFolder() {
 	if _, given := s.given["persist.mode"]; !given && s.given["persist.folder"].text != "" {
 		s.given["persist.mode"] = value{text: "log"}
 	}
 }
 
-// warnIgnored tells of settings that do nothing, since nothing is kept. A default
-// that a file repeats is not worth a word.
+// warnIgnored warns of settings that have no effect because persistence is off. It ignores settings that only repeat
+// their default.
 func (s *Settings) warnIgnored(p *parser) {
 	for i := range persistSettings {
 		row := &persistSettings[i]
@@ -200,11 +200,11 @@ func (s *Settings) warnIgnored(p *parser) {
 			s.spellings[row.name] == "" && row.show(v) == row.show(row.initialValue()) {
 			continue
 		}
-		p.warn(row.name + " is ignored, since persist.mode is off: nothing is kept")
+		p.warn(row.name + " is ignored, since persist.mode is off: keys are not persisted")
 	}
 }
 
-// warnPlain tells who named a certificate that nobody is served with it.
+// warnPlain warns if a certificate is configured but no listener uses it.
 func (s *Settings) warnPlain(p *parser) {
 	for _, name := range []string{"tls.certificate", "tls.key", "tls.authorities", "tls.client_certificates"} {
 		row := settingNamed(name)
@@ -214,8 +214,8 @@ func (s *Settings) warnPlain(p *parser) {
 	}
 }
 
-// itemMaxFits checks the largest item against the memory, and blames one that was
-// given: nobody can mend a default.
+// itemMaxFits checks the maximum item size against the memory limit. The error names a setting that the user gave, not
+// a default.
 func (s *Settings) itemMaxFits(p *parser) *Exit {
 	item, memory := settingNamed("memcache.item_max"), settingNamed("memory.limit")
 	itemMax, limit := int64(p.c.Memcache.ItemSizeMax), p.c.Memcache.Settings.MaxBytes
@@ -229,8 +229,8 @@ func (s *Settings) itemMaxFits(p *parser) *Exit {
 	return s.conflict(item.name, fmt.Sprintf("%s is more than half of %s, which is %s", shownItem, memory.name, shownLimit))
 }
 
-// conflict is about settings that do not go together. It blames who gave the one
-// that is named; "": it may be any.
+// conflict returns the error for conflicting settings. It points to the flag or file that gave setting; "" means that
+// any may have.
 func (s *Settings) conflict(setting, text string) *Exit {
 	text = strings.TrimRight(text, "\n")
 	if spelling := s.spellings[setting]; spelling != "" {

@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// kind is what a setting's value is.
+// kind is the type of a setting's value.
 type kind uint8
 
 const (
@@ -21,7 +21,7 @@ const (
 	duration             // "30s", "5m", "1h": whole seconds
 )
 
-// value is a setting's value: the field that its kind names.
+// value is a setting's value. Its kind selects the field.
 type value struct {
 	truth bool
 	n     int64 // integer; bytes of a size; seconds of a duration
@@ -32,15 +32,15 @@ type value struct {
 
 // setting is a row of settings.
 type setting struct {
-	name    string // section.name, or a name of no section
+	name    string // section.name, or a top-level name
 	kind    kind
-	initial string   // the default, as a flag would say it
+	initial string   // the default, in the syntax of a flag
 	flag    string   // of panda serve, without its dashes; "": only --set
 	short   string   // one letter
 	min     float64  // of numbers, in bytes or seconds for sizes and durations
 	max     float64  //
-	zero    string   // what 0 or "" means, which is allowed whatever min says; "": nothing special
-	choices []string // all that a text may be; nil: anything
+	zero    string   // the meaning of 0 or "", which is then allowed regardless of min; "": none
+	choices []string // the allowed strings; nil: any
 	help    string   // what it sets
 	reason  string   // why the default is what it is
 	set     func(p *parser, v value) error
@@ -50,13 +50,13 @@ type setting struct {
 const (
 	loopsMax       = 1024          // shards and domains are made for fewer cores than that
 	connectionsMax = 1 << 20       // descriptors: fs.nr_open's default
-	backlogMax     = 1 << 16       // what the kernel keeps of it
+	backlogMax     = 1 << 16       // the kernel's limit
 	requestsMax    = 1 << 20       // a turn ends by its work long before
 	secondsMax     = 24000 * 86400 // an int of 32 bits holds it
 	memoryMin      = 1 << 20       // the smallest store
-	memoryMax      = 1 << 42       // 4 TB: more than a machine has
-	watcherMin     = 128 << 10     // the least that memcache gives a watcher: what loops deliver before it is woken fits
-	workerMin      = 32 << 10      // the least that memcache gives a loop: what a turn delivers, twice
+	memoryMax      = 1 << 42       // 4 TB: more than any machine has
+	watcherMin     = 128 << 10     // memcache's minimum for a watcher: it holds what the loops deliver before it wakes
+	workerMin      = 32 << 10      // memcache's minimum for a loop: twice what a turn delivers
 	bufferMax      = 1 << 30
 	listMax        = 64 // listeners: each loop watches all of them
 	textMax        = 4096
@@ -72,11 +72,10 @@ var timeUnits = []struct {
 	seconds int64
 }{{"d", 86400}, {"h", 3600}, {"m", 60}, {"s", 1}}
 
-// truths are what people write for true and false, in any case of letters.
+// truths are the accepted spellings of true and false, in any case.
 var truths = map[string]bool{"true": true, "yes": true, "on": true, "false": false, "no": false, "off": false}
 
-// parse reads a value as a flag says it. Blanks around it are not meant, unless
-// it has nothing else.
+// parse parses a value in the syntax of a flag. It trims surrounding blanks, unless the value has only blanks.
 func (s *setting) parse(v string) (out value, err error) {
 	if t := strings.TrimSpace(v); t != "" || s.kind == list {
 		v = t
@@ -113,7 +112,7 @@ func (s *setting) parse(v string) (out value, err error) {
 	return out, s.check(out)
 }
 
-// parseUnits reads "64MB" or "5m". The units of sizes may be small, and short.
+// parseUnits parses "64MB" or "5m". Size units may be in lower case or abbreviated.
 func parseUnits(k kind, v string) (n int64, ok bool) {
 	end := 0
 	for end < len(v) && v[end] >= '0' && v[end] <= '9' {
@@ -148,7 +147,7 @@ func parseUnits(k kind, v string) (n int64, ok bool) {
 	return n * scale, true
 }
 
-// check refuses what is out of the setting's range.
+// check rejects a value outside the setting's range.
 func (s *setting) check(v value) error {
 	number, ranged := 0.0, true
 	switch s.kind {
@@ -174,8 +173,7 @@ func (s *setting) check(v value) error {
 	return nil
 }
 
-// choice is the one of the choices that a text means, whatever the case of its
-// letters; or else the text.
+// choice returns the choice that matches v, ignoring case, or else v.
 func (s *setting) choice(v string) string {
 	for _, c := range s.choices {
 		if strings.EqualFold(v, c) {
@@ -195,12 +193,12 @@ func (s *setting) allows(v string) bool {
 	return s.choices == nil
 }
 
-// wrong is the complaint about a value: what was given, and what is allowed.
+// wrong returns the error for an invalid value, with the allowed values.
 func (s *setting) wrong(given string) error {
-	return fmt.Errorf("%s is not allowed; it wants %s", given, s.allowed())
+	return fmt.Errorf("%s is not allowed; expected %s", given, s.allowed())
 }
 
-// allowed says what a value may be.
+// allowed describes the allowed values.
 func (s *setting) allowed() string {
 	low, high := s.show(value{n: int64(s.min), f: s.min}), s.show(value{n: int64(s.max), f: s.max})
 	also := ""
@@ -219,7 +217,7 @@ func (s *setting) allowed() string {
 	case duration:
 		return "a time in s, m, h or d from " + low + " to " + high + also
 	case list:
-		return fmt.Sprintf("a list of texts, at most %d", listMax)
+		return fmt.Sprintf("a list of strings, at most %d", listMax)
 	}
 	if s.choices != nil {
 		return "one of " + strings.Join(quoted(s.choices), ", ")
@@ -227,7 +225,7 @@ func (s *setting) allowed() string {
 	return "a text" + also
 }
 
-// show is a value as a file says it.
+// show formats a value for a config file.
 func (s *setting) show(v value) string {
 	switch s.kind {
 	case truth:
@@ -260,8 +258,7 @@ func (s *setting) show(v value) string {
 	return quote(v.text)
 }
 
-// quote writes a text as TOML's basic strings have it. Control characters are
-// in no text, see check.
+// quote formats a TOML basic string. check ensures that there are no control characters.
 func quote(s string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(s) + `"`
 }
@@ -274,7 +271,7 @@ func quoted(texts []string) []string {
 	return out
 }
 
-// period is the time of a duration.
+// period returns the value of a duration setting.
 func (v value) period() time.Duration { return time.Duration(v.n) * time.Second }
 
 // initialValue is the default.

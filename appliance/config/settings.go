@@ -10,12 +10,11 @@ import (
 	"strings"
 )
 
-// AdminAddress is where `panda serve` answers its operator.
+// AdminAddress is the default admin port of `panda serve`.
 const AdminAddress = "127.0.0.1:8088"
 
-// settings are all that `panda serve` can be told, by a file, by flags and by
-// --set: the reader, --print-config and docs/settings.md are made of these
-// rows. Sections stand together, in the order in which they are printed.
+// settings lists all settings of `panda serve`, which a file, flags or --set can give. The file reader, --print-config
+// and docs/settings.md are driven by these rows. The rows are grouped by section, in printing order.
 var settings = slices.Concat(nodeSettings, ioSettings, redisSettings, secureRedisSettings, mysqlSettings, secureMySQLSettings, archiveSettings, clusterSettings, secureSettings)
 
 // nodeSettings are those of the node itself, and of memcache.
@@ -25,7 +24,7 @@ var nodeSettings = []setting{
 		reason: "one per available core, since a loop never blocks",
 		set:    func(p *parser, v value) error { p.c.Loops, p.threads = int(v.n), int(v.n); return nil }},
 	{name: "user", kind: text, initial: "", flag: "user", short: "u",
-		zero:   "nobody else",
+		zero:   "no change",
 		help:   "When started as root, switch to this user before binding any address.",
 		reason: "keep the user who started the node",
 		set:    func(p *parser, v value) error { p.c.User = v.text; return nil }},
@@ -102,7 +101,7 @@ var nodeSettings = []setting{
 		help:   "Maximum item size, counted as in memcached (key, value and 57 to 61 bytes); at most half of memory.limit.",
 		reason: "as in memcached",
 		set:    func(p *parser, v value) error { p.c.Memcache.ItemSizeMax = int(v.n); return nil }},
-	{name: "memcache.requests_per_turn", kind: integer, initial: "0", min: 1, max: requestsMax, zero: "as much as 0.2 ms of work",
+	{name: "memcache.requests_per_turn", kind: integer, initial: "0", min: 1, max: requestsMax, zero: "up to 0.2 ms of work",
 		help:   "Requests that one connection may run before others get a turn.",
 		reason: "a turn is already limited by its work, and a fixed count costs pipelines extra writes",
 		set:    func(p *parser, v value) error { p.c.Memcache.RequestsPerTurn = int(v.n); return nil }},
@@ -175,7 +174,7 @@ var nodeSettings = []setting{
 		help:   "Bytes of key and value in the smallest reported size class.",
 		reason: "as in memcached",
 		set:    func(p *parser, v value) error { p.c.Memcache.Settings.ChunkSize = int(v.n); return nil }},
-	{name: "memcache.stats_prefix", kind: text, initial: "", zero: "none, and `:` once `stats detail on` was said",
+	{name: "memcache.stats_prefix", kind: text, initial: "", zero: "none (`:` after `stats detail on`)",
 		help:   "The delimiter of key prefixes; turns on the per-prefix counters of `stats detail`.",
 		reason: "counting slows every request",
 		set:    setPrefix},
@@ -256,17 +255,16 @@ var nodeSettings = []setting{
 		reason: "only users of this host reach the port, and they reach Redis and MySQL too",
 		set:    func(p *parser, v value) error { p.c.NoDataPages = !v.truth; return nil }},
 	{name: "admin.cluster_commands", kind: text, initial: "auto", choices: []string{"auto", "anyone", "owner"},
-		help:   "Who may create join tokens, change the cluster, take snapshots and profiles, and see key names. auto: anyone on this host until a protocol has a login, and then root, the node's user (needs Linux) and whoever has the admin port's password. anyone: always. owner: as auto, but only root and the node's user ever change the cluster.",
+		help:   "Who may create join tokens, change the cluster, take snapshots and profiles, and see key names. auto: any user of this host until a protocol has a login; after that, root, the node's user (needs Linux) and clients that give the admin port's password. anyone: any user of this host, always. owner: like auto, but only root and the node's user can ever change the cluster.",
 		reason: "a node that joins can read all keys, so the admin port must not get around a login",
 		set:    func(p *parser, v value) error { p.c.AdminCommands = v.text; return nil }},
 	{name: "admin.password_file", kind: text, initial: "", zero: "no password",
-		help:   "A file with the admin port's password, for HTTP basic authentication with any user name. Other users than root and the node's need it for the console, too. SIGHUP reloads it.",
+		help:   "A file with the admin port's password, for HTTP basic authentication with any user name. Users other than root and the node's user also need it for the console. SIGHUP reloads it.",
 		reason: "root and the node's user need none",
 		set:    func(p *parser, v value) error { p.c.AdminPasswordFile = v.text; return nil }},
 }
 
-// setAddresses reads memcache.listen. The addresses are taken apart when the
-// port is known, see finishServe; a mistake in one is found here.
+// setAddresses validates memcache.listen. finishServe parses the addresses again when the port is known.
 func setAddresses(p *parser, v value) error {
 	probe := *p
 	probe.port, probe.tlsOn = 1, true
@@ -276,7 +274,7 @@ func setAddresses(p *parser, v value) error {
 			return portAlone(address)
 		}
 		if exit := probe.probe(address); exit != nil || strings.ContainsAny(address, " \"'") {
-			return fmt.Errorf("%s is no address; it wants host, host:port, [v6] or [v6]:port, and \"*\" or \"*:port\" for all addresses", quote(address))
+			return fmt.Errorf("%s is not an address; expected host, host:port, [v6] or [v6]:port, or \"*\" or \"*:port\" for all addresses", quote(address))
 		}
 		if p.interfaces != "" {
 			p.interfaces += ","
@@ -286,12 +284,12 @@ func setAddresses(p *parser, v value) error {
 	return nil
 }
 
-// portAlone is an address of which only the port was given: it does not say who gets in.
+// portAlone returns the error for an address that is only a port, which leaves open which clients may connect.
 func portAlone(port string) error {
-	return fmt.Errorf("%s is a port without a host; localhost:%[1]s is this host alone, *:%[1]s everybody", port)
+	return fmt.Errorf("%s is a port without a host; use localhost:%[1]s for this host only, or *:%[1]s for all addresses", port)
 }
 
-// probe takes an address apart, or several with commas between, and keeps nothing.
+// probe validates one address, or a comma-separated list, and discards the result.
 func (p *parser) probe(text string) *Exit {
 	for _, address := range strings.FieldsFunc(text+" ", isAddressEnd) {
 		if _, exit := p.listener(strings.TrimSuffix(address, " ")); exit != nil {
@@ -303,13 +301,13 @@ func (p *parser) probe(text string) *Exit {
 
 func setServePort(p *parser, v value) error {
 	if v.n == 0 {
-		return errors.New("0 is not allowed; -1 is any free port, and memcache.listen = [] none")
+		return errors.New("0 is not allowed; -1 picks a free port, and memcache.listen = [] turns TCP off")
 	}
 	p.port = int(v.n)
 	return nil
 }
 
-// setServeProtocol: auto is what nobody chose, and authentication may choose.
+// setServeProtocol sets the protocol. auto counts as unset, so that authentication can choose one.
 func setServeProtocol(p *parser, v value) error {
 	p.c.Memcache.Protocol, p.protocolGiven = protocolNames[v.text], v.text != "auto"
 	return nil
@@ -318,7 +316,7 @@ func setServeProtocol(p *parser, v value) error {
 func setMode(p *parser, v value) error {
 	mode, err := strconv.ParseUint(v.text, 8, 32)
 	if err != nil || os.FileMode(mode) != os.FileMode(mode).Perm() {
-		return fmt.Errorf("%s is not allowed; it wants an octal number from 0 to 0777", quote(v.text))
+		return fmt.Errorf("%s is not allowed; expected an octal number from 0 to 0777", quote(v.text))
 	}
 	p.unixMode = int(mode)
 	return nil
@@ -327,7 +325,7 @@ func setMode(p *parser, v value) error {
 func setPrefix(p *parser, v value) error {
 	switch {
 	case len(v.text) > 1:
-		return fmt.Errorf("%s is not allowed; it wants one character of ASCII, or none", quote(v.text))
+		return fmt.Errorf("%s is not allowed; expected one ASCII character, or none", quote(v.text))
 	case v.text != "":
 		return exitError(setDelimiter(p, v.text))
 	}
@@ -347,14 +345,14 @@ func setLevel(p *parser, v value) error {
 
 func setAdminAddress(p *parser, v value) error {
 	if v.text != "" && !loopbackAddress(v.text) {
-		return fmt.Errorf("%s is not allowed; it wants a loopback address with a port, such as %s, since whoever reaches it "+
+		return fmt.Errorf("%s is not allowed; expected a loopback address with a port, such as %s, because any client that reaches it "+
 			"sees metrics and profiles without a password", quote(v.text), AdminAddress)
 	}
 	p.c.Admin = v.text
 	return nil
 }
 
-// exitError is the complaint of a flag's setter.
+// exitError converts the Exit of a flag's setter to an error.
 func exitError(exit *Exit) error {
 	if exit == nil {
 		return nil
@@ -362,7 +360,7 @@ func exitError(exit *Exit) error {
 	return exit
 }
 
-// finishServe checks what no single setting can know, and completes the Config.
+// finishServe checks combinations of settings, and completes the Config.
 func (p *parser) finishServe() error {
 	s := &p.c.Memcache.Settings
 	for s.SlabChunkMax > p.c.Memcache.ItemSizeMax {

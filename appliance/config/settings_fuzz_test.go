@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// FuzzConfig: no file makes the reader panic; what is refused is told with a
-// line of that file; and what is accepted says the same when it is printed.
+// FuzzConfig checks that no file makes the reader panic, that each error names a line of the file, and that an accepted
+// file means the same after it is printed.
 func FuzzConfig(f *testing.F) {
 	names, _ := filepath.Glob("testdata/files/*.toml")
 	for _, name := range append(names, "testdata/default.toml") {

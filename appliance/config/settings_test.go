@@ -105,7 +105,7 @@ func TestPersistConflicts(t *testing.T) {
 	for text, want := range map[string]string{
 		"persist.mode = \"log\"\nmemory.file = \"m\"":                                   "",
 		"persist.mode = \"log\"\npersist.folder = \"\"":                                 "persist.folder is empty",
-		"persist.mode = \"log\"\npersist.fsync = \"always\"\nmemcache.udp_port = 11211": "memcache.udp_port cannot do",
+		"persist.mode = \"log\"\npersist.fsync = \"always\"\nmemcache.udp_port = 11211": "memcache.udp_port does not support",
 		"persist.mode = \"log\"\nmemcache.udp_port = 11211":                             "",
 		"persist.fsync = \"always\"\nmemcache.udp_port = 11211":                         "",
 	} {
@@ -174,15 +174,15 @@ func TestFlagsWinOverTheFile(t *testing.T) {
 		t.Errorf("%+v %v", c, exit)
 	}
 	for _, o := range []struct{ setting, text, want string }{
-		{"memory.limit", "12XB", `panda: --flag: "12XB" is not allowed; it wants a size in B, KB, MB, GB or TB from "1MB" to "4TB"`},
+		{"memory.limit", "12XB", `panda: --flag: "12XB" is not allowed; expected a size in B, KB, MB, GB or TB from "1MB" to "4TB"`},
 		{"memory.limits", "1GB", "panda: --flag: unknown setting memory.limits; did you mean memory.limit?"},
-		{"admin.address", "0.0.0.0:8088", `panda: --flag: "0.0.0.0:8088" is not allowed; it wants a loopback address with a port, ` +
-			"such as 127.0.0.1:8088, since whoever reaches it sees metrics and profiles without a password"},
+		{"admin.address", "0.0.0.0:8088", `panda: --flag: "0.0.0.0:8088" is not allowed; expected a loopback address with a port, ` +
+			"such as 127.0.0.1:8088, because any client that reaches it sees metrics and profiles without a password"},
 		{"memcache.item_max", "33MB", `panda: --flag: "33MB" is more than half of memory.limit, which is "64MB"`},
 		{"memory.limit", "1MB", `panda: --flag: "1MB" is less than twice memcache.item_max, which is "1MB" unless it is given`},
 		{"memcache.listen", "", "panda: memcache.listen and memcache.unix_socket are both empty, which leaves nothing to serve"},
-		{"memcache.port", "0", "panda: --flag: 0 is not allowed; -1 is any free port, and memcache.listen = [] none"},
-		{"memcache.cas", "maybe", `panda: --flag: "maybe" is not allowed; it wants true or false`},
+		{"memcache.port", "0", "panda: --flag: 0 is not allowed; -1 picks a free port, and memcache.listen = [] turns TCP off"},
+		{"memcache.cas", "maybe", `panda: --flag: "maybe" is not allowed; expected true or false`},
 	} {
 		s, exit := ReadSettings(File{}, []Override{{"--flag", o.setting, o.text}})
 		if exit == nil {
@@ -320,7 +320,7 @@ func TestSettingsTable(t *testing.T) {
 			flags[f] = s.name
 		}
 		if settingNamed(s.name) != s {
-			t.Errorf("%s stands twice", s.name)
+			t.Errorf("%s is listed twice", s.name)
 		}
 	}
 }

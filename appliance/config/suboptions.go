@@ -2,9 +2,8 @@ package config
 
 import "github.com/pandabeardb/panda/wire/memcache"
 
-// suboptions are all names of -o, of memcached 1.6.18 and of 1.6.45, with its
-// debug and platform ones, and our own panda_ names. Columns as in flags; want
-// is the complaint of a name without its value.
+// suboptions lists all names of -o in memcached 1.6.18 and 1.6.45, including debug and platform options, and panda's
+// own panda_ names. The columns are as in flags; want is the error for a missing value.
 var suboptions = []option{
 	{long: "maxconns_fast", state: Effective, set: setMaxConnsFast(true),
 		help: "   - maxconns_fast:       answer connections over the limit with an error, and close\n" +
@@ -19,25 +18,25 @@ var suboptions = []option{
 	{long: "relaxed_privileges", state: Effective, set: setRelaxed,
 		note: "allow the `debugtime` command, for test suites"},
 	{long: "panda_udp_clients", state: Effective, want: "Missing panda_udp_clients argument", set: setUDPClients,
-		help: "   - panda_udp_clients:   networks, with slashes for sizes and pluses between, that may\n" +
-			"                          use UDP besides this host: 10.0.0.0/8+fd00::/8",
+		help: "   - panda_udp_clients:   networks that may use UDP besides this host, in CIDR notation\n" +
+			"                          and separated by +, as in 10.0.0.0/8+fd00::/8",
 		note: "panda only: networks that may use UDP besides this host: `10.0.0.0/8+fd00::/8`"},
 	{long: "panda_admin", state: Effective, want: "Missing panda_admin argument", set: setAdmin("panda_admin"),
 		help: "   - panda_admin:         serve metrics, health and profiles by HTTP at this loopback\n" +
-			"                          address (default: not at all)",
+			"                          address (default: off)",
 		note: "panda only: `/metrics`, `/healthz` and `/debug/pprof` by HTTP at a loopback address"},
 	{long: "panda_pprof", state: Effective, want: "Missing panda_pprof argument", set: setAdmin("panda_pprof"),
 		note: "panda only: an older name of `panda_admin`"},
 	{long: "panda_persist", state: Effective, want: "Missing panda_persist argument", set: setPersist("panda_persist", "persist.mode"),
-		help: "   - panda_persist:       what survives the process: off (default), snapshot (what the\n" +
-			"                          last snapshot has), log (every change)",
+		help: "   - panda_persist:       persistence mode: off (default), snapshot (periodic\n" +
+			"                          snapshots), log (every change)",
 		note: "panda only: persistence mode: off (default), snapshot, log"},
 	{long: "panda_fsync", state: Effective, want: "Missing panda_fsync argument", set: setPersist("panda_fsync", "persist.fsync"),
-		help: "   - panda_fsync:         when the log is on the disk: always (before each reply),\n" +
+		help: "   - panda_fsync:         when the log is synced to disk: always (before each reply),\n" +
 			"                          everysec (default), no",
 		note: "panda only: when the log is synced: always, everysec (default), no"},
 	{long: "panda_data", state: Effective, want: "Missing panda_data argument", set: setPersist("panda_data", "persist.folder"),
-		help: "   - panda_data:          folder of the log and of snapshots (default: panda-data)",
+		help: "   - panda_data:          folder for the log and snapshots (default: panda-data)",
 		note: "panda only: data directory for the log and snapshots (default: `panda-data`)"},
 	{long: "no_modern", state: Effective, set: setNoModern,
 		note: "turns `maxconns_fast` off; its other effects do not apply"},
@@ -63,8 +62,8 @@ var suboptions = []option{
 		note: "there is no LRU tail to repair"},
 	{long: "lru_crawler", state: Effective, set: setCrawler(true), note: "reclaim expired items in the background (default)"},
 	{long: "no_lru_crawler", state: Effective, set: setCrawler(false),
-		help: "   - no_lru_crawler:      do not look for expired items, whose memory is used again only\n" +
-			"                          when they are asked for or evicted",
+		help: "   - no_lru_crawler:      do not reclaim expired items in the background, but only\n" +
+			"                          when they are requested or evicted",
 		note: "do not reclaim expired items in the background"},
 	{long: "lru_crawler_sleep", state: Accepted, want: "Missing lru_crawler_sleep value", set: setCrawlerSleep, note: noCrawler},
 	{long: "lru_crawler_tocrawl", state: Accepted, want: "Missing lru_crawler_tocrawl value", set: setCrawlerItems, note: noCrawler},
@@ -75,7 +74,7 @@ var suboptions = []option{
 	{long: "hot_max_factor", state: Accepted, want: "Missing hot_max_factor argument", set: setHotFactor, note: noLRU},
 	{long: "warm_max_factor", state: Accepted, want: "Missing warm_max_factor argument", set: setWarmFactor, note: noLRU},
 	{long: "temporary_ttl", state: Effective, want: "Missing temporary_ttl argument", set: setTemporaryTTL,
-		help: "   - temporary_ttl:       never evict items that expire within so many seconds",
+		help: "   - temporary_ttl:       never evict items with a TTL below this many seconds",
 		note: "items with a TTL below this many seconds are never evicted"},
 	{long: "track_sizes", state: Effective, set: setTrackSizes, note: "enable `stats sizes`"},
 	{long: "watcher_logbuf_size", state: Effective, want: "Missing watcher_logbuf_size argument", set: setWatcherBuffer,
@@ -92,15 +91,15 @@ var suboptions = []option{
 	{long: "drop_privileges", state: Refused, note: "dropping system calls"},
 	{long: "sock_cookie_id", state: Refused, note: "socket ids for firewalls"},
 	{long: "ext_path", state: Effective, want: "missing argument to ext_path, ie: ext_path=/d/file:5G", set: setFlashPath,
-		help: "   - ext_path:            file to which values go that memory has no room for, its size,\n" +
-			"                          and whose values go there first (default, chunked, lowttl;\n" +
-			"                          compact, coldcompact, old: what was moved): ext_path=/mnt/d1/extstore:5G[:bucket]; may be repeated",
+		help: "   - ext_path:            file and size for values that do not fit in memory, as in\n" +
+			"                          ext_path=/mnt/d1/extstore:5G[:bucket]; may be repeated. Buckets:\n" +
+			"                          default, chunked, lowttl; after compaction: compact, coldcompact, old",
 		note: "a flash file for values that do not fit in memory: `/f:5G[:bucket]`; may be repeated. The bucket is `default`, `chunked` or `lowttl`, or for compacted values `compact`, `coldcompact` or `old`"},
 	{long: "ext_page_size", state: Effective, want: "Missing ext_page_size argument", set: setFlashPage,
-		help: "   - ext_page_size:       megabytes of its pages (default: 64)",
+		help: "   - ext_page_size:       flash page size in megabytes (default: 64)",
 		note: "flash page size in megabytes"},
 	{long: "ext_wbuf_size", state: Effective, want: "Missing ext_wbuf_size argument", set: setFlashWrite,
-		help: "   - ext_wbuf_size:       megabytes of write buffers, of which there are 8 (default: 4)",
+		help: "   - ext_wbuf_size:       size in megabytes of each of the 8 write buffers (default: 4)",
 		note: "flash write buffer size in megabytes"},
 	{long: "ext_threads", state: Effective, want: "Missing ext_threads argument",
 		set: setFlashThreads(func(f *Flash) *int { return &f.Threads }, "ext_threads"), note: "reader threads, multiplied by `ext_io_depth`; at least 8. On Linux they handle only reads that the kernel cannot do asynchronously"},
@@ -108,19 +107,19 @@ var suboptions = []option{
 		set: setFlashThreads(func(f *Flash) *int { return &f.Depth }, "ext_io_depth"), note: "see `ext_threads`"},
 	{long: "ext_item_size", state: Effective, want: "Missing ext_item_size argument",
 		set:  setFlash("ext_item_size", func(s *memcache.Settings, n uint32) { s.ExtItemSize = int(n) }),
-		help: "   - ext_item_size:       bytes from which on a value may go there (default: 512)",
+		help: "   - ext_item_size:       minimum size in bytes of a value on flash (default: 512)",
 		note: "minimum size in bytes of a value on flash"},
 	{long: "ext_item_age", state: Effective, want: "Missing ext_item_age argument",
 		set: setFlash("ext_item_age", func(s *memcache.Settings, n uint32) { s.ExtItemAge = n }),
-		help: "   - ext_item_age:        seconds after which an unused value goes there even if memory\n" +
-			"                          has room (default: never)",
+		help: "   - ext_item_age:        idle seconds after which a value moves to flash even if memory\n" +
+			"                          is not full (default: never)",
 		note: "idle seconds after which a value moves to flash even if memory is not full"},
 	{long: "ext_low_ttl", state: Effective, want: "Missing ext_low_ttl argument",
 		set: setFlash("ext_low_ttl", func(s *memcache.Settings, n uint32) { s.ExtLowTTL = int(n) }), note: "values with a TTL below this many seconds get separate pages"},
 	{long: "ext_recache_rate", state: Effective, want: "Missing ext_recache_rate argument",
 		set: setFlash("ext_recache_rate", func(s *memcache.Settings, n uint32) { s.ExtRecacheRate = int(n) }),
-		help: "   - ext_recache_rate:    one read in so many, and what is read again and again, goes\n" +
-			"                          back to memory; 0: nothing (default: 2000)",
+		help: "   - ext_recache_rate:    one in this many reads moves its value back to memory, as do\n" +
+			"                          frequent reads; 0 turns this off (default: 2000)",
 		note: "one in this many reads moves its value back to memory, as do frequent reads; 0 turns this off"},
 	{long: "ext_compact_under", state: Effective, want: "Missing ext_compact_under argument",
 		set: setFlash("ext_compact_under", func(s *memcache.Settings, n uint32) { s.ExtCompactUnder = int(n) }), note: "compact when at most this many pages are free; default 1 % of all pages, or 25 % with `--compat=1.6.18`"},
@@ -145,19 +144,19 @@ var suboptions = []option{
 		help: "   - ssl_key:             private key file",
 		note: "private key file"},
 	{long: "ssl_verify_mode", state: Effective, want: "Missing ssl_verify_mode argument", set: setVerifyMode,
-		help: "   - ssl_verify_mode:     client certificates: 0 none is asked for (default), 1 one that\n" +
-			"                          comes is checked, 2 one must come, 3 as 2",
+		help: "   - ssl_verify_mode:     client certificates: 0 not requested (default), 1 verified if\n" +
+			"                          presented, 2 and 3 required",
 		note: "client certificates: 0 none (default), 1 verified if presented, 2 and 3 required"},
 	{long: "ssl_keyformat", state: Effective, want: "Missing ssl_keyformat argument", set: setKeyFormat,
 		help: "   - ssl_keyformat:       1 PEM (default), 2 DER",
 		note: "private key: 1 PEM (default), 2 DER"},
 	{long: "ssl_ciphers", state: Effective, want: "Missing ssl_ciphers argument",
 		set:  func(p *parser, v string) *Exit { p.tls.Ciphers = v; return nil },
-		help: "   - ssl_ciphers:         ciphers of TLS 1.2 and before, by OpenSSL's names",
+		help: "   - ssl_ciphers:         ciphers for TLS 1.2 and earlier, by their OpenSSL names",
 		note: "ciphers for TLS 1.2 and earlier, by their OpenSSL names"},
 	{long: "ssl_ca_cert", state: Effective, want: "Missing ssl_ca_cert argument",
 		set:  func(p *parser, v string) *Exit { p.tls.CACert = v; return nil },
-		help: "   - ssl_ca_cert:         file of authorities for client certificates, PEM",
+		help: "   - ssl_ca_cert:         CA file for client certificates, PEM",
 		note: "CA file for client certificates"},
 	{long: "ssl_wbuf_size", state: Accepted, want: "Missing ssl_wbuf_size argument", set: setWbufSize,
 		note: "a reply is encrypted as it is written"},
@@ -170,7 +169,7 @@ var suboptions = []option{
 		note: "0 TLS 1.0, 1 1.1, 2 1.2 (default), 3 1.3"},
 }
 
-// Why several options cannot matter.
+// Reasons why several options have no effect.
 const (
 	noClasses = "memory is rebalanced between sizes automatically"
 	noCrawler = "the event loops reclaim expired items"

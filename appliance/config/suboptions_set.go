@@ -4,8 +4,7 @@ import "time"
 
 type setter = func(p *parser, value string) *Exit
 
-// wantFraction checks a value that has no effect here, as memcached checks it: what it
-// would not start with, we do not either.
+// wantFraction validates a value that has no effect here, so that panda rejects what memcached rejects.
 func wantFraction(name string) setter {
 	return func(_ *parser, v string) *Exit { return parsed(name, isFraction(v)) }
 }

@@ -1,7 +1,7 @@
 package config
 
-// verifyModes are what OpenSSL calls the modes 0 to 3 of ssl_verify_mode: peer
-// 1, fail if there is no certificate 2, once 4.
+// verifyModes maps the modes 0 to 3 of ssl_verify_mode to OpenSSL's flags: 1 verify the peer, 2 fail without a
+// certificate, 4 verify once.
 var verifyModes = [...]int{0, 1, 1 | 2, 1 | 2 | 4}
 
 // minVersions are the versions 0 to 3 of ssl_min_version as `stats settings` names them.
@@ -53,7 +53,7 @@ func setMinVersion(p *parser, v string) *Exit {
 	return nil
 }
 
-// finishTLS completes what -Z and the ssl_ names said.
+// finishTLS completes the settings of -Z and the ssl_ options.
 func (p *parser) finishTLS() *Exit {
 	s := &p.c.Memcache.Settings
 	s.SSLEnabled = p.tlsOn

@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// Count is a number with commas between thousands; small fractions show.
+// Count formats a number with thousands separators. Small numbers keep their fraction.
 func Count(v float64) string {
 	if v < 0 {
 		return "-" + Count(-v)
@@ -24,7 +24,7 @@ func Count(v float64) string {
 	return digits
 }
 
-// Bytes is a number of bytes. As in settings, a KB has 1,024 of them, a MB 1,024 KB.
+// Bytes formats a number of bytes. As in the settings, units are powers of 1,024.
 func Bytes(v float64) string {
 	const units = "KMGTPE"
 	if v < 0 {
@@ -40,10 +40,10 @@ func Bytes(v float64) string {
 	return fmt.Sprintf("%.1f %cB", v, units[unit])
 }
 
-// Share is a part of 1 as a percentage.
+// Share formats a fraction as a percentage.
 func Share(v float64) string { return strconv.FormatFloat(100*v, 'f', 1, 64) + " %" }
 
-// Duration is a short time in three digits.
+// Duration formats a short duration with three significant digits.
 func Duration(d time.Duration) string {
 	units := []struct {
 		of   time.Duration
@@ -57,7 +57,7 @@ func Duration(d time.Duration) string {
 	return strconv.Itoa(int(d)) + " ns"
 }
 
-// digits writes three of them.
+// digits formats a number with three significant digits.
 func digits(v float64) string {
 	switch {
 	case v < 9.995:
@@ -68,7 +68,7 @@ func digits(v float64) string {
 	return strconv.FormatFloat(v, 'f', 0, 64)
 }
 
-// Span is a long time, to the second.
+// Span formats a long duration to the second.
 func Span(seconds int64) string {
 	const day = 24 * 60 * 60
 	days := ""

@@ -7,10 +7,10 @@ import (
 	"unicode/utf8"
 )
 
-// Size is what a page has to fit into.
+// Size is the space that a page must fit into.
 type Size struct {
 	Width  int // columns, at least widthMin
-	Height int // lines; 0: as many as it takes
+	Height int // lines; 0: unlimited
 }
 
 const (
@@ -20,8 +20,7 @@ const (
 	columnSpace = 2
 )
 
-// Page is what is shown at once, from the top. What has less height than it
-// wants is its tables that may be cut.
+// Page is one screen of output. If it is too tall, its tables with Cut set are shortened.
 type Page struct{ parts []part }
 
 // part is a line, or a table.
@@ -36,7 +35,7 @@ func (p *Page) Line(format string, args ...any) {
 	p.parts = append(p.parts, part{line: fmt.Sprintf(format, args...)})
 }
 
-// Heading adds a line that stands out.
+// Heading adds a highlighted line.
 func (p *Page) Heading(format string, args ...any) {
 	p.parts = append(p.parts, part{line: fmt.Sprintf(format, args...), bold: true})
 }
@@ -48,19 +47,19 @@ func (p *Page) Table(t *Table) {
 	}
 }
 
-// Table is rows under headings.
+// Table holds rows under column headings.
 type Table struct {
 	columns []Column
 	rows    [][]string
-	// Cut says that rows at the end may be left out where height is short.
+	// Cut allows the last rows to be omitted if the page is too tall.
 	Cut bool
 }
 
-// Column is a heading and how cells stand under it.
+// Column is a column's heading and alignment.
 type Column struct {
 	Name string
-	Left bool // texts; numbers stand to the right
-	Wide bool // may be shortened, so that the columns behind it fit; one of a table
+	Left bool // left-aligned, for text; numbers are right-aligned
+	Wide bool // may be shortened so that later columns fit; at most one per table
 }
 
 // NewTable makes a table of columns.
@@ -69,7 +68,7 @@ func NewTable(columns ...Column) *Table { return &Table{columns: columns} }
 // Row adds a row, a cell for each column.
 func (t *Table) Row(cells ...string) { t.rows = append(t.rows, cells) }
 
-// Print writes the page. bold: headings may be.
+// Print writes the page, with bold headings if bold is set.
 func (p *Page) Print(w io.Writer, size Size, bold bool) error {
 	var b strings.Builder
 	for _, line := range p.lines(size, bold) {
@@ -79,7 +78,7 @@ func (p *Page) Print(w io.Writer, size Size, bold bool) error {
 	return err
 }
 
-// lines are the page's, no longer and no more than the size allows.
+// lines returns the page's lines, clipped to size.
 func (p *Page) lines(size Size, bold bool) (out []string) {
 	size.Width = max(size.Width, widthMin)
 	rows := p.rowsOf(size)
@@ -98,8 +97,8 @@ func (p *Page) lines(size Size, bold bool) (out []string) {
 	return out
 }
 
-// rowsOf says how many rows of each table are shown: tables that may be cut
-// give their last rows up by turns, the longest first.
+// rowsOf returns how many rows of each table are shown. Tables that may be cut lose their last rows in turn, the
+// longest first.
 func (p *Page) rowsOf(size Size) []int {
 	rows, height := make([]int, len(p.parts)), 0
 	for i, part := range p.parts {
@@ -125,8 +124,7 @@ func (p *Page) rowsOf(size Size) []int {
 	return rows
 }
 
-// lines are the heading and so many rows. Where rows are left out, the last
-// line says so.
+// lines returns the heading and the first rows. If rows are omitted, the last line says so.
 func (t *Table) lines(width, rows int) (out []string) {
 	left := len(t.rows) - rows
 	if left > 0 {
@@ -148,8 +146,8 @@ func (t *Table) lines(width, rows int) (out []string) {
 	return out
 }
 
-// widths are the columns', as many of them as fit: one that is wide may be as
-// narrow as wideMin for that, and has what the others leave then.
+// widths returns the widths of as many columns as fit. A Wide column may shrink to wideMin to make room, and gets the
+// width that the others leave.
 func (t *Table) widths(rows [][]string, width int) (widths []int) {
 	total, wide := -columnSpace, -1
 	for i, c := range t.columns {
@@ -176,7 +174,7 @@ func (t *Table) widths(rows [][]string, width int) (widths []int) {
 	return widths
 }
 
-// line puts cells under each other.
+// line formats one row with aligned cells.
 func (t *Table) line(cells []string, widths []int) string {
 	var b strings.Builder
 	for i, width := range widths {
@@ -194,7 +192,7 @@ func (t *Table) line(cells []string, widths []int) string {
 	return strings.TrimRight(b.String(), " ")
 }
 
-// shorten cuts a text, and replaces what would move the cursor.
+// shorten truncates text, and replaces characters that would move the cursor.
 func shorten(text string, width int) string {
 	text = strings.Map(func(r rune) rune {
 		if r < ' ' || r >= 0x7f && r < 0xa0 {

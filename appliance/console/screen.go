@@ -8,21 +8,20 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// widthOfFiles is that of what is not read on a terminal: no key is cut.
+// widthOfFiles is the width of output that does not go to a terminal. It is enough that no key is truncated.
 const widthOfFiles = 200
 
-// Screen is where pages are shown: a terminal, on which each takes the place of
-// the one before, or a file.
+// Screen shows pages on a terminal, where each replaces the previous one, or appends them to a file.
 type Screen struct {
 	w    io.Writer
 	fd   int  // of the terminal
 	live bool // a terminal that can move its cursor
 	bold bool
-	open bool // the terminal shows its other page
+	open bool // the terminal shows its alternate screen
 	last *Page
 }
 
-// NewScreen makes one of a file. The environment says what its terminal can.
+// NewScreen returns a Screen that writes to w. The environment gives the terminal's capabilities.
 func NewScreen(w io.Writer, getenv func(string) string) *Screen {
 	s := &Screen{w: w, fd: terminal(w)}
 	if s.fd < 0 {
@@ -33,10 +32,10 @@ func NewScreen(w io.Writer, getenv func(string) string) *Screen {
 	return s
 }
 
-// Terminal reports whether a person reads w.
+// Terminal reports whether w is a terminal.
 func Terminal(w io.Writer) bool { return terminal(w) >= 0 }
 
-// terminal is w's descriptor; -1: it is no terminal.
+// terminal returns w's descriptor, or -1 if w is not a terminal.
 func terminal(w io.Writer) (fd int) {
 	f, ok := w.(*os.File)
 	if !ok {
@@ -48,10 +47,10 @@ func terminal(w io.Writer) (fd int) {
 	return int(f.Fd())
 }
 
-// Live reports whether pages can follow each other in one place.
+// Live reports whether a page can be redrawn in place.
 func (s *Screen) Live() bool { return s.live }
 
-// size asks the terminal, which may have changed.
+// size returns the terminal's current size.
 func (s *Screen) size() Size {
 	if s.fd >= 0 {
 		if ws, err := unix.IoctlGetWinsize(s.fd, unix.TIOCGWINSZ); err == nil && ws.Col > 0 {
@@ -62,26 +61,26 @@ func (s *Screen) size() Size {
 	return Size{Width: widthOfFiles}
 }
 
-// Show writes a page behind what was written.
+// Show appends a page to the output.
 func (s *Screen) Show(p *Page) error {
 	size := s.size()
 	size.Height = 0
 	return p.Print(s.w, size, s.bold)
 }
 
-// Draw shows a page in the place of the one before.
+// Draw replaces the previous page.
 func (s *Screen) Draw(p *Page) error {
 	if !s.live {
 		return s.Show(p)
 	}
 	var b strings.Builder
 	if !s.open {
-		b.WriteString("\x1b[?1049h\x1b[?25l") // the other page, no cursor
+		b.WriteString("\x1b[?1049h\x1b[?25l") // switch to the alternate screen, and hide the cursor
 		s.open = true
 	}
 	s.last = p
 	size := s.size()
-	size.Height = max(size.Height-1, 0) // the last line stays empty, for it would scroll
+	size.Height = max(size.Height-1, 0) // writing the last line would scroll
 	b.WriteString("\x1b[H")
 	for _, line := range p.lines(size, s.bold) {
 		b.WriteString(line + "\x1b[K\r\n")
@@ -91,7 +90,7 @@ func (s *Screen) Draw(p *Page) error {
 	return err
 }
 
-// Close gives the terminal back, with the last page on it.
+// Close restores the terminal, and leaves the last page on it.
 func (s *Screen) Close() error {
 	if !s.open {
 		return nil

@@ -14,19 +14,18 @@ import (
 )
 
 const (
-	// maxFile bounds a SASL file: what is read on a loop. It is room for ten
-	// thousand users.
+	// maxFile limits the size of a SASL file, which is read on an event loop. It has room for ten thousand users.
 	maxFile = 1 << 20
 
-	// accountsMax bounds what one file makes to remember.
+	// accountsMax limits the number of accounts from one file.
 	accountsMax = 1 << 16
 
-	// settledAfter is how old a file must be for its time to tell whether it is
-	// still the same: file systems keep time in steps of up to 2 s.
+	// settledAfter is how old a file must be before its modification time reliably shows changes. File systems store
+	// times in steps of up to 2 s.
 	settledAfter = 2 * time.Second
 )
 
-// accounts are what one file says. It is never changed.
+// accounts holds the accounts of one file. It is immutable.
 type accounts struct {
 	accepted map[digest]struct{} // user and password
 	secrets  map[digest][]byte   // password by user, for CRAM-MD5
@@ -36,7 +35,7 @@ func newAccounts() *accounts {
 	return &accounts{accepted: map[digest]struct{}{}, secrets: map[digest][]byte{}}
 }
 
-// has reports whether one of these was accepted. It looks for all of them.
+// has reports whether any of the candidates is accepted. It always looks up all of them.
 func (a *accounts) has(candidates ...digest) bool {
 	found := false
 	for _, c := range candidates {
@@ -46,7 +45,7 @@ func (a *accounts) has(candidates ...digest) bool {
 	return found
 }
 
-// secret is the password of the first of these users that there is.
+// secret returns the password of the first of these users that exists.
 func (a *accounts) secret(users ...digest) (password []byte, ok bool) {
 	for _, u := range users {
 		if p, found := a.secrets[u]; found && !ok {
@@ -63,21 +62,21 @@ type source struct {
 	log   *slog.Logger
 	now   func() time.Time
 
-	mu     sync.Mutex // held by who reads the file
+	mu     sync.Mutex // held while reading the file
 	said   string     // the last problem that was logged
 	loaded atomic.Pointer[loaded]
 }
 
-// loaded is what was read, and what the file looked like then.
+// loaded holds the accounts that were read, and the file's state at that time.
 type loaded struct {
 	accounts *accounts
 	sum      [sha256.Size]byte // of the text
-	info     fs.FileInfo       // nil: it was not there
-	err      error             // why the text was not understood
-	settled  bool              // its time tells whether it changed since
+	info     fs.FileInfo       // nil: the file did not exist
+	err      error             // the parse error
+	settled  bool              // its modification time reliably shows changes
 }
 
-// current is what the file says now.
+// current returns the file's current accounts, rereading it if it has changed.
 func (s *source) current() *accounts {
 	info, _ := os.Stat(s.path)
 	if l := s.loaded.Load(); l.fits(info) {
@@ -98,7 +97,7 @@ func (s *source) reload() *accounts {
 	return s.read()
 }
 
-// fits reports whether the file is still what it was.
+// fits reports whether the file is unchanged.
 func (l *loaded) fits(info fs.FileInfo) bool {
 	switch {
 	case l == nil:
@@ -109,8 +108,7 @@ func (l *loaded) fits(info fs.FileInfo) bool {
 	return l.settled && os.SameFile(info, l.info) && info.Size() == l.info.Size() && info.ModTime().Equal(l.info.ModTime())
 }
 
-// read reads the file. What cannot be understood leaves known who was known;
-// what cannot be read knows nobody.
+// read reads the file. If it cannot be parsed, the previous users stay valid; if it cannot be read, there are no users.
 func (s *source) read() *accounts {
 	next := &loaded{accounts: newAccounts()}
 	text, info, err := readBounded(s.path)
@@ -118,12 +116,12 @@ func (s *source) read() *accounts {
 		next.info, next.settled = info, s.now().Sub(info.ModTime()) > settledAfter
 		err = s.understand(next, text)
 	}
-	s.tell(err)
+	s.logProblem(err)
 	s.loaded.Store(next)
 	return next.accounts
 }
 
-// understand gives next the accounts of a text.
+// understand parses text into next's accounts.
 func (s *source) understand(next *loaded, text []byte) error {
 	next.sum = sha256.Sum256(text)
 	old := s.loaded.Load()
@@ -140,8 +138,8 @@ func (s *source) understand(next *loaded, text []byte) error {
 	return err
 }
 
-// tell logs a problem when it is a new one.
-func (s *source) tell(err error) {
+// logProblem logs an error unless it repeats the last one.
+func (s *source) logProblem(err error) {
 	text := ""
 	if err != nil {
 		text = err.Error()
@@ -164,7 +162,7 @@ func readBounded(path string) ([]byte, fs.FileInfo, error) {
 		return nil, nil, err
 	}
 	if !info.Mode().IsRegular() {
-		return nil, nil, errors.New("it is no regular file")
+		return nil, nil, errors.New("it is not a regular file")
 	}
 	text, err := io.ReadAll(io.LimitReader(f, maxFile+1))
 	if err == nil && len(text) > maxFile {

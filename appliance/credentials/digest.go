@@ -7,21 +7,20 @@ import (
 	"encoding/binary"
 )
 
-// digest is what names and passwords are compared by.
+// digest is the keyed hash by which names and passwords are compared.
 type digest [sha256.Size]byte
 
-// kind keeps digests of different things apart.
+// kind separates the digests of different kinds of data.
 type kind byte
 
 const (
 	kindToken    kind = iota // of -Y: user, password
 	kindLine                 // of MEMCACHED_SASL_PWDB: user:password
 	kindDatabase             // of a sasldb: user, realm, password
-	kindUser                 // of both: whose password it is
+	kindUser                 // the user alone, for both SASL sources
 )
 
-// digester makes digests. Nobody outside of the process can, so that nobody can
-// choose what two digests have in common.
+// digester computes digests. Its key is secret, so a client cannot choose inputs whose digests share a prefix.
 type digester struct{ key [sha256.Size]byte }
 
 func newDigester() *digester {
@@ -30,7 +29,7 @@ func newDigester() *digester {
 	return d
 }
 
-// of is the digest of some parts, each with its length.
+// of returns the digest of the parts, each hashed with its length.
 func (d *digester) of(k kind, parts ...[]byte) (sum digest) {
 	h := hmac.New(sha256.New, d.key[:])
 	h.Write([]byte{byte(k)})

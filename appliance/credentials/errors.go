@@ -22,15 +22,15 @@ var (
 
 // Errors of a sasldb.
 var (
-	errNotDatabase = errors.New("it is neither a Berkeley DB hash file nor GDBM's; MEMCACHED_SASL_PWDB can name a file with lines of user:password instead")
-	errVersion     = errors.New("it is of a version of Berkeley DB that is not known")
+	errNotDatabase = errors.New("it is neither a Berkeley DB hash file nor a GDBM file; MEMCACHED_SASL_PWDB can name a file of user:password lines instead")
+	errVersion     = errors.New("it has an unknown Berkeley DB version")
 	errProtected   = errors.New("it is encrypted, partitioned or has checksums")
 	errDamaged     = errors.New("it is damaged")
 	errTooLarge    = errors.New("it is too large")
 	errTooMany     = errors.New("it has too many users")
 )
 
-// tokensError is what memcached prints when it cannot take an authentication file.
+// tokensError is memcached's message for an unusable authentication file.
 type tokensError struct {
 	path  string
 	cause error
@@ -50,8 +50,7 @@ func (e *tokensError) Error() string {
 
 func (e *tokensError) Unwrap() error { return e.cause }
 
-// errnoText is the C library's words for what a system call said, which begin
-// with a capital.
+// errnoText returns the C library's message for a system call's error, which begins with a capital.
 func errnoText(err error) string {
 	var number syscall.Errno
 	if !errors.As(err, &number) {

@@ -26,7 +26,7 @@ const (
 	gdbmNone        = 1<<32 - 1
 )
 
-// gdbmOrder is the byte order of a GDBM file; nil: it is none.
+// gdbmOrder returns the byte order of a GDBM file, or nil if it is not one.
 func gdbmOrder(text []byte) binary.ByteOrder {
 	if len(text) < gdbmHeaderEnd {
 		return nil

@@ -10,11 +10,9 @@ import (
 // MEMCACHED_SASL_PWDB can hold (MAX_ENTRY_LEN - 4).
 const passwordsMax = 252
 
-// parsePasswords takes MEMCACHED_SASL_PWDB apart: lines of user:password, behind
-// which more may follow after a colon. memcached looks for a line that begins
-// with what a client sent and goes on with a colon or an end, so that each colon
-// of a line but the first may end the password. A line longer than fgets reads
-// at once counts as two.
+// parsePasswords parses MEMCACHED_SASL_PWDB, whose lines are user:password, optionally followed by a colon and more
+// text. memcached looks for a line that starts with what the client sent, followed by a colon or the end of the line,
+// so any colon after the first may end the password. A line longer than fgets's buffer counts as two.
 func parsePasswords(d *digester, text []byte) (*accounts, error) {
 	text, err := textfile.Decode(text)
 	if err != nil {
@@ -38,7 +36,7 @@ func parsePasswords(d *digester, text []byte) (*accounts, error) {
 				first = end
 			}
 		}
-		if meant := bytes.TrimSpace(line); len(meant) > colon+1 { // editors leave blanks that nobody sees
+		if meant := bytes.TrimSpace(line); len(meant) > colon+1 { // editors leave invisible blanks
 			a.accepted[d.of(kindLine, meant)] = struct{}{}
 		}
 		user := d.of(kindUser, line[:colon])

@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// What of a client's answer is looked at. All are SASL's.
+// Limits on a client's response, all taken from Cyrus SASL.
 const (
 	nameMax     = 256     // bytes of a user with its realm
 	passwordMax = 8 << 10 // of a password
@@ -24,18 +24,17 @@ const (
 	spaces      = " \t\n\v\f\r"
 )
 
-// SASL is who may come in by the binary protocol.
+// SASL authenticates clients of the binary protocol.
 type SASL struct {
-	hostname   string // the realm of who names none
+	hostname   string // the default realm
 	mechanisms string
 	digester   *digester
 	passwords  *source // MEMCACHED_SASL_PWDB; nil: none
 	database   *source // sasldb; nil: none
 }
 
-// OpenSASL finds out, as memcached does, where passwords are: in the environment
-// and in the configuration of Cyrus SASL. The log hears of files that cannot be
-// read: they may appear later.
+// OpenSASL locates the passwords as memcached does, from the environment and the configuration of Cyrus SASL.
+// Unreadable files are only logged, because they may appear later.
 func OpenSASL(getenv func(string) string, log *slog.Logger) (*SASL, error) {
 	hostname, _ := os.Hostname()
 	s := &SASL{hostname: hostname, digester: newDigester()}
@@ -60,7 +59,7 @@ func OpenSASL(getenv func(string) string, log *slog.Logger) (*SASL, error) {
 	}
 	s.mechanisms = strings.Join(c.mechanisms, " ")
 	s.database = s.source(c.database, parseDatabase, log)
-	s.Reload() // so that the log says now what is wrong with them
+	s.Reload() // logs any problems with the files now
 	return s, nil
 }
 
@@ -82,10 +81,10 @@ func (s *SASL) Reload() {
 	}
 }
 
-// Mechanisms are what a client can choose from.
+// Mechanisms returns the mechanisms that a client can choose from.
 func (s *SASL) Mechanisms() string { return s.mechanisms }
 
-// user is a name as SASL sees it: without space around, with a realm.
+// user is a user name in SASL's canonical form: trimmed, and with a realm.
 type user struct {
 	name, realm []byte
 	given       bool // the realm was the client's
@@ -93,7 +92,7 @@ type user struct {
 
 func (u user) full() []byte { return bytes.Join([][]byte{u.name, u.realm}, []byte{'@'}) }
 
-// canonical makes a user of a name; ok is false when it is none.
+// canonical returns the canonical form of a name; ok is false if the name is invalid.
 func (s *SASL) canonical(text []byte) (u user, ok bool) {
 	text = bytes.Trim(text, spaces)
 	at := bytes.LastIndexByte(text, '@')
@@ -106,7 +105,7 @@ func (s *SASL) canonical(text []byte) (u user, ok bool) {
 	return user{name: text[:at], realm: text[at+1:], given: true}, true
 }
 
-// Plain checks what PLAIN sends. Nobody can act for somebody else.
+// Plain checks the credentials of the mechanism PLAIN. A user cannot act as another identity.
 func (s *SASL) Plain(identity, userText, password []byte) bool {
 	u, ok := s.canonical(userText)
 	if !ok || len(password) > passwordMax {
@@ -123,9 +122,8 @@ func (s *SASL) Plain(identity, userText, password []byte) bool {
 	return found && ok
 }
 
-// inPasswords asks MEMCACHED_SASL_PWDB. Cyrus SASL has memcached look for the
-// user with a realm, though people have written lines without one, and older
-// libraries took them.
+// inPasswords checks MEMCACHED_SASL_PWDB. Cyrus SASL makes memcached look up the user with a realm, but existing files
+// have lines without one, which older libraries accepted.
 func (s *SASL) inPasswords(u user, password []byte) bool {
 	if s.passwords == nil || len(u.full())+len(password) > passwordsMax {
 		return false
@@ -136,7 +134,7 @@ func (s *SASL) inPasswords(u user, password []byte) bool {
 	return s.passwords.current().has(line(u.full()), line(u.short()))
 }
 
-// short is the user without the realm that the client left out.
+// short returns the user name without the realm, unless the client gave one.
 func (u user) short() []byte {
 	if u.given {
 		return u.full()
@@ -151,16 +149,15 @@ func (s *SASL) inDatabase(u user, password []byte) bool {
 	return s.database.current().has(s.digester.of(kindDatabase, u.name, u.realm, password))
 }
 
-// Challenge makes what a client of CRAM-MD5 is to sign.
+// Challenge returns a new CRAM-MD5 challenge.
 func (s *SASL) Challenge() []byte {
 	var number [8]byte
 	rand.Read(number[:])
 	return fmt.Appendf(nil, "<%d.%d@%s>", binary.LittleEndian.Uint64(number[:]), time.Now().UnixNano(), s.hostname)
 }
 
-// Response checks the answer to a challenge: the user, a space, and the keyed MD5
-// of the challenge in small hexadecimal digits, the key being the password. What
-// follows it is ignored.
+// Response checks a CRAM-MD5 response: the user, a space, and the HMAC-MD5 of the challenge, keyed with the password,
+// in lower-case hexadecimal. Any further bytes are ignored.
 func (s *SASL) Response(challenge, response []byte) bool {
 	at := bytes.LastIndexByte(response, ' ')
 	if at < 0 || len(response) > responseMax || len(response)-at-1 < signature {

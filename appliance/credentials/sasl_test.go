@@ -211,8 +211,7 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// TestSpoiledFileKeepsUsers: what cannot be understood changes nothing, what is
-// gone knows nobody.
+// TestSpoiledFileKeepsUsers checks that an unparsable file keeps the previous users, and that a missing file has none.
 func TestSpoiledFileKeepsUsers(t *testing.T) {
 	p := open(t, "sasldb_path: DIR/db\n", "")
 	p.copy("debian12.sasldb")
@@ -221,7 +220,7 @@ func TestSpoiledFileKeepsUsers(t *testing.T) {
 	p.plain("", "bob", "secret", true)
 	p.plain("", "bob", "secret", true)
 	if n := strings.Count(p.log.String(), errNotDatabase.Error()); n != 1 {
-		t.Errorf("told %d times: %s", n, &p.log)
+		t.Errorf("logged %d times: %s", n, &p.log)
 	}
 	os.Remove(filepath.Join(p.dir, "db"))
 	p.plain("", "bob", "secret", false)

@@ -22,15 +22,14 @@ const (
 // configPlaces is where memcached looks for a configuration without SASL_CONF_PATH.
 var configPlaces = []string{"/etc/sasl", "/etc/sasl2"}
 
-// saslConfig is what matters of Cyrus SASL's configuration file.
+// saslConfig holds the relevant settings of Cyrus SASL's configuration file.
 type saslConfig struct {
 	mechanisms []string // in the file's order; nil: the file names none
 	database   string   // sasldb_path
 }
 
-// findConfig is the configuration file that memcached would have SASL read. found
-// is false when there is no place to look for it; a place without a file is
-// one with all defaults.
+// findConfig returns the configuration file that memcached would pass to SASL. found is false if there is no directory
+// to search. A directory without the file means all defaults.
 func findConfig(getenv func(string) string) (path string, found bool) {
 	if list, given := getenv("SASL_CONF_PATH"), getenv("SASL_CONF_PATH") != ""; given {
 		for _, place := range strings.Split(list, string(os.PathListSeparator)) {
@@ -73,8 +72,8 @@ func readConfig(path string) (saslConfig, error) {
 	return parseConfig(text)
 }
 
-// parseConfig takes the file apart: lines of key: value, where # begins a
-// comment. What would have SASL ask somebody else for passwords is refused by name.
+// parseConfig parses lines of key: value, where # begins a comment. It rejects, by name, settings that would delegate
+// password checks to another service.
 func parseConfig(text []byte) (saslConfig, error) {
 	c := saslConfig{database: databaseDefault}
 	for len(text) > 0 {
@@ -95,18 +94,18 @@ func parseConfig(text []byte) (saslConfig, error) {
 			c.database = value
 		case "pwcheck_method":
 			if !hasWord(value, "auxprop") {
-				return c, fmt.Errorf("pwcheck_method: %s: %w: only auxprop is", value, ErrUnsupported)
+				return c, fmt.Errorf("pwcheck_method: %s: %w: only auxprop is supported", value, ErrUnsupported)
 			}
 		case "auxprop_plugin":
 			if !hasWord(value, "sasldb") {
-				return c, fmt.Errorf("auxprop_plugin: %s: %w: only sasldb is", value, ErrUnsupported)
+				return c, fmt.Errorf("auxprop_plugin: %s: %w: only sasldb is supported", value, ErrUnsupported)
 			}
 		}
 	}
 	return c, nil
 }
 
-// knownMechanisms are those of a list that can be offered, in its order.
+// knownMechanisms returns the supported mechanisms of a list, in its order.
 func knownMechanisms(list string) (known []string) {
 	for _, name := range strings.Fields(list) {
 		switch name = strings.ToUpper(name); name {

@@ -5,22 +5,21 @@ import (
 	"encoding/binary"
 )
 
-// A sasldb is a Berkeley DB file with the access method hash. All pages have one
-// size. Page 0 describes the file; what stands there of its buckets is not
-// needed, since all pages are looked at:
+// A sasldb is a Berkeley DB file with the hash access method. All pages have the same size. Page 0 describes the file.
+// Its bucket table is not needed, because all pages are scanned:
 //
-//	page 0     12 magic 0x061561   16 version   20 page size   24 encryption
-//	           25 page type 8      26 flags     32 last page   36 partitions
+//	page 0      12 magic 0x061561   16 version   20 page size   24 encryption
+//	            25 page type 8      26 flags     32 last page   36 partitions
 //
-//	any other   0 log position (8) 8 page number  12 previous  16 next
-//	page       20 entries (2)     22 end of free space, or bytes of an
-//	           overflow page (2)  24 level      25 type: 2 and 13 hash, 7 overflow
-//	           26 where each entry begins (2 each); the first one is the last on
-//	              the page, each ends where the one before begins
+//	any other    0 log position (8) 8 page number   12 previous   16 next
+//	page        20 entries (2)      22 end of free space, or bytes of an
+//	            overflow page (2)   24 level        25 type: 2 and 13 hash, 7 overflow
+//	            26 the offset of each entry (2 each); entries fill the page from
+//	            its end, so each ends where the previous one begins
 //
-// Entries are keys and values by turns. The first byte of one says what it is: 1
-// bytes that follow, 3 what lies on overflow pages: 4 page, 8 length. Numbers are in
-// the byte order of the machine that wrote them. A key is
+// Entries alternate between keys and values. An entry's first byte is its type: 1 for inline bytes, and 3 for data on
+// overflow pages, with the page at offset 4 and the length at 8. Numbers are in the byte order of the machine that
+// wrote them. A key is
 //
 //	user NUL realm NUL "userPassword"
 const (
@@ -56,7 +55,7 @@ const (
 	entryOverflow = 3 // H_OFFPAGE
 
 	entryOverflowSize = 12
-	entryMax          = 8 << 10 // bytes of a key or a value that lies elsewhere
+	entryMax          = 8 << 10 // bytes of a key or value on overflow pages
 
 	propertyPassword = "userPassword" // SASL_AUX_PASSWORD_PROP
 )
@@ -94,7 +93,7 @@ func parseDatabase(d *digester, text []byte) (*accounts, error) {
 	return a, nil
 }
 
-// addProperty takes a password; other properties of a user are none.
+// addProperty adds a user's password, and ignores other properties.
 func (a *accounts) addProperty(d *digester, key, value []byte) {
 	user, rest, _ := bytes.Cut(key, []byte{0})
 	realm, property, ok := bytes.Cut(rest, []byte{0})
@@ -134,10 +133,10 @@ func openDatabase(text []byte) (*database, error) {
 // number reads four bytes.
 func (db *database) number(b []byte, at int) int { return int(db.order.Uint32(b[at:])) }
 
-// short reads two.
+// short reads two bytes.
 func (db *database) short(b []byte, at int) int { return int(db.order.Uint16(b[at:])) }
 
-// page is page number, which must be below db.pages.
+// page returns the page with this number, which must be below db.pages.
 func (db *database) page(number int) []byte {
 	return db.text[number*db.size : (number+1)*db.size : (number+1)*db.size]
 }
@@ -170,7 +169,7 @@ func (db *database) each(page []byte, f func(key, value []byte)) error {
 	return nil
 }
 
-// entry is what an entry holds; nil when it is of a kind that a sasldb has not.
+// entry returns an entry's data, or nil for a type that a sasldb does not use.
 func (db *database) entry(b []byte) ([]byte, error) {
 	switch b[0] {
 	case entryBytes:
@@ -184,8 +183,8 @@ func (db *database) entry(b []byte) ([]byte, error) {
 	return nil, nil
 }
 
-// overflow collects length bytes from the chain of pages that begins at number.
-// Each page adds some, so that a chain without an end is found out.
+// overflow collects length bytes from the chain of pages that begins at number. Each page must add some bytes, so a
+// cyclic chain cannot loop forever.
 func (db *database) overflow(number, length int) ([]byte, error) {
 	if length > entryMax {
 		return nil, errTooLarge

@@ -80,7 +80,7 @@ func TestBlankPasswords(t *testing.T) {
 func TestOddLinesAreTold(t *testing.T) {
 	for text, want := range map[string]string{
 		"a:b\nuser name:hidden\n":                            "line 2: a user with a blank",
-		"user:password\na:hidden\n":                          "line 1: it reads like a title",
+		"user:password\na:hidden\n":                          "line 1: it looks like a heading",
 		"a:b\nc:" + strings.Repeat("hidden", 60) + "\nd:e\n": "line 2: it has more than 255 bytes",
 		strings.Repeat("a:hidden\n", 8) + "bad\n":            "line 9: it is not user:password",
 	} {
@@ -119,12 +119,12 @@ func TestGDBM(t *testing.T) {
 			t.Errorf("byte %d: %d users", at, len(a.accepted))
 		}
 	}
-	var told bytes.Buffer
+	var logged bytes.Buffer
 	config := write(t, "sasldb_path: "+write(t, "what is this\n")+"\n")
-	if _, err := OpenSASL(func(name string) string { return map[string]string{"SASL_CONF_PATH": config}[name] }, slog.New(slog.NewTextHandler(&told, nil))); err != nil {
+	if _, err := OpenSASL(func(name string) string { return map[string]string{"SASL_CONF_PATH": config}[name] }, slog.New(slog.NewTextHandler(&logged, nil))); err != nil {
 		t.Fatal(err)
 	}
-	if !strings.Contains(told.String(), "MEMCACHED_SASL_PWDB") {
-		t.Errorf("at the start nothing is said of a database that cannot be read: %s", told.String())
+	if !strings.Contains(logged.String(), "MEMCACHED_SASL_PWDB") {
+		t.Errorf("at the start nothing is said of a database that cannot be read: %s", logged.String())
 	}
 }

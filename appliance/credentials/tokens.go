@@ -13,14 +13,14 @@ import (
 	"github.com/pandabeardb/panda/internal/textfile"
 )
 
-// What memcached reads of an authentication file.
+// memcached's limits on an authentication file.
 const (
-	memcachedMax = 8   // MAX_ENTRIES: what follows is ignored there
+	memcachedMax = 8   // MAX_ENTRIES: memcached ignores further users
 	recordMax    = 255 // MAX_ENTRY_LEN less the NUL: what fgets reads of a line at once
 
-	// tokensMax users are all looked at for each login, which takes some 5 µs.
+	// tokensMax limits the users. Each login compares all of them, which takes about 5 µs.
 	tokensMax = 256
-	// notesMax is how many odd lines are told of.
+	// notesMax limits the number of suspicious lines that are reported.
 	notesMax = 20
 )
 
@@ -31,14 +31,14 @@ type Tokens struct {
 	users    atomic.Pointer[tokenUsers]
 }
 
-// tokenUsers are who the file knows. They are never changed.
+// tokenUsers holds the users of the file. It is immutable.
 type tokenUsers struct {
 	digests []digest // of user and password; of some there are two, see entry.meant
 	count   int
 	notes   []string
 }
 
-// OpenTokens reads an authentication file. Its error is in memcached's words.
+// OpenTokens reads an authentication file. Errors use memcached's wording.
 func OpenTokens(path string) (*Tokens, error) {
 	t := &Tokens{path: path, digester: newDigester()}
 	if err := t.Reload(); err != nil {
@@ -47,7 +47,7 @@ func OpenTokens(path string) (*Tokens, error) {
 	return t, nil
 }
 
-// Reload reads the file again. When that fails, those stay who were known.
+// Reload reads the file again. If that fails, the previous users stay valid.
 func (t *Tokens) Reload() error {
 	text, err := readTokens(t.path)
 	if err != nil {
@@ -72,11 +72,10 @@ func (t *Tokens) Reload() error {
 // Users is the number of users that are known.
 func (t *Tokens) Users() int { return t.users.Load().count }
 
-// Notes are lines of the file that may not mean what they say. No password is in them.
+// Notes describes the lines of the file that are probably mistakes. It contains no passwords.
 func (t *Tokens) Notes() []string { return t.users.Load().notes }
 
-// Check reports whether a user has this password. It looks at every user,
-// whatever it found.
+// Check reports whether a user has this password. It always compares all users.
 func (t *Tokens) Check(user, password []byte) bool {
 	given, users, found := t.digester.of(kindToken, user, password), t.users.Load().digests, 0
 	for i := range users {
@@ -85,8 +84,8 @@ func (t *Tokens) Check(user, password []byte) bool {
 	return found != 0
 }
 
-// readTokens reads the file, as people save it. What is no regular file
-// has no size to memcached, and so nothing in it.
+// readTokens reads the file and decodes its text encoding. As in memcached, a file that is not regular has size 0 and
+// so counts as empty.
 func readTokens(path string) ([]byte, error) {
 	f, err := os.OpenFile(path, os.O_RDONLY|syscall.O_NONBLOCK, 0)
 	if err != nil {
@@ -112,7 +111,7 @@ func readTokens(path string) ([]byte, error) {
 	return textfile.Decode(text)
 }
 
-// FirstToken is the first user of an authentication file, for who logs in with it.
+// FirstToken returns the first user of an authentication file, for a client that logs in with it.
 func FirstToken(path string) (user, password string, err error) {
 	text, err := readTokens(path)
 	if err != nil {
@@ -128,10 +127,10 @@ func FirstToken(path string) (user, password string, err error) {
 // entry is one line of an authentication file.
 type entry struct{ user, password []byte }
 
-// tokenFile is what an authentication file says.
+// tokenFile is a parsed authentication file.
 type tokenFile struct {
 	entries []entry
-	notes   []string // lines that may not mean what they say
+	notes   []string // lines that are probably mistakes
 }
 
 func (f *tokenFile) note(line int, format string, args ...any) {
@@ -140,17 +139,16 @@ func (f *tokenFile) note(line int, format string, args ...any) {
 	}
 }
 
-// lineError is a line that spoils the file.
+// lineError is the number of a line that makes the file invalid.
 type lineError int
 
 func (e lineError) Error() string { return fmt.Sprintf("%v in line %d", ErrMalformed, int(e)) }
 func (e lineError) Unwrap() error { return ErrMalformed }
 
-// parseTokens takes an authentication file apart as memcached does: a user ends
-// at the first colon, a password at the end of the line or at a \r, and a line
-// without a colon spoils the file. A line that fgets does not read in one piece, or a
-// NUL, is the last one. Unlike memcached it passes over empty lines, and reads users
-// after the eighth, where memcached stops: there a bad line spoils nothing.
+// parseTokens parses an authentication file as memcached does. A user ends at the first colon, a password ends at the
+// end of the line or at a \r, and a line without a colon makes the file invalid. Parsing stops after a line that has a
+// NUL or is too long for fgets. Unlike memcached, it skips empty lines and reads more than eight users; a bad line
+// after the eighth does not make the file invalid.
 func parseTokens(text []byte) (f tokenFile, err error) {
 	for number := 1; len(text) > 0; number++ {
 		var line []byte
@@ -163,13 +161,13 @@ func parseTokens(text []byte) (f tokenFile, err error) {
 			if len(f.entries) < memcachedMax {
 				return tokenFile{}, lineError(number)
 			}
-			f.note(number, "it is not user:password, and is passed over")
+			f.note(number, "it is not user:password, and is skipped")
 			continue
 		}
 		end := bytes.IndexAny(password, "\r\n\x00")
 		if end < 0 || password[end] == 0 {
 			if len(text) > 0 {
-				f.note(number, "it has more than %d bytes or a NUL: its password is cut off there, and what follows is not read", recordMax)
+				f.note(number, "it has more than %d bytes or a NUL: its password is truncated there, and the rest is not read", recordMax)
 			}
 			text = nil
 		}
@@ -179,7 +177,7 @@ func parseTokens(text []byte) (f tokenFile, err error) {
 		f.entries = append(f.entries, entry{user, password})
 		f.noteOdd(number, user, password)
 		if len(f.entries) == tokensMax && len(text) > 0 {
-			f.note(number, "at most %d users are read: nobody after this line can log in", tokensMax)
+			f.note(number, "at most %d users are read: users after this line cannot log in", tokensMax)
 			break
 		}
 	}
@@ -189,21 +187,21 @@ func parseTokens(text []byte) (f tokenFile, err error) {
 	return f, nil
 }
 
-// noteOdd tells of what is most likely not meant.
+// noteOdd records a note if an entry is probably a mistake.
 func (f *tokenFile) noteOdd(line int, user, password []byte) {
 	name := bytes.TrimSpace(user)
 	switch {
 	case bytes.ContainsAny(name, " \t"):
 		f.note(line, "a user with a blank in the name cannot log in")
 	case !bytes.Equal(bytes.TrimSpace(password), password):
-		f.note(line, "there are blanks around the password: it is taken with and without them")
+		f.note(line, "there are blanks around the password: it is accepted with and without them")
 	case line == 1 && strings.HasPrefix(strings.ToLower(string(name)), "user") && strings.EqualFold(string(password), "password"):
-		f.note(line, "it reads like a title, and is a user with that password")
+		f.note(line, "it looks like a heading, but is read as a user and password")
 	}
 }
 
-// meant is an entry without blanks around its parts, which editors leave and nobody
-// sees. A password that is nothing else stays: it would let in who has none.
+// meant returns the entry without the invisible blanks that editors leave around its parts. A password of only blanks
+// is kept, because trimming it would admit clients without a password.
 func (e entry) meant() entry {
 	if user := bytes.TrimSpace(e.user); len(user) > 0 {
 		e.user = user
@@ -214,7 +212,7 @@ func (e entry) meant() entry {
 	return e
 }
 
-// record cuts off what fgets reads: a line with its \n, or recordMax bytes.
+// record splits off what one call of fgets would read: a line with its \n, or recordMax bytes.
 func record(text []byte) (line, rest []byte) {
 	n := min(len(text), recordMax)
 	if end := bytes.IndexByte(text[:n], '\n'); end >= 0 {

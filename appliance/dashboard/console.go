@@ -140,7 +140,7 @@ func readJSON(w http.ResponseWriter, r *http.Request, v any) bool {
 	if _, ok := errors.AsType[*http.MaxBytesError](err); ok {
 		http.Error(w, "the request is larger than 1 MiB", http.StatusRequestEntityTooLarge)
 	} else if err != nil {
-		http.Error(w, "the request is not the JSON that this path takes", http.StatusBadRequest)
+		http.Error(w, "the request is not the JSON that this path expects", http.StatusBadRequest)
 	}
 	return err == nil
 }

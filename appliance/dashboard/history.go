@@ -13,7 +13,7 @@ import (
 )
 
 const (
-	sampleEvery = 10 * time.Second        // while nobody looks
+	sampleEvery = 10 * time.Second        // while no console is open
 	sampleFresh = 1500 * time.Millisecond // an open page asks every 2 s; several pages share the samples
 	historyMS   = 3600_000
 )

@@ -104,7 +104,7 @@ func (c *Console) login(w http.ResponseWriter, r *http.Request) {
 		writeJSON(w, failure{Error: "The console's access to data is turned off by admin.data_pages."})
 		return
 	default:
-		http.Error(w, "protocol is redis or mysql", http.StatusBadRequest)
+		http.Error(w, "protocol must be redis or mysql", http.StatusBadRequest)
 		return
 	}
 	account, err := opened.connect(r.Context())

@@ -130,7 +130,7 @@ func (l *sqlLink) run(ctx context.Context, schema, statements string) (out sqlOu
 		l.socket.Close()
 		l.open, err = nil, fmt.Errorf("the connection was lost, and with it any open transaction: %w", err)
 	} else if err != nil && errors.Is(ctx.Err(), context.DeadlineExceeded) {
-		err = fmt.Errorf("%w; the console allows a statement %v", err, statementTimeout)
+		err = fmt.Errorf("%w; the console limits a statement to %v", err, statementTimeout)
 	}
 	return out, err
 }

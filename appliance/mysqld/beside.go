@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 )
 
-// nodeSettings name, for the options of a my.cnf that `panda serve` does not use, what decides instead.
+// nodeSettings maps each my.cnf option that `panda serve` ignores to the setting that applies instead.
 var nodeSettings = []struct{ option, instead string }{
 	{"bind_address", "mysql.listen"}, {"port", "mysql.listen"}, {"panda_admin", "admin.address"},
 	{"log_error", "the node's log"}, {"pid_file", "the node's process"}, {"user", "the node's process"}, {"core_file", "the node's process"},

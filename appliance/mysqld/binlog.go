@@ -49,7 +49,7 @@ func (c *Config) setLogBin(value string) error {
 func (c *Config) setRowEventBytes(value string) error {
 	text, err := variables.Normalize("innodb_log_file_size", value) // any integer variable reads a size
 	if err != nil {
-		return fmt.Errorf("%q is no number", value)
+		return fmt.Errorf("%q is not a number", value)
 	}
 	n, _ := strconv.ParseUint(text, 10, 64)
 	c.binlog.rowEventBytes = int(max(min(n, 1<<30)/rowEventBytesUnit, 1) * rowEventBytesUnit)

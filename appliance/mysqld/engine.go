@@ -19,7 +19,7 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql"
 )
 
-// An Engine gives the protocol what it wants of the SQL engine: neither knows the other.
+// An Engine adapts the SQL engine to the wire protocol, so that neither imports the other.
 type Engine struct {
 	*sql.Server
 	logs querylog.Log
@@ -61,13 +61,13 @@ func (e *Engine) Greet(host, ip string, open int) (mysql.Greeting, error) {
 	}, nil
 }
 
-// count has SHOW STATUS tell of connections.
+// count adds the connection counters to SHOW STATUS.
 func (e *Engine) count() {
 	started := time.Now()
 	uptime := func() uint64 { return uint64(time.Since(started) / time.Second) }
 	for c, number := range map[variables.Counter]func() uint64{
 		variables.Connections:        e.LastID,
-		variables.ThreadsCreated:     e.LastID, // none is kept for another connection
+		variables.ThreadsCreated:     e.LastID, // there is no thread cache
 		variables.MaxUsedConnections: e.most.Load,
 		variables.ThreadsConnected:   func() uint64 { return uint64(e.open.Load()) },
 		variables.Uptime:             uptime, variables.UptimeSinceFlushStatus: uptime,
@@ -96,7 +96,7 @@ type session struct {
 	*sql.Session
 	engine *Engine
 	client *sql.Client
-	known  querylog.Client // to the logs
+	known  querylog.Client // how the query logs name the client
 
 	excluded bool // from the statistics by fingerprint
 }
@@ -139,8 +139,8 @@ func (e *Engine) runFile(name string) error {
 	if text, err = textfile.Decode(text); err == nil {
 		err = e.runAlone(text)
 	}
-	if told := (*errno.Error)(nil); errors.As(err, &told) && told.Code == errno.EmptyQuery {
-		return nil // it has comments alone
+	if sqlErr := (*errno.Error)(nil); errors.As(err, &sqlErr) && sqlErr.Code == errno.EmptyQuery {
+		return nil // it has only comments
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", name, err)
@@ -148,7 +148,7 @@ func (e *Engine) runFile(name string) error {
 	return nil
 }
 
-// runAlone runs statements for the server itself.
+// runAlone runs statements on behalf of the server itself.
 func (e *Engine) runAlone(text []byte) error {
 	s, err := e.Server.Connect(&sql.Client{User: "root", Host: "localhost", AccountUser: "root", AccountHost: "localhost", MultiStatements: true, AllPrivileges: true}, nil)
 	if err != nil {
@@ -158,7 +158,7 @@ func (e *Engine) runAlone(text []byte) error {
 	return s.Run(text, nowhere{})
 }
 
-// nowhere is an Output for statements that nobody sees the results of.
+// nowhere is an Output that discards results.
 type nowhere struct{}
 
 func (nowhere) Columns([]results.Column) error { return nil }

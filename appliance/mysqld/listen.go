@@ -23,7 +23,7 @@ type ports struct {
 
 type socketName struct{ network, address string }
 
-// listen binds the addresses: the port first, since whoever has it has the socket, too.
+// listen binds the addresses. The TCP port comes first, because a server that holds it also owns the Unix socket.
 func (p *ports) listen(c *Config) error {
 	addresses := c.Addresses
 	if addresses == nil {
@@ -78,9 +78,9 @@ func (c *Config) bindOrInherit(network, address string) (net.Listener, error) {
 	}
 	if old, err := net.Dial("unix", address); err == nil {
 		old.Close()
-		return nil, fmt.Errorf("another server is at the socket %s", address)
+		return nil, fmt.Errorf("another server is using the socket %s", address)
 	}
-	os.Remove(address) // of a server that was killed
+	os.Remove(address) // left by a server that was killed
 	l, err := net.ListenUnix("unix", &net.UnixAddr{Net: "unix", Name: address})
 	if err != nil {
 		return nil, err
@@ -132,7 +132,8 @@ func (p *ports) close(interrupt func()) {
 	}
 }
 
-// sockets are listening sockets on their way from one server to the next. Clients wait in their backlogs meanwhile.
+// sockets holds listening sockets while they pass from one server to the next. Clients wait in their backlogs
+// meanwhile.
 type sockets map[socketName][]*os.File
 
 func (s sockets) add(network, address string, file *os.File) {
@@ -174,7 +175,7 @@ func (s sockets) before(other func(network, address string) (*os.File, bool)) fu
 	}
 }
 
-// close closes the sockets that nobody has taken.
+// close closes the unclaimed sockets.
 func (s sockets) close() {
 	for _, files := range s {
 		for _, f := range files {

@@ -6,8 +6,8 @@ import (
 	"strconv"
 )
 
-// A Log is a file that stays at its name: when somebody has moved the file away, as logrotate does, the next
-// line begins another.
+// A Log is a log file that survives rotation. If the file has been moved away, as by logrotate, the next line creates a
+// new one.
 type Log struct {
 	name string
 	file *os.File
@@ -15,15 +15,15 @@ type Log struct {
 
 const logMode = os.O_CREATE | os.O_APPEND | os.O_WRONLY
 
-// OpenLog opens a log. One that is made belongs to the user that the process becomes.
+// OpenLog opens a log. A new file belongs to owner, the user that the process will switch to.
 func OpenLog(name, owner string) (*Log, error) {
-	f, err := os.OpenFile(name, logMode|os.O_EXCL, 0o640) // not what a link of that user leads to
+	f, err := os.OpenFile(name, logMode|os.O_EXCL, 0o640) // do not follow a link that this user may have placed
 	if err != nil {
 		f, err = os.OpenFile(name, logMode, 0o640)
 	} else if account, err := user.Lookup(owner); err == nil {
 		uid, _ := strconv.Atoi(account.Uid)
 		gid, _ := strconv.Atoi(account.Gid)
-		f.Chown(uid, gid) // who may not do that owns it already
+		f.Chown(uid, gid) // a process that may not chown already owns the file
 	}
 	if err != nil {
 		return nil, err
@@ -31,7 +31,7 @@ func OpenLog(name, owner string) (*Log, error) {
 	return &Log{name, f}, nil
 }
 
-// Write is for one goroutine at a time, as a log's handler calls it.
+// Write appends a line. It is not safe for concurrent use; the log handler serializes calls.
 func (l *Log) Write(line []byte) (int, error) {
 	there, err := os.Stat(l.name)
 	if mine, _ := l.file.Stat(); err != nil || !os.SameFile(mine, there) {

@@ -20,7 +20,7 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql"
 )
 
-// openLogs begins the general and the slow query log, and has them follow their variables.
+// openLogs opens the general and the slow query log, and makes them follow their variables.
 func (e *Engine) openLogs(dir string) error {
 	v := e.Variables()
 	if err := e.nameLogs(dir); err != nil {
@@ -59,7 +59,7 @@ func (e *Engine) openLogs(dir string) error {
 	return nil
 }
 
-// nameLogs names the files that have no name after the host.
+// nameLogs gives log files without a name a default one, based on the host name.
 func (e *Engine) nameLogs(dir string) error {
 	host, _ := os.Hostname()
 	for name, end := range map[string]string{"general_log_file": ".log", "slow_query_log_file": "-slow.log"} {
@@ -73,11 +73,11 @@ func (e *Engine) nameLogs(dir string) error {
 	return nil
 }
 
-// logged is a session whose commands are logged.
+// logged returns a session whose commands are logged.
 func (e *Engine) logged(inner *sql.Session, c *sql.Client) *session {
 	s := &session{Session: inner, engine: e, client: c, known: querylog.Client{ID: c.ID, User: c.User, Host: c.Host, IP: c.IP, AccountUser: c.AccountUser}}
 	if c.AllPrivileges {
-		s.known.AccountUser = "" // nobody has looked for it
+		s.known.AccountUser = "" // the account has not been looked up
 	}
 	if e.logs.General() {
 		as := " "
@@ -174,7 +174,7 @@ func (s *session) Prepare(text []byte) (mysql.Statement, error) {
 	return &prepared{p, s, shown, statement.Schema, statement.ID()}, nil
 }
 
-// A prepared statement says in the logs what its parameters are.
+// prepared is a prepared statement that is logged with its parameter values.
 type prepared struct {
 	*sql.Prepared
 	session *session

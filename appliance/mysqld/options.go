@@ -13,11 +13,11 @@ import (
 	"github.com/pandabeardb/panda/internal/support"
 )
 
-// A Config is how MySQL's clients are served.
+// A Config holds the options of a MySQL server.
 type Config struct {
 	DataDir      string
-	Addresses    []string // to listen at, with their ports; nil: Hosts and Port say it
-	Hosts        []string // to listen at; empty: everywhere
+	Addresses    []string // listen addresses with ports; nil: use Hosts and Port
+	Hosts        []string // listen hosts; empty: all addresses
 	Port         int
 	Socket       string // "": none
 	PIDFile      string
@@ -62,10 +62,10 @@ func (c *Config) clone() *Config {
 	return &own
 }
 
-// groups are those of an option file that count.
+// groups are the option file groups that the server reads.
 var groups = []string{"mysqld", "server", "mysqld-5.5", "panda"}
 
-// Read reads the command line of mysqld, and the option files that count for it.
+// Read parses mysqld's command line and its option files.
 func Read(args []string) (*Config, *config.Exit) {
 	c := &Config{Port: 3306, Socket: "/tmp/mysql.sock", Resolves: true, given: map[string]optionfile.Option{}}
 	if c.askedForText(args) {
@@ -73,7 +73,7 @@ func Read(args []string) (*Config, *config.Exit) {
 	}
 	given, rest, err := optionfile.Read(args, groups)
 	isPrint := func(o optionfile.Option) bool { return o.Name == "print_defaults" }
-	if err == nil && slices.ContainsFunc(given, isPrint) { // init scripts find the data directory so
+	if err == nil && slices.ContainsFunc(given, isPrint) { // init scripts use this to find the data directory
 		c.Defaults = []string{}
 		for _, o := range slices.DeleteFunc(given, isPrint) {
 			c.Defaults = append(c.Defaults, o.Written)
@@ -113,7 +113,7 @@ func (c *Config) askedForText(args []string) bool {
 	return c.HelpWanted && !c.Verbose || c.Version
 }
 
-// take gives one option its effect.
+// take applies one option.
 func (c *Config) take(o optionfile.Option) error {
 	written := o.Name
 	name, loose := strings.CutPrefix(o.Name, "loose_")
@@ -165,8 +165,7 @@ func resolve(name string) (full, prefix string, err error) {
 	return "", "", err
 }
 
-// find finds an option by its name, or by so much of its beginning that no other is meant, as
-// old files have it: key_buffer.
+// find finds an option by its name or a unique prefix, such as key_buffer in old files.
 func find(name string) (string, error) {
 	if _, ok := supportByName[name]; ok {
 		return name, nil

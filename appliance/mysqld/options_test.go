@@ -83,7 +83,7 @@ func TestRefusedOptions(t *testing.T) {
 		{"--nosuch", "unknown option '--nosuch'"},
 		{"--max=5", "ambiguous"},
 		{"--skip-innodb-doublewrite", ""},
-		{"--port=x", "is no port"},
+		{"--port=x", "is not a port"},
 		{"extra", "Too many arguments"},
 	} {
 		_, exit := Read([]string{"--no-defaults", c.option})

@@ -10,7 +10,7 @@ import (
 
 func seconds(n uint64) time.Duration { return time.Duration(n) * time.Second }
 
-// hostOf names this host as accounts do; others stay numbers.
+// hostOf returns the name by which accounts know this host, or the address of another host.
 func hostOf(ip net.IP) string {
 	if ip.IsLoopback() {
 		return "localhost"
@@ -19,8 +19,8 @@ func hostOf(ip net.IP) string {
 }
 
 const (
-	resolveMax    = 2 * time.Second // a client waits for its name so long at most
-	resolvedHosts = 1024            // as many names as host_cache of a server 5.5 has room for, more or less
+	resolveMax    = 2 * time.Second // the longest that a client waits for the lookup
+	resolvedHosts = 1024            // about the size of MySQL 5.5's host cache
 )
 
 // A resolver finds the names of clients, which accounts may have instead of addresses.
@@ -59,7 +59,7 @@ func (r *resolver) host(ip net.IP) string {
 	return name
 }
 
-// lookUp finds the name of an address. It counts only if the name leads back to the address.
+// lookUp returns the name of an address, provided that the name resolves back to the address.
 func lookUp(address string) string {
 	ctx, cancel := context.WithTimeout(context.Background(), resolveMax)
 	defer cancel()

@@ -10,8 +10,8 @@ import (
 	"syscall"
 )
 
-// tell says where clients are served, and what the options had wrong.
-func (m *Server) tell(c *Config, log *slog.Logger) {
+// logStartup logs the listening addresses and the warnings about options.
+func (m *Server) logStartup(c *Config, log *slog.Logger) {
 	m.logPanics(log)
 	for _, text := range c.Warnings {
 		log.Warn("[mysql] " + text)
@@ -33,15 +33,15 @@ func (m *Server) logPanics(log *slog.Logger) {
 	})
 }
 
-// runEvents lets events run, which report to the log.
+// runEvents starts the event scheduler, which reports to the log.
 func (m *Server) runEvents(log *slog.Logger) {
 	m.engine.RunEvents(func(text string) { log.Info("[mysql] " + text) })
 }
 
-// doors say who comes in without a password. beyond: other hosts reach the port.
+// doors returns warnings about access without a password. beyond means that other hosts can reach the port.
 func doors(all, beyond bool, unprotected []string) (warnings []string) {
 	if all {
-		warnings = append(warnings, "skip-grant-tables: who reaches it may do everything, without a password")
+		warnings = append(warnings, "skip-grant-tables: any client that connects has all privileges, without a password")
 	}
 	if len(unprotected) > 0 {
 		warnings = append(warnings, "accounts without a password: "+strings.Join(unprotected, ", ")+"; SET PASSWORD gives them one")
@@ -52,18 +52,19 @@ func doors(all, beyond bool, unprotected []string) (warnings []string) {
 	return warnings
 }
 
-// Run serves until a signal, or a client, ends it. attach starts what uses the open server, and returns how to stop that.
+// Run serves until a signal or a client stops it. attach starts the components that use the open server, and returns a
+// function that stops them.
 func (c *Config) Run(log *slog.Logger, signals chan os.Signal, attach func(*Server) (detach func())) error {
 	s, err := open(c, nil, log, func() {
 		select {
 		case signals <- syscall.SIGTERM:
-		default: // it ends already
+		default: // it is already stopping
 		}
 	})
 	if err != nil {
 		return err
 	}
-	s.tell(c, log)
+	s.logStartup(c, log)
 	s.runEvents(log)
 	if c.PIDFile != "" {
 		if err := os.WriteFile(c.PIDFile, []byte(strconv.Itoa(os.Getpid())+"\n"), 0o644); err != nil {

@@ -19,7 +19,7 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql"
 )
 
-// Version is what clients are told.
+// Version is the server version that clients see.
 const Version = sql.Version
 
 // A Server serves a data directory to MySQL's clients. The Server of a replica has no ports.
@@ -163,7 +163,7 @@ func (m *Server) assemble(c *Config, others *virtual.Schema, log *slog.Logger, s
 func (m *Server) openAccounts() error {
 	isNew := m.dir.NeedsAccounts()
 	if err := m.engine.OpenAccounts(isNew); err != nil {
-		return fmt.Errorf("the mysql database cannot be read: %w. Check its files and their owner, or put them back. skip-grant-tables starts the server for a repair. "+
+		return fmt.Errorf("the mysql database cannot be read: %w. Check its files and their owner, or restore them. skip-grant-tables starts the server for a repair. "+
 			"If mysql.user is lost, create the empty file %s in the data directory, and the next start creates root without a password", err, datadir.InitializeFile)
 	}
 	if isNew {

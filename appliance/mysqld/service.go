@@ -90,7 +90,7 @@ func (s *Service) ServeOwn() error {
 		return err
 	}
 	s.accounts.Store(own.engine)
-	own.tell(c, s.log)
+	own.logStartup(c, s.log)
 	if c.Socket == "" {
 		s.log.Info("[mysql] no Unix socket: clients connect to 127.0.0.1, not to localhost; mysql.socket names one")
 	}
@@ -120,7 +120,7 @@ func (s *Service) ServeProxy(proxy Proxy) error {
 		return err
 	}
 	if err := s.closePorts(true); err != nil {
-		s.log.Warn("[mysql] the server did not stop in order", "error", err)
+		s.log.Warn("[mysql] the server did not stop cleanly", "error", err)
 	}
 	c.Inherited, read.Inherited = kept.before(c.Inherited), kept.before(c.Inherited)
 	next, nextRead := &ports{}, &ports{}
@@ -202,7 +202,7 @@ func (s *Service) closePorts(keepName bool) error {
 	return nil
 }
 
-// Close ends all connections, and closes the node's own directory. Replicas are closed by whoever opened them.
+// Close closes all connections and the node's own directory. Replicas are closed by the code that opened them.
 func (s *Service) Close() error {
 	if s == nil {
 		return nil

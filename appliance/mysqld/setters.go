@@ -61,7 +61,7 @@ var setters = map[string]func(c *Config, value string) error{
 		n, err := strconv.ParseUint(v, 10, 16)
 		c.Port = int(n)
 		if err != nil {
-			return fmt.Errorf("%q is no port", v)
+			return fmt.Errorf("%q is not a port", v)
 		}
 		return c.variable("port", v)
 	},
@@ -97,13 +97,13 @@ func (c *Config) bind(address string) error {
 	return nil
 }
 
-// filesIn has statements read and write files in one folder alone; NULL: in none.
+// filesIn restricts the files that statements read and write to one folder. NULL allows none.
 func (c *Config) filesIn(folder string) error {
 	if folder == "" {
 		return c.variable("secure_file_priv", "")
 	}
 	if strings.EqualFold(folder, "NULL") {
-		return c.variable("secure_file_priv", "NULL") // no absolute path lies below a relative one
+		return c.variable("secure_file_priv", "NULL") // no absolute path is within a relative one
 	}
 	whole, err := filepath.Abs(folder)
 	if err == nil {
@@ -115,7 +115,7 @@ func (c *Config) filesIn(folder string) error {
 	return c.variable("secure_file_priv", strings.TrimSuffix(whole, "/")+"/")
 }
 
-// logIn is an old option that turns a log on, and may name its file.
+// logIn handles an old option that turns a log on and may name its file.
 func (c *Config) logIn(log, file string) error {
 	if isOn(file) || isOff(file) {
 		return c.variable(log, switchText(isOn(file)))
@@ -123,7 +123,7 @@ func (c *Config) logIn(log, file string) error {
 	return errors.Join(c.variable(log, "1"), c.variable(log+"_file", file))
 }
 
-// finish settles what depends on several options.
+// finish resolves the settings that depend on several options.
 func (c *Config) finish() error {
 	if err := c.checkInnoDBPaths(); err != nil {
 		return err
@@ -184,7 +184,7 @@ func (c *Config) configure(g *variables.Global) error {
 	host, _ := os.Hostname()
 	zone, _ := time.Now().Zone()
 	err := errors.Join(g.Configure("hostname", host), g.Configure("system_time_zone", zone))
-	if c.OpenToAll { // nobody knows what an event's definer may do
+	if c.OpenToAll { // without the grant tables, a definer's privileges are unknown
 		err = errors.Join(err, g.Configure("event_scheduler", "DISABLED"))
 	}
 	return err

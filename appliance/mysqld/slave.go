@@ -55,7 +55,7 @@ func init() {
 	}
 	setters["master_retry_count"] = func(c *Config, v string) error {
 		if n, err := strconv.ParseUint(v, 10, 64); err != nil {
-			c.warn("--master-retry-count is ignored: %q is no number", v)
+			c.warn("--master-retry-count is ignored: %q is not a number", v)
 		} else {
 			c.slave.retryCount = &n
 		}

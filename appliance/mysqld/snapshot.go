@@ -93,7 +93,7 @@ func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waitin
 			break
 		}
 		if time.Since(began) > lockWaitMax {
-			return nil, fmt.Errorf("a write statement or LOCK TABLES was active all the time for %s; see SHOW PROCESSLIST", lockWaitMax)
+			return nil, fmt.Errorf("a write statement or LOCK TABLES was continuously active for %s; see SHOW PROCESSLIST", lockWaitMax)
 		}
 		for paused := time.Now(); time.Since(paused) < lockRetryPause; time.Sleep(10 * time.Millisecond) {
 			if err := cmp.Or(ctx.Err(), waiting()); err != nil {

@@ -17,7 +17,7 @@ var Support = variables.Support.Join(support.Lists{
 			replicate_ignore_table replicate_rewrite_db replicate_same_server_id replicate_wild_do_table replicate_wild_ignore_table skip_slave_start`},
 	},
 	NoEffect: []support.Group{
-		{Note: "the ARCHIVE engine is always there", Names: `archive`},
+		{Note: "the ARCHIVE engine is always available", Names: `archive`},
 		{Note: "a slave accepts events of up to 1 GB", Names: `slave_max_allowed_packet`},
 		{Note: "options for debugging or tuning mysqld's process", Names: `exit_info gdb one_thread skip_stack_trace skip_thread_priority
 			super_large_pages temp_pool verbose`},
@@ -28,7 +28,7 @@ var Support = variables.Support.Join(support.Lists{
 			max_binlog_dump_events sporadic_binlog_dump_fail`},
 	},
 	Unsupported: []support.Group{
-		{Note: "this storage engine is not there", Names: `blackhole=OFF federated=OFF ndbcluster=OFF`},
+		{Note: "this storage engine is not available", Names: `blackhole=OFF federated=OFF ndbcluster=OFF`},
 		{Note: "InnoDB, its tables in information_schema and partitioning cannot be switched off", Names: `innodb=ON|FORCE partition=ON|FORCE
 			innodb_cmp=ON|FORCE innodb_cmp_reset=ON|FORCE innodb_cmpmem=ON|FORCE innodb_cmpmem_reset=ON|FORCE innodb_lock_waits=ON|FORCE
 			innodb_locks=ON|FORCE innodb_trx=ON|FORCE`},
@@ -42,11 +42,11 @@ var Support = variables.Support.Join(support.Lists{
 		{Note: "memory is not locked", Names: `memlock=OFF`},
 		{Note: "resource limits count per account", Names: `old_style_user_limits=OFF`},
 		{Note: "the server does not wait for a port that is in use", Names: `port_open_timeout=OFF`},
-		{Note: "set the options that these stand for one by one", Names: `safe_mode=OFF skip_new=OFF`},
+		{Note: "set the individual options that these imply", Names: `safe_mode=OFF skip_new=OFF`},
 		{Note: "DATA DIRECTORY and INDEX DIRECTORY are ignored", Names: `symbolic_links=OFF`},
 		{Note: "prepared XA transactions are rolled back at the start", Names: `tc_heuristic_recover=ROLLBACK`},
 		{Note: "`panda export` reads damaged tables", Names: `innodb_force_load_corrupted=OFF`},
-		{Note: "panda fills a new data directory by itself", Names: `bootstrap`, Refused: true},
+		{Note: "panda initializes a new data directory automatically", Names: `bootstrap`, Refused: true},
 		{Note: "the process cannot change its root folder; systemd's RootDirectory= can", Names: `chroot`, Refused: true},
 	},
 })

@@ -31,7 +31,7 @@ func (c *Config) loadTLS() (*tls.Config, error) {
 	settings := &tls.Config{Certificates: []tls.Certificate{own}, MinVersion: tls.VersionTLS10} // what clients of 5.5 speak
 	if list := option("ssl_cipher"); list != "" {
 		if settings.CipherSuites = ciphers.ParseCipherList(list); settings.CipherSuites == nil {
-			c.warn("--ssl-cipher=%s is not supported: none of these ciphers is there, and the default ones are offered", list)
+			c.warn("--ssl-cipher=%s is not supported: none of these ciphers is available, so the default ones are offered", list)
 		}
 	}
 	authorities := x509.NewCertPool()

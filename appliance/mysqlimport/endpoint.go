@@ -99,7 +99,7 @@ func (e *Endpoint) tlsConfig() (*tls.Config, error) {
 	return config, nil
 }
 
-// isLocal reports whether the address means the machine of whoever connects to it.
+// isLocal reports whether the address refers to the connecting machine itself.
 func (e *Endpoint) isLocal() bool {
 	host, _, _ := net.SplitHostPort(e.Address)
 	return e.Network == "unix" || host == "localhost" || net.ParseIP(host).IsLoopback()

@@ -205,7 +205,7 @@ func (c *conn) awaitPosition(ctx context.Context, at Position) (applied Position
 		}
 		needsSource := status.received().compare(at) < 0
 		if status["slave_sql_running"] == "No" || needsSource && status["slave_io_running"] != "Yes" && status["last_io_errno"] != "0" {
-			return applied, fmt.Errorf("replication stands at %s, before %s: %s", applied, at, cmp.Or(status["last_io_error"], "the slave is stopped"))
+			return applied, fmt.Errorf("replication is at %s, before %s: %s", applied, at, cmp.Or(status["last_io_error"], "the slave is stopped"))
 		}
 		select {
 		case <-ctx.Done():
@@ -261,7 +261,7 @@ func (im *importer) switchWithoutSource(ctx context.Context, cause error) error 
 		return err
 	}
 	if status["slave_io_running"] == "Yes" { // the source lives, and only this program cannot reach it
-		return fmt.Errorf("no switch-over, and the target goes on following: %w", cause)
+		return fmt.Errorf("no switch-over, and the target continues to follow: %w", cause)
 	}
 	at, err := im.target.awaitPosition(ctx, status.received())
 	if err != nil {
@@ -294,7 +294,7 @@ func (im *importer) endReplication(at Position, source *server) (err error) {
 		return err
 	}
 	if err := im.checkOneLog(); err != nil {
-		im.config.Note(fmt.Sprintf("the source cannot follow the target for a way back: %v", err))
+		im.config.Note(fmt.Sprintf("the source cannot follow the target to allow switching back: %v", err))
 		return nil
 	}
 	im.result.TargetPosition = own

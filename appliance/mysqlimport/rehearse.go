@@ -121,7 +121,7 @@ func checkCreated(c *conn, t *table) (difference string, err error) {
 		return difference, nil
 	}
 	if err := c.exec("INSERT IGNORE INTO " + t.quoted() + " VALUES ()"); hasCode(err, codeReadOnlyTable) {
-		return "it would be read-only, as tables are that have an index in a collation such as latin2_czech_cs", nil
+		return "it would be read-only, like any table with an index in a collation such as latin2_czech_cs", nil
 	}
 	return "", nil // a row of defaults may fail for many harmless reasons
 }

@@ -126,7 +126,7 @@ func closeAll(conns []*conn) {
 	}
 }
 
-// behaviourVariables change what applications see, so the operator is told if they differ.
+// behaviourVariables change what applications see, so the import warns if they differ.
 var behaviourVariables = []string{"sql_mode", "time_zone", "collation_server", "tx_isolation", "event_scheduler", "max_allowed_packet", "auto_increment_increment"}
 
 func differingVariables(source, target *server) (list []string) {

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/internal/textfile"
 )
 
-// An Option is one that somebody gave.
+// An Option is an option from a file or the command line.
 type Option struct {
 	Name    string // with underscores, without its dashes
 	Value   string
@@ -24,13 +24,13 @@ type Option struct {
 // CommandLine is the Where of options that come from no file.
 const CommandLine = "the command line"
 
-// ChoosesFiles says whether an argument is one of those that say which files are read.
+// ChoosesFiles reports whether an argument selects the option files to read.
 func ChoosesFiles(arg string) bool {
 	arg = strings.ReplaceAll(arg, "_", "-")
 	return arg == "--no-defaults" || strings.HasPrefix(arg, "--defaults-")
 }
 
-// includesMax bounds files that include each other.
+// includesMax limits the number of included files.
 const includesMax = 64
 
 // A reader collects options.
@@ -40,8 +40,8 @@ type reader struct {
 	includes int
 }
 
-// Read reads the files that args name, or those that a server looks for, and then args. Only
-// the named groups of a file count. rest are arguments that are no options.
+// Read reads the option files that args name, or the default ones, and then args. It uses only the named groups of a
+// file. rest holds the arguments that are not options.
 func Read(args []string, groups []string) (options []Option, rest []string, err error) {
 	files := []string{"/etc/my.cnf", "/etc/mysql/my.cnf"}
 	if home := os.Getenv("MYSQL_HOME"); home != "" {
@@ -52,10 +52,10 @@ func Read(args []string, groups []string) (options []Option, rest []string, err 
 		own = filepath.Join(home, ".my.cnf")
 	}
 	r := &reader{groups: slices.Clone(groups)}
-	must := "" // the file that has to be there
+	must := "" // the file that must exist
 	for len(args) > 0 {
 		name, value, _ := strings.Cut(args[0], "=")
-		switch strings.ReplaceAll(name, "_", "-") { // these count only before all others
+		switch strings.ReplaceAll(name, "_", "-") { // valid only before all other options
 		case "--no-defaults":
 			files, own = nil, ""
 		case "--defaults-file":
@@ -87,7 +87,7 @@ func (r *reader) read(files []string, must string, args []string) (options []Opt
 	return r.options, rest, nil
 }
 
-// arguments reads the command line. -P 3306 and the like have their value behind them.
+// arguments parses the command line. A short option such as -P takes the next argument as its value.
 func (r *reader) arguments(args []string) (rest []string) {
 	const where = CommandLine
 	for i := 0; i < len(args); i++ {
@@ -117,7 +117,7 @@ func (r *reader) arguments(args []string) (rest []string) {
 	return rest
 }
 
-// letters are the short options of a server; those with = have a value.
+// letters maps the server's short options to their names; those with = take a value.
 var letters = map[byte]string{
 	'?': "help", 'V': "version", 'v': "verbose", 'a': "ansi", 'b': "basedir=", 'h': "datadir=", 'P': "port=", 'u': "user=",
 	't': "tmpdir=", 'L': "language=", 'C': "character_set_server=", 'T': "exit_info=", 'W': "log_warnings=", 'r': "chroot=", 's': "symbolic_links",
@@ -158,12 +158,12 @@ func (r *reader) file(name string) error {
 		case s[0] == '[':
 			group, _, ok := strings.Cut(s[1:], "]")
 			if !ok {
-				return fmt.Errorf("%s: a group's name ends with ]", where)
+				return fmt.Errorf("%s: a group's name must end with ]", where)
 			}
 			group = strings.TrimSpace(group)
 			grouped, mine = true, slices.ContainsFunc(r.groups, func(g string) bool { return strings.EqualFold(g, group) })
 		case !grouped:
-			return fmt.Errorf("%s: no group, as [mysqld], stands before this option", where)
+			return fmt.Errorf("%s: this option is not preceded by a group, such as [mysqld]", where)
 		case mine:
 			r.add(uncomment(s), where)
 		}
@@ -171,7 +171,7 @@ func (r *reader) file(name string) error {
 	return nil
 }
 
-// include is !include FILE, or !includedir FOLDER for its files that end with .cnf.
+// include handles !include FILE, and !includedir FOLDER, which includes the folder's .cnf files.
 func (r *reader) include(s, where string) error {
 	word, path := s, ""
 	if at := strings.IndexAny(s, " \t"); at > 0 {
@@ -201,7 +201,7 @@ func (r *reader) include(s, where string) error {
 	return fmt.Errorf("%s: there is no %s", where, word)
 }
 
-// uncomment cuts off what follows a # behind a value, unless it is quoted.
+// uncomment removes a # comment after a value, unless the # is quoted.
 func uncomment(s string) string {
 	var quote byte
 	for i := 0; i < len(s); i++ {
@@ -221,7 +221,7 @@ func uncomment(s string) string {
 	return s
 }
 
-// unquote takes away quotes, and reads \n and the like.
+// unquote removes quotes, and decodes escapes such as \n.
 func unquote(s string) string {
 	if n := len(s); n >= 2 && s[0] == s[n-1] && (s[0] == '"' || s[0] == '\'') {
 		s = s[1 : n-1]

@@ -69,8 +69,8 @@ func TestSaved(t *testing.T) {
 		{"\xff\xfe[\x00m\x00y\x00s\x00q\x00l\x00d\x00]\x00\n\x00p\x00o\x00r\x00t\x00=\x001\x00", "--port=1"},
 		{"  [MySQLd] # ours\n\tpid_file\t=\t\"/a b\"  \n  skip-networking", "--pid_file=/a b --skip-networking"},
 		{"!include\t/none.cnf\n[client]\nport=1\n", ""},
-		{"port=1\n[mysqld]\n", "my.cnf, line 1: no group, as [mysqld], stands before this option"},
-		{"[mysqld\nport=1\n", "my.cnf, line 1: a group's name ends with ]"},
+		{"port=1\n[mysqld]\n", "my.cnf, line 1: this option is not preceded by a group, such as [mysqld]"},
+		{"[mysqld\nport=1\n", "my.cnf, line 1: a group's name must end with ]"},
 	} {
 		t.Chdir(t.TempDir())
 		if err := os.WriteFile("my.cnf", []byte(c.text), 0o644); err != nil {

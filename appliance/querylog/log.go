@@ -9,14 +9,14 @@ import (
 	"time"
 )
 
-// Settings are what variables say of logs.
+// Settings holds the system variables that control the logs.
 type Settings struct {
 	General, Slow         bool
 	GeneralFile, SlowFile string
 	Files, Tables         bool // log_output
 }
 
-// A Client is who sends commands.
+// A Client identifies the sender of commands.
 type Client struct {
 	ID          uint64
 	User, Host  string // as it logged in
@@ -24,27 +24,27 @@ type Client struct {
 	AccountUser string
 }
 
-// who is how both logs' tables, and the slow log's file, name a client.
+// who returns the client's name for both log tables and the slow log's file.
 func (c *Client) who() string {
 	return fmt.Sprintf("%s[%s] @ %s [%s]", c.AccountUser, c.User, c.Host, c.IP)
 }
 
 // A Log is the general and the slow query log.
 type Log struct {
-	// Head begins each file.
+	// Head is the header of each file.
 	Head string
-	// Open opens a file that is written to its end.
+	// Open opens a file for appending.
 	Open func(name string) (io.WriteCloser, error)
 	// Store runs an INSERT into a log's table.
 	Store func(statement string) error
-	// Failed is told why a log could not be written: once, until the settings change.
+	// Failed is called when a log cannot be written. It is not called again until the settings change.
 	Failed func(err error)
 
-	on       atomic.Uint32 // which are
+	on       atomic.Uint32 // a bit for each enabled log
 	mu       sync.Mutex
 	settings Settings
 	files    [2]file
-	told     bool // Failed was
+	reported bool // Failed has been called
 }
 
 const (
@@ -52,19 +52,19 @@ const (
 	slow
 )
 
-// A file is one log's.
+// A file is the file of one log.
 type file struct {
 	io.WriteCloser
 	name   string
-	second int64  // of the last entry, whose time the next does not say again
-	schema string // which the slow log's last entry had
+	second int64  // the last entry's time, which the next entry omits if it is the same
+	schema string // the database of the slow log's last entry
 }
 
-// Use has the logs be written as settings say, from now on.
+// Use applies new settings.
 func (l *Log) Use(s Settings) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	l.settings, l.told = s, false
+	l.settings, l.reported = s, false
 	on := uint32(0)
 	if s.General && (s.Files || s.Tables) {
 		on |= 1 << general
@@ -77,7 +77,7 @@ func (l *Log) Use(s Settings) {
 	l.close(slow, s.Slow && s.Files, s.SlowFile)
 }
 
-// close closes a log's file if that is not written any more.
+// close closes a log's file if it is no longer in use.
 func (l *Log) close(log int, used bool, name string) {
 	if f := &l.files[log]; f.WriteCloser != nil && (!used || f.name != name) {
 		f.Close()
@@ -85,17 +85,17 @@ func (l *Log) close(log int, used bool, name string) {
 	}
 }
 
-// Close ends both.
+// Close closes both logs.
 func (l *Log) Close() { l.Use(Settings{}) }
 
-// General says whether commands are written, Slow whether statements are that take long.
+// General reports whether the general log is on. Slow does the same for the slow log.
 func (l *Log) General() bool { return l.on.Load()&(1<<general) != 0 }
 func (l *Log) Slow() bool    { return l.on.Load()&(1<<slow) != 0 }
 
-// On says whether one of them is written.
+// On reports whether either log is on.
 func (l *Log) On() bool { return l.on.Load() != 0 }
 
-// Command writes what a client sends. The text is in a character set of MySQL's.
+// Command logs a client's command. charset is the MySQL character set of text.
 func (l *Log) Command(c *Client, command, text, charset string) {
 	if !l.General() {
 		return
@@ -118,10 +118,10 @@ func (l *Log) Command(c *Client, command, text, charset string) {
 	}
 }
 
-// clock is a time of the day as logs have it.
+// clock formats a time of day for the logs.
 func clock(t time.Time) string { return fmt.Sprintf("%2d%s", t.Hour(), t.Format(":04:05")) }
 
-// A Statement is one that took long.
+// A Statement is a slow statement.
 type Statement struct {
 	Began          time.Time
 	Took           time.Duration
@@ -130,7 +130,7 @@ type Statement struct {
 	Text, Charset  string
 }
 
-// Statement writes one that took long.
+// Statement logs a slow statement.
 func (l *Log) Statement(c *Client, s *Statement) {
 	if !l.Slow() {
 		return
@@ -161,7 +161,7 @@ func (l *Log) Statement(c *Client, s *Statement) {
 	}
 }
 
-// literal is a text that no sql_mode reads otherwise.
+// literal returns a string literal that means the same in every sql_mode.
 func literal(text, charset string) string { return fmt.Sprintf("_%s X'%X'", charset, text) }
 
 func (l *Log) store(format string, values ...any) {
@@ -171,8 +171,8 @@ func (l *Log) store(format string, values ...any) {
 }
 
 func (l *Log) fail(err error) {
-	if !l.told {
-		l.told = true
+	if !l.reported {
+		l.reported = true
 		l.Failed(err)
 	}
 }

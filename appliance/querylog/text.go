@@ -6,13 +6,13 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// Trim is a text as logs have it: without blanks around it, and the semicolon.
+// Trim returns a statement's text without surrounding blanks and the final semicolon.
 func Trim(text []byte) string {
 	const blanks = " \t\r\n\v\f"
 	return strings.TrimRight(strings.TrimLeft(string(text), blanks), blanks+";")
 }
 
-// Filled is the text of a prepared statement with its parameters in their places.
+// Filled returns the text of a prepared statement with its parameter values substituted.
 func Filled(text string, parameters []values.Value) string {
 	var b strings.Builder
 	for i := 0; i < len(text); i++ {

@@ -42,7 +42,7 @@ type file struct {
 
 // NewPlan reads what exists, and invents the rest.
 func NewPlan(o Options) (*Plan, error) {
-	p := &Plan{Options: o, Settings: "# Written by `panda secure`. panda.toml and flags win over this file.\n"}
+	p := &Plan{Options: o, Settings: "# Written by `panda secure`. panda.toml and flags override this file.\n"}
 	p.planCertificate()
 	p.planMemcache()
 	p.planRedis()
@@ -87,7 +87,7 @@ func (p *Plan) CheckInForce(after *config.Config) error {
 		"mysql.tls": after.Secure.MySQLTLS, "mysql.root_password_file": after.MySQL.RootPasswordFile != "", "admin.password_file": after.AdminPasswordFile != "",
 	} {
 		if !inForce && strings.Contains(p.Settings, "\n"+setting+" = ") {
-			return fmt.Errorf("nothing was changed, because your value of %s would win; remove it, or finish that part of the configuration", setting)
+			return fmt.Errorf("nothing was changed, because your value of %s would take precedence; remove it, or finish that part of the configuration", setting)
 		}
 	}
 	return nil

@@ -101,7 +101,7 @@ func (p *Plan) planRedis() {
 		who = "Redis, once redis.listen is set:"
 	}
 	if c.File != "" {
-		remark = " (a password of the default user in " + c.File + " counts instead)"
+		remark = " (a password of the default user in " + c.File + " takes precedence)"
 	}
 	p.set("redis.tls", true)
 	p.planPassword("redis.password_file", p.Node.Secure.RedisPasswordFile, redisPasswordFile, who, remark)

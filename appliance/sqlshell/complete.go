@@ -8,13 +8,13 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql/client"
 )
 
-// A completer knows the words that a statement may have: SQL's, and the names that there are.
+// A completer completes SQL keywords and the names of databases, tables and columns.
 type completer struct {
 	conn  *client.Conn
-	names []string // nil: to be asked for
+	names []string // nil: not fetched yet
 }
 
-// keywords are those that are typed most.
+// keywords are the most common SQL keywords.
 var keywords = strings.Fields(`SELECT FROM WHERE GROUP BY ORDER HAVING LIMIT OFFSET DISTINCT JOIN LEFT RIGHT INNER OUTER ON USING AS AND OR NOT IN IS NULL LIKE BETWEEN
 EXISTS UNION ALL INSERT INTO VALUES REPLACE UPDATE SET DELETE CREATE ALTER DROP RENAME TRUNCATE TABLE DATABASE VIEW INDEX PRIMARY KEY UNIQUE FOREIGN REFERENCES
 TRIGGER PROCEDURE FUNCTION EVENT SHOW TABLES DATABASES COLUMNS CREATE STATUS VARIABLES PROCESSLIST WARNINGS GRANTS DESCRIBE EXPLAIN USE BEGIN COMMIT ROLLBACK
@@ -24,7 +24,7 @@ GRANT REVOKE IDENTIFIED CALL COUNT SUM MIN MAX AVG ASC DESC CASE WHEN THEN ELSE 
 const nameQueries = "SELECT SCHEMA_NAME FROM information_schema.SCHEMATA UNION SELECT TABLE_NAME FROM information_schema.TABLES WHERE TABLE_SCHEMA = DATABASE()" +
 	" UNION SELECT COLUMN_NAME FROM information_schema.COLUMNS WHERE TABLE_SCHEMA = DATABASE()"
 
-// list takes the first column of a result.
+// list collects the first column of a result.
 type list struct{ values []string }
 
 func (l *list) Columns([]client.Column) error { return nil }
@@ -35,7 +35,7 @@ func (l *list) Row(values [][]byte) error {
 	return nil
 }
 
-// forget has names asked for again when a line may have changed them.
+// forget discards the cached names if a line may have changed them.
 func (c *completer) forget(line string) {
 	switch word, _ := command(line); word {
 	case "use", "create", "drop", "alter", "rename", "source", `\.`:
@@ -43,7 +43,7 @@ func (c *completer) forget(line string) {
 	}
 }
 
-// complete completes the word before the cursor as far as that is sure.
+// complete extends the word before the cursor as far as it is unambiguous.
 func (c *completer) complete(line string, at int, key rune) (string, int, bool) {
 	if key != '\t' {
 		return "", 0, false
@@ -73,8 +73,8 @@ func isWord(b byte) bool {
 	return b == '_' || b == '$' || b >= '0' && b <= '9' || b >= 'a' && b <= 'z' || b >= 'A' && b <= 'Z' || b >= 0x80
 }
 
-// matching is what all words have in common that begin with one, in any case of its letters;
-// behind the only one stands a space.
+// matching returns the common prefix of the words that start with begin, ignoring case. A unique match gets a trailing
+// space.
 func matching(words []string, begin string) (common string) {
 	found := 0
 	for _, w := range words {

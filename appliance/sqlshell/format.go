@@ -10,14 +10,14 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql/client"
 )
 
-// A format writes one result after the other.
+// A format writes a sequence of results.
 type format interface {
 	begin(w *bufio.Writer, columns []client.Column) error
 	row(w *bufio.Writer, values [][]byte) error
 	end(w *bufio.Writer) error
 }
 
-// printable is a value for a line of a terminal: control characters are shown, not sent.
+// printable formats a value for a terminal, with control characters escaped.
 func printable(c *client.Column, value []byte) string {
 	switch {
 	case value == nil:
@@ -28,7 +28,7 @@ func printable(c *client.Column, value []byte) string {
 	return shown(string(value))
 }
 
-// shown is a text without control characters.
+// shown returns text with its control characters escaped.
 func shown(text string) string {
 	text = strings.ToValidUTF8(text, "\ufffd")
 	if strings.IndexFunc(text, control) < 0 {
@@ -47,8 +47,8 @@ func shown(text string) string {
 
 func control(r rune) bool { return r < ' ' || r >= 0x7f && r < 0xa0 }
 
-// lookedAt is how many rows a table's widths are made of. What comes later and is longer
-// stands out.
+// lookedAt is the number of rows from which column widths are computed. Longer values in later rows overflow their
+// column.
 const lookedAt = 1000
 
 // tableFormat draws a table.
@@ -85,7 +85,7 @@ func (t *tableFormat) row(w *bufio.Writer, values [][]byte) error {
 	return t.draw(w)
 }
 
-// draw writes the head, and the rows that wait.
+// draw writes the header and the buffered rows.
 func (t *tableFormat) draw(w *bufio.Writer) error {
 	t.drawn = true
 	t.rule(w)
@@ -139,7 +139,7 @@ func (t *tableFormat) end(w *bufio.Writer) error {
 	return nil
 }
 
-// uprightFormat writes a line a value.
+// uprightFormat writes one value per line, as for \G.
 type uprightFormat struct {
 	columns []client.Column
 	width   int
@@ -178,7 +178,7 @@ func (u *uprightFormat) row(w *bufio.Writer, values [][]byte) error {
 
 func (u *uprightFormat) end(*bufio.Writer) error { return nil }
 
-// csvFormat: RFC 4180, names first. NULL is an empty field, and an empty text is "".
+// csvFormat writes CSV as in RFC 4180, with a header line. NULL is an empty field, and an empty string is "".
 type csvFormat struct {
 	columns []client.Column
 	buf     []byte
@@ -216,7 +216,7 @@ func (f *csvFormat) row(w *bufio.Writer, values [][]byte) error {
 
 func (f *csvFormat) end(*bufio.Writer) error { return nil }
 
-// jsonFormat: an object a line.
+// jsonFormat writes one JSON object per line.
 type jsonFormat struct {
 	columns []client.Column
 	buf     []byte
@@ -250,7 +250,7 @@ func (f *jsonFormat) row(w *bufio.Writer, values [][]byte) error {
 	return err
 }
 
-// plainNumber says whether JSON knows a number that is written so: without zeros before it.
+// plainNumber reports whether v is a valid JSON number, which has no leading zeros.
 func plainNumber(v []byte) bool {
 	digits := bytes.TrimPrefix(v, []byte("-"))
 	return len(digits) > 0 && digits[0] != '.' && (digits[0] != '0' || len(digits) == 1 || digits[1] == '.' || digits[1] == 'e')

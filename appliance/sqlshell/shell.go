@@ -13,14 +13,14 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql/client"
 )
 
-// A Shell runs statements as their text comes.
+// A Shell runs statements as their text arrives.
 type Shell struct {
-	conn   *client.Conn
-	out    *bufio.Writer
-	format string
-	tells  bool // each statement's end is told, as to a person
-	parts  statements
-	depth  int // files that name files
+	conn         *client.Conn
+	out          *bufio.Writer
+	format       string
+	printsStatus bool // print each statement's status, for interactive use
+	parts        statements
+	depth        int // nesting depth of source commands
 
 	Warnings     io.Writer // where the server's warnings are shown; nil: nowhere
 	pending      pendingWarnings
@@ -28,7 +28,7 @@ type Shell struct {
 	charsetNamed bool
 }
 
-// Formats are how results may be written.
+// Formats lists the output formats.
 var Formats = []string{"table", "csv", "json"}
 
 // New makes a Shell that writes results in one of the Formats.
@@ -36,12 +36,12 @@ func New(conn *client.Conn, out io.Writer, format string) *Shell {
 	return &Shell{conn: conn, out: bufio.NewWriterSize(out, 64<<10), format: format, parts: statements{delimiter: ";"}}
 }
 
-var errDelimiter = errors.New("delimiter: say what statements end with")
+var errDelimiter = errors.New("delimiter: name the string that ends statements")
 
-// ErrQuit: the user wants to leave.
+// ErrQuit means that the user has asked to quit.
 var ErrQuit = errors.New("quit")
 
-// Run runs all statements of a text. The last one needs no end.
+// Run runs all statements of a text. The last one needs no delimiter.
 func (s *Shell) Run(text io.Reader) error {
 	in, err := decodeScript(text)
 	if err != nil {
@@ -110,9 +110,9 @@ const help = `Statements end with ; or with \G, which writes a result column by 
 The tab key completes names and words.
 `
 
-const filesMax = 16 // that name each other
+const filesMax = 16 // the nesting limit of source commands
 
-// order does what is meant for the shell, and not for the server.
+// order runs a line if it is a shell command rather than SQL.
 func (s *Shell) order(line string) (done bool, err error) {
 	word, rest := command(line)
 	switch word {
@@ -120,7 +120,7 @@ func (s *Shell) order(line string) (done bool, err error) {
 		return true, ErrQuit
 	case "help", `\h`, "?", "help;":
 		if rest != "" {
-			return false, nil // HELP of the server
+			return false, nil // the server's HELP statement
 		}
 		s.out.WriteString(help)
 		return true, s.out.Flush()
@@ -141,7 +141,7 @@ func (s *Shell) order(line string) (done bool, err error) {
 		}
 		defer f.Close()
 		if s.depth++; s.depth > filesMax {
-			return true, errors.New("source: files name each other without end")
+			return true, errors.New("source: files are nested too deeply")
 		}
 		defer func() { s.depth-- }()
 		return true, s.Run(f)
@@ -149,13 +149,13 @@ func (s *Shell) order(line string) (done bool, err error) {
 	return false, nil
 }
 
-// statement runs one, and writes its results.
+// statement runs a statement and writes its results.
 func (s *Shell) statement(text []byte, upright bool) error {
 	if err := cmp.Or(s.showWarnings(text), s.checkEncoding(text)); err != nil {
 		return err
 	}
 	start := time.Now()
-	out := &results{Writer: s.out, parts: &s.parts, tells: s.tells, took: func() time.Duration { return time.Since(start) }}
+	out := &results{Writer: s.out, parts: &s.parts, printsStatus: s.printsStatus, took: func() time.Duration { return time.Since(start) }}
 	switch {
 	case upright:
 		out.format = &uprightFormat{}
@@ -167,28 +167,28 @@ func (s *Shell) statement(text []byte, upright bool) error {
 		out.format = &tableFormat{}
 	}
 	err := s.conn.Run(text, out)
-	if told := (*client.Error)(nil); errors.As(err, &told) { // which may name what others have written
-		told.Text = shown(told.Text)
+	if serverErr := (*client.Error)(nil); errors.As(err, &serverErr) { // the message may quote other users' data
+		serverErr.Text = shown(serverErr.Text)
 	}
 	if err = errors.Join(err, s.out.Flush()); err != nil {
 		return err
 	}
-	if s.pending = (pendingWarnings{out.warnings, s.lineNumber}); s.tells {
+	if s.pending = (pendingWarnings{out.warnings, s.lineNumber}); s.printsStatus {
 		return s.showWarnings(nil)
 	}
 	return nil
 }
 
-// results writes those of one statement.
+// results writes the results of one statement.
 type results struct {
 	*bufio.Writer
-	parts    *statements // what comes next
-	format   format
-	tells    bool
-	took     func() time.Duration
-	rows     int
-	inRows   bool
-	warnings int // of the last result
+	parts        *statements // what comes next
+	format       format
+	printsStatus bool
+	took         func() time.Duration
+	rows         int
+	inRows       bool
+	warnings     int // of the last result
 }
 
 func (r *results) Columns(columns []client.Column) error {
@@ -208,15 +208,15 @@ func (r *results) End(s client.Status) error {
 			return err
 		}
 	}
-	if r.tells {
-		r.tell(s)
+	if r.printsStatus {
+		r.printStatus(s)
 	}
 	r.inRows = false
 	return r.Flush()
 }
 
-// tell says how a statement went.
-func (r *results) tell(s client.Status) {
+// printStatus prints the status of a finished statement.
+func (r *results) printStatus(s client.Status) {
 	seconds := r.took().Seconds()
 	switch {
 	case !r.inRows:

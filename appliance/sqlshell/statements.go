@@ -5,23 +5,23 @@ import (
 	"strings"
 )
 
-// statements finds where statements end in text that comes in pieces.
+// statements splits incrementally arriving text into statements.
 type statements struct {
 	delimiter string
-	plain     bool   // a backslash in a text is one
+	plain     bool   // a backslash in a string is not an escape
 	text      []byte // what was not returned so far
-	at        int    // up to here it was looked at
-	within    byte   // what at is in: 0, a quote, '-' for a comment up to the line's end, '*' for one up to */
+	at        int    // scanned up to here
+	within    byte   // the context at position at: 0, a quote, '-' for a line comment, '*' for a block comment
 	comment   int    // where the last comment begins
 }
 
-// empty says whether no statement has begun.
+// empty reports whether no statement has begun.
 func (s *statements) empty() bool { return s.within == 0 && len(bytes.TrimSpace(s.text)) == 0 }
 
 // add adds whole lines.
 func (s *statements) add(text []byte) { s.text = append(s.text, text...) }
 
-// rest takes what has no end, when no more text comes.
+// rest returns the unterminated text at the end of the input.
 func (s *statements) rest() []byte {
 	if s.within == '-' {
 		s.text = s.text[:s.comment]
@@ -31,7 +31,7 @@ func (s *statements) rest() []byte {
 	return rest
 }
 
-// next returns the next whole statement, without its end. upright: it ended with \G.
+// next returns the next complete statement without its delimiter. upright is true if it ended with \G.
 func (s *statements) next() (statement []byte, upright, ok bool) {
 	for s.at < len(s.text) {
 		rest := s.text[s.at:]
@@ -59,21 +59,21 @@ func (s *statements) next() (statement []byte, upright, ok bool) {
 	return nil, false, false
 }
 
-// take returns the statement before the place, and drops its end.
+// take returns the statement before the current position, and drops its delimiter.
 func (s *statements) take(end int) []byte {
 	statement := bytes.TrimSpace(s.text[:s.at])
 	s.text, s.at = s.text[s.at+end:], 0
 	return statement
 }
 
-// skip moves on in a text or a comment, perhaps behind it.
+// skip advances within a string or comment, and possibly past its end.
 func (s *statements) skip(rest []byte) {
 	comment := s.within == '-' || s.within == '*'
 	switch {
 	case s.within == '*' && bytes.HasPrefix(rest, []byte("*/")):
 		s.within = 0
 		s.at++
-	case s.within == '-' && rest[0] == '\n', s.within != '-' && s.within != '*' && rest[0] == s.within: // a doubled quote begins another text
+	case s.within == '-' && rest[0] == '\n', s.within != '-' && s.within != '*' && rest[0] == s.within: // a doubled quote starts another string
 		s.within = 0
 	case rest[0] == '\\' && !s.plain && (s.within == '\'' || s.within == '"') && len(rest) > 1:
 		s.at++
@@ -84,16 +84,15 @@ func (s *statements) skip(rest []byte) {
 	}
 }
 
-// drop drops a comment that stands before a statement, so that a server is not sent it alone. One that begins with /*!
-// is run.
+// drop discards a comment that precedes a statement, so that it is not sent alone. A comment that begins with /*! is
+// kept and run.
 func (s *statements) drop() {
 	if !bytes.HasPrefix(s.text[s.comment:], []byte("/*!")) && len(bytes.TrimSpace(s.text[:s.comment])) == 0 {
 		s.text, s.at = s.text[s.at:], 0
 	}
 }
 
-// command splits a line that may be an order to the shell: the first word in small letters,
-// and the others.
+// command splits a possible shell command into its first word, in lower case, and the rest.
 func command(line string) (word, rest string) {
 	line = strings.TrimSpace(line)
 	word, rest, _ = strings.Cut(line, " ")

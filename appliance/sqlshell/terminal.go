@@ -15,14 +15,14 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql/client"
 )
 
-// A Terminal is where a person types.
+// A Terminal reads interactive input.
 type Terminal struct {
 	in      *os.File
 	lines   *term.Terminal
 	history *history
 }
 
-// NewTerminal is nil if there is no person: in or out is a file. historyFile may be empty.
+// NewTerminal returns nil unless both in and out are terminals. historyFile may be empty.
 func NewTerminal(in, out *os.File, historyFile string) *Terminal {
 	if !term.IsTerminal(int(in.Fd())) || !term.IsTerminal(int(out.Fd())) {
 		return nil
@@ -33,13 +33,13 @@ func NewTerminal(in, out *os.File, historyFile string) *Terminal {
 		io.Writer
 	}{in, out}, "")
 	t.lines.History = t.history
-	if width, height, err := term.GetSize(int(out.Fd())); err == nil && width > 0 { // a pty whose size nobody has set has 0
+	if width, height, err := term.GetSize(int(out.Fd())); err == nil && width > 0 { // a pty whose size was never set reports 0
 		t.lines.SetSize(width, height)
 	}
 	return t
 }
 
-// raw does something while the terminal gives each key as it is pressed. Else Ctrl-C is a signal.
+// raw calls do with the terminal in raw mode. Outside it, Ctrl-C raises a signal.
 func (t *Terminal) raw(do func() error) error {
 	before, err := term.MakeRaw(int(t.in.Fd()))
 	if err != nil {
@@ -48,7 +48,7 @@ func (t *Terminal) raw(do func() error) error {
 	return errors.Join(do(), term.Restore(int(t.in.Fd()), before))
 }
 
-// Password asks for one, and does not show it.
+// Password prompts for a password without echo.
 func (t *Terminal) Password(prompt string) (password string, err error) {
 	err = t.raw(func() error {
 		password, err = t.lines.ReadPassword(prompt)
@@ -57,9 +57,9 @@ func (t *Terminal) Password(prompt string) (password string, err error) {
 	return password, err
 }
 
-// Talk runs what a person types until he leaves. stop ends a statement that runs.
+// Talk runs interactive statements until the user quits. stop interrupts a running statement.
 func (s *Shell) Talk(t *Terminal, stop func()) error {
-	s.tells = true
+	s.printsStatus = true
 	interrupts := make(chan os.Signal, 1)
 	signal.Notify(interrupts, os.Interrupt)
 	defer signal.Stop(interrupts)
@@ -84,7 +84,7 @@ func (s *Shell) Talk(t *Terminal, stop func()) error {
 			return err
 		})
 		switch {
-		case errors.Is(err, io.EOF) && !s.parts.empty(): // Ctrl-C: the statement is given up
+		case errors.Is(err, io.EOF) && !s.parts.empty(): // Ctrl-C discards the statement
 			s.parts.rest()
 			s.out.WriteString("\n")
 			s.out.Flush()
@@ -95,13 +95,13 @@ func (s *Shell) Talk(t *Terminal, stop func()) error {
 			return err
 		}
 		words.forget(line)
-		var told *client.Error
+		var serverErr *client.Error
 		var file *fs.PathError
 		switch err := s.line(line + "\n"); {
 		case errors.Is(err, ErrQuit):
 			return nil
-		case errors.As(err, &told), errors.As(err, &file), errors.Is(err, errDelimiter), errors.Is(err, errEncoding):
-			s.parts.rest() // what stands behind it does not run
+		case errors.As(err, &serverErr), errors.As(err, &file), errors.Is(err, errDelimiter), errors.Is(err, errEncoding):
+			s.parts.rest() // discard the statements that follow it
 			s.out.WriteString(err.Error() + "\n")
 			s.out.Flush()
 		case err != nil:
@@ -112,7 +112,7 @@ func (s *Shell) Talk(t *Terminal, stop func()) error {
 
 const historyMax = 2000 // lines
 
-// history are the lines that were typed, the last one last. They are kept in a file.
+// history holds the typed lines, oldest first, and saves them to a file.
 type history struct {
 	lines []string
 	file  string
@@ -128,7 +128,7 @@ func readHistory(name string) *history {
 	for in := bufio.NewScanner(f); in.Scan(); {
 		h.lines = append(h.lines, in.Text())
 	}
-	if len(h.lines) > 2*historyMax { // it is cut now and then
+	if len(h.lines) > 2*historyMax { // trim it only occasionally
 		h.lines = h.lines[len(h.lines)-historyMax:]
 		os.WriteFile(name, []byte(strings.Join(h.lines, "\n")+"\n"), 0o600)
 	}
@@ -148,7 +148,7 @@ func (h *history) Add(line string) {
 	}
 	f, err := os.OpenFile(h.file, os.O_APPEND|os.O_CREATE|os.O_WRONLY|syscall.O_CLOEXEC, 0o600)
 	if err != nil {
-		h.file = "" // it is not kept
+		h.file = "" // stop saving the history
 		return
 	}
 	io.WriteString(f, line+"\n")

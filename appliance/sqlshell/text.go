@@ -8,7 +8,7 @@ import (
 // AppendHex appends bytes as 0x….
 func AppendHex(dst, value []byte) []byte { return hex.AppendEncode(append(dst, "0x"...), value) }
 
-// AppendCSV appends a field, in quotes if it has to be. So has the empty text: it is not NULL.
+// AppendCSV appends a field, quoted if necessary. An empty string is quoted, to distinguish it from NULL.
 func AppendCSV(dst, text []byte) []byte {
 	quote := len(text) == 0 || text[0] == ' ' || text[len(text)-1] == ' '
 	for _, b := range text {
@@ -27,7 +27,7 @@ func AppendCSV(dst, text []byte) []byte {
 	return append(dst, '"')
 }
 
-// AppendJSON appends text as a string of JSON.
+// AppendJSON appends text as a JSON string.
 func AppendJSON(dst, text []byte) []byte {
 	dst = append(dst, '"')
 	for i := 0; i < len(text); {

@@ -22,7 +22,7 @@ func (s *Shell) showWarnings(next []byte) error {
 		return nil
 	}
 	out := &warningRows{shell: s}
-	if !s.tells {
+	if !s.printsStatus {
 		out.place = fmt.Sprintf(" at line %d", pending.line)
 	}
 	if readsCounters.Match(next) {
@@ -42,7 +42,7 @@ func (*warningRows) Columns([]client.Column) error { return nil }
 func (*warningRows) End(client.Status) error       { return nil }
 
 func (w *warningRows) Row(row [][]byte) error {
-	if len(row) < 3 || string(row[0]) == "Note" && !w.shell.tells {
+	if len(row) < 3 || string(row[0]) == "Note" && !w.shell.printsStatus {
 		return nil
 	}
 	_, err := fmt.Fprintln(w.shell.Warnings, shown(fmt.Sprintf("%s %s%s: %s", row[0], row[1], w.place, row[2])))

@@ -12,13 +12,13 @@ type Archive struct {
 	ThroughMS int64  `json:"through_ms"` // the latest time to which it can be restored; 0: none since the start
 	BackupMS  int64  `json:"backup_ms"`  // the time of the full copy that is being continued
 	Failure   string `json:"failure,omitempty"`
-	Gaps      uint64 `json:"gaps"` // how often a log has broken off since the start
+	Gaps      uint64 `json:"gaps"` // gaps in a log since the start
 }
 
 func (p *Report) archiveProblems() {
 	for _, a := range p.Archive {
 		if a.Failure != "" {
-			p.problem("archive_"+a.Part, critical, "Changes since then cannot be restored. Archiving goes on by itself once the cause is gone.",
+			p.problem("archive_"+a.Part, critical, "Changes since then cannot be restored. Archiving resumes automatically once the cause is removed.",
 				"The archive of the %s fails: %s", a.Part, a.Failure)
 		}
 	}

@@ -14,27 +14,25 @@ import (
 	"time"
 )
 
-// Limits of what is read of a server.
+// Limits on a server's replies.
 const (
 	replyTimeout = 10 * time.Second // memcached under load answers `stats` within some ms
 	replyMax     = 4 << 20          // a hundred times what 63 classes and 1,024 loops take
-	rowMax       = 8 << 10          // of a line: names of files stand in some
+	rowMax       = 8 << 10          // per line; some lines contain file names
 )
 
-// unauthenticated begins what a memcached with -Y answers to strangers.
+// unauthenticated is the start of the reply that a memcached with -Y gives before login.
 const unauthenticated = "CLIENT_ERROR unauthenticated"
 
-// Source is a server that can be asked again and again.
+// Source is a server whose state can be read repeatedly.
 type Source interface {
 	Read(ctx context.Context) (*Reading, error)
 	Close() error
 }
 
-// Open finds out what answers at an address: panda's operator's port, which
-// speaks HTTP, or memcached. A path is that of a unix socket. The first words
-// are memcached's, because HTTP answers those with an error, and memcached would
-// end a connection that speaks HTTP. login, unless nil, is called for a memcached that
-// wants to know who asks.
+// Open connects to an address and detects whether it is panda's admin port, which speaks HTTP, or memcached. A path
+// names a Unix socket. Open tries memcached's protocol first, because HTTP answers that with an error, whereas
+// memcached closes a connection that speaks HTTP. login, if not nil, is called when memcached requires authentication.
 func Open(ctx context.Context, address string, login func(net.Conn) error) (Source, error) {
 	plain, isURL := strings.CutPrefix(address, "http://")
 	if isURL {
@@ -69,7 +67,7 @@ func Open(ctx context.Context, address string, login func(net.Conn) error) (Sour
 	return nil, fmt.Errorf("%s: %w", address, err)
 }
 
-// admin is panda's operator's port.
+// admin is a Source for panda's admin port.
 type admin struct {
 	url    string
 	client http.Client
@@ -148,7 +146,7 @@ func dialCache(ctx context.Context, address string) (*cache, error) {
 	return &cache{conn, bufio.NewReaderSize(conn, rowMax)}, nil
 }
 
-// send sends a command. Until done is called, the end of ctx ends reading, too.
+// send sends a command. Until done is called, canceling ctx also interrupts reads.
 func (c *cache) send(ctx context.Context, command string) (done func() bool, err error) {
 	deadline := time.Now().Add(replyTimeout)
 	if at, ok := ctx.Deadline(); ok && at.Before(deadline) {
@@ -165,8 +163,7 @@ func (c *cache) send(ctx context.Context, command string) (done func() bool, err
 	return done, nil
 }
 
-// ask sends a command and returns the first line of the reply, with an error
-// also what there is of it.
+// ask sends a command and returns the first line of the reply. On an error it returns the part that was read.
 func (c *cache) ask(ctx context.Context, command string) (line string, err error) {
 	done, err := c.send(ctx, command)
 	if err != nil {
@@ -205,7 +202,7 @@ func (c *cache) rows(ctx context.Context, command string) (Rows, error) {
 		case strings.HasPrefix(line, unauthenticated):
 			return nil, ErrUnauthenticated
 		case !isRow:
-			return nil, fmt.Errorf("%s is answered %.100q", command, line)
+			return nil, fmt.Errorf("%s got the reply %.100q", command, line)
 		}
 		rows[name] = value
 	}
@@ -218,7 +215,7 @@ func (c *cache) rows(ctx context.Context, command string) (Rows, error) {
 	return nil, err
 }
 
-// Read implements Source. The time is ours: memcached's is in whole seconds.
+// Read implements Source. It uses the local clock, because memcached reports only whole seconds.
 func (c *cache) Read(ctx context.Context) (*Reading, error) {
 	var t Tables
 	for _, q := range []struct {

@@ -11,11 +11,11 @@ import (
 
 const (
 	hotKeysShown = 20
-	hotShareMin  = 0.0005 // what has less is no hotter than its sketch is exact
-	hotSampleMin = 8      // what was seen less often was seen by chance
+	hotShareMin  = 0.0005 // a smaller share is within the sketch's error
+	hotSampleMin = 8      // fewer samples could be chance
 )
 
-// Page is the report for people. source is what was asked.
+// Page formats the report as text. source is the address that was queried.
 func (p *Report) Page(source string) *console.Page {
 	page := &console.Page{}
 	page.Heading("%s", p.title(source))
@@ -164,11 +164,11 @@ func (p *Report) hotKeysTable() *console.Table {
 	return t
 }
 
-// classesTable has the classes with the most bytes first.
+// classesTable lists the classes, largest first.
 func (p *Report) classesTable() *console.Table {
 	columns := []console.Column{{Name: "class"}, {Name: "up to"}, {Name: "items"}, {Name: "bytes"}, {Name: "hot"}, {Name: "warm"}, {Name: "cold"},
 		{Name: "hits/s"}, {Name: "set/s"}, {Name: "evicted/s"}, {Name: "unused for"}}
-	chunks := p.Server.Name != "panda" // of which panda has none
+	chunks := p.Server.Name != "panda" // panda has no chunks
 	if chunks {
 		columns = append(columns, console.Column{Name: "rounding"})
 	}
@@ -192,7 +192,7 @@ func (p *Report) classesTable() *console.Table {
 	return t
 }
 
-// runsTable is the memory by queue: what came lately, what was read again.
+// runsTable shows the memory by eviction queue: recently added items, and items that were read again.
 func (p *Report) runsTable() *console.Table {
 	t := console.NewTable(console.Column{Name: "chunks of"}, console.Column{Name: "memory"}, console.Column{Name: "small queue"},
 		console.Column{Name: "main queue"}, console.Column{Name: "fixed"})

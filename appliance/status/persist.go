@@ -7,26 +7,26 @@ import (
 	"github.com/pandabeardb/panda/appliance/console"
 )
 
-// Persist is how a keyspace that is kept stands.
+// Persist is the state of a persistent keyspace.
 type Persist struct {
 	Mode  string `json:"mode"`            // log, snapshot
 	Fsync string `json:"fsync,omitempty"` // always, everysec, no; of mode log
 
-	PendingBytes      int64    `json:"pending_bytes"`    // made by requests, not in the log yet
-	UndurableBytes    int64    `json:"undurable_bytes"`  // in the log, but a crash of the machine may take them back
+	PendingBytes      int64    `json:"pending_bytes"`    // changes that are not in the log yet
+	UndurableBytes    int64    `json:"undurable_bytes"`  // in the log but not synced
 	UndurableEpochs   uint64   `json:"undurable_epochs"` // closed, and not durable
-	UndurableMS       float64  `json:"undurable_ms"`     // how long the oldest write has not been durable
+	UndurableMS       float64  `json:"undurable_ms"`     // age of the oldest write that is not durable
 	Waiting           int64    `json:"waiting_connections"`
-	Deferred          uint64   `json:"deferred"` // requests that came again later, since the log was behind
+	Deferred          uint64   `json:"deferred"` // requests that were retried because the log was behind
 	LogBytes          uint64   `json:"log_bytes_written"`
 	Segments          int64    `json:"segments"`
 	SegmentBytes      int64    `json:"segment_bytes"`
 	Syncs             *Latency `json:"syncs,omitempty"`
-	Waits             *Latency `json:"waits,omitempty"` // of the first reply of each group: always
+	Waits             *Latency `json:"waits,omitempty"` // of each group's first reply, with fsync always
 	DiskFree          int64    `json:"disk_free"`
 	DiskTotal         int64    `json:"disk_total"`
 	DiskLow           bool     `json:"disk_low"`
-	DiskFull          bool     `json:"disk_full"` // what changes something waits for room
+	DiskFull          bool     `json:"disk_full"` // writes are waiting for disk space
 	DiskFullTimes     uint64   `json:"disk_full_times"`
 	Snapshot          Snapshot `json:"snapshot"`
 	RecoverySeconds   float64  `json:"recovery_seconds"`
@@ -34,20 +34,20 @@ type Persist struct {
 	RecoveredLog      int64    `json:"recovered_log_records"`
 }
 
-// Snapshot is how a keyspace's snapshots stand.
+// Snapshot is the state of a keyspace's snapshots.
 type Snapshot struct {
 	Running  bool    `json:"running"`
-	Done     int64   `json:"done_items"` // of the one that is being taken, and of how many, about
+	Done     int64   `json:"done_items"` // items written by the running snapshot; its estimated total follows
 	Of       int64   `json:"of_items"`
 	TimeMS   int64   `json:"time_ms,omitempty"` // when the newest was taken; missing: there is none
-	Seconds  float64 `json:"seconds"`           // that it took; 0: an earlier process took it
+	Seconds  float64 `json:"seconds"`           // its duration; 0: an earlier process took it
 	Bytes    int64   `json:"bytes"`
 	Items    int64   `json:"items"`
 	Taken    uint64  `json:"taken"` // since the start
 	Failures uint64  `json:"failures"`
 }
 
-// Share is how much of the snapshot that is being taken is done, from 0 to 1.
+// Share returns the progress of the running snapshot, from 0 to 1.
 func (s *Snapshot) Share() float64 {
 	if !s.Running || s.Of <= 0 {
 		return 0
@@ -55,12 +55,12 @@ func (s *Snapshot) Share() float64 {
 	return min(1, float64(s.Done)/float64(s.Of))
 }
 
-// PersistRates are what happened in the interval.
+// PersistRates describes persistence during an interval.
 type PersistRates struct {
 	LogBytes float64    `json:"log_bytes"` // per second
 	Syncs    float64    `json:"syncs"`     // per second
 	Sync     *Quantiles `json:"sync,omitempty"`
-	Wait     *Quantiles `json:"wait,omitempty"` // of the first reply of each group: always
+	Wait     *Quantiles `json:"wait,omitempty"` // of each group's first reply, with fsync always
 }
 
 // persist compares two readings.
@@ -83,13 +83,13 @@ func (p *Report) persist(before, now *Persist) {
 	}
 }
 
-// persistWarnings are what somebody should see to.
+// persistWarnings adds the problems that need an operator's attention.
 func (p *Report) persistWarnings(page *console.Page) {
 	k := p.Persist
 	switch {
 	case k == nil:
 	case k.DiskFull:
-		page.Line("! the disk is full: what changes something waits for room")
+		page.Line("! the disk is full: writes are waiting for space")
 	case k.DiskLow:
 		page.Line("! the disk is nearly full: %s of %s are free", console.Bytes(float64(k.DiskFree)), console.Bytes(float64(k.DiskTotal)))
 	}
@@ -98,7 +98,7 @@ func (p *Report) persistWarnings(page *console.Page) {
 	}
 }
 
-// persistTable is what is kept, and how far that is behind.
+// persistTable shows the persistence mode and how far the disk is behind.
 func (p *Report) persistTable() *console.Table {
 	t := console.NewTable(console.Column{Name: "persist", Left: true}, console.Column{Name: "not durable"}, console.Column{Name: "for"},
 		console.Column{Name: "waiting"}, console.Column{Name: "log/s"}, console.Column{Name: "syncs/s"}, console.Column{Name: "p99"},
@@ -123,7 +123,7 @@ func (p *Report) persistTable() *console.Table {
 	return t
 }
 
-// snapshotCell is the newest snapshot, or how far the one is that is being taken.
+// snapshotCell describes the newest snapshot, or the progress of the running one.
 func (p *Report) snapshotCell() string {
 	s := &p.Persist.Snapshot
 	switch {

@@ -11,7 +11,7 @@ import (
 const (
 	connectionsHigh = 0.9  // of the limit
 	errorShareHigh  = 0.05 // of the requests
-	errorRateMin    = 1    // per second: less is a person's typing
+	errorRateMin    = 1    // per second; fewer could be a person's typing mistakes
 	slaveLagHigh    = 30   // seconds
 	replicaLagHigh  = 5    // seconds
 	lockWaitsHigh   = 10   // connections that wait at one moment

@@ -37,7 +37,7 @@ type ProtocolRates struct {
 
 // Process is the memory of the whole process, in bytes.
 type Process struct {
-	Resident int64 `json:"resident_bytes"` // 0: the system does not tell
+	Resident int64 `json:"resident_bytes"` // 0: the system does not report it
 	Heap     int64 `json:"heap_bytes"`     // Go's objects: connections, statements, transactions
 }
 

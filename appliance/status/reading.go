@@ -1,13 +1,12 @@
 package status
 
-// Format is the version of the JSON of a Reading and of a Report: fields may be
-// added in it, but none changes its meaning or goes.
+// Format is the version of the JSON of Reading and Report. Within a version, fields may be added, but none is removed
+// or changes its meaning.
 const Format = 1
 
-// Reading is a server at one moment: totals since its start, or since its last
-// `stats reset`, and what is current. As JSON it is what /status answers;
-// docs/status.md says what the fields mean. What a server does not tell is
-// missing (pointers and lists) or zero.
+// Reading is a server's state at one moment: its gauges, and its counters since the start or the last `stats reset`.
+// Its JSON is the response of /status, which docs/status.md explains. Figures that a server does not report are nil or
+// zero.
 type Reading struct {
 	Format      int         `json:"format"`
 	TimeMS      int64       `json:"time_ms"`
@@ -23,7 +22,7 @@ type Reading struct {
 	UDP         *UDP        `json:"udp,omitempty"`
 	Classes     []Class     `json:"classes"`
 
-	// Of panda only, by its operator's port.
+	// Only panda's admin port reports the following fields.
 	IO      *IO       `json:"io,omitempty"`
 	Runs    []Run     `json:"runs,omitempty"`
 	Loops   []Loop    `json:"loops,omitempty"`
@@ -41,20 +40,20 @@ type Reading struct {
 	OpenDoors []Problem  `json:"open_doors,omitempty"` // what can be used without a login, or overheard
 }
 
-// Server says who answers.
+// Server identifies the server.
 type Server struct {
 	Name          string `json:"name"`    // "panda", "memcached"; "" when it does not say
 	Version       string `json:"version"` // of panda
 	Memcached     string `json:"memcached"`
 	PID           int64  `json:"pid"`
 	UptimeSeconds int64  `json:"uptime_seconds"`
-	Threads       int64  `json:"threads"` // loops, of panda
+	Threads       int64  `json:"threads"` // for panda, its event loops
 }
 
 // hasKeys is false for `panda mysqld`.
 func (s *Server) hasKeys() bool { return s.Name != "panda" || s.Memcached != "" }
 
-// Outcome counts a command's requests by what they found.
+// Outcome counts a command's hits and misses.
 type Outcome struct {
 	Hits   uint64 `json:"hits"`
 	Misses uint64 `json:"misses"`
@@ -62,10 +61,10 @@ type Outcome struct {
 
 func (o Outcome) total() uint64 { return o.Hits + o.Misses }
 
-// Commands counts requests, a get of several keys once for each.
+// Commands counts requests. A get of several keys counts once for each key.
 type Commands struct {
 	Get    Outcome `json:"get"`
-	Set    uint64  `json:"set"` // all that store, cas included
+	Set    uint64  `json:"set"` // all storage commands, including cas
 	Delete Outcome `json:"delete"`
 	Incr   Outcome `json:"incr"`
 	Decr   Outcome `json:"decr"`
@@ -75,78 +74,78 @@ type Commands struct {
 	Meta   uint64  `json:"meta"` // me
 }
 
-// CAS counts stores that were to happen only if nothing had changed.
+// CAS counts the outcomes of compare-and-swap stores.
 type CAS struct {
 	Hits   uint64 `json:"hits"`
 	Misses uint64 `json:"misses"`
 	BadVal uint64 `json:"badval"`
 }
 
-// other is what is neither a get, a set, nor a delete.
+// other counts the requests that are not gets, sets or deletes.
 func (c *Commands) other() uint64 {
 	return c.Incr.total() + c.Decr.total() + c.Touch.total() + c.Flush + c.Meta
 }
 
-// Connections of clients.
+// Connections counts client connections.
 type Connections struct {
 	Current        int64  `json:"current"`
 	Limit          int64  `json:"limit"`
 	Total          uint64 `json:"total"`
 	Rejected       uint64 `json:"rejected"`        // over the limit
-	IdleKicks      uint64 `json:"idle_kicks"`      // closed for having been silent
-	Yields         uint64 `json:"yields"`          // turns that ended before the requests did
+	IdleKicks      uint64 `json:"idle_kicks"`      // closed for being idle
+	Yields         uint64 `json:"yields"`          // turns that ended with requests still pending
 	ListenDisabled uint64 `json:"listen_disabled"` // times that the limit stopped accepting
 }
 
-// Network is bytes from and to clients.
+// Network counts the bytes from and to clients.
 type Network struct {
 	BytesRead    uint64 `json:"bytes_read"`
 	BytesWritten uint64 `json:"bytes_written"`
 }
 
-// Items are what is stored, and what became of it.
+// Items counts stored, evicted and expired items.
 type Items struct {
 	Current          int64  `json:"current"`
 	Total            uint64 `json:"total"` // ever stored
 	Evicted          uint64 `json:"evicted"`
-	EvictedUnfetched uint64 `json:"evicted_unfetched"` // of these, those that nobody had read
-	Expired          uint64 `json:"expired"`           // expired ones that were found
+	EvictedUnfetched uint64 `json:"evicted_unfetched"` // evicted without ever being read
+	Expired          uint64 `json:"expired"`           // expired items that were found
 	ExpiredUnfetched uint64 `json:"expired_unfetched"`
 	TooLarge         uint64 `json:"too_large"` // stores refused
 	NoMemory         uint64 `json:"no_memory"` // stores refused
 }
 
-// Memory of items, in bytes.
+// Memory is the memory for items, in bytes.
 type Memory struct {
 	Limit int64 `json:"limit"`
-	Used  int64 `json:"used"`  // of it, index included
+	Used  int64 `json:"used"`  // including the index
 	Items int64 `json:"items"` // headers, keys and values of what is stored
 	Index int64 `json:"index"`
 }
 
-// overhead is what is neither items nor free: index, rounding, free chunks.
+// overhead returns the used memory that holds no items: the index, rounding and free chunks.
 func (m *Memory) overhead() int64 { return max(0, m.Used-m.Items) }
 
-// Auth counts what clients did to say who they are.
+// Auth counts authentication attempts.
 type Auth struct {
 	Commands uint64 `json:"commands"`
 	Errors   uint64 `json:"errors"`
 }
 
-// TLS counts what became of connections that it protects.
+// TLS counts the outcomes of TLS connections.
 type TLS struct {
 	HandshakeErrors uint64 `json:"handshake_errors"`
-	RecordErrors    uint64 `json:"record_errors"` // connections that a bad record ended
-	NewSessions     uint64 `json:"new_sessions"`  // handshakes that resumed none
+	RecordErrors    uint64 `json:"record_errors"` // connections closed because of a bad record
+	NewSessions     uint64 `json:"new_sessions"`  // handshakes that did not resume a session
 }
 
 // UDP counts datagrams.
 type UDP struct {
 	Read    uint64 `json:"read"`
 	Written uint64 `json:"written"`
-	Refused uint64 `json:"refused"` // from who may not ask
-	Capped  uint64 `json:"capped"`  // requests whose source had its share
-	Unsent  uint64 `json:"unsent"`  // of replies, which the system did not take
+	Refused uint64 `json:"refused"` // from a source that is not allowed
+	Capped  uint64 `json:"capped"`  // from a source over its rate limit
+	Unsent  uint64 `json:"unsent"`  // replies that the system did not accept
 }
 
 func (a *Auth) errors() uint64 {
@@ -170,8 +169,7 @@ func (u *UDP) dropped() uint64 {
 	return u.Refused + u.Capped + u.Unsent
 }
 
-// Class is items of about one size: a slab class of memcached. Bytes are what
-// memcached would count for them.
+// Class is a slab class of memcached, which holds items of similar size. Bytes are counted as memcached would.
 type Class struct {
 	Class       int    `json:"class"`
 	ChunkBytes  int64  `json:"chunk_bytes"`
@@ -185,19 +183,18 @@ type Class struct {
 	Sets        uint64 `json:"sets"`
 	Evicted     uint64 `json:"evicted"`
 	NoMemory    uint64 `json:"no_memory"`
-	AgeSeconds  int64  `json:"age_seconds"` // of the one that was not used for longest
+	AgeSeconds  int64  `json:"age_seconds"` // of the least recently used item
 }
 
-// Run is memory that is cut into chunks of one size, by the queue of eviction
-// that it stands in; free chunks are included.
+// Run is the memory that is divided into chunks of one size, by eviction queue. It includes free chunks.
 type Run struct {
 	ChunkBytes int64 `json:"chunk_bytes"`
-	Small      int64 `json:"small_bytes"` // came lately
-	Main       int64 `json:"main_bytes"`  // was read again
-	Fixed      int64 `json:"fixed_bytes"` // is not evicted
+	Small      int64 `json:"small_bytes"` // recently added
+	Main       int64 `json:"main_bytes"`  // read again
+	Fixed      int64 `json:"fixed_bytes"` // never evicted
 }
 
-// Loop is one loop's part.
+// Loop holds the counters of one event loop.
 type Loop struct {
 	Connections  int64  `json:"connections"`
 	BytesRead    uint64 `json:"bytes_read"`
@@ -206,21 +203,20 @@ type Loop struct {
 	Sets         uint64 `json:"sets"`
 }
 
-// Latency is how long connections waited for their replies, in the loops' own
-// measure: one batch of events in 64.
+// Latency is a histogram of how long connections waited for their replies. The loops sample one batch of events in 64.
 type Latency struct {
 	Count   uint64   `json:"count"`
 	SumNS   uint64   `json:"sum_ns"`
-	Buckets []Bucket `json:"buckets"` // rising; each counts what none before it does
+	Buckets []Bucket `json:"buckets"` // in ascending order; not cumulative
 }
 
-// Bucket is a class of times.
+// Bucket is one bucket of a Latency.
 type Bucket struct {
-	UpToNS int64  `json:"up_to_ns,omitempty"` // none: the last, which has no bound
+	UpToNS int64  `json:"up_to_ns,omitempty"` // 0 for the last bucket, which is unbounded
 	Count  uint64 `json:"count"`
 }
 
-// HotKeys are the keys that most requests name, by samples.
+// HotKeys are the most requested keys, estimated from samples.
 type HotKeys struct {
 	Samples uint64   `json:"samples"`
 	Keys    []HotKey `json:"keys"`
@@ -235,8 +231,8 @@ func (h *HotKeys) WithoutNames() *HotKeys {
 	return &HotKeys{Samples: h.Samples, Keys: []HotKey{}, Hidden: true}
 }
 
-// HotKey is a key, in which bytes that are not printable ASCII, and backslashes,
-// are written \xNN; and its part of the samples, at least.
+// HotKey is a key and a lower bound for its share of the samples. Backslashes and bytes that are not printable ASCII
+// are written as \xNN.
 type HotKey struct {
 	Key   string  `json:"key"`
 	Share float64 `json:"share"`

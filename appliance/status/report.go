@@ -5,13 +5,13 @@ import (
 	"slices"
 )
 
-// Report is what happened between two readings, and how things stand after it.
-// As JSON it is what `panda status --json` prints.
+// Report describes the activity between two readings, and the state at the second. Its JSON is the output of `panda
+// status --json`.
 type Report struct {
 	Format          int         `json:"format"`
 	TimeMS          int64       `json:"time_ms"`
 	IntervalSeconds float64     `json:"interval_seconds"`
-	SinceStart      bool        `json:"since_start,omitempty"` // of a single reading: over the server's whole life
+	SinceStart      bool        `json:"since_start,omitempty"` // made from a single reading, so it covers the server's whole uptime
 	Server          Server      `json:"server"`
 	Rates           Rates       `json:"rates"`
 	HitRatio        *float64    `json:"hit_ratio"` // null: no gets
@@ -52,7 +52,7 @@ type Rates struct {
 	Rejected     float64 `json:"rejected"`
 	Evictions    float64 `json:"evictions"`
 	Expired      float64 `json:"expired"`
-	Refused      float64 `json:"refused"` // stores, for their size or for memory
+	Refused      float64 `json:"refused"` // stores refused as too large or for lack of memory
 	AuthErrors   float64 `json:"auth_errors"`
 	TLSErrors    float64 `json:"tls_errors"`
 	UDPDropped   float64 `json:"udp_dropped"`
@@ -67,10 +67,10 @@ type Quantiles struct {
 	P90   int64  `json:"p90_ns"`
 	P99   int64  `json:"p99_ns"`
 	P999  int64  `json:"p999_ns"`
-	Max   int64  `json:"max_ns"` // at most
+	Max   int64  `json:"max_ns"` // an upper bound
 }
 
-// ClassRate is a class, and what happened in it per second.
+// ClassRate is a class with its rates per second.
 type ClassRate struct {
 	Class
 	GetRate   float64 `json:"get_hits_per_second"`
@@ -78,7 +78,7 @@ type ClassRate struct {
 	EvictRate float64 `json:"evicted_per_second"`
 }
 
-// LoopShare is a loop's part of the interval.
+// LoopShare is an event loop's share of the work in the interval.
 type LoopShare struct {
 	Connections int64   `json:"connections"`
 	Gets        float64 `json:"gets_per_second"`
@@ -87,8 +87,8 @@ type LoopShare struct {
 	Share       float64 `json:"share"`            // of gets and sets
 }
 
-// Since reports what happened between an earlier reading and r. before nil, or
-// another process's: since the server's start.
+// Since reports the activity between an earlier reading and r. If before is nil or from another process, the report
+// covers the time since the server's start.
 func (r *Reading) Since(before *Reading) *Report {
 	p := &Report{
 		Format: Format, TimeMS: r.TimeMS, Server: r.Server, IO: r.IO,
@@ -116,7 +116,7 @@ func (r *Reading) sameProcess(later *Reading) bool {
 	return r.Server.PID == later.Server.PID && r.Server.UptimeSeconds <= later.Server.UptimeSeconds
 }
 
-// delta is how much a total grew. One that is smaller than before was reset.
+// delta returns the increase of a counter. A counter that decreased was reset.
 func delta(before, now uint64) float64 {
 	if now < before {
 		before = 0
@@ -184,7 +184,7 @@ func (p *Report) loops(before, now *Reading) {
 	}
 }
 
-// since is what a histogram counted after an earlier one of the same buckets.
+// since subtracts an earlier histogram with the same buckets.
 func (l *Latency) since(before *Latency) *Latency {
 	if l == nil || before == nil || len(before.Buckets) != len(l.Buckets) || before.Count > l.Count {
 		return l
@@ -197,7 +197,7 @@ func (l *Latency) since(before *Latency) *Latency {
 	return d
 }
 
-// quantiles of a histogram; nil when nothing was measured.
+// quantiles returns the quantiles of a histogram, or nil if it is empty.
 func (l *Latency) quantiles() *Quantiles {
 	if l == nil {
 		return nil
@@ -215,9 +215,8 @@ func (l *Latency) quantiles() *Quantiles {
 	}
 }
 
-// at is the time that so much of the total did not exceed: between a bucket's
-// bounds as if its times were spread evenly. The last bucket has no upper one,
-// its times are told as its lower bound.
+// at returns the quantile q, interpolating linearly within a bucket. The last bucket has no upper bound, so its lower
+// bound is used.
 func (l *Latency) at(q float64, total uint64) int64 {
 	want, seen, low := q*float64(total), 0.0, int64(0)
 	for _, b := range l.Buckets {

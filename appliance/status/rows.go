@@ -10,7 +10,7 @@ import (
 // Rows are the lines of one of memcached's statistics commands, by name.
 type Rows map[string]string
 
-// Tables are what four of them say.
+// Tables holds the output of four statistics commands.
 type Tables struct {
 	General  Rows // stats
 	Items    Rows // stats items: items:CLASS:NAME
@@ -18,7 +18,7 @@ type Tables struct {
 	Settings Rows // stats settings
 }
 
-// FromTables makes a reading of what any memcached says.
+// FromTables builds a Reading from any memcached's statistics.
 func FromTables(t Tables) Reading {
 	g := t.General
 	r := Reading{
@@ -61,8 +61,7 @@ func FromTables(t Tables) Reading {
 	return r
 }
 
-// serverName tells the original, which names its libevent, from panda, which
-// has none.
+// serverName distinguishes memcached, which reports a libevent version, from panda, which does not.
 func serverName(g Rows) string {
 	switch g["libevent"] {
 	case "":
@@ -75,7 +74,7 @@ func serverName(g Rows) string {
 
 func on(file string) bool { return file != "" && file != "no" }
 
-// classes are the slab classes that have items, or had.
+// classes returns the slab classes that have or once had items.
 func classes(t Tables) (list []Class) {
 	at := map[int]int{}
 	class := func(number string) *Class {
@@ -105,13 +104,13 @@ func classes(t Tables) (list []Class) {
 		}
 	}
 	for i := range list {
-		list[i].ChunksBytes *= list[i].ChunkBytes // so far their number
+		list[i].ChunksBytes *= list[i].ChunkBytes // it held the number of chunks until now
 	}
 	slices.SortFunc(list, func(a, b Class) int { return cmp.Compare(a.Class, b.Class) })
 	return list
 }
 
-// classMax bounds the classes that are believed; memcached has 63.
+// classMax is the highest class number that is accepted; memcached has 63 classes.
 const classMax = 255
 
 // slabs takes a row of `stats slabs`.
@@ -158,8 +157,7 @@ func (r Rows) outcome(command string) Outcome {
 	return Outcome{r.u(command + "_hits"), r.u(command + "_misses")}
 }
 
-// parse reads a number; what is none, or below 0, is 0. Numbers above 2^53 are
-// rounded.
+// parse parses a number, and returns 0 for invalid or negative input. Numbers above 2^53 are rounded.
 func parse(text string) float64 {
 	v, err := strconv.ParseFloat(text, 64)
 	if err != nil || !(v > 0 && v < 1<<63) {

@@ -14,40 +14,40 @@ import (
 	"time"
 )
 
-// A POST of SnapshotPath to the operator's port, with this header, has a snapshot
-// taken. No web page can have a browser send such a header to another site without
-// asking that site before, which would be an OPTIONS, and is refused.
+// A POST to SnapshotPath on the admin port, with this header, takes a snapshot. A web page cannot make a browser send
+// such a header to another site without an OPTIONS preflight, which the port refuses.
 const (
 	SnapshotPath   = "/snapshot"
 	SnapshotHeader = "X-Panda"
 	SnapshotValue  = "snapshot"
 )
 
-// ClusterPath is where the operator's port tells of the cluster, and changes it by a POST with SnapshotHeader: ClusterValue.
+// ClusterPath is the admin port's path for the cluster's state. A POST with SnapshotHeader: ClusterValue changes the
+// cluster.
 const (
 	ClusterPath  = "/cluster"
 	ClusterValue = "cluster"
 )
 
-// SnapshotEvery is how often the answer says how far it is, with a line each time.
+// SnapshotEvery is the interval between the progress lines of the response.
 const SnapshotEvery = 200 * time.Millisecond
 
-// snapshotSilence is how long no line may come: a node that hangs is not waited for.
+// snapshotSilence is how long the client waits for a line before it considers the node hung.
 const snapshotSilence = time.Minute
 
-// SnapshotLine is a line of the answer, JSON. Of the last one either Done or Error is set.
+// SnapshotLine is one JSON line of the response. The last line has either Done or Error set.
 type SnapshotLine struct {
 	DoneItems int64   `json:"done_items"`
-	OfItems   int64   `json:"of_items"` // about
+	OfItems   int64   `json:"of_items"` // an estimate
 	Done      bool    `json:"done,omitempty"`
 	Error     string  `json:"error,omitempty"`
-	Seconds   float64 `json:"seconds,omitempty"` // that it took
+	Seconds   float64 `json:"seconds,omitempty"` // its duration
 	Bytes     int64   `json:"bytes,omitempty"`
 	Items     int64   `json:"items,omitempty"`
 }
 
-// TakeSnapshot has the node behind an operator's port take a snapshot, and waits for
-// it. progress is told how far it is. The end of ctx does not end the snapshot.
+// TakeSnapshot asks the node at an admin port for a snapshot, and waits for it. It calls progress for each line.
+// Canceling ctx does not stop the snapshot.
 func TakeSnapshot(ctx context.Context, address string, progress func(SnapshotLine)) (SnapshotLine, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -94,7 +94,7 @@ func TakeSnapshot(ctx context.Context, address string, progress func(SnapshotLin
 	return SnapshotLine{}, ErrClosed
 }
 
-// ended is an error of a connection, or why we have ended it.
+// ended returns the cause of ctx's cancellation if there is one, or else the connection's error.
 func ended(ctx context.Context, err error) error {
 	if ctx.Err() != nil {
 		return context.Cause(ctx)
@@ -102,7 +102,7 @@ func ended(ctx context.Context, err error) error {
 	return err
 }
 
-// refusal is an answer that is no snapshot.
+// refusal converts an HTTP error response to an error.
 func refusal(code int, text string) error {
 	if code == http.StatusConflict || code == http.StatusServiceUnavailable || code == http.StatusUnauthorized || code == http.StatusForbidden {
 		return fmt.Errorf("%.300s", text)

@@ -39,7 +39,7 @@ func TestTakeSnapshot(t *testing.T) {
 		{200, progress, []int64{1, 5}, ErrClosed.Error()},
 		{200, progress[:40], []int64{1}, ErrFormat.Error()},
 		{200, strings.Repeat("x", 2*rowMax), nil, "too long"},
-		{409, "a snapshot is being taken already\n", nil, "a snapshot is being taken already"},
+		{409, "a snapshot is already being taken\n", nil, "a snapshot is already being taken"},
 		{404, "404 page not found\n", nil, ErrFormat.Error()},
 	} {
 		var done []int64

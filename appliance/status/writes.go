@@ -2,7 +2,7 @@ package status
 
 import "fmt"
 
-// WriteProblems lists the faults by which a node refuses writes or makes them wait. The role of a replica is none.
+// WriteProblems lists the faults that make a node refuse or delay writes. Being a replica is not a fault.
 func (r *Reading) WriteProblems() (reasons []string) {
 	add := func(holds bool, reason string) {
 		if holds {

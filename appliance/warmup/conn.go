@@ -15,12 +15,12 @@ import (
 
 const (
 	connectLimit = 10 * time.Second
-	stallLimit   = 60 * time.Second // without a byte from or to a peer that owes us some
-	dumpLimit    = 5 * time.Minute  // a crawler that finds nothing but expired items says nothing
+	stallLimit   = 60 * time.Second // without progress while a peer is expected to read or write
+	dumpLimit    = 5 * time.Minute  // a crawler that finds only expired items sends nothing
 	bufferBytes  = 64 << 10
 )
 
-// A peer is a connection to one side.
+// A peer is a connection to the source or the target.
 type peer struct {
 	net.Conn
 	name  string // of the side, and its address
@@ -48,14 +48,14 @@ func connect(ctx context.Context, dial Dial, side, address string) (*peer, error
 	return p, nil
 }
 
-// Read is net.Conn's, and does not wait for ever.
+// Read reads from the connection with a timeout.
 func (p *peer) Read(b []byte) (int, error) {
 	p.SetReadDeadline(time.Now().Add(p.limit))
 	n, err := p.Conn.Read(b)
 	return n, p.failure(err)
 }
 
-// Write is net.Conn's, and does not wait for ever.
+// Write writes to the connection with a timeout.
 func (p *peer) Write(b []byte) (int, error) {
 	p.SetWriteDeadline(time.Now().Add(p.limit))
 	n, err := p.Conn.Write(b)
@@ -80,8 +80,8 @@ func (p *peer) lost(err error) error {
 	return err
 }
 
-// line returns the next line, which is borrowed until the next read. One that
-// is longer than the buffer comes in part, for a Parse function to refuse.
+// line returns the next line, which is valid until the next read. A line longer than the buffer is returned in part,
+// and the Parse functions reject it.
 func (p *peer) line() ([]byte, error) {
 	line, err := p.r.ReadSlice('\n')
 	if err == bufio.ErrBufferFull {
@@ -109,8 +109,8 @@ func (p *peer) send(text string) error {
 	return p.w.Flush()
 }
 
-// greet finds out whether the peer talks to us, and knows meta commands. A server that
-// wants a login may hang up on a line as short as theirs, without a word.
+// greet checks that the peer answers and supports meta commands. A server that requires a login may silently disconnect
+// on a line as short as a meta command.
 func (p *peer) greet() error {
 	p.limit = connectLimit
 	line, err := p.ask("version\r\n")
@@ -144,7 +144,7 @@ func (p *peer) ask(text string) ([]byte, error) {
 	return p.line()
 }
 
-// items asks for the number of items; 0 when it is not told.
+// items returns the peer's number of items, or 0 if it does not report one.
 func (p *peer) items() (n int64, err error) {
 	if err := p.send("stats\r\n"); err != nil {
 		return 0, err

@@ -317,7 +317,7 @@ func TestFromPanda(t *testing.T) {
 	}
 }
 
-// TestFromMemcachedTooLarge: what the target does not take is told, and the rest arrives.
+// TestFromMemcachedTooLarge checks that items that the target rejects are reported, and that the rest arrive.
 func TestFromMemcachedTooLarge(t *testing.T) {
 	from, to := memcached(t, "-m", "64", "-I", "2m"), node(t, "-m 64")
 	source, target := dial(t, from), dial(t, to)
@@ -355,6 +355,6 @@ func TestFromNobody(t *testing.T) {
 	var p warmup.Progress
 	err = warmup.Run(t.Context(), warmup.Config{Source: nobody, Target: nobody, Connections: 1}, &p)
 	if !errors.Is(err, syscall.ECONNREFUSED) || !strings.Contains(err.Error(), "source") {
-		t.Errorf("%v, want to be told that the source refuses", err)
+		t.Errorf("%v, want an error that the source refuses", err)
 	}
 }

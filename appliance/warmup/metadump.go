@@ -18,7 +18,7 @@ type Kind uint8
 
 const (
 	Listed  Kind = iota // an item
-	Started             // OK: releases from 1.6.43 on say it first
+	Started             // OK, which 1.6.43 and later send first
 	Ended               // END
 	Other               // anything else: Text says what
 )
@@ -30,8 +30,8 @@ type Entry struct {
 	Text []byte // the line without its end
 }
 
-// ParseEntry reads the line at the head of src, which it borrows. With n == 0
-// and no error it takes more bytes to know.
+// ParseEntry parses the first line of src; the result borrows from src. If n is 0 without an error, more bytes are
+// needed.
 func ParseEntry(src []byte) (e Entry, n int, err error) {
 	end := bytes.IndexByte(src[:min(len(src), entryMax)], '\n')
 	if end < 0 {
@@ -56,7 +56,7 @@ func ParseEntry(src []byte) (e Entry, n int, err error) {
 	return e, n, nil
 }
 
-// AppendKey appends the key that encoded stands for.
+// AppendKey appends the decoded form of a URI-encoded key.
 func AppendKey(dst, encoded []byte) ([]byte, error) {
 	before := len(dst)
 	for i := 0; i < len(encoded); i++ {

@@ -9,11 +9,11 @@ import (
 // A pace spreads items evenly over time.
 type pace struct {
 	mu        sync.Mutex
-	perSecond int // 0: as fast as it goes
+	perSecond int // 0: no limit
 	next      time.Time
 }
 
-// reserve takes the turn of n items, and returns when it comes.
+// reserve reserves time for n items, and returns when they may be sent.
 func (p *pace) reserve(now time.Time, n int) time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -47,8 +47,8 @@ func pause(ctx context.Context, d time.Duration) {
 	}
 }
 
-// batchLen is how many requests go in a batch: enough to make a pipeline, few
-// enough to keep the pace even, a twentieth of a second's at most.
+// batchLen returns the number of requests in a batch. It is large enough for pipelining, but at most a twentieth of a
+// second's worth, to keep the rate even.
 func (p *pace) batchLen() int {
 	if p.perSecond == 0 {
 		return batchMax

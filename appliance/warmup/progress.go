@@ -2,17 +2,17 @@ package warmup
 
 import "sync/atomic"
 
-// An Outcome is what became of a key that the source listed.
+// An Outcome is the result of importing one listed key.
 type Outcome uint8
 
 const (
 	Stored      Outcome = iota
 	Kept                // the target had the key already
 	Vanished            // gone from the source before it was asked for
-	Expiring            // in the very second
-	Stale               // marked so in the source
+	Expiring            // expires within the current second
+	Stale               // marked stale in the source
 	Unreachable         // no command can carry the key
-	Unreadable          // no line of a dump
+	Unreadable          // its line in the dump is malformed
 	Unanswered          // the source answered with an error
 	TooLarge            // for the target
 	NoMemory            // in the target
@@ -20,7 +20,7 @@ const (
 	outcomes
 )
 
-// outcomeTexts say what Outcomes mean, in a summary.
+// outcomeTexts describes each Outcome for the summary.
 var outcomeTexts = [outcomes]string{
 	Stored:      "stored",
 	Kept:        "kept: the target had the key already",
@@ -35,10 +35,10 @@ var outcomeTexts = [outcomes]string{
 	Refused:     "refused by the target",
 }
 
-// String is what became of a key, in words.
+// String describes the outcome.
 func (o Outcome) String() string { return outcomeTexts[o] }
 
-// Skips are the Outcomes but Stored, the harmless ones first.
+// Skips returns all Outcomes except Stored, the harmless ones first.
 func Skips() []Outcome {
 	all := make([]Outcome, 0, outcomes-1)
 	for o := Stored + 1; o < outcomes; o++ {
@@ -47,21 +47,21 @@ func Skips() []Outcome {
 	return all
 }
 
-// Failed reports whether an outcome is one that somebody should look at.
+// Failed reports whether an outcome needs the operator's attention.
 func (o Outcome) Failed() bool { return o >= Unreadable }
 
-// Progress is what was done so far. Any goroutine may read it at any time.
+// Progress counts the work done so far. Any goroutine may read it at any time.
 type Progress struct {
 	expected atomic.Int64 // items in the source when the import began
 	listed   atomic.Int64 // lines of the dump
 	complete atomic.Bool  // the dump has been read to its end
-	bytes    atomic.Int64 // of values carried
+	bytes    atomic.Int64 // of the values copied
 	counts   [outcomes]atomic.Int64
 	refusal  atomic.Pointer[string] // the first error of either side about an item
 	spill    atomic.Pointer[error]  // why keys could not go to a file
 }
 
-// Expected is about how many items there are: exact as soon as all are listed.
+// Expected returns the estimated number of items. It is exact once the dump is complete.
 func (p *Progress) Expected() int64 {
 	if p.complete.Load() {
 		return p.listed.Load()
@@ -69,7 +69,7 @@ func (p *Progress) Expected() int64 {
 	return max(p.expected.Load(), p.listed.Load())
 }
 
-// Done is how many keys have an outcome.
+// Done returns the number of keys that have an outcome.
 func (p *Progress) Done() (n int64) {
 	for o := range p.counts {
 		n += p.counts[o].Load()
@@ -77,10 +77,10 @@ func (p *Progress) Done() (n int64) {
 	return n
 }
 
-// Count is how many keys had an outcome.
+// Count returns the number of keys with outcome o.
 func (p *Progress) Count(o Outcome) int64 { return p.counts[o].Load() }
 
-// Bytes is how many bytes of values were carried.
+// Bytes returns the number of value bytes copied.
 func (p *Progress) Bytes() int64 { return p.bytes.Load() }
 
 // Refusal is the first error that either side gave for an item, or "".
@@ -91,8 +91,7 @@ func (p *Progress) Refusal() string {
 	return ""
 }
 
-// Spill is why keys could not wait in a file, so that the source had to wait
-// for us, or nil.
+// Spill returns the error that kept keys from being spooled to a file, which makes the source wait, or nil.
 func (p *Progress) Spill() error {
 	if err := p.spill.Load(); err != nil {
 		return *err

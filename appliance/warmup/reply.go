@@ -6,11 +6,10 @@ import (
 	"strconv"
 )
 
-// replyMax bounds a reply's line: a key in base64, and flags. A text of error
-// is shorter.
+// replyMax limits a reply line, which holds a base64 key and flags. Error texts are shorter.
 const replyMax = 2048
 
-// A ReplyKind says what a meta command was answered.
+// A ReplyKind is the kind of reply to a meta command.
 type ReplyKind uint8
 
 const (
@@ -31,13 +30,13 @@ type Reply struct {
 	SizeBytes int
 	Flags     uint64 // the client's
 	TTLS      int64  // -1: never expires
-	Request   int    // which of a batch's requests it answers (O), -1: it does not say
+	Request   int    // the request's index in its batch (O); -1: not given
 	Binary    bool   // the key was set in base64
-	Stale     bool   // marked as such, or somebody is on the way to renew it
+	Stale     bool   // marked stale, or another client is refreshing it
 }
 
-// ParseReply reads the line at the head of src, which it borrows. With n == 0
-// and no error it takes more bytes to know.
+// ParseReply parses the first line of src; the result borrows from src. If n is 0 without an error, more bytes are
+// needed.
 func ParseReply(src []byte) (r Reply, n int, err error) {
 	end := bytes.IndexByte(src[:min(len(src), replyMax)], '\n')
 	if end < 0 {
@@ -85,7 +84,7 @@ func (r *Reply) parseValue(rest []byte) bool {
 	return ok
 }
 
-// flag takes one flag of a value. What we did not ask for is skipped.
+// flag parses one flag of a value, and skips flags that were not requested.
 func (r *Reply) flag(name byte, argument []byte) (ok bool) {
 	switch name {
 	case 'f':

@@ -7,15 +7,14 @@ import (
 )
 
 const (
-	// relativeMaxS is where memcached begins to read a TTL as a point in time.
+	// relativeMaxS is the largest TTL that memcached reads as a duration instead of a Unix time.
 	relativeMaxS = 60 * 60 * 24 * 30 // REALTIME_MAXDELTA
 
-	// ttlMaxS is beyond every TTL there can be: memcached prints a time that has
-	// just passed as a number near 2^32.
+	// ttlMaxS exceeds every real TTL. memcached prints a time that has just passed as a number near 2^32.
 	ttlMaxS = 1<<31 - 1
 )
 
-// end asks a server to say MN when it has answered everything before.
+// end asks a server to reply MN after it has answered all earlier requests.
 const end = "mn\r\n"
 
 // textual reports whether a command line can carry key as it is.
@@ -34,13 +33,11 @@ func reachable(key []byte) bool {
 	return textual(key) || base64.StdEncoding.EncodedLen(len(key)) <= keyMax
 }
 
-// AppendGet appends the request for a key's value, flags and remaining TTL,
-// which leaves the item where it is in the order of eviction (u) and is not
-// answered when there is none (q). The number comes back with the reply.
+// AppendGet appends the request for a key's value, flags and remaining TTL. The request does not change the item's
+// eviction order (u), and a miss gets no reply (q). The reply echoes number.
 //
-// The key is asked back (k) only to learn whether it was set in base64, which a
-// reply says by b after it; a key that text cannot carry might come back as it
-// is and break the line, and can be set in base64 only.
+// The key is requested back (k) only to learn whether it was set in base64, which the reply marks with b. A key
+// that is not valid text is not requested back: it could break the reply line, and can only have been set in base64.
 func AppendGet(dst, key []byte, number int) []byte {
 	dst = append(dst, "mg "...)
 	if textual(key) {
@@ -54,11 +51,11 @@ func AppendGet(dst, key []byte, number int) []byte {
 	return append(dst, "\r\n"...)
 }
 
-// expiring reports whether an item is as good as gone.
+// expiring reports whether an item has expired or is about to.
 func (r *Reply) expiring() bool { return r.TTLS == 0 || r.TTLS > ttlMaxS }
 
-// AppendSet appends the head of the request that stores the value of r; its
-// bytes and CRLF are to follow. It is answered only when it fails (q).
+// AppendSet appends the command line that stores the value of r; the value and CRLF must follow. Only a failure gets a
+// reply (q).
 func AppendSet(dst, key []byte, r *Reply, now time.Time, mode byte) []byte {
 	binary := r.Binary || !textual(key)
 	dst = append(dst, "ms "...)
@@ -81,8 +78,7 @@ func AppendSet(dst, key []byte, r *Reply, now time.Time, mode byte) []byte {
 	return append(dst, " q\r\n"...)
 }
 
-// expiry is the TTL as a command takes it: 0 is never, and what is further away
-// than a month is a point in time.
+// expiry returns the TTL in a command's format: 0 means never, and more than a month is sent as a Unix time.
 func (r *Reply) expiry(now time.Time) int64 {
 	switch {
 	case r.TTLS < 0:

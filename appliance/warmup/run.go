@@ -10,12 +10,12 @@ import (
 )
 
 const (
-	// batchMax is how many requests a worker sends at once: values of 100 bytes
-	// then take one read, and what is under way is little when an end is ordered.
+	// batchMax is the number of requests that a worker sends at once. Values of 100 bytes then fit in one read, and
+	// little is in flight when the import is canceled.
 	batchMax = 128
 
-	// busyEvery and busyMax bound the wait for a crawler that does other work:
-	// memcached keeps its own crawls away for a minute after it has said BUSY.
+	// busyEvery and busyMax control the retries while the crawler is busy. After replying BUSY, memcached suspends its
+	// own crawls for a minute.
 	busyEvery = time.Second
 	busyMax   = 2 * time.Minute
 )
@@ -28,13 +28,13 @@ type Config struct {
 	Source, Target string // host:port, or the path of a unix socket
 	Connections    int    // to either side
 	Overwrite      bool   // the source's value wins
-	PerSecond      int    // items; 0: as fast as it goes
+	PerSecond      int    // items per second; 0: no limit
 	SpoolDir       string // "": the system's folder for temporary files
 	Dial           Dial   // nil: the network
 	Note           func(text string)
 }
 
-// A run is one import under way.
+// A run is an import in progress.
 type run struct {
 	Config
 	progress *Progress
@@ -45,8 +45,7 @@ type run struct {
 	cancel   context.CancelCauseFunc
 }
 
-// Run imports until everything is done, something fails or ctx ends, and
-// returns what kept it from being done, or nil.
+// Run imports until it has finished, an error occurs, or ctx ends. It returns nil only if it finished.
 func Run(ctx context.Context, c Config, p *Progress) error {
 	if c.Dial == nil {
 		c.Dial = new(net.Dialer).DialContext
@@ -80,7 +79,7 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	return context.Cause(ctx)
 }
 
-// reason is why ctx ended, which explains err better than err does.
+// reason returns the cause of ctx's cancellation, if any, which is more informative than err.
 func reason(ctx context.Context, err error) error {
 	if cause := context.Cause(ctx); cause != nil {
 		return cause
@@ -88,7 +87,7 @@ func reason(ctx context.Context, err error) error {
 	return err
 }
 
-// start runs a task; the first that fails ends all.
+// start runs a task in a goroutine. The first task that fails cancels all others.
 func (r *run) start(ctx context.Context, task func(context.Context) error) {
 	r.tasks.Go(func() {
 		if err := task(ctx); err != nil {
@@ -97,8 +96,7 @@ func (r *run) start(ctx context.Context, task func(context.Context) error) {
 	})
 }
 
-// connect opens all connections of the workers, so that what cannot work is
-// known before the source is troubled with a dump.
+// connect opens all connections of the workers, so that connection errors occur before the source starts a dump.
 func (r *run) connect(ctx context.Context) ([]*worker, error) {
 	workers := make([]*worker, r.Connections)
 	for i := range workers {
@@ -153,8 +151,7 @@ func (r *run) dump(ctx context.Context) error {
 	}
 }
 
-// list asks for one dump and takes it in. again is why it has to be asked for
-// once more, later.
+// list requests one dump and spools it. If again is not nil, it is the reason to retry later.
 func (r *run) list(p *peer) (again, err error) {
 	if err := p.send("lru_crawler metadump all\r\n"); err != nil {
 		return nil, err
@@ -210,8 +207,7 @@ func (p *peer) entry() (Entry, error) {
 	return e, nil
 }
 
-// refusal is what it means that a dump begins with text. memcached says
-// NOTSTARTED when it has nothing to crawl.
+// refusal interprets an unexpected first line of a dump. memcached replies NOTSTARTED when it has nothing to crawl.
 func refusal(text []byte) (again, err error) {
 	switch string(text) {
 	case "BUSY currently processing crawler request":
@@ -225,5 +221,5 @@ func refusal(text []byte) (again, err error) {
 	case "CLIENT_ERROR lru crawler disabled":
 		return nil, ErrDisabled
 	}
-	return nil, fmt.Errorf("%w: it says %.80q", ErrRefused, text)
+	return nil, fmt.Errorf("%w: it replied %.80q", ErrRefused, text)
 }

@@ -244,7 +244,7 @@ func TestRunSaysWhatIsWrongWithTheSource(t *testing.T) {
 	check(metadump, "key=k0 exCUT", ErrDumpCut)
 	check(metadump, strings.Repeat("k", bufferBytes), ErrLine)
 	check("mg", "VALUE k 0 1\r\n", ErrReply)
-	check("mg", "VA 1 f0 t-1 kk O7\r\nx\r\n", ErrReply) // nobody asked
+	check("mg", "VA 1 f0 t-1 kk O7\r\nx\r\n", ErrReply) // a reply without a request
 	check("mg", "HD\r\n", ErrReply)
 	check(metadump, "", ErrStalled)
 }
@@ -257,7 +257,7 @@ func TestRunSaysWhatIsWrongWithTheTarget(t *testing.T) {
 			t.Errorf("%q to %s: %v, want %q", answer, name, err, want)
 		}
 	}
-	check("mn", "ERROR\r\n", "target target does not know the meta commands")
+	check("mn", "ERROR\r\n", "target target does not support the meta commands")
 	check("mn", "ERROR Too many open connections\r\nCUT", `target target says "ERROR Too many open connections"`)
 	check("mn", "CUT", "target target: closed the connection")
 	check("ms", "EX\r\n", "target target: "+ErrReply.Error())

@@ -14,20 +14,18 @@ const (
 	blocksInMemory = 64
 )
 
-// A spool is a queue of keys, in order. What does not fit its memory goes to a
-// temporary file without a name, which ends with the process. When that cannot
-// be written put waits, which holds the source's crawler: slower, not wrong.
+// A spool is a FIFO queue of keys. Keys that do not fit in memory go to an unlinked temporary file. If the file cannot
+// be written, put waits, which stalls the source's crawler but loses nothing.
 //
-// A block is a row of keys, each with a byte for its length before it; a zero
-// ends it early.
+// A block is a sequence of keys, each preceded by a length byte. A zero length ends the block early.
 type spool struct {
 	mu      sync.Mutex
 	changed sync.Cond
 	memory  [][]byte // full blocks, older than those in the file
-	tail    []byte   // the block that put writes to, younger than all
+	tail    []byte   // the newest block, which put appends to
 	file    *os.File
 	written int64 // blocks in the file
-	read    int64 // of these, taken
+	read    int64 // blocks read back from the file
 	failed  error // why there is no file
 	closed  bool  // no more will be put
 	broken  bool  // neither put nor take waits
@@ -40,7 +38,7 @@ func newSpool(dir string) *spool {
 	return s
 }
 
-// put appends a key of 1 to keyMax bytes. It reports whether anybody still wants it.
+// put appends a key of 1 to keyMax bytes. It returns false if the spool was stopped.
 func (s *spool) put(key []byte) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -58,8 +56,7 @@ func (s *spool) put(key []byte) bool {
 	return !s.broken
 }
 
-// seal moves the tail on: to memory, to the file, or, when there can be none,
-// to memory after a while.
+// seal moves the tail to memory or to the file. Without a file, it waits for room in memory.
 func (s *spool) seal() {
 	if s.full() && s.spill() {
 		return
@@ -70,8 +67,7 @@ func (s *spool) seal() {
 	s.keep()
 }
 
-// full reports whether the tail may not go to memory: that has no room, or what
-// is in the file comes first.
+// full reports whether the tail cannot go to memory, because memory is full or the file holds older blocks.
 func (s *spool) full() bool { return s.read != s.written || len(s.memory) >= blocksInMemory }
 
 // keep moves the tail to memory.
@@ -100,14 +96,14 @@ func (s *spool) spill() bool {
 	return true
 }
 
-// open makes the file, and takes its name away.
+// open creates the file and unlinks it.
 func (s *spool) open() {
 	if s.file, s.failed = os.CreateTemp(s.dir, "panda-import-"); s.failed == nil {
 		s.failed = os.Remove(s.file.Name())
 	}
 }
 
-// take waits for keys and returns a block of them; nil: there are no more.
+// take waits for keys and returns a block of them, or nil at the end.
 func (s *spool) take() ([]byte, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -133,7 +129,7 @@ func (s *spool) take() ([]byte, error) {
 	return nil, nil
 }
 
-// fetch reads a block from the file. An empty file is begun anew.
+// fetch reads a block from the file. Once the file is drained, it is reused from the start.
 func (s *spool) fetch() ([]byte, error) {
 	block := make([]byte, blockBytes)
 	if _, err := s.file.ReadAt(block, s.read*blockBytes); err != nil {
@@ -147,7 +143,7 @@ func (s *spool) fetch() ([]byte, error) {
 	return block, nil
 }
 
-// close says that no more will be put.
+// close marks the end of the keys.
 func (s *spool) close() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -155,7 +151,7 @@ func (s *spool) close() {
 	s.changed.Broadcast()
 }
 
-// stop ends everything that waits.
+// stop wakes all waiting calls, and makes them fail.
 func (s *spool) stop() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -163,21 +159,21 @@ func (s *spool) stop() {
 	s.changed.Broadcast()
 }
 
-// remove gives the file back.
+// remove releases the file.
 func (s *spool) remove() {
 	if s.file != nil {
 		s.file.Close()
 	}
 }
 
-// failure is why keys could not go to a file, or nil.
+// failure returns the error that kept keys from going to a file, or nil.
 func (s *spool) failure() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	return s.failed
 }
 
-// nextKey cuts the first key off a block; an empty one: there are no more.
+// nextKey splits the first key off a block. An empty key means the end of the block.
 func nextKey(block []byte) (key, rest []byte) {
 	if len(block) == 0 || block[0] == 0 {
 		return nil, nil

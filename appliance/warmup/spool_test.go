@@ -100,7 +100,7 @@ func TestSpoolWithoutFile(t *testing.T) {
 	})
 }
 
-// TestSpoolStop: nobody waits any more.
+// TestSpoolStop checks that stop wakes all waiting calls.
 func TestSpoolStop(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "nowhere")
 	synctest.Test(t, func(t *testing.T) {

@@ -7,22 +7,21 @@ import (
 	"time"
 )
 
-// batchesUnderWay is how far asking may be ahead of carrying, and carrying of
-// confirming: enough that neither side of the network waits for the other.
+// batchesUnderWay is how many batches each stage may be ahead of the next: enough that neither server waits for the
+// other.
 const batchesUnderWay = 4
 
-// A batch is a row of requests, ended by mn.
+// A batch is a sequence of requests that ends with mn.
 type batch struct{ keys [][]byte }
 
-// A worker carries items over a connection to either side. Three goroutines
-// serve it: ask writes to the source, carry reads from there and writes to the
-// target, confirm reads from the target.
+// A worker copies items over one connection to each side. It has three goroutines: ask writes to the source, carry
+// reads from the source and writes to the target, and confirm reads from the target.
 type worker struct {
 	*run
 	source, target *peer
 	asked          chan batch
-	begun          chan struct{} // a batch is on its way to the target
-	carried        chan int64    // it is there: so many items of it were sent
+	begun          chan struct{} // a batch is being sent to the target
+	carried        chan int64    // a batch was sent, with this many items
 	head           []byte        // scratch of carry
 }
 
@@ -95,12 +94,12 @@ func (w *worker) carry(ctx context.Context) error {
 		if err := w.target.w.Flush(); err != nil {
 			return err
 		}
-		w.carried <- sent // has room: for what begun has, and the one that confirm took from there
+		w.carried <- sent // never blocks: it has room for all of begun, and for the batch that confirm holds
 	}
 	return nil
 }
 
-// answer takes the replies to a batch. Whoever is not answered is not there.
+// answer reads the replies to a batch. A key without a reply no longer exists.
 func (w *worker) answer(b batch) (sent int64, err error) {
 	vanished := int64(len(b.keys))
 	for {
@@ -113,7 +112,7 @@ func (w *worker) answer(b batch) (sent int64, err error) {
 			w.progress.add(Vanished, max(vanished, 0))
 			return sent, nil
 		case ReplyMiss:
-			continue // a source that does not mind q
+			continue // a source that ignores q
 		case ReplyError:
 			w.progress.refuse(Unanswered, r.Text)
 		case ReplyValue:
@@ -131,7 +130,7 @@ func (w *worker) answer(b batch) (sent int64, err error) {
 	}
 }
 
-// value passes one value on, or over.
+// value forwards one value to the target, or skips it.
 func (w *worker) value(b batch, r *Reply) (stored bool, err error) {
 	if r.Request < 0 || r.Request >= len(b.keys) {
 		return false, fmt.Errorf("%s: %w: %.80q", w.source.name, ErrReply, r.Text)
@@ -154,14 +153,13 @@ func (w *worker) value(b batch, r *Reply) (stored bool, err error) {
 	return true, nil
 }
 
-// skip reads over a value.
+// skip discards a value.
 func (p *peer) skip(size int) error {
 	_, err := p.r.Discard(size + 2)
 	return p.lost(err)
 }
 
-// confirm takes the target's replies, as they come: a target whose replies are
-// not read stops reading.
+// confirm reads the target's replies as they arrive, because a target whose replies are not read stops reading.
 func (w *worker) confirm(ctx context.Context) error {
 	for range w.begun {
 		failed, err := w.failures()
@@ -178,7 +176,7 @@ func (w *worker) confirm(ctx context.Context) error {
 	return nil
 }
 
-// failures takes the replies to a batch: what was stored has none.
+// failures reads the replies to a batch. Successful stores have no reply.
 func (w *worker) failures() (failed int64, err error) {
 	for {
 		r, err := w.target.reply()
@@ -189,7 +187,7 @@ func (w *worker) failures() (failed int64, err error) {
 		case ReplyEnd:
 			return failed, nil
 		case ReplyStored:
-			continue // a target that does not mind q
+			continue // a target that ignores q
 		case ReplyKept:
 			w.progress.add(Kept, 1)
 		case ReplyError:
@@ -201,7 +199,7 @@ func (w *worker) failures() (failed int64, err error) {
 	}
 }
 
-// refused sorts a target's errors.
+// refused classifies a target's error reply.
 func refused(text []byte) Outcome {
 	switch string(text) {
 	case "SERVER_ERROR object too large for cache":

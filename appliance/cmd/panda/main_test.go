@@ -63,7 +63,7 @@ func TestScripts(t *testing.T) {
 	})
 }
 
-// connect dials until somebody answers.
+// connect dials until the server answers.
 func connect(ts *testscript.TestScript, network, address string) (c net.Conn) {
 	poll(ts, "a connection to "+address, func() bool {
 		var err error

@@ -60,7 +60,7 @@ export const locks = withLogin("mysql", (root, page) => {
     const find = id => processes.find(p => p.id === id) ?? { id, user: "ended", time: 0 };
     const who = p => [h("b", "#" + p.id), " ", p.user];
     const doing = p => p.info ? h("span.clamp", highlight(p.info)) : h("span.null", `idle for ${span(p.time)}`);
-    refresh(waiting, reply.waits.length === 0 ? empty("Nobody is waiting for a lock", "Waits for row, table and metadata locks appear here.") : table([
+    refresh(waiting, reply.waits.length === 0 ? empty("No connection is waiting for a lock", "Waits for row, table and metadata locks appear here.") : table([
       { name: "Waiting", cell: w => [who(find(w.waiter)), h("div.toned.warning", `${span(find(w.waiter).time)} for a ${w.kind} lock`)] },
       { name: "Its statement", kind: "value", cell: w => h("span", doing(find(w.waiter))) },
       { name: "Blocked by", cell: w => who(find(w.blocker)) },

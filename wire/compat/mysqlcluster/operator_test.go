@@ -177,7 +177,7 @@ func TestBackupHoldsAllShards(t *testing.T) {
 	var backup string
 	for _, n := range c.Nodes { // one of them has no replica of the home shard
 		backup = filepath.Join(t.TempDir(), "backup")
-		if out := runPanda(t, n, "backup", backup, "--pid", fmt.Sprint(n.Pid())); !strings.Contains(out, "2 beside the home shard") {
+		if out := runPanda(t, n, "backup", backup, "--pid", fmt.Sprint(n.Pid())); !strings.Contains(out, "2 besides the home shard") {
 			t.Errorf("node %d: %s", n.Number, out)
 		}
 	}

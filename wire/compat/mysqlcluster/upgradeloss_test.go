@@ -23,7 +23,7 @@ func TestUpgradeAsksBeforeItEmptiesMemoryTables(t *testing.T) {
 			upgrade := func(n *Node, flags ...string) (string, error) {
 				args := append([]string{"upgrade", "--binary", testenv.Binary(t), "--pid", fmt.Sprint(n.Pid())}, flags...)
 				out, err := c.Command(n.Number, testenv.Binary(t), args...).CombinedOutput()
-				if m := regexp.MustCompile(`process (\d+) serves in`).FindSubmatch(out); m != nil {
+				if m := regexp.MustCompile(`process (\d+) has taken over`).FindSubmatch(out); m != nil {
 					successor, _ := strconv.Atoi(string(m[1]))
 					t.Cleanup(func() { syscall.Kill(successor, syscall.SIGKILL) })
 				}
