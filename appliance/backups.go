@@ -18,8 +18,8 @@ import (
 	"github.com/pandabeardb/panda/appliance/status"
 )
 
-// backupPrefix and a process id are the abstract Unix socket at which a server is asked for backups. It admits only
-// root and the server's own user, who can read its files and memory anyway.
+// backupPrefix, followed by a process id, names the abstract Unix socket on which a server accepts backup requests. It
+// admits only root and the server's own user, who can read its files and memory anyway.
 const backupPrefix = "@panda/backup/"
 
 // backupSockets returns the names of a process's socket. The second is for containers that share a network, and so these
@@ -192,7 +192,7 @@ func DialBackup(pid int) (net.Conn, error) {
 	if !peersKnown {
 		return nil, errNoBackups
 	}
-	failure := fmt.Errorf("process %d is no panda that offers backups: it may be starting, of an older version, or in another container", pid)
+	failure := fmt.Errorf("process %d does not offer panda backups: it may still be starting, run an older version, or be in another container", pid)
 	for _, name := range backupSockets(pid) {
 		conn, err := net.DialTimeout("unix", name, controlTimeout)
 		if err != nil {

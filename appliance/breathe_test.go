@@ -9,7 +9,8 @@ import (
 	"github.com/pandabeardb/panda/internal/ports"
 )
 
-// TestScriptsAreNoHang: the watchdog would end a process whose loop does not come to its tick.
+// TestScriptsAreNoHang checks that a long script does not count as a hung loop, for which the watchdog would kill the
+// process.
 func TestScriptsAreNoHang(t *testing.T) {
 	n := startSettings(t, "redis.listen", ports.Address(t))
 	address := n.addrs[len(n.addrs)-1]

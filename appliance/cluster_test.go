@@ -143,7 +143,7 @@ func TestClusterHasOneKeyspace(t *testing.T) {
 	exchange(t, first, "get key1 key2 key3 large\r\n", "END\r\n")
 }
 
-// TestClusterSpeaksAsOneNode: whatever is sent, a cluster answers what a node alone does.
+// TestClusterSpeaksAsOneNode checks that a cluster gives the same replies as a single node.
 func TestClusterSpeaksAsOneNode(t *testing.T) {
 	nodes, alone := startCluster(t, 3), startSettings(t)
 	for name, generate := range map[string]func(*rand.Rand) []byte{"text": textRequest, "binary": binaryRequest} {
@@ -255,7 +255,7 @@ func binaryRequest(rng *rand.Rand) []byte {
 	}
 }
 
-// TestAwayNode: who owns a key cannot be reached.
+// TestAwayNode checks requests for a key whose owner is unreachable.
 func TestAwayNode(t *testing.T) {
 	nodes := startCopies(t, 2, 1)
 	end(t, nodes[1])
@@ -423,7 +423,8 @@ func redisCluster(t *testing.T) []string {
 	return []string{"redis.listen", ports.Address(t), "redis.config", name}
 }
 
-// TestRedisClientsAreSentOn: they see Redis Cluster, in any pieces of a request, and MULTI fails as there.
+// TestRedisClientsAreSentOn checks that clients get Redis Cluster's redirections, however a request is split, and that
+// MULTI fails as it does there.
 func TestRedisClientsAreSentOn(t *testing.T) {
 	var nodes []*Node
 	for i := range 2 {
@@ -458,7 +459,8 @@ func TestRedisClientsAreSentOn(t *testing.T) {
 	exchange(t, clients[1], "", "*3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$1\r\nx\r\n")
 }
 
-// TestRedisClientsOfAClusterGoOn: what one has sent together is answered, also when it listens or waits.
+// TestRedisClientsOfAClusterGoOn checks that a pipeline is answered completely, even if the client subscribes or
+// blocks.
 func TestRedisClientsOfAClusterGoOn(t *testing.T) {
 	n := startMember(t, "host", "redis.listen", ports.Address(t))
 	if err := n.member.Init(1); err != nil {
@@ -473,7 +475,8 @@ func TestRedisClientsOfAClusterGoOn(t *testing.T) {
 	exchange(t, waits, "", "*2\r\n$4\r\nlist\r\n$1\r\nx\r\n:12182\r\n+PONG\r\n")
 }
 
-// TestRedisFlushesOneNode: its copies of what others own stay, or their death would lose that.
+// TestRedisFlushesOneNode checks that a flush keeps the node's replicas of other nodes' keys, which a failover would
+// otherwise lose.
 func TestRedisFlushesOneNode(t *testing.T) {
 	var nodes []*Node
 	for i := range 2 {
@@ -507,7 +510,7 @@ func TestRedisFlushesOneNode(t *testing.T) {
 	}
 }
 
-// TestLongValueIsCopied: more than may wait for a node.
+// TestLongValueIsCopied replicates a value that is larger than the queue limit for a node.
 func TestLongValueIsCopied(t *testing.T) {
 	var nodes []*Node
 	for i := range 2 {
@@ -635,7 +638,8 @@ func scanAll(t *testing.T, c net.Conn) map[string]bool {
 	}
 }
 
-// TestDeletedKeyStaysAway: the owner that a client asks had evicted it, as a replica, and another replica has it yet.
+// TestDeletedKeyStaysAway deletes a key that its new owner had evicted as a replica, while another replica still has
+// it. The key must not reappear.
 func TestDeletedKeyStaysAway(t *testing.T) {
 	var nodes []*Node
 	for i := range 3 {

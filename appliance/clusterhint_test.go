@@ -104,9 +104,8 @@ func (p *clusterProcess) dial(t *testing.T) net.Conn {
 	return c
 }
 
-// TestHintsBringANodeUpToDate: a node that stood still while all kinds of changes were made has what the others
-// have, without a copy of what it had before, also if one of those that keep them for it is killed while it sends them:
-// whatever was answered at level quorum is there.
+// TestHintsBringANodeUpToDate stalls a node during all kinds of changes. It must catch up without a full copy, even if
+// a node is killed while sending its hints, and must have every write acknowledged at level quorum.
 func TestHintsBringANodeUpToDate(t *testing.T) {
 	nodes := launchThree(t, "3", "--set", "cluster.level=quorum")
 	untilWhole(t, nodes[0], 3)
@@ -172,7 +171,7 @@ func TestHintsBringANodeUpToDate(t *testing.T) {
 	exchange(t, nodes[2].dial(t), get.String(), want.String())
 }
 
-// TestDifferentReplicasAreCopied: what a replica lacks, for whatever reason, is found and mended.
+// TestDifferentReplicasAreCopied checks that data missing from a replica is detected and repaired.
 func TestDifferentReplicasAreCopied(t *testing.T) {
 	nodes := startCluster(t, 2)
 	c := dial(t, nodes[0].Addrs()[0])

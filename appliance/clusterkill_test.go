@@ -86,7 +86,7 @@ func untilCopied(t *testing.T, n *clusterProcess) {
 	})
 }
 
-// TestQuorumLosesNothing: whatever was answered before an owner is killed is there after it.
+// TestQuorumLosesNothing checks that every acknowledged write survives the kill of its owner.
 func TestQuorumLosesNothing(t *testing.T) {
 	nodes := launchCluster(t, "--set", "cluster.level=quorum")
 	address, err := net.ResolveTCPAddr("tcp", nodes[2].clients)
@@ -176,8 +176,8 @@ func TestKilledOwners(t *testing.T) {
 	}
 }
 
-// TestLostRack: each rack has a voter, and a copy of every key. When one is gone at once, whatever was answered at level
-// quorum can be read within six seconds.
+// TestLostRack kills a whole rack, where each rack has a voter and a copy of every key. Every write acknowledged at
+// level quorum must be readable within six seconds.
 func TestLostRack(t *testing.T) {
 	testenv.LongOnly(t)
 	var nodes []*clusterProcess
@@ -234,7 +234,7 @@ func TestLostRack(t *testing.T) {
 	testenv.Within(t, "failover from a rack", time.Since(from), 6*time.Second)
 }
 
-// TestUpgradeInACluster: clients of the others notice nothing, and neither does who connects to the node itself.
+// TestUpgradeInACluster checks that no client notices an upgrade, whether it uses that node or another.
 func TestUpgradeInACluster(t *testing.T) {
 	needUpgrades(t)
 	nodes := []*clusterProcess{launchNode(t, "a"), launchNode(t, "b")}
@@ -311,7 +311,8 @@ func TestDeathsAreShort(t *testing.T) {
 	}
 }
 
-// TestKeyChangesWhileAway: a node that was down while the key of gossip changed has its certificate, and hears of the new one.
+// TestKeyChangesWhileAway checks that a node that was down during a rotation of the gossip key uses its certificate to
+// get the new key.
 func TestKeyChangesWhileAway(t *testing.T) {
 	nodes := launchCluster(t, "--set", "cluster.tls=on")
 	nodes[2].Process.Kill()

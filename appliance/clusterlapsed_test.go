@@ -41,7 +41,8 @@ func TestWhatANodeHadBeforeItJoined(t *testing.T) {
 	})
 }
 
-// TestOldValuesStayAway: the node that has the newest dies for good, and another one had the slots before.
+// TestOldValuesStayAway permanently kills the node with the newest values. Stale values from a previous owner of the
+// slots must not reappear.
 func TestOldValuesStayAway(t *testing.T) {
 	nodes := []*Node{startMember(t, "host0"), startMember(t, "host1")}
 	if err := nodes[0].member.Init(1); err != nil {

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/internal/ports"
 )
 
-// TestOrders: what operators change their minds about, or have done to the wrong node, can be undone.
+// TestOrders checks that an operator can undo cluster commands, including those sent to the wrong node.
 func TestOrders(t *testing.T) {
 	nodes := []*Node{startMember(t, "host0"), startMember(t, "host1")}
 	first, second := nodes[0].member, nodes[1].member
@@ -91,7 +91,7 @@ func TestOrders(t *testing.T) {
 
 const errLives = "the node to be replaced is alive"
 
-// TestNodeMoves: it returns with another address, and is a voter, whom the others look for at the one before.
+// TestNodeMoves restarts a voter at another address, while the other nodes still look for it at the old one.
 func TestNodeMoves(t *testing.T) {
 	nodes := startCluster(t, 3)
 	until(t, "three voters", func() bool {

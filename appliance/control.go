@@ -100,7 +100,7 @@ func (c *control) hear(conn *net.UnixConn) {
 	select {
 	case c.requests <- r:
 	default:
-		r.tell(upgradeReply{Error: "another upgrade has already been requested"})
+		r.notify(upgradeReply{Error: "another upgrade has already been requested"})
 	}
 }
 

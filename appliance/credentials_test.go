@@ -92,8 +92,8 @@ func TestCredentialsThatCannotBeHad(t *testing.T) {
 	}
 }
 
-// TestAuthenticationIsLogged: no warning of a port that is open to all, and a
-// bounded number of lines about those who guess.
+// TestAuthenticationIsLogged checks that there is no warning of an open port, and that failed logins produce a bounded
+// number of log lines.
 func TestAuthenticationIsLogged(t *testing.T) {
 	c, exit := config.Memcached("memcached", []string{"-p", "-1", "-Y", users(t, "foo:bar\n")})
 	if exit != nil {

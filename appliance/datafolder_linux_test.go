@@ -32,7 +32,7 @@ func mounted(t *testing.T, kind, options string) (folder string) {
 	return folder
 }
 
-// TestDataFolderReadOnly: it is said what may be done.
+// TestDataFolderReadOnly checks the advice for a read-only data folder.
 func TestDataFolderReadOnly(t *testing.T) {
 	folder := mounted(t, "tmpfs", "")
 	keepSome(t, folder)
@@ -45,8 +45,7 @@ func TestDataFolderReadOnly(t *testing.T) {
 	}
 }
 
-// TestWithoutDirectIO: a file system that has none, nor allocates, nor says how full
-// it is, keeps all the same.
+// TestWithoutDirectIO checks persistence on a file system without direct I/O, preallocation or free-space reporting.
 func TestWithoutDirectIO(t *testing.T) {
 	folder := mounted(t, "ramfs", "")
 	disk, err := dio.Folder(folder)
@@ -72,7 +71,7 @@ func TestWithoutDirectIO(t *testing.T) {
 	stop(t, n)
 }
 
-// TestFullDisk: while there is no room, what changes something waits and reads go on.
+// TestFullDisk checks that writes wait and reads continue while the disk is full.
 func TestFullDisk(t *testing.T) {
 	folder := mounted(t, "tmpfs", "size=300m") // a segment of the log, and parts of one
 	var printed safeBuffer
@@ -185,7 +184,7 @@ func takeRoom(t *testing.T, folder string) {
 	}
 }
 
-// TestSnapshotOnFullDisk: an operator's snapshot makes room, beside the newest one.
+// TestSnapshotOnFullDisk checks that a requested snapshot frees space on a full disk.
 func TestSnapshotOnFullDisk(t *testing.T) {
 	folder := mounted(t, "tmpfs", "size=300m")
 	n := startKept(t, folder, silent, "persist.fsync", "always", "persist.snapshot_after", "100GB")
@@ -217,8 +216,8 @@ func TestSnapshotOnFullDisk(t *testing.T) {
 	}
 }
 
-// TestStopOnFullDisk: a connection that waits for room is not waited for beyond the
-// stop's time, the end is not in order, and what was acknowledged is there.
+// TestStopOnFullDisk checks that a write that waits for space does not delay the shutdown beyond its timeout. The exit
+// reports an error, and acknowledged writes survive.
 func TestStopOnFullDisk(t *testing.T) {
 	folder := mounted(t, "tmpfs", "size=300m")
 	n := startKept(t, folder, silent, "persist.fsync", "always", "persist.snapshot_after", "100GB", "memcache.item_max", "2MB", "memory.limit", "1GB")

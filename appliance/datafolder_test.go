@@ -145,7 +145,7 @@ func listing(folder string, times bool) string {
 	return b.String()
 }
 
-// TestSalvage: what is whole is there, and what is not is said.
+// TestSalvage checks that intact data is loaded, and that the damage is logged.
 func TestSalvage(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "data")
 	keepSome(t, folder)
@@ -201,7 +201,7 @@ func owner(t *testing.T, path string) string {
 	return id
 }
 
-// TestDataFolderOfUser: root makes the folder for -u's user, where -d was started.
+// TestDataFolderOfUser checks that root creates the folder for the user of -u, in the directory where -d was started.
 func TestDataFolderOfUser(t *testing.T) {
 	cmd, folder := asNobody(t, "data", "-d", "-P", "/dev/null")
 	port := ports.Free(t)
@@ -224,7 +224,7 @@ func TestDataFolderOfUser(t *testing.T) {
 	}
 }
 
-// TestDataFolderWithoutRights: who it must belong to is said.
+// TestDataFolderWithoutRights checks that the error says which user must own the folder.
 func TestDataFolderWithoutRights(t *testing.T) {
 	cmd, folder := asNobody(t, "data")
 	if err := os.Mkdir(filepath.Join(folder, "data"), 0o700); err != nil {

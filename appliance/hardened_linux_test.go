@@ -21,9 +21,8 @@ import (
 // hardenedStage tells this test's own processes what to do: give up, then serve.
 const hardenedStage = "PANDA_TEST_HARDENED"
 
-// TestServesWithoutWritableCode: Debian's unit for memcached sets
-// MemoryDenyWriteExecute: a process gives up the
-// same, and becomes a server.
+// TestServesWithoutWritableCode runs a server under the restriction of MemoryDenyWriteExecute, which Debian's unit for
+// memcached sets.
 func TestServesWithoutWritableCode(t *testing.T) {
 	switch os.Getenv(hardenedStage) {
 	case "deny":

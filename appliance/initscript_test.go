@@ -34,8 +34,8 @@ test "$second" != "$third"
 echo done
 `
 
-// TestUpgradeUnderInitScript: the script's own pid file follows, so that its restart
-// ends the process that serves.
+// TestUpgradeUnderInitScript checks that an upgrade updates the script's own pid file, so that its restart stops the
+// new process.
 func TestUpgradeUnderInitScript(t *testing.T) {
 	needUpgrades(t)
 	for _, name := range []string{"/etc/init.d/memcached", "/usr/share/memcached/scripts/start-memcached", "/etc/memcached.conf"} {

@@ -31,8 +31,8 @@ func answers(t *testing.T, n *Node, text string) string {
 	}
 }
 
-// TestWhatIsKept: values, flags, times to live, tokens, stale marks and flushes are
-// after a restart as they were before; what is gone stays away.
+// TestWhatIsKept checks that values, flags, TTLs, CAS tokens, stale marks and flushes survive a restart, and that
+// removed items do not reappear.
 func TestWhatIsKept(t *testing.T) {
 	for _, mode := range []string{"log", "snapshot"} {
 		folder := filepath.Join(t.TempDir(), "data")
@@ -76,7 +76,7 @@ func TestWhatIsKept(t *testing.T) {
 	}
 }
 
-// TestDelayedFlushIsKept: a flush_all that is yet to come comes, after a restart.
+// TestDelayedFlushIsKept checks that a delayed flush_all still takes effect after a restart.
 func TestDelayedFlushIsKept(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "data")
 	n := startKept(t, folder, silent)
@@ -98,7 +98,7 @@ func TestDelayedFlushIsKept(t *testing.T) {
 	})
 }
 
-// TestOffKeepsNothing: nor does it make a folder.
+// TestOffKeepsNothing checks that mode off persists nothing and creates no folder.
 func TestOffKeepsNothing(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "data")
 	for range 2 {

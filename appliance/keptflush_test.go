@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestFlushIsInTheSnapshot: snapshots have a flush_all that is yet to come, too, and the
-// last one has a flush_all behind which nothing was stored.
+// TestFlushIsInTheSnapshot checks that snapshots record a delayed flush_all, and that the final snapshot records a
+// flush_all that no store followed.
 func TestFlushIsInTheSnapshot(t *testing.T) {
 	folder := filepath.Join(t.TempDir(), "data")
 	start := func() *Node { return startKept(t, folder, silent, "persist.mode", "snapshot") }

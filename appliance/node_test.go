@@ -92,7 +92,7 @@ func TestServesTCPOfBothFamilies(t *testing.T) {
 	}
 }
 
-// TestListenersHaveProtocols: each speaks its own, whatever -B says.
+// TestListenersHaveProtocols checks that a listener's own protocol overrides -B.
 func TestListenersHaveProtocols(t *testing.T) {
 	n := start(t, "-p -1 -l proto[binary]:127.0.0.1,proto[ascii]:127.0.0.2,127.0.0.3")
 	noop := "\x80\x0a" + strings.Repeat("\x00", 22)
@@ -204,7 +204,7 @@ func TestOneFamilyTaken(t *testing.T) {
 	}
 }
 
-// TestNoAddressOfAnyKind: what is bearable of one address is not of all.
+// TestNoAddressOfAnyKind checks that an error that is tolerated for one address fails the start if it affects all.
 func TestNoAddressOfAnyKind(t *testing.T) {
 	n, err := build(t, "-l 127.0.0.1 -p -1")
 	if err != nil {
@@ -224,7 +224,7 @@ func TestNamesThatDoNotResolve(t *testing.T) {
 	}
 }
 
-// TestPortFile: with -p 0 it is empty, with -s it is not there, as memcached's.
+// TestPortFile checks that the port file is empty with -p 0 and absent with -s, as in memcached.
 func TestPortFile(t *testing.T) {
 	folder := t.TempDir()
 	for flags, want := range map[string]string{
@@ -265,7 +265,7 @@ func TestSmallGrowthFactors(t *testing.T) {
 	}
 }
 
-// TestNoClusterIsNamed: clients that look for one take this server for what it is.
+// TestNoClusterIsNamed checks that clients that probe for a cluster recognize a single server.
 func TestNoClusterIsNamed(t *testing.T) {
 	n := start(t, "-l 127.0.0.1 -p -1")
 	exchange(t, dial(t, n.Addrs()[0]), "config get cluster\r\nget AmazonElastiCache:cluster\r\nquit\r\n", "ERROR\r\nEND\r\n")

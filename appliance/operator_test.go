@@ -62,7 +62,7 @@ func metricValues(text string) map[string]float64 {
 	return values
 }
 
-// TestMetricsAreTheStatistics: what /metrics says is what `stats` says.
+// TestMetricsAreTheStatistics checks that /metrics agrees with `stats`.
 func TestMetricsAreTheStatistics(t *testing.T) {
 	n := startServe(t, slog.New(slog.DiscardHandler))
 	defer stop(t, n)
@@ -99,8 +99,8 @@ func TestMetricsAreTheStatistics(t *testing.T) {
 	}
 }
 
-// TestTurnsAreMeasured: one batch of events in 64, so a few hundred requests
-// one by one are some.
+// TestTurnsAreMeasured checks that a few hundred single requests give latency samples, which are taken from one batch
+// in 64.
 func TestTurnsAreMeasured(t *testing.T) {
 	n := startServe(t, slog.New(slog.DiscardHandler))
 	defer stop(t, n)
@@ -164,8 +164,7 @@ func TestStopUnderScrapes(t *testing.T) {
 	}
 }
 
-// TestHealthWhileStopping: 200, and then 503 as long as a client keeps the stop
-// waiting.
+// TestHealthWhileStopping checks that /healthz changes from 200 to 503 while a client delays the shutdown.
 func TestHealthWhileStopping(t *testing.T) {
 	n := startServe(t, slog.New(slog.DiscardHandler), "memory.limit", "256MB")
 	slow := dial(t, n.Addrs()[0])
@@ -234,8 +233,7 @@ func untilHealth(t *testing.T, n *Node, wantStatus int, wantBody string) {
 	}
 }
 
-// TestLogOfALife: one line for each thing that happens to a node, none for a
-// request, each of them JSON with attributes.
+// TestLogOfALife checks that each event of a node logs one JSON line with attributes, and that requests log nothing.
 func TestLogOfALife(t *testing.T) {
 	c := serveConfig(t, "memcache.listen", "127.0.0.1", "memcache.port", "-1", "admin.address", "127.0.0.1:0", "redis.listen", "[]")
 	var b bytes.Buffer
@@ -275,8 +273,8 @@ func TestLogOfALife(t *testing.T) {
 	}
 }
 
-// TestEveryExporterNameOfALiveNode: what the exporter's dashboards ask for is
-// there once a node holds an item, and so are its classes.
+// TestEveryExporterNameOfALiveNode checks that a node with one item has all metrics of the exporter, including those
+// per class.
 func TestEveryExporterNameOfALiveNode(t *testing.T) {
 	list, err := os.ReadFile("admin/testdata/exporter-names.txt")
 	if err != nil {

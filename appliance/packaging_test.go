@@ -64,8 +64,8 @@ func TestUnitsAreValid(t *testing.T) {
 	}
 }
 
-// TestUnitStarts: what ExecStart says starts, and tells systemd so; what
-// ExecReload and KillSignal send has the effect that the unit wants.
+// TestUnitStarts checks that the unit's ExecStart starts and notifies systemd, and that its ExecReload and KillSignal
+// have the intended effects.
 func TestUnitStarts(t *testing.T) {
 	unit := readPackaging(t, "systemd/panda.service")
 	words := strings.Fields(unitSetting(t, unit, "ExecStart"))
@@ -134,7 +134,7 @@ func TestImageTakesMemcachedsFlags(t *testing.T) {
 	}
 }
 
-// TestDocumentedFlagsAreAccepted: each command of ours that a document names.
+// TestDocumentedFlagsAreAccepted checks every panda command line in the documentation.
 func TestDocumentedFlagsAreAccepted(t *testing.T) {
 	tried := 0
 	for _, name := range []string{"../README.md", "../docs/replace-memcached.md", "../firmware/systemd/panda.service"} {
@@ -172,8 +172,8 @@ func documentedFlags(line string) (args []string, ok bool) {
 	return strings.Fields("-" + rest), ok
 }
 
-// TestWatchdogWhileTheMemoryIsSaved: a node that ends, or that waits for its
-// successor, runs no loop and is not dead.
+// TestWatchdogWhileTheMemoryIsSaved checks that a node does not count as hung while it stops or waits for its
+// successor, although no loop runs.
 func TestWatchdogWhileTheMemoryIsSaved(t *testing.T) {
 	p := newPulse(1)
 	until(t, "a loop that never ticked to count as hung", func() bool { return p.hung(1) != nil })

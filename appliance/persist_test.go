@@ -14,7 +14,7 @@ import (
 	"testing"
 )
 
-// TestUpgradeWithDataFolder: what is kept goes over, and clients wait for it.
+// TestUpgradeWithDataFolder checks that persisted data survives an upgrade, and that clients wait for it.
 func TestUpgradeWithDataFolder(t *testing.T) {
 	needUpgrades(t)
 	for _, mode := range [][]string{{"--persist", "log", "--fsync", "always"}, {"--persist", "snapshot"}} {
@@ -46,7 +46,7 @@ func TestUpgradeThatFailsAfterClosing(t *testing.T) {
 	binary := script(t, "echo memory >&3\nread go <&3\nexit 1\n")
 	whileVisited(t, [][2]string{{"tcp", address}, {"unix", filepath.Join(folder, "s")}}, func() {
 		code, printed := askUpgrade(t, "--pid", strconv.Itoa(r.Process.Pid), "--binary", binary)
-		if code != 1 || !strings.Contains(printed, "the old one starts anew") {
+		if code != 1 || !strings.Contains(printed, "the old one restarts") {
 			t.Errorf("exit code %d: %s", code, printed)
 		}
 		if got := talk("tcp", address, "get kept"); got != "VALUE kept 7 4\r\nhere\r\nEND\r\n" {
@@ -93,8 +93,7 @@ func logHas(folder, text string) bool {
 	return false
 }
 
-// TestModeSnapshotKeepsTheLast: what came behind the last snapshot is lost with a
-// process that is killed, and with no other end.
+// TestModeSnapshotKeepsTheLast checks that changes after the last snapshot are lost only if the process is killed.
 func TestModeSnapshotKeepsTheLast(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "data")
 	start := func() (*running, string) {
@@ -115,7 +114,7 @@ func TestModeSnapshotKeepsTheLast(t *testing.T) {
 	}
 }
 
-// TestLogThatFails: the node ends, says why, and what it had acknowledged is there.
+// TestLogThatFails checks that the node exits with the reason, and that acknowledged writes survive.
 func TestLogThatFails(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "data")
 	r, _, address := startNodeProcess(t, "--persist", "log", "--fsync", "always", "--data", data, "--item-max", "2MB")
@@ -151,7 +150,7 @@ func TestLogThatFails(t *testing.T) {
 	}
 }
 
-// TestStateDirectory: a relative folder is in what systemd says is the unit's.
+// TestStateDirectory checks that a relative data folder is within the unit's state directory.
 func TestStateDirectory(t *testing.T) {
 	folder := t.TempDir()
 	ports := filepath.Join(folder, "ports")

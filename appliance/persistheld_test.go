@@ -24,8 +24,8 @@ func (w *warm) startKept(folder string, args ...string) {
 	w.address = net.JoinHostPort("127.0.0.1", portOf(w.t, ports))
 }
 
-// TestMemoryFileWithLog: what was saved goes on without being read back; whatever
-// does not fit together is recovered from the folder, and says so.
+// TestMemoryFileWithLog checks that a matching memory file is used without recovery, and that any mismatch is logged
+// and recovered from the data folder.
 func TestMemoryFileWithLog(t *testing.T) {
 	w := newWarm(t)
 	folder := t.TempDir()
@@ -53,7 +53,7 @@ func TestMemoryFileWithLog(t *testing.T) {
 	w.stop(syscall.SIGTERM, 0)
 }
 
-// TestDamagedMemoryFileWithLog: what is damaged in the memory file is in the folder.
+// TestDamagedMemoryFileWithLog checks that a damaged memory file is recovered from the data folder.
 func TestDamagedMemoryFileWithLog(t *testing.T) {
 	w := newWarm(t)
 	folder := t.TempDir()

@@ -10,8 +10,7 @@ import (
 	"testing"
 )
 
-// TestTierSurvives: what memory has no room for is on flash, and comes back from the
-// log and from a snapshot as what is in memory does.
+// TestTierSurvives checks that values on flash are recovered from the log and from a snapshot, like those in memory.
 func TestTierSurvives(t *testing.T) {
 	w := newWarm(t)
 	folder, flash := t.TempDir(), filepath.Join(t.TempDir(), "flash")

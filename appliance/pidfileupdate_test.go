@@ -7,8 +7,7 @@ import (
 	"testing"
 )
 
-// TestFollow: those that name the process, wherever scripts have them, and
-// nothing else.
+// TestFollow checks that exactly the pid files that name the process are updated, in all usual locations.
 func TestFollow(t *testing.T) {
 	folder := t.TempDir()
 	defer func(before []string) { pidFileGlobs = before }(pidFileGlobs)

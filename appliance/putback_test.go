@@ -11,9 +11,8 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// TestLossBehindARefusedStart: what flash or the memory file has no more is in the data
-// folder, also when the first start without it was refused for another reason, and put the
-// memory back.
+// TestLossBehindARefusedStart checks that values lost from flash or the memory file are recovered from the data folder,
+// even if the first start after the loss failed for another reason and saved the memory again.
 func TestLossBehindARefusedStart(t *testing.T) {
 	for name, damage := range map[string]func(t *testing.T, flash, memory string){
 		"flash": func(t *testing.T, flash, _ string) {

@@ -112,11 +112,11 @@ func (p *redisPart) loadFile(name string) error {
 	if err != nil {
 		return err
 	}
-	tell, end := p.loadProgress(name, info.Size())
+	notify, end := p.loadProgress(name, info.Size())
 	defer end()
 	show := func(read int64) {
 		p.percent.store(read, info.Size())
-		tell(read)
+		notify(read)
 	}
 	head := make([]byte, 16)
 	m, _ := f.ReadAt(head, 0)

@@ -187,7 +187,7 @@ func TestRedisAppendOnlyFilesAreTakenOver(t *testing.T) {
 	}
 }
 
-// TestRedisDumpThatTheLogDoesNotHave: a backup that is put back, and the time of a server without a log, are not lost.
+// TestRedisDumpThatTheLogDoesNotHave checks that a restored backup, or a dump from a run without a log, is loaded.
 func TestRedisDumpThatTheLogDoesNotHave(t *testing.T) {
 	dir, err := os.MkdirTemp("", "panda")
 	if err != nil {
@@ -257,7 +257,7 @@ func TestRedisDumpThatTheLogDoesNotHave(t *testing.T) {
 	run("yes", "$1\r\n6")
 }
 
-// TestNodeWhoseDumpFailsGoesOn: a stop that could not leave the data in a dump does not happen.
+// TestNodeWhoseDumpFailsGoesOn checks that a node keeps running if its final dump fails.
 func TestNodeWhoseDumpFailsGoesOn(t *testing.T) {
 	dir, err := os.MkdirTemp("", "panda") // a socket's path must be short
 	if err != nil {

@@ -105,8 +105,8 @@ var fourKeys = porcupine.Model{
 	DescribeOperation: func(input, output any) string { return fmt.Sprintf("%+v: %v", input, output) },
 }
 
-// TestRedisIsLinearizable: what eight clients of several loops see of requests, transactions and scripts about
-// several keys is as if the requests had come one after the other.
+// TestRedisIsLinearizable checks that multi-key requests, transactions and scripts of eight clients on several loops
+// are linearizable.
 func TestRedisIsLinearizable(t *testing.T) {
 	dir, err := os.MkdirTemp("", "panda") // a socket's path must be short
 	if err != nil {

@@ -136,7 +136,7 @@ func (c *laterCopy) catchUp(t *testing.T) (ok bool) {
 	mark := fmt.Sprint("\r\n", flatten(c.master.Value("incr", "mark"))[0], "\r\n")
 	until(t, "the copy, or a refusal", func() bool {
 		ok = strings.Contains(string(c.target.Call("get", "mark")), mark)
-		return ok || strings.Contains(c.server.stderr.String(), migration.ErrNotHeld.Error()) || c.tool != nil && strings.Contains(c.tool.stderr.String(), "import not done")
+		return ok || strings.Contains(c.server.stderr.String(), migration.ErrNotHeld.Error()) || c.tool != nil && strings.Contains(c.tool.stderr.String(), "import failed")
 	})
 	return ok
 }

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 )
 
-// TestLoadingIsTold: who comes before the server has its data hears so, and is served by it afterwards.
+// TestLoadingIsTold checks that a client that connects during loading gets -LOADING, and is served afterwards.
 func TestLoadingIsTold(t *testing.T) {
 	dir, err := os.MkdirTemp("", "panda") // a socket's path must be short
 	if err != nil {

@@ -92,8 +92,8 @@ func waitOften(t *testing.T, m *redistest.Client) {
 	testenv.Within(t, "WAIT, five times,", time.Since(from), 2*time.Second)
 }
 
-// TestRedisReplicaOfPanda: a real Redis that is a replica of the node has what that has, also what changes while it
-// reads the dump, and WAIT knows.
+// TestRedisReplicaOfPanda checks that a real Redis replicates the node's data, including changes while it loads the
+// dump, and that WAIT counts it.
 func TestRedisReplicaOfPanda(t *testing.T) {
 	port := ports.Free(t)
 	dir, err := os.MkdirTemp("", "panda") // a socket's path must be short

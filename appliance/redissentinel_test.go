@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
-// TestSentinel: Redis's own sentinel makes a replica the master when the node that was it has stopped.
+// TestSentinel checks that Redis's own Sentinel promotes a replica after the master has stopped.
 func TestSentinel(t *testing.T) {
 	program, err := exec.LookPath("redis-server")
 	if err != nil {

@@ -75,8 +75,7 @@ func (w *warm) number(command, name string) int64 {
 
 const keptIsThere = "VALUE kept 7 4\r\nhere\r\nEND\r\n"
 
-// TestWarmRestart: items, their tokens and their deadlines go on, whatever the
-// numbers of threads and bytes are.
+// TestWarmRestart checks that items, CAS tokens and expiry times survive, for any thread count and memory size.
 func TestWarmRestart(t *testing.T) {
 	w := newWarm(t)
 	w.start("-t", "2")
@@ -112,7 +111,7 @@ func TestWarmRestart(t *testing.T) {
 	w.stop(syscall.SIGTERM, 0)
 }
 
-// TestWarmRestartKeepsFlush: a flush_all that is yet to come comes.
+// TestWarmRestartKeepsFlush checks that a delayed flush_all still takes effect.
 func TestWarmRestartKeepsFlush(t *testing.T) {
 	w := newWarm(t)
 	w.start()
@@ -184,7 +183,7 @@ func TestRestartWithOtherSettings(t *testing.T) {
 	}
 }
 
-// TestMemoryFileInUse: who comes second does not start, and takes nothing away.
+// TestMemoryFileInUse checks that a second process fails to start, and does not disturb the first.
 func TestMemoryFileInUse(t *testing.T) {
 	w := newWarm(t)
 	w.start()
@@ -199,7 +198,7 @@ func TestMemoryFileInUse(t *testing.T) {
 	w.expect("get kept", keptIsThere)
 }
 
-// TestStartThatFailsKeepsTheMemory: what was saved is there for the next start.
+// TestStartThatFailsKeepsTheMemory checks that the saved state survives a failed start.
 func TestStartThatFailsKeepsTheMemory(t *testing.T) {
 	w := newWarm(t)
 	w.start()

@@ -92,8 +92,7 @@ func (w *warmFlash) absent() (list []int) {
 	return list
 }
 
-// TestWarmRestartWithFlash: a restart goes on with what is in memory and on flash, again
-// and again, also behind a start that failed.
+// TestWarmRestartWithFlash checks that values in memory and on flash survive repeated restarts, and a failed start.
 func TestWarmRestartWithFlash(t *testing.T) {
 	w := newWarmFlash(t)
 	w.start(w.args...)
@@ -130,8 +129,7 @@ func TestWarmRestartWithFlash(t *testing.T) {
 	w.stop(syscall.SIGKILL, -1)
 }
 
-// TestWarmRestartWithOtherFlash: values that are not on flash any more are misses, and
-// never others.
+// TestWarmRestartWithOtherFlash checks that values that are no longer on flash are misses, and never wrong values.
 func TestWarmRestartWithOtherFlash(t *testing.T) {
 	testenv.LongOnly(t)
 	for name, change := range map[string]func(w *warmFlash){
@@ -167,7 +165,7 @@ func TestWarmRestartWithOtherFlash(t *testing.T) {
 	}
 }
 
-// TestDamagedFlash: a warm restart with damage on flash misses what was damaged.
+// TestDamagedFlash checks that damaged values on flash are misses after a warm restart.
 func TestDamagedFlash(t *testing.T) {
 	w := newWarmFlash(t)
 	w.start(w.args...)
@@ -188,7 +186,7 @@ func TestDamagedFlash(t *testing.T) {
 	w.stop(syscall.SIGKILL, -1)
 }
 
-// TestCrashWithFlash: behind a crash nothing is there, whatever is on flash.
+// TestCrashWithFlash checks that the cache is empty after a crash, regardless of the flash files.
 func TestCrashWithFlash(t *testing.T) {
 	w := newWarmFlash(t)
 	w.start(w.args...)
@@ -203,8 +201,8 @@ func TestCrashWithFlash(t *testing.T) {
 	w.stop(syscall.SIGKILL, -1)
 }
 
-// TestMemoryFileWithLogAndFlash: with a data folder, too, what was saved goes on without
-// being read back, and what is not on flash any more is in the folder.
+// TestMemoryFileWithLogAndFlash checks that a matching memory file is used without recovery, and that values lost from
+// flash are recovered from the data folder.
 func TestMemoryFileWithLogAndFlash(t *testing.T) {
 	testenv.LongOnly(t)
 	w := newWarmFlash(t)

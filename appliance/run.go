@@ -139,7 +139,7 @@ func (p *process) serve() int {
 	if handedOver := p.wait(); handedOver {
 		return config.ExitOK
 	}
-	p.launch.manager.tell("STOPPING=1")
+	p.launch.manager.notify("STOPPING=1")
 	code := p.stop()
 	p.removePIDFile()
 	return code
@@ -195,7 +195,7 @@ func startNode(c config.Config, log *slog.Logger, level *slog.LevelVar, l *launc
 	}
 	err = node.Start()
 	if err == nil && newMySQL.DataDir != "" {
-		l.manager.tell("STATUS=serving memcache, creating MySQL's data directory")
+		l.manager.notify("STATUS=serving memcache, creating MySQL's data directory")
 		err = node.openMySQL(&newMySQL)
 	}
 	if err != nil {

@@ -140,7 +140,8 @@ func TestFileLimitHasRoomForLoops(t *testing.T) {
 	}
 }
 
-// TestLoopsAreWhatTheProcessMayUse: not what the machine has.
+// TestLoopsAreWhatTheProcessMayUse checks that the default number of loops follows the usable processors, not the
+// machine's.
 func TestLoopsAreWhatTheProcessMayUse(t *testing.T) {
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(runtime.NumCPU() + 3)) // as a quota would set it, but more
 	var c config.Config
@@ -154,7 +155,7 @@ func TestLoopsAreWhatTheProcessMayUse(t *testing.T) {
 	}
 }
 
-// TestProcessors: who waits for the disk has a processor of Go's of its own.
+// TestProcessors checks that each goroutine that waits for the disk adds one to GOMAXPROCS.
 func TestProcessors(t *testing.T) {
 	flash := "ext_path=" + filepath.Join(t.TempDir(), "flash") + ":64m"
 	for _, test := range []struct {
@@ -177,8 +178,7 @@ func TestProcessors(t *testing.T) {
 	}
 }
 
-// TestFailureAfterBindingCleansUp: what New has bound is given back when
-// starting fails later.
+// TestFailureAfterBindingCleansUp checks that the addresses that New bound are released if the start fails later.
 func TestFailureAfterBindingCleansUp(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -199,8 +199,8 @@ func TestFailureAfterBindingCleansUp(t *testing.T) {
 	}
 }
 
-// TestReachIsSaid: the warning is of those addresses alone that strangers come in
-// at, and names what restricts them.
+// TestReachIsSaid checks that the warning covers only addresses that are open to other hosts, and names the setting
+// that restricts them.
 func TestReachIsSaid(t *testing.T) {
 	a := newAuthority(t, "authority")
 	a.issue("server")
@@ -238,8 +238,8 @@ func TestReachIsSaid(t *testing.T) {
 	}
 }
 
-// TestReachOfDatagrams: a socket of systemd can be bound for all hosts, and refuse
-// others but those that panda_udp_clients names.
+// TestReachOfDatagrams checks that a systemd socket bound to all addresses still refuses hosts outside
+// panda_udp_clients.
 func TestReachOfDatagrams(t *testing.T) {
 	n := new(Node)
 	all := &net.UDPAddr{IP: net.IPv4zero, Port: 11211}

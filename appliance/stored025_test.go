@@ -64,7 +64,7 @@ func contents025(t *testing.T, address string) []string {
 	return all
 }
 
-// TestStoredBy025: what 0.2.5 stored opens whole, and goes on.
+// TestStoredBy025 checks that data stored by 0.2.5 opens completely, and accepts further changes.
 func TestStoredBy025(t *testing.T) {
 	for name, args := range map[string]func(folder string) []string{
 		"log":      func(folder string) []string { return []string{"-o", "panda_persist=log,panda_data=" + folder} },

@@ -39,8 +39,8 @@ func (m *manager) watch(microseconds, pid string, self int) {
 	m.watchdog = time.Duration(n) * time.Microsecond
 }
 
-// tell sends variables to the manager, and ignores errors.
-func (m *manager) tell(variables ...string) {
+// notify sends variables to the manager, and ignores errors.
+func (m *manager) notify(variables ...string) {
 	if m != nil {
 		m.conn.Write([]byte(strings.Join(variables, "\n")))
 	}
@@ -49,7 +49,7 @@ func (m *manager) tell(variables ...string) {
 // ready reports that clients are being served, and starts the watchdog notifications. They are sent at half the
 // watchdog's timeout, as long as every loop runs.
 func (m *manager) ready(status string, p *pulse) {
-	m.tell("READY=1", "STATUS="+status)
+	m.notify("READY=1", "STATUS="+status)
 	if m == nil || m.watchdog == 0 {
 		return
 	}
@@ -62,7 +62,7 @@ func (m *manager) signs(p *pulse) {
 	defer tick.Stop()
 	for {
 		if p.hung(max(every, hungMin)) == nil {
-			m.tell("WATCHDOG=1")
+			m.notify("WATCHDOG=1")
 		}
 		select {
 		case <-tick.C:
@@ -78,9 +78,9 @@ func (m *manager) reloading(reload func()) {
 		reload()
 		return
 	}
-	m.tell("RELOADING=1", fmt.Sprintf("MONOTONIC_USEC=%d", monotonicMicroseconds()))
+	m.notify("RELOADING=1", fmt.Sprintf("MONOTONIC_USEC=%d", monotonicMicroseconds()))
 	reload()
-	m.tell("READY=1")
+	m.notify("READY=1")
 }
 
 // close stops the watchdog notifications.

@@ -117,7 +117,7 @@ func TestEnvironmentOfTheStartIsTaken(t *testing.T) {
 	if len(l.sockets) != 0 {
 		t.Errorf("%d sockets of process 1", len(l.sockets))
 	}
-	l.manager.tell("X=1", "Y=2")
+	l.manager.notify("X=1", "Y=2")
 	if m := s.nextMessage(patience); m != "X=1\nY=2" {
 		t.Errorf("received %q", m)
 	}
@@ -126,8 +126,8 @@ func TestEnvironmentOfTheStartIsTaken(t *testing.T) {
 	}
 }
 
-// TestHungLoop: a loop that does not come back stops the watchdog, and makes
-// /healthz say so; when it runs again, both are well.
+// TestHungLoop checks that a hung loop stops the watchdog notifications and fails /healthz, and that both recover with
+// the loop.
 func TestHungLoop(t *testing.T) {
 	c := serveConfig(t, "loops", "2", "memcache.listen", "127.0.0.1", "memcache.port", "-1", "admin.address", "127.0.0.1:0")
 	log, _ := newLog(new(safeBuffer), "text", config.LogLevel(0))
@@ -202,8 +202,7 @@ func listenLoopback(t *testing.T, network, address string) net.Listener {
 	return l
 }
 
-// TestSocketActivation: systemd's sockets are served, in the place of the
-// configuration's, and outlive the process.
+// TestSocketActivation checks that systemd's sockets replace the configured addresses, and outlive the process.
 func TestSocketActivation(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "s")
 	tcp, unixSocket, admin := listenLoopback(t, "tcp", "127.0.0.1:0"), listenLoopback(t, "unix", path), listenLoopback(t, "tcp", "127.0.0.1:0")
@@ -236,9 +235,9 @@ func TestSocketActivation(t *testing.T) {
 	}
 }
 
-// TestActivatedSocketsAreProtected: a socket of systemd is as its name says, or as
-// the listener with its address; one that has nothing but the port of a listener
-// without TLS has TLS, and of one with certificates, certificates.
+// TestActivatedSocketsAreProtected checks that a systemd socket gets the TLS mode of its name, or of the listener with
+// its address. A socket that shares only the port of a plain listener uses TLS, and one that shares the port of a
+// listener with client certificates requires them.
 func TestActivatedSocketsAreProtected(t *testing.T) {
 	n := &Node{config: config.Config{TLS: &config.TLS{}, Listeners: []config.Listener{
 		{Host: "127.0.0.1", Port: 11211, Security: config.PlainText},
@@ -287,8 +286,7 @@ func TestActivatedSocketsAreProtected(t *testing.T) {
 	}
 }
 
-// TestNamesOfSocketsGoOver: whatever FileDescriptorName holds, the next process
-// gets the same, and all of the sockets.
+// TestNamesOfSocketsGoOver checks that the next process gets all sockets, with any FileDescriptorName unchanged.
 func TestNamesOfSocketsGoOver(t *testing.T) {
 	file, err := listenLoopback(t, "tcp", "127.0.0.1:0").(*net.TCPListener).File()
 	if err != nil {
@@ -318,8 +316,8 @@ func TestNamesOfSocketsGoOver(t *testing.T) {
 	}
 }
 
-// TestActivatedSocketsAreWarnedOf: systemd's addresses are what others reach, not
-// those of the configuration, which are not bound.
+// TestActivatedSocketsAreWarnedOf checks that warnings concern systemd's addresses, not the configured ones, which are
+// not bound.
 func TestActivatedSocketsAreWarnedOf(t *testing.T) {
 	for address, want := range map[string]string{"127.0.0.1:0": "listening on loopback only, as the socket unit says", "0.0.0.0:0": "socket unit restrict it, not -l"} {
 		l := listenLoopback(t, "tcp4", address)

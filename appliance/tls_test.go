@@ -292,7 +292,7 @@ func TestTLSFilesThatAreWrong(t *testing.T) {
 	}
 }
 
-// TestKeysOfAllKinds: three forms of key, in both formats.
+// TestKeysOfAllKinds loads three kinds of private key in both file formats.
 func TestKeysOfAllKinds(t *testing.T) {
 	a := newAuthority(t, "authority")
 	rsaKey, err := rsa.GenerateKey(rand.Reader, 2048)
@@ -334,8 +334,8 @@ func TestKeysOfAllKinds(t *testing.T) {
 	}
 }
 
-// TestIssuersAreSent: who signed a certificate that comes alone is found among
-// the authorities, as by OpenSSL.
+// TestIssuersAreSent checks that the issuers of a certificate without a chain are taken from the CA file, as OpenSSL
+// does.
 func TestIssuersAreSent(t *testing.T) {
 	root := newAuthority(t, "root")
 	middle := &authority{t: t, dir: root.dir}
@@ -407,8 +407,7 @@ func TestTLSRefresh(t *testing.T) {
 	exchange(t, old, "mn\r\n", "MN\r\n")
 }
 
-// TestTLSRefreshDropsNobody: connections are served, and others begin, while
-// certificates are read again and again.
+// TestTLSRefreshDropsNobody checks that existing and new connections are served during repeated certificate reloads.
 func TestTLSRefreshDropsNobody(t *testing.T) {
 	const clients, refreshes = 4, 30
 	a := newAuthority(t, "authority")
@@ -448,8 +447,7 @@ func TestTLSRefreshDropsNobody(t *testing.T) {
 	all.Wait()
 }
 
-// TestTLSKeyOfRoot: files that could be read when the process started are good
-// until they are read again.
+// TestTLSKeyOfRoot checks that files that were readable at startup stay in use until the next reload.
 func TestTLSKeyOfRoot(t *testing.T) {
 	a := newAuthority(t, "authority")
 	a.issue("server")

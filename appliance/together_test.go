@@ -32,7 +32,7 @@ func startBoth(t *testing.T, args string) (n *Node, memcache, redis net.Conn) {
 	return n, dial(t, n.Addrs()[0]), dial(t, n.Addrs()[1])
 }
 
-// TestNumbersOfBoth: what one protocol's clients count, the other's go on with.
+// TestNumbersOfBoth checks that each protocol can increment a counter that the other has written.
 func TestNumbersOfBoth(t *testing.T) {
 	_, m, r := startBoth(t, "")
 	exchange(t, m, "set n 5 0 3\r\n100\r\ndecr n 1\r\nget n\r\n", "STORED\r\n99\r\nVALUE n 5 3\r\n99 \r\nEND\r\n")
@@ -63,7 +63,8 @@ func TestTokensOfBoth(t *testing.T) {
 	exchange(t, m, fmt.Sprintf("cas k 0 0 2 %d\r\n12\r\n", before), "EXISTS\r\n")
 }
 
-// TestContainersOfBoth: memcache's clients see no value, and may replace it; Redis's find a string then.
+// TestContainersOfBoth checks that memcache sees no value in a Redis container and may replace it, after which Redis
+// finds a string.
 func TestContainersOfBoth(t *testing.T) {
 	_, m, r := startBoth(t, "")
 	exchange(t, r, "RPUSH k a b\r\n", ":2\r\n")
@@ -74,7 +75,7 @@ func TestContainersOfBoth(t *testing.T) {
 	exchange(t, r, "EXISTS k\r\n", ":0\r\n")
 }
 
-// TestExpiryOfBoth: an expiry is one for both.
+// TestExpiryOfBoth checks that both protocols share a key's expiry time.
 func TestExpiryOfBoth(t *testing.T) {
 	_, m, r := startBoth(t, "")
 	exchange(t, m, "set k 0 100 1\r\nx\r\n", "STORED\r\n")
@@ -84,7 +85,7 @@ func TestExpiryOfBoth(t *testing.T) {
 	exchange(t, m, "mg k t\r\n", "HD t50\r\n")
 }
 
-// TestFlushOfBoth: flush_all is of database 0, the only one that memcache's clients see.
+// TestFlushOfBoth checks that flush_all affects only database 0, which is the one that memcache sees.
 func TestFlushOfBoth(t *testing.T) {
 	_, m, r := startBoth(t, "")
 	exchange(t, r, "SET a 1\r\nRPUSH l 1\r\nSELECT 1\r\nSET a 2\r\nRPUSH l 2\r\n", "+OK\r\n:1\r\n+OK\r\n+OK\r\n:1\r\n")
@@ -95,8 +96,7 @@ func TestFlushOfBoth(t *testing.T) {
 	exchange(t, m, "get a\r\n", "END\r\n")
 }
 
-// TestFlashOfBoth: values that went to flash come back for Redis's clients, one by one, many at a
-// time, and in transactions.
+// TestFlashOfBoth checks that Redis reads values from flash singly, in batches and in transactions.
 func TestFlashOfBoth(t *testing.T) {
 	n, m, r := startBoth(t, "-m 16 -o ext_page_size=4,ext_wbuf_size=2,ext_item_size=200,ext_path="+filepath.Join(t.TempDir(), "flash")+":128m")
 	const count = 12_000
@@ -122,7 +122,7 @@ func TestFlashOfBoth(t *testing.T) {
 	}
 }
 
-// TestLimitsAreEachProtocols: what limits Redis's clients, at any time, leaves memcache's alone.
+// TestLimitsAreEachProtocols checks that Redis's client limits, even if changed at run time, do not affect memcache.
 func TestLimitsAreEachProtocols(t *testing.T) {
 	n, m, r := startBoth(t, "")
 	exchange(t, r, "CONFIG SET maxclients 1 timeout 1\r\n", "+OK\r\n")

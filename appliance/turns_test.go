@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestTurnsEnd: who waits for the loops waits for what they do, and not for those that have nothing to do.
+// TestTurnsEnd checks that the wait covers busy loops, but not idle ones.
 func TestTurnsEnd(t *testing.T) {
 	turns := &turns{busy: make([]atomic.Uint64, 2)}
 	turns.ended()

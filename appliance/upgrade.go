@@ -17,73 +17,72 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// An upgrade: the node starts its successor with the listeners as its own, so
-// that the kernel goes on accepting all the while.
+// In an upgrade, the successor inherits the node's listeners, so the kernel accepts connections throughout.
 //
-//	node                          successor
-//	starts it              ->     reads flags and files, binds what is new, adopts the rest
-//	                       <-     ready
-//	go                     ->     serves
-//	                       <-     serving
-//	leaves the listeners, answers who had connected, ends
+//	node                      successor
+//	starts it           ->    reads flags and files, binds new addresses, adopts the rest
+//	                    <-    ready
+//	go                  ->    serves
+//	                    <-    serving
+//	stops accepting, answers its connected clients, exits
 //
-// When the successor does not come to serve, the node has never stopped.
+// If the successor fails to start, the node has never stopped serving.
 //
-// With a memory file, only one of both can have it, so the order is another:
+// Only one process can use a memory file, so with one the order is different:
 //
-//	                       <-     memory
-//	leaves the listeners, answers who had connected, saves
-//	go                     ->     takes the memory over, ready, serving
-//	ends
+//	                    <-    memory
+//	stops accepting, answers its connected clients, saves
+//	go                  ->    takes the memory over, ready, serving
+//	exits
 //
-// Connections that come meanwhile wait in the kernel, as do signals for who will
-// serve. When the successor fails after that, the node starts itself anew.
+// New connections wait in the kernel meanwhile, and signals are held for the process that will serve. If the
+// successor fails after this point, the node restarts itself.
 
 const (
-	// successorTimeout is how long a successor may take to say the next word: to
-	// look names up, or to take over a memory file of many gigabytes.
+	// successorTimeout is how long a successor may take to send its next line. It may need to resolve names, or to take
+	// over a memory file of many gigabytes.
 	successorTimeout = 2 * time.Minute
 
-	// putBackTimeout is how long a successor that will not serve may take to save
-	// the memory that it took over: a second for some gigabytes, on a busy machine.
+	// putBackTimeout is how long a failed successor may take to save the memory that it took over. Several gigabytes
+	// take about a second; the margin is for a busy machine.
 	putBackTimeout = 30 * time.Second
 
-	// killTimeout is how long a successor that was killed may take to end.
+	// killTimeout is how long a killed successor may take to exit.
 	killTimeout = 5 * time.Second
 )
 
 // Errors of an upgrade.
 var (
-	errAbandoned = errors.New("the process that was to hand over does not wait any more")
-	errSuccessor = errors.New("the new process did not come to serve")
-	errUnit      = errors.New("systemd would take the end of this process for the end of the service: " +
+	errAbandoned = errors.New("the old process is no longer waiting to hand over")
+	errSuccessor = errors.New("the new process did not start serving")
+	errUnit      = errors.New("systemd would treat the exit of this process as the end of the service: " +
 		"the unit needs Type=notify, or PIDFile= and -P")
-	errFirst = errors.New("this is the first process of its container, which would end with it: start a container of the new image")
+	errFirst = errors.New("this is the first process of its container, which would stop with it; start a container of the new image instead")
 )
 
 // upgradeRequest asks for an upgrade.
 type upgradeRequest struct {
-	Binary string `json:"binary,omitempty"` // "": that by whose name the node was started
-	// WithoutItems: a successor that cannot take the items over may begin without.
+	Binary string `json:"binary,omitempty"` // "": the path under which the node was started
+	// WithoutItems lets a successor that cannot take over the items start without them.
 	WithoutItems bool               `json:"without_items,omitempty"`
 	AllowLoss    bool               `json:"allow_loss,omitempty"` // see checkChanges
-	reply        func(upgradeReply) // nil: only the log hears of it
+	reply        func(upgradeReply) // nil: progress is only logged
 }
 
-// upgradeReply is a line of what is told to who asked.
+// upgradeReply is one line of the reply to an upgrade request.
 type upgradeReply struct {
-	Step  string `json:"step,omitempty"`  // what goes on
-	PID   int    `json:"pid,omitempty"`   // done: who serves now
-	Error string `json:"error,omitempty"` // not done
+	Step  string `json:"step,omitempty"`  // the current step
+	PID   int    `json:"pid,omitempty"`   // on success: the process that now serves
+	Error string `json:"error,omitempty"` // on failure
 }
 
-func (r *upgradeRequest) tell(reply upgradeReply) {
+func (r *upgradeRequest) notify(reply upgradeReply) {
 	if r.reply != nil {
 		r.reply(reply)
 	}
 }
 
-// succession is an upgrade under way.
+// succession is an upgrade in progress.
 type succession struct {
 	*process
 	request upgradeRequest
@@ -91,37 +90,37 @@ type succession struct {
 	lines   chan string
 	changes config.Carried // what clients had changed when the successor was started
 	carried *os.File       // the same, for the successor
-	left    bool           // this node has ended
+	left    bool           // this node has stopped
 	memory  *slab.Handover // offered to the successor; nil: nothing
-	spare   []*givenSocket // duplicates of the listeners, with which it can start anew
-	waiting syscall.Signal // came when it had ended: for who serves next; 0: none
+	spare   []*givenSocket // duplicates of the listeners, for a restart of this process
+	waiting syscall.Signal // arrived after the node stopped, and is held for the next process; 0: none
 
 	takesChanges bool   // the successor has said that it reads carried
 	releaseSlave func() // of checkChanges; may be nil
 }
 
-// step tells, and logs, what goes on.
+// step logs a step and reports it to the requester.
 func (s *succession) step(text string, args ...any) {
 	text = fmt.Sprintf(text, args...)
 	s.log.Info("upgrade", "step", text)
-	s.request.tell(upgradeReply{Step: text})
+	s.request.notify(upgradeReply{Step: text})
 }
 
-// upgrade hands over to a new process. It reports whether that one serves; a
-// signal that came meanwhile is to be obeyed.
+// upgrade hands over to a new process, and reports whether that process is serving. The caller must handle the returned
+// signal, which arrived meanwhile.
 func (p *process) upgrade(r upgradeRequest) (signal os.Signal, over bool) {
 	s := &succession{process: p, request: r, lines: make(chan string, 8)}
 	signal, err := s.run()
 	if err == nil {
-		r.tell(upgradeReply{PID: s.child.process.Pid})
+		r.notify(upgradeReply{PID: s.child.process.Pid})
 		return nil, true
 	}
-	p.log.Error("no upgrade: this process goes on serving", "error", err)
-	r.tell(upgradeReply{Error: err.Error()})
+	p.log.Error("no upgrade: this process continues to serve", "error", err)
+	r.notify(upgradeReply{Error: err.Error()})
 	return signal, false
 }
 
-// run starts the successor, and listens to it.
+// run starts the successor and handles its messages.
 func (s *succession) run() (os.Signal, error) {
 	if s.launch.unit && s.launch.manager == nil && s.config.PIDFile == "" {
 		return nil, errUnit
@@ -183,7 +182,7 @@ func (s *succession) run() (os.Signal, error) {
 	}
 }
 
-// read passes the successor's lines on.
+// read sends the successor's lines to the channel.
 func (c *child) read(lines chan<- string) {
 	defer close(lines)
 	for r := bufio.NewScanner(c.conn); r.Scan(); {
@@ -191,10 +190,10 @@ func (c *child) read(lines chan<- string) {
 	}
 }
 
-// say tells the successor something. It may be dead, which shows when it is heard.
+// say sends a line to the successor. If the successor has died, the next read detects that.
 func (c *child) say(word string) { c.conn.WriteString(word + "\n") }
 
-// hear does what the successor wants. It reports whether that one serves.
+// hear handles a line from the successor, and reports whether the successor is serving.
 func (s *succession) hear(line string) (served bool, err error) {
 	word, text, _ := strings.Cut(line, " ")
 	if (word == sayMemory || word == sayReady) && !s.left {
@@ -218,8 +217,8 @@ func (s *succession) hear(line string) (served bool, err error) {
 			s.node.next = nil
 			return false, s.giveUp(err)
 		}
-		s.step("the memory goes over: new connections wait")
-		s.leave("the memory was not left in order")
+		s.step("transferring the memory: new connections wait")
+		s.leave("the memory was not saved cleanly")
 		s.child.say(sayGo)
 	case sayReady:
 		if err := s.checkLoss(); err != nil {
@@ -227,26 +226,25 @@ func (s *succession) hear(line string) (served bool, err error) {
 		}
 		s.child.say(sayGo)
 	case sayServing:
-		s.launch.manager.tell("MAINPID=" + strconv.Itoa(s.child.process.Pid))
+		s.launch.manager.notify("MAINPID=" + strconv.Itoa(s.child.process.Pid))
 		s.child.say(sayMain)
 		s.step("process %d serves", s.child.process.Pid)
 		if !s.left {
-			s.leave("the old process did not end in order") // which cannot be taken back
+			s.leave("the old process did not stop cleanly") // this cannot be undone
 		}
 		s.passOn()
 		return true, nil
 	case sayFailed:
 		reason, err := strconv.Unquote(text)
 		if err != nil {
-			reason = "it ended without a word; what it printed is in its log"
+			reason = "it exited without reporting an error; see its log"
 		}
 		return false, s.giveUp(fmt.Errorf("%w: %s", errSuccessor, reason))
 	}
 	return false, nil
 }
 
-// keepListeners duplicates the listeners, for the case that this node has ended
-// and its successor never serves.
+// keepListeners duplicates the listeners, in case the successor fails after this node has stopped.
 func (s *succession) keepListeners() error {
 	for _, g := range s.node.handover() {
 		fd, err := unix.FcntlInt(uintptr(g.fd), unix.F_DUPFD_CLOEXEC, 3)
@@ -264,7 +262,7 @@ func (s *succession) keepListeners() error {
 	return nil
 }
 
-// leave ends this node. What goes wrong in that is logged.
+// leave stops this node, and logs any error with the text complaint.
 func (s *succession) leave(complaint string) {
 	s.left = true
 	s.node.drainMySQL()
@@ -282,18 +280,18 @@ func (s *succession) leave(complaint string) {
 	}
 }
 
-// ends reports whether a signal is to end the node.
+// ends reports whether a signal stops the node.
 func ends(signal os.Signal) bool { return signal != syscall.SIGHUP && signal != syscall.SIGUSR2 }
 
-// keep remembers the first signal that nobody could obey yet.
+// keep remembers the first signal that no process could handle yet.
 func (s *succession) keep(signal os.Signal) {
 	if s.waiting == 0 {
 		s.waiting = signal.(syscall.Signal)
-		s.step("%s waits for who will serve", signalName(signal))
+		s.step("%s waits until the upgrade has ended", signalName(signal))
 	}
 }
 
-// keepAll remembers what has come until now.
+// keepAll calls keep for all pending signals.
 func (s *succession) keepAll() {
 	for {
 		select {
@@ -307,7 +305,7 @@ func (s *succession) keepAll() {
 	}
 }
 
-// passOn has the successor obey a signal that came while nobody served.
+// passOn forwards to the successor a signal that arrived while neither process was serving.
 func (s *succession) passOn() {
 	s.keepAll()
 	if s.waiting != 0 {
@@ -315,7 +313,7 @@ func (s *succession) passOn() {
 	}
 }
 
-// endsWithin waits for the child's end. It reports whether that came.
+// endsWithin waits for the child to exit, and reports whether it did.
 func (c *child) endsWithin(timeout time.Duration) bool {
 	select {
 	case <-c.ended:
@@ -325,9 +323,8 @@ func (c *child) endsWithin(timeout time.Duration) bool {
 	}
 }
 
-// giveUp ends a successor that failed. Where this node has ended already, it
-// starts itself anew, once the successor has saved the memory that it may have
-// taken over: the end of the connection tells it to.
+// giveUp stops a successor that has failed. If this node has already stopped, it restarts itself. Before that, it
+// closes the connection, which makes the successor save any memory that it took over.
 func (s *succession) giveUp(why error) error {
 	if s.left {
 		s.child.conn.Close()
@@ -339,14 +336,14 @@ func (s *succession) giveUp(why error) error {
 	if !s.left {
 		return why
 	}
-	s.log.Error("upgrade failed after the memory was saved: this process starts anew", "error", why)
+	s.log.Error("upgrade failed after the memory was saved: this process restarts", "error", why)
 	s.keepAll()
-	s.request.tell(upgradeReply{Error: why.Error() + "; the old one starts anew"})
+	s.request.notify(upgradeReply{Error: why.Error() + "; the old one restarts"})
 	return s.launch.again(s.spare, s.memory, s.waiting, s.carried)
 }
 
-// again runs the program that runs in this process once more, which obeys a
-// signal, if there is one, as soon as it serves. It returns only when that fails.
+// again replaces this process with a new run of the same program, which handles the waiting signal, if any, as soon as
+// it serves. It returns only on failure.
 func (l *launch) again(sockets []*givenSocket, memory *slab.Handover, waiting syscall.Signal, carried *os.File) error {
 	var list []string
 	for _, g := range sockets {
@@ -379,10 +376,11 @@ func (l *launch) again(sockets []*givenSocket, memory *slab.Handover, waiting sy
 		program = l.self
 	}
 	err := syscall.Exec(program, l.args, env)
-	panic("FATAL: the old program can not be started again: " + err.Error())
+	panic("FATAL: the old program cannot be restarted: " + err.Error())
 }
 
-// awaitMemory is the successor's part where only one process can have the node's files: it asks for them.
+// awaitMemory runs in the successor. If only one process can use the node's files, it asks the old process to release
+// them.
 func (p *process) awaitMemory() error {
 	if !p.launch.parent.inUpgrade() {
 		return nil
@@ -405,8 +403,7 @@ func (p *process) awaitMemory() error {
 	return nil
 }
 
-// leave is Stop while another process goes on with the listeners, and with the
-// memory file.
+// leave is like Stop, but another process continues with the listeners and the memory file.
 func (n *Node) leave(ctx context.Context) error {
 	n.saveAtEnd()
 	if n.admin != nil {

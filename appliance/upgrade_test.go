@@ -133,7 +133,7 @@ func startNodeProcess(t *testing.T, args ...string) (r *running, folder, address
 	return r, folder, net.JoinHostPort("127.0.0.1", port)
 }
 
-// TestUpgradeRefusesNobody: three upgrades while clients come and go.
+// TestUpgradeRefusesNobody runs three upgrades while clients connect and disconnect.
 func TestUpgradeRefusesNobody(t *testing.T) {
 	needUpgrades(t)
 	r, folder, address := startNodeProcess(t)
@@ -157,8 +157,8 @@ func TestUpgradeRefusesNobody(t *testing.T) {
 	}
 }
 
-// TestUpgradeOfDaemon: the daemon's successor is one, and its pid file outlives
-// the old process, by SIGUSR2.
+// TestUpgradeOfDaemon upgrades a daemon with SIGUSR2. The successor must be a daemon, and its pid file must outlive the
+// old process.
 func TestUpgradeOfDaemon(t *testing.T) {
 	pid, address, pidFile := startDaemon(t)
 	if err := syscall.Kill(pid, syscall.SIGUSR2); err != nil {
@@ -182,7 +182,7 @@ func TestUpgradeOfDaemon(t *testing.T) {
 	}
 }
 
-// TestUpgradeThatFails: the node goes on, and says why.
+// TestUpgradeThatFails checks that the node keeps serving, and reports the reason.
 func TestUpgradeThatFails(t *testing.T) {
 	needUpgrades(t)
 	folder := t.TempDir()
@@ -204,7 +204,7 @@ func TestUpgradeThatFails(t *testing.T) {
 	}
 	check("no such file or directory", "--binary", filepath.Join(folder, "nothing"))
 	check("permission denied", "--binary", file)
-	check("it ended without a word", "--binary", script(t, "exit 3"))
+	check("it exited without reporting an error", "--binary", script(t, "exit 3"))
 	check("out of beans", "--binary", script(t, `echo 'failed "out of beans"' >&3; sleep 60`))
 	if err := os.WriteFile(file, []byte("log.level = \"loud\"\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -217,7 +217,7 @@ func TestUpgradeThatFails(t *testing.T) {
 	}
 }
 
-// TestUpgradeWithMemoryFile: the cache goes over, and clients wait for it.
+// TestUpgradeWithMemoryFile checks that the cache is transferred, and that clients wait for it.
 func TestUpgradeWithMemoryFile(t *testing.T) {
 	needUpgrades(t)
 	for _, more := range [][]string{nil, {"--set", "flash.files=" + filepath.Join(t.TempDir(), "flash") + ":64MB"}} {
@@ -278,8 +278,8 @@ func TestUpgradeKeepsItems(t *testing.T) {
 	}
 }
 
-// TestUpgradeThatFailsKeepsItems: the settings are tried before the memory goes over,
-// and when the new process dies with it in its hands, the old one starts anew.
+// TestUpgradeThatFailsKeepsItems checks that the settings are tested before the memory is transferred, and that the old
+// process restarts if the new one dies while it holds the memory.
 func TestUpgradeThatFailsKeepsItems(t *testing.T) {
 	needUpgrades(t)
 	file := filepath.Join(t.TempDir(), "panda.toml")
@@ -306,17 +306,17 @@ func TestUpgradeThatFailsKeepsItems(t *testing.T) {
 		}
 	}
 	check("certificate")
-	if strings.Contains(r.stderr.String(), "the memory goes over") {
+	if strings.Contains(r.stderr.String(), "transferring the memory") {
 		t.Error("the memory was given to a process that could not serve")
 	}
 	if err := os.WriteFile(file, nil, 0o600); err != nil {
 		t.Fatal(err)
 	}
-	check("the old one starts anew", "--binary", script(t, "echo memory items >&3\nread go <&3\nexit 1\n"))
+	check("the old one restarts", "--binary", script(t, "echo memory items >&3\nread go <&3\nexit 1\n"))
 }
 
-// TestUpgradeToWhatItemsDoNotFit: by its settings a new process would begin empty. It is refused, and the old one goes on,
-// unless that is wanted.
+// TestUpgradeToWhatItemsDoNotFit checks that a successor whose settings do not fit the items is refused, unless the
+// request allows an empty start.
 func TestUpgradeToWhatItemsDoNotFit(t *testing.T) {
 	needUpgrades(t)
 	for _, args := range [][]string{nil, {"--memory-file", filepath.Join(t.TempDir(), "memory")}} {
@@ -333,7 +333,7 @@ func TestUpgradeToWhatItemsDoNotFit(t *testing.T) {
 		}
 		pid := strconv.Itoa(r.Process.Pid)
 		code, printed := askUpgrade(t, "--pid", pid)
-		if code != 1 || !strings.Contains(printed, "do not fit") || strings.Contains(printed, "anew") { // by settings that do not fit
+		if code != 1 || !strings.Contains(printed, "do not fit") || strings.Contains(printed, "restarts") { // by settings that do not fit
 			t.Errorf("%q: exit code %d: %s", args, code, printed)
 		}
 		if got := talk("tcp", address, "get kept"); got != keptIsThere {
@@ -347,7 +347,7 @@ func TestUpgradeToWhatItemsDoNotFit(t *testing.T) {
 	}
 }
 
-// TestUpgradeWithFlash: one process at a time has the files, so clients wait.
+// TestUpgradeWithFlash checks that clients wait, because only one process can have the flash files.
 func TestUpgradeWithFlash(t *testing.T) {
 	needUpgrades(t)
 	r, folder, address := startNodeProcess(t, "--set", "flash.files="+filepath.Join(t.TempDir(), "flash")+":64MB")
@@ -372,7 +372,7 @@ func TestUpgradeThatFailsAfterSaving(t *testing.T) {
 	binary := script(t, "echo memory >&3\nread go <&3\nexit 1\n")
 	whileVisited(t, [][2]string{{"tcp", address}, {"unix", filepath.Join(folder, "s")}}, func() {
 		code, printed := askUpgrade(t, "--pid", strconv.Itoa(r.Process.Pid), "--binary", binary)
-		if code != 1 || !strings.Contains(printed, "the old one starts anew") {
+		if code != 1 || !strings.Contains(printed, "the old one restarts") {
 			t.Errorf("exit code %d: %s", code, printed)
 		}
 		if got := talk("tcp", address, "get kept"); got != "VALUE kept 7 4\r\nhere\r\nEND\r\n" {
@@ -434,7 +434,7 @@ func signalWhileNobodyServes(t *testing.T, node *running, signal syscall.Signal,
 	wait := fmt.Sprintf("echo memory >&3\nread go <&3\nuntil test -e %s; do kill -0 $PPID || exit 1; sleep 0.01; done\n", seen)
 	return RequestUpgrade(node.Process.Pid, UpgradeOptions{Binary: script(t, wait+then)}, func(text string) {
 		switch {
-		case strings.HasPrefix(text, "the memory goes over"):
+		case strings.HasPrefix(text, "transferring the memory"):
 			node.Process.Signal(signal)
 		case strings.HasPrefix(text, signalName(signal)+" waits"):
 			if err := os.WriteFile(seen, nil, 0o600); err != nil {
@@ -460,7 +460,7 @@ func TestSignalWhileTheMemoryGoesOver(t *testing.T) {
 	}
 	until(t, "the end of the successor", func() bool { return !alive(pid) })
 	if _, err := os.Lstat(told); err != nil {
-		t.Errorf("the successor was not told of the signal: %v", err)
+		t.Errorf("the successor did not receive the signal: %v", err)
 	}
 }
 
@@ -472,7 +472,7 @@ func TestSignalBeforeTheStartAnew(t *testing.T) {
 	if got := talk("tcp", address, "set kept 7 0 4\r\nhere"); got != "STORED\r\n" {
 		t.Fatal(got)
 	}
-	if _, err := signalWhileNobodyServes(t, r, syscall.SIGUSR1, "exit 1\n"); err == nil || !strings.Contains(err.Error(), "starts anew") {
+	if _, err := signalWhileNobodyServes(t, r, syscall.SIGUSR1, "exit 1\n"); err == nil || !strings.Contains(err.Error(), "restarts") {
 		t.Errorf("upgraded: %v", err)
 	}
 	if code := r.exit(t); code != 0 {
@@ -501,7 +501,7 @@ func TestSuccessorPutsTheMemoryBack(t *testing.T) {
 		s.child.say(sayGo)
 	}
 	if err := s.giveUp(errSuccessor); !errors.Is(err, syscall.EBADF) {
-		t.Errorf("starting anew: %v", err)
+		t.Errorf("restarting: %v", err)
 	}
 	w.start()
 	w.expect("get kept", keptIsThere)
@@ -528,11 +528,11 @@ func TestDaemonThatStartsAnew(t *testing.T) {
 	}
 }
 
-// TestUpgradeIsForTheNodesOwnUser: others are refused, and may not pretend to be a node.
+// TestUpgradeIsForTheNodesOwnUser checks that other users are refused, and cannot impersonate a node.
 func TestUpgradeIsForTheNodesOwnUser(t *testing.T) {
 	needUpgrades(t)
 	if os.Geteuid() != 0 {
-		t.Skip("skipped: it needs root, to become somebody else")
+		t.Skip("skipped: it needs root, to switch to another user")
 	}
 	r, _, address := startNodeProcess(t)
 	cmd := exec.Command(program(t, "panda"), "upgrade", "--pid", strconv.Itoa(r.Process.Pid))

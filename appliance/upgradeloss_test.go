@@ -168,7 +168,7 @@ func TestUpgradeOfASlave(t *testing.T) {
 	launchProgram(t, exec.Command(current, "sql", slave.mysql, "-e", "DO SLEEP(600)")) // the old process gives it some seconds
 	awaitStatus("SHOW PROCESSLIST", "SLEEP(600)")
 	next, err := RequestUpgrade(slave.pid, UpgradeOptions{}, func(step string) {
-		if strings.HasPrefix(step, "the memory goes over") {
+		if strings.HasPrefix(step, "transferring the memory") {
 			launchProgram(t, exec.Command(current, "sql", master.mysql, "-e", "CREATE TEMPORARY TABLE d.brief (a INT); DO SLEEP(600)"))
 		}
 	})

@@ -13,30 +13,30 @@ import (
 
 // Errors of RequestUpgrade.
 var (
-	errNoPeers    = errors.New("not supported on this platform; SIGUSR2 asks a node for an upgrade, and its log says what became of it")
-	errNotTheNode = errors.New("somebody else answers at its address")
-	errHungUp     = errors.New("the node ended the conversation before it said that the new process serves; its log says why")
+	errNoPeers    = errors.New("not supported on this platform; send SIGUSR2 to upgrade a node, and see its log for the result")
+	errNotTheNode = errors.New("another process answers at its address")
+	errHungUp     = errors.New("the node closed the connection before confirming that the new process is serving; see its log")
 )
 
 // UpgradeOptions are the flags of panda upgrade.
 type UpgradeOptions struct {
 	Binary       string // "": the path under which the node was started
-	WithoutItems bool   // a new process that cannot take the items over may begin without
+	WithoutItems bool   // let a new process that cannot take over the items start without them
 	AllowLoss    bool   // likewise for run-time changes and the rows of MEMORY tables
 }
 
-// RequestUpgrade asks the node in process pid to hand over to a new process, and returns the id of that one. It calls step
-// with each step.
+// RequestUpgrade asks the node in process pid to hand over to a new process, and returns the new process's id. It calls
+// step for each step.
 func RequestUpgrade(pid int, o UpgradeOptions, step func(text string)) (int, error) {
 	if !peersKnown {
 		return 0, errNoPeers
 	}
 	conn, err := net.DialTimeout("unix", controlPrefix+strconv.Itoa(pid), controlTimeout)
 	if err != nil {
-		return 0, fmt.Errorf("process %d cannot be asked: %w", pid, err)
+		return 0, fmt.Errorf("process %d cannot be reached: %w", pid, err)
 	}
 	defer conn.Close()
-	// Anybody may have taken the name while no node had it.
+	// Any process could have taken the name while no node held it.
 	uid, peer, err := peerOf(conn.(*net.UnixConn))
 	if err != nil || peer != pid {
 		return 0, fmt.Errorf("process %d: %w (%v)", pid, errNotTheNode, err)
@@ -47,7 +47,7 @@ func RequestUpgrade(pid int, o UpgradeOptions, step func(text string)) (int, err
 	}
 	defer warnings()
 	conn.SetDeadline(time.Now().Add(2*successorTimeout + putBackTimeout + killTimeout))
-	json.NewEncoder(conn).Encode(upgradeRequest{Binary: o.Binary, WithoutItems: o.WithoutItems, AllowLoss: o.AllowLoss}) // a node that refuses has answered, and hung up
+	json.NewEncoder(conn).Encode(upgradeRequest{Binary: o.Binary, WithoutItems: o.WithoutItems, AllowLoss: o.AllowLoss}) // a node that refuses has already replied and closed the connection
 	for in := json.NewDecoder(conn); ; {
 		var r upgradeReply
 		if err := in.Decode(&r); err != nil {
@@ -66,7 +66,7 @@ func RequestUpgrade(pid int, o UpgradeOptions, step func(text string)) (int, err
 	}
 }
 
-// Nodes lists the processes that can be asked for an upgrade.
+// Nodes lists the processes that accept upgrade requests.
 func Nodes() ([]int, error) {
 	if !peersKnown {
 		return nil, errNoPeers
@@ -78,8 +78,8 @@ func Nodes() ([]int, error) {
 	return nodesIn(string(sockets)), nil
 }
 
-// nodesIn finds them in the kernel's list, of which the last field is the name:
-// listening sockets, and those of their connections.
+// nodesIn finds the nodes in the kernel's list of Unix sockets, whose last field is the name. The list has both
+// listening and connected sockets.
 func nodesIn(sockets string) []int { return socketOwners(sockets, controlPrefix) }
 
 // socketOwners returns the process ids that follow prefix in the names of sockets.

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestFlashMetrics: they are there with a second tier, and only then.
+// TestFlashMetrics checks that the flash metrics exist only with a flash tier.
 func TestFlashMetrics(t *testing.T) {
 	from := source()
 	from.Flash = func() Flash { return Flash{DebtBytes: 12345, DebtPages: 6} }

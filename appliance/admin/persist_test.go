@@ -30,7 +30,7 @@ func kept() Source {
 	return from
 }
 
-// TestPersistMetrics: each has its value, and none is there when nothing is kept.
+// TestPersistMetrics checks the value of each persistence metric, and that none exists without persistence.
 func TestPersistMetrics(t *testing.T) {
 	_, text := get(t, start(t, kept()), "/metrics")
 	for _, line := range []string{
@@ -95,7 +95,7 @@ func snapshotLines(t *testing.T, reply *http.Response) (list []status.SnapshotLi
 	return list
 }
 
-// TestSnapshot: progress, then what became of it.
+// TestSnapshot checks that the response has progress lines, and then the result.
 func TestSnapshot(t *testing.T) {
 	result := make(chan error)
 	var asked atomic.Int64
@@ -159,8 +159,7 @@ func TestSnapshotIsRefused(t *testing.T) {
 	check(s, status.SnapshotHeader, 503, "the node is stopping")
 }
 
-// TestSnapshotOutlivesTimeouts: the bounds of a request and of its reply are none of
-// what the request wants.
+// TestSnapshotOutlivesTimeouts checks that the server's read and write timeouts do not end a snapshot request.
 func TestSnapshotOutlivesTimeouts(t *testing.T) {
 	result := make(chan error)
 	from := kept()

@@ -103,8 +103,7 @@ func do(t *testing.T, s *Server, method, path, host string) (int, string) {
 
 func get(t *testing.T, s *Server, path string) (int, string) { return do(t, s, "GET", path, "") }
 
-// TestMemoryWhileItShrinks: after cache_memlimit more is used than the limit for
-// a while; then nothing is free, and not less than nothing.
+// TestMemoryWhileItShrinks checks that free memory is 0, not negative, while usage exceeds a lowered cache_memlimit.
 func TestMemoryWhileItShrinks(t *testing.T) {
 	from := source()
 	from.Memory = func() slab.Stats { return slab.Stats{LimitBytes: 100, UsedBytes: 130, IndexBytes: 10} }
@@ -303,8 +302,8 @@ func TestOnlyLoopback(t *testing.T) {
 	}
 }
 
-// TestConnectionLimit: the connection over the limit waits until one closes, and
-// a close of the port ends the waiting.
+// TestConnectionLimit checks that a connection over the limit waits until another closes, and that closing the port
+// ends the wait.
 func TestConnectionLimit(t *testing.T) {
 	inner, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -347,7 +346,7 @@ func TestConnectionLimit(t *testing.T) {
 	third.Close()
 }
 
-// TestCloseBeforeStart: what was bound is given back.
+// TestCloseBeforeStart checks that Close releases the address of a server that never started.
 func TestCloseBeforeStart(t *testing.T) {
 	s, err := Listen("127.0.0.1:0", source(), slog.New(slog.DiscardHandler))
 	if err != nil {

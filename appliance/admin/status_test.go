@@ -12,8 +12,7 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
-// TestStatus: /status is what the statistics commands say, with the store's own
-// memory and what the node adds.
+// TestStatus checks that /status combines the statistics commands, the store's memory and the node's additions.
 func TestStatus(t *testing.T) {
 	from := source()
 	from.Version = "0.2"
@@ -47,7 +46,7 @@ func TestStatus(t *testing.T) {
 	}
 }
 
-// TestTransportMetrics: logins, TLS and datagrams have metrics of ours.
+// TestTransportMetrics checks panda's metrics for logins, TLS and datagrams.
 func TestTransportMetrics(t *testing.T) {
 	from := source()
 	from.Snapshot = func() memcache.Snapshot {

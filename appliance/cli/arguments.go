@@ -15,7 +15,7 @@ import (
 const helpWidth = 110
 
 // addUsageHints makes every command suggest the correct usage after a mistake.
-func sayWhatIsWanted(root *cobra.Command) {
+func addUsageHints(root *cobra.Command) {
 	root.SetFlagErrorFunc(flagError)
 	root.SetUsageTemplate(strings.ReplaceAll(root.UsageTemplate(), "FlagUsages ", fmt.Sprintf("FlagUsagesWrapped %d ", helpWidth)))
 	for _, c := range root.Commands() {

@@ -96,7 +96,7 @@ func TestBenchRefuses(t *testing.T) {
 	}
 }
 
-// TestBenchParts: sizes share keys, connections, requests and rate without loss.
+// TestBenchParts checks that keys, connections, requests and rate are divided among the value sizes without remainder.
 func TestBenchParts(t *testing.T) {
 	o, err := parsed(t, "127.0.0.1:1", "-s", "10,200,3000", "-c", "50", "-t", "2", "-k", "1000", "-n", "100", "--rate", "300", "--ratio", "3:1", "--protocol", "meta")
 	if err != nil {

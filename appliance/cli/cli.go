@@ -15,8 +15,8 @@ import (
 	"github.com/pandabeardb/panda/firmware/boot"
 )
 
-// programs are those in whose place panda can stand: by its own name as a link,
-// or as the first argument.
+// programs are the servers that panda can replace. One is selected by the name of a link to panda, or by the first
+// argument.
 var programs = map[string]func(program string, args []string, stdout, stderr io.Writer) int{
 	"memcached":       memcached,
 	"memcached-debug": memcached,
@@ -28,7 +28,7 @@ var programs = map[string]func(program string, args []string, stdout, stderr io.
 // ignore such a word and open a port without a login.
 var imageCommands = []string{"redis-server", "mysqld", "serve", "panda"}
 
-// HideArguments removes passwords from the process list, and returns the command line as it was.
+// HideArguments removes passwords from the process list, and returns the original command line.
 func HideArguments() []string {
 	if err := credentials.HideArguments(); err != nil {
 		fmt.Fprintln(os.Stderr, "panda: a password stays visible in the process list:", err)
@@ -39,7 +39,7 @@ func HideArguments() []string {
 // Main runs the program that args name, and returns its exit code.
 func Main(args []string, stdout, stderr io.Writer) int {
 	applyPOSIXZone()
-	if args[0] == boot.Program && os.Getpid() == 1 { // of a machine that an image has started
+	if args[0] == boot.Program && os.Getpid() == 1 { // init of a machine that runs the boot image
 		boot.Run()
 	}
 	if run := programs[filepath.Base(args[0])]; run != nil {
@@ -63,7 +63,7 @@ func Main(args []string, stdout, stderr io.Writer) int {
 	return code
 }
 
-// memcached stands in for memcached.
+// memcached runs panda as memcached.
 func memcached(program string, args []string, stdout, stderr io.Writer) int {
 	c, exit := config.Memcached(program, args)
 	if exit != nil {
@@ -73,7 +73,7 @@ func memcached(program string, args []string, stdout, stderr io.Writer) int {
 	return appliance.Run(c, stderr)
 }
 
-// finish prints what an Exit says.
+// finish prints an Exit's output and returns its code.
 func finish(exit *config.Exit, stdout, stderr io.Writer) int {
 	if exit.Stdout != "" {
 		io.WriteString(stdout, exit.Stdout)
@@ -88,12 +88,12 @@ func finish(exit *config.Exit, stdout, stderr io.Writer) int {
 func newRoot(code *int, stderr io.Writer) *cobra.Command {
 	root := &cobra.Command{
 		Use:          "panda",
-		Short:        "Panda Bear Database: one server in the place of memcached, Redis and MySQL 5.5",
+		Short:        "Panda Bear Database: one server that replaces memcached, Redis and MySQL 5.5",
 		SilenceUsage: true,
 		Version:      version(),
 	}
 	root.SetVersionTemplate("panda {{.Version}}\n") // as panda version
-	root.SetErrPrefix("panda:")                     // as all else that is told
+	root.SetErrPrefix("panda:")                     // like all other errors
 	root.AddCommand(newServe(code, stderr), newDemo(code, stderr), newMemcached(), newImport(code, stderr), newStatus(code, stderr), newSnapshot(code, stderr), newInspect(code, stderr), newBench(code, stderr), newUpgrade(code, stderr), newVersion())
 	root.AddCommand(newSecure(code, stderr), newBackup(code, stderr), newRestore(code, stderr))
 	root.AddCommand(redisCommands(code, stderr)...)
@@ -102,11 +102,11 @@ func newRoot(code *int, stderr io.Writer) *cobra.Command {
 	root.AddCommand(hostCommands(code, stderr)...)
 	root.AddCommand(applianceCommands(code, stderr))
 	root.InitDefaultCompletionCmd()
-	sayWhatIsWanted(root)
+	addUsageHints(root)
 	return root
 }
 
-// newMemcached is for the list of commands only: Main has handled it already.
+// newMemcached exists only for the list of commands; Main handles the command itself.
 func newMemcached() *cobra.Command {
 	return &cobra.Command{
 		Use:                "memcached [memcached's flags]",

@@ -51,8 +51,8 @@ func TestCompletion(t *testing.T) {
 	check("inspect log ", any[1:])
 }
 
-// TestCompletionOfMemcached: called as memcached there is none; the word is
-// passed over, as memcached does.
+// TestCompletionOfMemcached checks that panda offers no completion when called as memcached, and ignores the argument
+// as memcached does.
 func TestCompletionOfMemcached(t *testing.T) {
 	for _, args := range [][]string{{"memcached", "completion", "bash", "-V"}, {"panda", "memcached", "__complete", "-V"}} {
 		var out, notes bytes.Buffer

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 )
 
-// TestViewsInOrder: a view whose table is gone keeps no other from being made.
+// TestViewsInOrder checks that a view whose table is missing does not keep other views from being created.
 func TestViewsInOrder(t *testing.T) {
 	written := []datadir.Name{{Schema: "d", Table: "T`t"}}
 	var views []exportView

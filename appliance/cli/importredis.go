@@ -17,7 +17,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/migration"
 )
 
-// redisImport is `panda import` from a live Redis, whose replica it is until the operator ends it.
+// redisImport is `panda import` from a live Redis. It acts as a replica until the operator ends it.
 type redisImport struct {
 	config migration.Config
 	once   bool
@@ -39,7 +39,7 @@ func isRegularFile(name string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// checkRedis reads the two URLs. Users of the files are for who does not want them in the list of processes.
+// checkRedis parses the two URLs. Credentials may come from files instead, which keeps them out of the process list.
 func (o *importOptions) checkRedis() error {
 	if o.to == defaultTarget {
 		o.to = redisTarget
@@ -47,7 +47,7 @@ func (o *importOptions) checkRedis() error {
 	r := &o.redis
 	r.config = migration.Config{Overwrite: o.overwrite, Once: r.once, Pause: r.pause, Watch: sourceWatch, Spool: o.spool, KeysPerSecond: o.rate}
 	if o.rate < 0 {
-		return errors.New("--rate wants 0 or more keys a second")
+		return errors.New("--rate must be 0 or more keys per second")
 	}
 	for i, side := range []struct {
 		flag, text string
@@ -113,7 +113,7 @@ func surviveHangup(parent context.Context) (ctx context.Context, stop func()) {
 	return ctx, func() { signal.Stop(hangups); cancel(nil) }
 }
 
-// run follows the source, shows how far that is, and says at the end what was done.
+// run replicates the source, shows the progress, and prints a summary.
 func (r *redisImport) run(ctx context.Context, stdout, stderr io.Writer) int {
 	ctx, stop := surviveHangup(ctx)
 	defer stop()
@@ -165,10 +165,10 @@ func (r *redisImport) summarize(p *migration.Progress, err error, took time.Dura
 	}
 	switch {
 	case errors.Is(err, context.Canceled) && !errors.Is(err, migration.ErrPostponed):
-		fmt.Fprintln(stderr, "panda: import interrupted within the dump: the target has a part of the keys")
+		fmt.Fprintln(stderr, "panda: import interrupted while loading the dump: the target has only some of the keys")
 		code = exitInterrupted
 	case err != nil:
-		fmt.Fprintf(stderr, "panda: import not done: %v\n", err)
+		fmt.Fprintf(stderr, "panda: import failed: %v\n", err)
 		code = config.ExitFailure
 	}
 	if p.Syncing.Load() && !p.Complete.Load() || p.Refused.Load()+p.Evicted.Load()+p.Missing.Load() > 0 {
@@ -180,13 +180,13 @@ func (r *redisImport) summarize(p *migration.Progress, err error, took time.Dura
 	return code
 }
 
-// followDisplay shows a bar for the dump on a terminal, and lines for all else.
+// followDisplay shows a progress bar for the dump on a terminal, and prints lines otherwise.
 type followDisplay struct {
 	w         io.Writer
 	progress  *migration.Progress
 	bar       *progressbar.ProgressBar // nil: lines
 	saidAt    time.Time
-	following bool // that was said, or need not be
+	following bool // the start of replication was announced, or need not be
 	pauses    bool
 }
 
@@ -219,11 +219,11 @@ func (d *followDisplay) step() {
 		d.line(fmt.Sprintf("%s there; what changes follows. %s. Until the import ends, expiry times on the target are postponed", are, next))
 		d.bar = nil
 	case d.bar != nil:
-		d.bar.ChangeMax64(total + 1) // a bar that is full has ended
+		d.bar.ChangeMax64(total + 1) // a full bar would stop updating
 		d.bar.Set64(done)
 	case time.Since(d.saidAt) < lineEvery:
 	case d.following && p.Following.Load():
-		d.line(fmt.Sprintf("%d commands followed, %s behind", p.Commands.Load(), console.Bytes(float64(p.Behind.Load()))))
+		d.line(fmt.Sprintf("%d commands replicated, %s behind", p.Commands.Load(), console.Bytes(float64(p.Behind.Load()))))
 	default:
 		d.line(fmt.Sprintf("%d keys, %s of the dump", p.Keys.Load(), console.Bytes(float64(done))))
 	}

@@ -54,7 +54,7 @@ func (l *lines) Write(p []byte) (int, error) {
 	return l.written.Write(p)
 }
 
-// TestStatusStream: an object a line, until interrupted, which is no failure.
+// TestStatusStream checks that --json prints one object per line until interrupted, and then succeeds.
 func TestStatusStream(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	out := &lines{left: 3, end: cancel}

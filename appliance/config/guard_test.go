@@ -2,7 +2,8 @@ package config
 
 import "testing"
 
-// TestRedisIsNoWayAround: the default address would show memcache's items to who may not see them.
+// TestRedisIsNoWayAround checks that Redis's default address does not expose memcache's items to clients without
+// access.
 func TestRedisIsNoWayAround(t *testing.T) {
 	for text, served := range map[string]int{
 		"":                                  1,

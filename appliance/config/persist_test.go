@@ -6,7 +6,7 @@ import (
 	"time"
 )
 
-// TestPersistOptions: -o says what panda serve's settings say, with their defaults.
+// TestPersistOptions checks that the options of -o match panda serve's settings and defaults.
 func TestPersistOptions(t *testing.T) {
 	want := Persist{Mode: "off", Fsync: "everysec", Folder: "panda-data", SnapshotEvery: 5 * time.Minute, SnapshotBytes: 256 << 20}
 	if got := parse(t, "").Persist; got != want || got.On() {
@@ -28,7 +28,7 @@ func TestPersistOptions(t *testing.T) {
 	parse(t, "-o panda_persist=off")
 }
 
-// TestFolderIsUsed: who names a data folder wants it used, unless he says otherwise.
+// TestFolderIsUsed checks that naming a data folder turns persistence on, unless persist.mode says otherwise.
 func TestFolderIsUsed(t *testing.T) {
 	if got := parse(t, "-o panda_data=/x").Persist; got.Mode != "log" || got.Folder != "/x" {
 		t.Errorf("-o panda_data=/x: %+v", got)

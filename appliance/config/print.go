@@ -14,7 +14,7 @@ var sections = map[string]string{
 	"tls":      "TLS for memcache and the admin port. With redis.tls and mysql.tls, those use the certificate too.",
 	"secure":   "Logins; see docs/security.md.",
 	"log":      "The log, on stderr.",
-	"admin":    "The admin port, also called the operator's port.",
+	"admin":    "The admin port.",
 	"io":       "How the event loops use the machine; see docs/operating.md.",
 	"redis":    "The Redis protocol.",
 	"mysql":    "The MySQL protocol, on a MySQL 5.5 data directory.",

@@ -97,7 +97,7 @@ func TestNoAddressIsNoAddress(t *testing.T) {
 	}
 }
 
-// TestMalformedAddressesOpenNothing: all addresses are "*", and nothing else.
+// TestMalformedAddressesOpenNothing checks that only "*" means all addresses.
 func TestMalformedAddressesOpenNothing(t *testing.T) {
 	for _, text := range []string{":11211", "[]:11211", "tag[a]:", "proto[ascii]:", "notls:", "[", "[\"\"]", "[\"127.0.0.1\"", "\"\"", "''", "127.0.0.1,:1", "[,]"} {
 		s, exit := ReadSettings(File{}, []Override{{"--listen", "memcache.listen", text}})
@@ -143,7 +143,7 @@ func TestOptionAndValueInOneArgument(t *testing.T) {
 	}
 }
 
-// TestCertificateWithoutTLS: who names a certificate may think that it is used.
+// TestCertificateWithoutTLS checks the warning for a certificate that is configured but not used.
 func TestCertificateWithoutTLS(t *testing.T) {
 	warned := func(text string) string {
 		s, exit := ReadSettings(File{"panda.toml", []byte(text)}, nil)

@@ -45,8 +45,7 @@ func TestServeListensOnLoopback(t *testing.T) {
 	}
 }
 
-// TestEverySettingIsApplied: each has an effect on the Config that its default
-// does not have.
+// TestEverySettingIsApplied checks that a non-default value of each setting changes the Config.
 func TestEverySettingIsApplied(t *testing.T) {
 	other := map[string]string{
 		"loops": "3", "user": "nobody", "pid_file": "p", "core_dumps": "true",
@@ -100,7 +99,7 @@ func TestEverySettingIsApplied(t *testing.T) {
 	}
 }
 
-// TestPersistConflicts: what cannot be kept together is refused by name.
+// TestPersistConflicts checks that conflicting persistence settings are rejected by name.
 func TestPersistConflicts(t *testing.T) {
 	for text, want := range map[string]string{
 		"persist.mode = \"log\"\nmemory.file = \"m\"":                                   "",
@@ -116,7 +115,7 @@ func TestPersistConflicts(t *testing.T) {
 	}
 }
 
-// TestWhatAFileSays: a file with everything, against the fields that must hold it.
+// TestWhatAFileSays compares a file that has every setting with the resulting Config.
 func TestWhatAFileSays(t *testing.T) {
 	c, exit := read(`
 loops = 2
@@ -194,7 +193,7 @@ func TestFlagsWinOverTheFile(t *testing.T) {
 	}
 }
 
-// TestFlagHelpKeepsAcronyms: a help begins small, but for names that have no small letter.
+// TestFlagHelpKeepsAcronyms checks that a flag's help starts in lower case, unless it starts with an acronym.
 func TestFlagHelpKeepsAcronyms(t *testing.T) {
 	for _, f := range Flags() {
 		second := f.Help[1:2]
@@ -204,8 +203,8 @@ func TestFlagHelpKeepsAcronyms(t *testing.T) {
 	}
 }
 
-// TestConflictBlamesWhoGave: of a file and a flag that do not go together, the one
-// that gave what is named.
+// TestConflictBlamesWhoGave checks that the error for a conflict between a file and a flag points to the source of the
+// named setting.
 func TestConflictBlamesWhoGave(t *testing.T) {
 	check := func(file string, o Override, code int, want string) {
 		t.Helper()
@@ -221,8 +220,7 @@ func TestConflictBlamesWhoGave(t *testing.T) {
 		`panda.toml: memory.limit: "1MB" is less than twice memcache.item_max, which is "1MB" unless it is given`)
 }
 
-// TestConfigErrors: what is said of bad files. testdata/errors.txt holds, for
-// each file of testdata/files, what is wrong with it.
+// TestConfigErrors compares the errors for each file in testdata/files with testdata/errors.txt.
 func TestConfigErrors(t *testing.T) {
 	names, err := filepath.Glob("testdata/files/*.toml")
 	if err != nil || len(names) < 10 {
@@ -280,8 +278,7 @@ func TestPrintConfig(t *testing.T) {
 	}
 }
 
-// TestDefaultsPrintedAreTheDefaults: the printed file with its # taken away says
-// what it says without.
+// TestDefaultsPrintedAreTheDefaults checks that uncommenting the printed defaults changes nothing.
 func TestDefaultsPrintedAreTheDefaults(t *testing.T) {
 	var lines []string
 	for line := range strings.Lines(Settings{}.Print()) {
@@ -325,7 +322,7 @@ func TestSettingsTable(t *testing.T) {
 	}
 }
 
-// TestRedisAlone: who names an address for Redis may have no memcache.
+// TestRedisAlone checks that memcache may be off if Redis has an explicit address.
 func TestRedisAlone(t *testing.T) {
 	s, exit := ReadSettings(File{}, []Override{{"--flag", "memcache.listen", ""}, {"--flag", "redis.listen", "10.0.0.5"}})
 	if exit != nil {
@@ -336,7 +333,7 @@ func TestRedisAlone(t *testing.T) {
 	}
 }
 
-// TestDefaults: over another default everything wins.
+// TestDefaults checks that the file and the flags override a changed default.
 func TestDefaults(t *testing.T) {
 	s, exit := ReadSettings(File{"f", []byte("loops = 2")}, []Override{{"--port", "memcache.port", "3"}},
 		Override{"--default", "loops", "7"}, Override{"--default", "memcache.port", "7"}, Override{"--default", "memcache.connections", "7"})

@@ -2,7 +2,8 @@ package config
 
 import "testing"
 
-// TestSucceed: items in memory need the settings that they were laid out by, those in a data folder do not.
+// TestSucceed checks that items in memory need the settings that determined their layout, and items in a data folder do
+// not.
 func TestSucceed(t *testing.T) {
 	var before, after Config
 	before.Memcache.ItemSizeMax, after.Memcache.ItemSizeMax = 1<<20, 2<<20

@@ -190,8 +190,7 @@ func readDatabase(t testing.TB, name string) []byte {
 	return text
 }
 
-// TestDamage: a database that is cut or spoiled is refused, and refusals name
-// what is wrong.
+// TestDamage checks that a truncated or corrupt database is rejected with an error that names the problem.
 func TestDamage(t *testing.T) {
 	good := readDatabase(t, "debian12.sasldb")
 	for want, spoil := range map[error]func(b []byte) []byte{
@@ -228,8 +227,7 @@ func TestSpoiledFileKeepsUsers(t *testing.T) {
 	p.plain("", "bob", "secret", true)
 }
 
-// TestSettled: a file whose time tells nothing yet is read again; one whose time
-// does is not, as long as it looks the same.
+// TestSettled checks that a recently modified file is always reread, and an older one only if its metadata changes.
 func TestSettled(t *testing.T) {
 	p := open(t, "", "bob:none\n")
 	name, reads := filepath.Join(p.dir, "pwdb"), 0

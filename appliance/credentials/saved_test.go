@@ -31,7 +31,7 @@ func savedAs(text string) map[string]string {
 	}
 }
 
-// TestUsersAsPeopleSaveThem: all can log in, whatever wrote the file.
+// TestUsersAsPeopleSaveThem checks that all users can log in, whichever editor saved the file.
 func TestUsersAsPeopleSaveThem(t *testing.T) {
 	var text strings.Builder
 	for i := range 12 { // memcached has 8
@@ -63,7 +63,7 @@ func TestUsersAsPeopleSaveThem(t *testing.T) {
 	}
 }
 
-// TestBlankPasswords: what is only blanks does not become no password.
+// TestBlankPasswords checks that a password of only blanks does not become an empty password.
 func TestBlankPasswords(t *testing.T) {
 	tokens, err := OpenTokens(write(t, "a: \nb: two \n"))
 	if err != nil {

@@ -93,8 +93,7 @@ func TestTokens(t *testing.T) {
 	}
 }
 
-// TestReload: who is new comes in, who is gone does not; a file that is spoiled
-// changes nothing.
+// TestReload checks that a reload admits new users and rejects removed ones, and that an invalid file changes nothing.
 func TestReload(t *testing.T) {
 	name := write(t, "foo:bar\n")
 	tokens, err := OpenTokens(name)
@@ -120,7 +119,7 @@ func TestReload(t *testing.T) {
 	}
 }
 
-// TestTokensErrors: the sentences are memcached's.
+// TestTokensErrors checks that errors use memcached's wording.
 func TestTokensErrors(t *testing.T) {
 	spoiled, folder := write(t, "foo\n"), t.TempDir()
 	for name, want := range map[string]string{
@@ -136,7 +135,7 @@ func TestTokensErrors(t *testing.T) {
 	}
 }
 
-// TestCheckLooksAtEveryUser: what is compared does not depend on what was found.
+// TestCheckLooksAtEveryUser checks that the comparisons do not stop at a match.
 func TestCheckLooksAtEveryUser(t *testing.T) {
 	var text strings.Builder
 	for i := range tokensMax {
@@ -159,8 +158,8 @@ func TestCheckLooksAtEveryUser(t *testing.T) {
 	}
 }
 
-// TestDigestsAreApart: parts cannot be moved from one to the next, kinds cannot
-// be mistaken, and another process's digests are others.
+// TestDigestsAreApart checks that digests differ if bytes move between parts, if the kind differs, or in another
+// process.
 func TestDigestsAreApart(t *testing.T) {
 	a, b := newDigester(), newDigester()
 	seen := map[digest]string{}
@@ -207,8 +206,8 @@ func FuzzAuthFile(f *testing.F) {
 	})
 }
 
-// TestCheckWhileReloaded: an attempt sees one list of users, while SIGHUP puts a
-// shorter one in its place. (It looked at the present one for each user, beyond its end.)
+// TestCheckWhileReloaded checks that a login uses one list of users throughout, while SIGHUP replaces it with a shorter
+// one.
 func TestCheckWhileReloaded(t *testing.T) {
 	few, many := "foo:bar\n", "a:1\nb:2\nc:3\nd:4\ne:5\nf:6\ng:7\nfoo:bar\n"
 	name := write(t, many)

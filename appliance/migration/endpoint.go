@@ -19,11 +19,11 @@ type Endpoint struct {
 	Network, Address string
 	User, Password   string
 	TLS              bool
-	Quiet            time.Duration // how long nothing may come before the connection is taken for broken; 0: any time
+	Quiet            time.Duration // the read timeout after which the connection counts as broken; 0: none
 
-	Encryption    func() (*tls.Config, error) // of TLS; nil: the system's authorities, and no certificate of our own
+	Encryption    func() (*tls.Config, error) // the TLS settings; nil: the system's CAs, and no client certificate
 	LocalIP       net.IP                      // to connect from; nil: any
-	AnnouncedIP   string                      // at which a master is told to find this replica; "": where it connects from
+	AnnouncedIP   string                      // the address that this replica announces to its master; "": its source address
 	AnnouncedPort int                         // likewise; 0: the port that it serves
 
 	clientName string // in CLIENT LIST
@@ -58,7 +58,7 @@ func ParseEndpoint(text string) (e Endpoint, err error) {
 	return e, nil
 }
 
-// IsURL reports whether a user's words are meant as a URL of Redis's.
+// IsURL reports whether text is meant as a Redis URL.
 func IsURL(text string) bool {
 	return strings.HasPrefix(text, "redis://") || strings.HasPrefix(text, "rediss://") || strings.HasPrefix(text, "redis+unix://")
 }
@@ -68,7 +68,7 @@ const (
 	replyTimeout = 30 * time.Second
 )
 
-// pinged is a connection on which something comes now and then, as long as the other side lives.
+// pinged is a connection with a read timeout, for a peer that sends pings while it is alive.
 type pinged struct {
 	net.Conn
 	quiet time.Duration
@@ -81,20 +81,20 @@ func (p *pinged) Read(b []byte) (int, error) {
 	return p.Conn.Read(b)
 }
 
-// link is a connection for requests and replies, one after the other.
+// link is a connection for synchronous requests and replies.
 type link struct {
 	net.Conn
 	in       *bufio.Reader
 	unparsed []byte // of value
 }
 
-// errRefused: the server has answered with an error.
+// errRefused means that the server has replied with an error.
 var errRefused = errors.New("refused")
 
-// errLogin: the password is not right. The refusal says enough.
+// errLogin means that the password is wrong. It has no text, because the server's reply explains it.
 var errLogin = errors.New("")
 
-// dial connects, and says who we are.
+// dial connects and logs in.
 func (e *Endpoint) dial() (*link, error) {
 	d := &net.Dialer{Timeout: dialTimeout}
 	var conn net.Conn
@@ -202,7 +202,7 @@ func (l *link) value() (resp.Value, error) {
 	}
 }
 
-// line reads a line that is not empty: a source sends empty ones while it makes its dump.
+// line reads the next non-empty line. A source sends empty lines while it writes its dump.
 func (l *link) line() (string, error) {
 	for {
 		b, err := l.in.ReadSlice('\n')

@@ -9,23 +9,23 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/replication"
 )
 
-// Follower has a server follow a master, for REPLICAOF. What the server had is removed when the master's dump
-// comes, as Redis does.
+// Follower makes a server replicate a master, for REPLICAOF. As in Redis, the server's data is removed when the
+// master's dump arrives.
 type Follower struct {
-	Source  func(host string, port int) Endpoint // with the login there
-	Target  func() (Endpoint, error)             // the server itself, likewise
-	Port    int                                  // where its clients find it, for the master to tell
+	Source  func(host string, port int) Endpoint // returns the master, with its credentials
+	Target  func() (Endpoint, error)             // returns the server itself, with its credentials
+	Port    int                                  // the port announced to the master
 	SyncLog func() error                         // see Config
 	Spool   string
 	Note    func(string)
 
 	mu       sync.Mutex
 	stop     context.CancelFunc
-	ended    chan struct{} // when the last one is done; nil: there was none
-	progress *Progress     // of the one that runs; nil: none does
+	ended    chan struct{} // closed when the latest run ends; nil: there was none
+	progress *Progress     // of the current run; nil: none
 }
 
-// Follow implements replica.Follower. A master that was followed before has the last word first.
+// Follow implements replica.Follower. Replication from any previous master ends first.
 func (f *Follower) Follow(host string, port int) {
 	f.End()
 	f.mu.Lock()
@@ -67,18 +67,18 @@ func (f *Follower) Status() replication.FollowerStatus {
 // refusedRetryEvery is the pause after a master whose data cannot be held: each attempt costs it a dump.
 const refusedRetryEvery = 30 * time.Second
 
-// run follows until ctx ends. When too much was missed it begins again.
+// run replicates until ctx ends. If the master no longer has the missed changes, it starts a full sync.
 func (f *Follower) run(ctx context.Context, source func() Endpoint) {
 	said := ""
 	for ctx.Err() == nil {
 		p := &Progress{}
 		p.Offset.Store(-1)
 		f.mu.Lock()
-		if ctx.Err() == nil { // else another one has begun
+		if ctx.Err() == nil { // otherwise a new run has started
 			f.progress = p
 		}
 		f.mu.Unlock()
-		master := source() // whose password may be another one by now
+		master := source() // the password may have changed
 		target, err := f.Target()
 		if err == nil {
 			err = Run(ctx, Config{Source: master, Target: target, Replace: true, Port: f.Port, SyncLog: f.SyncLog, Spool: f.Spool, Note: f.Note}, p)

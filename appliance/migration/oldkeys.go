@@ -86,7 +86,7 @@ func (m *migration) deleteOldKey(db int, key []byte) error {
 	return m.choose(selected)
 }
 
-// noteOldKeys tells of those that remain.
+// noteOldKeys reports the old keys that remain.
 func (m *migration) noteOldKeys() {
 	if n := m.oldKeys.len(); n > 0 && m.lastInfo["cluster_enabled"] != "1" {
 		m.config.Note(fmt.Sprintf("the target keeps %s that the source does not have. If an earlier import of this same source left them, "+

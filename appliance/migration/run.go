@@ -15,37 +15,37 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// Config is what is wanted.
+// Config describes a migration.
 type Config struct {
 	Source, Target Endpoint
 	File           string        // a dump that is loaded in place of Source
 	Overwrite      bool          // the target may have keys: those of the same name are replaced
-	Replace        bool          // all that the target has is removed when the source's dump comes
-	Port           int           // where the target's clients find it, for the source to tell; 0: nobody asks
+	Replace        bool          // remove all of the target's data when the source's dump arrives
+	Port           int           // the target's port, announced to the source; 0: none
 	Once           bool          // end when the target has what the source had after its dump
-	Pause          time.Duration // at the end the source takes no writes for so long, and the target gets all that there were; 0: it goes on
+	Pause          time.Duration // at the end, block the source's writes for this long, so that the target gets all of them; 0: no pause
 	Watch          time.Duration // without Pause, the least time at the end for which the source must take no writes
 	KeysPerSecond  int           // of the dump, at most; 0: no limit
-	Spool          string        // folder for what waits; "": the system's
+	Spool          string        // folder for the spool files; "": the system's
 	SyncLog        func() error  // returns when the target's log has all its changes on disk; nil: there is none
-	Note           func(string)  // told of what a user should know
+	Note           func(string)  // receives messages for the user
 }
 
 // Progress may be read at any time.
 type Progress struct {
 	Bytes, Total atomic.Int64 // of the dump; Total 0: not known
 	Keys         atomic.Int64 // that the target has accepted
-	Syncing      atomic.Bool  // the dump comes
-	Loading      atomic.Bool  // it takes the place of what the target had
-	Following    atomic.Bool  // it is done
+	Syncing      atomic.Bool  // the dump is being received
+	Loading      atomic.Bool  // the dump is replacing the target's data
+	Following    atomic.Bool  // the dump is loaded, and commands are being applied
 	Linked       atomic.Bool  // the source is connected
 	Complete     atomic.Bool  // at the end: the target has got everything, except what is counted below
-	Offset       atomic.Int64 // in the source's history
-	Commands     atomic.Int64 // that came after it
+	Offset       atomic.Int64 // the source's replication offset
+	Commands     atomic.Int64 // commands applied after the dump
 	Behind       atomic.Int64 // bytes of commands that have arrived and are not applied
 	HeardMS      atomic.Int64 // when the last of them, or the dump, was taken up
 	Refused      atomic.Int64
-	First        atomic.Pointer[string] // error of the target's
+	First        atomic.Pointer[string] // the target's first error
 	Evicted      atomic.Int64           // keys that the target has evicted meanwhile; set at the end
 	Missing      atomic.Int64           // how many keys it has fewer than the source, where evictions cannot be counted; likewise
 	LeftOut      atomic.Int64           // keys with values of modules
@@ -59,7 +59,7 @@ func keyCount(n int64) string {
 	return fmt.Sprint(n, " keys")
 }
 
-// Run takes the source's data over and follows it until ctx ends, which is no error.
+// Run copies the source's data and replicates its changes until ctx ends, which is not an error.
 func Run(ctx context.Context, c Config, p *Progress) error {
 	if c.File != "" {
 		return runFile(ctx, c, p)
@@ -111,7 +111,7 @@ func (m *migration) finishTarget(err error) error {
 	if err == nil {
 		err = m.ping()
 	}
-	if finishErr := m.target.finish(); !errors.Is(err, ErrTarget) { // else it is the same one
+	if finishErr := m.target.finish(); !errors.Is(err, ErrTarget) { // otherwise it is the same error
 		err = errors.Join(err, finishErr)
 	}
 	if lost := m.showRefusals(); err == nil {
@@ -128,10 +128,10 @@ func (m *migration) ping() error {
 	return m.send("PING", "PING")
 }
 
-// noDB is no database.
+// noDB means that no database is selected.
 const noDB = -1
 
-// migration is one that is under way.
+// migration is a migration in progress.
 type migration struct {
 	config   *Config
 	progress *Progress
@@ -151,7 +151,7 @@ type migration struct {
 }
 
 func (m *migration) run(ctx context.Context, stop func()) error {
-	interrupted := context.AfterFunc(ctx, func() { // a dump that is half there is of no use
+	interrupted := context.AfterFunc(ctx, func() { // a partial dump is useless
 		if !m.progress.Following.Load() {
 			m.source.dump.end(context.Canceled)
 			m.source.dump.close()
@@ -175,7 +175,7 @@ func (m *migration) run(ctx context.Context, stop func()) error {
 		case <-done:
 		case err := <-m.wanted(ctx):
 			missed <- err
-			stop() // what has arrived is applied still
+			stop() // commands that have already arrived are still applied
 		}
 	}()
 	if err := m.follow(); err != nil || len(missed) == 0 {
@@ -187,9 +187,9 @@ func (m *migration) run(ctx context.Context, stop func()) error {
 // restore puts the dump into the target.
 func (m *migration) restore(ctx context.Context) error {
 	p := m.progress
-	if m.config.Replace { // until the source's dump is here, what the target has may be all that there is
+	if m.config.Replace { // until the source's dump is complete, the target may have the only copy of the data
 		if err := m.source.dump.whole(); err != nil {
-			return fmt.Errorf("the dump did not come: %w", err)
+			return fmt.Errorf("the dump did not arrive: %w", err)
 		}
 		if err := m.checkDump(); err != nil {
 			return err
@@ -232,7 +232,7 @@ func (m *migration) load(ctx context.Context, dump io.Reader) error {
 		name := string(r.Name)
 		if payload, err = r.AppendDump(payload[:0]); errors.Is(err, rdb.ErrModule) {
 			p.LeftOut.Add(1)
-			m.config.Note(fmt.Sprintf("%.100q has the value of a module, and is left out", name))
+			m.config.Note(fmt.Sprintf("%.100q has a module's value, and is skipped", name))
 			continue
 		} else if err != nil {
 			return err
@@ -348,7 +348,7 @@ func (m *migration) sendPayload(words []string, payload []byte, accepted func(re
 	return m.target.ask(fmt.Sprintf("%.100q", words[1]), m.request, accepted)
 }
 
-// follow applies commands until no more come.
+// follow applies commands until the stream ends.
 func (m *migration) follow() error {
 	p, s := m.progress, m.source
 	in, buf := resp.Request{MaxBulk: 1 << 40}, make([]byte, 0, 1<<20)
@@ -407,13 +407,13 @@ func (m *migration) flushCommands() error {
 	return m.showRefusals()
 }
 
-// apply has the target do what the source did.
+// apply sends one of the source's commands to the target.
 func (m *migration) apply(args [][]byte) error {
 	if len(args) == 0 {
 		return nil
 	}
 	name := strings.ToUpper(string(args[0]))
-	if name == "REPLCONF" { // GETACK: somebody waits until the data is here
+	if name == "REPLCONF" { // GETACK: a client of the source waits for this replica
 		if err := m.target.settle(); err != nil {
 			return err
 		}
@@ -485,7 +485,7 @@ func (m *migration) showRefusals() error {
 	case lost != "":
 		return fmt.Errorf("%w: %s", ErrNotHeld, lost)
 	case news:
-		m.config.Note("the data is not the master's any more: " + first)
+		m.config.Note("the data no longer matches the master's: " + first)
 	}
 	return nil
 }

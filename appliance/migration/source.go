@@ -16,18 +16,18 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// source is the server whose replica we are.
+// source is the server that is being replicated.
 type source struct {
 	endpoint Endpoint
-	id       atomic.Pointer[string] // of the source's history
+	id       atomic.Pointer[string] // the source's replication id
 	start    int64                  // offset at the dump
 	dump     *spool
 	commands *spool
-	total    atomic.Int64 // bytes of the dump; 0: not told
+	total    atomic.Int64 // size of the dump; 0: unknown
 	applied  atomic.Int64 // bytes of the commands
 	port     int
 	linked   *atomic.Bool
-	asked    chan struct{} // the source wants to know how far we are
+	asked    chan struct{} // the source has requested an acknowledgement
 
 	syncLog func() error
 	syncs   struct {
@@ -44,7 +44,7 @@ const (
 	retryFor   = time.Minute
 )
 
-// offset is up to where the source's history has arrived.
+// offset returns the replication offset up to which data has arrived.
 func (s *source) offset() int64 { return s.start + s.commands.came() }
 
 // begin asks for the dump.
@@ -61,12 +61,12 @@ func (s *source) begin() (*link, error) {
 	words := strings.Fields(text)
 	if len(words) != 3 || words[0] != "FULLRESYNC" {
 		l.Close()
-		return nil, fmt.Errorf("%w: it says %.100q", ErrSource, text)
+		return nil, fmt.Errorf("%w: it replied %.100q", ErrSource, text)
 	}
 	s.id.Store(&words[1])
 	if s.start, err = strconv.ParseInt(words[2], 10, 64); err != nil {
 		l.Close()
-		return nil, fmt.Errorf("%w: it says %.100q", ErrSource, text)
+		return nil, fmt.Errorf("%w: it replied %.100q", ErrSource, text)
 	}
 	return l, nil
 }
@@ -93,7 +93,7 @@ func (s *source) sync(l *link, id string, from int64) (reply string, err error) 
 	return reply, err
 }
 
-// run receives until ctx ends, or all is lost.
+// run receives until ctx ends or the connection cannot be resumed.
 func (s *source) run(ctx context.Context, l *link, note func(string)) {
 	err := s.receiveDump(ctx, l)
 	if err == io.EOF {
@@ -109,7 +109,7 @@ func (s *source) run(ctx context.Context, l *link, note func(string)) {
 		note(fmt.Sprintf("the connection to the source is interrupted (%v)", err))
 		l, err = s.again(ctx)
 		if err == nil {
-			note("the source goes on where it was")
+			note("replication from the source has resumed")
 		}
 	}
 	if ctx.Err() != nil {
@@ -118,7 +118,7 @@ func (s *source) run(ctx context.Context, l *link, note func(string)) {
 	s.commands.end(err)
 }
 
-// again connects, and has the source go on behind what has arrived.
+// again reconnects, and asks the source to resume after the last byte received.
 func (s *source) again(ctx context.Context) (l *link, err error) {
 	for deadline := time.Now().Add(retryFor); ; {
 		if l, err = s.endpoint.dial(); err == nil {
@@ -146,7 +146,7 @@ func (s *source) again(ctx context.Context) (l *link, err error) {
 	}
 }
 
-// receiveDump has the dump in its spool: of the length that was told, or up to a mark.
+// receiveDump spools the dump, which has either an announced length or an end marker.
 func (s *source) receiveDump(ctx context.Context, l *link) error {
 	stop := context.AfterFunc(ctx, func() { l.Close() })
 	defer stop()
@@ -159,14 +159,15 @@ func (s *source) receiveDump(ctx context.Context, l *link) error {
 	}
 	n, err := strconv.ParseInt(strings.TrimPrefix(head, "$"), 10, 64)
 	if err != nil || head[0] != '$' {
-		return fmt.Errorf("%w: it says %.100q", ErrSource, head)
+		return fmt.Errorf("%w: it replied %.100q", ErrSource, head)
 	}
 	s.total.Store(n)
 	_, err = io.CopyN(s.dump, l.in, n)
 	return err
 }
 
-// receiveTo ends when the last bytes that came are the mark: behind it the source waits.
+// receiveTo reads until the data ends with the marker. The source sends nothing after it until it gets an
+// acknowledgement.
 func (s *source) receiveTo(l *link, mark []byte) error {
 	var last []byte
 	b := make([]byte, 64<<10)
@@ -186,14 +187,14 @@ func (s *source) receiveTo(l *link, mark []byte) error {
 	}
 }
 
-// receive has the commands in their spool, and tells the source how far it is.
+// receive spools the commands, and acknowledges the offset to the source.
 func (s *source) receive(ctx context.Context, l *link) error {
 	s.linked.Store(true)
 	defer s.linked.Store(false)
 	ctx, stop := context.WithCancel(ctx)
-	told := make(chan struct{})
+	acknowledged := make(chan struct{})
 	go func() { // ends with stop
-		defer close(told)
+		defer close(acknowledged)
 		ticks := time.NewTicker(ackEvery)
 		defer ticks.Stop()
 		for {
@@ -212,7 +213,7 @@ func (s *source) receive(ctx context.Context, l *link) error {
 	}()
 	_, err := io.Copy(s.commands, l.in)
 	stop()
-	<-told
+	<-acknowledged
 	if err == nil {
 		err = errors.New("it was closed")
 	}
@@ -222,11 +223,11 @@ func (s *source) receive(ctx context.Context, l *link) error {
 func (s *source) acknowledgeSoon() {
 	select {
 	case s.asked <- struct{}{}:
-	default: // it will be told in any case
+	default: // an acknowledgement is already pending
 	}
 }
 
-// syncSoon has the target's log synced in the background, and the source told of it, for its WAITAOF. The target has
+// syncSoon syncs the target's log in the background and then notifies the source, for its WAITAOF. The target has
 // applied everything so far.
 func (s *source) syncSoon() {
 	x := &s.syncs

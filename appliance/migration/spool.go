@@ -11,14 +11,14 @@ type spool struct {
 	mu       sync.Mutex
 	changed  sync.Cond
 	file     *os.File
-	read     int64 // from where on there is something to be read
-	written  int64 // up to there
+	read     int64 // the read offset
+	written  int64 // the write offset
 	closed   bool
-	cause    error // io.EOF: all is there
-	received int64 // bytes that ever came
+	cause    error // why the input ended; io.EOF: it is complete
+	received int64 // total bytes received
 }
 
-// newSpool makes a file that nobody sees.
+// newSpool creates a spool in an unlinked temporary file.
 func newSpool(folder string) (*spool, error) {
 	f, err := os.CreateTemp(folder, "panda-import-*")
 	if err != nil {
@@ -35,7 +35,7 @@ func (s *spool) Write(b []byte) (int, error) {
 	if s.closed {
 		return 0, os.ErrClosed
 	}
-	if s.read == s.written { // all is read: the file begins anew
+	if s.read == s.written { // the spool is drained, so reuse the file from the start
 		s.read, s.written = 0, 0
 		if err := s.file.Truncate(0); err != nil {
 			return 0, err
@@ -48,7 +48,7 @@ func (s *spool) Write(b []byte) (int, error) {
 	return n, err
 }
 
-// end says that no more comes, and why.
+// end marks the end of the input, with its cause.
 func (s *spool) end(cause error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -58,7 +58,7 @@ func (s *spool) end(cause error) {
 	s.changed.Broadcast()
 }
 
-// whole waits until all has come; an error is why that will not be.
+// whole waits for the end of the input, and returns an error if it is incomplete.
 func (s *spool) whole() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -81,7 +81,7 @@ func (s *spool) peek() io.Reader {
 	return io.NewSectionReader(s.file, s.read, s.written-s.read)
 }
 
-// Read waits for something to be there.
+// Read blocks until data is available.
 func (s *spool) Read(b []byte) (int, error) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -109,7 +109,7 @@ func (s *spool) empty() bool {
 	return s.read == s.written
 }
 
-// came is how many bytes ever came.
+// came returns the total number of bytes received.
 func (s *spool) came() int64 {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -66,13 +66,13 @@ func (m *migration) openAsOnlyImport(source infoFields) (err error) {
 	return err
 }
 
-// isSingleCopy reports whether the source goes on after the import, for which its dump is then enough.
+// isSingleCopy reports whether the source stays in use after the import, so that its dump is enough.
 func (m *migration) isSingleCopy() bool { return m.config.Once && m.config.Pause == 0 }
 
-// wanted receives when the source need not be followed any more. An error says that changes may be missing.
+// wanted returns a channel that receives when replication can stop. An error means that changes may be missing.
 func (m *migration) wanted(ctx context.Context) <-chan error {
 	c, wanted := m.config, make(chan error, 1)
-	go func() { // ends when the target has what it is to have, or the process ends
+	go func() { // ends when the target has caught up, or with the process
 		if !c.Once {
 			<-ctx.Done()
 		}
@@ -111,7 +111,7 @@ func (m *migration) receiveLastChanges() error {
 		c.Note(fmt.Sprintf("the source does not say how far it is (%v). Waiting for its next ping; make sure that no client writes to it", err))
 		hasArrived = m.awaitQuietPing()
 	case err != nil && m.isSingleCopy():
-		c.Note(fmt.Sprintf("the source does not say how far it is, so the copy may end with its dump (%v)", err))
+		c.Note(fmt.Sprintf("the source does not report its replication offset, so the copy may contain only its dump (%v)", err))
 		m.lastInfo = nil
 		return nil
 	case err != nil:
@@ -200,16 +200,16 @@ func (m *migration) checkSource() error {
 	left := c.Pause - time.Since(m.askedAt)
 	switch {
 	case c.Pause > 0 && (hasWritten || isUnknown && (left <= 0 || err == nil)):
-		return fmt.Errorf("%w: the pause was over before the import; choose a longer --pause", ErrLastChanges)
+		return fmt.Errorf("%w: the pause ended before the import did; choose a longer --pause", ErrLastChanges)
 	case hasWritten && !c.Once:
-		return fmt.Errorf("%w: clients still write to it; stop them first, or use --pause, or --once for a copy of a source that goes on", ErrLastChanges)
+		return fmt.Errorf("%w: clients still write to it; stop them first, use --pause, or use --once to copy a source that stays in use", ErrLastChanges)
 	case !isUnknown && !hasWritten && m.watch.keys >= 0:
 		p.Missing.Store(max(0, info.keys()-p.LeftOut.Load()-m.watch.keys))
 	}
 	if c.Pause > 0 && left > 0 {
 		c.Note(fmt.Sprintf("the source takes writes again in %v", left.Round(100*time.Millisecond)))
 	} else if c.Pause > 0 {
-		c.Note("the pause is over: the source has taken no writes so far, but the target does not get those that it takes from now on")
+		c.Note("the pause is over: the source has accepted no writes so far, but later writes will not reach the target")
 	}
 	return nil
 }

@@ -82,8 +82,7 @@ func (r *refusalCount) refusals() (n int64, first, lost string) {
 	return r.count, r.first, r.lost
 }
 
-// target is the single server that gets the data. Requests go there without waiting for their replies, as long as
-// there are not too many of these.
+// target is the single server that receives the data. Requests are pipelined, with a limit on outstanding replies.
 type target struct {
 	*link
 	endpoint Endpoint
@@ -144,7 +143,7 @@ func (t *target) send(about string, request []byte) error { return t.ask(about, 
 func (t *target) ask(about string, request []byte, answer func(resp.Value)) error {
 	select {
 	case t.waiting <- pending{about, answer}:
-	default: // the replies to what stands in out would never come
+	default: // flush first, or the buffered requests would never be answered
 		if err := t.out.Flush(); err != nil {
 			return t.failure(err)
 		}
@@ -187,7 +186,7 @@ func (t *target) failure(err error) error {
 	return fmt.Errorf("%w: %w", ErrTarget, err)
 }
 
-// replies reads them, and counts errors.
+// replies reads the target's replies, and counts the errors.
 func (t *target) replies() {
 	defer close(t.ended)
 	for p := range t.waiting {

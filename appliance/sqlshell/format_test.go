@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql/client"
 )
 
-// TestNamesMoveNoCursor: who makes a table chooses its columns' names.
+// TestNamesMoveNoCursor checks that column names are escaped, since the table's creator controls them.
 func TestNamesMoveNoCursor(t *testing.T) {
 	for _, f := range []format{&tableFormat{}, &uprightFormat{}} {
 		var out strings.Builder

@@ -99,7 +99,7 @@ func TestOpenOperatorsPort(t *testing.T) {
 	}
 }
 
-// TestRefused: what is no server that can be asked is said to be none.
+// TestRefused checks the errors for servers that cannot be queried.
 func TestRefused(t *testing.T) {
 	check := func(address, want string, is error) {
 		t.Helper()

@@ -25,7 +25,7 @@ func answer(t *testing.T, code int, text string) (address string) {
 	return s.Listener.Addr().String()
 }
 
-// TestTakeSnapshot: progress, the end, and each way in which there is none.
+// TestTakeSnapshot checks progress, success, and each kind of failure.
 func TestTakeSnapshot(t *testing.T) {
 	progress := "{\"done_items\":1,\"of_items\":9}\n{\"done_items\":5,\"of_items\":9}\n"
 	for _, c := range []struct {
@@ -55,7 +55,7 @@ func TestTakeSnapshot(t *testing.T) {
 	}
 }
 
-// FuzzSnapshotLine: what answers may be anything.
+// FuzzSnapshotLine fuzzes the decoding of the server's lines.
 func FuzzSnapshotLine(f *testing.F) {
 	f.Add([]byte(`{"done_items":1,"of_items":9,"done":true}`))
 	f.Add([]byte(`{"error":5}`))

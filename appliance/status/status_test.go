@@ -151,7 +151,7 @@ func TestDocumented(t *testing.T) {
 	}
 }
 
-// TestReading: what memcached says is understood, and JSON keeps its fields.
+// TestReading checks that memcached's statistics are parsed, and that the JSON keeps its fields.
 func TestReading(t *testing.T) {
 	golden(t, "reading-memcached.json", indented(t, original(t)))
 	_, after := node()
@@ -174,7 +174,7 @@ func TestReport(t *testing.T) {
 	golden(t, "report-memcached.json", indented(t, r.Since(nil)))
 }
 
-// TestPersistPage: what is wrong is said, and what there is not is no number.
+// TestPersistPage checks that problems are shown, and that missing figures are not printed as numbers.
 func TestPersistPage(t *testing.T) {
 	for name, k := range map[string]*Persist{
 		"a snapshot of 300.0 MB": {Mode: "snapshot", DiskFree: 1 << 40, Snapshot: Snapshot{TimeMS: 1_000_000, Bytes: 300_000_000}},
@@ -214,8 +214,7 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// TestResets: totals that shrank were reset by `stats reset`; another process
-// is another server.
+// TestResets checks that counters that decreased count as reset, and that another process counts as another server.
 func TestResets(t *testing.T) {
 	before, after := node()
 	after.Commands.Set = 40
@@ -268,7 +267,7 @@ func TestNothingButNumbers(t *testing.T) {
 	}
 }
 
-// FuzzRows: whatever rows say, a reading of them can be shown.
+// FuzzRows checks that a reading of any statistics rows can be shown.
 func FuzzRows(f *testing.F) {
 	for _, reply := range recorded(f) {
 		f.Add(reply)
@@ -281,7 +280,7 @@ func FuzzRows(f *testing.F) {
 	})
 }
 
-// FuzzReading: whatever a port answers, it is refused or can be shown.
+// FuzzReading checks that any response of a port is either rejected or can be shown.
 func FuzzReading(f *testing.F) {
 	_, after := node()
 	text, err := json.Marshal(after)

@@ -291,7 +291,7 @@ func TestFromMemcached(t *testing.T) {
 	target.check(item{key: "both", value: []byte("old")})
 }
 
-// TestFromPanda: the same items, in both forms of the dump, which leaves nothing out.
+// TestFromPanda checks that both forms of panda's dump list all items.
 func TestFromPanda(t *testing.T) {
 	for _, mode := range []string{"1.6.18", "1.6.45"} {
 		t.Run(mode, func(t *testing.T) {

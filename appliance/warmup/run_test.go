@@ -186,7 +186,7 @@ func TestRunWhereEverythingIsRefused(t *testing.T) {
 	counts(t, p, map[Outcome]int64{Kept: 3_000})
 }
 
-// TestRunIgnoresLackOfQuiet: peers that answer everything, though asked not to.
+// TestRunIgnoresLackOfQuiet imports between peers that ignore the quiet flag.
 func TestRunIgnoresLackOfQuiet(t *testing.T) {
 	source := items(300)
 	source.answers["mg k7"] = []string{"EN\r\n"}
@@ -264,7 +264,7 @@ func TestRunSaysWhatIsWrongWithTheTarget(t *testing.T) {
 	check("ms", "CUT", "target target: closed the connection")
 }
 
-// TestRunEndsWhenToldTo: at once, wherever it is.
+// TestRunEndsWhenToldTo checks that cancellation stops an import at once, at any stage.
 func TestRunEndsWhenToldTo(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
