@@ -4,8 +4,11 @@ import (
 	"context"
 	"log/slog"
 	"path/filepath"
+	"strings"
 	"testing"
 	"time"
+
+	pb "go.etcd.io/raft/v3/raftpb"
 
 	"github.com/pandabeardb/panda/cluster/route"
 )
@@ -32,4 +35,23 @@ func TestFailedDisk(t *testing.T) {
 		t.Errorf("error %v, leader %d", l.Err(), l.Leader())
 	}
 	l.Close()
+}
+
+func TestOutdatedFileEndsTheProcessWithAdvice(t *testing.T) {
+	l, err := Open(Config{
+		ID: 1, Path: filepath.Join(t.TempDir(), "log"), NoSync: true, Log: slog.New(slog.DiscardHandler),
+		Send: func(route.NodeID, []byte, func(bool)) {}, Changed: func(*State, route.NodeID) {},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer l.Close()
+	ended := make(chan any)
+	err = l.do(t.Context(), func() {
+		defer func() { ended <- recover() }()
+		l.step(&pb.Message{Type: pb.MsgHeartbeat.Enum(), From: new(uint64(2)), To: new(uint64(1)), Term: new(uint64(3)), Commit: new(uint64(9))})
+	})
+	if text, _ := (<-ended).(string); err != nil || !strings.HasPrefix(text, "FATAL: ") || !strings.Contains(text, "join the cluster again") {
+		t.Errorf("got %q, %v", text, err)
+	}
 }

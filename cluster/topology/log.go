@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"encoding/json"
 	"errors"
+	"fmt"
 	"log/slog"
 	"math/rand/v2"
 	"slices"
@@ -217,10 +218,22 @@ func (l *Log) Step(message []byte) error {
 		return errors.New("topology: a message for another node")
 	}
 	select {
-	case l.calls <- func() { _ = l.node.Step(m) }: // the sender repeats a rejected message
+	case l.calls <- func() { l.step(m) }:
 	default:
 	}
 	return nil
+}
+
+// step passes a message to Raft. It ends the process if the leader counts on entries that this node has acknowledged and
+// no longer has: the rest of its directory is then outdated too, and it may have forgotten a vote.
+func (l *Log) step(m *pb.Message) {
+	if m.GetType() == pb.MsgHeartbeat && m.GetTerm() >= l.node.BasicStatus().GetTerm() && m.GetCommit() > 0 {
+		if last, err := l.store.LastIndex(); err == nil && m.GetCommit() > last { // Raft acknowledges only what is stored
+			panic(fmt.Sprintf("FATAL: %s lacks entries that this node has acknowledged: it was deleted, or restored from an old copy. "+
+				"Move the node's data directories aside, start it empty, and join the cluster again with a new token", l.config.Path))
+		}
+	}
+	_ = l.node.Step(m) // the sender repeats a rejected message
 }
 
 // Update changes the state. It calls update with a copy, and again after each conflict with a concurrent change. It
