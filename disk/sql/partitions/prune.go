@@ -74,7 +74,11 @@ func (p *pruner) canPrune(s *scheme) bool {
 }
 
 // findsEveryRow reports whether the Router names the partition of every existing row.
-func (p *pruner) findsEveryRow() bool { return p.main.prunable && (p.sub == nil || p.sub.prunable) }
+func (p *pruner) findsEveryRow() bool {
+	return !slices.ContainsFunc([]*scheme{p.main, p.sub}, func(s *scheme) bool {
+		return s != nil && (!s.prunable || slices.ContainsFunc(s.columns, func(at int) bool { return p.mayMisplace(s, at) }))
+	})
+}
 
 func (p *pruner) PruningKeys() [][]int { return p.keys }
 
@@ -151,12 +155,17 @@ func (p *pruner) matching(f *eval.Context, s *scheme, b *box, mode eval.Mode) []
 	return found
 }
 
-// hasPartialDate reports whether a function that is not monotonic reads a date with a zero month or day. MySQL may have
-// computed another value from it.
+// mayMisplace reports whether a level computes a function that is not monotonic from a date column. For a date with a
+// zero month or day, MySQL may have computed another value.
+func (p *pruner) mayMisplace(s *scheme, column int) bool {
+	c := &p.table.Columns[column]
+	return s.function != nil && (c.Type == disk.TypeDate || c.Type.WholeSeconds() == disk.TypeDateTime) && resolutionOf(s.Expr, c) == notMonotonic
+}
+
+// hasPartialDate reports whether a row has a date that MySQL may have placed in another partition.
 func (p *pruner) hasPartialDate(s *scheme, row [][]byte) bool {
-	return s.function != nil && slices.ContainsFunc(s.columns, func(at int) bool {
-		c := &p.table.Columns[at]
-		if row[at] == nil || c.Type != disk.TypeDate && c.Type.WholeSeconds() != disk.TypeDateTime || resolutionOf(s.Expr, c) != notMonotonic {
+	return slices.ContainsFunc(s.columns, func(at int) bool {
+		if row[at] == nil || !p.mayMisplace(s, at) {
 			return false
 		}
 		v := p.valueOf(at, row[at])

@@ -284,7 +284,7 @@ func comparesInIndexOrder(c *disk.Column, t *values.Type, equality bool) bool {
 			equality && (t.Collation == collation.Binary || binaryCollationWins(t.Collation, c.Collation)))
 	case c.Type == disk.TypeTime:
 		return equality || t.Class() == values.ClassInt || t.Column == disk.TypeTime && !t.Textual && !t.Merged
-	case c.Type == disk.TypeYear && c.Length == 2: // it is compared by two digits, and stored with its century
+	case isTwoDigitYear(c):
 		return equality
 	case c.Type == disk.TypeYear || c.Type == disk.TypeBit:
 		return equality || t.Class() == values.ClassInt
@@ -295,6 +295,9 @@ func comparesInIndexOrder(c *disk.Column, t *values.Type, equality bool) bool {
 	}
 	return true
 }
+
+// isTwoDigitYear reports whether a column is a YEAR(2), which is compared by two digits but stored with its century.
+func isTwoDigitYear(c *disk.Column) bool { return c.Type == disk.TypeYear && c.Length == 2 }
 
 // binaryCollationWins reports whether two columns are compared in the first one's collation, because that is the
 // binary collation of their character set.
