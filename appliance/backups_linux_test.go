@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // In containers that share a network, another server has the socket's first name.
@@ -29,7 +30,7 @@ func TestBackupOfANodeWhoseSocketNameIsTaken(t *testing.T) {
 		}
 	}()
 	start.Close()
-	until(t, "the node's backup service", func() bool {
+	testenv.Await(t, "the node's backup service", func() bool {
 		conn, err := DialBackup(pid)
 		return err == nil && conn.Close() == nil
 	})

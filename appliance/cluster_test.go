@@ -17,6 +17,7 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/slab"
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
@@ -98,7 +99,7 @@ func untilAgreed(t *testing.T, nodes []*Node) {
 			}
 		}
 	}()
-	until(t, "one epoch", func() bool {
+	testenv.Await(t, "one epoch", func() bool {
 		for _, n := range nodes {
 			s := n.member.State()
 			if s.Epoch != nodes[0].member.State().Epoch || len(n.member.Living()) != len(nodes) || len(s.Members) != len(nodes) {
@@ -124,7 +125,7 @@ func TestClusterHasOneKeyspace(t *testing.T) {
 		exchange(t, first, fmt.Sprintf("set key%d 7 0 5\r\nhello\r\n", i), "STORED\r\n")
 		exchange(t, last, fmt.Sprintf("get key%d\r\n", i), fmt.Sprintf("VALUE key%d 7 5\r\nhello\r\nEND\r\n", i))
 	}
-	until(t, "each key has two copies", func() bool {
+	testenv.Await(t, "each key has two copies", func() bool {
 		items := int64(0)
 		for _, n := range nodes {
 			items += int64(n.store.Stats().Items)
@@ -282,7 +283,7 @@ func TestClusterGrowsAndShrinks(t *testing.T) {
 	if s := nodes[0].member.Status(); !s.TLS || len(s.Nodes) != 3 || s.Self != 1 {
 		t.Errorf("%+v", s)
 	}
-	until(t, "three voters", func() bool { return len(nodes[2].member.State().Voters) == 3 })
+	testenv.Await(t, "three voters", func() bool { return len(nodes[2].member.State().Voters) == 3 })
 	exchange(t, dial(t, nodes[0].Addrs()[0]), "set a 0 0 1\r\nx\r\nset b 0 0 1\r\ny\r\nset c 0 0 1\r\nz\r\n", "STORED\r\nSTORED\r\nSTORED\r\n")
 	exchange(t, dial(t, nodes[1].Addrs()[0]), "get a b c\r\n", "VALUE a 0 1\r\nx\r\nVALUE b 0 1\r\ny\r\nVALUE c 0 1\r\nz\r\nEND\r\n")
 
@@ -309,7 +310,7 @@ func TestClusterGrowsAndShrinks(t *testing.T) {
 	if err := nodes[0].member.Leave(t.Context(), stranger.member.Self()); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the node is alone", func() bool { return stranger.member.Self() == 0 })
+	testenv.Await(t, "the node is alone", func() bool { return stranger.member.Self() == 0 })
 	exchange(t, dial(t, stranger.Addrs()[0]), "set a 0 0 1\r\n1\r\nget a\r\n", "STORED\r\nVALUE a 0 1\r\n1\r\nEND\r\n")
 	untilAgreed(t, nodes)
 	if err := nodes[0].member.RotateKeys(t.Context()); err != nil {
@@ -328,7 +329,7 @@ func TestClusterGrowsAndShrinks(t *testing.T) {
 	}
 	defer stop(t, again)
 	rest := []*Node{nodes[0], nodes[1], again}
-	until(t, "nodes that know of the new process", func() bool {
+	testenv.Await(t, "nodes that know of the new process", func() bool {
 		return !slices.ContainsFunc(rest, func(n *Node) bool {
 			m := n.member.State().Member(3)
 			return m == nil || m.Down || m.Generation == before
@@ -498,7 +499,7 @@ func TestRedisFlushesOneNode(t *testing.T) {
 		exchange(t, c, fmt.Sprintf("set key%d 0 0 1\r\nx\r\n", i), "STORED\r\n")
 	}
 	for i := range keys {
-		until(t, "a copy", func() bool { return has(nodes[0], i) && has(nodes[1], i) })
+		testenv.Await(t, "a copy", func() bool { return has(nodes[0], i) && has(nodes[1], i) })
 	}
 	exchange(t, dial(t, nodes[0].addrs[len(nodes[0].addrs)-1]), "FLUSHALL\r\n", "+OK\r\n")
 	for i := range keys {
@@ -506,7 +507,7 @@ func TestRedisFlushesOneNode(t *testing.T) {
 		if got, want := has(nodes[0], i), owner == 2; got != want {
 			t.Errorf("key%d of node %d is there: %v", i, owner, got)
 		}
-		until(t, "what the owner says", func() bool { return has(nodes[1], i) == (owner == 2) })
+		testenv.Await(t, "what the owner says", func() bool { return has(nodes[1], i) == (owner == 2) })
 	}
 }
 
@@ -670,7 +671,7 @@ func TestDeletedKeyStaysAway(t *testing.T) {
 	for i := range keys {
 		exchange(t, c, fmt.Sprintf("set %s%d 0 0 1\r\nx\r\n", tag, i), "STORED\r\n")
 	}
-	until(t, "copies", func() bool { return has(next) == keys && has(last) == keys })
+	testenv.Await(t, "copies", func() bool { return has(next) == keys && has(last) == keys })
 	at(next, func(h *slab.Handle, k *slab.Key) {
 		l := h.Lock(k)
 		it, _ := l.Find(1)
@@ -681,5 +682,5 @@ func TestDeletedKeyStaysAway(t *testing.T) {
 	c = dial(t, last.Addrs()[0])
 	exchange(t, c, fmt.Sprintf("delete %s0\r\nmd %s1\r\nset %s2 0 0 2000000\r\n", tag, tag, tag), "NOT_FOUND\r\nNF\r\nSERVER_ERROR object too large for cache\r\n")
 	exchange(t, dial(t, last.addrs[len(last.addrs)-1]), fmt.Sprintf("DEL %s3\r\nGETDEL %s4\r\n", tag, tag), ":0\r\n$-1\r\n")
-	until(t, "that the other replica has none", func() bool { return has(last) == 0 })
+	testenv.Await(t, "that the other replica has none", func() bool { return has(last) == 0 })
 }

@@ -98,7 +98,7 @@ func launchProxy(t *testing.T, proxy string) *served {
 	_, statistics, _ := strings.Cut(ports.Address(t), ":")
 	p := launchProgram(t, exec.Command(proxy, "-c", file, "-a", "127.0.0.1", "-s", statistics, "-o", file+".log", "-p", file+".pid"))
 	s.pids = append(s.pids, p.Process.Pid)
-	until(t, "a proxy that serves", func() bool { return strings.HasPrefix(talk("tcp", s.address, "get none\r\nquit\r\n"), "END") })
+	testenv.Await(t, "a proxy that serves", func() bool { return strings.HasPrefix(talk("tcp", s.address, "get none\r\nquit\r\n"), "END") })
 	return s
 }
 

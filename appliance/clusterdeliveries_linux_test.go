@@ -43,9 +43,9 @@ func TestJobOfATLSWorkerGoesBack(t *testing.T) {
 			io.ReadFull(worker, make([]byte, len("+PONG\r\n")))
 		}
 		io.WriteString(worker, "get large\r\n"+pop+"\r\n")
-		until(t, "the pop", func() bool { return strings.HasPrefix(ask("llen mail"), ":0") })
+		testenv.Await(t, "the pop", func() bool { return strings.HasPrefix(ask("llen mail"), ":0") })
 		worker.NetConn().Close()
-		until(t, "the job", func() bool { return strings.Contains(ask("lpop mail"), "job") })
+		testenv.Await(t, "the job", func() bool { return strings.Contains(ask("lpop mail"), "job") })
 	}
 	// A job that has been read stays popped, although the reply to a last request is never acknowledged.
 	for i := range 20 {
@@ -101,7 +101,7 @@ func TestStoppingNodeRelaysItsLastReplies(t *testing.T) {
 				replies <- count
 			}()
 		}
-		until(t, "the clients", func() bool { return len(owner.Value("get", "n").Text) > 3 })
+		testenv.Await(t, "the clients", func() bool { return len(owner.Value("get", "n").Text) > 3 })
 		end(t, nodes[1])
 		total := 0
 		for range clients {

@@ -120,7 +120,7 @@ func (l *islands) start(i int) {
 		l.t.Fatal(err)
 	}
 	l.nodes[i] = c
-	until(l.t, "a node that serves", func() bool {
+	testenv.Await(l.t, "a node that serves", func() bool {
 		conn, err := net.Dial("unix", l.socket(i))
 		if err == nil {
 			conn.Close()

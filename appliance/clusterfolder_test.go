@@ -13,6 +13,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // TestClusterIsStoppedAndStarted checks that a cluster with data folders keeps all keys, whichever node stored them.
@@ -29,7 +31,7 @@ func TestClusterIsStoppedAndStarted(t *testing.T) {
 	}
 	untilAgreed(t, nodes)
 	get, want := setKeys(t, nodes[0])
-	until(t, "copies", func() bool { return items(nodes...) == 2*500 })
+	testenv.Await(t, "copies", func() bool { return items(nodes...) == 2*500 })
 	for _, n := range nodes {
 		end(t, n)
 	}
@@ -101,7 +103,7 @@ func TestClusterAfterAPowerFailure(t *testing.T) {
 	for i, n := range nodes {
 		ends[i]()
 		n.again(t)
-		until(t, "the third is taken for dead", func() bool { return i != 1 || n.standing(t).Waiting > 0 })
+		testenv.Await(t, "the third is taken for dead", func() bool { return i != 1 || n.standing(t).Waiting > 0 })
 	}
 	untilWhole(t, nodes[0], 3)
 	wantKeys(t, nodes[1], "x")
@@ -117,7 +119,7 @@ func TestOneHostStaysAway(t *testing.T) {
 		ends[i]()
 		n.again(t)
 	}
-	until(t, "a majority", func() bool { return nodes[0].living(t) == 2 })
+	testenv.Await(t, "a majority", func() bool { return nodes[0].living(t) == 2 })
 	nodes[0].order(t, "leave", "3")
 	untilWhole(t, nodes[0], 2)
 	wantKeys(t, nodes[1], "y")

@@ -267,7 +267,7 @@ func TestReturnUnderLoad(t *testing.T) {
 	}
 	t.Log("before: ", load().end())
 	nodes[2].pause(t)
-	until(t, "others have what a dead node had", func() bool { return nodes[0].standing(t).Nodes[2].Owned == 0 })
+	testenv.Await(t, "others have what a dead node had", func() bool { return nodes[0].standing(t).Nodes[2].Owned == 0 })
 	storeItems(t, nodes[0], items)
 	w := load()
 	t.Log("without the node: ", w.spread())

@@ -19,9 +19,9 @@ func hasHealth(n *clusterProcess, status string) bool {
 func TestNodeOutsideAClusterIsUnhealthy(t *testing.T) {
 	testenv.LongOnly(t)
 	n := launchNode(t, "a")
-	until(t, "bad health", func() bool { return hasHealth(n, "503") })
+	testenv.Await(t, "bad health", func() bool { return hasHealth(n, "503") })
 	n.order(t, "init", "--one-owner")
-	until(t, "good health", func() bool { return hasHealth(n, "200") })
+	testenv.Await(t, "good health", func() bool { return hasHealth(n, "200") })
 }
 
 // Right after FUNCTION LOAD, two nodes lose their memory while the third is paused. They serve nothing until it is back.
@@ -39,7 +39,7 @@ func TestFunctionsAndHealthWithTheLastCopy(t *testing.T) {
 	for _, n := range nodes[:2] {
 		launchProgram(t, exec.Command(n.Path, n.Args[1:]...))
 	}
-	until(t, "a refusal", func() bool { return isAnswered(redis[0], "get key", "-CLUSTERDOWN") })
+	testenv.Await(t, "a refusal", func() bool { return isAnswered(redis[0], "get key", "-CLUSTERDOWN") })
 	for _, n := range nodes[:2] {
 		if !hasHealth(n, "503") {
 			t.Error("a node that serves no keys is healthy")
@@ -47,8 +47,8 @@ func TestFunctionsAndHealthWithTheLastCopy(t *testing.T) {
 	}
 	nodes[2].Process.Signal(syscall.SIGCONT)
 	for i, n := range nodes {
-		until(t, "good health", func() bool { return hasHealth(n, "200") })
-		until(t, "the function", func() bool { return isAnswered(redis[i], "fcall f 0", ":7") })
+		testenv.Await(t, "good health", func() bool { return hasHealth(n, "200") })
+		testenv.Await(t, "the function", func() bool { return isAnswered(redis[i], "fcall f 0", ":7") })
 	}
 }
 
@@ -86,5 +86,5 @@ func TestOwnersFunctionWinsAConflict(t *testing.T) {
 	untilWhole(t, nodes[0], 2)
 	wantReply(t, redistest.Connect(t, "tcp", redis[0]), "other", "function", "load", "#!lua name=other\nredis.register_function('g', function() end)")
 	nodes[0].order(t, "drain", "--wait")
-	until(t, "the function on the next owner", func() bool { return isAnswered(redis[1], "fcall f 0", "+a") })
+	testenv.Await(t, "the function on the next owner", func() bool { return isAnswered(redis[1], "fcall f 0", "+a") })
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/replica"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/slab"
 )
 
@@ -68,7 +69,7 @@ func (p *clusterProcess) living(t *testing.T) (n int) {
 // untilWhole waits until there are n nodes, which live and have everything that they are to have.
 func untilWhole(t *testing.T, asked *clusterProcess, n int) {
 	t.Helper()
-	until(t, "all copies", func() bool {
+	testenv.Await(t, "all copies", func() bool {
 		s := asked.standing(t)
 		return s.Missing == 0 && len(s.Nodes) == n && asked.living(t) == n
 	})
@@ -78,7 +79,7 @@ func untilWhole(t *testing.T, asked *clusterProcess, n int) {
 // if it dies or stalls; see level one in docs/cluster.md.
 func untilEqual(t *testing.T, asked *clusterProcess) {
 	t.Helper()
-	until(t, "equal replicas", func() bool {
+	testenv.Await(t, "equal replicas", func() bool {
 		var reports []member.NodeReport
 		asked.ask(t, member.PathCheck, &reports)
 		equal := 0
@@ -109,7 +110,7 @@ func (p *clusterProcess) dial(t *testing.T) net.Conn {
 func TestHintsBringANodeUpToDate(t *testing.T) {
 	nodes := launchThree(t, "3", "--set", "cluster.level=quorum")
 	untilWhole(t, nodes[0], 3)
-	until(t, "three voters", func() bool { return strings.Count(nodes[1].order(t, "status", "--json"), `"voter": true`) == 3 })
+	testenv.Await(t, "three voters", func() bool { return strings.Count(nodes[1].order(t, "status", "--json"), `"voter": true`) == 3 })
 	const keys, others = 300, 50_000
 	c := nodes[1].dial(t)
 	var set, change, changed, get, before, want, flushed, gone strings.Builder
@@ -146,7 +147,7 @@ func TestHintsBringANodeUpToDate(t *testing.T) {
 	// A change that is on its way to the dead node may be answered by an error, a read is repeated: once the new
 	// owners have answered those, changes go to them, too.
 	exchange(t, c, get.String(), before.String())
-	until(t, "others have what a dead node had", func() bool { return nodes[1].standing(t).Nodes[2].Owned == 0 })
+	testenv.Await(t, "others have what a dead node had", func() bool { return nodes[1].standing(t).Nodes[2].Owned == 0 })
 	exchange(t, c, "flush_all\r\n"+set.String()+change.String(), "OK\r\n"+strings.Repeat("STORED\r\n", keys)+changed.String())
 	set.Reset()
 	get.WriteString(gone.String())
@@ -189,7 +190,7 @@ func TestDifferentReplicasAreCopied(t *testing.T) {
 		}
 		return sum
 	}
-	until(t, "equal replicas", func() bool { sum := compare(); return sum.Changing == 0 && sum.Different == 0 && sum.Equal > 8000 })
+	testenv.Await(t, "equal replicas", func() bool { sum := compare(); return sum.Changing == 0 && sum.Different == 0 && sum.Equal > 8000 })
 	h := nodes[1-owner].store.Handle(0)
 	k := h.Key(0, []byte("key1"))
 	l := h.Lock(&k)
@@ -200,7 +201,7 @@ func TestDifferentReplicasAreCopied(t *testing.T) {
 	if sum := compare(); sum.Different != 1 || sum.Changing != 0 {
 		t.Errorf("%+v", sum)
 	}
-	until(t, "a copy of what was missing", func() (there bool) {
+	testenv.Await(t, "a copy of what was missing", func() (there bool) {
 		h.Look(&k, 1, func(slab.Item) { there = true })
 		return there
 	})

@@ -79,7 +79,7 @@ func launchThree(t *testing.T, copies string, args ...string) []*clusterProcess 
 // moment, and if it were dead, another failure would lose the majority.
 func untilCopied(t *testing.T, n *clusterProcess) {
 	t.Helper()
-	until(t, "two copies, and three voters that stay", func() bool {
+	testenv.Await(t, "two copies, and three voters that stay", func() bool {
 		status := n.order(t, "status", "--json")
 		return strings.Count(status, `"replicas": 109`) == 3 && strings.Count(status, `"voter": true`) == 3 && // 2 × 16,384 / 3
 			!strings.Contains(status, `"phase": "leaving"`)
@@ -189,7 +189,7 @@ func TestLostRack(t *testing.T) {
 		n.order(t, "join", nodes[0].nodes, nodes[0].order(t, "token"))
 	}
 	untilWhole(t, nodes[0], 6)
-	until(t, "a voter in each rack", func() bool {
+	testenv.Await(t, "a voter in each rack", func() bool {
 		racks := map[string]bool{}
 		for _, n := range nodes[0].standing(t).Nodes {
 			if n.Voter {
@@ -256,7 +256,7 @@ func TestUpgradeInACluster(t *testing.T) {
 		untilWhole(t, nodes[0], 2)
 	})
 	c = nodes[1].dial(t)
-	until(t, "all keys through the new process", func() bool { // which gets its slots back meanwhile
+	testenv.Await(t, "all keys through the new process", func() bool { // which gets its slots back meanwhile
 		io.WriteString(c, get.String()+"mn\r\n")
 		var got strings.Builder
 		for b := make([]byte, 4096); !strings.HasSuffix(got.String(), "MN\r\n"); {
@@ -317,7 +317,7 @@ func TestKeyChangesWhileAway(t *testing.T) {
 	nodes := launchCluster(t, "--set", "cluster.tls=on")
 	nodes[2].Process.Kill()
 	nodes[2].exit(t)
-	until(t, "the death is known", func() bool { return nodes[0].living(t) == 2 })
+	testenv.Await(t, "the death is known", func() bool { return nodes[0].living(t) == 2 })
 	nodes[0].order(t, "keys")
 	nodes[2].again(t)
 	untilWhole(t, nodes[0], 3)

@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // items counts what the nodes have in memory, copies included.
@@ -35,7 +36,7 @@ func TestWhatANodeHadBeforeItJoined(t *testing.T) {
 	exchange(t, dial(t, nodes[0].Addrs()[0]), "flush_all\r\n", "OK\r\n")
 	exchange(t, dial(t, nodes[1].Addrs()[0]), get, strings.Repeat("END\r\n", strings.Count(get, "\n")))
 	setKeys(t, nodes[0])
-	until(t, "copies of what came after flush_all", func() bool {
+	testenv.Await(t, "copies of what came after flush_all", func() bool {
 		c, err := nodes[0].replica.Check(t.Context())
 		return err == nil && c.Changing+c.Different == 0 && items(nodes...) == 2*500
 	})
@@ -51,14 +52,14 @@ func TestOldValuesStayAway(t *testing.T) {
 	get, want := setKeys(t, nodes[0])
 	joinTo(t, nodes[1], nodes[0])
 	untilAgreed(t, nodes)
-	until(t, "memory that is free again", func() bool { return items(nodes...) == 500 })
+	testenv.Await(t, "memory that is free again", func() bool { return items(nodes...) == 500 })
 
 	if err := nodes[0].member.Leave(t.Context(), 2); err != nil {
 		t.Fatal(err)
 	}
 	untilAgreed(t, nodes[:1])
 	exchange(t, dial(t, nodes[0].Addrs()[0]), get, want)
-	until(t, "that a node which has left has nothing", func() bool { return nodes[1].member.Self() == 0 && items(nodes[1]) == 0 })
+	testenv.Await(t, "that a node which has left has nothing", func() bool { return nodes[1].member.Self() == 0 && items(nodes[1]) == 0 })
 
 	joinTo(t, nodes[1], nodes[0])
 	untilAgreed(t, nodes)

@@ -61,7 +61,7 @@ func TestOneOwnerIsOneServer(t *testing.T) {
 	wantReply(t, c, ":2", "wait", "3", "300")
 
 	b.Send("brpop", "urgent", "mail", "0")
-	until(t, "a blocked client", func() bool { return strings.Contains(string(a.Call("info", "clients")), "blocked_clients:1") })
+	testenv.Await(t, "a blocked client", func() bool { return strings.Contains(string(a.Call("info", "clients")), "blocked_clients:1") })
 	wantReply(t, c, ":1", "lpush", "mail", "job")
 	wantPush(t, b, "job")
 	wantReply(t, b, "subscribe", "subscribe", "news")
@@ -92,7 +92,7 @@ func TestOneOwnerIsOneServer(t *testing.T) {
 		if got, _ := io.ReadAll(conn); string(got) != strings.Repeat("+OK\r\n", 5002) {
 			t.Errorf("got %d bytes", len(got))
 		}
-		until(t, "no blocked client", func() bool { return strings.Contains(string(a.Call("info", "clients")), "blocked_clients:0") })
+		testenv.Await(t, "no blocked client", func() bool { return strings.Contains(string(a.Call("info", "clients")), "blocked_clients:0") })
 	})
 
 	wantReply(t, c, "+OK", "acl", "setuser", "app", "on", ">pw", "~app:*", "+get")
@@ -101,7 +101,7 @@ func TestOneOwnerIsOneServer(t *testing.T) {
 	wantReply(t, c, ":0", "del", "b") // database 0 keeps its key of that name, also on the replicas
 	wantReply(t, c, "+OK", "config", "set", "requirepass", "chief")
 	for _, n := range nodes[1:] {
-		until(t, "the function and the password", func() bool {
+		testenv.Await(t, "the function and the password", func() bool {
 			return len(n.redis.server.LibraryVersions()) == 1 && n.redis.server.Passwords()("default", "chief")
 		})
 	}
@@ -141,7 +141,7 @@ func TestRedisToolsInCluster(t *testing.T) {
 		wantReply(t, b, string(a.Call("acl", "list")), "acl", "list")
 		late := startMember(t, "host2", redisSettings(t, "")...)
 		joinTo(t, late, nodes[0])
-		until(t, "the user on a new node", func() bool { return string(redisClient(t, late).Call("auth", "app", "pw")) == "+OK\r\n" })
+		testenv.Await(t, "the user on a new node", func() bool { return string(redisClient(t, late).Call("auth", "app", "pw")) == "+OK\r\n" })
 		wantReply(t, b, ":1", "acl", "deluser", "app")
 		wantReply(t, a, "WRONGPASS", "auth", "app", "pw")
 	})
@@ -152,7 +152,7 @@ func TestRedisToolsInCluster(t *testing.T) {
 		for _, n := range nodes {
 			c := redisClient(t, n)
 			clients = append(clients, c)
-			until(t, "an open slot", func() bool { return string(c.Call("set", keyOf(n, "k"), "v")) == "+OK\r\n" })
+			testenv.Await(t, "an open slot", func() bool { return string(c.Call("set", keyOf(n, "k"), "v")) == "+OK\r\n" })
 			wantReply(t, c, ":1", "wait", "1", "0")
 		}
 		for i, c := range clients {

@@ -35,7 +35,7 @@ func formOneOwner(t *testing.T, nodes []*clusterProcess) {
 	for _, n := range nodes[1:] {
 		n.order(t, "join", nodes[0].nodes, nodes[0].order(t, "token"))
 	}
-	until(t, "three copies and three voters", func() bool {
+	testenv.Await(t, "three copies and three voters", func() bool {
 		status := nodes[2].order(t, "status", "--json")
 		return strings.Count(status, `"replicas": 16384`) == 3 && strings.Count(status, `"voter": true`) == 3
 	})
@@ -108,16 +108,16 @@ func TestOneOwnerIsKilled(t *testing.T) {
 					})
 				})
 			}
-			until(t, "some work", func() bool { return scripts.Load() > 20 && pops.Load() > 50 })
+			testenv.Await(t, "some work", func() bool { return scripts.Load() > 20 && pops.Load() > 50 })
 			nodes[0].Process.Kill()
 			nodes[0].exit(t)
 			before := pops.Load()
-			until(t, "work after the failover", func() bool { return pops.Load() > before+50 })
+			testenv.Await(t, "work after the failover", func() bool { return pops.Load() > before+50 })
 			stop.Store(true)
 			clients.Wait()
 
 			c := redistest.Connect(t, "tcp", redis[2])
-			until(t, "an empty queue", func() bool { return string(c.Call("llen", "queue")) == ":0\r\n" })
+			testenv.Await(t, "an empty queue", func() bool { return string(c.Call("llen", "queue")) == ":0\r\n" })
 			stopPopping.Store(true)
 			poppers.Wait()
 			version := string(c.Value("get", "version").Text)
@@ -155,11 +155,11 @@ func TestJobsOutliveTheWorkersNode(t *testing.T) {
 	owner, worker := redistest.Connect(t, "tcp", redis[0]), redistest.Connect(t, "tcp", redis[1])
 	owner.Pipeline([]string{"rpush", "done", "taken"}, []string{"brpop", "done", "0"})
 	worker.Send("blmpop", "0", "1", "mail", "right", "count", "2")
-	until(t, "a blocked worker", func() bool { return strings.Contains(string(owner.Call("info", "clients")), "blocked_clients:1") })
+	testenv.Await(t, "a blocked worker", func() bool { return strings.Contains(string(owner.Call("info", "clients")), "blocked_clients:1") })
 	nodes[1].pause(t)
 	wantReply(t, owner, ":3", "rpush", "mail", "a", "b", "c")
 	nodes[1].Process.Kill()
-	until(t, "the jobs", func() bool { return string(owner.Call("llen", "mail")) == ":3\r\n" })
+	testenv.Await(t, "the jobs", func() bool { return string(owner.Call("llen", "mail")) == ":3\r\n" })
 	wantReply(t, owner, "a\r\n$1\r\nb\r\n$1\r\nc\r\n", "lrange", "mail", "0", "-1")
 	wantReply(t, owner, ":0", "exists", "done")
 }
@@ -173,7 +173,7 @@ func blockWorker(t *testing.T, owner *redistest.Client, address string) *net.TCP
 	}
 	t.Cleanup(func() { conn.Close() })
 	conn.Write([]byte("brpop mail 0\r\n"))
-	until(t, "a blocked worker", func() bool { return strings.Contains(string(owner.Call("info", "clients")), "blocked_clients:1") })
+	testenv.Await(t, "a blocked worker", func() bool { return strings.Contains(string(owner.Call("info", "clients")), "blocked_clients:1") })
 	return conn.(*net.TCPConn)
 }
 
@@ -186,7 +186,7 @@ func loseReply(t *testing.T, owner *redistest.Client, address string, nodes []*c
 	replica.pause(t)
 	pusher := redistest.Connect(t, "tcp", address)
 	pusher.Send("rpush", "mail", "job")
-	until(t, "the pop", func() bool { return strings.Contains(string(owner.Call("info", "clients")), "blocked_clients:0") })
+	testenv.Await(t, "the pop", func() bool { return strings.Contains(string(owner.Call("info", "clients")), "blocked_clients:0") })
 	worker.Write([]byte(farewell))
 	wantReply(t, owner, "+", meanwhile...)
 	worker.Close()
@@ -202,7 +202,7 @@ func TestJobsOfClosedWorkersGoBack(t *testing.T) {
 	for _, address := range redis[:2] {
 		for _, farewell := range []string{"", "ping\r\n"} {
 			loseReply(t, owner, address, nodes, farewell, "ping")
-			until(t, "the job", isBack)
+			testenv.Await(t, "the job", isBack)
 		}
 
 		worker := blockWorker(t, owner, address) // this one reads its job, and the owner closes once that is settled
@@ -217,23 +217,23 @@ func TestJobsOfClosedWorkersGoBack(t *testing.T) {
 	loseReply(t, owner, redis[0], nodes, "", "config", "set", "maxmemory", "1", "maxmemory-policy", "noeviction")
 	nodes[0].said(t, "popped elements cannot go back into their keys yet")
 	wantReply(t, owner, "+OK", "config", "set", "maxmemory", "64mb")
-	until(t, "the job, once it fits", isBack)
+	testenv.Await(t, "the job, once it fits", isBack)
 
 	loseReply(t, owner, redis[0], nodes, "", "config", "set", "maxmemory", "1")
 	untilWhole(t, nodes[0], 3)
 	nodes[0].Process.Kill()
 	nodes[0].exit(t)
-	until(t, "the job, on the next owner", func() bool { return isAnswered(redis[1], "llen mail", ":1") })
+	testenv.Await(t, "the job, on the next owner", func() bool { return isAnswered(redis[1], "llen mail", ":1") })
 }
 
 func TestWritesNeedMinCopies(t *testing.T) {
 	nodes, redis := launchOneOwner(t, "quorum", "--set", "cluster.min_copies=3")
-	until(t, "a write", func() bool { return isAnswered(redis[0], "set key value", "+OK") })
+	testenv.Await(t, "a write", func() bool { return isAnswered(redis[0], "set key value", "+OK") })
 	nodes[2].pause(t)
 	if isAnswered(redis[0], "set late value", "+OK") {
 		t.Error("a write was acknowledged with two copies")
 	}
-	until(t, "a refusal", func() bool { return isAnswered(redis[1], "set late value", "-NOREPLICAS") }) // no longer a closed connection
+	testenv.Await(t, "a refusal", func() bool { return isAnswered(redis[1], "set late value", "-NOREPLICAS") }) // no longer a closed connection
 	c := redistest.Connect(t, "tcp", redis[1])
 	wantReply(t, c, "NOREPLICAS", "set", "key", "other")
 	wantReply(t, c, "value", "get", "key")
@@ -244,7 +244,7 @@ func TestWritesNeedMinCopies(t *testing.T) {
 		t.Error("the status or the health check does not show it")
 	}
 	nodes[2].Process.Signal(syscall.SIGCONT)
-	until(t, "a write", func() bool { return isAnswered(redis[0], "set key value", "+OK") })
+	testenv.Await(t, "a write", func() bool { return isAnswered(redis[0], "set key value", "+OK") })
 }
 
 func TestOwnerWithoutMajorityIsUnhealthy(t *testing.T) {
@@ -254,12 +254,12 @@ func TestOwnerWithoutMajorityIsUnhealthy(t *testing.T) {
 	for _, n := range nodes[1:] {
 		n.pause(t)
 	}
-	until(t, "bad health", func() bool { return isAnswered(nodes[0].admin, health, "HTTP/1.0 503") })
-	until(t, "the reason in the status", func() bool { return strings.Contains(nodes[0].order(t, "status"), "reaches no majority") })
+	testenv.Await(t, "bad health", func() bool { return isAnswered(nodes[0].admin, health, "HTTP/1.0 503") })
+	testenv.Await(t, "the reason in the status", func() bool { return strings.Contains(nodes[0].order(t, "status"), "reaches no majority") })
 	for _, n := range nodes[1:] {
 		n.Process.Signal(syscall.SIGCONT)
 	}
-	until(t, "good health", func() bool { return isAnswered(nodes[0].admin, health, "HTTP/1.0 200") })
+	testenv.Await(t, "good health", func() bool { return isAnswered(nodes[0].admin, health, "HTTP/1.0 200") })
 }
 
 func TestEmptyOwnerSparesTheLastCopy(t *testing.T) {
@@ -277,7 +277,7 @@ func TestEmptyOwnerSparesTheLastCopy(t *testing.T) {
 	for _, n := range nodes[:2] {
 		launchProgram(t, exec.Command(n.Path, n.Args[1:]...))
 	}
-	until(t, "a write", func() bool { return isAnswered(redis[0], "set alive 1", "+OK") })
+	testenv.Await(t, "a write", func() bool { return isAnswered(redis[0], "set alive 1", "+OK") })
 	wantReply(t, redistest.Connect(t, "tcp", redis[0]), ":1", "exists", "order")
 }
 
@@ -295,13 +295,13 @@ func TestEmptyNodeSparesTheLastCopies(t *testing.T) {
 		exchange(t, nodes[0].dial(t), sets.String(), strings.Repeat("STORED\r\n", 100))
 		untilEqual(t, nodes[0])
 		nodes[2].pause(t)
-		until(t, "the failover", func() bool { return nodes[0].standing(t).Nodes[2].Owned == 0 })
+		testenv.Await(t, "the failover", func() bool { return nodes[0].standing(t).Nodes[2].Owned == 0 })
 		nodes[1].Process.Kill()
 		if nodes[1].exit(t); resumesFirst {
 			nodes[2].Process.Signal(syscall.SIGCONT)
 		}
 		launchProgram(t, exec.Command(nodes[1].Path, nodes[1].Args[1:]...))
-		until(t, "slots for the older copy", func() bool { return nodes[0].standing(t).Nodes[2].Owned > 0 })
+		testenv.Await(t, "slots for the older copy", func() bool { return nodes[0].standing(t).Nodes[2].Owned > 0 })
 		nodes[2].Process.Signal(syscall.SIGCONT)
 		untilWhole(t, nodes[0], 3)
 		exchange(t, nodes[0].dial(t), gets.String(), values.String())

@@ -8,6 +8,7 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // TestOrders checks that an operator can undo cluster commands, including those sent to the wrong node.
@@ -37,14 +38,14 @@ func TestOrders(t *testing.T) {
 	if err := first.Drain(t.Context(), 2); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "a node that is drained", func() bool {
+	testenv.Await(t, "a node that is drained", func() bool {
 		owned, _ := first.State().Table.Count(2)
 		return owned == 0
 	})
 	if err := first.Resume(t.Context(), 2); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "a node that has slots again", func() bool {
+	testenv.Await(t, "a node that has slots again", func() bool {
 		owned, _ := first.State().Table.Count(2)
 		return owned == route.Slots/2
 	})
@@ -55,13 +56,13 @@ func TestOrders(t *testing.T) {
 		if err := first.SetCopies(t.Context(), copies); err != nil {
 			t.Fatal(err)
 		}
-		until(t, "a table with that many replicas", func() bool { // a copy that is called off earlier is not purged
+		testenv.Await(t, "a table with that many replicas", func() bool { // a copy that is called off earlier is not purged
 			_, one := first.State().Table.Count(1)
 			_, two := first.State().Table.Count(2)
 			return one+two == copies*route.Slots
 		})
 		untilAgreed(t, nodes)
-		until(t, "as many copies", func() bool { return items(nodes...) == int64(copies)*500 })
+		testenv.Await(t, "as many copies", func() bool { return items(nodes...) == int64(copies)*500 })
 	}
 
 	third := startMember(t, "host2")
@@ -94,7 +95,7 @@ const errLives = "the node to be replaced is alive"
 // TestNodeMoves restarts a voter at another address, while the other nodes still look for it at the old one.
 func TestNodeMoves(t *testing.T) {
 	nodes := startCluster(t, 3)
-	until(t, "three voters", func() bool {
+	testenv.Await(t, "three voters", func() bool {
 		return len(nodes[0].member.State().Voters) == 3 && len(nodes[2].member.State().Voters) == 3
 	})
 	get, want := setKeys(t, nodes[0])
@@ -110,7 +111,7 @@ func TestNodeMoves(t *testing.T) {
 	}
 	t.Cleanup(func() { end(t, again) })
 	nodes[2] = again
-	until(t, "a node that has its slots again", func() bool {
+	testenv.Await(t, "a node that has its slots again", func() bool {
 		s := nodes[0].member.State()
 		owned, _ := s.Table.Count(3)
 		return owned > 5000 && s.Member(3).Address == c.Cluster.Listen

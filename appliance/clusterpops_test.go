@@ -67,7 +67,7 @@ func TestEveryKindOfPopGoesBack(t *testing.T) {
 		popped := changedSince(owner)
 		nodes[2].pause(t)
 		worker := sendRequests(t, address, kind.pop+farewell)
-		until(t, "the pop", popped)
+		testenv.Await(t, "the pop", popped)
 		return worker
 	}
 	for _, address := range redis[:2] {
@@ -78,14 +78,14 @@ func TestEveryKindOfPopGoesBack(t *testing.T) {
 			}
 			worker.Close()
 			nodes[2].Process.Signal(syscall.SIGCONT)
-			until(t, "the job of "+kind.pop, func() bool { return strings.Contains(string(owner.Call(strings.Fields(kind.check)...)), kind.want) })
+			testenv.Await(t, "the job of "+kind.pop, func() bool { return strings.Contains(string(owner.Call(strings.Fields(kind.check)...)), kind.want) })
 		}
 	}
 	popUnanswered(redis[0], popKinds[3], "")
 	nodes[0].Process.Signal(syscall.SIGSTOP)
 	nodes[2].Process.Signal(syscall.SIGCONT)
 	nodes[0].Process.Kill()
-	until(t, "the job, on the next owner", func() bool { return isAnswered(redis[1], "zcount q 0.1 0.1", ":1") })
+	testenv.Await(t, "the job, on the next owner", func() bool { return isAnswered(redis[1], "zcount q 0.1 0.1", ":1") })
 }
 
 // Without a fault nothing comes back, however a connection ends. Jedis resets its connections.
@@ -137,7 +137,7 @@ func TestKilledWorkerKeepsItsPop(t *testing.T) {
 		wantReply(t, worker, "job", "lpop", "q")
 		wantReply(t, owner, ":1", "client", "kill", "id", id)
 		wantReply(t, owner, "*-1", "blpop", "q", "0.2")
-		until(t, "the end of the connection", func() bool { return !strings.Contains(string(owner.Call("client", "list")), "id="+id+" ") })
+		testenv.Await(t, "the end of the connection", func() bool { return !strings.Contains(string(owner.Call("client", "list")), "id="+id+" ") })
 	}
 }
 
@@ -187,14 +187,14 @@ func TestStopOfTheOwnerUndoesNoPop(t *testing.T) {
 				}
 			})
 		} else {
-			until(t, "some work", func() bool { return popped.Load() > 100 })
+			testenv.Await(t, "some work", func() bool { return popped.Load() > 100 })
 			pop()
 		}
 	}
 	nodes[0].Process.Signal(syscall.SIGTERM)
 	nodes[0].exit(t)
 	workers.Wait()
-	until(t, "the next owner", func() bool { return isAnswered(redis[2], "set alive 1", "+OK") })
+	testenv.Await(t, "the next owner", func() bool { return isAnswered(redis[2], "set alive 1", "+OK") })
 	next := redistest.Connect(t, "tcp", redis[2])
 	next.Call("blpop", "nothing", "1")
 	wantReply(t, next, fmt.Sprintf(":%d\r\n", jobs-popped.Load()), "llen", "q")
@@ -213,7 +213,7 @@ func TestStopOfTheOwnerLosesNoUnreadPop(t *testing.T) {
 	for _, address := range redis[:2] {
 		popped := changedSince(owner)
 		workers = append(workers, sendRequests(t, address, strings.Repeat("lpop "+address+"\r\n", jobs)+"ping"))
-		until(t, "the first pop", popped)
+		testenv.Await(t, "the first pop", popped)
 	}
 	nodes[0].Process.Signal(syscall.SIGTERM)
 	nodes[0].exit(t)
@@ -221,6 +221,6 @@ func TestStopOfTheOwnerLosesNoUnreadPop(t *testing.T) {
 		replies, _ := io.ReadAll(worker)
 		missing := jobs - bytes.Count(replies, []byte("j"))/size
 		request := fmt.Sprintf(`eval "return redis.call('llen', KEYS[1]) >= %d" 1 %s`, missing, redis[i])
-		until(t, fmt.Sprint(missing, " jobs in their list"), func() bool { return isAnswered(redis[2], request, ":1") })
+		testenv.Await(t, fmt.Sprint(missing, " jobs in their list"), func() bool { return isAnswered(redis[2], request, ":1") })
 	}
 }

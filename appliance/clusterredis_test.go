@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/appliance/migration"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
@@ -100,10 +101,10 @@ func TestImportIntoRedisCluster(t *testing.T) {
 	ctx, stop := context.WithCancel(t.Context())
 	done := make(chan error, 1)
 	go func() { done <- migration.Run(ctx, config, &p) }()
-	until(t, "the dump", p.Following.Load)
+	testenv.Await(t, "the dump", p.Following.Load)
 	drain(t, nodes, nodes[1]) // from here on half of the commands are redirected
 	source.Pipeline([]string{"mset", "k1", "a", "k2", "b", "k3", "c"}, []string{"multi"}, []string{"append", "k2", "!"}, []string{"del", "k4", "k5", "k6"}, []string{"exec"})
-	until(t, "the commands", func() bool { return string(source.Call("wait", "1", "100")) == ":1\r\n" })
+	testenv.Await(t, "the commands", func() bool { return string(source.Call("wait", "1", "100")) == ":1\r\n" })
 	if stop(); <-done != nil || p.Refused.Load() != 0 {
 		t.Fatalf("%d requests were refused: %v", p.Refused.Load(), p.First.Load())
 	}

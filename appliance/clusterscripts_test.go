@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
@@ -38,7 +39,7 @@ func TestFunctionsReachNodesThatJoinOrReturn(t *testing.T) {
 	}
 	untilCalled := func(n *Node, name, want string) {
 		c := redisClient(t, n)
-		until(t, name+" answers "+want, func() bool { return strings.Contains(string(c.Call("fcall", name, "0")), want) })
+		testenv.Await(t, name+" answers "+want, func() bool { return strings.Contains(string(c.Call("fcall", name, "0")), want) })
 	}
 	settings := redisSettings(t, "", "cluster.listen", ports.Address(t), "cluster.dir", t.TempDir(), "cluster.host", "host2",
 		"persist.mode", "log", "persist.folder", t.TempDir())

@@ -9,6 +9,7 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // keyOf is a name that a node has.
@@ -57,18 +58,18 @@ func TestRedisClientsWaitAtOtherNodes(t *testing.T) {
 	io.WriteString(far, "BLPOP "+key+" 0\r\n")
 	untilWaits(t, nodes[2])
 	io.WriteString(near, "BLPOP "+key+" 100\r\n")
-	until(t, "two that wait", func() bool { return waits(nodes[2]) == 2 })
+	testenv.Await(t, "two that wait", func() bool { return waits(nodes[2]) == 2 })
 	drain(t, nodes, nodes[2])
-	until(t, "no client waits at the old owner", func() bool { return waits(nodes[2]) == 0 && waits(nodes[0])+waits(nodes[1]) == 2 })
+	testenv.Await(t, "no client waits at the old owner", func() bool { return waits(nodes[2]) == 0 && waits(nodes[0])+waits(nodes[1]) == 2 })
 	exchange(t, clients[1], "RPUSH "+key+" x x\r\n", ":2\r\n")
 	exchange(t, far, "", popped(key))
 	exchange(t, near, "", popped(key))
 
 	// Who leaves takes nothing.
 	io.WriteString(far, "BLPOP "+key+" 0\r\n")
-	until(t, "one that waits", func() bool { return waits(nodes[0])+waits(nodes[1]) == 1 })
+	testenv.Await(t, "one that waits", func() bool { return waits(nodes[0])+waits(nodes[1]) == 1 })
 	far.Close()
-	until(t, "no client waits", func() bool { return waits(nodes[0])+waits(nodes[1]) == 0 })
+	testenv.Await(t, "no client waits", func() bool { return waits(nodes[0])+waits(nodes[1]) == 0 })
 }
 
 // drain has a node own nothing any more, as all know.
@@ -77,7 +78,7 @@ func drain(t *testing.T, nodes []*Node, gone *Node) {
 	if err := nodes[0].member.Drain(t.Context(), gone.member.Self()); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "a node without slots", func() bool {
+	testenv.Await(t, "a node without slots", func() bool {
 		for _, n := range nodes {
 			if _, left := n.member.Router.Load().Count(gone.member.Self()); left > 0 {
 				return false
@@ -97,7 +98,7 @@ func waits(n *Node) (count int) {
 
 func untilWaits(t *testing.T, n *Node) {
 	t.Helper()
-	until(t, "a command that waits", func() bool { return waits(n) == 1 })
+	testenv.Await(t, "a command that waits", func() bool { return waits(n) == 1 })
 }
 
 // TestRedisClientsWatchKeysOfOtherNodes checks that EXEC runs only if the watched keys are unchanged.

@@ -17,6 +17,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/persist"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // Data folders on file systems of their own, which root may mount on Linux.
@@ -90,7 +91,7 @@ func TestFullDisk(t *testing.T) {
 		_, err := io.ReadFull(c, make([]byte, sets*len("STORED\r\n")))
 		stored <- err
 	}()
-	until(t, "a disk that is full", func() bool { return n.keyspace.Stats().DiskFull })
+	testenv.Await(t, "a disk that is full", func() bool { return n.keyspace.Stats().DiskFull })
 	exchange(t, dial(t, n.Addrs()[0]), "get nothing\r\n", "END\r\n")
 	awaitWriteHealth(t, n.AdminAddr().String(), "the disk of the keys is full")
 	if got := talkBriefly(n.Addrs()[0].String(), "set more 0 0 1\r\nx\r\n"); got != "" {
@@ -168,7 +169,7 @@ func fillDisk(t *testing.T, n *Node) (stored chan int) {
 			}
 		}
 	}()
-	until(t, "a disk that is full", func() bool { return n.keyspace.Stats().DiskFull })
+	testenv.Await(t, "a disk that is full", func() bool { return n.keyspace.Stats().DiskFull })
 	return stored
 }
 
@@ -207,7 +208,7 @@ func TestSnapshotOnFullDisk(t *testing.T) {
 	}
 	filled, c := make(chan error, 1), dial(t, n.Addrs()[0])
 	go func() { filled <- fill(c, 3000) }()
-	until(t, "a disk that is full", func() bool { return n.keyspace.Stats().DiskFull })
+	testenv.Await(t, "a disk that is full", func() bool { return n.keyspace.Stats().DiskFull })
 	if err := n.keyspace.Snapshot(); err != nil {
 		t.Error(err)
 	}

@@ -12,6 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // askDatagram asks an address for the version, again and again until there is an
@@ -149,7 +150,7 @@ func TestUpgradeKeepsDatagrams(t *testing.T) {
 		t.Fatalf("the file of ports says %q (%v)", text, err)
 	}
 	port, _, _ := strings.Cut(rest, "\n")
-	until(t, "a server", func() bool { return serverPID("tcp", address) == r.Process.Pid })
+	testenv.Await(t, "a server", func() bool { return serverPID("tcp", address) == r.Process.Pid })
 	askDatagram(t, "127.0.0.1:"+port)
 	upgradeTo(t, r.Process.Pid)
 	if got := askDatagram(t, "127.0.0.1:"+port); !strings.HasSuffix(got, "VERSION 1.6.45\r\n") {

@@ -101,7 +101,7 @@ func startGuarded(t *testing.T, logins map[access.Port]bool, more ...string) gua
 	g.memcacheSays(true, "set item-name 0 0 10", "item-value")
 	g.redisSays(true, "SET key-name key-value")
 	g.mysqlSays(true, "SELECT v AS statement_text FROM shop.t")
-	until(t, "hot keys", func() bool {
+	testenv.Await(t, "hot keys", func() bool {
 		g.memcacheSays(true, strings.Repeat("get item-name\r\n", 500)+"mn")
 		g.redisSays(true, strings.Repeat("GET key-name\r\n", 500)+"PING")
 		_, text, _ := ask(g.Node, "/status")

@@ -9,12 +9,13 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // awaitWriteHealth waits until /healthz/writes fails for a reason, or passes if that is "". /healthz must pass.
 func awaitWriteHealth(t *testing.T, admin, reason string) {
 	t.Helper()
-	until(t, "/healthz/writes to say: "+reason, func() bool {
+	testenv.Await(t, "/healthz/writes to say: "+reason, func() bool {
 		status, body, _ := get(admin, "/healthz/writes")
 		if reason == "" {
 			return status == http.StatusOK && body == "ok\n"

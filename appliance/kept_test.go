@@ -8,6 +8,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // answers sends text, and returns what comes back until the line MN.
@@ -85,11 +87,11 @@ func TestDelayedFlushIsKept(t *testing.T) {
 	}
 	stop(t, n)
 	n = startKept(t, folder, silent)
-	until(t, "the flush", func() bool { return answers(t, n, "get a\r\n") == "END\r\n" })
+	testenv.Await(t, "the flush", func() bool { return answers(t, n, "get a\r\n") == "END\r\n" })
 	stop(t, n)
 	n = startKept(t, folder, silent)
 	defer stop(t, n)
-	until(t, "the second of the flush to be over", func() bool {
+	testenv.Await(t, "the second of the flush to be over", func() bool {
 		got := answers(t, n, "get a\r\nset b 0 0 1\r\nx\r\nget b\r\n")
 		if !strings.HasPrefix(got, "END\r\nSTORED\r\n") {
 			t.Errorf("%q", got)

@@ -3,6 +3,8 @@ package appliance
 import (
 	"path/filepath"
 	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // TestFlushIsInTheSnapshot checks that snapshots record a delayed flush_all, and that the final snapshot records a
@@ -16,8 +18,8 @@ func TestFlushIsInTheSnapshot(t *testing.T) {
 	}
 	stop(t, n)
 	n = start()
-	until(t, "the flush", func() bool { return answers(t, n, "get a\r\n") == "END\r\n" })
-	until(t, "its second to be over", func() bool {
+	testenv.Await(t, "the flush", func() bool { return answers(t, n, "get a\r\n") == "END\r\n" })
+	testenv.Await(t, "its second to be over", func() bool {
 		return answers(t, n, "set b 0 0 1\r\nx\r\nget b\r\n") == "STORED\r\nVALUE b 0 1\r\nx\r\nEND\r\n"
 	})
 	stop(t, n)

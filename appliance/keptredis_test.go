@@ -166,7 +166,7 @@ func TestRedisAfterKill(t *testing.T) {
 	for round := range kills + 1 { // the last only looks
 		r := launchProgram(t, exec.Command(program(t, "panda"), "serve", "--port", "-1", "--listen", "127.0.0.1", "--admin", "",
 			"--data", folder, "--fsync", "always", "--redis-listen", address, "--set", "persist.snapshot_after=1MB"))
-		until(t, "the server", func() bool {
+		testenv.Await(t, "the server", func() bool {
 			c, err := net.Dial("tcp", address)
 			if err == nil {
 				c.Close()
@@ -198,7 +198,7 @@ func TestRedisAfterKill(t *testing.T) {
 		for client := range clients {
 			all.Go(func() { acked[client] = runSteps(address, client, next[client], &done[client]) })
 		}
-		until(t, "enough steps", func() bool { return done[0].Load() > 500 }) // some MB, of which there are snapshots
+		testenv.Await(t, "enough steps", func() bool { return done[0].Load() > 500 }) // some MB, of which there are snapshots
 		r.Process.Signal(syscall.SIGKILL)
 		all.Wait()
 		r.exit(t)

@@ -11,6 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 const packaging = "../firmware"
@@ -176,7 +177,7 @@ func documentedFlags(line string) (args []string, ok bool) {
 // successor, although no loop runs.
 func TestWatchdogWhileTheMemoryIsSaved(t *testing.T) {
 	p := newPulse(1)
-	until(t, "a loop that never ticked to count as hung", func() bool { return p.hung(1) != nil })
+	testenv.Await(t, "a loop that never ticked to count as hung", func() bool { return p.hung(1) != nil })
 	p.rest()
 	if err := p.hung(1); err != nil {
 		t.Error(err)

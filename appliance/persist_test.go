@@ -12,6 +12,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // TestUpgradeWithDataFolder checks that persisted data survives an upgrade, and that clients wait for it.
@@ -72,7 +74,7 @@ func TestStopsKeep(t *testing.T) {
 			}
 			want = fmt.Sprintf("VALUE key 0 %d\r\n%s\r\n", len(text), text)
 			if signal == syscall.SIGKILL && mode[3] != "always" {
-				until(t, "what is written to outlive the process", func() bool { return logHas(data, text) })
+				testenv.Await(t, "what is written to outlive the process", func() bool { return logHas(data, text) })
 			}
 			r.Process.Signal(signal)
 			if code := r.exit(t); code != 0 && signal != syscall.SIGKILL {

@@ -8,6 +8,8 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // TestTierSurvives checks that values on flash are recovered from the log and from a snapshot, like those in memory.
@@ -68,7 +70,7 @@ func TestTierSurvives(t *testing.T) {
 	check(0, items, 0)
 	fill(0, items/2, 1) // the log gets long enough for a snapshot
 	check(0, items/2, 1)
-	until(t, "a snapshot", func() bool {
+	testenv.Await(t, "a snapshot", func() bool {
 		names, _ := filepath.Glob(filepath.Join(folder, "*.snapshot"))
 		return len(names) > 0
 	})

@@ -113,7 +113,7 @@ func launchProgram(t *testing.T, cmd *exec.Cmd) *running {
 // printed before a reply may be read after it.
 func (r *running) said(t *testing.T, text string) {
 	t.Helper()
-	until(t, text, func() bool { return strings.Contains(r.stderr.String(), text) })
+	testenv.Await(t, text, func() bool { return strings.Contains(r.stderr.String(), text) })
 }
 
 // exit waits for the end, and returns the exit code.
@@ -138,18 +138,6 @@ func runProgram(t *testing.T, cmd *exec.Cmd) (code int, printed string) {
 	r := launchProgram(t, cmd)
 	code = r.exit(t)
 	return code, r.stderr.String()
-}
-
-// until polls a condition of another process.
-func until(t *testing.T, what string, condition func() bool) {
-	t.Helper()
-	retry := time.NewTicker(2 * time.Millisecond)
-	defer retry.Stop()
-	for deadline := time.Now().Add(patience); !condition(); <-retry.C {
-		if time.Now().After(deadline) {
-			t.Fatalf("not within %s: %s", patience, what)
-		}
-	}
 }
 
 // talk connects, sends lines, and returns the whole reply, or "" if the server does not answer.
@@ -178,7 +166,7 @@ func serverPID(network, address string) int {
 func portOf(t *testing.T, file string) string {
 	t.Helper()
 	port := ""
-	until(t, file, func() bool {
+	testenv.Await(t, file, func() bool {
 		text, _ := os.ReadFile(file)
 		_, rest, found := strings.Cut(string(text), "TCP INET: ")
 		port, _, _ = strings.Cut(rest, "\n")
@@ -201,5 +189,5 @@ func alive(pid int) bool {
 func endProcess(t *testing.T, pid int) {
 	t.Helper()
 	syscall.Kill(pid, syscall.SIGTERM)
-	until(t, "the end of a process", func() bool { return !alive(pid) })
+	testenv.Await(t, "the end of a process", func() bool { return !alive(pid) })
 }

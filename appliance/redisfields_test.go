@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
@@ -13,12 +14,12 @@ var longRedisKey = strings.Repeat("k", 40_000)
 // does not. Its key is long.
 func storeExpiringFields(t *testing.T, c *redistest.Client) {
 	t.Helper()
-	until(t, "all nodes to be known as upgraded", func() bool {
+	testenv.Await(t, "all nodes to be known as upgraded", func() bool {
 		return string(c.Call("hsetex", longRedisKey, "pxat", "4000000000000", "fields", "2", "late", "1", "kept", "2")) == ":1\r\n"
 	})
 	wantReply(t, c, ":1", "hpersist", longRedisKey, "fields", "1", "kept")
 	wantReply(t, c, ":1", "hsetex", longRedisKey, "px", "1", "fields", "1", "soon", "3")
-	until(t, "the removal of the field", func() bool { return strings.Contains(string(c.Call("info", "stats")), "expired_subkeys:1\r") })
+	testenv.Await(t, "the removal of the field", func() bool { return strings.Contains(string(c.Call("info", "stats")), "expired_subkeys:1\r") })
 	wantReply(t, c, ":2", "hincrby", longRedisKey, "late", "1")
 }
 

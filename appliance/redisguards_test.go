@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
@@ -206,7 +207,7 @@ func TestPipelineWrittenBeforeReading(t *testing.T) {
 		}
 		c := dial(t, redisAddr(n))
 		io.WriteString(c, strings.Repeat("GET k\r\n", 5000))
-		until(t, "a line in the log", func() bool { return log.has(limit[2]) })
+		testenv.Await(t, "a line in the log", func() bool { return log.has(limit[2]) })
 		if got, _ := io.Copy(io.Discard, c); got >= 5000*10_000 {
 			t.Errorf("%s: all replies came", limit[0])
 		}
@@ -288,15 +289,15 @@ func TestReplicaRefusesAMasterThatItCannotHold(t *testing.T) {
 	master.Call("select", "20")
 	master.Call("set", "k", "v")
 	r.Call("replicaof", "127.0.0.1", port)
-	until(t, "the refusal of the dump", func() bool { return log.has("uses database 20") })
+	testenv.Await(t, "the refusal of the dump", func() bool { return log.has("uses database 20") })
 	wantReply(t, r, "data", "get", "own")
 
 	r.Call("replicaof", "no", "one")
 	master.Call("flushall")
 	master.Call("select", "21")
 	r.Call("replicaof", "127.0.0.1", port)
-	until(t, "a link", func() bool { return strings.Contains(link(), "master_link_status:up") })
-	until(t, "the refusal of the command", func() bool {
+	testenv.Await(t, "a link", func() bool { return strings.Contains(link(), "master_link_status:up") })
+	testenv.Await(t, "the refusal of the command", func() bool {
 		master.Call("set", "k", "v")
 		return log.has("uses database 21") && strings.Contains(link(), "master_link_status:down")
 	})
@@ -308,7 +309,7 @@ func TestBGREWRITEAOFTakesASnapshot(t *testing.T) {
 	r := redisClient(t, n)
 	r.Call("set", "k", "v")
 	wantReply(t, r, "rewriting started", "bgrewriteaof")
-	until(t, "the rewrite", func() bool {
+	testenv.Await(t, "the rewrite", func() bool {
 		return strings.Contains(string(r.Call("info", "persistence")), "aof_rewrite_in_progress:0")
 	})
 	wantReply(t, r, "aof_last_bgrewrite_status:ok\r\naof_rewrites:1", "info", "persistence")

@@ -71,7 +71,7 @@ func TestImportEndedBySignals(t *testing.T) {
 			t.Errorf("%v ends the import without an error", signal)
 		}
 		if signal == syscall.SIGKILL {
-			until(t, "the end of its connection", func() bool { return !strings.Contains(string(c.target.Call("client", "list")), "panda-import") })
+			testenv.Await(t, "the end of its connection", func() bool { return !strings.Contains(string(c.target.Call("client", "list")), "panda-import") })
 			target := c.tool.Args[len(c.tool.Args)-1]
 			if code, printed := runProgram(t, exec.Command(program(t, "panda"), "import", "--restore-expiry", "--to", target)); code != 0 || !strings.Contains(printed, "of 2 keys") {
 				t.Errorf("exit code %d: %s", code, printed)
@@ -132,7 +132,7 @@ func TestImportFromPandaGetsTheLastWrites(t *testing.T) {
 	testenv.LongOnly(t)
 	port := ports.Free(t)
 	launchProgram(t, exec.Command(program(t, "panda"), "redis-server", "--port", port, "--bind", "127.0.0.1", "--dir", t.TempDir(), "--save", ""))
-	until(t, "the source", func() bool { return isAnswered("127.0.0.1:"+port, "ping", "+PONG") })
+	testenv.Await(t, "the source", func() bool { return isAnswered("127.0.0.1:"+port, "ping", "+PONG") })
 	source := redistest.Connect(t, "tcp", "127.0.0.1:"+port)
 	other := redistest.Start(t, "--replicaof", "127.0.0.1 "+port, "--replica-announce-port", "1", "--enable-debug-command", "yes").Dial()
 	for round := range 10 {
@@ -147,7 +147,7 @@ func TestImportFromPandaGetsTheLastWrites(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		done := make(chan error, 1)
 		go func() { done <- migration.Run(ctx, config, &p) }()
-		until(t, "the dump", p.Following.Load)
+		testenv.Await(t, "the dump", p.Following.Load)
 		for range 200 {
 			source.Call("incr", "n")
 		}
@@ -157,7 +157,7 @@ func TestImportFromPandaGetsTheLastWrites(t *testing.T) {
 		}
 		wantReply(t, client, string(source.Call("get", "n")), "get", "n")
 		source.Call("client", "unpause")
-		until(t, "only the other replica", func() bool { return strings.Contains(string(source.Call("info", "replication")), "connected_slaves:1") })
+		testenv.Await(t, "only the other replica", func() bool { return strings.Contains(string(source.Call("info", "replication")), "connected_slaves:1") })
 	}
 }
 
@@ -174,7 +174,7 @@ func TestImportNoticesLossOnAnotherNode(t *testing.T) {
 		ctx, stop := context.WithCancel(t.Context())
 		done := make(chan error, 1)
 		go func() { done <- migration.Run(ctx, config, &p) }()
-		until(t, "the dump", func() bool { return p.Following.Load() || len(done) > 0 })
+		testenv.Await(t, "the dump", func() bool { return p.Following.Load() || len(done) > 0 })
 		runLines(original.Dial(), "", "flushall", "set "+keyOf(nodes[0], "k")+" v", "set "+lost+" v", "wait 1 9000")
 		client.Call("del", key)
 		stop()

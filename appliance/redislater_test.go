@@ -123,7 +123,7 @@ func startLaterCopy(t *testing.T, peer string, imports bool, prepare func(master
 		args = append(args, "--replicaof", "127.0.0.1", from)
 	}
 	c.server = launchProgram(t, exec.Command(program(t, "panda"), args...))
-	until(t, "the target", func() bool { return isAnswered("127.0.0.1:"+to, "ping", "+PONG") })
+	testenv.Await(t, "the target", func() bool { return isAnswered("127.0.0.1:"+to, "ping", "+PONG") })
 	if c.target = redistest.Connect(t, "tcp", "127.0.0.1:"+to); imports {
 		c.tool = launchProgram(t, exec.Command(program(t, "panda"), "import", "--from", "redis://127.0.0.1:"+from, "--to", "redis://127.0.0.1:"+to))
 	}
@@ -134,7 +134,7 @@ func startLaterCopy(t *testing.T, peer string, imports bool, prepare func(master
 func (c *laterCopy) catchUp(t *testing.T) (ok bool) {
 	t.Helper()
 	mark := fmt.Sprint("\r\n", flatten(c.master.Value("incr", "mark"))[0], "\r\n")
-	until(t, "the copy, or a refusal", func() bool {
+	testenv.Await(t, "the copy, or a refusal", func() bool {
 		ok = strings.Contains(string(c.target.Call("get", "mark")), mark)
 		return ok || strings.Contains(c.server.stderr.String(), migration.ErrNotHeld.Error()) || c.tool != nil && strings.Contains(c.tool.stderr.String(), "import failed")
 	})
@@ -149,7 +149,7 @@ func (c *laterCopy) finish(t *testing.T) bool {
 		c.tool.Process.Signal(syscall.SIGINT)
 		ok = c.tool.exit(t) == 0
 	} else if !ok {
-		until(t, "a link that is down", func() bool {
+		testenv.Await(t, "a link that is down", func() bool {
 			return strings.Contains(string(c.target.Call("info", "replication")), "master_link_status:down")
 		})
 	}

@@ -10,6 +10,7 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/conf"
 )
 
@@ -46,7 +47,7 @@ func TestRedisParametersWorkOrAreReported(t *testing.T) {
 	expectRedis(t, dir, "CONFIG SET appendonly yes", "+OK")
 	r.said(t, "appendonly: logging begins at the next start")
 	expectRedis(t, dir, "SET second 1", "+OK")
-	until(t, "a dump in place of the log", func() bool {
+	testenv.Await(t, "a dump in place of the log", func() bool {
 		dump, _ := os.ReadFile(filepath.Join(dir, "dump.rdb"))
 		return strings.Contains(string(dump), "second")
 	})

@@ -75,7 +75,7 @@ func followItself(t *testing.T, m *redistest.Client, port string) {
 	t.Helper()
 	had := string(m.Call("dbsize"))
 	m.Call("replicaof", "127.0.0.1", port)
-	until(t, "the question", func() bool { return strings.Contains(string(m.Call("info", "commandstats")), "cmdstat_psync") })
+	testenv.Await(t, "the question", func() bool { return strings.Contains(string(m.Call("info", "commandstats")), "cmdstat_psync") })
 	m.Call("replicaof", "no", "one")
 	if got := string(m.Call("dbsize")); got != had {
 		t.Errorf("%s keys are left of %s", got, had)
@@ -162,7 +162,7 @@ func checkReplicaWithoutFieldExpiry(t *testing.T, m, replica *redistest.Client) 
 	runLines(m, "", "multi", "set beside v", "hsetex timed ex 1000 fields 2 kept v gone v", "hpersist timed fields 1 kept", "exec", "wait 1 10000")
 	wantReply(t, replica, ":2\r\n", "exists", "beside", "timed")
 	m.Call("hpexpire", "timed", "1", "fields", "1", "gone")
-	until(t, "the field's deletion", func() bool { return string(replica.Call("hkeys", "timed")) == "*1\r\n$4\r\nkept\r\n" })
+	testenv.Await(t, "the field's deletion", func() bool { return string(replica.Call("hkeys", "timed")) == "*1\r\n$4\r\nkept\r\n" })
 }
 
 // Replicas get the expiry times of fields, whether or not they announce their version, and whichever format they read.
@@ -171,7 +171,7 @@ func TestFieldExpiryReachesReplicas(t *testing.T) {
 	for _, peer := range [][]string{{redistest.Redis8}, {redistest.Redis8, "--repl-rdb-channel", "no"}, {redistest.Valkey}} {
 		port, random := ports.Free(t), rand.New(rand.NewPCG(testenv.Seed(t), 0))
 		launchProgram(t, exec.Command(program(t, "panda"), "redis-server", "--port", port, "--bind", "127.0.0.1", "--dir", t.TempDir(), "--save", ""))
-		until(t, "the master", func() bool { return isAnswered("127.0.0.1:"+port, "ping", "+PONG") })
+		testenv.Await(t, "the master", func() bool { return isAnswered("127.0.0.1:"+port, "ping", "+PONG") })
 		m := redistest.Connect(t, "tcp", "127.0.0.1:"+port)
 		replica := redistest.StartLater(t, peer[0], peer[1:]...).Dial()
 		write := func(n int) {
@@ -181,7 +181,7 @@ func TestFieldExpiryReachesReplicas(t *testing.T) {
 			}
 		}
 		replica.Call("replicaof", "127.0.0.1", port)
-		until(t, "the dump", func() bool { return strings.Contains(string(m.Call("info", "replication")), "connected_slaves:1") })
+		testenv.Await(t, "the dump", func() bool { return strings.Contains(string(m.Call("info", "replication")), "connected_slaves:1") })
 		for range 20 { // the first of these keys are sent whole, after the dump
 			write(300)
 			wantReply(t, m, ":1\r\n", "wait", "1", "9000")
@@ -207,7 +207,7 @@ func TestReplicaOfValkey(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer n.Stop(context.Background())
-	until(t, "the replica", func() bool { return string(m.Call("wait", "1", "100")) == ":1\r\n" })
+	testenv.Await(t, "the replica", func() bool { return string(m.Call("wait", "1", "100")) == ":1\r\n" })
 	m.Call("hsetex", "after", "ex", "1000", "fields", "1", "f", "v")
 	if got := string(m.Call("waitaof", "0", "1", "20000")); got != "*2\r\n:0\r\n:1\r\n" {
 		t.Errorf("WAITAOF: %q", got)
@@ -217,7 +217,7 @@ func TestReplicaOfValkey(t *testing.T) {
 			t.Errorf("%s: %s", key, got)
 		}
 	}
-	until(t, "the cycles", func() bool {
+	testenv.Await(t, "the cycles", func() bool {
 		return askRedis(t, dir, `eval "return string.find(redis.call('info', 'stats'), 'eventloop_duration_sum:[1-9]') ~= nil" 0`) == ":1"
 	})
 }

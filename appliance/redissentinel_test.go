@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
@@ -44,7 +45,7 @@ func TestSentinel(t *testing.T) {
 	m.Call("set", "key", "value")
 	replica := start(1, "--replicaof", "127.0.0.1 "+port[0])
 	defer replica.Stop(context.Background())
-	until(t, "the replica", func() bool { return string(m.Call("wait", "1", "100")) == ":1\r\n" })
+	testenv.Await(t, "the replica", func() bool { return string(m.Call("wait", "1", "100")) == ":1\r\n" })
 
 	settings := fmt.Sprintf("port %s\nbind 127.0.0.1\ndir %s\nsentinel monitor m 127.0.0.1 %s 1\nsentinel down-after-milliseconds m 500\n", port[2], dir, port[0])
 	if err := os.WriteFile("sentinel.conf", []byte(settings), 0o600); err != nil {
@@ -58,7 +59,7 @@ func TestSentinel(t *testing.T) {
 		sentinel.Process.Kill()
 		sentinel.Wait()
 	}()
-	until(t, "the sentinel", func() bool {
+	testenv.Await(t, "the sentinel", func() bool {
 		c, err := net.DialTimeout("tcp", "127.0.0.1:"+port[2], time.Second)
 		if err == nil {
 			c.Close()
@@ -66,11 +67,11 @@ func TestSentinel(t *testing.T) {
 		return err == nil
 	})
 	s := redistest.Connect(t, "tcp", "127.0.0.1:"+port[2])
-	until(t, "the sentinel to know the replica", func() bool { return len(s.Value("sentinel", "replicas", "m").Values) == 1 })
+	testenv.Await(t, "the sentinel to know the replica", func() bool { return len(s.Value("sentinel", "replicas", "m").Values) == 1 })
 	if err := master.Stop(context.Background()); err != nil {
 		t.Error(err)
 	}
-	until(t, "another master", func() bool {
+	testenv.Await(t, "another master", func() bool {
 		v := s.Value("sentinel", "get-master-addr-by-name", "m")
 		return len(v.Values) == 2 && string(v.Values[1].Text) == port[1]
 	})
@@ -88,7 +89,7 @@ func TestNodesAnswerAsSentinels(t *testing.T) {
 	for _, n := range nodes {
 		c := redistest.Connect(t, "tcp", n.sentinelAt())
 		wantReply(t, c, port(nodes[0]), "sentinel", "get-master-addr-by-name", "jobs")
-		until(t, "the other sentinels", func() bool { return len(c.Value("sentinel", "sentinels", "jobs").Values) == 2 })
+		testenv.Await(t, "the other sentinels", func() bool { return len(c.Value("sentinel", "sentinels", "jobs").Values) == 2 })
 		clients = append(clients, c)
 	}
 	replica := redisClient(t, nodes[1])
@@ -98,7 +99,7 @@ func TestNodesAnswerAsSentinels(t *testing.T) {
 	wantReply(t, clients[2], ":1", "subscribe", "+switch-master")
 	end(t, nodes[0])
 	wantPush(t, clients[2], "jobs 127.0.0.1 "+port(nodes[0])+" 127.0.0.1 ")
-	until(t, "the same news on the other node", func() bool {
+	testenv.Await(t, "the same news on the other node", func() bool {
 		return string(clients[1].Value("sentinel", "get-master-addr-by-name", "jobs").Values[1].Text) != port(nodes[0])
 	})
 	owner := clients[1].Value("sentinel", "get-master-addr-by-name", "jobs").Values

@@ -11,6 +11,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // A warm is a memory file, and the node that has it.
@@ -104,7 +106,7 @@ func TestWarmRestart(t *testing.T) {
 		t.Errorf("%d seconds are left of 3600, %v later", left, time.Since(started))
 	}
 	w.expect("mg stale v", "VA 1 X W\r\nx\r\n")
-	until(t, "the end of an item's two seconds", func() bool { return w.talk("get two") == "END\r\n" })
+	testenv.Await(t, "the end of an item's two seconds", func() bool { return w.talk("get two") == "END\r\n" })
 	if uptime := w.number("stats", "STAT uptime "); uptime < int64(time.Since(started).Seconds()) {
 		t.Errorf("uptime %d, %v after the first start", uptime, time.Since(started))
 	}
@@ -125,8 +127,8 @@ func TestWarmRestartKeepsFlush(t *testing.T) {
 	if got := w.talk("get kept"); time.Since(before) < delay-2*time.Second && got != keptIsThere {
 		t.Errorf("%v after flush_all 4: %q", time.Since(before), got)
 	}
-	until(t, "the flush", func() bool { return w.talk("get kept") == "END\r\n" })
-	until(t, "the end of the flush's second", func() bool {
+	testenv.Await(t, "the flush", func() bool { return w.talk("get kept") == "END\r\n" })
+	testenv.Await(t, "the end of the flush's second", func() bool {
 		return w.talk("set new 0 0 1\r\nx", "get new") == "STORED\r\nVALUE new 0 1\r\nx\r\nEND\r\n"
 	})
 	w.save()

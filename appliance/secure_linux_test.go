@@ -20,6 +20,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance/access"
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 	mysql "github.com/pandabeardb/panda/wire/mysql/client"
 )
 
@@ -202,7 +203,7 @@ func TestReplicaWithOnlyATLSPort(t *testing.T) {
 	t.Chdir(t.TempDir()) // for the replica's spool
 	replica, _ := startLogged(t, "", "redis.tls", "true", "tls.certificate", a.file("server.pem"), "tls.key", a.file("server.key"))
 	talkTLS(t, redisAddr(replica).String(), a.trusts(), "replicaof "+host+" "+port)
-	until(t, "the copy", func() bool {
+	testenv.Await(t, "the copy", func() bool {
 		return strings.Contains(talkTLS(t, redisAddr(replica).String(), a.trusts(), "get k"), "copied")
 	})
 }

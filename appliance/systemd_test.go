@@ -17,6 +17,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance/config"
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/netio"
 	"github.com/pandabeardb/panda/wire"
 )
@@ -159,7 +160,7 @@ func TestHungLoop(t *testing.T) {
 	}
 	untilHealth(t, n, http.StatusOK, "ok\n")
 	dial(t, addr)
-	until(t, "/healthz to say that a loop hangs", func() bool {
+	testenv.Await(t, "/healthz to say that a loop hangs", func() bool {
 		status, body, err := ask(n, "/healthz")
 		return err == nil && status == http.StatusServiceUnavailable && strings.Contains(body, "hangs")
 	})
@@ -210,7 +211,7 @@ func TestSocketActivation(t *testing.T) {
 	_, port, _ := net.SplitHostPort(free)
 	cmd := exec.Command(program(t, "panda"), "serve", "--listen", "127.0.0.1", "--port", port, "--admin", "")
 	r := activated(t, cmd, "panda.socket::admin", tcp, unixSocket, admin)
-	until(t, "a server on the socket that was passed", func() bool { return serverPID("tcp", tcp.Addr().String()) == r.Process.Pid })
+	testenv.Await(t, "a server on the socket that was passed", func() bool { return serverPID("tcp", tcp.Addr().String()) == r.Process.Pid })
 	if got := serverPID("unix", path); got != r.Process.Pid {
 		t.Errorf("the unix socket is served by %d", got)
 	}

@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // needUpgrades skips where nodes cannot be asked.
@@ -47,7 +49,7 @@ func upgradeWithReport(t *testing.T, pid int, args ...string) (next int, printed
 		t.Fatalf("panda upgrade: exit code %d: %s", code, printed)
 	}
 	t.Cleanup(func() { syscall.Kill(next, syscall.SIGKILL) })
-	until(t, "the end of the old process", func() bool { return !alive(pid) })
+	testenv.Await(t, "the end of the old process", func() bool { return !alive(pid) })
 	return next, printed
 }
 
@@ -126,7 +128,7 @@ func startNodeProcess(t *testing.T, args ...string) (r *running, folder, address
 	cmd.Env = append(os.Environ(), "MEMCACHED_PORT_FILENAME="+ports)
 	r = launchProgram(t, cmd)
 	port := portOf(t, ports)
-	until(t, "a node that can be asked for an upgrade", func() bool {
+	testenv.Await(t, "a node that can be asked for an upgrade", func() bool {
 		pids, _ := Nodes()
 		return !peersKnown || slices.Contains(pids, r.Process.Pid)
 	})
@@ -138,7 +140,7 @@ func TestUpgradeRefusesNobody(t *testing.T) {
 	needUpgrades(t)
 	r, folder, address := startNodeProcess(t)
 	pid, socket := r.Process.Pid, filepath.Join(folder, "s")
-	until(t, "a server", func() bool { return serverPID("unix", socket) == pid })
+	testenv.Await(t, "a server", func() bool { return serverPID("unix", socket) == pid })
 	whileVisited(t, [][2]string{{"tcp", address}, {"unix", socket}}, func() {
 		for range 3 {
 			next := upgradeTo(t, pid)
@@ -164,7 +166,7 @@ func TestUpgradeOfDaemon(t *testing.T) {
 	if err := syscall.Kill(pid, syscall.SIGUSR2); err != nil {
 		t.Fatal(err)
 	}
-	until(t, "the end of the old process", func() bool { return !alive(pid) })
+	testenv.Await(t, "the end of the old process", func() bool { return !alive(pid) })
 	next := serverPID("tcp", address)
 	if next == 0 || next == pid {
 		t.Fatalf("process %d serves", next)
@@ -458,7 +460,7 @@ func TestSignalWhileTheMemoryGoesOver(t *testing.T) {
 	if code := r.exit(t); code != 0 {
 		t.Errorf("exit code %d", code)
 	}
-	until(t, "the end of the successor", func() bool { return !alive(pid) })
+	testenv.Await(t, "the end of the successor", func() bool { return !alive(pid) })
 	if _, err := os.Lstat(told); err != nil {
 		t.Errorf("the successor did not receive the signal: %v", err)
 	}

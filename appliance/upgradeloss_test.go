@@ -34,7 +34,7 @@ func startUpgradedNode(t *testing.T, binary, myCnf string) *upgradedNode {
 	}
 	n.pid = launchProgram(t, exec.Command(binary, "serve", "--config", os.DevNull, "--listen", n.memcache, "--redis-listen", n.redis, "--admin", ports.Address(t),
 		"--mysql-listen", n.mysql, "--mysql-datadir", filepath.Join(folder, "mysql"), "--mysql-binary-log", "--set", "mysql.config="+n.myCnf)).Process.Pid
-	until(t, "the node", func() bool {
+	testenv.Await(t, "the node", func() bool {
 		pids, _ := Nodes()
 		return slices.Contains(pids, n.pid) && n.ask("SELECT 1 v") == "v 1"
 	})
@@ -124,7 +124,7 @@ func TestUpgradeFromAnEarlierRedisWithUsers(t *testing.T) {
 		}
 		n := &upgradedNode{t: t}
 		n.pid = launchProgram(t, exec.Command(mysqlcluster.BuildRelease(t, "1.0.0-rc1"), "redis-server", "--bind", "127.0.0.1", "--port", port, "--save", "", "--aclfile", users)).Process.Pid
-		until(t, "the node", func() bool { pids, _ := Nodes(); return slices.Contains(pids, n.pid) })
+		testenv.Await(t, "the node", func() bool { pids, _ := Nodes(); return slices.Contains(pids, n.pid) })
 		if exchangeLines(t, "127.0.0.1:"+port, "AUTH admin b; "+command+"; QUIT"); command != "PING" {
 			n.wantRefusal(program(t, "panda"), "ACL SETUSER")
 		} else if _, printed := upgradeWithReport(t, n.pid, "--binary", program(t, "panda")); strings.Contains(printed, "WARNING") {
@@ -138,7 +138,7 @@ func TestUpgradeFromAnEarlierReleaseWithFlash(t *testing.T) {
 	needUpgrades(t)
 	pid := launchProgram(t, exec.Command(mysqlcluster.BuildRelease(t, "1.0.0-rc1"), "serve", "--config", os.DevNull, "--listen", ports.Address(t), "--redis-listen", ports.Address(t),
 		"--admin", "", "--set", "flash.files="+filepath.Join(t.TempDir(), "flash")+":64MB")).Process.Pid
-	until(t, "the node", func() bool { pids, _ := Nodes(); return slices.Contains(pids, pid) })
+	testenv.Await(t, "the node", func() bool { pids, _ := Nodes(); return slices.Contains(pids, pid) })
 	if code, printed := askUpgrade(t, "--binary", program(t, "panda"), "--pid", strconv.Itoa(pid)); code != 1 || !strings.Contains(printed, errFlashItems.Error()) {
 		t.Fatalf("exit code %d: %s", code, printed)
 	}
@@ -151,7 +151,7 @@ func TestUpgradeOfASlave(t *testing.T) {
 	master, slave := startUpgradedNode(t, current, "binlog_format=STATEMENT\n"), startUpgradedNode(t, current, "server-id=2\n")
 	awaitStatus := func(statement, want string) {
 		t.Helper()
-		until(t, want, func() bool { return strings.Contains(slave.ask(statement), want) })
+		testenv.Await(t, want, func() bool { return strings.Contains(slave.ask(statement), want) })
 	}
 	_, port, _ := strings.Cut(master.mysql, ":")
 	slave.ask("CHANGE MASTER TO master_host = '127.0.0.1', master_user = 'root', master_port = " + port +

@@ -15,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/netio"
 	"github.com/pandabeardb/panda/wire"
 )
@@ -145,7 +146,7 @@ func barrierOnSockets(t *testing.T, encrypted int) {
 	clients.Wait()
 	close(end)
 	writer.Wait()
-	until(t, "nothing is barred", func() bool { return s.Transport().BarredConnections == 0 })
+	testenv.Await(t, "nothing is barred", func() bool { return s.Transport().BarredConnections == 0 })
 }
 
 // barredServer is a server of one loop with a connection that waits for its
@@ -156,7 +157,7 @@ func barredServer(t *testing.T) (j *journal, s *netio.Server, barred, quiet net.
 	s, addr := serve(t, netio.Config{Loops: 1, Barrier: &j.durable}, j.open)
 	barred, quiet = dial(t, "tcp", addr), dial(t, "tcp", addr)
 	send(t, barred, "line\nline\n")
-	until(t, "both are connected, and one waits", func() bool {
+	testenv.Await(t, "both are connected, and one waits", func() bool {
 		return s.Transport().BarredConnections == 1 && connections(s) == 2
 	})
 	return j, s, barred, quiet
@@ -240,14 +241,14 @@ func TestResetWhileBarredOnSockets(t *testing.T) {
 	for i := range peers {
 		c := dial(t, "tcp", addr)
 		send(t, c, "line\nline\nquit\n"[:5+5*(i%3)])
-		until(t, "it waits", func() bool { return s.Transport().BarredConnections == int64(i+1) })
+		testenv.Await(t, "it waits", func() bool { return s.Transport().BarredConnections == int64(i+1) })
 		if i%2 == 0 {
 			_ = c.(*net.TCPConn).SetLinger(0)
 		}
 		c.Close()
 	}
 	j.sync(s)
-	until(t, "all have gone", func() bool {
+	testenv.Await(t, "all have gone", func() bool {
 		return s.Transport().BarredConnections == 0 && connections(s) == 0
 	})
 }

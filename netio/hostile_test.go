@@ -67,7 +67,7 @@ func TestGluttonOnSockets(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Close()
-	until(t, "connection closed", func() bool { return connections(s) == 0 })
+	testenv.Await(t, "connection closed", func() bool { return connections(s) == 0 })
 }
 
 func TestPipelineNeverRead(t *testing.T) {
@@ -124,7 +124,7 @@ func TestResetOnSockets(t *testing.T) {
 		}
 		c.Close()
 	}
-	until(t, "all connections gone", func() bool { return connections(s) == 0 && s.Transport().TotalConnections == 6 })
+	testenv.Await(t, "all connections gone", func() bool { return connections(s) == 0 && s.Transport().TotalConnections == 6 })
 }
 
 // TestStopInAPipelineOnSockets: a peer has sent a long pipeline and reads
@@ -143,7 +143,7 @@ func TestStopInAPipelineOnSockets(t *testing.T) {
 	_ = c.SetDeadline(time.Now().Add(patience))
 	reply := strings.Repeat("v", 1000)
 	go func() { _, _ = io.WriteString(c, strings.Repeat("echo "+reply+"\n", 20_000)) }() // more than the server accepts
-	until(t, "stalled", func() bool { return s.Transport().BytesWritten > 100<<10 })
+	testenv.Await(t, "stalled", func() bool { return s.Transport().BytesWritten > 100<<10 })
 	written := s.Transport().BytesWritten
 	stopped := make(chan error, 1)
 	go func() {
@@ -151,7 +151,7 @@ func TestStopInAPipelineOnSockets(t *testing.T) {
 		defer cancel()
 		stopped <- s.Stop(ctx)
 	}()
-	until(t, "stopping", func() bool {
+	testenv.Await(t, "stopping", func() bool {
 		probe, err := net.Dial("tcp", addr)
 		if err == nil {
 			probe.Close()
@@ -178,7 +178,7 @@ func TestHalfOpenOnSockets(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantString(t, "replies", readSlowly(t, c, 4000), strings.Repeat("abc\n", 1000))
-	until(t, "connection closed", func() bool { return connections(s) == 0 })
+	testenv.Await(t, "connection closed", func() bool { return connections(s) == 0 })
 }
 
 func TestYielderBesideQuietOne(t *testing.T) {
@@ -217,14 +217,14 @@ func TestThousandsOfIdleConnections(t *testing.T) {
 		t.Fatal(err)
 	}
 	pingPong(t, addr, 1) // excludes one-time allocations
-	until(t, "the first one gone", func() bool { return connections(s) == 0 })
+	testenv.Await(t, "the first one gone", func() bool { return connections(s) == 0 })
 	written := s.Transport().BytesWritten
 	before := heapNow()
 	fds := make([]int, idle)
 	for i := range fds {
 		fds[i] = rawDial(t, a.Port)
 		if i%500 == 499 {
-			until(t, "accepted", func() bool { return connections(s) == i+1 })
+			testenv.Await(t, "accepted", func() bool { return connections(s) == i+1 })
 		}
 	}
 	for _, fd := range fds { // each has been active once
@@ -232,7 +232,7 @@ func TestThousandsOfIdleConnections(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	until(t, "all served", func() bool { return s.Transport().BytesWritten == written+3*idle })
+	testenv.Await(t, "all served", func() bool { return s.Transport().BytesWritten == written+3*idle })
 	each := (heapNow() - before) / idle
 	t.Logf("%d bytes of heap a connection in the middle of a command", each)
 	if each > 2<<10 && !invariant.On {
@@ -243,7 +243,7 @@ func TestThousandsOfIdleConnections(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	until(t, "all served", func() bool { return s.Transport().BytesWritten == written+5*idle })
+	testenv.Await(t, "all served", func() bool { return s.Transport().BytesWritten == written+5*idle })
 	each = (heapNow() - before) / idle
 	t.Logf("%d bytes of heap an idle connection", each)
 	if each > 2<<10 && !invariant.On { // includes what the pool keeps temporarily
@@ -357,12 +357,12 @@ func TestOutOfFiles(t *testing.T) {
 	}
 	err = unix.Connect(client, &unix.SockaddrInet4{Port: a.Port, Addr: [4]byte{127, 0, 0, 1}})
 	if err == nil {
-		until(t, "logged", func() bool { return log.count() > 0 })
+		testenv.Await(t, "logged", func() bool { return log.count() > 0 })
 	}
 	if e := unix.Setrlimit(unix.RLIMIT_NOFILE, &old); e != nil || err != nil {
 		t.Fatal(e, err)
 	}
-	until(t, "accepted eventually", func() bool { return connections(s) == 1 })
+	testenv.Await(t, "accepted eventually", func() bool { return connections(s) == 1 })
 	if n := log.count(); n != 1 {
 		t.Errorf("logged %d times", n)
 	}

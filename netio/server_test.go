@@ -14,6 +14,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/netio"
 	"github.com/pandabeardb/panda/wire"
 )
@@ -198,7 +199,7 @@ func TestLimitRejects(t *testing.T) {
 		t.Errorf("transport %+v", got)
 	}
 	first.Close()
-	until(t, "one gone", func() bool { return connections(s) == 1 })
+	testenv.Await(t, "one gone", func() bool { return connections(s) == 1 })
 	expect(t, dial(t, "tcp", addr), "c\n")
 }
 
@@ -209,7 +210,7 @@ func TestLimitWaits(t *testing.T) {
 	expect(t, second, "b\n")
 	third, fourth := dial(t, "tcp", addr), dial(t, "tcp", addr)
 	send(t, third, "c\n")
-	until(t, "accepting paused", func() bool { return s.Transport().AcceptingPaused })
+	testenv.Await(t, "accepting paused", func() bool { return s.Transport().AcceptingPaused })
 	if got := s.Transport(); got.ListenDisabled == 0 || got.CurrentConnections != 2 || got.RejectedConnections != 0 {
 		t.Errorf("transport %+v", got)
 	}
@@ -220,7 +221,7 @@ func TestLimitWaits(t *testing.T) {
 	second.Close()
 	expect(t, fourth, "d\n")
 	third.Close()
-	until(t, "one left", func() bool { return connections(s) == 1 })
+	testenv.Await(t, "one left", func() bool { return connections(s) == 1 })
 }
 
 func TestManyComeAndGo(t *testing.T) {
@@ -250,7 +251,7 @@ func comeAndGo(t *testing.T, config netio.Config, limits netio.Limits) {
 		})
 	}
 	wg.Wait()
-	until(t, "all gone", func() bool { return connections(s) == 0 })
+	testenv.Await(t, "all gone", func() bool { return connections(s) == 0 })
 	if got := s.Transport(); got.TotalConnections != 400 {
 		t.Errorf("transport %+v", got)
 	}
@@ -262,7 +263,7 @@ func TestStop(t *testing.T) {
 	expect(t, idle, "echo a\n")
 	pipeline := strings.Repeat("echo abc\n", 5000)
 	send(t, busy, pipeline)
-	until(t, "read", func() bool { return s.Transport().BytesRead == int64(len(pipeline))+7 })
+	testenv.Await(t, "read", func() bool { return s.Transport().BytesRead == int64(len(pipeline))+7 })
 	if err := s.Stop(context.Background()); err != nil {
 		t.Error(err)
 	}
@@ -286,7 +287,7 @@ func TestStopCutsOff(t *testing.T) {
 	s, addr := serve(t, netio.Config{}, openToys(0))
 	c := dial(t, "tcp", addr)
 	send(t, c, strings.Repeat("big 8000000\n", 10)) // more than the socket takes
-	until(t, "stalled", func() bool { return s.Transport().BytesWritten > 0 })
+	testenv.Await(t, "stalled", func() bool { return s.Transport().BytesWritten > 0 })
 	ctx, cancel := context.WithTimeout(context.Background(), 100*time.Millisecond)
 	defer cancel()
 	if err := s.Stop(ctx); !errors.Is(err, context.DeadlineExceeded) {
@@ -302,7 +303,7 @@ func TestTicks(t *testing.T) {
 		}
 		ticks[loop].Add(1)
 	}}, openEcho)
-	until(t, "ticks on both loops", func() bool { return ticks[0].Load() > 3 && ticks[1].Load() > 3 })
+	testenv.Await(t, "ticks on both loops", func() bool { return ticks[0].Load() > 3 && ticks[1].Load() > 3 })
 }
 
 // TestIdleServerTicksRarely checks that ticks are rare on a server without connections, until a client connects.

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/netio"
 	"github.com/pandabeardb/panda/netio/netiotest"
 	"github.com/pandabeardb/panda/wire"
@@ -173,7 +174,7 @@ func TestResumeOneOfAServer(t *testing.T) {
 	expectBytes(t, d, "")
 	wantInt(t, "connections", connections(s), 1)
 	c.Close()
-	until(t, "closed", func() bool { return connections(s) == 0 })
+	testenv.Await(t, "closed", func() bool { return connections(s) == 0 })
 	_ = s.Stop(t.Context())
 	s.ResumeOne(0, 1)
 	s.Wake(0)

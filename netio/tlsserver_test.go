@@ -127,7 +127,7 @@ func TestTLSGarbage(t *testing.T) {
 		} else if garbage[0] >= ' ' && garbage[0] <= '~' && len(got) > 0 { // memcached does not reply either
 			t.Errorf("plain text %.10q: answered %q", garbage, got)
 		}
-		until(t, "counted", func() bool { return s.Transport().TLSHandshakeErrors == int64(i+1) })
+		testenv.Await(t, "counted", func() bool { return s.Transport().TLSHandshakeErrors == int64(i+1) })
 	}
 	for range 10 { // port checks
 		dial(t, "tcp", secure).Close()
@@ -200,7 +200,7 @@ func TestTLSRenegotiation(t *testing.T) {
 		}
 	}
 	_ = client.Wait() // the exit status does not matter
-	until(t, "counted", func() bool { return s.Transport().TLSRecordErrors == 1 })
+	testenv.Await(t, "counted", func() bool { return s.Transport().TLSRecordErrors == 1 })
 	expect(t, other, "echo a\n")
 }
 
@@ -235,7 +235,7 @@ func TestTLSStopInHandshakes(t *testing.T) {
 			t.Error(err)
 		}
 		clients.Wait()
-		until(t, "goroutines ended", func() bool { return runtime.NumGoroutine() <= before })
+		testenv.Await(t, "goroutines ended", func() bool { return runtime.NumGoroutine() <= before })
 	}
 }
 

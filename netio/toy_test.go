@@ -231,18 +231,6 @@ func (*glutton) Close(wire.Reason)               {}
 
 const patience = 20 * time.Second // for a condition that comes true at once on an idle machine
 
-// until waits for a condition of the running server.
-func until(t *testing.T, what string, ok func() bool) {
-	t.Helper()
-	deadline := time.Now().Add(patience)
-	for !ok() {
-		if time.Now().After(deadline) {
-			t.Fatalf("timed out waiting for: %s", what)
-		}
-		runtime.Gosched()
-	}
-}
-
 func connections(s *netio.Server) int { return int(s.Transport().CurrentConnections) }
 
 // heapNow is the bytes that the process has in use.

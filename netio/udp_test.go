@@ -12,6 +12,7 @@ import (
 
 	"golang.org/x/sys/unix"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/netio"
 	"github.com/pandabeardb/panda/wire"
 )
@@ -126,7 +127,7 @@ func TestDatagramsOverSockets(t *testing.T) {
 		t.Run(l.Network, func(t *testing.T) {
 			s, address := serveDatagrams(t, 3, l)
 			askAll(t, address, 800)
-			until(t, "all of it counted", func() bool { // counting happens after the system call
+			testenv.Await(t, "all of it counted", func() bool { // counting happens after the system call
 				counts := s.Transport().Datagrams
 				return counts.Read >= 800 && counts.Written >= 1600 && counts.Refused == 0
 			})

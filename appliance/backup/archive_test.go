@@ -67,7 +67,7 @@ func TestArchiveReportsFailuresAndDamage(t *testing.T) {
 	sql := n.dialSQL()
 	run := func(statements string) { must(t, sql.Each(statements, func([][]byte) error { return nil })) }
 	awaitMetric := func(line string) {
-		await(t, line, func() bool { return strings.Contains(n.get("/metrics"), "\npanda_archive_"+line+"\n") })
+		testenv.Await(t, line, func() bool { return strings.Contains(n.get("/metrics"), "\npanda_archive_"+line+"\n") })
 	}
 	n.awaitArchived(time.Now())
 	run("CREATE DATABASE d; CREATE TABLE d.t (n INT); RESET MASTER; INSERT INTO d.t VALUES (1)")
@@ -115,7 +115,7 @@ func TestArchiveReportsFailuresAndDamage(t *testing.T) {
 	}
 
 	awaitFailure := func(n *node, text string) {
-		await(t, text, func() bool { return strings.Contains(n.get("/status"), text) })
+		testenv.Await(t, text, func() bool { return strings.Contains(n.get("/status"), text) })
 	}
 	other := startNode(t, "--data", at("other"), "--archive", at("archive"))
 	awaitFailure(other, "is the archive of different data")
@@ -141,7 +141,7 @@ func TestArchiveKnowsItsSeparateTables(t *testing.T) {
 	n.stop()
 	must(t, os.Rename(root+"/mysql", root+"/unmounted"))
 	n = startNode(t, args...)
-	await(t, "a refusal", func() bool { return strings.Contains(n.get("/status"), "is the archive of different data") })
+	testenv.Await(t, "a refusal", func() bool { return strings.Contains(n.get("/status"), "is the archive of different data") })
 }
 
 func TestArchiveDeletesOnlyWhatHasExpired(t *testing.T) {
@@ -151,7 +151,7 @@ func TestArchiveDeletesOnlyWhatHasExpired(t *testing.T) {
 	n.dialRedis().Call("SET", "key", "value")
 	n.awaitArchived(time.Now())
 	first, _ := filepath.Glob(filepath.Join(archive, "keys/*/JOURNAL"))
-	await(t, "the first copy to expire", func() bool {
+	testenv.Await(t, "the first copy to expire", func() bool {
 		_, err := os.Stat(first[0])
 		return err != nil
 	})
@@ -171,7 +171,7 @@ func TestArchiveHasTheKeysOfADowntime(t *testing.T) {
 	n.dialRedis().Pipeline([]string{"RPUSH", "list", "2"}, []string{"DEL", "gone"})
 	n.kill()
 	down := time.Now().Truncate(time.Second).Add(time.Second)
-	await(t, "the next second", func() bool { return time.Now().After(down) })
+	testenv.Await(t, "the next second", func() bool { return time.Now().After(down) })
 	n.start()
 	n.dialRedis().Call("RPUSH", "list", "3")
 	n.awaitArchived(time.Now())
@@ -201,7 +201,7 @@ func TestArchiveRecoversFromUnloggedChanges(t *testing.T) {
 	n := startNode(t, "--data", root+"/data", "--mysql", "--archive", root+"/archive")
 	n.awaitArchived(time.Now())
 	must(t, n.dialSQL().Each("CREATE DATABASE d; CREATE TABLE d.t (n INT); SET sql_log_bin = 0; INSERT INTO d.t VALUES (1)", nil))
-	await(t, "a new copy", func() bool {
+	testenv.Await(t, "a new copy", func() bool {
 		copies, _ := filepath.Glob(root + "/archive/tables/*/binlog")
 		return len(copies) == 2
 	})
@@ -225,7 +225,7 @@ func TestArchiveRefusesAPartThatWasNotRestored(t *testing.T) {
 		dir := filepath.Join(root, only)
 		panda(t, 0, "restore", root+"/archive", "--data", dir, "--until", "end", "--only", only)
 		n = startNode(t, "--data", dir, "--mysql", "--archive", root+"/archive")
-		await(t, want, func() bool { return strings.Contains(n.get("/status"), want) })
+		testenv.Await(t, want, func() bool { return strings.Contains(n.get("/status"), want) })
 		id, err := os.ReadFile(root + "/archive/ARCHIVE")
 		must(t, err, os.WriteFile(dir+"/archive-id", id, 0o600), os.WriteFile(dir+"/mysql/archive-id", id, 0o600))
 		n.awaitArchived(time.Now())
@@ -236,5 +236,5 @@ func TestArchiveRefusesAPartThatWasNotRestored(t *testing.T) {
 		must(t, os.Remove(name))
 	}
 	n = startNode(t, "--data", root+"/data", "--mysql", "--archive", root+"/archive")
-	await(t, "a refusal of the empty keys", func() bool { return strings.Contains(n.get("/status"), "or has lost them") })
+	testenv.Await(t, "a refusal of the empty keys", func() bool { return strings.Contains(n.get("/status"), "or has lost them") })
 }

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/backup"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
@@ -205,7 +206,7 @@ func TestUntilNoticesWhatHappenedAtARestart(t *testing.T) {
 	restart()
 	restart(logged...)
 	s.Must("SET GLOBAL automatic_sp_privileges = 0; CHANGE MASTER TO MASTER_HOST = 'localhost'; START SLAVE SQL_THREAD")
-	await(t, "the slave's note", func() bool {
+	testenv.Await(t, "the slave's note", func() bool {
 		return strings.Contains(query(t, s.Conn, "SHOW BINLOG EVENTS IN 'bin.000003'"), "as a slave")
 	})
 	s.Must("STOP SLAVE; RESET SLAVE ALL; SET GLOBAL automatic_sp_privileges = 1")
@@ -223,7 +224,7 @@ func TestUntilNoticesWhatHappenedAtARestart(t *testing.T) {
 	s.Kill()
 	must(t, os.Truncate(s.at("log/bin.000003"), durable)) // as after a power failure with sync_binlog=0
 	lost := time.Now().Add(time.Second).Truncate(time.Second)
-	await(t, "the next second", func() bool { return time.Now().After(lost) })
+	testenv.Await(t, "the next second", func() bool { return time.Now().After(lost) })
 	s.start()
 	wantRefusal(t, "noted a gap in its log", s.restoring("--until", lost.Format(time.DateTime))...)
 }

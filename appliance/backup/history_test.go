@@ -286,7 +286,7 @@ func (h *history) addClient(s script, pause time.Duration) {
 func (h *history) awaitProgress(seconds int) {
 	for _, c := range h.clients {
 		before := c.steps()
-		await(h.t, c.name, func() bool { return c.steps() > before })
+		testenv.Await(h.t, c.name, func() bool { return c.steps() > before })
 	}
 	h.nodes[0].awaitArchived(time.Now())
 	h.nodes[0].awaitArchived(time.Now().Truncate(time.Second).Add(time.Duration(seconds) * time.Second))

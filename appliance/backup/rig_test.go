@@ -32,16 +32,6 @@ type node struct {
 	memcache, redis, admin, mysql, id string
 }
 
-func await(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !done(); {
-		if time.Now().After(deadline) {
-			t.Fatal("timed out waiting for " + what)
-		}
-		<-time.After(10 * time.Millisecond) // until the next poll
-	}
-}
-
 // startNode returns when the node offers backups. With --mysql among args, it serves MySQL on a socket.
 func startNode(t *testing.T, args ...string) *node {
 	t.Helper()
@@ -98,7 +88,7 @@ func (n *node) get(path string) string {
 // awaitArchived returns when the node's archive reaches a time.
 func (n *node) awaitArchived(t time.Time) {
 	n.t.Helper()
-	await(n.t, "the archive", func() bool {
+	testenv.Await(n.t, "the archive", func() bool {
 		var reading struct {
 			Archive []struct {
 				ThroughMS int64 `json:"through_ms"`
@@ -114,7 +104,7 @@ func (n *node) awaitArchived(t time.Time) {
 }
 
 func awaitBackups(t *testing.T, pid string) {
-	await(t, "the node", func() bool {
+	testenv.Await(t, "the node", func() bool {
 		c, err := net.Dial("unix", "@panda/backup/"+pid)
 		return err == nil && c.Close() == nil
 	})

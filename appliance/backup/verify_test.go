@@ -50,7 +50,7 @@ func TestVerifyTellsALostCopyFromAGap(t *testing.T) {
 		n.awaitArchived(time.Now())
 		if n.stop(); i < 2 {
 			down := time.Now().Truncate(time.Second).Add(time.Second)
-			await(t, "the next second", func() bool { return time.Now().After(down) })
+			testenv.Await(t, "the next second", func() bool { return time.Now().After(down) })
 			n.start()
 		}
 	}

@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/appliance/demo/demotest"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
@@ -103,7 +104,7 @@ func testPages(t *testing.T, d *demotest.Demo) {
 	if err != nil || !strings.HasPrefix(reply.Header.Get("Content-Security-Policy"), "default-src 'none'; script-src 'self';") {
 		t.Errorf("the first page: %v, %v", reply, err)
 	}
-	demotest.Until(t, "a point of the history", func() bool { return strings.Contains(d.Get(t, "/console/api/overview"), `"points":[[`) })
+	testenv.Await(t, "a point of the history", func() bool { return strings.Contains(d.Get(t, "/console/api/overview"), `"points":[[`) })
 }
 
 func testGuards(t *testing.T, d *demotest.Demo) {
@@ -149,7 +150,7 @@ func testRedis(t *testing.T, d *demotest.Demo) {
 	clerk.want("NOPERM", "redis", command("GET", "config:shop"))
 	clerk.want("NOPERM", "redis", command("SLOWLOG", "GET"))
 	redis.Call("ACL", "DELUSER", "clerk")
-	demotest.Until(t, "the end of a deleted user's session", func() bool {
+	testenv.Await(t, "the end of a deleted user's session", func() bool {
 		_, reply := clerk.send(t.Context(), "redis", command("HLEN", "user:1"), nil)
 		return strings.Contains(reply, `"logged_in":false`)
 	})
@@ -168,7 +169,7 @@ func testSQL(t *testing.T, d *demotest.Demo) {
 	}
 
 	clerk.send(t.Context(), "sql", box("KILL CONNECTION_ID()"), nil)
-	demotest.Until(t, "a new connection in the same database", func() bool {
+	testenv.Await(t, "a new connection in the same database", func() bool {
 		_, reply := clerk.send(t.Context(), "sql", object{"statement": "SELECT DATABASE()", "box": true}, nil)
 		return strings.Contains(reply, `[["shop"]]`)
 	})
@@ -176,9 +177,9 @@ func testSQL(t *testing.T, d *demotest.Demo) {
 	ctx, cancel := context.WithCancel(t.Context())
 	go clerk.send(ctx, "sql", box("SELECT SLEEP(1000)"), nil)
 	sleeps := func() bool { return strings.Contains(d.SQL(t, "SHOW PROCESSLIST"), "SLEEP") }
-	demotest.Until(t, "the statement", sleeps)
+	testenv.Await(t, "the statement", sleeps)
 	cancel()
-	demotest.Until(t, "the end of an abandoned statement", func() bool { return !sleeps() })
+	testenv.Await(t, "the end of an abandoned statement", func() bool { return !sleeps() })
 }
 
 func testStatements(t *testing.T, d *demotest.Demo) {
@@ -239,7 +240,7 @@ func testLocks(t *testing.T, d *demotest.Demo) {
 		holder.want(`"affected":1`, "sql", box("BEGIN; UPDATE products SET sold = sold + 1 WHERE id = 1"))
 		done := make(chan string)
 		go func() { done <- waiter.want(`"results"`, "sql", box(statement)) }()
-		demotest.Until(t, "a wait for a "+kind, func() bool { return strings.Contains(holder.want("waits", "locks", object{}), edge+`"`+kind) })
+		testenv.Await(t, "a wait for a "+kind, func() bool { return strings.Contains(holder.want("waits", "locks", object{}), edge+`"`+kind) })
 		if m := d.Status(t).MySQL; kind == "row" && (m.LockWaits != 1 || m.Counters.LockWaits != 1 || m.Transactions == 0) {
 			t.Errorf("during a row lock wait: %+v", m)
 		}

@@ -11,6 +11,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance/demo/demotest"
 	"github.com/pandabeardb/panda/appliance/status"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
@@ -24,7 +25,7 @@ func TestOneNode(t *testing.T) {
 
 func testStatus(t *testing.T, d *demotest.Demo) {
 	first := d.Status(t)
-	demotest.Until(t, "load on all three protocols", func() bool {
+	testenv.Await(t, "load on all three protocols", func() bool {
 		now, busy := d.Status(t), 0
 		for _, p := range now.Since(&first).Protocols {
 			if p.Requests > 0 && p.Connections > 0 && p.BytesRead > 0 {
@@ -127,7 +128,7 @@ func TestCluster(t *testing.T) {
 		}
 	}
 	var r status.Reading
-	demotest.Until(t, "a healthy cluster", func() bool { r = d.Status(t); return r.Cluster.Alive() == 3 && r.Cluster.Leader != 0 })
+	testenv.Await(t, "a healthy cluster", func() bool { r = d.Status(t); return r.Cluster.Alive() == 3 && r.Cluster.Leader != 0 })
 	if lag := d.Get(t, "/cluster/lag"); !strings.Contains(lag, `"replica":`) {
 		t.Errorf("/cluster/lag: %s", lag)
 	}

@@ -125,9 +125,9 @@ func TestExportersAgree(t *testing.T) {
 				theirs, err = demotest.Fetch("http://" + address + "/metrics")
 				return err == nil
 			}
-			demotest.Until(t, "the exporter", scrape)
+			testenv.Await(t, "the exporter", scrape)
 			before := samples(t, d.Get(t, "/metrics"))
-			demotest.Until(t, "the exporter", scrape)
+			testenv.Await(t, "the exporter", scrape)
 			compare(t, prefix, before, samples(t, theirs), samples(t, d.Get(t, "/metrics")))
 		})
 	}

@@ -3,6 +3,8 @@ package mysqlimport
 import (
 	"strings"
 	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 func TestImportThatLosesItsLock(t *testing.T) {
@@ -16,20 +18,20 @@ func TestImportThatLosesItsLock(t *testing.T) {
 		_, err := Run(t.Context(), slow, &progress)
 		ended <- err
 	}()
-	await(t, "the copy", func() bool { return len(ended) > 0 || progress.Phase() == Copying })
+	testenv.Await(t, "the copy", func() bool { return len(ended) > 0 || progress.Phase() == Copying })
 	holder := func() string { return string(p.target.Query("SELECT IS_USED_LOCK(" + lockName + ")")[0][0]) }
 
 	t.Log("it takes the lock again")
 	first := holder()
 	p.target.Must("KILL %s", first)
-	await(t, "the lock to be taken again", func() bool { return holder() != "" && holder() != first })
+	testenv.Await(t, "the lock to be taken again", func() bool { return holder() != "" && holder() != first })
 
 	t.Log("it stops, and removes nothing, if another import has been there")
 	p.target.Must("UPDATE %s.state SET value = 'another' WHERE name = 'run'", stateDatabase)
 	if id := holder(); id != "" { // otherwise it has read the new state already
 		p.target.Each("KILL "+id, nil)
 	}
-	await(t, "the import to stop", func() bool { return len(ended) > 0 })
+	testenv.Await(t, "the import to stop", func() bool { return len(ended) > 0 })
 	if err := <-ended; err == nil || !strings.Contains(err.Error(), "another panda import has changed the target") {
 		t.Errorf("got %v", err)
 	}

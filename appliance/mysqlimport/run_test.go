@@ -10,9 +10,9 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
@@ -89,16 +89,6 @@ func (p *pair) wantDifferences(want ...string) {
 	}
 }
 
-func await(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(2 * time.Minute); !done(); {
-		if time.Now().After(deadline) {
-			t.Fatal("timed out waiting for " + what)
-		}
-		<-time.After(5 * time.Millisecond) // until the next poll
-	}
-}
-
 // start runs an import until the returned function cancels it.
 func (p *pair) start(c Config, until Phase) (cancel func() (Result, error)) {
 	ctx, stop := context.WithCancel(context.Background())
@@ -110,7 +100,7 @@ func (p *pair) start(c Config, until Phase) (cancel func() (Result, error)) {
 		defer close(ended)
 		result, err = Run(ctx, c, &progress)
 	}()
-	await(p.t, "the import", func() bool {
+	testenv.Await(p.t, "the import", func() bool {
 		select {
 		case <-ended:
 			p.t.Fatalf("the import ended: %v", err)

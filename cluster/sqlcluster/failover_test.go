@@ -51,15 +51,8 @@ func startProcess(t *testing.T, number int) *process {
 // eventually repeats a step until it succeeds, since a busy machine can cause an election at any time.
 func eventually(t *testing.T, step func() error) {
 	t.Helper()
-	tick := time.NewTicker(200 * time.Millisecond)
-	defer tick.Stop()
-	for start := time.Now(); ; <-tick.C {
-		if err := step(); err == nil {
-			return
-		} else if time.Since(start) > patience {
-			t.Fatal(err)
-		}
-	}
+	var err error
+	testenv.Await(t, "a step to succeed", func() bool { err = step(); return err == nil }, func() string { return err.Error() })
 }
 
 // order runs panda cluster until it succeeds.

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"github.com/rogpeppe/go-internal/testscript"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // deadline bounds what a script waits for: a process that starts on a busy
@@ -65,7 +67,7 @@ func TestScripts(t *testing.T) {
 
 // connect dials until the server answers.
 func connect(ts *testscript.TestScript, network, address string) (c net.Conn) {
-	poll(ts, "a connection to "+address, func() bool {
+	testenv.Await(ts, "a connection to "+address, func() bool {
 		var err error
 		c, err = net.Dial(network, address)
 		return err == nil
@@ -92,25 +94,11 @@ func exits(ts *testscript.TestScript, neg bool, args []string) {
 	}
 }
 
-// poll calls done until it is, or fails at the deadline.
-func poll(ts *testscript.TestScript, what string, done func() bool) {
-	end := time.Now().Add(deadline)
-	for tick := time.NewTicker(5 * time.Millisecond); ; <-tick.C {
-		if done() {
-			tick.Stop()
-			return
-		}
-		if time.Now().After(end) {
-			ts.Fatalf("%s: not within %v", what, deadline)
-		}
-	}
-}
-
 func present(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 1 {
 		ts.Fatalf("usage: present file")
 	}
-	poll(ts, args[0], func() bool {
+	testenv.Await(ts, args[0], func() bool {
 		_, err := os.Lstat(ts.MkAbs(args[0]))
 		return err == nil
 	})
@@ -137,7 +125,7 @@ func gone(ts *testscript.TestScript, neg bool, args []string) {
 		ts.Fatalf("usage: gone pidfile")
 	}
 	pid := pidOf(ts, args[0])
-	poll(ts, "the end of "+args[0], func() bool { return syscall.Kill(pid, 0) != nil })
+	testenv.Await(ts, "the end of "+args[0], func() bool { return syscall.Kill(pid, 0) != nil })
 }
 
 func owner(ts *testscript.TestScript, neg bool, args []string) {
@@ -172,7 +160,7 @@ func port(ts *testscript.TestScript, neg bool, args []string) {
 	if neg || len(args) != 2 {
 		ts.Fatalf("usage: port NAME file")
 	}
-	poll(ts, args[1], func() bool {
+	testenv.Await(ts, args[1], func() bool {
 		text, err := os.ReadFile(ts.MkAbs(args[1]))
 		if err != nil {
 			return false
@@ -227,7 +215,7 @@ func fetch(ts *testscript.TestScript, neg bool, args []string) {
 	client := http.Client{Timeout: deadline}
 	defer client.CloseIdleConnections()
 	var r *http.Response
-	poll(ts, "an answer of "+args[1], func() (answered bool) {
+	testenv.Await(ts, "an answer of "+args[1], func() (answered bool) {
 		var err error
 		r, err = client.Get(args[1])
 		return err == nil

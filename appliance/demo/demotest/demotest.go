@@ -124,18 +124,6 @@ func (d *Demo) SQL(t testing.TB, statements string) string {
 	return strings.ReplaceAll(out, "\r", "")
 }
 
-// Until polls for a condition.
-func Until(t testing.TB, what string, holds func() bool) {
-	t.Helper()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for deadline := time.Now().Add(Patience); !holds(); <-tick.C {
-		if time.Now().After(deadline) {
-			t.Fatal("waited in vain for " + what)
-		}
-	}
-}
-
 // Tool returns the path of a program that appliance/install-peers.sh installs, or skips the test.
 func Tool(t testing.TB, name string) string {
 	t.Helper()

@@ -181,16 +181,6 @@ func (n *node) status(column string) any {
 	return fields[slices.IndexFunc(fields, func(f slave.Field) bool { return f.Name == column })].Value
 }
 
-func (n *node) await(what string, holds func() bool) {
-	n.t.Helper()
-	for deadline := time.Now().Add(hangLimit); !holds(); {
-		if time.Now().After(deadline) {
-			n.t.Fatalf("waited in vain for %s", what)
-		}
-		<-time.After(time.Millisecond) // between polls
-	}
-}
-
 func (n *node) start() { n.run("CHANGE MASTER TO MASTER_HOST='master'; START SLAVE") }
 
 func (n *node) catchUp() error {

@@ -17,6 +17,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/disk/sql/slave"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // soleVoter is the consensus of a shard that has one replica.
@@ -230,7 +231,7 @@ func TestMoveDoesNotMissDelayedCommit(t *testing.T) {
 				return receipt, err
 			}
 			c.home.ask(startSlave)
-			c.home.await("the slave to roll back", func() bool { return c.home.slave.Counters().Retries > 0 })
+			testenv.Await(c.home.t, "the slave to roll back", func() bool { return c.home.slave.Counters().Retries > 0 })
 			if name == "next leader" {
 				c.failOver()
 			}
@@ -272,7 +273,7 @@ func TestMemoryTableIsChangedOnce(t *testing.T) {
 			}
 			c.home.ask(startSlave)
 			stopped := func() bool { return lost.Load() && !c.home.slave.Running().SQL }
-			c.home.await("the slave to stop", stopped)
+			testenv.Await(c.home.t, "the slave to stop", stopped)
 			c.failOver() // which starts the slave
 			if name == "together" {
 				c.wantStoppedThroughFailovers("Check the table")
@@ -305,7 +306,7 @@ func (c *twoShards) wantStoppedThroughFailovers(reason string) {
 		if failovers > 0 {
 			c.failOver()
 		}
-		c.home.await("the slave to stop", func() bool { return !c.home.slave.Running().SQL })
+		testenv.Await(c.home.t, "the slave to stop", func() bool { return !c.home.slave.Running().SQL })
 		if got := fmt.Sprint(c.home.status("Last_SQL_Error")); !strings.Contains(got, reason) {
 			c.home.t.Fatalf("after %d failovers: %s", failovers, got)
 		}

@@ -74,7 +74,7 @@ type Slave struct {
 	until     Until
 	skip      uint64
 	series    uint64        // see Series
-	changed   chan struct{} // closed at the next change of applied, or of what the SQL thread does; nil: nobody waits
+	changed   chan struct{} // closed at the next change of applied, or of the SQL thread's state; nil: no waiters
 	io, sql   thread
 	connected bool
 	semiSync  bool

@@ -41,7 +41,7 @@ func TestPowerFailure(t *testing.T) {
 	})
 	defer files.Before(nil)
 	n.run("START SLAVE UNTIL MASTER_LOG_FILE='%s', MASTER_LOG_POS=%d", logName, log.end/2)
-	n.await("the UNTIL position", func() bool { return !n.slave.Running().SQL })
+	testenv.Await(n.t, "the UNTIL position", func() bool { return !n.slave.Running().SQL })
 	n.run("STOP SLAVE; CHANGE MASTER TO MASTER_CONNECT_RETRY=1; START SLAVE")
 	if err := n.catchUp(); err != nil {
 		t.Error(err)
@@ -75,7 +75,7 @@ func TestUntilAmongIgnoredEvents(t *testing.T) {
 	log.query("DROP TABLE counter")
 	n := newNode(t, diotest.New(), log)
 	n.run("CHANGE MASTER TO MASTER_HOST='master'; START SLAVE UNTIL MASTER_LOG_FILE='%s', MASTER_LOG_POS=%d", logName, until)
-	n.await("the UNTIL position", func() bool { return !n.slave.Running().SQL })
+	testenv.Await(n.t, "the UNTIL position", func() bool { return !n.slave.Running().SQL })
 	if have := n.run("SELECT n FROM d.counter, d.items"); have != "1" {
 		t.Error(have)
 	}
@@ -84,11 +84,11 @@ func TestUntilAmongIgnoredEvents(t *testing.T) {
 // awaitError waits for a thread's error, and checks that the slave has applied whole transactions only.
 func (n *node) awaitError(column string, code uint64, transactions int) {
 	n.t.Helper()
-	n.await(column, func() bool { return n.status(column) != uint64(0) })
+	testenv.Await(n.t, column, func() bool { return n.status(column) != uint64(0) })
 	if got := n.status(column); got != code {
 		n.t.Fatalf("%s is %d, want %d: %v%v", column, got, code, n.status("Last_IO_Error"), n.status("Last_SQL_Error"))
 	}
-	n.await("the earlier transactions", func() bool { return n.log.counter[n.status("Exec_Master_Log_Pos").(uint64)] >= transactions })
+	testenv.Await(n.t, "the earlier transactions", func() bool { return n.log.counter[n.status("Exec_Master_Log_Pos").(uint64)] >= transactions })
 	n.run("STOP SLAVE")
 	if err := n.checkTables(); err != nil {
 		n.t.Fatal(err)
@@ -138,7 +138,7 @@ func TestTruncatedRelayLog(t *testing.T) {
 	log, files := newMasterLog(20, 1000), diotest.New()
 	n := newNode(t, files, log)
 	n.run("CHANGE MASTER TO MASTER_HOST='master'; START SLAVE IO_THREAD")
-	n.await("the log", func() bool { return n.status("Read_Master_Log_Pos") == log.end })
+	testenv.Await(n.t, "the log", func() bool { return n.status("Read_Master_Log_Pos") == log.end })
 	n.run("STOP SLAVE")
 	end := n.slave.RelayFiles().End()
 	n.run("FLUSH RELAY LOGS")
@@ -161,7 +161,7 @@ func TestFullDisk(t *testing.T) {
 		log, files := newMasterLog(400, 1000), diotest.New()
 		n := newNode(t, files, log)
 		n.run("CHANGE MASTER TO MASTER_HOST='master'; START SLAVE UNTIL MASTER_LOG_FILE='%s', MASTER_LOG_POS=%d", logName, log.offsets[50])
-		n.await("the UNTIL position", func() bool { return !n.slave.Running().SQL })
+		testenv.Await(n.t, "the UNTIL position", func() bool { return !n.slave.Running().SQL })
 		n.run("STOP SLAVE; CHANGE MASTER TO MASTER_CONNECT_RETRY=1")
 		var writes atomic.Int32
 		files.Before(func(e diotest.Event) error {
@@ -184,9 +184,9 @@ func TestLockConflict(t *testing.T) {
 	log := newMasterLog(300, 1000)
 	n := newNode(t, diotest.New(), log)
 	n.run("CHANGE MASTER TO MASTER_HOST='master'; START SLAVE UNTIL MASTER_LOG_FILE='%s', MASTER_LOG_POS=%d", logName, log.offsets[50])
-	n.await("the UNTIL position", func() bool { return !n.slave.Running().SQL })
+	testenv.Await(n.t, "the UNTIL position", func() bool { return !n.slave.Running().SQL })
 	n.run("SET GLOBAL innodb_lock_wait_timeout = 1; BEGIN; SELECT * FROM d.items FOR UPDATE; START SLAVE")
-	n.await("a retry", func() bool { return n.slave.Counters().Retries > 0 })
+	testenv.Await(n.t, "a retry", func() bool { return n.slave.Counters().Retries > 0 })
 	if _, err := n.slave.Stop(bothThreads); err != nil || n.status("Last_SQL_Errno") != uint64(0) {
 		t.Fatal(err, n.status("Last_SQL_Error"))
 	}
@@ -222,7 +222,7 @@ func TestStatementInDoubt(t *testing.T) {
 		}
 		n = newNode(t, files, log)
 		n.run("START SLAVE")
-		n.await("the stop", func() bool { return !n.slave.Running().SQL })
+		testenv.Await(n.t, "the stop", func() bool { return !n.slave.Running().SQL })
 		if text := n.status("Last_SQL_Error").(string); !strings.Contains(text, "INSERT INTO plain VALUES (1), (2)") {
 			t.Fatal(text)
 		}

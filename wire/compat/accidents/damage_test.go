@@ -129,7 +129,7 @@ func (s *site) prepare(state string) {
 	source := "data"
 	switch state {
 	case "killed":
-		await(s.t, "the log's segment to be recorded", func() bool {
+		testenv.Await(s.t, "the log's segment to be recorded", func() bool {
 			text, _ := os.ReadFile(s.path("data/KEYSPACE"))
 			return bytes.Contains(text, []byte("segment 2"))
 		})

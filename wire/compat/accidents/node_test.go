@@ -164,15 +164,6 @@ func (n *node) reportsProblem() bool {
 	return problems != nil
 }
 
-func await(t *testing.T, what string, done func() bool) {
-	t.Helper()
-	for deadline := time.Now().Add(waitMax); !done(); <-time.After(10 * time.Millisecond) {
-		if time.Now().After(deadline) {
-			t.Fatal("timed out waiting for " + what)
-		}
-	}
-}
-
 func (s *site) log() string {
 	text, _ := os.ReadFile(s.path("log"))
 	return string(text)

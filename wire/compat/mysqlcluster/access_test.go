@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // A load balancer learns whether a node serves the cluster's tables, and an operator gets root's account back.
@@ -28,7 +29,7 @@ func TestHealthPortAndLostPassword(t *testing.T) {
 		t.Errorf("a node with its own tables answers %d", status)
 	}
 	n.Order("init", "--mysql")
-	Await(t, "a healthy node", func() bool { return health() == http.StatusOK })
+	testenv.Await(t, "a healthy node", func() bool { return health() == http.StatusOK })
 
 	n.Must("UPDATE mysql.user SET Password = PASSWORD('forgotten'), Super_priv = 'N' WHERE User = 'root'; DELETE FROM mysql.user WHERE Host = 'localhost'; FLUSH PRIVILEGES")
 	words := strings.Fields(runPanda(t, n, "cluster", "--at", n.localAddress(adminPort), "reset-mysql-root"))

@@ -6,6 +6,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // problems returns the output of panda status, whose exit code also reports them.
@@ -21,7 +23,7 @@ func TestAlertForAHaltedJoin(t *testing.T) {
 	n.Must(createOwn, "InnoDB", 1) // a node with tables of its own stops before it serves the cluster's
 	c.Join(n)
 	wantAlert := func(raised bool, gauge, health string) {
-		Await(t, "the alert to be "+gauge, func() bool {
+		testenv.Await(t, "the alert to be "+gauge, func() bool {
 			return strings.Contains(problems(n), "cluster_mysql_outside") == raised &&
 				strings.Contains(fetch(t, n, "/metrics"), "\npanda_cluster_mysql_outside "+gauge) &&
 				strings.Contains(fetch(t, n, "/cluster/mysql/health"), health)
@@ -38,7 +40,7 @@ func TestAlertForAFollowerThatKeepsRetrying(t *testing.T) {
 	leader := c.Leader(0)
 	n := c.Others(leader)[0]
 	leader.Must("CREATE DATABASE shop")
-	Await(t, "the follower to have the database", func() bool { return hasFile(n, 0, "shop/db.opt") })
+	testenv.Await(t, "the follower to have the database", func() bool { return hasFile(n, 0, "shop/db.opt") })
 	n.Stop()
 	folders, _ := filepath.Glob(filepath.Join(n.ShardsDir(), "shard-0-*", "data", "shop"))
 	onFolder := func(script string) {
@@ -54,14 +56,14 @@ func TestAlertForAFollowerThatKeepsRetrying(t *testing.T) {
 	isReported := func() bool {
 		return strings.Contains(problems(n), "has halted") && strings.Contains(c.Status().MySQL.Shards[0].State, "halted on node")
 	}
-	Await(t, "the alert", isReported)
+	testenv.Await(t, "the alert", isReported)
 	for range 5 { // it lasts through the retries
 		if !isReported() {
 			t.Fatal("the alert has ended, and its cause has not")
 		}
 	}
 	onFolder(`mount -o remount,size=64m "$1"`)
-	Await(t, "the replica to continue", func() bool { return hasFile(n, 0, "shop/t.frm") && c.Status().MySQL.Shards[0].State == "ok" })
+	testenv.Await(t, "the replica to continue", func() bool { return hasFile(n, 0, "shop/t.frm") && c.Status().MySQL.Shards[0].State == "ok" })
 	if c.Status().Copies() != copies {
 		t.Error("the replica was replaced")
 	}

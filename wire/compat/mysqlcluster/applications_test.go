@@ -57,7 +57,7 @@ func testSite(t *testing.T, port string, install, serve []string, titles string)
 	}
 	t.Cleanup(func() { server.Wait() })
 	s := &site{url: "http://127.0.0.1:" + port + "/"}
-	Await(t, "the site", func() bool { return s.request("", "") == nil })
+	testenv.Await(t, "the site", func() bool { return s.request("", "") == nil })
 
 	kills := testenv.Scale(2, 10)
 	var failures []error

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
@@ -196,7 +197,7 @@ func (b *Bank) Check(nodes ...*Node) BankReport {
 	var first string
 	for i, n := range nodes {
 		var ledger, accounts string
-		Await(b.t, fmt.Sprintf("the ledger at node %d", n.Number), func() bool {
+		testenv.Await(b.t, fmt.Sprintf("the ledger at node %d", n.Number), func() bool {
 			conn, err := n.Dial(ReadPort)
 			if err != nil {
 				return false

@@ -9,6 +9,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
@@ -49,7 +50,7 @@ func TestCatalogCoversAllShards(t *testing.T) {
 	})
 	c.Nodes[2].Order("spread", `tenant\_%`)
 	moved := lists.Load()
-	Await(t, "more lists", func() bool { return lists.Load() > moved+20 && copies.Load() > tenants })
+	testenv.Await(t, "more lists", func() bool { return lists.Load() > moved+20 && copies.Load() > tenants })
 	w.Stop()
 	t.Logf("%d lists, %d copies", lists.Load(), copies.Load())
 	awaitBalance(t, c) // a change of leader would end the check

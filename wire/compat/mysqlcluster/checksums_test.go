@@ -32,7 +32,7 @@ func TestDamagedMyISAMTableIsCopied(t *testing.T) {
 	if _, err := leader.TryOrder("slots", "--check"); err == nil {
 		t.Error("the check finds nothing")
 	}
-	Await(t, "the copy", func() bool {
+	testenv.Await(t, "the copy", func() bool {
 		data, _ := os.ReadFile(file)
 		return bytes.Contains(data, []byte("needle"))
 	})

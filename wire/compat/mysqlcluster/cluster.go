@@ -6,6 +6,8 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // Patience is how long a test waits for something that must happen. It only catches hangs.
@@ -125,7 +127,7 @@ type Replica struct {
 // Status asks the running nodes for the status until one knows of MySQL.
 func (c *Cluster) Status() (s Status) {
 	c.t.Helper()
-	Await(c.t, "the cluster's status", func() bool {
+	testenv.Await(c.t, "the cluster's status", func() bool {
 		return slices.ContainsFunc(c.Running(), func(n *Node) bool {
 			s = Status{}
 			text, _ := n.TryOrder("status", "--json") // the exit code also reports the cluster's health
@@ -148,7 +150,7 @@ func (c *Cluster) Node(s Status, id int) *Node {
 // Leader waits until a running node leads a shard. The home shard is 0.
 func (c *Cluster) Leader(shard int) (leader *Node) {
 	c.t.Helper()
-	Await(c.t, fmt.Sprint("a leader of shard ", shard), func() bool {
+	testenv.Await(c.t, fmt.Sprint("a leader of shard ", shard), func() bool {
 		s := c.Status()
 		if i := slices.IndexFunc(s.MySQL.Shards, func(sh Shard) bool { return sh.Shard == shard }); i >= 0 {
 			leader = c.Node(s, s.MySQL.Shards[i].Leader)
@@ -161,7 +163,7 @@ func (c *Cluster) Leader(shard int) (leader *Node) {
 // AwaitSettled waits until every shard has a leader, its intended voters, and data on each of them.
 func (c *Cluster) AwaitSettled() (s Status) {
 	c.t.Helper()
-	Await(c.t, "the cluster to settle", func() bool {
+	testenv.Await(c.t, "the cluster to settle", func() bool {
 		s = c.Status()
 		return s.MySQL.Moving == 0 && !slices.ContainsFunc(s.MySQL.Shards, func(sh Shard) bool {
 			return sh.Leader == 0 || len(sh.Voters) < min(3, len(s.Nodes)) || len(sh.Replicas) != len(sh.Voters) ||
@@ -170,16 +172,6 @@ func (c *Cluster) AwaitSettled() (s Status) {
 		})
 	})
 	return s
-}
-
-// Await polls a condition, and fails the test after Patience.
-func Await(t testing.TB, what string, condition func() bool) {
-	t.Helper()
-	for start := time.Now(); !condition(); Rest(100*time.Millisecond + time.Since(start)/20) {
-		if time.Since(start) > Patience {
-			t.Fatalf("timed out waiting for %s", what)
-		}
-	}
 }
 
 // Rest paces a workload or lets a fault last. To wait for something, use Await.

@@ -9,6 +9,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/pandabeardb/panda/internal/testenv"
 )
 
 // Linux's ioctl requests for a whole file system.
@@ -47,7 +49,7 @@ func (d *Disk) mount() ([]byte, error) {
 
 func (d *Disk) unmount() {
 	d.t.Helper()
-	Await(d.t, "a disk to be unmounted", func() bool { return exec.Command("umount", d.folder).Run() == nil })
+	testenv.Await(d.t, "a disk to be unmounted", func() bool { return exec.Command("umount", d.folder).Run() == nil })
 }
 
 // control sends a request to the file system. It makes sure that this is not the one that has the folder, the host's.

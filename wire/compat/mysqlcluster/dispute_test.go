@@ -50,7 +50,7 @@ func TestOperatorKeepsTheFollowersRows(t *testing.T) {
 	inAll("UPDATE %s.t SET visits = visits + 1")
 
 	var disputed Shard
-	Await(t, "both followers of a shard to wait for the operator", func() bool {
+	testenv.Await(t, "both followers of a shard to wait for the operator", func() bool {
 		for _, s := range c.Status().MySQL.Shards {
 			if strings.Count(s.State, "repair-mysql") == 2 {
 				disputed = s

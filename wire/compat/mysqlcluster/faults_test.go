@@ -87,7 +87,7 @@ func TestBankUnderFaults(t *testing.T) {
 		fault.cause(c, victim)
 		c.Heal()
 		before := bank.Transfers()
-		Await(t, "a transfer after the fault", func() bool { return bank.Transfers() > before })
+		testenv.Await(t, "a transfer after the fault", func() bool { return bank.Transfers() > before })
 		Rest(faultInterval - time.Since(start))
 	}
 	registers.Stop()
@@ -273,7 +273,7 @@ func TestNodeWithoutMajorityAcknowledgesNothing(t *testing.T) {
 	}
 	refuse(writer, "INSERT d.t VALUES (2)")
 	other := c.Others(leader)[0]
-	Await(t, "a write by the majority", func() bool { return other.Connect().Each("UPDATE d.t SET n = 3", nil) == nil })
+	testenv.Await(t, "a write by the majority", func() bool { return other.Connect().Each("UPDATE d.t SET n = 3", nil) == nil })
 	refuse(reader, "SELECT * FROM d.t")
 	refuse(nearest, "SELECT n FROM d.t")
 	waiting.Wait()

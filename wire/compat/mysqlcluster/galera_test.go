@@ -47,7 +47,7 @@ func startGaleraNode(t *testing.T, network *Network, host int, dir string, more 
 		}
 	})
 	var conn *mysqld.Conn
-	Await(t, "MariaDB to start", func() bool {
+	testenv.Await(t, "MariaDB to start", func() bool {
 		conn, _ = mysqld.DialTCP(fmt.Sprint(network.IP(host), ":", Port), "root")
 		return conn != nil
 	})
@@ -99,7 +99,7 @@ func startGalera(t *testing.T) (network *Network, nodes []galeraNode) {
 	}
 	nodes = append(nodes, startGaleraNode(t, network, 1, dirs[0], "--wsrep-new-cluster"))
 	nodes = append(nodes, startGaleraNode(t, network, 2, dirs[1]), startGaleraNode(t, network, 3, dirs[2]))
-	Await(t, "Galera's nodes to be synced", func() bool {
+	testenv.Await(t, "Galera's nodes to be synced", func() bool {
 		return !slices.ContainsFunc(nodes, func(n galeraNode) bool {
 			state, _ := Text(n.conn, "SHOW STATUS WHERE Variable_name IN ('wsrep_cluster_size', 'wsrep_local_state_comment')")
 			return !strings.Contains(state, "size 3") || !strings.Contains(state, "Synced")

@@ -28,7 +28,7 @@ func insertRows(t *testing.T, n *Node, count int) {
 		})
 	}
 	for before := left.Load(); before > 0; before = left.Load() {
-		Await(t, "more commits", func() bool { return left.Load() < before })
+		testenv.Await(t, "more commits", func() bool { return left.Load() < before })
 	}
 	w.Stop()
 }
@@ -51,7 +51,7 @@ func TestAbsentNodeCatchesUpFromHints(t *testing.T) {
 		others[1].Start()
 		leader = c.Leader(0)
 	}
-	Await(t, "the status to show hints", func() bool {
+	testenv.Await(t, "the status to show hints", func() bool {
 		for _, r := range c.Status().MySQL.Shards[0].Replicas {
 			for _, f := range r.Followers {
 				if f.HintBytes > int64(count)*128 {
@@ -65,7 +65,7 @@ func TestAbsentNodeCatchesUpFromHints(t *testing.T) {
 	start := time.Now()
 	absent.Start()
 	c.AwaitSettled()
-	Await(t, "a read on the returned node", func() bool {
+	testenv.Await(t, "a read on the returned node", func() bool {
 		conn, err := absent.Dial(ReadPort)
 		if err != nil {
 			return false

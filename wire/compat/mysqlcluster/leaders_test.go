@@ -18,7 +18,7 @@ func TestStatusWarnsOfDifferentTimeZones(t *testing.T) {
 		t.Error(text)
 	}
 	n.Must("SET GLOBAL time_zone = '+01:00'")
-	Await(t, "the warning to end", func() bool { return !strings.Contains(n.Order("status"), "time zones") })
+	testenv.Await(t, "the warning to end", func() bool { return !strings.Contains(n.Order("status"), "time zones") })
 }
 
 // Each node leads one shard. One that returns gets its shard back only when no rows are lost by that.
@@ -37,7 +37,7 @@ func TestBalanceWaitsForMemoryTables(t *testing.T) {
 	absent.Stop()
 	inAll("INSERT %s.m VALUES (1)")
 	absent.Start()
-	Await(t, "a leader that should hand over", func() bool {
+	testenv.Await(t, "a leader that should hand over", func() bool {
 		return slices.ContainsFunc(c.AwaitSettled().MySQL.Shards, func(s Shard) bool { return s.Leader != s.Target[0] })
 	})
 	Rest(8 * time.Second)
@@ -85,7 +85,7 @@ func TestBalanceSkipsADamagedReplica(t *testing.T) {
 			return strings.Contains(s.State, "damaged") && s.Leader != 0 && s.Leader != s.Target[0]
 		})
 	}
-	Await(t, "the damaged leader to hand over", func() bool { return readAll() == 0 && hasHandedOver() })
+	testenv.Await(t, "the damaged leader to hand over", func() bool { return readAll() == 0 && hasHandedOver() })
 	for range 15 { // the balance tries every 3 s
 		if Rest(time.Second); readAll() > 0 || !hasHandedOver() {
 			t.Fatal("a damaged replica leads again")

@@ -33,7 +33,7 @@ func TestFollowersKeepUpDuringLongAlter(t *testing.T) {
 		for last := false; !last; { // the last beat follows the statement's entry
 			last = len(outcome) > 0
 			want, written := mustRun(t, writer, "UPDATE d.beat SET n = n + 1; SELECT n FROM d.beat"), time.Now()
-			Await(t, "the follower", func() bool { return mustRun(t, reader, "SELECT n FROM d.beat") == want })
+			testenv.Await(t, "the follower", func() bool { return mustRun(t, reader, "SELECT n FROM d.beat") == want })
 			longest = max(longest, time.Since(written))
 		}
 		took := time.Since(began)
@@ -44,7 +44,7 @@ func TestFollowersKeepUpDuringLongAlter(t *testing.T) {
 	}
 
 	outcome := begin("ALTER TABLE d.big ADD w INT")
-	Await(t, "the follower's copy", func() bool {
+	testenv.Await(t, "the follower's copy", func() bool {
 		return len(outcome) > 0 || mustRun(t, reader, "SELECT COUNT(*) FROM information_schema.processlist WHERE info LIKE 'preparing ALTER%'") != "0"
 	})
 	leader.Kill()

@@ -100,7 +100,7 @@ func TestMoveKeepsEveryObject(t *testing.T) {
 	if shard := n.Order("locate", "shop"); shard != "1" {
 		t.Errorf("it is in shard %s", shard)
 	}
-	Await(t, "the original to be dropped", func() bool { return !hasFile(n, 0, "shop") })
+	testenv.Await(t, "the original to be dropped", func() bool { return !hasFile(n, 0, "shop") })
 	expect(t, n, "SHOW DATABASES LIKE 'shop%'", "shop\nshop2")
 	const use = "INSERT parent (kind) VALUES (1); SELECT LAST_INSERT_ID(); UPDATE parent SET id = 5 WHERE id = 1; SELECT SUM(parent) FROM child; EXECUTE counting; CALL total()"
 	if got := mustRun(t, idle, use); got != "10\n10\n3\n5" {
@@ -124,7 +124,7 @@ func TestMoveWaitsForItsUsers(t *testing.T) {
 		name, conn := fmt.Sprint("shop", i), n.Connect()
 		mustRun(t, conn, fmt.Sprintf("CREATE DATABASE %s; USE %[1]s; CREATE TABLE t (id INT PRIMARY KEY); %s", name, strings.ReplaceAll(session[0], "DB", name)))
 		wait := inBackground(t, n, "spread", name)
-		Await(t, "the copy", func() bool { return hasFile(n, 1, name+"/t.frm") })
+		testenv.Await(t, "the copy", func() bool { return hasFile(n, 1, name+"/t.frm") })
 		if Rest(3 * time.Second); n.Order("locate", name) != "0" || !strings.Contains(n.Order("status"), "moving "+name) {
 			t.Fatalf("after %s:\n%s", session[0], n.Order("status"))
 		}
@@ -149,12 +149,12 @@ func TestMoveCanBeCancelled(t *testing.T) {
 		_, err := n.TryOrder("spread", "shop")
 		ended <- err
 	}()
-	Await(t, "the copy", func() bool { return hasFile(n, 1, "shop/t.frm") })
+	testenv.Await(t, "the copy", func() bool { return hasFile(n, 1, "shop/t.frm") })
 	n.Order("spread", "--cancel", "sh%")
 	if err := <-ended; err == nil || !strings.Contains(err.Error(), "cancelled") || n.Order("locate", "shop") != "0" {
 		t.Fatalf("the move: %v", err)
 	}
-	Await(t, "the copy to be dropped", func() bool { return !hasFile(n, 1, "shop") })
+	testenv.Await(t, "the copy to be dropped", func() bool { return !hasFile(n, 1, "shop") })
 	mustRun(t, holder, "COMMIT; INSERT shop.t SELECT 2 FROM mysql.user LIMIT 1") // it is not independent any more
 	n.Order("spread", "shop")
 	expect(t, n, "SELECT SUM(id) FROM shop.t", "3")
@@ -182,7 +182,7 @@ func TestMoveLeavesSlavesTheirCopy(t *testing.T) {
 		_, err := n.TryOrder("spread", "shop", "--force")
 		ended <- err
 	}()
-	Await(t, "the copy", func() bool { return hasFile(n, 1, "shop/t.frm") })
+	testenv.Await(t, "the copy", func() bool { return hasFile(n, 1, "shop/t.frm") })
 	if n.Order("spread", "--cancel", "shop"); <-ended == nil {
 		t.Fatal("it has moved")
 	}
@@ -194,7 +194,7 @@ func TestMoveLeavesSlavesTheirCopy(t *testing.T) {
 		t.Error("the slave has lost its copy")
 	}
 	for _, n := range c.Nodes {
-		Await(t, "the original to be dropped", func() bool { return !hasFile(n, 0, "shop") })
+		testenv.Await(t, "the original to be dropped", func() bool { return !hasFile(n, 0, "shop") })
 	}
 	expect(t, n, "SELECT COUNT(*) FROM mysql.proc", "0")
 	n.Order("slots", "--check")
@@ -204,7 +204,7 @@ func TestMoveLeavesSlavesTheirCopy(t *testing.T) {
 func runBlocked(t *testing.T, n *Node, statement string) (result <-chan error) {
 	conn, done := n.Connect(), make(chan error, 1)
 	go func() { done <- conn.Each(statement, nil) }()
-	Await(t, statement+" to wait", func() bool {
+	testenv.Await(t, statement+" to wait", func() bool {
 		return n.Query("SELECT COUNT(*) FROM information_schema.processlist WHERE state LIKE '%%lock'") == "1"
 	})
 	return done
@@ -220,7 +220,7 @@ func TestMoveWaitsForOlderStatements(t *testing.T) {
 	other := n.Connect()
 	mustRun(t, other, "CREATE DATABASE other; CREATE TABLE other.c (p INT); CREATE DATABASE parents; CREATE TABLE parents.p (id INT PRIMARY KEY)")
 	wait := inBackground(t, n, "spread", "calls")
-	Await(t, "the copy", func() bool { return hasFile(n, 1, "calls/t.frm") })
+	testenv.Await(t, "the copy", func() bool { return hasFile(n, 1, "calls/t.frm") })
 	Rest(3 * time.Second)
 	mustRun(t, holder, "DO RELEASE_LOCK('gate')")
 	if err := <-called; err != nil {
@@ -236,7 +236,7 @@ func TestMoveWaitsForOlderStatements(t *testing.T) {
 		_, err := n.TryOrder("spread", "parents")
 		refused <- err
 	}()
-	Await(t, "the move to wait", func() bool { return len(refused) > 0 || strings.Contains(n.Order("status", "--json"), "wait for DDL") })
+	testenv.Await(t, "the move to wait", func() bool { return len(refused) > 0 || strings.Contains(n.Order("status", "--json"), "wait for DDL") })
 	mustRun(t, other, "COMMIT")
 	if failed, refusal := <-altered, <-refused; failed != nil || refusal == nil || !strings.Contains(refusal.Error(), "other.c uses the database parents") {
 		t.Errorf("ALTER TABLE: %v; the move: %v", failed, refusal)
@@ -257,7 +257,7 @@ func TestMoveOfMemoryTables(t *testing.T) {
 	user, target := n.Connect(), n.Connect()
 	mustRun(t, user, "USE shop; DO GET_LOCK('job', 0)")
 	wait := inBackground(t, n, "spread", "shop")
-	Await(t, "the copy", func() bool { return hasFile(n, 1, "shop/m.TRG") })
+	testenv.Await(t, "the copy", func() bool { return hasFile(n, 1, "shop/m.TRG") })
 	Rest(time.Second)
 	mustRun(t, target, "USE first; FLUSH TABLES WITH READ LOCK")
 	mustRun(t, user, "DO RELEASE_LOCK('job')")
@@ -312,11 +312,11 @@ func (b *tenant) renumber(conn *mysqld.Conn) error {
 // checkMoved waits for more transfers, and then checks the books and that only the target has the database.
 func (b *tenant) checkMoved(t *testing.T, c *Cluster, doublings int) BankReport {
 	before := b.Transfers()
-	Await(t, "transfers after the move", func() bool { return b.Transfers() > before+10 })
+	testenv.Await(t, "transfers after the move", func() bool { return b.Transfers() > before+10 })
 	report := b.Check(c.Nodes...)
 	expect(t, c.Nodes[0], "USE "+b.database+"; SELECT COUNT(*) FROM parent JOIN child USING (id); SELECT COUNT(*) FROM bulk", fmt.Sprint("2\n", 1<<doublings))
 	for _, n := range c.Nodes {
-		Await(t, "the original to be dropped", func() bool { return !hasFile(n, 0, b.database) })
+		testenv.Await(t, "the original to be dropped", func() bool { return !hasFile(n, 0, b.database) })
 	}
 	return report
 }
@@ -339,7 +339,7 @@ func TestMovesUnderLoad(t *testing.T) {
 	c.Nodes[1].Order("spread", "bank%", "--shards", "2")
 	for _, b := range tenants {
 		ticks := c.Nodes[0].Query("SELECT COUNT(*) FROM %s.ticks", b.database)
-		Await(t, "the event to run in its new shard", func() bool { return c.Nodes[0].Query("SELECT COUNT(*) FROM %s.ticks", b.database) != ticks })
+		testenv.Await(t, "the event to run in its new shard", func() bool { return c.Nodes[0].Query("SELECT COUNT(*) FROM %s.ticks", b.database) != ticks })
 		report := b.checkMoved(t, c, doublings)
 		t.Logf("%s: %+v", b.database, report)
 		testenv.Within(t, "the longest pause of "+b.database, report.LongestPause, 2*time.Second)
@@ -364,7 +364,7 @@ func TestMovesSurviveFaults(t *testing.T) {
 		home, through := c.Leader(0), c.Nodes[random.IntN(3)]
 		var ordered sync.WaitGroup
 		ordered.Go(func() { through.TryOrder("spread", name, "--shards", "1") }) // it may die with its node
-		Await(t, "the copy to begin", func() bool { return hasFile(home, 1, name) })
+		testenv.Await(t, "the copy to begin", func() bool { return hasFile(home, 1, name) })
 		victims := [][]*Node{{home}, {c.Leader(1)}, c.Nodes}[round%3]
 		if round/3%2 == 0 {
 			Rest(time.Duration(random.IntN(600)) * time.Millisecond)
@@ -381,7 +381,7 @@ func TestMovesSurviveFaults(t *testing.T) {
 				n.Start()
 			}
 		}
-		Await(t, "the move to end by itself", func() bool { return c.Nodes[0].Order("locate", name) == "1" })
+		testenv.Await(t, "the move to end by itself", func() bool { return c.Nodes[0].Order("locate", name) == "1" })
 		ordered.Wait()
 		t.Logf("round %d: %+v", round, b.checkMoved(t, c, doublings))
 		c.AwaitSettled()
@@ -417,7 +417,7 @@ func TestOlderNodeRefusesMoves(t *testing.T) {
 		n.Start()
 		c.AwaitSettled()
 	}
-	Await(t, "all nodes to be seen", func() bool {
+	testenv.Await(t, "all nodes to be seen", func() bool {
 		_, err := c.Nodes[0].TryOrder("spread", "tenant%")
 		return err == nil
 	})

@@ -7,11 +7,12 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
 func connectReader(t *testing.T, n *Node) (conn *mysqld.Conn) {
-	Await(t, "the read port", func() bool {
+	testenv.Await(t, "the read port", func() bool {
 		conn, _ = n.Dial(ReadPort)
 		return conn != nil
 	})
@@ -47,13 +48,13 @@ func TestNamedLocksAreExclusiveOnAllPorts(t *testing.T) {
 			return conn.Each("DO RELEASE_LOCK('turn')", nil)
 		})
 	}
-	Await(t, "turns of the read port", func() bool { return turns.Load() > 100 })
+	testenv.Await(t, "turns of the read port", func() bool { return turns.Load() > 100 })
 	w.Stop()
 
 	leader.Must("CREATE DATABASE shop; CREATE TABLE shop.t (a INT)")
 	expectText(t, reader, "USE shop; SELECT GET_LOCK('job', 0)", "1")
 	wait := inBackground(t, leader, "spread", "shop")
-	Await(t, "the copy", func() bool { return hasFile(leader, 1, "shop/t.frm") })
+	testenv.Await(t, "the copy", func() bool { return hasFile(leader, 1, "shop/t.frm") })
 	if Rest(3 * time.Second); !strings.Contains(leader.Order("status"), "moving shop") {
 		t.Error("the move has not waited for the lock")
 	}
@@ -92,7 +93,7 @@ func TestNamedLockWaitEndsWithoutALeader(t *testing.T) {
 			got, err := Text(reader, statement)
 			outcome <- fmt.Sprint(got, err)
 		}()
-		Await(t, "the end of the killed statement", func() bool {
+		testenv.Await(t, "the end of the killed statement", func() bool {
 			mustRun(t, killer, "KILL QUERY "+id)
 			return len(outcome) > 0
 		})

@@ -120,7 +120,7 @@ func (n *Node) Start() {
 		}
 		close(exited)
 	}()
-	Await(n.t, fmt.Sprintf("node %d to start", n.Number), func() bool {
+	testenv.Await(n.t, fmt.Sprintf("node %d to start", n.Number), func() bool {
 		if !n.Running() {
 			n.t.FailNow()
 		}
@@ -211,7 +211,7 @@ func (n *Node) Dial(port int) (*mysqld.Conn, error) { return mysqld.DialTCP(n.Ad
 // Connect returns a connection through the node's Socket, as soon as it accepts one. It is closed when the test ends.
 func (n *Node) Connect() (conn *mysqld.Conn) {
 	n.t.Helper()
-	Await(n.t, fmt.Sprintf("a login at node %d", n.Number), func() bool {
+	testenv.Await(n.t, fmt.Sprintf("a login at node %d", n.Number), func() bool {
 		conn, _ = mysqld.Dial(n.Socket(), "root")
 		return conn != nil
 	})

@@ -49,7 +49,7 @@ func TestUpgradeFromOwnTables(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.Start()
-		Await(t, "a table of the node's own", func() bool {
+		testenv.Await(t, "a table of the node's own", func() bool {
 			return c.Command(n.Number, testenv.Binary(t), "sql", "127.0.0.1", "-e", fmt.Sprintf(createOwn, engine, n.Number)).Run() == nil
 		})
 		return n
@@ -75,7 +75,7 @@ func TestUpgradeFromOwnTables(t *testing.T) {
 		expect(t, n, "SELECT v FROM own.t", fmt.Sprint(n.Number))
 	}
 	token := first.Order("token")
-	Await(t, "all nodes to be seen", func() bool {
+	testenv.Await(t, "all nodes to be seen", func() bool {
 		_, err := first.TryOrder("enable-mysql", "--trust", "2,3")
 		return err == nil
 	})
@@ -197,7 +197,7 @@ func TestLeaveByForce(t *testing.T) {
 	survivor := c.Nodes[2]
 	refuses(t, survivor, "without --force", "leave", "--force")
 	Kill(c.Nodes[0], c.Nodes[1])
-	Await(t, "leave --force", func() bool {
+	testenv.Await(t, "leave --force", func() bool {
 		_, err := survivor.TryOrder("leave", "--force")
 		return err == nil
 	})
@@ -226,7 +226,7 @@ func TestRecoveryAfterTwoLostDisks(t *testing.T) {
 		}
 		n.Start()
 	}
-	Await(t, "a plan of recovery", func() bool {
+	testenv.Await(t, "a plan of recovery", func() bool {
 		_, err := c.Nodes[0].TryOrder("recover-mysql")
 		return err != nil && strings.Count(err.Error(), "continues from node 3") == 3
 	})
@@ -253,7 +253,7 @@ func TestRecoveryFromBeforeAMove(t *testing.T) {
 		}
 		other.Start()
 	}
-	Await(t, "a plan of recovery", func() bool {
+	testenv.Await(t, "a plan of recovery", func() bool {
 		_, err := n.TryOrder("recover-mysql")
 		return err != nil && strings.Count(err.Error(), "continues from node 1") == 2
 	})
@@ -268,7 +268,7 @@ func TestStoppingLeaderHandsOver(t *testing.T) {
 	leader := c.Leader(0)
 	bank := NewBank(t, leader, "bank")
 	bank.AddTeller(c.Others(leader)[0], 10*time.Millisecond)
-	Await(t, "transfers", func() bool { return bank.Transfers() > 20 })
+	testenv.Await(t, "transfers", func() bool { return bank.Transfers() > 20 })
 	leader.Stop()
 	leader.Start()
 	c.AwaitSettled()
@@ -285,7 +285,7 @@ func TestBinaryUpgradeKeepsThePorts(t *testing.T) {
 	bank := NewBank(t, leader, "bank")
 	bank.AddTeller(c.Others(leader)[0], 10*time.Millisecond)
 	bank.AddTeller(leader, 10*time.Millisecond)
-	Await(t, "transfers", func() bool { return bank.Transfers() > 20 })
+	testenv.Await(t, "transfers", func() bool { return bank.Transfers() > 20 })
 	leader.running.Store(false) // its process ends
 	out := runPanda(t, leader, "upgrade", "--pid", fmt.Sprint(leader.Pid()))
 	var successor int
@@ -322,7 +322,7 @@ func TestDrainReplaceAndWhatOperatorsSee(t *testing.T) {
 	first, drained, dead := c.Nodes[0], c.Nodes[1], c.Nodes[2]
 	sees := func(what, want string, read func() string) {
 		t.Helper()
-		Await(t, fmt.Sprintf("%q in %s", want, what), func() bool { return strings.Contains(read(), want) })
+		testenv.Await(t, fmt.Sprintf("%q in %s", want, what), func() bool { return strings.Contains(read(), want) })
 	}
 	drained.Order("drain", "--wait")
 	if _, replicas, _ := awaitBalance(t, c); replicas[drained.Number] > 0 {
@@ -381,7 +381,7 @@ func TestMakeCluster(t *testing.T) {
 	defer script.Wait()
 	defer script.Process.Signal(syscall.SIGTERM)
 	var leader int
-	Await(t, "the script's text", func() bool {
+	testenv.Await(t, "the script's text", func() bool {
 		text, _ := os.ReadFile(log)
 		_, rest, _ := strings.Cut(string(text), "kill -9")
 		_, err := fmt.Sscan(rest, &leader)

@@ -44,7 +44,7 @@ func recoverMidMove(t *testing.T, lost ...string) (n *Node, note string) {
 		}
 		other.Start()
 	}
-	Await(t, "a plan of recovery", func() bool {
+	testenv.Await(t, "a plan of recovery", func() bool {
 		_, err := n.TryOrder("recover-mysql")
 		return err != nil && strings.Count(err.Error(), "continues from node") == len(lost)
 	})

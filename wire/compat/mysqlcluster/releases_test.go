@@ -34,7 +34,7 @@ func TestUpgradeUnderLoad(t *testing.T) {
 		n.Stop()
 		n.Start()
 		before := bank.Transfers()
-		Await(t, "transfers", func() bool { return bank.Transfers() > before+50 })
+		testenv.Await(t, "transfers", func() bool { return bank.Transfers() > before+50 })
 		c.AwaitSettled()
 	}
 	for i, n := range c.Nodes {
@@ -49,7 +49,7 @@ func TestUpgradeUnderLoad(t *testing.T) {
 		n.Binary = testenv.Binary(t)
 		restart(n)
 	}
-	Await(t, "entries with results", sendsResults)
+	testenv.Await(t, "entries with results", sendsResults)
 	restart(c.Leader(0))
 	bank.Stop()
 	t.Logf("%+v", bank.Check(c.Nodes...))

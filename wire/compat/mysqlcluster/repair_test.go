@@ -39,14 +39,14 @@ func TestRecoveryWithoutAUsableReplica(t *testing.T) {
 		t.Fatal(err)
 	}
 	leader.Must("INSERT INTO d.broken VALUES ('a lost row')")
-	Await(t, "both followers to halt", func() bool { return strings.Count(c.Status().MySQL.Shards[0].State, "halted") == 2 })
+	testenv.Await(t, "both followers to halt", func() bool { return strings.Count(c.Status().MySQL.Shards[0].State, "halted") == 2 })
 	leader.Kill()
 	if err := os.RemoveAll(leader.ShardsDir()); err != nil {
 		t.Fatal(err)
 	}
 	leader.Start()
 
-	Await(t, "a plan of recovery", func() bool {
+	testenv.Await(t, "a plan of recovery", func() bool {
 		_, err := leader.TryOrder("recover-mysql")
 		return err != nil && strings.Contains(err.Error(), "has no usable replica, and continues from the directory")
 	})
@@ -72,7 +72,7 @@ func TestRepairNeedsForce(t *testing.T) {
 	c := Start(t, Options{Loopback: true})
 	leader := c.Leader(0)
 	leader.Must("CREATE DATABASE d; CREATE TABLE d.t SELECT 1 v")
-	Await(t, "a description of the repair", func() bool { // once gossip has spread the other nodes' releases
+	testenv.Await(t, "a description of the repair", func() bool { // once gossip has spread the other nodes' releases
 		_, err := leader.TryOrder("repair-mysql", "0")
 		return err != nil && strings.Contains(err.Error(), "nothing has been changed; with --force")
 	})

@@ -32,7 +32,7 @@ func failOver(t *testing.T, c *Cluster, round int, progress func() int) {
 	end()
 	c.Leader(0)
 	before := progress()
-	Await(t, "progress under the new leader", func() bool { return progress() > before+20 })
+	testenv.Await(t, "progress under the new leader", func() bool { return progress() > before+20 })
 	back()
 	c.AwaitSettled()
 }
@@ -155,7 +155,7 @@ func TestClusterFollowsRealMasterThroughFailovers(t *testing.T) {
 	}
 	const everything = "SELECT (SELECT n FROM d.counter), COUNT(*), SUM(CRC32(CONCAT(n, what))) FROM d.trail"
 	want := serverText(t, master, everything)
-	Await(t, "the cluster to reach the master's end", func() bool { return fmt.Sprint(counted()) == strings.Fields(want)[0] })
+	testenv.Await(t, "the cluster to reach the master's end", func() bool { return fmt.Sprint(counted()) == strings.Fields(want)[0] })
 	end := strings.Fields(serverText(t, master, "SHOW MASTER STATUS"))
 	c.Leader(0).Must("DO MASTER_POS_WAIT('%s', %s, 170)", end[0], end[1])
 	if got := c.Leader(0).Query(everything); got != want {
@@ -189,10 +189,10 @@ func TestWipedNodeIsCopiedUnderLoad(t *testing.T) {
 	for range 4 {
 		bank.AddTeller(leader, 5*time.Millisecond)
 	}
-	Await(t, "a transfer", func() bool { return bank.Transfers() > 0 })
+	testenv.Await(t, "a transfer", func() bool { return bank.Transfers() > 0 })
 	start := time.Now()
 	wiped.Start()
-	Await(t, "the wiped node to answer", func() bool {
+	testenv.Await(t, "the wiped node to answer", func() bool {
 		conn, err := wiped.Dial(ReadPort)
 		if err != nil {
 			return false
@@ -265,7 +265,7 @@ func TestReplicaThatRealServerHasUsedIsCopiedAnew(t *testing.T) {
 	}
 	original.Stop()
 	n.Start()
-	Await(t, "a copy", func() bool { return strings.Contains(n.Log(), "another server has used the directory") })
+	testenv.Await(t, "a copy", func() bool { return strings.Contains(n.Log(), "another server has used the directory") })
 	c.AwaitSettled()
 	checkReplicasEqual(t, c, everything)
 }

@@ -67,7 +67,7 @@ func TestSessionsInFailover(t *testing.T) {
 	conn := node.Connect()
 	expectText(t, conn, "SET @v = 1", "")
 	Kill(c.Others(node)...)
-	Await(t, "error 1297", func() bool {
+	testenv.Await(t, "error 1297", func() bool {
 		_, err := Text(conn, "SELECT COUNT(*) FROM d.t")
 		e, ok := errors.AsType[*client.Error](err)
 		return ok && e.Code == 1297 && strings.Contains(e.Text, "missing nodes")

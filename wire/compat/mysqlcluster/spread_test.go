@@ -23,7 +23,7 @@ func inRacks(nodes int, racks string) Options {
 // node has, and how many shards it leads, by id.
 func awaitBalance(t *testing.T, c *Cluster) (s Status, replicas, leaders map[int]int) {
 	t.Helper()
-	Await(t, "the leaders to spread", func() bool {
+	testenv.Await(t, "the leaders to spread", func() bool {
 		s = c.AwaitSettled()
 		return !slices.ContainsFunc(s.MySQL.Shards, func(sh Shard) bool { return sh.Leader != sh.Target[0] })
 	})
@@ -141,11 +141,11 @@ func TestJoinAndLeaveUnderLoad(t *testing.T) {
 	}
 
 	leaving.Order("leave", "--wait")
-	Await(t, "the node to have left", func() bool { return strings.Contains(leaving.Order("status"), "in no cluster") })
+	testenv.Await(t, "the node to have left", func() bool { return strings.Contains(leaving.Order("status"), "in no cluster") })
 	if left, _ := os.ReadDir(leaving.ShardsDir()); slices.ContainsFunc(left, os.DirEntry.IsDir) {
 		t.Errorf("the node has left with %v", left)
 	}
-	Await(t, "the node to refuse clients", func() bool {
+	testenv.Await(t, "the node to refuse clients", func() bool {
 		_, err := leaving.Dial(Port)
 		return err != nil && strings.Contains(err.Error(), "left its cluster")
 	})

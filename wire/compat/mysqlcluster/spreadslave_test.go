@@ -78,7 +78,7 @@ func writeToMaster(t *testing.T, master *mysqld.Server, defines bool) (stop func
 func awaitMaster(t *testing.T, c *Cluster, master *mysqld.Server) {
 	t.Helper()
 	end := strings.Fields(serverText(t, master, "SHOW MASTER STATUS"))
-	Await(t, "the cluster to reach the master's end", func() bool {
+	testenv.Await(t, "the cluster to reach the master's end", func() bool {
 		conn := c.Nodes[0].Connect()
 		defer conn.Close()
 		if status, _ := Text(conn, "SHOW SLAVE STATUS"); strings.Contains(status, " Yes No ") && strings.Contains(status, "rror") { // a leader that hands over stops without one
@@ -156,7 +156,7 @@ func TestSlaveForwardsEveryKindOfEvent(t *testing.T) {
 
 	awaitError := func(text string) {
 		t.Helper()
-		Await(t, "the slave to stop with "+text, func() bool { return strings.Contains(n.Query("SHOW SLAVE STATUS"), text) })
+		testenv.Await(t, "the slave to stop with "+text, func() bool { return strings.Contains(n.Query("SHOW SLAVE STATUS"), text) })
 	}
 	n.Must("INSERT tenant_2.counter VALUES (2, 0)")
 	n.Must("STOP SLAVE SQL_THREAD") // so that the failing transaction is merged with others
@@ -225,7 +225,7 @@ func TestSlaveAppliesFailedStatementOnce(t *testing.T) {
 		}
 		serverText(t, master, "INSERT m VALUES (3, 0, 3); INSERT trail VALUES (1, LEFT('"+strings.Repeat("x", 40<<10)+"', 1))") // a backlog, so that groups are merged
 		end := strings.Fields(serverText(t, master, "SHOW MASTER STATUS"))
-		Await(t, "the relay log to fill", func() bool { return strings.Contains(n.Query("SHOW SLAVE STATUS"), " "+end[0]+" "+end[1]+" ") })
+		testenv.Await(t, "the relay log to fill", func() bool { return strings.Contains(n.Query("SHOW SLAVE STATUS"), " "+end[0]+" "+end[1]+" ") })
 		n.Must("START SLAVE")
 		awaitMaster(t, c, master)
 		query := fmt.Sprintf("SELECT * FROM tenant_%d.m ORDER BY id", i)
@@ -241,13 +241,13 @@ func TestMoveWaitsForDDLOfSlave(t *testing.T) {
 	holder := n.Connect()
 	mustRun(t, holder, "BEGIN; INSERT own.trail VALUES (NULL, NULL)")
 	serverText(t, master, "ALTER TABLE own.trail ADD FOREIGN KEY (n) REFERENCES tenant_0.counter (id)")
-	Await(t, "the slave to wait", func() bool { return strings.Contains(n.Query("SHOW PROCESSLIST"), "ALTER TABLE own.trail") })
+	testenv.Await(t, "the slave to wait", func() bool { return strings.Contains(n.Query("SHOW PROCESSLIST"), "ALTER TABLE own.trail") })
 	refused := make(chan error, 1)
 	go func() {
 		_, err := n.TryOrder("spread", "tenant_0")
 		refused <- err
 	}()
-	Await(t, "the move to wait", func() bool { return len(refused) > 0 || strings.Contains(n.Order("status", "--json"), "wait for DDL") })
+	testenv.Await(t, "the move to wait", func() bool { return len(refused) > 0 || strings.Contains(n.Order("status", "--json"), "wait for DDL") })
 	mustRun(t, holder, "COMMIT")
 	if err := <-refused; err == nil || !strings.Contains(err.Error(), "own.trail uses the database tenant_0") {
 		t.Errorf("the move: %v", err)
@@ -272,7 +272,7 @@ func TestImportFillsSpreadDatabases(t *testing.T) {
 	defer cmd.Process.Kill()
 	ended := make(chan error, 1)
 	go func() { ended <- cmd.Wait() }()
-	Await(t, "the import to follow", func() bool { return len(ended) > 0 || strings.Contains(n.Query("SHOW SLAVE STATUS"), " Yes Yes ") })
+	testenv.Await(t, "the import to follow", func() bool { return len(ended) > 0 || strings.Contains(n.Query("SHOW SLAVE STATUS"), " Yes Yes ") })
 	Rest(time.Second)
 	stop()
 	cmd.Process.Signal(os.Interrupt)

@@ -126,7 +126,7 @@ func (r *trial) logf(format string, args ...any) {
 // persist repeats some work on new connections until it succeeds. A leader may change at any time.
 func (r *trial) persist(what string, n *node, port int, work func(*mysqld.Conn) error) {
 	r.t.Helper()
-	mysqlcluster.Await(r.t, what, func() bool {
+	testenv.Await(r.t, what, func() bool {
 		conn, err := n.Dial(port)
 		if err == nil {
 			defer conn.Close()
@@ -176,7 +176,7 @@ func (r *trial) runRound() {
 }
 
 func (r *trial) shardOf(s *shop) (shard int) {
-	mysqlcluster.Await(r.t, "the shard of "+s.name, func() bool {
+	testenv.Await(r.t, "the shard of "+s.name, func() bool {
 		text, err := r.anyNode().TryOrder("locate", s.name)
 		shard, _ = strconv.Atoi(text)
 		return err == nil
@@ -247,7 +247,7 @@ func moveState(n *node, s *shop) string {
 // failure the clients send none.
 func (r *trial) move(s *shop) {
 	defer r.withoutDDL.Store(false)
-	mysqlcluster.Await(r.t, "the move of "+s.name, func() bool {
+	testenv.Await(r.t, "the move of "+s.name, func() bool {
 		_, err := r.anyNode().TryOrder("spread", s.name, "--shards", "2")
 		if err != nil {
 			r.logf("%v", err)
@@ -259,7 +259,7 @@ func (r *trial) move(s *shop) {
 }
 
 func (r *trial) requireMoved(s *shop) {
-	mysqlcluster.Await(r.t, s.name+" to be in its shard", func() bool { return r.shardOf(s) != 0 })
+	testenv.Await(r.t, s.name+" to be in its shard", func() bool { return r.shardOf(s) != 0 })
 	r.moves++
 }
 
@@ -283,7 +283,7 @@ func (r *trial) check(closing ...*shop) {
 	shards := len(r.c.AwaitSettled().MySQL.Shards)
 	r.awaitReaders()
 	r.checkShops(closing)
-	mysqlcluster.Await(r.t, "a comparison of the replicas", func() bool {
+	testenv.Await(r.t, "a comparison of the replicas", func() bool {
 		text, err := r.anyNode().TryOrder("slots", "--check")
 		if err != nil {
 			r.logf("%v", err)

@@ -11,6 +11,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqlcluster"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
@@ -188,7 +189,7 @@ func (l *load) awaitProgress() {
 		before[d.name] = count(d)
 	}
 	for _, d := range l.drivers {
-		mysqlcluster.Await(l.t, "a transaction of "+d.name, func() bool { return count(d) > before[d.name] })
+		testenv.Await(l.t, "a transaction of "+d.name, func() bool { return count(d) > before[d.name] })
 	}
 }
 
@@ -198,7 +199,7 @@ func (l *load) awaitReaders() {
 	l.mu.Lock()
 	before := maps.Clone(l.audits)
 	l.mu.Unlock()
-	mysqlcluster.Await(l.t, "a result at every port", func() bool {
+	testenv.Await(l.t, "a result at every port", func() bool {
 		l.mu.Lock()
 		defer l.mu.Unlock()
 		advanced := 0
@@ -213,7 +214,7 @@ func (l *load) awaitReaders() {
 func (l *load) requireAllForms() {
 	l.t.Helper()
 	for _, f := range slices.Concat(rowForms, rareForms) {
-		mysqlcluster.Await(l.t, "the form "+f.name, func() bool {
+		testenv.Await(l.t, "the form "+f.name, func() bool {
 			l.mu.Lock()
 			defer l.mu.Unlock()
 			return l.forms[f.name] > 0

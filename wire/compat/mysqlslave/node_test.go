@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
@@ -96,12 +97,7 @@ func (n *node) status() map[string]string {
 
 func (n *node) await(what string, holds func() bool) {
 	n.t.Helper()
-	for deadline := time.Now().Add(hangLimit); !holds(); {
-		if time.Now().After(deadline) {
-			n.t.Fatalf("waited in vain for %s\n%s", what, n.Log())
-		}
-		<-time.After(10 * time.Millisecond) // between polls
-	}
+	testenv.Await(n.t, what, holds, n.Log)
 }
 
 // awaitStatus waits until a column of SHOW SLAVE STATUS has a value, and returns all columns.

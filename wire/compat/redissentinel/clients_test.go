@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"testing"
 
+	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/compat/mysqlcluster"
 )
 
@@ -31,7 +32,7 @@ func TestClientsFollowTheMaster(t *testing.T) {
 						return n
 					}
 					before := read()
-					mysqlcluster.Await(t, counter[1], func() bool { return read() > before+1 })
+					testenv.Await(t, counter[1], func() bool { return read() > before+1 })
 				}
 			}
 			first := c.Nodes[0]

@@ -76,7 +76,7 @@ func startCluster(t *testing.T, passwords bool) *cluster {
 // awaitWhole returns the owner, once every node sees three voters that have all slots.
 func (c *cluster) awaitWhole() (owner *mysqlcluster.Node) {
 	c.t.Helper()
-	mysqlcluster.Await(c.t, "three copies", func() bool {
+	testenv.Await(c.t, "three copies", func() bool {
 		return !slices.ContainsFunc(c.Nodes, func(n *mysqlcluster.Node) bool {
 			whole, o := c.view(n)
 			owner = o
@@ -113,7 +113,7 @@ func (c *cluster) view(asked *mysqlcluster.Node) (whole int, owner *mysqlcluster
 // awaitFailover returns the owner that follows one.
 func (c *cluster) awaitFailover(old *mysqlcluster.Node) (owner *mysqlcluster.Node) {
 	c.t.Helper()
-	mysqlcluster.Await(c.t, "a failover", func() bool {
+	testenv.Await(c.t, "a failover", func() bool {
 		_, owner = c.view(c.Others(old)[0])
 		return owner != nil && owner != old
 	})

@@ -75,7 +75,7 @@ func awaitWork(t *testing.T, queues []*queue) {
 		q.want(t, q.wanted+5)
 	}
 	for i, q := range queues {
-		mysqlcluster.Await(t, q.name+" to work", func() bool { return q.count("sent") >= q.wanted && q.count("done") > before[i] })
+		testenv.Await(t, q.name+" to work", func() bool { return q.count("sent") >= q.wanted && q.count("done") > before[i] })
 	}
 }
 
@@ -210,7 +210,7 @@ func TestPopThatOneReplicaMissed(t *testing.T) {
 		mysqlcluster.Rest(200 * time.Millisecond)
 		owner.Kill()
 		client := c.connect(c.awaitFailover(owner))
-		mysqlcluster.Await(t, "the job", func() bool { return string(client.Call("llen", "mail")) == ":1\r\n" })
+		testenv.Await(t, "the job", func() bool { return string(client.Call("llen", "mail")) == ":1\r\n" })
 	}
 }
 
@@ -233,7 +233,7 @@ func silenceWorker(t *testing.T, node int, givesUp bool) {
 	defer worker.Wait()
 	defer worker.Process.Kill()
 	client := c.connect(owner)
-	mysqlcluster.Await(t, "the worker", func() bool { return bytes.Contains(client.Call("info", "clients"), []byte("blocked_clients:1")) })
+	testenv.Await(t, "the worker", func() bool { return bytes.Contains(client.Call("info", "clients"), []byte("blocked_clients:1")) })
 	c.separate(through, appHost)
 	client.Call("rpush", "mail", "job")
 	if givesUp {
@@ -241,7 +241,7 @@ func silenceWorker(t *testing.T, node int, givesUp bool) {
 		mysqlcluster.Rest(2 * time.Second)
 		c.Heal()
 	}
-	mysqlcluster.Await(t, "the job", func() bool { return string(client.Call("llen", "mail")) == ":1\r\n" })
+	testenv.Await(t, "the job", func() bool { return string(client.Call("llen", "mail")) == ":1\r\n" })
 }
 
 // A worker sends its request into a partition and gives up. Its kernel delivers the request afterwards.
@@ -258,12 +258,12 @@ func TestRequestThatOutlastsItsWorker(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	mysqlcluster.Await(t, "the worker", func() bool { return string(client.Call("del", "ready")) == ":1\r\n" })
+	testenv.Await(t, "the worker", func() bool { return string(client.Call("del", "ready")) == ":1\r\n" })
 	c.separate(owner.Number, appHost)
 	proceed.Close()
 	worker.Wait()
 	c.Heal()
-	mysqlcluster.Await(t, "the request", func() bool { return bytes.Contains(client.Call("info", "commandstats"), []byte("cmdstat_brpop")) })
+	testenv.Await(t, "the request", func() bool { return bytes.Contains(client.Call("info", "commandstats"), []byte("cmdstat_brpop")) })
 	if got := client.Call("blpop", "mail", "5"); !bytes.Contains(got, []byte("job")) {
 		t.Errorf("the job is lost: %q", got)
 	}
