@@ -41,17 +41,28 @@ type copyPatcher struct {
 	sum       *rowSum
 }
 
-func (c *copyPatcher) apply(pending *pendingChanges) error {
-	for !isClosed(c.evalSession.Killed) {
-		changes, more, err := pending.take(c.old.Rows.Form())
-		if len(changes) > 0 {
-			err = c.commitBatch(changes)
+func (c *copyPatcher) apply(pending *pendingChanges) (err error) {
+	changed := false
+	for more := true; more; {
+		if isClosed(c.evalSession.Killed) {
+			return disk.ErrKilled
 		}
-		if err != nil || !more {
+		var changes []rowChange
+		if changes, more, err = pending.take(c.old.Rows.Form()); len(changes) > 0 {
+			changed, err = true, c.commitBatch(changes)
+		}
+		if err != nil {
 			return err
 		}
 	}
-	return disk.ErrKilled
+	if !changed || c.hasKey() {
+		return nil
+	}
+	sum, err := c.schemaChange().sumCopy(c.made)
+	if err == nil {
+		*c.sum = *sum
+	}
+	return err
 }
 
 func (c *copyPatcher) commitBatch(changes []rowChange) error {
@@ -106,11 +117,6 @@ func (c *copyPatcher) applyByValues(w *dml.Writer, changes []rowChange) error {
 			err = w.CopyRow(c.old, images[key], c.origin)
 		}
 	}
-	if err != nil {
-		return err
-	}
-	sum, err := c.scanSum(c.replica.closing, c.made)
-	*c.sum = *sum
 	return err
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// pendingBatchBytes is how many changes wait in memory. It is large because each batch costs a copy without a key two scans.
+// pendingBatchBytes is how many changes wait in memory. It is large because each batch costs a copy without a key a scan.
 const pendingBatchBytes = 8 << 20
 
 // pendingChanges is the queue of a table's changes that its copy may lack. Full batches wait in a spool.
