@@ -233,6 +233,10 @@ func (k *keeper) transfer(ctx context.Context, shard *topology.Shard, heir route
 
 // outweighsBalance reports whether a change of leader would end a comparison or a client's work, or empty MEMORY tables.
 func (k *keeper) outweighsBalance() bool {
-	server := k.replica.Load().Server()
-	return k.node.comparisons.Load() > 0 || server != nil && server.HasMemoryRows() || k.front.Occupied(k.number)
+	if server := k.replica.Load().Server(); server != nil {
+		if has, known := server.HasMemoryRows(); has || !known {
+			return true
+		}
+	}
+	return k.node.comparisons.Load() > 0 || k.front.Occupied(k.number)
 }

@@ -44,7 +44,11 @@ func (n *Node) recoverShards(ctx context.Context, o *Order) (note string, err er
 	}
 	var text strings.Builder
 	for _, survivor := range plan.Shards {
-		fmt.Fprintln(&text, describeRecovery(survivor, replicasOf(s.MySQL.Shard(survivor.Shard), reports)))
+		replicas := replicasOf(s.MySQL.Shard(survivor.Shard), reports)
+		fmt.Fprintln(&text, describeRecovery(survivor, replicas))
+		if i := slices.IndexFunc(replicas, func(r ReplicaStatus) bool { return r.Disputes }); i >= 0 && !o.Force {
+			fmt.Fprintf(&text, "If a majority of its nodes is up, run `panda cluster repair-mysql %d` on node %d instead: that keeps those commits\n", survivor.Shard, replicas[i].Node)
+		}
 	}
 	if !o.Force {
 		return "", fmt.Errorf("nothing has been changed; with --force:\n%s", strings.TrimSpace(text.String()))

@@ -69,6 +69,7 @@ type ReplicaStatus struct {
 	Intact    bool         `json:"intact"` // it has a directory that can be opened, usable or not
 	Stored    uint64       `json:"stored"` // the index of that directory
 	Damaged   bool         `json:"damaged,omitempty"`
+	Disputes  bool         `json:"disputes,omitempty"` // it has halted before an entry that does not fit its rows
 	// HoldsMemoryRows says that it leads, and has rows of MEMORY tables that a change of leader would lose.
 	HoldsMemoryRows bool             `json:"holds_memory_rows,omitempty"`
 	LogBytes        int64            `json:"log_bytes"`
@@ -202,8 +203,9 @@ func (r *replica) status(self route.NodeID, describe func(error) string) Replica
 	}
 	out.Stored, out.Intact = r.Stored()
 	if server := r.Server(); server != nil && s.Serving {
-		out.HoldsMemoryRows = server.HasMemoryRows()
+		out.HoldsMemoryRows, _ = server.HasMemoryRows()
 	}
+	out.Disputes = !s.Usable && r.Disputes()
 	if out.Damaged = r.Damaged(); s.Err != nil {
 		if out.Error = describe(s.Err); out.Intact && r.Server() == nil {
 			out.Error = "its directory is unusable, for the reason in that node's log; " + out.Error

@@ -60,7 +60,7 @@ type compareRequest struct {
 	Outvoted string // or what the replica has wrong
 	// Sources are the nodes whose copy may replace an outvoted replica. Release 1.0.0-rc1 names none.
 	Sources []route.NodeID `json:",omitempty"`
-	Vote    uint64         `json:",omitempty"` // or it asks whether the entry with this index has fitted
+	Vote    uint64         `json:",omitempty"` // or it asks for a vote on the entry with this index
 	// KnowsUnreadable says that the leader understands sql.SumUnreadable. Release 1.0.0-rc1 would count it as a vote.
 	KnowsUnreadable bool `json:",omitempty"`
 }
@@ -68,7 +68,7 @@ type compareRequest struct {
 type compareReply struct {
 	Sum, Error string
 	Damaged    bool `json:",omitempty"`
-	Fitted     bool `json:",omitempty"`
+	Vote       vote `json:",omitempty"`
 }
 
 // Compare has all replicas sum each table at one index, under load, and has the wrong ones replaced. It runs on the leader.
@@ -222,7 +222,7 @@ func ServeComparison(conn net.Conn, find func(consensus.GroupID) *Shard) {
 	var reply compareReply
 	err := errClosed
 	if s := find(q.Group); s != nil && q.Vote != 0 {
-		reply.Fitted, err = s.hasFitted(q.Vote)
+		reply.Vote, err = s.voteOn(q.Vote)
 	} else if s != nil {
 		reply.Sum, err = s.answer(ctx, &q)
 		reply.Damaged = s.Damaged()

@@ -1,6 +1,7 @@
 package sqlshard
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -39,11 +40,25 @@ func (m *machine) dispute(in *instance, cause *sql.DisputeError) error {
 	return nil
 }
 
-// findMajority returns the voters that have applied an entry, with the leader last, if they are a majority.
+// A vote is what a replica knows about an entry that another one disputes.
+type vote uint8
+
+const (
+	voteNone    vote = iota
+	voteFitted       // it has applied the entry to its own rows
+	voteDecided      // the operator has chosen its rows since then
+)
+
+// findMajority returns the voters that an entry has fitted, with the leader last, if they are a majority. A replica that
+// the operator has chosen decides alone.
 func (s *Shard) findMajority(ctx context.Context, index uint64, candidates []route.NodeID) (nodes []route.NodeID, err error) {
 	voters := slices.DeleteFunc(s.Group().Status().Members, func(m consensus.Member) bool { return !m.Voter })
 	for _, node := range candidates {
-		if reply, err := s.ask(ctx, node, compareRequest{Vote: index}, voteWaitMax); err == nil && reply.Fitted {
+		switch reply, err := s.ask(ctx, node, compareRequest{Vote: index}, voteWaitMax); {
+		case err != nil:
+		case reply.Vote == voteDecided:
+			return []route.NodeID{node}, nil
+		case reply.Vote == voteFitted:
 			nodes = append(nodes, node)
 		}
 	}
@@ -53,14 +68,21 @@ func (s *Shard) findMajority(ctx context.Context, index uint64, candidates []rou
 	return nodes, nil
 }
 
-// hasFitted reports whether this replica has applied an entry to its own rows. A later copy has only its source's word for it.
-func (m *machine) hasFitted(entry uint64) (bool, error) {
+// voteOn returns this replica's vote on an entry. A later copy has none, since it only repeats its source.
+func (m *machine) voteOn(entry uint64) (vote, error) {
 	applied, usable := m.Applied()
 	if !usable || m.merges.Load() || applied < entry {
-		return false, nil
+		return voteNone, nil
 	}
 	state, err := replicated.ReadState(m.options.Storage.Data())
-	return err == nil && state.Copied < entry, err
+	repair, failed := m.readRepair()
+	switch err = cmp.Or(err, failed); {
+	case err == nil && entry <= repair.Merged:
+		return voteDecided, nil
+	case err == nil && entry > state.Copied:
+		return voteFitted, nil
+	}
+	return voteNone, err
 }
 
 // Disputes reports whether the replica has halted before an entry that does not fit its rows.
@@ -69,12 +91,14 @@ func (s *Shard) Disputes() bool {
 	return repair.Disputes != 0
 }
 
-// prevail is ReplaceOthers for a replica that disputes an entry. It goes on even if some others cannot be reached.
+// prevail is ReplaceOthers for a replica that disputes an entry. The others that it cannot reach learn of it from the log.
 func (s *Shard) prevail(ctx context.Context) error {
 	if err := s.checkMergeable(); err != nil {
 		return fmt.Errorf("nothing has been changed: %w", err)
 	}
-	unreached := s.outvoteOthers(ctx)
+	if err := s.outvoteOthers(ctx); err != nil {
+		s.options.Log.Warn("[mysql] a replica will be copied only when it returns", "error", err)
+	}
 	s.opening.Lock()
 	defer s.opening.Unlock()
 	in := s.current.Load()
@@ -89,16 +113,20 @@ func (s *Shard) prevail(ctx context.Context) error {
 	s.usable.Store(true)
 	s.options.Changed()
 	s.Group().Resign() // which has it read that
-	return unreached
+	return nil
 }
 
-// checkMergeable checks that the log continues the directory, and that a copy could read all its files.
+// checkMergeable checks that the replica can lead, that the log continues the directory, and that a copy could read all its files.
 func (s *Shard) checkMergeable() error {
 	repair, err := s.readRepair()
 	if err != nil {
 		return err
 	}
-	if s.Group().Status().FirstIndex > repair.Disputes {
+	status := s.Group().Status()
+	if !isVoter(&status) {
+		return errors.New("this replica does not vote yet, so it cannot lead")
+	}
+	if status.FirstIndex > repair.Disputes {
 		return errors.New("this replica has been away for too long, and lacks a part of the log")
 	}
 	in := s.acquireHalted()
@@ -122,15 +150,22 @@ func (m *machine) setMerging(in *instance, merges bool) {
 // endMerging is called when the replica has applied all that former leaders have proposed. The checkpoint keeps a crash from
 // repeating any of it.
 func (m *machine) endMerging(in *instance) error {
-	m.opening.Lock()
-	defer m.opening.Unlock()
 	if !m.merges.Load() {
 		return nil
 	}
-	if _, err := in.replica.Log().Checkpoint(); err != nil {
+	if err := in.replica.AnnounceMerge(); err != nil {
 		return err
 	}
-	if err := (replicated.Repair{}).Write(m.options.Storage.Data()); err != nil {
+	m.opening.Lock()
+	defer m.opening.Unlock()
+	if !m.merges.Load() { // another repair has outvoted it meanwhile
+		return nil
+	}
+	index, err := in.replica.Log().Checkpoint()
+	if err != nil {
+		return err
+	}
+	if err := (replicated.Repair{Merged: index}).Write(m.options.Storage.Data()); err != nil {
 		return err
 	}
 	m.setMerging(in, false)

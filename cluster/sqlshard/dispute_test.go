@@ -84,13 +84,26 @@ func TestFollowerPrevailsWithoutTheLeaderAndAcrossACrash(t *testing.T) {
 		k, right := conflicts[0], c.nodes[1]
 		c.disputeAgainstLeader(k.undone, k.statement)
 		c.stop(c.nodes[0])
-		if err := right.ReplaceOthers(context.Background()); err == nil || !strings.Contains(err.Error(), "node 1 keeps") {
-			t.Fatalf("got %v", err)
-		}
+		c.check(right.ReplaceOthers(context.Background()))
 		c.crash(losesAll, right)
 		c.start(right)
 		c.wantEverywhere("SELECT * FROM d.t ORDER BY 1", k.merged)
 		c.wantEverywhere("SELECT * FROM d.later", "1")
+		c.start(c.nodes[0])
+		c.wantCopies(c.nodes[0], 1)
+	})
+}
+
+func TestAbsentFollowerLearnsOfTheDecision(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		k, absent := conflicts[0], c.nodes[2]
+		c.disputeAgainstLeader(k.undone, k.statement)
+		c.stop(absent)
+		c.check(c.nodes[1].ReplaceOthers(context.Background()))
+		c.await("the leader is copied", func() bool { return c.nodes[0].replaced != nil })
+		c.start(absent)
+		c.wantCopies(absent, 1)
+		c.wantEverywhere("SELECT * FROM d.t ORDER BY 1", k.merged)
 	})
 }
 

@@ -29,13 +29,17 @@ func (s *Shard) ReplaceOthers(ctx context.Context) error {
 		return fmt.Errorf("this replica is not up to date: %w", err)
 	}
 	status := s.group.Status()
-	if s.Damaged() || !slices.ContainsFunc(status.Members, func(m consensus.Member) bool { return m.ID == status.ID && m.Voter }) {
+	if s.Damaged() || !isVoter(&status) {
 		return errors.New("this replica is damaged, or does not vote yet")
 	}
 	if err := s.checkCopyable(ctx); err != nil {
 		return fmt.Errorf("nothing has been changed, because this replica cannot be copied: %w", err)
 	}
 	return s.outvoteOthers(ctx)
+}
+
+func isVoter(s *consensus.Status) bool {
+	return slices.ContainsFunc(s.Members, func(m consensus.Member) bool { return m.ID == s.ID && m.Voter })
 }
 
 // outvoteOthers has all other replicas halt, and wait for a copy of this one.

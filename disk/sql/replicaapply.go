@@ -194,6 +194,8 @@ func (r *Replica) applyControl(e *replicated.Entry, note *replicaNote) error {
 		}
 	case note.Imposes != nil && r.log.FindMark(note.Imposes[0]) == nil:
 		return fmt.Errorf("%w: the leader has kept a statement that was interrupted", replicated.ErrDiverged)
+	case note.Prevails && !r.merges.Load():
+		return fmt.Errorf("%w: the operator has chosen another replica", replicated.ErrDiverged)
 	case note.Sum != nil:
 		r.sumAsFollower(note.Sum)
 	}

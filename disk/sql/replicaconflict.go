@@ -37,6 +37,9 @@ func (e *DisputeError) Error() string {
 // MergeConflicts decides whether the replica merges the entries that do not fit its rows.
 func (r *Replica) MergeConflicts(merges bool) { r.merges.Store(merges) }
 
+// AnnounceMerge ends the merged part of the log. A replica that reaches this entry has missed the operator's decision, and halts.
+func (r *Replica) AnnounceMerge() error { return r.announce(&replicaNote{Prevails: true}, nil) }
+
 // isChecked reports whether the rows of a table must be as the current entry describes them. Release 1.0.0-rc1 has each
 // replica compute its own, and the MyISAM tables of the mysql database have times that differ.
 func (f *follower) isChecked(t *disk.Table) bool { return f.hasResults && t.Transactional() }

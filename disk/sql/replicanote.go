@@ -31,6 +31,7 @@ type replicaNote struct {
 	// Of entries without events.
 	BeginsTerm bool        `json:",omitempty"`
 	Imposes    []uint64    `json:",omitempty"` // marks whose work the leader keeps: a replica that lacks them needs a copy
+	Prevails   bool        `json:",omitempty"` // the leader has merged entries: every other replica needs a copy
 	Sum        *sumRequest `json:",omitempty"`
 }
 

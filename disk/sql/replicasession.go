@@ -325,7 +325,7 @@ func (rs *replicaSession) pinTables() error {
 func (s *Session) onlyReads() bool { return s.replica != nil && s.replica.tenure == nil }
 
 // HasMemoryRows reports whether a change of leader would lose rows of MEMORY tables.
-func (s *Server) HasMemoryRows() bool { return s.tables.HasMemoryRows() }
+func (s *Server) HasMemoryRows() (has, known bool) { return s.tables.HasMemoryRows() }
 
 // checkReadable refuses a read-only session the tables whose rows only the leader has.
 func (s *Session) checkReadable(source *planner.Source) error {

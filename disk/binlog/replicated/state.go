@@ -88,6 +88,7 @@ type Repair struct {
 	Sources  []uint64 `json:"sources,omitempty"`  // the only nodes whose copy may replace it
 	Disputes uint64   `json:"disputes,omitempty"` // the entry that does not fit its rows; it can still be opened
 	Merges   bool     `json:"merges,omitempty"`   // it is usable, and applies such entries
+	Merged   uint64   `json:"merged,omitempty"`   // it is an ordinary replica, and has applied such entries up to this index
 }
 
 // ReadRepair returns a directory's Repair.

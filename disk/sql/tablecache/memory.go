@@ -9,16 +9,16 @@ func (t *Cache) EmptyMemoryTables() {
 	}
 }
 
-// HasMemoryRows reports whether any MEMORY table may have rows. It does not wait for a table that is being opened.
-func (t *Cache) HasMemoryRows() bool {
+// HasMemoryRows reports whether any MEMORY table has rows. That is not known while a table is being opened, for which it does not wait.
+func (t *Cache) HasMemoryRows() (has, known bool) {
 	if !t.mu.TryLock() {
-		return true
+		return false, false
 	}
 	defer t.mu.Unlock()
 	for _, m := range t.memory {
 		if m.Count() > 0 {
-			return true
+			return true, true
 		}
 	}
-	return false
+	return false, true
 }
