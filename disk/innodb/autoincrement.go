@@ -14,6 +14,9 @@ func (r *openTable) Reserve(n int, offset, step uint64) (first uint64, err error
 	if s == nil {
 		return 0, disk.ErrReadOnly
 	}
+	if err := r.canWrite(); err != nil {
+		return 0, err
+	}
 	l := r.engine.stateOf(r)
 	s.Latch.Lock()
 	defer s.Latch.Unlock()
@@ -33,7 +36,7 @@ func (l *tableState) reserve(n int, offset, step uint64) (first uint64, err erro
 // AdvancePast moves the AUTO_INCREMENT counter past an explicitly assigned value.
 func (r *openTable) AdvancePast(number uint64) {
 	s := r.engine.store
-	if s == nil {
+	if s == nil || r.canWrite() != nil {
 		return
 	}
 	l := r.engine.stateOf(r)

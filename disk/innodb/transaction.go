@@ -71,7 +71,7 @@ func (t *Transaction) writableState(opened disk.OpenTable) (*tableState, error) 
 }
 
 // stateOf returns a table's in-memory state. A transaction that reached a since-dropped table through a foreign key
-// keeps the old state.
+// keeps the old state. r.canWrite must have succeeded: it finds the record format, and the state outlives r.
 func (e *Engine) stateOf(r *openTable) *tableState {
 	if l := r.cachedState.Load(); l != nil {
 		return l
