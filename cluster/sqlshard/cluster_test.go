@@ -464,7 +464,9 @@ func (c *cluster) wantEqualFiles() {
 				const spaceFlagsAt = 54
 				switch name := folder.Name() + "/" + f.Name(); path.Ext(name) {
 				case ".frm", ".par", ".TRG", ".TRN", ".opt":
-					found[name] = string(c.readFile(n.data, name))
+					if !strings.HasSuffix(name, ".crc.opt") { // each replica sums its own MyISAM files
+						found[name] = string(c.readFile(n.data, name))
+					}
 				case ".ibd":
 					found[name] = string(c.readFile(n.data, name)[spaceFlagsAt:][:4])
 				}
