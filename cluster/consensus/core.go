@@ -1,6 +1,7 @@
 package consensus
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -135,7 +136,7 @@ func (c *core) halt(cause error) {
 
 // needsRestart reports whether the driver should call reopen and then restart.
 func (c *core) needsRestart() bool {
-	return c.halted != nil && c.halted != ErrClosed && !c.removed && c.writing == nil &&
+	return c.halted != nil && c.halted != ErrClosed && c.halted != errForked && !c.removed && c.writing == nil &&
 		(c.halted == errRecovering || c.awake-c.haltedAt >= retryInterval)
 }
 
@@ -273,6 +274,9 @@ func (c *core) step(m *message) {
 		if r.GetType() == pb.MsgHeartbeat && r.GetCommit() > c.last {
 			panic(fault{fmt.Errorf("%w: it lacks entries that this replica has acknowledged", raftlog.ErrDamaged)})
 		}
+		if r.GetType() == pb.MsgApp && c.contradictsCommitted(r) {
+			panic(fault{errForked})
+		}
 		c.state.unneeded = m.unneeded
 		c.hearLeader()
 	case pb.MsgAppResp, pb.MsgHeartbeatResp:
@@ -281,6 +285,27 @@ func (c *core) step(m *message) {
 		}
 	}
 	_ = c.raft.Step(r) // fails for a response from a replica that is no longer a member
+}
+
+// contradictsCommitted reports whether a leader has other entries than those that this replica knows as committed. Raft
+// rules that out unless a voter has forgotten what it acknowledged, and would not notice it.
+func (c *core) contradictsCommitted(r *pb.Message) bool {
+	isCommitted := func(index uint64) bool { return c.state.resetIndex < index && index <= c.state.applied }
+	if isCommitted(r.GetIndex()) {
+		if term, ok := c.log.Term(r.GetIndex()); ok && term != r.GetLogTerm() {
+			return true
+		}
+	}
+	for _, e := range r.GetEntries() {
+		if !isCommitted(e.GetIndex()) {
+			break
+		}
+		own, err := c.log.Entries(nil, e.GetIndex(), e.GetIndex()+1, math.MaxInt64) // it may be trimmed
+		if err == nil && len(own) == 1 && (own[0].Term != e.GetTerm() || !bytes.Equal(own[0].Data, fromRaftEntry(e).Data)) {
+			return true
+		}
+	}
+	return false
 }
 
 // advance carries out everything that Raft has decided.

@@ -36,6 +36,7 @@
 //  5. The log is trimmed only behind the index that the state machine has synced.
 //  6. A replica is Removed only by a committed configuration, or by a forced recovery elsewhere.
 //  7. A failure of the log or the state machine halts one replica, which retries. It never ends the process.
+//  8. A replica whose committed entries a leader contradicts halts until it is closed, and keeps its log and its data.
 //
 // # Tests
 //

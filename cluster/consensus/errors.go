@@ -16,5 +16,6 @@ var (
 	errTransferring = errors.New("a transfer of leadership is in progress")
 	errNoSource     = errors.New("no other replica can supply a copy")
 	errBadMessage   = errors.New("malformed Raft message")
+	errForked       = errors.New("it has commits that the leader lacks, as after a node was started from an old copy; save its rows, and delete its folder")
 	errRecovering   = errors.New("a forced recovery is in progress")
 )

@@ -1,0 +1,36 @@
+package sqlshard
+
+import (
+	"strings"
+	"testing"
+	"time"
+)
+
+// A node that starts from an old copy forgets a commit, and elects a leader that never had it.
+func TestReplicaWithForgottenCommitsHalts(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(accounts)
+		right, restored, absent := c.leader(), c.followers()[0], c.followers()[1]
+		c.wantEqual()
+		c.stop(restored)
+		data, log := restored.data.Crash(losesAll), restored.log.Crash(losesAll)
+		c.start(restored)
+		c.stop(absent)
+		c.run("UPDATE d.t SET v = 70; UPDATE d.t SET v = 71; UPDATE d.t SET v = 72")
+		c.stop(restored)
+		c.stop(right)
+		restored.data, restored.log = data, log
+		c.start(restored)
+		c.start(absent)
+		c.run("UPDATE d.t SET v = 9")
+		c.start(right)
+		elapse(10 * time.Second)
+		if s := right.Group().Status(); s.Err == nil || !strings.Contains(s.Err.Error(), "commits that the leader lacks") {
+			t.Fatalf("the replica has not halted: %+v", s)
+		}
+		c.stop(right)
+		if got := c.salvage(right.data, "SELECT MIN(v) FROM d.t"); got != "72" {
+			t.Errorf("its directory has %s", got)
+		}
+	})
+}
