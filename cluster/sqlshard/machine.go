@@ -150,7 +150,9 @@ func (m *machine) assemble(in *instance, adopt string) (err error) {
 	if ages.Finish(in.dir); ages.Outdated != "" {
 		return outdatedError(ages.Outdated)
 	}
-	if in.server, in.release, err = o.Assemble(in.dir); err != nil {
+	if in.server, in.release, err = o.Assemble(in.dir); sql.IsDamage(err) { // of a table in the mysql database
+		return fmt.Errorf("%w: %w", replicated.ErrDiverged, err)
+	} else if err != nil {
 		return err
 	}
 	in.replica, err = in.server.OpenReplica(sql.ReplicaOptions{Folder: o.Storage.Data(), Consensus: sqlConsensus{m.shard}, Adopt: adopt, Altered: o.altered,

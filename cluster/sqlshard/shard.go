@@ -320,9 +320,12 @@ func (c sqlConsensus) handOver(reason string, succeeded func()) {
 		ctx, cancel := context.WithTimeout(context.Background(), handOverInterval)
 		defer cancel()
 		err := c.group.Transfer(ctx, 0)
-		if c.options.Log.Warn("[mysql] "+reason+", so it hands over", "error", err); err == nil {
-			succeeded()
+		if err != nil {
+			c.options.Log.Warn("[mysql] "+reason+", but it cannot hand over", "error", err)
+			return
 		}
+		c.options.Log.Warn("[mysql] " + reason + ", so it hands over")
+		succeeded()
 	}()
 }
 

@@ -164,6 +164,13 @@ func (s *Server) tableDigest(schema, name string) string {
 
 func isUnreadable(err error) bool { return tablecache.IsDamage(err) || errors.Is(err, syscall.EIO) }
 
+// IsDamage reports whether a server has failed to load a system table because of the contents of its files. A statement
+// reduces most such errors of the engines to errno.UnknownError.
+func IsDamage(err error) bool {
+	e, ok := errors.AsType[*errno.Error](err)
+	return disk.IOErrno(err) == 0 && (tablecache.IsDamage(err) || ok && e.Code == errno.UnknownError)
+}
+
 // lockForSum keeps a table's definition as it is, and also its rows if it has no read views. It returns nil if there is
 // no such table.
 func (s *Session) lockForSum(q *sumRequest, held *[]string) (*planner.Source, error) {
