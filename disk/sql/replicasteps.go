@@ -219,7 +219,11 @@ func (f *follower) applyStep(step *definitionStep) error {
 	schema, name := step.Schema, step.Name
 	switch step.Action {
 	case stepPutSchema:
-		return f.schemaChange().putSchema(schema, step.Collation)
+		err := f.schemaChange().putSchema(schema, step.Collation)
+		if err == nil { // a leader sends steps only when no node runs 1.0.0-rc1
+			f.replica.dir.RequireSchemaFile(schema)
+		}
+		return err
 	case stepDropPrograms:
 		return f.locks.changeCatalog(programsLock, func() error { return f.schemaChange().dropPrograms(schema) })
 	case stepDropSchema:
