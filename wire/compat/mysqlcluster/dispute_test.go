@@ -61,14 +61,14 @@ func TestOperatorKeepsTheFollowersRows(t *testing.T) {
 	})
 	inAll("INSERT %s.t VALUES (2, 5, 0)")
 	n.Kill()
-	Await(t, "recover-mysql to advise the repair", func() bool {
+	testenv.Await(t, "recover-mysql to advise the repair", func() bool {
 		_, err := c.Nodes[0].TryOrder("recover-mysql", fmt.Sprint(disputed.Leader))
 		return err != nil && strings.Contains(err.Error(), "repair-mysql")
 	})
 	refuses(t, c.Nodes[0], "panda-conflicts", "repair-mysql", fmt.Sprint(disputed.Shard))
 	c.Nodes[0].Order("repair-mysql", fmt.Sprint(disputed.Shard), "--force")
 	n.Start()
-	Await(t, "the former leader to be copied", func() bool {
+	testenv.Await(t, "the former leader to be copied", func() bool {
 		found, _ := filepath.Glob(fmt.Sprintf("%s/shard-%d-*/replaced", n.ShardsDir(), disputed.Shard))
 		return len(found) > 0
 	})

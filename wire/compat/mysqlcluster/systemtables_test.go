@@ -21,7 +21,7 @@ func TestReplicaWithADamagedSystemTableIsCopied(t *testing.T) {
 			t.Fatal(err)
 		}
 		n.Start()
-		Await(t, "a copy to replace "+table, func() bool {
+		testenv.Await(t, "a copy to replace "+table, func() bool {
 			return os.Rename(filepath.Join(data, "..", "replaced"), filepath.Join(data, "..", table)) == nil
 		})
 		c.AwaitSettled()
