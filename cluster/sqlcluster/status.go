@@ -31,7 +31,7 @@ type Status struct {
 	SpreadShards int           `json:"spread_shards"`
 	Patterns     []string      `json:"patterns"`
 	AtHome       []string      `json:"at_home,omitempty"`   // databases that match one, and are still in the home shard
-	Spreading    string        `json:"spreading,omitempty"` // what the home shard's leader does about those, for people
+	Spreading    string        `json:"spreading,omitempty"` // describes what the home shard's leader is doing about those
 	Moving       int           `json:"moving"`              // replicas that are being added or removed
 	Waiting      int           `json:"waiting"`             // those that cannot be until a node or a majority is back
 	Shards       []ShardStatus `json:"shards"`

@@ -35,7 +35,7 @@ type replicaNote struct {
 	Sum        *sumRequest `json:",omitempty"`
 }
 
-// remedyRows is the remedy of a mark for rows of MyISAM tables, which cannot be told from the tables.
+// remedyRows is the remedy of a mark for rows of MyISAM tables, which cannot be derived from the tables.
 const remedyRows = "rows"
 
 // A zoneSpan is the first second of an offset from UTC, and that offset.
