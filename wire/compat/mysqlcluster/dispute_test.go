@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 
@@ -35,7 +36,10 @@ func TestOperatorKeepsTheFollowersRows(t *testing.T) {
 			}
 		}
 		n.Start()
-		awaitBalance(t, c) // it leads one shard
+		testenv.Await(t, "the node to lead a shard", func() bool { // the plan may not include it yet
+			s, _, _ := awaitBalance(t, c)
+			return slices.ContainsFunc(s.MySQL.Shards, func(one Shard) bool { return c.Node(s, one.Leader) == n })
+		})
 	}
 	whileStopped(func(_, file string) (err error) {
 		old[file], err = os.ReadFile(file)
