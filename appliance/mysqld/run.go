@@ -12,7 +12,7 @@ import (
 
 // logStartup logs the listening addresses and the warnings about options.
 func (m *Server) logStartup(c *Config, log *slog.Logger) {
-	m.logPanics(log)
+	m.logFailures(log)
 	for _, text := range c.Warnings {
 		log.Warn("[mysql] " + text)
 	}
@@ -27,10 +27,11 @@ func (m *Server) logStartup(c *Config, log *slog.Logger) {
 	}
 }
 
-func (m *Server) logPanics(log *slog.Logger) {
+func (m *Server) logFailures(log *slog.Logger) {
 	m.engine.LogPanics(func(cause, stack string) {
 		log.Error("[mysql] panic in a statement; its connection is closed", "cause", cause, "stack", stack)
 	})
+	m.engine.LogDamage(func(cause string) { log.Error("[mysql] a statement has met a damaged table", "cause", cause) })
 }
 
 // runEvents starts the event scheduler, which reports to the log.

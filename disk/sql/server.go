@@ -56,6 +56,7 @@ type Server struct {
 	slave            *slave.Slave    // nil before OpenSlave
 	replica          *Replica        // nil outside a cluster
 	virtualSchema    *virtual.Schema // may be nil
+	damage           damageLog
 	panicLog         atomic.Pointer[func(cause, stack string)]
 	lastConnectionID atomic.Uint64 // the most recently assigned
 	preparedCount    atomic.Int64  // prepared statements of all sessions

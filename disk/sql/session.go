@@ -305,6 +305,7 @@ func (s *Session) endStatement(err error) error {
 func (s *Session) recordError(err error) error {
 	if err != nil {
 		e := toMySQLError(err)
+		s.server.damage.note(err, e)
 		s.stmt.warnings.AddError(e, s.variables.MaxErrorCount)
 		err, s.evalSession.RowCount = e, -1
 	} else if s.stmt.usedTable {

@@ -136,6 +136,7 @@ func TestChecksumsAfterMaintenance(t *testing.T) {
 
 func TestWrongChecksums(t *testing.T) {
 	s := newCheckedDir(t)
+	s.want("load data infile 'missing' into table fixed", "missing")
 	s.Must("rename table dynamic to other; alter table other add w int, rename dynamic; flush tables")
 	for table, file := range map[string]string{"fixed": "fixed", "dynamic": "dynamic", "parts": "parts#P#p1"} {
 		s.edit(file+".MYD", "needle", "noodle")
@@ -145,6 +146,9 @@ func TestWrongChecksums(t *testing.T) {
 		s.want("check table "+table, "Corrupt")
 		s.want("repair table "+table, "may have wrong values")
 		s.want("select count(*), sum(v = 'noodle') from "+table, "3 1;")
+	}
+	if log := s.Log(); !strings.Contains(log, "checksum is wrong") || strings.Contains(log, "d/missing") {
+		t.Errorf("the log should name the damage, and no file of LOAD DATA:\n%s", log)
 	}
 	s.Must("flush tables")
 	s.edit("dynamic.MYI", "eedle", "oodle")

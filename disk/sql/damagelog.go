@@ -1,0 +1,44 @@
+package sql
+
+import (
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/tablecache"
+)
+
+// damageLogInterval is the shortest time between two reports of damage, since clients may repeat a statement endlessly.
+const damageLogInterval = 10 * time.Second
+
+// A damageLog reports the statements that fail on a damaged or missing file of a table.
+type damageLog struct {
+	mu   sync.Mutex
+	log  func(cause string) // may be nil
+	last time.Time
+}
+
+// LogDamage sets the function that logs the error of a statement that has met a damaged table.
+func (s *Server) LogDamage(log func(cause string)) {
+	s.damage.mu.Lock()
+	defer s.damage.mu.Unlock()
+	s.damage.log = log
+}
+
+// note takes a statement's error, and what the client receives for it.
+func (d *damageLog) note(err error, told *errno.Error) {
+	if !tablecache.IsDamage(err) {
+		return
+	}
+	isMissing := told.Code == errno.DataFileNotFound || told.Code == errno.CantStatFile
+	if isMissing && !strings.Contains(told.Text, ".MYD'") && !strings.Contains(told.Text, ".CSV'") { // it is the file of LOAD DATA
+		return
+	}
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	if d.log != nil && time.Since(d.last) >= damageLogInterval {
+		d.last = time.Now()
+		d.log(told.Text)
+	}
+}
