@@ -253,9 +253,9 @@ func (g bulkyRequests) next() [][]string {
 		}
 	case 1:
 		return [][]string{g.script()}
-	case 2: // only its scripts can get such a transaction refused
+	case 2: // only its scripts can get such a transaction refused; they store little, see overdraftMin
 		for range 1 + g.IntN(4) {
-			requests = append(requests, [][]string{g.script(), {"lpop", "x1"}}[g.IntN(2)])
+			requests = append(requests, [][]string{append(g.script()[:3], "1", "x", "v"), {"lpop", "x1"}}[g.IntN(2)])
 		}
 	default:
 		return [][]string{g.write()}
@@ -477,5 +477,33 @@ func TestTransactionWithScriptIsRefusedWhole(t *testing.T) {
 	c.call("eval_ro", "return 3", "0")
 	if got := c.call("exec"); got != "*3\r\n:1\r\n:2\r\n:3\r\n" {
 		t.Errorf("scripts that may run with full memory: %q", got)
+	}
+}
+
+func TestTransactionsOverdrawWithinALimit(t *testing.T) {
+	r := newRigOf(t, 6<<20)
+	c := r.dial()
+	c.call("set", "a", "1")
+	exec := func(requests ...[]string) string {
+		c.call("multi")
+		for _, args := range requests {
+			c.call(args...)
+		}
+		return c.call("exec")
+	}
+	store := func(i int) []string {
+		return []string{"eval", "return redis.call('setrange', KEYS[1], 50000, 1)", "1", strconv.Itoa(i)}
+	}
+	for i := 0; !strings.Contains(exec([]string{"expire", "a", strconv.Itoa(1000 + i)}, store(i)), "-OOM"); i++ {
+		if used, limit := r.server.env.Store.MemoryBytes(); used > limit+overdraftMin+1<<20 {
+			t.Fatalf("%d bytes are in use, and the limit is %d", used, limit)
+		}
+	}
+	read, remove := []string{"eval", "return redis.call('exists', 'a')", "0"}, []string{"eval", "return redis.call('del', 'a')", "0"}
+	if got := exec(store(-1), read, remove); strings.Count(got, "-OOM") != 2 || !strings.Contains(got, "\n:1\r") {
+		t.Errorf("after a refusal: %q", got)
+	}
+	if got := exec(remove, []string{"del", "0"}); got != "*2\r\n:1\r\n:1\r\n" {
+		t.Errorf("a transaction that frees memory: %q", got)
 	}
 }

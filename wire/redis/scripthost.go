@@ -125,7 +125,7 @@ func (r *scriptRun) refusalFor(row *command.Spec, args [][]byte) string {
 		return r.w.current.replicaRefuses(row.Flags)
 	case r.allowStale && r.w.current.replicaRefuses(row.Flags|command.Loading) != "":
 		return "ERR Can not execute the command on a stale replica"
-	case row.Flags&command.DenyOOM != 0 && !r.allowOOM && !r.is(runWrote) && r.w.oom:
+	case row.Flags&command.DenyOOM != 0 && !r.allowOOM && !r.is(runWrote) && r.w.oom, row.Flags&command.Write != 0 && r.w.refusesWrites:
 		return command.ErrMemory
 	}
 	return ""

@@ -127,12 +127,14 @@ func exec(c *command.Call) {
 	start, wait := c.Start, c.MayWait
 	c.Array(len(t.commands))
 	w.locked, w.timeUS, c.MayWait, c.OnlyPops = true, 0, false, c.Tracked && t.onlyPops()
-	made, isCutShort := w.made.Load(), false
+	made, mayOverdraw := w.made.Load(), w.oom && w.server.isNearLimit()
 	for _, q := range t.commands {
 		// Memory can still be full for a script without flags, which fails only when it tries to store something. As within
 		// such a script, the first change admits all later ones, and a refusal before it refuses them all.
-		w.oom = w.oom && len(w.space.Changes()) == 0 && w.made.Load() == made
-		if isCutShort && w.server.writes(q.row, q.args) {
+		if mayOverdraw && (len(w.space.Changes()) > 0 || w.made.Load() != made) {
+			w.oom = false
+		}
+		if w.refusesWrites && q.row.Flags&command.Write != 0 {
 			c.Error(command.ErrMemory)
 			w.server.errors.NoteText(command.ErrMemory)
 			continue
@@ -155,10 +157,10 @@ func exec(c *command.Call) {
 			w.run(q.row, q.args)
 			s.user = own
 		}
-		isCutShort = isCutShort || w.oom && q.row.Scripts && len(w.space.Changes()) == 0 && bytes.HasPrefix(c.Buf[c.Start:], []byte("-OOM"))
+		w.refusesWrites = w.refusesWrites || w.oom && q.row.Scripts && len(w.space.Changes()) == 0 && bytes.HasPrefix(c.Buf[c.Start:], []byte("-OOM"))
 	}
 	s.deliveries.releaseHeld(c)
-	w.locked = false
+	w.locked, w.refusesWrites = false, false
 	w.unlock(nil)
 	c.Begin(row, args)
 	c.Start, c.MayWait, c.Errors = start, wait, errors // the commands' errors do not count as EXEC's

@@ -36,6 +36,7 @@ type worker struct {
 	ordersMessages    bool                      // the worker holds Server.messageOrder
 	countsSubscribers bool                      // the worker is counted in Server.subscriptions
 	oom               bool                      // there was no memory when the request began, see admit
+	refusesWrites     bool                      // a script of the running transaction was refused for that before any change
 	locked            bool                      // an enclosing EXEC or script has locked the keys
 	timeUS            int64                     // TIME's result in that EXEC or script; 0: it was not called
 	stale             []stale                   // pending invalidation messages
