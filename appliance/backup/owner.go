@@ -7,7 +7,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 
 	"github.com/pandabeardb/panda/internal/durable"
@@ -23,6 +25,8 @@ func (a *Archiver) claim() error {
 	archive, err := OpenArchive(a.Dir)
 	if err == nil && !strings.HasPrefix(string(own), archive.text) {
 		return a.refuseOtherData(ownFile)
+	} else if err == nil {
+		return a.claimPlace(ownFile, string(own))
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -39,7 +43,30 @@ func (a *Archiver) claim() error {
 	if err := createArchive(a.Dir, text); err != nil {
 		return err
 	}
-	return durable.WriteFile(ownFile, text, fileMode)
+	return a.claimPlace(ownFile, string(text))
+}
+
+// placeLine is a further line of OwnerFile, with the path under which a node has last used it. A restore writes none.
+var placeLine = regexp.MustCompile(`(?m)^at (".*")\n`)
+
+// claimPlace refuses a copy of a data folder whose original is still there, and otherwise notes the place in the text own.
+func (a *Archiver) claimPlace(ownFile, own string) error {
+	here, err := filepath.Abs(ownFile)
+	if err != nil {
+		return err
+	}
+	if match := placeLine.FindStringSubmatch(own); match != nil {
+		original, _ := strconv.Unquote(match[1])
+		if original == here {
+			return nil
+		}
+		theirs, _ := os.Stat(original)
+		if ours, _ := os.Stat(here); theirs != nil && !os.SameFile(ours, theirs) {
+			return fmt.Errorf("%s is a copy of %s, to which the archive %s belongs; name a new folder, or if the copy replaces the original, remove %s",
+				filepath.Dir(here), filepath.Dir(original), a.Dir, original)
+		}
+	}
+	return durable.WriteFile(ownFile, fmt.Appendf(nil, "%sat %q\n", placeLine.ReplaceAllString(own, ""), here), fileMode)
 }
 
 func (a *Archiver) refuseOtherData(ownFile string) error {

@@ -83,6 +83,9 @@ func (s *sender) run(ctx context.Context, in *frameReader) error {
 		if err := m.snapshot.CopyChecked(func(data []byte) error { return writeFrame(s.out, frameData, data) }); err != nil {
 			if datadir.IsDamage(err) {
 				err = fmt.Errorf("the server's data is damaged: %w; keep your older backups, and restore or drop that table", err)
+			} else if errors.Is(err, datadir.ErrIncomplete) {
+				err = fmt.Errorf("the server's data is incomplete: %w; keep your older backups. If the server still reads that table, dump it before any restart; "+
+					"then restore or drop it", err)
 			}
 			return cmp.Or(m.snapshot.Check(), err)
 		}

@@ -109,6 +109,7 @@ func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waitin
 		return nil, err
 	}
 	s.Time = time.Now()
+	m.dir.ExpectWhole(s.Snapshot)
 	whileLocked()
 	return s, nil
 }

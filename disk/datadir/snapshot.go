@@ -34,6 +34,7 @@ var ErrSnapshotOpen = errors.New("another backup of the tables is running")
 type Snapshot struct {
 	folder *snapshotFS
 	files  []*snapshotFile // in the order of Files
+	whole  *wholeCheck     // nil unless ExpectWhole was called
 
 	mu        sync.Mutex
 	byName    map[string]*snapshotFile // by their current names

@@ -15,15 +15,24 @@ import (
 
 // CopyChecked is Copy, but fails before it passes on a page that a PageCheck refuses.
 func (s *Snapshot) CopyChecked(write func(data []byte) error) error {
+	if err := s.whole.checkList(); err != nil {
+		return err
+	}
 	data, pages := dio.Aligned(readBytes), NewPageCheck(s.Files())
 	for _, f := range s.files {
 		if f.Size == 0 {
 			continue
 		}
-		check := pages.File(f.Name)
+		check, isHead := pages.File(f.Name), true
 		err := s.copyFile(f, data, func(data []byte) error {
 			if err := check(data); err != nil {
 				return err
+			}
+			if isHead {
+				if err := s.whole.checkHead(f.Name, data); err != nil {
+					return err
+				}
+				isHead = false
 			}
 			return write(data)
 		})
