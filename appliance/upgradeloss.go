@@ -92,7 +92,7 @@ func (p *process) examinePredecessor() (found predecessor.Findings, err error) {
 	}
 	next := predecessor.Successor{
 		Memory: predecessor.Setting{Value: strconv.FormatInt(c.Memcache.Settings.MaxBytes, 10), Edited: isEdited(c.File)}, Tuning: memcacheTuning(c),
-		OnlyRedis: c.AsRedis, Redis: redisAccess(c), Variables: map[string]predecessor.Setting{}, DataDir: c.MySQL.DataDir,
+		OnlyRedis: c.AsRedis, Redis: redisAccess(c, isEdited), Variables: map[string]predecessor.Setting{}, DataDir: c.MySQL.DataDir,
 	}
 	if next.ReplicaDir, err = replicaDir(&c.Cluster); err != nil {
 		return found, err
@@ -128,12 +128,13 @@ func memcacheTuning(c *config.Config) map[string]string {
 	}
 }
 
-func redisAccess(c *config.Config) (a predecessor.RedisAccess) {
+func redisAccess(c *config.Config, isEdited func(file string) bool) (a predecessor.RedisAccess) {
 	set := c.Redis.Settings
 	if set == nil {
 		return a
 	}
 	a.Password, a.CertFile, a.KeyFile = set.Text("requirepass"), set.Text("tls-cert-file"), set.Text("tls-key-file")
+	a.Edited = isEdited(set.File) || isEdited(c.Redis.File) || isEdited(set.Text("aclfile"))
 	for _, d := range set.Directives {
 		if d.Name == "user" {
 			a.Users = append(a.Users, d.Args)

@@ -155,6 +155,9 @@ func (v *logSurvey) examine(shard int, h *binlog.Header) {
 // replay restores the whole series into a temporary directory.
 func (v *logSurvey) replay(p *Progress) (err error) {
 	parent := cmp.Or(os.Getenv("TMPDIR"), "/var/tmp")
+	if !exists(parent) {
+		parent = os.TempDir()
+	}
 	if err := os.MkdirAll(parent, 0o700); err != nil {
 		return fmt.Errorf("no place to replay the binary log; set TMPDIR: %w", err)
 	}

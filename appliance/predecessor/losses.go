@@ -44,6 +44,8 @@ type examination struct {
 	Findings
 	listeners map[string][]Listener // by protocol
 	metrics   metrics
+
+	loginRejected bool // by Redis, although the configuration admits it
 }
 
 // Examine asks the process behind the listeners.

@@ -79,6 +79,13 @@ func TestExamine(t *testing.T) {
 	next.Redis.Users = [][]string{{"default", "on", "#0123"}}
 	want("", "Redis's role", memcache, lockedRedis)
 
+	wrongPassword := serve(t, "-NOAUTH\r\n", "-WRONGPASS\r\n")
+	next.Redis = RedisAccess{Password: "old", Users: [][]string{{"app", "on", ">a"}}}
+	want("does not admit the configured login", "", memcache, wrongPassword)
+	want("", "Redis's role", memcache, serve(t, "-ERR\r\n", "-ERR unknown command 'INFO'\r\n"))
+	next.Redis.Edited = true
+	want("", "Redis's role", memcache, wrongPassword)
+
 	next.Memory.Value = "128"
 	want(`limit = "64"`, "", memcache)
 	want(`limit = "64"`, "sql_mode", secured, admin())

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"slices"
 	"strings"
 )
 
@@ -14,17 +15,18 @@ type RedisAccess struct {
 	Password          string     // requirepass
 	Users             [][]string // the words of each ACL line, from the user's name on
 	CertFile, KeyFile string     // of its TLS port
+	Edited            bool       // its files have changed since the old process started
 }
 
 // logins returns the arguments of each AUTH that may succeed. The first is nil, for none.
 func (a RedisAccess) logins() [][]string {
 	logins := [][]string{nil}
-	if a.Password != "" {
+	if a.Password != "" && !slices.ContainsFunc(a.Users, func(words []string) bool { return slices.Index(words, "default") == 0 }) {
 		logins = append(logins, []string{a.Password})
 	}
 	for _, words := range a.Users {
 		for _, word := range words[min(1, len(words)):] {
-			if password, ok := strings.CutPrefix(word, ">"); ok || word == "nopass" {
+			if password, ok := strings.CutPrefix(word, ">"); (ok || word == "nopass") && slices.Contains(words, "on") && !slices.Contains(words, "off") {
 				logins = append(logins, []string{words[0], password})
 				break
 			}
@@ -42,7 +44,7 @@ func (e *examination) examineRedis() {
 	switch {
 	case e.metrics["redis_up"] == 1:
 		e.findRedisChanges(func(command string) bool { return e.metrics[`redis_commands_total{cmd="`+command+`"}`] > 0 })
-	case e.listeners[redisProtocol] != nil && e.Redis.Users == nil:
+	case e.loginRejected && !e.Redis.Edited:
 		e.lose("Redis's run-time changes, since it does not admit the configured login")
 	case e.listeners[redisProtocol] != nil || e.OnlyRedis:
 		e.cannotCheck("Redis's role, users and settings")
@@ -67,6 +69,9 @@ func (e *examination) askRedis(conn net.Conn, login []string) error {
 	}
 	io.WriteString(conn, requests+"INFO commandstats\r\nQUIT\r\n") // if that fails, so does the read
 	reply, _ := io.ReadAll(io.LimitReader(conn, replyBytesMax))
+	if bytes.HasPrefix(reply, []byte("-WRONGPASS")) || bytes.HasPrefix(reply, []byte("-NOAUTH")) && e.Redis.Password == "" && e.Redis.Users == nil {
+		e.loginRejected = true
+	}
 	if !bytes.Contains(reply, []byte("# Commandstats")) || !bytes.HasSuffix(reply, []byte("+OK\r\n")) {
 		return errLogin
 	}
