@@ -117,7 +117,7 @@ func persistHint(err error) string {
 	case persist.IsDamage(err):
 		return " (persist.salvage = true loads the intact parts; copy the folder first)"
 	case errors.Is(err, persist.ErrFolder):
-		return " (the data folder must be empty or contain only panda's files)"
+		return " (the data folder must be empty or contain only panda's files; if it is panda's, copy it, remove that file, and start with persist.salvage = true)"
 	}
 	return ""
 }

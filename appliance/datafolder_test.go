@@ -91,7 +91,7 @@ func TestDataFolderRefusals(t *testing.T) {
 		}, []string{"by another version: format 9, but this program supports format 1 (start the version of panda that wrote it, or use another folder)"}},
 		"not ours": {func(t *testing.T, folder string) {
 			change(t, filepath.Join(folder, "KEYSPACE"), 0, "somebody's")
-		}, []string{"KEYSPACE file is damaged (the data folder must be empty or contain only panda's files)"}},
+		}, []string{"KEYSPACE file is damaged (the data folder must be empty or contain only panda's files", "persist.salvage"}},
 		"damaged": {func(t *testing.T, folder string) {
 			change(t, theLog(t, folder), dio.BlockSize+60, "x")
 		}, []string{".log, offset 4096", "(persist.salvage = true loads the intact parts; copy the folder first)"}},

@@ -34,6 +34,9 @@ type Engine struct {
 
 func newEngine(c *Config, tables *sql.Server, log *slog.Logger, stop func()) *Engine {
 	e := &Engine{Server: tables, stop: stop, log: log, common: c.common, ignoresHandshake: c.isUnset("character_set_client_handshake")}
+	if c.MayStop != nil { // a new file can change the node's configuration or its keys
+		tables.MayWriteAnywhere = func() error { return Refusal(c.MayStop()) }
+	}
 	if e.common == nil {
 		e.common = newCommon(c)
 	}

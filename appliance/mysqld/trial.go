@@ -95,12 +95,40 @@ func (c *Config) lockBinaryLog(files logfiles.Options) (io.Closer, error) {
 	if !c.binlog.enabled || err != nil || !path.IsAbs(dir) && c.isDataDir(dir) { // opening the log reports a missing folder
 		return nil, nil
 	}
-	lock, err := folder.Lock("panda-" + path.Base(files.Index) + ".lock")
+	lockName := "panda-" + path.Base(files.Index) + ".lock"
+	lock, err := folder.Lock(lockName)
 	if errors.Is(err, dio.ErrInUse) {
-		return nil, fmt.Errorf("another server writes the binary log %s; run a copy of its data directory with --panda-trial", files.Base)
+		return nil, fmt.Errorf("another server writes the binary log %s; %s", files.Base, trialAdvice)
 	}
 	if err != nil { // such as a full disk, which must not stop the start
 		return nil, nil
 	}
+	if path.IsAbs(dir) {
+		if err := c.claimBinaryLog(filepath.Join(dir, lockName)); err != nil {
+			return nil, errors.Join(err, lock.Close())
+		}
+	}
 	return lock, nil
+}
+
+const trialAdvice = "run a copy of its data directory with panda mysqld --panda-trial, or give it a log-bin of its own"
+
+// claimBinaryLog refuses a log that belongs to another data directory, whose server is stopped. The lock file records
+// that directory, and its own name, since it may have been copied too.
+func (c *Config) claimBinaryLog(lockFile string) error {
+	const format = "%q %q\n"
+	var recordedLock, owner string
+	text, _ := os.ReadFile(lockFile)
+	if fmt.Sscanf(string(text), format, &recordedLock, &owner); recordedLock == lockFile {
+		if c.isDataDir(owner) {
+			return nil
+		} else if _, err := os.Stat(filepath.Join(owner, "mysql")); err == nil {
+			return fmt.Errorf("the binary log belongs to the data directory %s; %s. If this directory replaces that one, remove %s", owner, trialAdvice, lockFile)
+		}
+	}
+	own, err := filepath.Abs(c.DataDir)
+	if err == nil {
+		os.WriteFile(lockFile, fmt.Appendf(nil, format, lockFile, own), 0o660) // a full disk must not stop the start
+	}
+	return err
 }

@@ -77,6 +77,9 @@ func (s fileTransfer) loadFile(name string) []byte {
 func (s fileTransfer) selectIntoFile(into *ast.Into, plan *planner.Query, f *eval.Context, out Output) error {
 	name := into.Outfile + into.Dumpfile
 	at, err := s.resolveFilePath(name)
+	if v := s.server.variables; err == nil && s.server.MayWriteAnywhere != nil && v.Text("secure_file_priv") == "" && !rowfile.IsInsideDir(at, v.Text("datadir")) {
+		err = s.server.MayWriteAnywhere()
+	}
 	if err != nil {
 		return err
 	}

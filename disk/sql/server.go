@@ -32,6 +32,9 @@ const versionID = 50509 // the MySQL version that versioned comments are compare
 // A Server holds a data directory and the state that its sessions share.
 type Server struct {
 	OnSetGlobal func(variable string) // called for each variable that SET GLOBAL changes; may be nil
+	// MayWriteAnywhere is asked before INTO OUTFILE leaves the data directory, unless secure_file_priv is set; may be nil.
+	MayWriteAnywhere func() error
+
 	tables      *tablecache.Cache
 	infoSchema  *infoschema.Tables
 	started     time.Time

@@ -1,0 +1,43 @@
+package appliance
+
+import (
+	"os"
+	"os/exec"
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/internal/ports"
+	"github.com/pandabeardb/panda/internal/testenv"
+)
+
+func TestMySQLWritesNoFilesOfOthers(t *testing.T) {
+	root, mysql := t.TempDir(), ports.Address(t)
+	for name, text := range map[string]string{"/my.cnf": "[mysqld]\nserver-id=1\nlog-bin=" + root + "/bin\n", "/redis.conf": "requirepass secret\n"} {
+		if err := os.WriteFile(root+name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	serve := func(dir string) *exec.Cmd {
+		return exec.Command(program(t, "panda"), "serve", "--config", os.DevNull, "--admin", "", "--listen", ports.Address(t), "--redis-listen", ports.Address(t),
+			"--mysql-listen", mysql, "--mysql-datadir", root+dir, "--set", "mysql.config="+root+"/my.cnf", "--set", "redis.config="+root+"/redis.conf")
+	}
+	ask := func(statement string) (code int, printed string) {
+		return runProgram(t, exec.Command(program(t, "panda"), "sql", mysql, "-e", statement))
+	}
+	pid := launchProgram(t, serve("/original")).Process.Pid
+	testenv.Await(t, "MySQL", func() bool { code, _ := ask("DO 1"); return code == 0 })
+	if _, printed := ask("SELECT 1 INTO OUTFILE '" + root + "/settings.toml'"); !strings.Contains(printed, "Redis needs a login") {
+		t.Errorf("an open MySQL writes beside the configuration: %s", printed)
+	}
+	if code, printed := ask("SELECT 1 INTO OUTFILE './rows.txt'"); code != 0 {
+		t.Errorf("in its own directory: %s", printed)
+	}
+	endProcess(t, pid)
+
+	if err := exec.Command("cp", "-a", root+"/original", root+"/copy").Run(); err != nil {
+		t.Fatal(err)
+	}
+	if code, printed := runProgram(t, serve("/copy")); code == 0 || !strings.Contains(printed, "belongs to the data directory "+root+"/original") {
+		t.Errorf("a copy with the original's binary log: exit code %d: %s", code, printed)
+	}
+}
