@@ -245,8 +245,8 @@ type Definer interface {
 
 // A Partitioned is an OpenTable that is stored in several tables with the same definition.
 type Partitioned interface {
-	// Route sets the function that maps a row's values to its partition. finds says that it also names the partition of
-	// every existing row, which MySQL may have placed.
-	Route(place func(values [][]byte) (part int, err error), finds bool)
+	// Route sets the function that maps a row's values to its partition. finds reports whether it also names the
+	// partition of an existing row with some values, which MySQL may have placed. It may be nil, for never.
+	Route(place func(values [][]byte) (part int, err error), finds func(values [][]byte) bool)
 	Parts() []OpenTable
 }

@@ -114,7 +114,7 @@ func checkDefinitions(m *diotest.FS) error {
 			return err
 		}
 		if p, ok := rows.(disk.Partitioned); ok {
-			p.Route(func([][]byte) (int, error) { return len(p.Parts()) - 1, nil }, false)
+			p.Route(func([][]byte) (int, error) { return len(p.Parts()) - 1, nil }, nil)
 		}
 		x, err := d.Begin(disk.TransactionOptions{})
 		if err != nil {

@@ -36,7 +36,7 @@ func makeFilled(d *Dir, name, engine string, rows int) (*disk.Table, error) {
 		return nil, err
 	}
 	if p, ok := opened.(disk.Partitioned); ok {
-		p.Route(func([][]byte) (int, error) { return 1, nil }, false)
+		p.Route(func([][]byte) (int, error) { return 1, nil }, nil)
 	}
 	x, err := d.Begin(disk.TransactionOptions{})
 	for range rows {

@@ -63,7 +63,7 @@ func (t *Table) partsOf(scan *disk.Scan) []int {
 // partsForKey returns the only partition that can have the row of a unique key, or all parts for any other scan. It serves
 // the lookups of upserts and replication, which have no plan. In other partitions they would lock gaps for nothing.
 func (t *Table) partsForKey(scan *disk.Scan) []int {
-	if scan.Index < 0 || scan.LowOpen || scan.HighOpen || !t.routeFinds {
+	if scan.Index < 0 || scan.LowOpen || scan.HighOpen || t.routeFinds == nil {
 		return t.all
 	}
 	x := &t.table.Indexes[scan.Index] // a unique key has all columns that choose the partition
@@ -78,7 +78,7 @@ func (t *Table) partsForKey(scan *disk.Scan) []int {
 		}
 	}
 	part, err := t.route(row)
-	if err != nil {
+	if err != nil || !t.routeFinds(row) {
 		return t.all
 	}
 	return t.all[part : part+1]

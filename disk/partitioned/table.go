@@ -17,7 +17,7 @@ type Table struct {
 	union      *frm.Union                                  // nil unless it is a MERGE table
 	openErr    error                                       // the reason why it cannot be used
 	route      func(values [][]byte) (part int, err error) // nil if rows cannot be inserted
-	routeFinds bool                                        // route also names the partition of every existing row
+	routeFinds func(values [][]byte) bool                  // whether route also finds an existing row; may be nil
 	sharedAutoIncrement
 }
 
@@ -57,7 +57,7 @@ func newTable(t *disk.Table, parts []disk.OpenTable) *Table {
 }
 
 // Route implements disk.Partitioned.
-func (t *Table) Route(place func(values [][]byte) (part int, err error), finds bool) {
+func (t *Table) Route(place func(values [][]byte) (part int, err error), finds func(values [][]byte) bool) {
 	t.route, t.routeFinds = place, finds
 }
 

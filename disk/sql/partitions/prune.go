@@ -73,11 +73,10 @@ func (p *pruner) canPrune(s *scheme) bool {
 	})
 }
 
-// findsEveryRow reports whether the Router names the partition of every existing row.
-func (p *pruner) findsEveryRow() bool {
-	return !slices.ContainsFunc([]*scheme{p.main, p.sub}, func(s *scheme) bool {
-		return s != nil && (!s.prunable || slices.ContainsFunc(s.columns, func(at int) bool { return p.mayMisplace(s, at) }))
-	})
+// findsRow reports whether the Router names the partition of an existing row with these values. p may be nil.
+func (p *pruner) findsRow(row [][]byte) bool {
+	finds := func(s *scheme) bool { return s == nil || s.prunable && !p.hasPartialDate(s, row) }
+	return p != nil && finds(p.main) && finds(p.sub)
 }
 
 func (p *pruner) PruningKeys() [][]int { return p.keys }

@@ -73,7 +73,7 @@ func AttachRouter(s *planner.Source) {
 		return
 	}
 	pruner := newPruner(d, p)
-	rows.Route(p.Locate, pruner != nil && pruner.findsEveryRow())
+	rows.Route(p.Locate, pruner.findsRow)
 	if pruner != nil {
 		s.Partitioner = pruner
 	}

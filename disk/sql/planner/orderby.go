@@ -315,7 +315,7 @@ func (t *Table) indexProvidesOrder(index, constant int, columns []int) bool {
 		case hasWholeColumn(parts[:next], c):
 		case next == len(parts):
 			return unique
-		case hasWholeColumn(parts[next:next+1], c) && !isTwoDigitYear(&t.Table.Columns[c]):
+		case hasWholeColumn(parts[next:next+1], c):
 			next++
 		default:
 			return false
