@@ -95,7 +95,7 @@ func (t *transaction) Scan(r disk.OpenTable, s *disk.Scan, l disk.LockMode) (dis
 
 func (t *transaction) Insert(r disk.OpenTable, values [][]byte) error {
 	if several := partitioned.Of(r); several != nil {
-		return several.Insert(t.Insert, values)
+		return several.Insert(t, t.Insert, values)
 	}
 	p, err := t.transactionFor(r)
 	if err == nil {
@@ -107,7 +107,7 @@ func (t *transaction) Insert(r disk.OpenTable, values [][]byte) error {
 // InsertForReplace is Insert for a caller that will modify the conflicting row.
 func (t *transaction) InsertForReplace(r disk.OpenTable, values [][]byte) error {
 	if several := partitioned.Of(r); several != nil {
-		return several.Insert(t.InsertForReplace, values)
+		return several.Insert(t, t.InsertForReplace, values)
 	}
 	p, err := t.transactionFor(r)
 	if replacer, ok := p.(disk.Replacer); ok && err == nil {

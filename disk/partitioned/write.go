@@ -1,9 +1,11 @@
 package partitioned
 
 import (
+	"bytes"
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"slices"
 
 	"github.com/pandabeardb/panda/disk"
 )
@@ -12,8 +14,11 @@ import (
 var ErrDuplicateInMember = errors.New("an underlying table has a row with the same key")
 
 // Insert passes a row to insert, with the part that it belongs in.
-func (t *Table) Insert(insert func(disk.OpenTable, [][]byte) error, values [][]byte) error {
+func (t *Table) Insert(tx disk.Transaction, insert func(disk.OpenTable, [][]byte) error, values [][]byte) error {
 	part, err := t.partFor(values)
+	if err == nil {
+		err = t.checkMisplaced(tx, part, values, nil, nil)
+	}
 	if err != nil {
 		return err
 	}
@@ -27,6 +32,9 @@ func (t *Table) Update(tx disk.Transaction, row *disk.Row, values [][]byte) erro
 		return t.ownError(tx.Update(from, own, values))
 	}
 	to, err := t.partFor(values)
+	if err == nil {
+		err = t.checkMisplaced(tx, to, values, from, own.ID)
+	}
 	if err != nil {
 		return err
 	}
@@ -37,6 +45,54 @@ func (t *Table) Update(tx disk.Transaction, row *disk.Row, values [][]byte) erro
 		return err
 	}
 	return tx.Delete(from, own)
+}
+
+// checkMisplaced looks for a duplicate of a row outside the part that it belongs in, if another server may have stored one
+// there. It ignores the row with ownID in the part own.
+func (t *Table) checkMisplaced(tx disk.Transaction, target disk.OpenTable, values [][]byte, own disk.OpenTable, ownID []byte) error {
+	if t.routeFinds == nil || t.routeFinds(values) {
+		return nil
+	}
+	for i := range t.table.Indexes {
+		x := &t.table.Indexes[i]
+		key := make([][]byte, len(x.Parts))
+		for j, p := range x.Parts {
+			key[j] = values[p.Column]
+		}
+		if !x.Unique || slices.ContainsFunc(key, func(value []byte) bool { return value == nil }) {
+			continue
+		}
+		for _, part := range t.parts {
+			if part == target {
+				continue
+			}
+			// Such a row is older than every transaction, so a read without locks finds it, and locks no gap if there is none.
+			id, err := firstID(part.Scan(&disk.Scan{Index: i, Low: key, High: key}))
+			if id != nil {
+				id, err = firstID(tx.Scan(part, &disk.Scan{Index: i, Low: key, High: key}, disk.LockShared))
+			}
+			if err != nil {
+				return err
+			}
+			if id != nil && (part != own || !bytes.Equal(id, ownID)) {
+				return &disk.DuplicateError{Index: i}
+			}
+		}
+	}
+	return nil
+}
+
+// firstID closes a cursor and returns the ID of its first row, which may be empty, or nil if it has no row.
+func firstID(c disk.Cursor, err error) ([]byte, error) {
+	if err != nil {
+		return nil, err
+	}
+	defer c.Close()
+	row, err := c.Next()
+	if row == nil {
+		return nil, err
+	}
+	return append([]byte{}, row.ID...), err
 }
 
 // Delete deletes a row that ScanIn returned.

@@ -55,10 +55,10 @@ func newPruner(d *Definition, r *Router) *pruner {
 	return p
 }
 
-// canPrune reports whether values that compare as equal always go to the same partition of a level, whether MySQL or the
-// Router has placed them.
+// canPrune reports whether values that compare as equal always go to the same partition of a level, whether MySQL, an
+// earlier release or the Router has placed them.
 func (p *pruner) canPrune(s *scheme) bool {
-	if s.Kind == ast.ByKey && (p.table.Version < newKeyHashVersion || oldKeyHash.Match(p.table.Partitions) || s.hashesPrefix) {
+	if s.Kind == ast.ByKey && (p.table.Version < newKeyHashVersion || oldKeyHash.Match(p.table.Partitions) || s.hashesPrefix || s.reordered) {
 		return false
 	}
 	return !slices.ContainsFunc(s.columns, func(at int) bool {

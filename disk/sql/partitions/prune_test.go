@@ -35,7 +35,7 @@ var layouts = []layout{
 	{"INT", "INT", "HASH (a) PARTITIONS 7"},
 	{"YEAR", "INT", "HASH (a) PARTITIONS 5"},
 	{"SMALLINT", "INT", "LINEAR HASH (a - b) PARTITIONS 5"},
-	{"INT", "CHAR(5)", "KEY (b, a) PARTITIONS 5"},
+	{"INT", "CHAR(5)", "KEY (a, b) PARTITIONS 5"},
 	{"DECIMAL(6,1)", "DATE", "LINEAR KEY (a) PARTITIONS 6"},
 	{"DATE", "INT", "RANGE (TO_DAYS(a)) " + fmt.Sprintf(dayBounds, "TO_DAYS")},
 	{"DATETIME", "INT", "RANGE (TO_DAYS(a)) SUBPARTITION BY HASH (MONTH(a)) SUBPARTITIONS 2 " + fmt.Sprintf(dayBounds, "TO_DAYS")},
@@ -162,13 +162,15 @@ func readPartitions(c *mysqld.Conn, where string) string {
 	return string(rows[0][3])
 }
 
-// TestRowsThatMySQLPlacedAreFound looks up each row of tables for which MySQL chooses other partitions than panda.
+// TestRowsThatMySQLPlacedAreFound looks up, inserts again and updates each row of tables for which MySQL or an earlier
+// release chooses other partitions than panda.
 func TestRowsThatMySQLPlacedAreFound(t *testing.T) {
 	tables := []struct{ definition, values string }{
 		{"(a VARCHAR(9), b INT DEFAULT 1, n INT, PRIMARY KEY (a(3), b)) PARTITION BY KEY () PARTITIONS 5", "'1abc' '2abc' '3abc' '4abc'"},
-		{"(a BIT(12), n INT) PARTITION BY KEY (a) PARTITIONS 5", "0 1 2 3 5 300"},
-		{"(a CHAR(2) COLLATE latin2_czech_cs, n INT) PARTITION BY RANGE COLUMNS (a) (PARTITION p0 VALUES LESS THAN ('b'), PARTITION p1 VALUES LESS THAN (MAXVALUE))", "'a' 'A' 'B' 'C' 'c'"},
-		{"(a DATETIME, n INT) PARTITION BY HASH (HOUR(a)) PARTITIONS 5", "'2020-00-00T11:00:00' '2020-01-00T12:00:00' '2020-01-01T13:00:00'"},
+		{"(a INT, b INT DEFAULT 1, n INT, PRIMARY KEY (b, a)) PARTITION BY KEY (b, a) PARTITIONS 7", "2 3 4 5 6"},
+		{"(a BIT(12), b INT DEFAULT 1, n INT, UNIQUE (a)) ENGINE=MyISAM PARTITION BY KEY (a) PARTITIONS 5", "0 1 2 3 5 300"},
+		{"(a CHAR(2) COLLATE latin2_czech_cs, b INT DEFAULT 1, n INT) PARTITION BY RANGE COLUMNS (a) (PARTITION p0 VALUES LESS THAN ('b'), PARTITION p1 VALUES LESS THAN (MAXVALUE))", "'a' 'A' 'B' 'C' 'c'"},
+		{"(a DATETIME PRIMARY KEY, b INT DEFAULT 1, n INT) PARTITION BY HASH (HOUR(a)) PARTITIONS 5", "'2020-00-00T11:00:00' '2020-01-00T12:00:00' '2020-01-01T13:00:00'"},
 	}
 	dir := mysqld.NewDir(t)
 	original := mysqld.Start(t, dir)
@@ -185,10 +187,13 @@ func TestRowsThatMySQLPlacedAreFound(t *testing.T) {
 	defer c.Close()
 	for i, table := range tables {
 		for value := range strings.FieldsSeq(table.values) {
-			query := fmt.Sprintf("SELECT COUNT(*) FROM placed.t%d WHERE a = %s", i, value)
-			if i == 0 {
-				query += " AND b = 1"
+			if strings.Contains(table.definition, "PRIMARY") || strings.Contains(table.definition, "UNIQUE") {
+				answer(c, fmt.Sprintf("INSERT IGNORE INTO placed.t%d (a) VALUES (%s)", i, value))
+				answer(c, fmt.Sprintf("INSERT INTO placed.t%d (a) VALUES (%s) ON DUPLICATE KEY UPDATE n = 9", i, value))
+			} else {
+				answer(c, fmt.Sprintf("UPDATE placed.t%d SET n = 9 WHERE a = %s", i, value))
 			}
+			query := fmt.Sprintf("SELECT IF(MIN(n) = 9, COUNT(*), 0) FROM placed.t%d WHERE a = %s AND b = 1", i, value)
 			if got, want := answer(c, query)+answer(c, query+" FOR UPDATE"), strings.Repeat(answer(c, "SELECT 1"), 2); got != want {
 				t.Errorf("%s: %s, want %s", query, got, want)
 			}

@@ -45,6 +45,9 @@ type scheme struct {
 	prunable bool    // set by newPruner
 	// hashesPrefix says that KEY() takes its columns from a key with a prefix. MySQL leaves such a column out of the hash.
 	hashesPrefix bool
+	// reordered says that KEY lists its columns in another order than the table. MySQL and the Router hash them in the
+	// table's order, but release 1.0.0-rc1 used that of the list.
+	reordered bool
 }
 
 // A bound is an upper limit of a RANGE partition or a value of a LIST partition.
@@ -95,6 +98,10 @@ func (p *Router) compileScheme(by *ast.Partitioning, parts int) (*scheme, error)
 			return nil, errno.New(errno.FieldNotFoundPartError)
 		}
 		r.columns = append(r.columns, at)
+	}
+	if by.Kind == ast.ByKey {
+		r.reordered = !slices.IsSorted(r.columns)
+		slices.Sort(r.columns)
 	}
 	if by.Expr == nil {
 		return r, p.checkColumnTypes(r)
