@@ -94,7 +94,7 @@ type CoreConfig struct {
 // system calls and starts no goroutines. Only one goroutine may call it.
 type Core struct {
 	_           [64]byte // padding against false sharing with other loops
-	LoopClients          // counts the connections without a Clients, and all barred ones
+	LoopClients          // counts the connections that belong to no Clients group, and all that wait for the barrier
 
 	host  Host
 	clock Clock

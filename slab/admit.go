@@ -22,7 +22,8 @@ const (
 	marginMax   = 16 << 20 >> runShift
 	// headroomShare bounds the runs that Admit keeps free so that small commands need no overdraft.
 	headroomShare = 64
-	// shardPatience is how long Admit's search waits for a shard before it releases its own locks to wait there.
+	// shardPatience is how long Admit's eviction retries a busy shard's lock. After that it releases its own locks and
+	// blocks on that shard.
 	shardPatience = 500 * time.Microsecond
 )
 

@@ -72,7 +72,8 @@ func (s *Store) moveNode(v *victim, it Item, n node) evictResult {
 	return moved
 }
 
-// moveNodeTo moves a node of the container it to the free chunk r. The shard is locked.
+// moveNodeTo moves the container node n to the free chunk r. The item that owns n is passed in, and its shard is
+// locked.
 func (s *Store) moveNodeTo(it Item, n node, r ref) {
 	to, word, from := s.node(r), n.word(), n.ref()
 	copy(to.bytes(markSize, n.size()-markSize), n.bytes(markSize, n.size()-markSize))

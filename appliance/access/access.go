@@ -23,14 +23,14 @@ func (p Port) String() string { return [...]string{"memcache", "Redis", "MySQL",
 // are false for a port that is not served.
 type Door struct {
 	Login bool // some of its data or commands need a login
-	Open  bool // a client can administer it without one, or could have given itself one
+	Open  bool // a client can administer it without a login, or could have created a login for itself
 
 	// Of memcache and Redis:
 	PrivateKeys bool // some of its keys need a login
 	PublicKeys  bool // some need none
 }
 
-// Doors are those of a node.
+// Doors describes all ports of a node.
 type Doors [portCount]Door
 
 // An Asset is something that more than one port can reach.
@@ -56,12 +56,14 @@ func (d Doors) Check(from Port, asset Asset) error {
 	return nil
 }
 
-// HasLogin reports whether any port has a login. The admin port then keeps its private routes from strangers.
+// HasLogin reports whether any port has a login. If so, the admin port refuses its private routes to unauthenticated
+// clients.
 func (d Doors) HasLogin() bool {
 	return slices.ContainsFunc(d[:], func(door Door) bool { return door.Login })
 }
 
-// Protects reports whether the keys of memcache or Redis must be kept from the other one's clients.
+// Protects reports whether the keys of owner, which is memcache or Redis, must be hidden from clients of the other
+// protocol.
 func (d Doors) Protects(owner Port) bool {
 	other := d[Memcache+Redis-owner]
 	return d[owner].PrivateKeys && (other.Open || other.PublicKeys)

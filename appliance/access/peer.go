@@ -12,8 +12,8 @@ import (
 	"strings"
 )
 
-// socketTables list the TCP sockets of this network namespace, on Linux. They are slow to read, and serve where the
-// kernel answers no query for one socket.
+// socketTables list the TCP sockets of this network namespace, on Linux. They are slow to read, and are the fallback if
+// the kernel cannot look up a single socket.
 var socketTables = []string{"/proc/self/net/tcp", "/proc/self/net/tcp6"}
 
 var errUnknownPeer = errors.New("the system does not report which user made this connection")
@@ -59,7 +59,8 @@ func findSocket(table io.Reader, local, remote netip.AddrPort) (uid int, found b
 	return 0, false
 }
 
-// isAddress compares with the table's form of an address: hexadecimal words in this machine's byte order, a colon and the port.
+// isAddress reports whether text is the table's form of want: hexadecimal words in native byte order, a colon and the
+// port.
 func isAddress(text string, want netip.AddrPort) bool {
 	words, port, _ := strings.Cut(text, ":")
 	if p, err := strconv.ParseUint(port, 16, 16); err != nil || uint16(p) != want.Port() {

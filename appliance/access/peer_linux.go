@@ -8,7 +8,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// askKernel looks up one established TCP socket by sock_diag(7). After an error, nothing is known of it.
+// askKernel looks up one established TCP socket by sock_diag(7). After an error, the socket may or may not exist.
 func askKernel(local, remote netip.AddrPort) (uid int, found bool, err error) {
 	const (
 		sourceAt, targetAt, cookieAt, requestSize = 28, 44, 64, 72 // in a header and an inet_diag_req_v2

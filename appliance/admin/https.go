@@ -30,7 +30,7 @@ func (l eitherListener) Accept() (net.Conn, error) {
 	})}, nil
 }
 
-// An eitherConn chooses at its first read, which net/http makes under the deadline for headers.
+// An eitherConn detects TLS or plain HTTP on its first read, so net/http's header timeout also covers the detection.
 type eitherConn struct {
 	net.Conn
 	stream func() net.Conn

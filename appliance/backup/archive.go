@@ -21,7 +21,7 @@ type Archive struct {
 	text string // of its file ARCHIVE
 }
 
-// OpenArchive returns an error that wraps fs.ErrNotExist if a directory is no archive.
+// OpenArchive opens an archive. The error wraps fs.ErrNotExist if the directory is not an archive.
 func OpenArchive(dir string) (*Archive, error) {
 	name := filepath.Join(dir, archiveName)
 	text, err := os.ReadFile(name)
@@ -53,8 +53,8 @@ func (p Period) String() string {
 	return formatTime(from) + " to " + formatTime(p.Through)
 }
 
-// choose returns the newest series that covers a time for each slot, or nil if some slot has none. While a copy of the
-// tables is taken, only the series before it notes commit times.
+// choose returns, for each slot, the newest series that covers a time, or nil if some slot has none. For a time during
+// a copy of the tables it prefers the previous series, because only that one records commit times then.
 func (l *listing) choose(part string, t time.Time) map[*series][]uint16 {
 	chosen, taken, left := map[*series][]uint16{}, make([]bool, slotsOf(part)), slotsOf(part)
 	for i, s := range slices.Backward(l.all) {
@@ -94,7 +94,7 @@ func (l *listing) periods(part string) (list []Period) {
 	return list
 }
 
-// find returns the series of a part for a time, or for the latest possible one if that is zero. It returns none if the
+// find returns the series of a part that cover time t, or the latest possible time if t is zero. It returns none if the
 // archive does not have the part.
 func (r *restorer) find(a *Archive, part string, t time.Time) (map[*series][]uint16, time.Time, error) {
 	l, err := listWhole(a.Dir, part)
@@ -129,8 +129,8 @@ func (r *restorer) find(a *Archive, part string, t time.Time) (map[*series][]uin
 	return nil, t, errors.Join(fmt.Errorf("the archive does not have the %s as of %s; the nearest that it has: %s", part, formatTime(t), strings.Join(nearest, ", and ")), l.damage)
 }
 
-// Restore writes the data of to.Replay.Time into a new or empty directory, which stays so after an error. Without a time
-// it restores the latest keys and the latest tables.
+// Restore writes the data as of to.Replay.Time into a new or empty directory. After an error the directory is as it was
+// before. Without a time it restores the latest keys and the latest tables.
 func (a *Archive) Restore(ctx context.Context, to Destination, p *Progress) (_ Restored, err error) {
 	r := &restorer{ctx: ctx, to: to, progress: p}
 	var keys, tables map[*series][]uint16
@@ -169,8 +169,8 @@ func (a *Archive) Restore(ctx context.Context, to Destination, p *Progress) (_ R
 	return r.Restored, err
 }
 
-// writeOwnerFile lets the restored data continue the archive, except for a part that was left out. That would be
-// archived as empty, and in time replace the real one.
+// writeOwnerFile lets the restored data continue the archive, except for a part that was not restored. Such a part
+// would be archived as empty, and retention would eventually delete the real data.
 func (r *restorer) writeOwnerFile(a *Archive) error {
 	if r.Tables {
 		if err := durable.WriteFile(filepath.Join(r.staging, tablesDir, OwnerFile), []byte(a.text), fileMode); err != nil || r.to.TablesOnTop {
@@ -181,7 +181,7 @@ func (r *restorer) writeOwnerFile(a *Archive) error {
 	for part, wanted := range map[string]bool{keysPart: r.to.Parts.Keys, tablesPart: r.to.Parts.Tables} {
 		if !wanted && a.has(part) {
 			text += lackingLine(part)
-			r.warn(fmt.Sprintf("the %s were left out, so a node on this folder does not add its own to %s; panda status explains how to continue", part, a.Dir))
+			r.warn(fmt.Sprintf("the %s were not restored, so a node on this folder does not archive them in %s; panda status explains how to continue", part, a.Dir))
 		}
 	}
 	return durable.WriteFile(filepath.Join(r.staging, OwnerFile), []byte(text), fileMode)

@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
-// archiveKeys writes a series of keys: the frames that their node sends, as they come.
+// archiveKeys writes a series of keys. It stores the node's frames as they arrive.
 func (a *Archiver) archiveKeys(ctx context.Context, j *job) (err error) {
 	c, err := a.dial.call(ctx, request{Op: opKeyLog, Node: j.node, Slots: j.slots, Since: a.endOfEarlierKeys(j)})
 	if err != nil {
@@ -55,8 +55,8 @@ func (a *Archiver) archiveKeys(ctx context.Context, j *job) (err error) {
 	}
 }
 
-// endOfEarlierKeys returns where the previous process has left off, to the first job only: if the data folder cannot be
-// read, the next one scans.
+// endOfEarlierKeys returns where the previous process stopped archiving. Only the first job gets that time, so that the
+// next job scans instead if the data folder cannot be read.
 func (a *Archiver) endOfEarlierKeys(j *job) time.Time {
 	if a.triedHistory.Swap(true) || a.service.table() != nil {
 		return time.Time{}
@@ -123,13 +123,13 @@ func (w *changesWriter) commit(through time.Time) error {
 	return err
 }
 
-// close removes a series that has no entry.
+// close closes the files. It removes the series if that has no entry.
 func (w *changesWriter) close() (err error) {
 	if w.file != nil {
 		err = w.file.Close()
 	}
 	if w.committed == 0 {
-		removeUnfinished(w.dir) // otherwise the next start does
+		removeUnfinished(w.dir) // if this fails, the next start removes it
 	}
 	return err
 }

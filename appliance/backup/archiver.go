@@ -21,7 +21,7 @@ import (
 )
 
 const (
-	// superviseEvery bounds how long a slot is without a job after it has changed its owner.
+	// superviseEvery limits how long a slot has no job after its owner has changed.
 	superviseEvery = 100 * time.Millisecond
 	retryPauseMin  = 500 * time.Millisecond
 	// finishWaitMax is how long a job may take for its last entry.
@@ -29,12 +29,13 @@ const (
 	// behindMax is how long a job may be without progress before that counts as a failure.
 	behindMax  = time.Minute
 	pruneEvery = 10 * time.Minute
-	// lockWaitMax lets the previous process of an upgrade end. A node that has waited longer never takes the archive over.
+	// lockWaitMax is how long a node waits for the archive's lock, so that the previous process of an upgrade can exit.
+	// After that the node never takes the archive over.
 	lockWaitMax = 15 * time.Second
 	// scheduledPauseMax bounds the growing pause between attempts at a scheduled copy, each of which may fill the disk.
 	scheduledPauseMax = 30 * time.Minute
 	remindsEvery      = 10 * time.Minute
-	// hurriedCopiesMax bounds the additional copies within the interval of two scheduled ones.
+	// hurriedCopiesMax limits the unscheduled copies between two scheduled ones.
 	hurriedCopiesMax = 4
 )
 
@@ -42,7 +43,7 @@ const (
 type ArchiveOptions struct {
 	Dir         string
 	DataDir     string // holds OwnerFile
-	TablesDir   string // holds it too, since the tables may be on another disk; "": a cluster may replace that directory
+	TablesDir   string // also holds it, since the tables may be on another disk; "" if a cluster may replace that directory
 	Parts       Parts
 	BackupEvery time.Duration
 	Keep        time.Duration
@@ -81,16 +82,16 @@ type part struct {
 	pauses   map[route.NodeID]time.Time // until when a node gets no new job
 	failure  error                      // of the last job that ended, until it is replaced
 	failed   time.Time                  // when that job ended
-	logged   time.Time                  // when Failure was
+	logged   time.Time                  // when Failure was last logged
 	pruned   time.Time
 	whole    bool          // all slots are being archived
 	backoff  time.Duration // after the last failure of a scheduled copy
-	covering []*job        // those that last had all slots
+	covering []*job        // the jobs that last covered all slots
 	hurried  time.Time     // when a copy was last taken ahead of the schedule
 
-	// The supervisor's.
+	// Owned by the supervisor.
 	noted reach
-	owned bool // the data is known to be this part's
+	owned bool // the node's data is known to belong to this archive
 }
 
 // A job writes one series.
@@ -107,7 +108,7 @@ type job struct {
 
 	// Guarded by the Archiver's mutex.
 	from, through time.Time // of its series; zero until they are known
-	failure       error     // that it is trying to get past
+	failure       error     // the error that the job is retrying
 	finishing     bool
 	outdated      bool // its log lacks changes, so a new copy is due
 }
@@ -240,7 +241,7 @@ func (a *Archiver) supervise() {
 	}
 }
 
-// prepare creates and locks the directory, unless that is done and it is still there.
+// prepare creates and locks the directory, unless it is already prepared and still exists.
 func (a *Archiver) prepare() error {
 	name := filepath.Join(a.Dir, archiveName)
 	if a.lock != nil {
@@ -316,13 +317,13 @@ func (a *Archiver) owners(p *part) []route.NodeID {
 	return owners
 }
 
-// A coverage is what the jobs of a part do for its slots.
+// A coverage describes how the jobs of a part cover its slots.
 type coverage struct {
 	live            []bool                // by slot: its changes are being archived
 	planned         []bool                // by slot: it has a copy that is not yet due, or is getting one
 	copying         map[route.NodeID]bool // a node makes one full copy at a time
 	through, backup time.Time             // the earliest of the live jobs
-	newest, latest  time.Time             // the latest start of a live job, and of the series of one
+	newest, latest  time.Time             // the latest start of a live job, and the latest start of a live job's series
 	failure         error
 	jobs            []*job // the live ones
 }
@@ -340,7 +341,7 @@ func (a *Archiver) survey(p *part, owners []route.NodeID, now time.Time) *covera
 			}
 		}
 		switch {
-		case replaced && j.through.Before(c.latest) && now.Sub(j.through) < behindMax: // it has yet to reach its successor
+		case replaced && j.through.Before(c.latest) && now.Sub(j.through) < behindMax: // it has not reached the start of its successor yet
 			continue
 		case !needed:
 			if isLive && !replaced && !j.finishing {
@@ -419,7 +420,7 @@ func isClosed(c <-chan struct{}) bool {
 	}
 }
 
-// report logs when a part begins to fail, now and then while it does, and when it works again.
+// report logs when a part begins to fail, periodically while it fails, and when it recovers.
 func (a *Archiver) report(p *part, failure error) {
 	switch log := a.service.Log; {
 	case failure == nil && p.Failure != "":

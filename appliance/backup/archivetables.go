@@ -75,7 +75,7 @@ func (a *tableArchiver) run(ctx context.Context, j *job) error {
 			return err
 		}
 		if home := s.shard(topology.HomeShard); home.cursor.Inexact && !home.unlogging && j.hurry() {
-			a.service.Log.Warn("[archive] the binary log lacks changes, as after sql_log_bin = 0, and a new full copy is taken; a restore to the time between them needs --allow-inexact")
+			a.service.Log.Warn("[archive] the binary log lacks changes, for example after sql_log_bin = 0, so a new full copy is being taken; a restore to a time before that copy and after those changes needs --allow-inexact")
 		}
 		if j.progress(s.From, s.through, err); more && err == nil {
 			continue
@@ -131,8 +131,8 @@ func (a *tableArchiver) begin(ctx context.Context, j *job) (*tableSeries, error)
 	return a.open(s)
 }
 
-// waitingDatabase returns a database that is being moved or has failed to, or "". Meanwhile a layout does not tell for
-// certain which shard has its rows.
+// waitingDatabase returns a database whose move is in progress or has failed, or "". For such a database the layout
+// does not say for certain which shard has its rows.
 func waitingDatabase(l *topology.Layout) string {
 	if l == nil {
 		return ""
@@ -167,7 +167,8 @@ func (a *Archiver) open(stored *series) (*tableSeries, error) {
 	return s, err
 }
 
-// shard returns the copy of a shard's log. That of a shard which is newer than the backup begins with its first event.
+// shard returns the copy of a shard's log. If the shard is newer than the backup, the copy begins with the log's first
+// event.
 func (s *tableSeries) shard(number int) *shardCopy {
 	if s.shards[number] == nil {
 		s.shards[number] = &shardCopy{shard: number}
@@ -175,7 +176,7 @@ func (s *tableSeries) shard(number int) *shardCopy {
 	return s.shards[number]
 }
 
-// advance takes over an entry of the journal.
+// advance updates the series with an entry of the journal.
 func (s *tableSeries) advance(e *entry) {
 	s.through = e.Through
 	for _, f := range e.Files {
@@ -341,7 +342,7 @@ func (w *logWriter) openFile(name string) {
 	}
 }
 
-// cutBack removes what the journal does not name.
+// cutBack removes the data that the journal does not record.
 func (w *logWriter) cutBack(size int64) error {
 	info, err := w.file.Stat()
 	switch {

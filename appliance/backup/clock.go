@@ -7,13 +7,14 @@ import (
 	"time"
 )
 
-// clockStepMin is the smallest step back that begins an era. After a smaller one the entries of a journal, which are a
-// second apart, are still in order, and a restore stops where the clock first showed its time.
+// clockStepMin is the smallest backward step of the clock that begins an era. After a smaller step, the journal's
+// entries are still in order, because they are a second apart. A restore then stops at the first occurrence of its
+// time.
 const clockStepMin = time.Second
 
 var errClockSetBack = errors.New("the clock was set back")
 
-// An era is a period in which the clock was not set back. Times of different eras do not compare.
+// An era is a period in which the clock was not set back. Times of different eras are not comparable.
 type era struct {
 	Number int       `json:"number"`
 	Began  time.Time `json:"began"`
@@ -66,7 +67,7 @@ func (c *eraClock) resume(all []*series) {
 	}
 }
 
-// checkClock must succeed between the moment that a journal's entry names and its writing.
+// checkClock must succeed after the time of a journal entry is taken and before the entry is written.
 func (j *job) checkClock() error {
 	if j.archiver.clock.now().Number != j.era.Number {
 		return gapError{errClockSetBack}
@@ -99,7 +100,8 @@ func (l *listing) occursTwice(t time.Time) bool {
 	return false
 }
 
-// hasSeen reports whether a series was being written at a time. One whose clock has jumped ahead covers more than that.
+// hasSeen reports whether a series was being written at time t. If its clock jumped ahead, a series also covers times
+// at which it was not being written.
 func (s *series) hasSeen(t time.Time) (seen bool) {
 	if !s.covers(t) {
 		return false

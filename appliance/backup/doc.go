@@ -20,7 +20,7 @@
 //	keys/NODE-NUMBER.keys   frames: 'S' scanned records or 'C' one group of effects, a length of 4 bytes,
 //	                        and records of slab/effects/record
 //	mysql/                  the data directory, as after a kill of the server; in a cluster, the home shard
-//	mysql-shards/NUMBER/    each further shard of a cluster, of a later moment of its own
+//	mysql-shards/NUMBER/    each other shard of a cluster, copied at its own, later moment
 //
 // A key file has all records of some slots, about 128 MiB. A restore replays one file at a time in a
 // temporary store, and takes the resulting items from there.
@@ -31,7 +31,7 @@
 // the log that continues it. A series needs no other, so retention deletes whole directories.
 //
 //	ARCHIVE                         the version, and an id that the data has too; the writing node locks it
-//	keys/REACH, tables/REACH        the latest time that the part has had, by which the loss of its end is noticed
+//	keys/REACH, tables/REACH        the latest time that the part has covered, which reveals a lost end
 //	tables/TIME/                    a backup of the tables, with JOURNAL and binlog/shard-NUMBER/
 //	keys/TIME-nodeNUMBER/changes    of some slots: frames 'S', 'T' a group with its time, and 'J' a keyState
 //	keys/TIME-nodeNUMBER/JOURNAL    a line each second: the time up to which all is there, and the files' sizes and sums
@@ -40,11 +40,11 @@
 // two entries. For keys, a restore picks a series for each slot, and turns those into a temporary backup.
 // The first series of keys after a restart copies the data folder's snapshot and log, and so begins where the
 // previous one ends (sendhistory.go). A clock that is set back begins a new era of series (clock.go).
-// Each series names a time that its predecessors had reached, so Archive.Verify tells a lost one from a log that broke off.
+// Each series names a time that its predecessors had reached, so Archive.Verify can tell a lost series from an interrupted log.
 //
 // # Invariants
 //
-//  1. A directory without BACKUP is no backup. Every other file is durable before it is written.
+//  1. A directory without BACKUP is not a backup. All other files are durable before BACKUP is written.
 //  2. A restore uses no file whose checksum is wrong, and none that the manifest does not list.
 //  3. Writers never wait for the client. If it falls too far behind, the backup fails.
 //  4. A node's own tables are served only to the local socket. Other members get only the cluster's shards.

@@ -17,7 +17,7 @@ import (
 
 // A Replay says how far a restore applies the logs that were written after the backup.
 type Replay struct {
-	Dir string // of the home shard's files, and of a directory for each spread shard; "": where the server had them
+	Dir string // holds the home shard's files, and a directory for each spread shard; "": the server's own location
 	// The replay stops at the first transaction with a statement at or after Time, or that ends after Position.
 	// If both are zero it applies the whole log.
 	Time     time.Time
@@ -104,7 +104,7 @@ func (r *restorer) checkLayout(b *Backup) error {
 	return nil
 }
 
-// moment returns a time that is not before the moment of a shard's copy.
+// moment returns an upper bound on the time of a shard's copy.
 func (b *Backup) moment(s *ShardTables) time.Time {
 	if !s.Time.IsZero() {
 		return s.Time
@@ -118,7 +118,7 @@ func (b *Backup) moment(s *ShardTables) time.Time {
 func (r *Replay) find(b *Backup, s *ShardTables) (*shardLog, error) {
 	from := s.Binlog
 	if moment := b.moment(s); !r.Time.IsZero() && r.Time.Before(moment) {
-		return nil, fmt.Errorf("the backup was taken at %s, after the time to stop at; use an earlier backup", formatTime(moment))
+		return nil, fmt.Errorf("the backup was taken at %s, which is later than the time to stop at; use an earlier backup", formatTime(moment))
 	}
 	base, _, _ := logNumber(from.File)
 	if stopBase, _, _ := logNumber(r.Position.File); r.Position.File != "" && (stopBase != base || isAfter(*from, r.Position)) {

@@ -25,7 +25,8 @@ type target struct {
 	items []byte
 }
 
-// RestoreLive writes the backup's keys into the dialled node, or into its cluster. Without overwrite that must have none.
+// RestoreLive writes the backup's keys into the dialled node, or into its cluster. Unless overwrite is set, the
+// destination must have no keys.
 func (b *Backup) RestoreLive(ctx context.Context, dial Dialer, overwrite bool, p *Progress) (r Restored, err error) {
 	if b.Keys == nil {
 		return r, errors.New("the backup has no keys; tables are restored into a directory")
@@ -76,14 +77,14 @@ func (b *Backup) RestoreLive(ctx context.Context, dial Dialer, overwrite bool, p
 	return r, nil
 }
 
-// checkTarget refuses a node that has keys, or whose clients could not reach some of the backup's.
+// checkTarget refuses a node that has keys, or whose clients could not access some of the backup's keys.
 func (b *Backup) checkTarget(d *description, overwrite bool) error {
 	name := "the node"
 	if d.Node != 0 {
 		name = fmt.Sprint("node ", d.Node)
 	}
 	if !d.Empty && !overwrite {
-		return fmt.Errorf("%s has keys or functions; flush it, or pass --overwrite to replace those that the backup has too", name)
+		return fmt.Errorf("%s has keys or functions; flush it, or pass --overwrite to replace those that are also in the backup", name)
 	}
 	for _, n := range b.Keys.Nodes {
 		switch {

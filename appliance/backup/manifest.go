@@ -66,11 +66,12 @@ type NodeKeys struct {
 	Node       route.NodeID `json:"node"`
 	Scanned    int64        `json:"scanned"` // keys; those that changed meanwhile make the true number differ
 	LimitBytes int64        `json:"limit_bytes"`
-	Databases  []uint16     `json:"databases,omitempty"` // the records' number of each of the clients' first databases
-	Highest    int          `json:"highest_database"`    // of the clients' databases with records
+	Databases  []uint16     `json:"databases,omitempty"` // maps the clients' first databases to their numbers in the records
+	Highest    int          `json:"highest_database"`    // the highest client database that has records
 	Containers bool         `json:"containers"`          // some keys are hashes, lists, sets or streams
 	Files      []File       `json:"files"`
-	// CacheMarks is slab.Store.CacheMarks, if memcache's separate keys were flushed during the backup. That is no effect.
+	// CacheMarks is slab.Store.CacheMarks, if memcache's separate keys were flushed during the backup. Such a flush is
+	// not in the stream of effects.
 	CacheMarks []uint64 `json:"cache_marks,omitempty"`
 }
 
@@ -196,7 +197,7 @@ func missingManifest(dir string) error {
 	return fmt.Errorf("%s is not a backup: it lacks the file %s", dir, manifestName)
 }
 
-// isUnfinished reports whether a directory has what Take creates first.
+// isUnfinished reports whether a directory contains the entries that Take creates first.
 func isUnfinished(dir string) bool {
 	info, err := os.Stat(filepath.Join(dir, keysDir))
 	return err == nil && info.IsDir()

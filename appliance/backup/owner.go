@@ -15,7 +15,8 @@ import (
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
-// claim checks that the archive belongs to the node's data, and creates it if neither knows of one.
+// claim checks that the archive belongs to the node's data. It creates an archive if none exists and the data refers to
+// none.
 func (a *Archiver) claim() error {
 	ownFile := filepath.Join(a.DataDir, OwnerFile)
 	own, err := os.ReadFile(ownFile)
@@ -74,7 +75,8 @@ func (a *Archiver) refuseOtherData(ownFile string) error {
 		"or to continue the archive with this data, copy its file %s to %s", a.Dir, filepath.Dir(ownFile), archiveName, ownFile)
 }
 
-// claimPart refuses keys or tables that are not those of the archive. They would in time replace the real ones.
+// claimPart refuses keys or tables that do not belong to the archive, because retention would eventually replace the
+// archived data with them.
 func (a *Archiver) claimPart(part string) error {
 	archive, err := OpenArchive(a.Dir)
 	if err != nil {
@@ -109,7 +111,7 @@ func (a *Archiver) claimPart(part string) error {
 	return nil
 }
 
-// lackingLine is a further line of OwnerFile, for a part that the data no longer has.
+// lackingLine returns the extra line of OwnerFile that marks a part as missing from the data.
 func lackingLine(part string) string { return "without " + part + "\n" }
 
 // NoteLostKeys is called before a data folder is opened. If the folder has an archive but no files of keys, the node will not

@@ -104,7 +104,8 @@ type report struct {
 	Gap       string            `json:"gap,omitempty"`       // why the log does not continue at the cursor
 }
 
-// A keyState is what a restore needs of a keyspace beside its records, from a time on.
+// A keyState is the state of a keyspace, other than its records, that a restore needs. It is valid from a given time
+// on.
 type keyState struct {
 	Time       time.Time `json:"time"`
 	LimitBytes int64     `json:"limit_bytes"`

@@ -13,11 +13,11 @@ import (
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
-// reachName is the file that says how far a part has reached. Without it, a journal that was cut short and a missing
-// newest series would look like an archive that ends earlier.
+// reachName is the file that records the latest time that a part has covered. Without it, a truncated journal or a
+// missing newest series would look like an archive that ends earlier.
 const reachName = "REACH"
 
-// reachBytes is the file's fixed size. It is overwritten in place, which one sector makes atomic.
+// reachBytes is the file's fixed size. The file fits in one sector, so overwriting it in place is atomic.
 const reachBytes = 128
 
 // A reach is a time that the durable series of a part cover.
@@ -30,7 +30,7 @@ func (r reach) encode() []byte {
 	return append(journalLine(r), make([]byte, reachBytes)...)[:reachBytes]
 }
 
-// openReach returns what the file says, and replaces it unless it is there and intact.
+// openReach returns the file's contents. It replaces a missing or damaged file.
 func openReach(archive, part string) (reach, error) {
 	if r, err := readReach(archive, part); err == nil {
 		return r, nil
@@ -38,7 +38,7 @@ func openReach(archive, part string) (reach, error) {
 	return reach{}, durable.WriteFile(filepath.Join(archive, part, reachName), reach{}.encode(), fileMode)
 }
 
-// write does not sync, since an earlier reach is true as well.
+// write stores the reach. It does not sync, because an earlier reach is also valid.
 func (r reach) write(archive, part string) error {
 	file, err := os.OpenFile(filepath.Join(archive, part, reachName), os.O_WRONLY|os.O_CREATE, fileMode)
 	if err != nil {
@@ -69,7 +69,7 @@ func readReach(archive, part string) (r reach, err error) {
 	return r, fmt.Errorf("%s is damaged: %w", name, err)
 }
 
-// listWhole is listSeries. Its damage also tells if the newest entries or series are missing.
+// listWhole is like listSeries, but also reports missing newest entries or series as damage.
 func listWhole(archive, part string) (listing, error) {
 	r, lost := readReach(archive, part) // first, since a node may be writing
 	l, err := listSeries(archive, part)
@@ -93,7 +93,7 @@ func (l *listing) reaches(part string, r reach) bool {
 	return false
 }
 
-// noteReach stores how far the jobs that last covered all slots of a part have come.
+// noteReach stores the progress of the jobs that last covered all slots of a part.
 func (a *Archiver) noteReach(p *part) {
 	a.mu.Lock()
 	var r reach

@@ -17,8 +17,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
-// rotationSecondsMax is how long a server may take from a rotate event to the next file, unless it crashed. A file that
-// was begun at another time belongs to another history.
+// rotationSecondsMax is the longest time between a rotate event and the start of the next file, unless the server
+// crashed. A file that starts at any other time belongs to another log.
 const rotationSecondsMax = 600
 
 // Replayed is what a restore has applied of the binary logs.
@@ -37,8 +37,8 @@ type shardLog struct {
 
 	stop mysqld.Position // no later event is applied; zero: no limit
 	time time.Time       // the first event with this time or a later one ends the replay; zero: no limit
-	// An archive knows when events were committed, which their times only suggest: those up to committed were before
-	// time, and none up to stop was after seen.
+	// An archive records commit times, which event timestamps only approximate. The events up to position committed
+	// were committed before l.time, and those up to l.stop were committed no later than seen.
 	committed mysqld.Position
 	seen      time.Time
 	unsampled string // why the events after committed may be too late; "": they are not
@@ -57,7 +57,7 @@ func (l *shardLog) isLate(h *binlog.Header, end mysqld.Position) bool {
 type logPlayer struct {
 	*restorer
 	log      *shardLog
-	sealed   bool   // the server ends a file with an event after a crash too
+	sealed   bool   // the server writes a file's closing event even after a crash
 	digest   string // of the backup's settings, which SET GLOBAL may have changed since the first file began
 	replayer *sql.Replayer
 	event    []byte
@@ -68,12 +68,12 @@ type logPlayer struct {
 	inUse   bool            // the flag of the current file
 	next    string          // the file that the last rotate event names
 	stopped bool            // at the limit
-	// passed says that a file has begun or ended after the time to stop at. The replay reads on, since a restart reports
-	// only then what was lost before it.
+	// passed is set once a file has begun or ended after the time to stop at. The replay continues to read, because a
+	// gap before a restart is only reported after the restart.
 	passed  bool
 	origin  binlog.Origin // of the first file
 	changed bool          // the current file was written under other options, and that is not reported yet
-	unsure  bool          // nothing but their own times says that the last events were committed before the time to stop at
+	unsure  bool          // only their timestamps show that the last events were committed before the time to stop at
 }
 
 func (r *restorer) replay(s *ShardTables, log *shardLog) error {
@@ -144,7 +144,7 @@ func (l *logPlayer) missing() error {
 	return fmt.Errorf("%s is missing; the log is complete up to %s", filepath.Join(l.log.dir, l.next), l.applied)
 }
 
-// checkEnd refuses a file that may lack events. torn says that it ends within one.
+// checkEnd refuses a file that may lack events. torn means that the file ends in the middle of an event.
 func (l *logPlayer) checkEnd(torn, isLast bool) error {
 	switch {
 	case !torn && (l.last.Type == binlog.RotateEvent || l.last.Type == binlog.StopEvent):
@@ -170,7 +170,7 @@ func (l *logPlayer) checkStart(h *binlog.Header) error {
 		return fmt.Errorf("the file does not continue %s: it is another server's, or was written after RESET MASTER", l.reached.File)
 	case l.last.Type == binlog.RotateEvent || l.last.Type == binlog.StopEvent:
 	case format.Created == 0:
-		return fmt.Errorf("%s before it is cut short at offset %d", l.reached.File, l.reached.Offset)
+		return fmt.Errorf("the previous file, %s, is cut short at offset %d", l.reached.File, l.reached.Offset)
 	default:
 		l.warn(l.reached.File + " has no closing event. This happens after a crash of this release, but also if a copy was truncated between two transactions")
 	}
@@ -183,8 +183,8 @@ func (l *logPlayer) checkStart(h *binlog.Header) error {
 	return nil
 }
 
-// checkLaterFiles refuses to stop at an event if a file after it was begun at an earlier time. A server begins one when its
-// clock is set back. An archive has its own times.
+// checkLaterFiles refuses to stop at an event if a later file starts at an earlier time. A server starts such a file
+// when its clock is set back. An archive needs no such check, because it records its own times.
 func (l *logPlayer) checkLaterFiles(stop *binlog.Header, name string) error {
 	if !l.log.seen.IsZero() {
 		return nil

@@ -49,7 +49,7 @@ type Destination struct {
 	Replay      *Replay // nil: the tables stay as they were at the backup
 	// Inexact turns the reasons why the result may differ from the server's data into warnings.
 	Inexact bool
-	// OwnerOfParent gives a Dir that root creates the owner of its parent, as a service's data folder needs.
+	// OwnerOfParent makes a Dir that root creates belong to its parent's owner, as a service's data folder requires.
 	OwnerOfParent bool
 }
 
@@ -63,7 +63,8 @@ type Restored struct {
 	FoldsNames     bool
 	Replayed       Replayed
 	Users          bool // UsersFile was written
-	// Unprotected names the protocols that needed a login at the backup, and need none at the destination.
+	// Unprotected names the protocols that required a login when the backup was taken, but require none at the
+	// destination.
 	Unprotected          []string
 	Warnings             []string
 	KeysTime, TablesTime time.Time // of the data from an archive
@@ -92,7 +93,8 @@ func (r *restorer) warn(text string) {
 	}
 }
 
-// inexact returns the error for a reason why the result may differ from the server's data, unless the operator accepts that.
+// inexact reports a reason why the result may differ from the server's data. It returns an error unless the operator
+// has accepted inexact results.
 func (r *restorer) inexact(reason string) error {
 	if !r.to.Inexact {
 		return fmt.Errorf("%s; --allow-inexact restores anyway", reason)
@@ -104,7 +106,7 @@ func (r *restorer) inexact(reason string) error {
 	return nil
 }
 
-// Restore writes a backup into a new or empty directory, which stays so after an error.
+// Restore writes a backup into a new or empty directory. After an error the directory is as it was before.
 func (b *Backup) Restore(ctx context.Context, to Destination, p *Progress) (_ Restored, err error) {
 	r := &restorer{ctx: ctx, to: to, progress: p}
 	keys, tables := to.Parts.Keys && b.Keys != nil && !to.TablesOnTop, to.Parts.Tables && b.Tables != nil
@@ -140,7 +142,7 @@ func (b *Backup) Restore(ctx context.Context, to Destination, p *Progress) (_ Re
 	return r.Restored, err
 }
 
-// build has fill write into the staging directory, and moves the result into the destination.
+// build calls fill to write into the staging directory, and moves the result into the destination.
 func (r *restorer) build(fill func() error) (err error) {
 	staging, end, err := prepareDestination(r.to.Dir, r.to.OwnerOfParent)
 	if err != nil {
@@ -195,7 +197,8 @@ func (s *ShardTables) wrap(err error) error {
 	return fmt.Errorf("shard %d: %w", s.Shard, err)
 }
 
-// prepareDestination creates and locks the staging directory. end removes it, and with failed also a directory that was new.
+// prepareDestination creates and locks the staging directory. end removes it; if failed is set, end also removes a
+// newly created destination.
 func prepareDestination(dir string, ownerOfParent bool) (staging string, end func(failed bool) error, err error) {
 	entries, err := os.ReadDir(dir)
 	created := errors.Is(err, fs.ErrNotExist)
@@ -305,8 +308,8 @@ func (r *restorer) restoreTables(b *Backup, s *ShardTables) error {
 	return d.Close()
 }
 
-// checkMyISAM opens each MyISAM table, which checks one that was in use during the backup and marks it as closed. A table
-// that the server could not open either stays as it is.
+// checkMyISAM opens each MyISAM table. Opening checks a table that was in use during the backup, and marks it as
+// closed. A table that cannot be opened is left unchanged, since the server could not open it either.
 func checkMyISAM(d *datadir.Dir) {
 	names, _ := d.Tables("")
 	for _, name := range names {

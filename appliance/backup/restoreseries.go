@@ -19,7 +19,7 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// unsampledMax is the time between two entries beyond which the events' own times are not exact enough.
+// unsampledMax is the longest gap between two journal entries in which the events' own timestamps are exact enough.
 const unsampledMax = 5 * time.Second
 
 // readUpTo verifies the files that a restore to a time needs, and calls visit with their entries.
@@ -156,8 +156,9 @@ type keyReader struct {
 	slots *slotSet
 	out   *keyWriter
 	state keyState
-	ended bool // a group was too late. The clock may say otherwise of later ones
-	// databases is slab.Store.Databases as the records have it. Unlike the state's, it changes exactly with its group.
+	ended bool // a group was past the time limit; later groups are dropped even if their times are earlier
+	// databases is slab.Store.Databases according to the records. Unlike the keyState's copy, it changes with exactly
+	// the right group.
 	databases []uint16
 }
 

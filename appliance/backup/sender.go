@@ -20,9 +20,9 @@ const (
 	// queueBytes of changes may wait for the client: two seconds of a node's fastest writes.
 	queueBytes = 256 << 20
 	drainEvery = 10 * time.Millisecond
-	// groupWaitMax bounds how long the tables stay locked for the current group of effects to close.
+	// groupWaitMax limits how long the tables stay locked while the current group of effects closes.
 	groupWaitMax = 100 * time.Millisecond
-	// deliveryWaitMax is for a closed group to reach the queue. A script or a full disk delays it.
+	// deliveryWaitMax limits the wait for a closed group to reach the queue. A script or a full disk can delay it.
 	deliveryWaitMax = time.Minute
 )
 
@@ -230,7 +230,7 @@ func (s *sender) freeze(ctx context.Context) (m moment, err error) {
 	return m, writeMessage(s.out, report{Frozen: true})
 }
 
-// closeGroup has the open group of effects closed, and returns it with the numbering of the databases at its end.
+// closeGroup closes the open group of effects. It returns the group, and the database numbering at its end.
 func (s *sender) closeGroup() (group record.Group, databases []uint16) {
 	keys := s.service.Keys
 	for {
@@ -244,7 +244,7 @@ func (s *sender) closeGroup() (group record.Group, databases []uint16) {
 	}
 }
 
-// flush has the open group delivered soon, and does not wait for a running script.
+// flush requests early delivery of the open group. It does not wait for a running script.
 func (s *sender) flush() {
 	if stream := s.service.Keys.Stream; stream.FlushSoon() {
 		stream.Flush()

@@ -18,13 +18,13 @@ import (
 const (
 	// groupEvery is how often a group of changes is closed for an archive, and so the precision of a restore of keys.
 	groupEvery = 20 * time.Millisecond
-	// stateCostShare keeps the reading of functions and users to a hundredth of a core.
+	// stateCostShare limits the reading of functions and users to a hundredth of a core.
 	stateCostShare = 100
 	timeBytes      = 8
 )
 
-// untilNextSecond returns how long the current second lasts. A restore stops at whole seconds, so an archive notes its
-// progress right after each.
+// untilNextSecond returns the time left in the current second. A restore stops at whole seconds, so an archive records
+// its progress right after each one.
 func untilNextSecond() time.Duration {
 	return time.Until(time.Now().Truncate(time.Second).Add(time.Second))
 }
@@ -128,7 +128,7 @@ func (s *sender) sendOpenGroup(ctx context.Context) error {
 	return s.sendChanges()
 }
 
-// sendThrough tells the client that it has all that happened until now.
+// sendThrough tells the client that it has received all changes up to now.
 func (s *sender) sendThrough(ctx context.Context, states *stateWatch) error {
 	now := time.Now()
 	err := states.send()

@@ -29,7 +29,8 @@ const (
 	OwnerFile = "archive-id"
 	// offName is a marker file in the directory of a part that was never archived.
 	offName = "OFF"
-	// unfinishedSuffix names an empty file beside a series that is being begun or removed, and so may lack its journal.
+	// unfinishedSuffix names an empty marker file beside a series that is being created or removed. Such a series may
+	// lack its journal.
 	unfinishedSuffix = ".unfinished"
 	journalName      = "JOURNAL"
 	changesName      = "changes"
@@ -49,7 +50,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 type series struct {
 	dir string
 	seriesHead
-	through time.Time // it can be restored to any time from From to this one
+	through time.Time // the series can be restored to any time between From and through
 	sampled time.Time // of its first complete entry, if that is more than unsampledMax after From
 }
 
@@ -58,11 +59,11 @@ type seriesHead struct {
 	From  time.Time `json:"from"`
 	Slots slotBits  `json:"slots"` // the tables count as slot 0
 	Era   era       `json:"era,omitzero"`
-	// Follows is a time that the earlier series covered. It tells their loss from a log that has broken off.
+	// Follows is a time that the earlier series covered. It distinguishes lost series from an interrupted log.
 	Follows reach `json:"follows,omitzero"`
 }
 
-// An entry is a later line of a journal. It is written when what it names is durable.
+// An entry is any line of a journal after the first. It is written once the data that it records is durable.
 type entry struct {
 	At      time.Time `json:"at"`      // nothing in the files up to here happened later
 	Through time.Time `json:"through"` // everything that happened before is in them
@@ -83,7 +84,7 @@ func (e *extent) add(data []byte) {
 	e.Size, e.Sum = e.Size+int64(len(data)), crc32.Update(e.Sum, castagnoli, data)
 }
 
-// Write implements io.Writer, by summing.
+// Write implements io.Writer. It adds the data to the checksum.
 func (e *extent) Write(data []byte) (int, error) {
 	e.add(data)
 	return len(data), nil
@@ -147,7 +148,7 @@ func journalLine(v any) []byte {
 	return fmt.Appendf(nil, "%08x %s\n", crc32.Checksum(text, castagnoli), text)
 }
 
-// createJournal makes a directory a series. Its full copy is durable.
+// createJournal makes a directory a series. The full copy must already be durable.
 func createJournal(dir string, head seriesHead) (*journal, error) {
 	line := journalLine(head)
 	j := &journal{filepath.Join(dir, journalName), int64(len(line))}
@@ -297,8 +298,9 @@ func listSeries(archive, part string) (l listing, err error) {
 	return l, err
 }
 
-// expired returns the series that no restore to a time within keep needs. The last state before that period is kept too,
-// so that a long outage does not empty the archive, and so are the newest copies by number, whatever the clock says.
+// expired returns the series that are not needed to restore any time within the retention period, keep. It also retains
+// the last state before that period, so that a long outage does not empty the archive, and the given number of newest
+// copies, regardless of the clock.
 func (l *listing) expired(part string, now time.Time, keep time.Duration, copies int) (old []*series) {
 	cutoff, horizon := now.Add(-keep), time.Time{}
 	for _, p := range l.periods(part) {
@@ -325,7 +327,7 @@ func (l *listing) expired(part string, now time.Time, keep time.Duration, copies
 	return old
 }
 
-// remove takes the journal first, so that no restore finds half a series.
+// remove deletes a series. It deletes the journal first, so that a restore never finds a partial series.
 func (s *series) remove() error {
 	markUnfinished(s.dir) // a full disk must not prevent the removal
 	if err := os.Remove(filepath.Join(s.dir, journalName)); err != nil {

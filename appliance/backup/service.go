@@ -25,7 +25,8 @@ import (
 const (
 	requestTimeout = 10 * time.Second
 	busyWaitMax    = 5 * time.Second
-	// handoverWaitMax lets a slot that has just moved here open. The operation itself reports one that does not.
+	// handoverWaitMax is how long an operation waits for a newly moved slot to open. The operation itself reports a
+	// slot that stays closed.
 	handoverWaitMax = 15 * time.Second
 	// stallTimeout ends an operation whose client takes no data, such as a suspended process.
 	stallTimeout = 5 * time.Minute
@@ -163,7 +164,8 @@ func (s *Service) perform(ctx context.Context, q *request, local bool, in *frame
 	return errProtocol
 }
 
-// lockBusy gives an operation whose client has just left some time to end.
+// lockBusy locks s.busy, and reports whether it did. It waits briefly, because an operation whose client has just
+// disconnected needs time to end.
 func (s *Service) lockBusy() bool {
 	for began := time.Now(); !s.busy.TryLock(); time.Sleep(drainEvery) {
 		if time.Since(began) > busyWaitMax {
@@ -328,7 +330,8 @@ func (k *Keyspace) users() []string {
 	return lines
 }
 
-// isEmpty looks for a key that a client can see: the count of items includes expired and flushed ones.
+// isEmpty reports whether there is no key that a client can see. The item count cannot tell, because it includes
+// expired and flushed items.
 func (k *Keyspace) isEmpty() bool {
 	found, databases := len(k.functions()) > 0, k.Store.Databases()
 	for cursor, done := (slab.Cursor{Whole: true}), false; !done && !found; {

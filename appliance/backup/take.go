@@ -18,7 +18,7 @@ import (
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
-// Parts says what is backed up or restored, as far as it exists.
+// Parts selects what is backed up or restored. A selected part need not exist.
 type Parts struct{ Keys, Tables bool }
 
 // A taker writes one backup.
@@ -56,7 +56,7 @@ func Take(ctx context.Context, dial Dialer, dir string, parts Parts, p *Progress
 		return nil, err
 	}
 	if len(sources)+len(shards) == 0 {
-		return nil, errors.New("the node does not serve what --only names")
+		return nil, errors.New("the node does not serve the part that --only selects")
 	}
 	undo, err := prepareTarget(dir, local.DataDir)
 	if err != nil {
@@ -84,7 +84,8 @@ func Take(ctx context.Context, dial Dialer, dir string, parts Parts, p *Progress
 	return m, nil
 }
 
-// checkPlacement fails if a database may have left the home shard since the backup began, so that it could lack it.
+// checkPlacement fails if a database may have left the home shard since the backup began, because the backup could then
+// lack that database.
 func checkPlacement(ctx context.Context, dial Dialer, before *topology.Layout) error {
 	if before == nil {
 		return nil
@@ -253,7 +254,8 @@ func (t *taker) receive(ctx context.Context, s *source, scanned func()) error {
 	}
 }
 
-// askForCut asks a node to end its keys once all have scanned theirs. The node with the tables goes first, since it may have to wait.
+// askForCut asks a node to end its stream of keys once all nodes have finished their scans. The node with the tables
+// goes first, since it may have to wait.
 func (t *taker) askForCut(ctx context.Context, s *source) {
 	t.scanning.Wait()
 	if !s.request.Tables {

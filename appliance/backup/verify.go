@@ -18,7 +18,7 @@ type Findings struct {
 	Gaps    []Gap
 }
 
-// A Gap is whole seconds to which a part cannot be restored exactly.
+// A Gap is a range of whole seconds to which a part cannot be restored exactly.
 type Gap struct {
 	Period
 	Reason string
@@ -67,8 +67,8 @@ func (l *listing) allPeriods(part string) (list []Period) {
 	return list
 }
 
-// findLoss returns an error for each time that a series knows to have been covered, and that is not, although an earlier one
-// is. Retention deletes from the oldest on.
+// findLoss detects lost series. Each series records a time that its predecessors covered. It is an error if that time
+// is no longer covered while an earlier time is, because retention deletes the oldest series first.
 func (l *listing) findLoss(part string) (err error) {
 	var first reach
 	for _, e := range l.eras() {
@@ -94,8 +94,8 @@ func (r reach) compare(other reach) int {
 	return cmp.Or(cmp.Compare(r.Era, other.Era), r.Through.Compare(other.Through))
 }
 
-// gaps returns the times that restorer.find refuses within a part's span, and the doubts of the series that it chooses.
-// end is that of the whole archive.
+// gaps returns the times within a part's span that restorer.find refuses, and the inexact times of the series that it
+// chooses. end is the end of the whole archive.
 func (l *listing) gaps(part string, doubts map[*series][]Gap, end time.Time) []Gap {
 	periods, eras := l.allPeriods(part), l.eras()
 	span := periods[0]
@@ -129,7 +129,8 @@ func (l *listing) gaps(part string, doubts map[*series][]Gap, end time.Time) []G
 
 func (p Period) contains(t time.Time) bool { return !t.Before(p.From) && !t.After(p.Through) }
 
-// findGaps returns the whole seconds within a span for which reasonAt gives a reason. Its result changes only at times.
+// findGaps returns the whole seconds within a span for which reasonAt returns a reason. The result of reasonAt may
+// change only at the listed times.
 func findGaps(span Period, times []time.Time, reasonAt func(time.Time) string) (gaps []Gap) {
 	var seconds []time.Time
 	for _, t := range append(times, span.From, span.Through) {

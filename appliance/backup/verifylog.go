@@ -20,7 +20,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
-// A logSurvey reads the binary logs of a series of tables, without applying them, for what a restore would call inexact.
+// A logSurvey reads the binary logs of a series of tables without applying them, to find what would make a restore
+// inexact.
 type logSurvey struct {
 	*series
 	ctx         context.Context
@@ -82,7 +83,7 @@ func (s *series) findInexact(ctx context.Context, p *Progress) ([]Gap, error) {
 	return gaps, err
 }
 
-// note keeps a reason that holds for the times after that of an event.
+// note records a reason that applies to all times after the given event.
 func (v *logSurvey) note(reason string, event time.Time) {
 	if from := event.Add(time.Second); v.doubt.Reason == "" || from.Before(v.doubt.From) {
 		v.doubt = Gap{Period{Part: tablesPart, From: from}, reason}
@@ -106,7 +107,7 @@ func (v *logSurvey) readEntries() (err error) {
 	return errors.Join(err, failed)
 }
 
-// readExtent reads the events by which a file has grown.
+// readExtent reads the events that an extent has added to a file.
 func (v *logSurvey) readExtent(f extent) (err error) {
 	if v.shards[f.Shard] == nil { // it is newer than the backup
 		v.shards[f.Shard] = &shardSurvey{}
@@ -199,7 +200,7 @@ func (v *logSurvey) unsampled() []Gap {
 	})
 }
 
-// isUnsure reports whether some shard's last event before a time, among those of entries, is a change.
+// isUnsure reports whether, in the given entries, some shard's last event before t is a change.
 func isUnsure(entries []surveyedEntry, t time.Time) bool {
 	unsure, passed := map[int]bool{}, false
 	for i := 0; i < len(entries) && !(passed && len(unsure) > 0); i++ {

@@ -178,7 +178,7 @@ func newTableWriter(dir, folder string, files []datadir.SnapshotFile) (*tableWri
 	return w, w.advance()
 }
 
-// advance completes files until one lacks bytes.
+// advance finishes files until it reaches one that needs more bytes.
 func (w *tableWriter) advance() (err error) {
 	for w.left == 0 && err == nil {
 		switch {

@@ -218,7 +218,7 @@ func (o *clusterCommand) untilCopied(c *cobra.Command) {
 				fmt.Fprintf(o.stderr, "panda: cluster %s: %d copies wait for a node that is down\n", c.Name(), s.Waiting)
 			}
 			return
-		case s.Waiting > 0 && s.Missing == s.Waiting && !announced: // its slots have too few copies without it
+		case s.Waiting > 0 && s.Missing == s.Waiting && !announced: // only copies that wait for a down node remain, and a node is still leaving
 			announced = true
 			fmt.Fprintf(o.stderr, "panda: cluster %s: the remaining moves wait up to 10 minutes for a node that is down; if it is permanently lost, remove it with panda cluster leave\n", c.Name())
 		}
@@ -254,7 +254,7 @@ func (o *clusterCommand) view(use, short string, show func(context.Context, io.W
 	return c
 }
 
-// run calls f with the timeout most.
+// run calls f with a timeout, and prints its error.
 func (o *clusterCommand) run(c *cobra.Command, most time.Duration, f func(context.Context, io.Writer) error) {
 	ctx, stop := signal.NotifyContext(c.Context(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
@@ -334,7 +334,7 @@ func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 		leader = fmt.Sprint("node ", s.Leader)
 	}
 	copies := s.Copies
-	if s.Owner != 0 { // there it is an upper bound by default
+	if s.Owner != 0 { // with one owner, Copies is a maximum and may exceed the number of nodes
 		copies = min(copies, len(s.Nodes))
 	}
 	p.Line("cluster %s, nodes: %d, copies of each key: %d, epoch %d, seen by node %d; leader: %s", s.Cluster, len(s.Nodes), copies, s.Epoch, s.Self, leader)
@@ -345,7 +345,7 @@ func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 		p.Line("%s", problem)
 	}
 	if n := hostsOf(&s); n > 0 {
-		p.Line("Each key is on %d only, because nodes on the same host do not replicate each other. `panda cluster nodes` lists their hosts, and cluster.host sets them.", n)
+		p.Line("Each key is on only %d of the nodes, because nodes on the same host do not replicate each other. `panda cluster nodes` lists their hosts, and cluster.host sets them.", n)
 	}
 	if n := s.Missing - s.Waiting; n > 0 {
 		p.Line("%d copies of slots are being transferred", n)

@@ -43,7 +43,7 @@ func TestClusterWaits(t *testing.T) {
 // TestClusterHosts checks the warning for machines that share an id, and so look like one host. The number of copies
 // does not reveal that.
 func TestClusterHosts(t *testing.T) {
-	for hosts, want := range map[string]string{"a a a": "Each key is on 1 only", "a a b": "", "a": ""} {
+	for hosts, want := range map[string]string{"a a a": "Each key is on only 1 of the nodes", "a a b": "", "a": ""} {
 		s := member.Status{Cluster: "c", Copies: 2}
 		for i, host := range strings.Fields(hosts) {
 			s.Nodes = append(s.Nodes, member.NodeStatus{ID: route.NodeID(i + 1), Alive: true, Phase: "serving", Host: host})

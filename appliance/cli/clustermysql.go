@@ -39,8 +39,8 @@ Existing databases are moved online, one at a time, and the command waits for th
 continue if the command is interrupted; --cancel stops them.`
 
 const recoverLong = `Remove nodes that are permanently lost. Each shard that has lost its majority, or has no
-usable replica, restarts from its most advanced directory. Commits may be lost, so without
---force the command only prints what it would do.`
+usable replica, restarts from the most up-to-date copy of its data that remains. Commits may be
+lost, so without --force the command only prints what it would do.`
 
 const repairLong = `Declare that this node's replica of a shard is correct, after "panda cluster slots --check" has
 found that the replicas disagree. All other replicas are copied from it, and their directories
@@ -63,7 +63,7 @@ func (o *clusterCommand) mysqlCommands() []*cobra.Command {
 			order.Trust, err = parseNodes(trusted)
 			return errors.Join(err, checkReplicas(order.Replicas))
 		})
-	enable.Flags().StringSliceVar(&trusted, "trust", nil, "the other nodes that have ever joined, to confirm that they may read all tables")
+	enable.Flags().StringSliceVar(&trusted, "trust", nil, "IDs of all other nodes that have ever joined; listing them confirms that they may read all tables")
 	enable.Flags().IntVar(&order.Replicas, "replicas", 0, "number of nodes that store each shard: 1, 3 or 5 (initially 3)")
 	enable.Flags().BoolVar(&o.wait, "wait", false, "wait until all data has moved")
 	spread := command(sqlcluster.OrderSpread, "spread PATTERN", "Spread the databases whose names match PATTERN over the shards", spreadLong, cobra.ExactArgs(1),

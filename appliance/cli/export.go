@@ -73,7 +73,7 @@ func newExport(code *int, stderr io.Writer) *cobra.Command {
 	f.StringVar(&o.format, "format", "sql", "sql, csv or json (one object per line)")
 	f.StringVarP(&o.output, "output", "o", "", "write one file per table into this folder (default: standard output)")
 	f.BoolVar(&o.force, "force", false, "read files even if they are damaged or were not closed cleanly")
-	f.BoolVar(&o.mark, "bom", false, "CSV for a spreadsheet: a byte order mark, and ' before a text that begins with = + - or @")
+	f.BoolVar(&o.mark, "bom", false, "make CSV safe for spreadsheets: write a byte order mark, and put ' before text that begins with = + - or @")
 	complete(c, "format", "sql", "csv", "json")
 	if err := c.MarkFlagDirname("output"); err != nil {
 		panic("BUG: cli: " + err.Error())

@@ -26,7 +26,8 @@ Name one destination:
 
 --data DIR           keys and tables, into a new or empty folder for panda serve --data DIR
 --mysql-datadir DIR  tables, into a new or empty data directory for panda or MySQL 5.5
---live               keys, into the running node on this host or its cluster, of any size
+--live               keys, into the running node on this host, or into its cluster;
+                     the number of nodes may differ from the backup's
 
 An archive needs --until: a time ("2026-05-01 14:30:00" in this host's zone, or RFC 3339),
 or end. Keys, tables and users are restored as they were when that second began.

@@ -22,7 +22,8 @@ import (
 const sqlLong = `Run SQL on a server, or on a data directory that no server is using.
 
 WHERE is a host with an optional port (default 3306), a server's Unix socket, or a data
-directory of MySQL 5.5 or panda. The default is this host, or for root the packaged service.
+directory of MySQL 5.5 or panda. The default is port 3306 on this host. If you are root and the
+panda system service is running, the default is that service's socket.
 A directory is opened for this command alone. Its file permissions control access, and no
 password is needed.
 

@@ -78,7 +78,7 @@ var mysqlSettings = []setting{
 		reason: "it doubles the writes of each commit",
 		set:    func(p *parser, v value) error { p.c.MySQL.BinaryLog = v.truth; return nil }},
 	{name: "mysql.server_id", kind: integer, initial: "0", min: 1, max: math.MaxUint32, flag: "mysql-server-id", zero: "the one that mysql.config names, or 1 with mysql.binary_log",
-		help:   "MySQL's server_id. A master and each of its slaves need different ones.",
+		help:   "The server_id of MySQL. A master and each of its slaves need different ones.",
 		reason: "only replication uses it",
 		set:    func(p *parser, v value) error { p.c.MySQL.ServerID = uint32(v.n); return nil }},
 }

@@ -117,8 +117,8 @@ func setAutomoveRatio(p *parser, v string) *Exit {
 	return nil
 }
 
-// setAutomoveWindow has an upper limit of 1800 in later versions only, so it
-// cannot matter here.
+// setAutomoveWindow sets slab_automove_window. It does not check the upper limit of 1800, which only later memcached
+// versions have.
 func setAutomoveWindow(p *parser, v string) *Exit {
 	n := atoi(v)
 	if n < 3 {

@@ -25,8 +25,8 @@ type explainRequest struct {
 	ID fingerprint.ID `json:"id,string"`
 }
 
-// explain returns the plan of a fingerprint's example, which the account's own privileges must allow.
-// The server evaluates nothing of it for this connection (SQLServer.Exclude).
+// explain returns the plan of a fingerprint's example. The account needs the privileges for that statement. The server
+// evaluates no part of the statement on this connection (SQLServer.Exclude).
 func (c *Console) explain(ctx context.Context, client *sqlClient, r explainRequest) (any, error) {
 	schema, example := c.servers.SQL().Statements().Example(r.ID)
 	if example == "" {

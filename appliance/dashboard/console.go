@@ -17,9 +17,9 @@ import (
 )
 
 const (
-	// Path begins all of the console's paths but that of the first page.
+	// Path is the prefix of all console URLs except that of the start page.
 	Path = "/console/"
-	// APIPath begins the paths that take a POST.
+	// APIPath is the prefix of the URLs that accept a POST.
 	APIPath = Path + "api/"
 	// HeaderValue is the value of status.SnapshotHeader that a POST needs.
 	HeaderValue = "console"
@@ -37,18 +37,18 @@ var assets embed.FS
 // A Dialer connects to one of the node's own listeners.
 type Dialer func(ctx context.Context) (net.Conn, error)
 
-// Servers is the way to the node's data. With a nil field, that page is unavailable.
+// Servers gives the console access to the node's data. If a field is nil, the page that needs it is unavailable.
 type Servers struct {
 	Redis, MySQL Dialer
-	// SQL returns the server that the MySQL dialer reaches, once that has succeeded.
+	// SQL returns the server that the MySQL dialer connects to. It is valid after a successful dial.
 	SQL func() SQLServer
 }
 
-// An SQLServer tells what no SQL statement does.
+// An SQLServer provides monitoring data that is not available through SQL.
 type SQLServer interface {
 	Statements() *fingerprint.Table
-	// Exclude keeps a connection out of Statements, and its EXPLAIN from evaluating anything, if it runs a statement
-	// before done is called.
+	// Exclude marks a connection as the console's own: Statements does not count its statements, and EXPLAIN evaluates
+	// nothing on it. The mark takes effect only if the connection runs a statement before done is called.
 	Exclude(connection uint64) (done func())
 	LockWaits() (rows, tables []disk.LockWait)
 }
@@ -122,8 +122,8 @@ func (c *Console) Close() {
 	c.sessions.closeIf(func(*session) bool { return true })
 }
 
-// A failure is the reply to a request that was understood and did not succeed. Its HTTP status is 200, as that of a
-// wrong password or a missing privilege is no fault of the page.
+// A failure is the reply to a valid request that did not succeed. Its HTTP status is 200, because a wrong password or a
+// missing privilege is not an error of the page.
 type failure struct {
 	Error    string `json:"error"`
 	LoggedIn bool   `json:"logged_in"`

@@ -12,12 +12,12 @@ import (
 
 // A Gate decides who sees key names and statement texts.
 type Gate struct {
-	Operator func(*http.Request) error // nil for a request that may see them without a session
+	Operator func(*http.Request) error // returns nil if a request may see them without a session
 	Doors    func() access.Doors
 }
 
-// admitLogin keeps a stranger from using an open MySQL as the node's own user, which is who the console's connections
-// come from.
+// admitLogin prevents an untrusted user from logging in to MySQL without a password through the console. MySQL would
+// see the console's connection as coming from the node's own user.
 func (g Gate) admitLogin(r *http.Request, who credentials) error {
 	if who.Protocol != "mysql" || who.Password != "" || g.Operator(r) == nil {
 		return nil
@@ -34,7 +34,7 @@ func (c *Console) overview(w http.ResponseWriter, r *http.Request) {
 	c.history.serve(w, r, namesKeys)
 }
 
-// isAdministrator reports whether the account may manage users. After a refusal it asks no more, since Redis logs each.
+// isAdministrator reports whether the account may manage users. It caches a refusal, because Redis logs each one.
 func (c *redisClient) isAdministrator() bool {
 	c.busy.Lock()
 	defer c.busy.Unlock()

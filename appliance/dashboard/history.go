@@ -36,7 +36,7 @@ type history struct {
 	events  events
 }
 
-// sample reads the node, unless that was done just now. The error is that of a node that is stopping.
+// sample reads the node's state, unless the last sample is still fresh. It fails only if the node is stopping.
 func (h *history) sample() error {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -20,7 +20,7 @@ const (
 	commandsMax  = 2000 // of one request: three for each key of a page of SCAN
 )
 
-// modalCommands change how the connection behaves, which the key browser shares with the command line.
+// modalCommands change the state of the connection, which the key browser shares with the command line.
 var modalCommands = []string{"auth", "hello", "reset", "quit", "select", "multi", "monitor", "subscribe", "psubscribe", "ssubscribe",
 	"unsubscribe", "punsubscribe", "sunsubscribe", "sync", "psync", "replconf", "client reply"}
 

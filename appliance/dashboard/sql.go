@@ -124,7 +124,7 @@ func (l *sqlLink) run(ctx context.Context, schema, statements string) (out sqlOu
 		err = l.open.Run([]byte(statements), &out)
 	}
 	if !stop() {
-		<-killed // or it could hit the next statement
+		<-killed // otherwise the KILL could hit the next statement
 	}
 	if _, answered := errors.AsType[*mysql.Error](err); err != nil && !answered {
 		l.socket.Close()

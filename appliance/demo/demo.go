@@ -11,7 +11,7 @@ import (
 	"sync"
 )
 
-// NodesMax is what a laptop runs with ease.
+// NodesMax is the most nodes that a laptop runs comfortably.
 const NodesMax = 9
 
 // Options are the flags of `panda demo`.

@@ -29,7 +29,7 @@ type portFinder struct {
 	taken map[int]bool
 }
 
-// find returns the first of count free ports in a row: usual if possible.
+// find returns the first of count consecutive free ports. It tries the usual port first.
 func (f *portFinder) find(usual, count int) int {
 	port := usual
 	for tries := 0; tries < 100 && (f.other && tries == 0 || !f.take(port, count)); tries++ {

@@ -149,7 +149,7 @@ func startLoad(ctx context.Context, running *sync.WaitGroup, nodes []*node) {
 	}
 }
 
-// visit repeats a request at a rate that swells and ebbs.
+// visit repeats a request at a rate that rises and falls.
 func visit(ctx context.Context, n *node, protocol string, perSecond float64, request func(*conn) error) {
 	pause := func(d time.Duration) {
 		select {

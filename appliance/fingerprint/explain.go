@@ -6,7 +6,7 @@ import "strings"
 const exampleMax = 4 << 10
 
 // explainable returns a SELECT that finds its rows as the statement does, or "". MySQL 5.5 explains only SELECT, so an
-// UPDATE or DELETE is rewritten. The same goes for its plan as for any example: other literals may get another.
+// UPDATE or DELETE is rewritten. As with any example, other literals may get a different plan.
 func (s *Statement) explainable() string {
 	if len(s.Text) > exampleMax {
 		return ""

@@ -127,7 +127,7 @@ func wordEnd(text []byte, i int) int {
 	return i
 }
 
-// numberEnd also takes in 0x1f, 1e-3 and names that begin with a digit.
+// numberEnd returns the end of the number at i. It also accepts 0x1f, 1e-3 and names that begin with a digit.
 func numberEnd(text []byte, i int) int {
 	for {
 		i = wordEnd(text, i)
@@ -160,7 +160,7 @@ func quoteEnd(text []byte, i int, escapes bool) int {
 	}
 }
 
-// after returns the position behind the next end, or the end of the text.
+// after returns the position just past the next occurrence of the terminator, or the length of the text.
 func after(text []byte, i int, end string) int {
 	if n := bytes.Index(text[i:], []byte(end)); n >= 0 {
 		return i + n + len(end)
@@ -222,8 +222,8 @@ func (s *Statement) normalize(out *[textMax]byte) (n int) {
 	return n
 }
 
-// shortenList handles another element after the comma that ends out[:n]. If the list has the same one before, it
-// ends the list with more and returns the new length. Otherwise it returns 0.
+// shortenList handles a list element that follows the comma at the end of out[:n]. If it repeats the previous element,
+// shortenList ends the list with an ellipsis and returns the new length. Otherwise it returns 0.
 func shortenList[T string | []byte](out *[textMax]byte, n int, element T) int {
 	n--
 	shortened := n >= len(more) && string(out[n-len(more):n]) == more

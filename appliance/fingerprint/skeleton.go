@@ -10,8 +10,8 @@ var beginsSpecial = func() (special [256]bool) {
 	return special
 }()
 
-// skeleton hashes the text between a statement's literals and comments. Statements with the same skeleton have the
-// same fingerprint, and it takes a third of the time of ID.
+// skeleton hashes the text between a statement's literals and comments. Statements with the same skeleton have the same
+// fingerprint. It is three times as fast as ID.
 func (s *Statement) skeleton() uint64 {
 	const prime = 0x9e3779b97f4a7c15
 	text, from := s.Text, 0

@@ -11,7 +11,8 @@ import (
 	"time"
 )
 
-// entriesMax is several times what an application has. Generated names would fill any table.
+// entriesMax is several times the number of fingerprints of a typical application. Generated names would exceed any
+// limit.
 const entriesMax = 2000
 
 // Fingerprints that stand for more than one text.
@@ -48,7 +49,7 @@ type Entry struct {
 
 const (
 	bucketShift = 12 // the first bucket ends at 4 µs
-	// Buckets is the length of Totals.Durations. The last but one ends at 69 s.
+	// Buckets is the length of Totals.Durations. The second-to-last bucket ends at 69 s.
 	Buckets = 26
 )
 
@@ -72,10 +73,10 @@ type stripe struct {
 	counts map[ID]*Counts
 	totals Totals
 	recent [recentCount]recent // by skeleton
-	_      [64]byte            // no cache line of two stripes
+	_      [64]byte            // padding against false sharing
 }
 
-// recentCount is several times the statements that an application runs all the time.
+// recentCount is several times the number of statements that a typical application runs frequently.
 const recentCount = 1024
 
 type recent struct {
@@ -89,13 +90,13 @@ type description struct{ schema, text, example string }
 // A Table holds statistics by fingerprint. It is safe for concurrent use.
 type Table struct {
 	stripes []stripe
-	local   sync.Pool // of *stripe: it hands a processor the one that it had before
+	local   sync.Pool // of *stripe; it gives a processor the stripe that it used before
 	next    atomic.Uint32
 
 	mu    sync.Mutex
 	known map[ID]description
 	since time.Time
-	full  atomic.Pointer[map[ID]description] // known, once it can no longer change
+	full  atomic.Pointer[map[ID]description] // the map t.known, once it can no longer change
 }
 
 // NewTable returns an empty Table.
@@ -220,7 +221,7 @@ func (t *Table) Entries() (entries []Entry, since time.Time) {
 	}
 	entries = make([]Entry, 0, len(sums))
 	for id, sum := range sums {
-		if d, ok := t.known[id]; ok { // not so for one that raced with Reset
+		if d, ok := t.known[id]; ok { // missing if it raced with Reset
 			entries = append(entries, Entry{id, d.schema, d.text, d.example != "", sum})
 		}
 	}

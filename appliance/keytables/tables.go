@@ -21,7 +21,7 @@ const (
 
 const buckets = 64 // of a scan, between two batches of rows
 
-// A Keyspace is a node's keys, and its way to those of other nodes.
+// A Keyspace gives access to a node's keys and to those of other nodes.
 type Keyspace struct {
 	Store     *slab.Store
 	Objects   *object.Shared

@@ -237,7 +237,7 @@ func (s *source) syncSoon() {
 		return
 	}
 	x.running = true
-	go func() { // ends when it has caught up, or with the log
+	go func() { // ends when the log is synced up to x.wanted, or when a sync fails
 		x.Lock()
 		defer x.Unlock()
 		for err := error(nil); err == nil && x.done.Load() < x.wanted; {

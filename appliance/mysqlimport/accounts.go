@@ -14,7 +14,7 @@ var grantTables = []string{"user", "db", "tables_priv", "columns_priv", "procs_p
 // internalUsers belong to the features of newer servers.
 var internalUsers = []string{"mysql.sys", "mysql.session", "mariadb.sys"}
 
-// lockedHash is the hash of no password. MySQL 5.5 has no other way to lock an account.
+// lockedHash is a hash that matches no password. MySQL 5.5 has no other way to lock an account.
 var lockedHash = "*" + strings.Repeat("F", 40)
 
 var passwordHash = regexp.MustCompile(`^(\*[0-9A-Fa-f]{40}|[0-9A-Fa-f]{16}|)$`)
@@ -35,7 +35,7 @@ type account struct {
 	rows    map[string][]record // by grant table
 	isRole  bool
 	locked  bool   // it cannot log in with a password
-	refusal string // why MySQL 5.5 cannot have it; "": it can
+	refusal string // why MySQL 5.5 cannot represent it, or ""
 }
 
 // readAccounts reads the selected accounts, in MySQL 5.5's form.
@@ -116,7 +116,7 @@ func (a *account) hasPassword() bool {
 	return len(a.rows["user"]) > 0 && a.rows["user"][0]["password"] != ""
 }
 
-// isOfDatabase reports whether the account has privileges that name a database. For "" all accounts have.
+// isOfDatabase reports whether the account has privileges on the named database. An empty name matches all accounts.
 func (a *account) isOfDatabase(name string) bool {
 	for table, rows := range a.rows {
 		for _, r := range rows {
@@ -149,7 +149,7 @@ func dropAccounts(c *conn, names []accountName) error {
 	return c.exec("FLUSH PRIVILEGES")
 }
 
-// createAccounts writes the accounts, in the place of those of the same names. Privileges that MySQL 5.5 lacks are left out.
+// createAccounts writes the accounts, replacing any of the same names. Privileges that MySQL 5.5 lacks are left out.
 func createAccounts(c *conn, accounts []*account) error {
 	if err := c.exec("SET sql_mode = ''"); err != nil {
 		return err

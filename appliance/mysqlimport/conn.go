@@ -93,7 +93,7 @@ func hasCode(err error, code int) bool {
 	return ok && e.Code == code
 }
 
-// A rowReader is the client.Output of each.
+// A rowReader is the client.Output that conn.each uses.
 type rowReader struct {
 	columns []client.Column
 	row     func(columns []client.Column, values [][]byte) error
@@ -109,7 +109,8 @@ func (r *rowReader) Row(values [][]byte) error {
 	return r.row(r.columns, values)
 }
 
-// each runs statements and calls row, unless it is nil, for each row. After an error of row the connection is unusable.
+// each runs statements and passes every row to the callback, which may be nil. If the callback fails, the connection is
+// unusable.
 func (c *conn) each(statements []byte, row func(columns []client.Column, values [][]byte) error) error {
 	if err := c.client.Run(statements, &rowReader{row: row}); err != nil {
 		return fmt.Errorf("%s: %w", c.side, err)

@@ -23,7 +23,7 @@ func (c *creator) check(object string, err error) error {
 	return c.failed(object, err)
 }
 
-// createTables creates the databases, none of which may exist, and their tables.
+// createTables creates the databases and their tables. The databases must not exist yet.
 func (c *creator) createTables() error {
 	mode := "NO_ENGINE_SUBSTITUTION,ALLOW_INVALID_DATES"
 	if c.strict {

@@ -71,7 +71,7 @@ func ParseEndpoint(text string) (Endpoint, error) {
 	return e, nil
 }
 
-// tlsConfig returns nil without TLS. As in MySQL's clients, an authority vouches for a server under any name.
+// tlsConfig returns nil without TLS. As in MySQL's clients, the certificate's host name is not checked.
 func (e *Endpoint) tlsConfig() (*tls.Config, error) {
 	if !e.TLS {
 		return nil, nil

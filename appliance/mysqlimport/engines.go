@@ -32,7 +32,7 @@ func (im *importer) checkEngines(tables []*table) (err error) {
 	}
 	text := "the target changes the engine of " + strings.Join(changed, ", ")
 	if format := im.source.variables["binlog_format"]; !im.config.Once && format != "ROW" {
-		return fmt.Errorf("%s, so it would lose their rows of rolled back transactions while the source's binlog_format is %s; "+
+		return fmt.Errorf("%s, so it would lose the rows that rolled-back transactions leave in them while the source's binlog_format is %s; "+
 			"run SET GLOBAL binlog_format = 'ROW' there and let its clients reconnect, or convert the tables, or use --once", text, format)
 	}
 	im.config.Note(text + "; a rollback will undo their changes too")

@@ -16,7 +16,7 @@ import (
 
 const (
 	pollEvery = 100 * time.Millisecond
-	// quietFor is how long the source's binary log must stand still before a switch-over without a pause.
+	// quietFor is how long the source's binary log must be idle before a switch-over without a pause.
 	quietFor = time.Second
 	// masterPasswordMax is the longest password that CHANGE MASTER takes.
 	masterPasswordMax = 32
@@ -88,7 +88,8 @@ func (im *importer) checkReplication() error {
 		im.config.Note("the source's binlog_format is " + format + ", so a statement that depends on the order of rows can give another result on the target; " +
 			"set it to ROW, or use --verify before you switch")
 	}
-	// An account that may not ask has no slave threads to worry about, or its operator knows of them.
+	// If the account may not run SHOW SLAVE STATUS, assume that the source is not a slave, or that the operator knows
+	// it is.
 	if slave, err := im.source.slaveStatus(); err == nil && slave != nil && v["log_slave_updates"] != "ON" {
 		return errors.New("the source is a slave without log-slave-updates, so its binary log lacks its master's changes")
 	}
@@ -128,7 +129,7 @@ func (im *importer) startSlave(s *state) error {
 		if err := im.target.exec("SET GLOBAL server_id = " + id); err != nil {
 			return err
 		}
-		im.config.Note("the target needs a server_id of its own, and has " + id + " until it restarts")
+		im.config.Note("the target needs a server_id of its own, and uses " + id + " until it restarts")
 	}
 	source := &im.config.Source
 	change := "STOP SLAVE; CHANGE MASTER TO MASTER_USER = " + quoteString(source.User) + ", MASTER_PASSWORD = " + quoteString(source.Password)
@@ -272,7 +273,8 @@ func (im *importer) switchWithoutSource(ctx context.Context, cause error) error 
 	return im.endReplication(at, nil)
 }
 
-// endReplication stops the slave for good and, if source is not nil, gives the events the status that they have there.
+// endReplication stops the slave permanently. If source is not nil, it gives each event the status that it has on the
+// source.
 func (im *importer) endReplication(at Position, source *server) (err error) {
 	if err := im.confirmLock(); err != nil {
 		return err

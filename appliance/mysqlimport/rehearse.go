@@ -88,7 +88,8 @@ func (im *importer) rehearse(ctx context.Context, sc *schema, accounts []*accoun
 var functionCall = regexp.MustCompile(`[^\w$.@\x80-\x{10FFFF}]([A-Za-z_]\w*)\(`)
 
 // missingFunction returns a built-in or loadable function of the source that a program calls and panda lacks. CREATE
-// would take it for a stored function that is yet to come. harmless caches the other names.
+// would not fail, because it would assume a stored function that does not exist yet. harmless caches the names that
+// have passed this check.
 func missingFunction(source, scratch *conn, p *program, harmless map[string]bool) (string, error) {
 	for _, match := range functionCall.FindAllStringSubmatch(maskQuoted(p.create), -1) {
 		name := strings.ToUpper(match[1])

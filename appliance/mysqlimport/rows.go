@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql/client"
 )
 
-// insertBytes is the size at which an INSERT is sent: large enough to amortize its commit, and a small transaction.
+// insertBytes is the size at which an INSERT is sent. It amortizes the commit, but keeps the transaction small.
 const insertBytes = 512 << 10
 
 type column struct {

@@ -369,7 +369,7 @@ func (im *importer) clearTarget(job *copyJob, earlier *state, isSlave bool) (*st
 // undo removes an incomplete copy, and tells the operator in which state the target is.
 func (im *importer) undo(s *state) {
 	if err := s.undo(im.target.conn); err != nil {
-		im.config.Note("the target has an incomplete copy, which " + stateDatabase + ".state lists and the next import removes: " + err.Error())
+		im.config.Note("the target has an incomplete copy, which is listed in " + stateDatabase + ".state and will be removed by the next import: " + err.Error())
 		return
 	}
 	im.config.Note("the incomplete copy was removed from the target")

@@ -101,7 +101,8 @@ func (c *conn) withGlobal(name, value string, do func() error) error {
 	return errors.Join(do(), c.exec("SET GLOBAL "+name+" = "+before))
 }
 
-// dialWriters opens connections that accept rows of any size: a session keeps the max_allowed_packet of its start.
+// dialWriters opens connections that accept rows of any size. A session keeps the max_allowed_packet that was in effect
+// when it connected.
 func (s *server) dialWriters(ctx context.Context, n int) (conns []*conn, err error) {
 	err = s.withGlobal("max_allowed_packet", "1073741824", func() error {
 		for range n {

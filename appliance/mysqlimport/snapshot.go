@@ -84,7 +84,7 @@ func (c *conn) lockGlobally() error {
 	// The first FLUSH waits for long queries without blocking the writers of other tables.
 	err := c.exec(fmt.Sprintf("SET lock_wait_timeout = %d; FLUSH NO_WRITE_TO_BINLOG TABLES; FLUSH TABLES WITH READ LOCK", lockWaitSeconds))
 	if hasCode(err, codeLockWaitTimeout) {
-		return fmt.Errorf("a statement or LOCK TABLES on the source kept its read lock from being granted for %d s; "+
+		return fmt.Errorf("a statement or LOCK TABLES on the source blocked the global read lock for %d s; "+
 			"see SHOW PROCESSLIST, and try again: %w", lockWaitSeconds, err)
 	}
 	return err

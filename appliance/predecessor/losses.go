@@ -18,7 +18,8 @@ var errLogin = errors.New("it needs a login")
 // A Setting is a value of the successor's configuration.
 type Setting struct {
 	Value string
-	// Edited means that a file sets it, and has changed since the old process started. That explains a difference.
+	// Edited means that the value comes from a file that has changed since the old process started. That explains a
+	// difference.
 	Edited bool
 }
 
@@ -36,7 +37,7 @@ type Successor struct {
 // Findings describe an upgrade.
 type Findings struct {
 	Losses   []string // what the old process has, or may have, and its successor would lack
-	Warnings []string // sentences on what is no reason to refuse
+	Warnings []string // messages about differences that do not prevent the upgrade
 }
 
 type examination struct {

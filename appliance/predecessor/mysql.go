@@ -26,9 +26,9 @@ var logFiles = []string{"general_log_file", "slow_query_log_file"}
 // shardDir matches the data directory of a cluster's replica.
 var shardDir = regexp.MustCompile(`/shard-\d+-[^/]+/data/?$`)
 
-// mysqlState is what either way of asking tells of a MySQL server.
+// mysqlState is the state of a MySQL server, read by SQL or from the metrics.
 type mysqlState struct {
-	inCluster    bool // which stores global variables and the slave's state itself
+	inCluster    bool // a cluster stores global variables and the slave's state itself
 	variables    pairs
 	movedSlave   bool // START SLAVE or STOP SLAVE has run
 	hasTemporary bool // the slave has temporary tables

@@ -25,7 +25,7 @@ type Options struct {
 	Group  int           // that may read the secrets; -1: only the owner
 }
 
-// A Plan is what securing a node takes. Nothing is written before Apply.
+// A Plan holds the files and settings that secure a node. Nothing is written before Apply.
 type Plan struct {
 	Options
 	Settings string // the content of SettingsFile
@@ -40,7 +40,7 @@ type file struct {
 	isSecret   bool
 }
 
-// NewPlan reads what exists, and invents the rest.
+// NewPlan reads the existing passwords and certificates, and generates the missing ones.
 func NewPlan(o Options) (*Plan, error) {
 	p := &Plan{Options: o, Settings: "# Written by `panda secure`. panda.toml and flags override this file.\n"}
 	p.planCertificate()
@@ -68,7 +68,7 @@ func (p *Plan) read(path string) string {
 // password returns the password in a file of the folder, which may have a prefix. A missing file gets a new one.
 func (p *Plan) password(name, prefix string) string {
 	text := cmp.Or(p.read(p.path(name)), prefix+rand.Text()+"\n")
-	p.files = append(p.files, file{name, text, true}) // one that exists gets the group, too
+	p.files = append(p.files, file{name, text, true}) // an existing file also gets the group
 	line, _, _ := strings.Cut(text, "\n")
 	return strings.TrimPrefix(line, prefix)
 }
@@ -79,7 +79,8 @@ func (p *Plan) set(setting string, value any) {
 
 func (p *Plan) tell(format string, args ...any) { p.Guide += fmt.Sprintf(format, args...) + "\n" }
 
-// CheckInForce returns an error if one of the operator's settings overrides the plan. after has both.
+// CheckInForce returns an error if one of the operator's settings overrides the plan. The given configuration combines
+// both.
 func (p *Plan) CheckInForce(after *config.Config) error {
 	for setting, inForce := range map[string]bool{
 		"tls.enabled": after.TLS != nil, "memcache.auth_file": after.AuthFile != "", "redis.password_file": after.Secure.RedisPasswordFile != "", "redis.tls": after.Secure.RedisTLS,

@@ -83,7 +83,7 @@ func (p *Plan) planMemcache() {
 	}
 }
 
-// planPassword names a new file in a setting, unless the operator has named one.
+// planPassword sets a setting to a new password file, unless the operator has configured a file.
 func (p *Plan) planPassword(setting, own, name, who, remark string) {
 	if own != "" {
 		p.tell("%s the password in %s%s", who, own, remark)

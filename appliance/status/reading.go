@@ -37,7 +37,7 @@ type Reading struct {
 	MySQL     *MySQL     `json:"mysql,omitempty"`
 	Cluster   *Cluster   `json:"cluster,omitempty"`
 	Unhealthy string     `json:"unhealthy,omitempty"`  // why /healthz fails
-	OpenDoors []Problem  `json:"open_doors,omitempty"` // what can be used without a login, or overheard
+	OpenDoors []Problem  `json:"open_doors,omitempty"` // security warnings, such as ports without a login or without TLS
 }
 
 // Server identifies the server.
@@ -94,7 +94,7 @@ type Connections struct {
 	Rejected       uint64 `json:"rejected"`        // over the limit
 	IdleKicks      uint64 `json:"idle_kicks"`      // closed for being idle
 	Yields         uint64 `json:"yields"`          // turns that ended with requests still pending
-	ListenDisabled uint64 `json:"listen_disabled"` // times that the limit stopped accepting
+	ListenDisabled uint64 `json:"listen_disabled"` // times that accepting was paused at the connection limit
 }
 
 // Network counts the bytes from and to clients.

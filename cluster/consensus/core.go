@@ -82,10 +82,10 @@ type core struct {
 	halted   error // why the replica takes no part in the group; it restarts at haltedAt + retryInterval
 	haltedAt time.Duration
 	removed  bool
-	stalled  error // why the state machine's disk is taken to hang
+	stalled  error // why the state machine's disk is considered hung
 }
 
-// newCore opens a replica. It bootstraps the group if first is the id of its unused log.
+// newCore opens a replica. It bootstraps the group if the log is unused and its ID equals first.
 func newCore(e environment, first ID, machine StateMachine) (*core, error) {
 	log, err := e.openLog(nil)
 	if err != nil {
@@ -103,7 +103,7 @@ func newCore(e environment, first ID, machine StateMachine) (*core, error) {
 	return c, nil
 }
 
-// start takes part in the group with a log that openLog returned.
+// start begins participating in the group, with a log that openLog returned.
 func (c *core) start(log *raftlog.Log) {
 	defer c.catchFault()
 	c.log, c.id, c.halted, c.queued, c.dirty = log, ID(log.Owner()), nil, write{}, false
@@ -233,7 +233,7 @@ func (c *core) receive(m *message) {
 	}
 }
 
-// sameLineage reports whether a message comes from this replica's side of every forced recovery.
+// sameLineage reports whether a message's sender has been through the same forced recoveries as this replica.
 func (c *core) sameLineage(m *message) bool {
 	switch {
 	case m.lineage == c.state.lineage:
@@ -287,8 +287,8 @@ func (c *core) step(m *message) {
 	_ = c.raft.Step(r) // fails for a response from a replica that is no longer a member
 }
 
-// contradictsCommitted reports whether a leader has other entries than those that this replica knows as committed. Raft
-// rules that out unless a voter has forgotten what it acknowledged, and would not notice it.
+// contradictsCommitted reports whether a leader's entries differ from those that this replica knows to be committed.
+// That can happen only if a voter has forgotten what it acknowledged, and Raft would not detect it.
 func (c *core) contradictsCommitted(r *pb.Message) bool {
 	isCommitted := func(index uint64) bool { return c.state.resetIndex < index && index <= c.state.applied }
 	if isCommitted(r.GetIndex()) {

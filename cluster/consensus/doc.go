@@ -29,14 +29,14 @@
 // # Invariants
 //
 //  1. A proposal enters the log only in the term that it names, and is refused only if it certainly did not.
-//  2. A lease ends before any member of the majority that confirmed it votes, also across a restart. A leader that
+//  2. No replica that has confirmed a lease votes before that lease ends, even after a restart. A leader that
 //     transfers gives up its lease for the rest of its term. Clocks may differ in rate by a quarter, but must not stop.
 //  3. Followers learn of a commit only after the leader's readers can see it.
 //  4. A replica's id is created with its log. Without that log it is a new member, and its data is replaced.
 //  5. The log is trimmed only behind the index that the state machine has synced.
 //  6. A replica is Removed only by a committed configuration, or by a forced recovery elsewhere.
 //  7. A failure of the log or the state machine halts one replica, which retries. It never ends the process.
-//  8. A replica whose committed entries a leader contradicts halts until it is closed, and keeps its log and its data.
+//  8. If a leader contradicts a replica's committed entries, the replica halts until it is closed, and keeps its log and data.
 //
 // # Tests
 //

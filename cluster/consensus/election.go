@@ -23,11 +23,11 @@ const (
 	transferContext = "CampaignTransfer"
 )
 
-// election holds a follower's timers. etcd's own count ticks and draw from a global random source, so they would
-// neither bound a lease in real time nor replay in a simulation.
+// election holds a follower's timers. etcd's own timers count ticks and use a global random source, so they could
+// neither bound a lease in real time nor be replayed in a simulation.
 type election struct {
-	promisedUntil time.Duration // on the clock now
-	campaignAt    time.Duration // on the clock awake, like helloAt
+	promisedUntil time.Duration // measured by the clock c.now
+	campaignAt    time.Duration // measured by the clock c.awake, like helloAt
 	helloAt       time.Duration
 	campaigns     int // since the last contact with a leader
 }

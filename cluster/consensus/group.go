@@ -19,13 +19,13 @@ type Config struct {
 	Group GroupID
 	FS    dio.FS // a folder for the Raft log alone
 
-	// First is the replica that founds the group, as Identify returned it. It does so if its log is unused, and its
-	// state machine must then be usable at index 0. Every other replica waits to be added.
+	// First is the ID of the replica that bootstraps the group, as returned by Identify. It bootstraps only if its log
+	// is unused, and its state machine must then be usable at index 0. Every other replica waits to be added.
 	First ID
 
 	Machine StateMachine
 	Hints   func() HintLimits // called often; nil: three hours and 1 GB
-	Changed func()            // the Status changed in more than its numbers; must not block or call the Group
+	Changed func()            // called when more than the numbers in Status has changed; must not block or call the Group
 	Log     *slog.Logger      // nil: the host's
 }
 
@@ -61,7 +61,7 @@ type summary struct {
 	halted, failed           bool
 }
 
-// progress is what else a caller can wait for.
+// progress is the remaining state that a caller can wait for.
 type progress struct {
 	lease     *lease
 	readsDone uint64
@@ -168,7 +168,7 @@ func signal(c chan struct{}) {
 	}
 }
 
-// await calls check, with mu held, after each change until it is done.
+// await calls check after each change, with mu held, until check reports that it is done.
 func (g *Group) await(ctx context.Context, check func(*core) (done bool, err error)) error {
 	for {
 		g.mu.Lock()
@@ -356,15 +356,15 @@ func (g *Group) ReadIndex(ctx context.Context) error {
 	})
 }
 
-// Resign makes the state machine step down if it leads, and has Applied read again. It does not wait for either.
+// Resign makes the state machine step down if it leads, and makes the group call Applied again. It waits for neither.
 func (g *Group) Resign() {
 	g.mu.Lock()
 	defer g.unlock()
 	g.core.resign()
 }
 
-// SetStalled says that the state machine's disk hangs, or with nil that it no longer does. Meanwhile the replica gives
-// way to any other that could lead, and does not campaign.
+// SetStalled records that the state machine's disk hangs; a nil cause clears that. While stalled, the replica yields
+// leadership to any other replica that could lead, and does not campaign.
 func (g *Group) SetStalled(cause error) {
 	g.mu.Lock()
 	defer g.unlock()
@@ -379,8 +379,8 @@ func (g *Group) SetTarget(nodes []route.NodeID) {
 	g.core.setTarget(nodes)
 }
 
-// Transfer hands leadership to a node, or to the best successor if to is 0. It refuses at once, with no effect, unless
-// that is a live voter that has caught up.
+// Transfer transfers leadership to a node, or to the best successor if the node is 0. It fails at once, with no effect,
+// unless the successor is a live voter that has caught up.
 func (g *Group) Transfer(ctx context.Context, to route.NodeID) error {
 	var term uint64
 	return g.await(ctx, func(c *core) (bool, error) {

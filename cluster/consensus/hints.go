@@ -22,7 +22,7 @@ const (
 	// caughtUpLag is the lag up to which a replica may become a voter or the leader.
 	caughtUpLag = 1500 * time.Millisecond
 
-	// Once every follower lags by throttleLag, each proposal waits for a fiftieth of the excess.
+	// When all followers lag by more than throttleLag, each proposal is delayed by a fiftieth of the excess.
 	throttleLag      = 5 * time.Second
 	throttleDivisor  = 50
 	throttleDelayMax = 100 * time.Millisecond
@@ -35,7 +35,7 @@ const (
 type HintLimits struct {
 	Window         time.Duration
 	Bytes          int64
-	BytesPerSecond int64 // at which a returning member catches up, on top of new commits; 0: 32 MB
+	BytesPerSecond int64 // catch-up rate of a returning member, in addition to new commits; 0: 32 MB
 }
 
 func defaultHints() HintLimits { return HintLimits{Window: defaultHintWindow, Bytes: defaultHintBytes} }
@@ -136,8 +136,8 @@ func (c *core) lag(p *peer) time.Duration {
 	return 0
 }
 
-// isCaughtUp reports whether a follower could serve after a moment. It has at least applied what this leader knew to be
-// committed when it was elected.
+// isCaughtUp reports whether a follower could serve after a short delay. It must at least have applied everything that
+// this leader knew to be committed at its election.
 func (c *core) isCaughtUp(p *peer) bool {
 	samples := c.leading.samples
 	return c.isActive(p) && p.usable && len(samples) > 0 && p.applied >= samples[0].index && c.lag(p) <= caughtUpLag

@@ -18,11 +18,12 @@ const (
 	// quorumTimeout is how long a leader continues without responses from a majority.
 	quorumTimeout = 2 * electionTimeout
 
-	// A leader gives up when one write takes stallTimeout longer than it would at stallBytesPerSecond.
+	// A leader steps down when one write takes stallTimeout longer than it would at stallBytesPerSecond.
 	stallTimeout        = 10 * time.Second
 	stallBytesPerSecond = 10 << 20
 
-	// backlogTimeout is how long a new leader may apply the log before it hands over to a follower that is done.
+	// backlogTimeout is how long a new leader may spend applying the log before it transfers leadership to a follower
+	// that has finished.
 	backlogTimeout = time.Second
 
 	// transferTimeout is how long a leader waits for its successor's election.
@@ -155,8 +156,8 @@ func (c *core) noteResponse(from ID, r *pb.Message) {
 	}
 }
 
-// publishedLimit is the highest commit index that followers may learn. A follower that applied a proposal before the
-// leader's state machine did could show a reader what a later read on the leader would not.
+// publishedLimit is the highest commit index that followers may learn. If a follower applied a proposal before the
+// leader's state machine did, a reader could see data on the follower and then miss it on the leader.
 func (c *core) publishedLimit() uint64 {
 	if l := c.leading; l != nil && len(l.unpublished) > 0 {
 		return l.unpublished[0] - 1
@@ -231,7 +232,7 @@ func (c *core) tickLeader(elapsed time.Duration, beat bool) {
 	c.sampleLag()
 	l.reconciled = false
 	if behind := c.machine.ledTerm != l.term && c.awake-l.samples[0].at > backlogTimeout; behind || !c.fit() {
-		_ = c.transfer(0) // without a successor it keeps replicating the log, which lets one catch up
+		_ = c.transfer(0) // without a successor the leader keeps replicating, so that a follower can catch up
 	}
 }
 
@@ -295,7 +296,7 @@ func (c *core) isBetterSuccessor(p, other *peer) bool {
 	return p.applied > other.applied
 }
 
-// leave gives up the lease for good. The successor's request for votes overrides the followers' promises, and it can
+// leave gives up the lease permanently, because the successor's vote request overrides the followers' promises and can
 // arrive at any later time.
 func (c *core) leave() {
 	l := c.leading
@@ -313,7 +314,7 @@ func (c *core) requestTransfer(node route.NodeID) error {
 	return nil
 }
 
-// resign ends the state machine's leadership at once, and has its condition read again.
+// resign ends the state machine's leadership at once, and schedules a new call of Applied.
 func (c *core) resign() {
 	c.machine.stale = true
 	l := c.leading

@@ -26,8 +26,8 @@ const (
 	dialTimeout    = 2 * time.Second
 	redialInterval = 200 * time.Millisecond
 
-	// The receiver confirms with one byte per receiptInterval that data arrives. A sender that gets none for
-	// receiptTimeout dials again, since after a partition TCP may take minutes to retransmit.
+	// While data arrives, the receiver sends a one-byte receipt every receiptInterval. A sender that gets no receipt
+	// for receiptTimeout reconnects, because after a partition TCP may take minutes to retransmit.
 	receiptInterval = time.Second
 	receiptTimeout  = 4 * time.Second
 )

@@ -38,8 +38,8 @@ func splitProposal(data []byte, pieceSize int) (entries []*pb.Entry) {
 	return entries
 }
 
-// readProposals returns the proposals from index from on: at most countMax, about applyBytes bytes, and none beyond
-// index to, which must not lie inside a proposal. end is the last entry that was read.
+// readProposals returns the proposals in the index range [from, to], limited to countMax proposals and about applyBytes
+// bytes. The range must not end inside a proposal. end is the last entry that was read.
 func readProposals(log *raftlog.Log, from, to uint64, countMax int) (proposals []Entry, end uint64, err error) {
 	bytesMax := applyBytes
 	var entries []raftlog.Entry
@@ -71,8 +71,8 @@ func readProposals(log *raftlog.Log, from, to uint64, countMax int) (proposals [
 	return proposals, end, nil
 }
 
-// ReadLog calls each for the proposals that the log of a closed replica has after an index, committed or not. If the log
-// no longer reaches back so far, the first may be incomplete.
+// ReadLog reads the log of a closed replica, and passes every proposal after the given index to the callback, committed
+// or not. If the log has been trimmed past that index, the first proposal may be incomplete.
 func ReadLog(fs dio.FS, after uint64, each func(Entry)) error {
 	log, err := raftlog.Open(fs, raftlog.Options{})
 	if err != nil {

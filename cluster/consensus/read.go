@@ -14,7 +14,7 @@ const (
 	renewalMargin = leaseDuration * 6 / 10
 )
 
-// A lease guarantees that no other replica is elected before until, on the clock now.
+// A lease guarantees that no other replica is elected before its expiry time, which is measured by the clock core.now.
 type lease struct {
 	term  uint64
 	until time.Duration
@@ -28,7 +28,7 @@ func (l *lease) remaining(term uint64, now time.Duration) time.Duration {
 	return l.until - now
 }
 
-// rounds is a leader's state of renewing its lease, which it does only on demand.
+// rounds is a leader's state for lease renewal. The leader renews only on demand.
 type rounds struct {
 	round      uint64 // number of the last round
 	roundStart time.Duration

@@ -175,7 +175,7 @@ func (c *core) deliver(responses []*pb.Message) {
 	}
 }
 
-// A fault is the panic by which a failed read, or a failed assertion in etcd's Raft, halts one replica.
+// A fault is a panic value that halts one replica after a failed read, or after a failed assertion in etcd's Raft.
 type fault struct{ error }
 
 // catchFault is deferred by every method that calls into Raft.
@@ -189,7 +189,7 @@ func (c *core) catchFault() {
 	}
 }
 
-// raftLogger drops Raft's commentary. The core logs the changes that matter.
+// raftLogger discards Raft's log messages. The core logs the changes that matter.
 type raftLogger struct{}
 
 func (raftLogger) Debug(...any)                     {}

@@ -63,13 +63,13 @@ type machineState struct {
 	index   uint64
 	usable  bool
 	stale   bool   // index and usable must be read again
-	scanned uint64 // no proposal after index and up to here is in the log
+	scanned uint64 // the log has no proposal between index and here
 
 	running taskKind
 	ledTerm uint64 // from the start of Lead to the end of StepDown
 	serving bool   // Lead has returned
 	copies  int
-	pace    time.Duration // that the last Apply took for each proposal
+	pace    time.Duration // time per proposal in the last Apply
 
 	failure error // of the last task
 	retryAt time.Duration
@@ -255,7 +255,7 @@ func (c *core) finishApply(t *task) {
 	case t.unreadable && errors.Is(t.err, raftlog.ErrTrimmed):
 		return // a snapshot or a restart has replaced the log
 	case t.unreadable && errors.Is(t.err, raftlog.ErrDamaged):
-		c.state.seeded, c.dirty = false, true // a copy gets past the damage
+		c.state.seeded, c.dirty = false, true // a copy bypasses the damaged entries
 	case t.err == nil && t.log == c.log:
 		if c.machine.scanned = max(c.machine.scanned, t.to); t.count > 0 {
 			c.machine.pace = (c.now() - t.started) / time.Duration(t.count)

@@ -144,7 +144,7 @@ func (p *part) writeOwned(w *resp.Writer, list []resp.Value) (n int) {
 func (p *part) writeScan(w *resp.Writer) {
 	v, _, err := resp.ParseValue(p.call.Reply)
 	if err != nil || len(v.Values) != 2 {
-		w.Error("ERR a node has answered something else")
+		w.Error("ERR unexpected reply from another node")
 		return
 	}
 	cursor, _ := resp.ParseCursor(v.Values[0].Text)

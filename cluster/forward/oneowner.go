@@ -13,13 +13,15 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// Where one node owns all slots, a plain Redis client has its whole session on that node, as on a single server. Other
-// nodes pass its bytes through a tunnel, unparsed. When the owner changes, the connection is closed, as Sentinel does.
+// If one node owns all slots, a plain Redis client's whole session runs on that node, as on a single server. Other
+// nodes pass the client's bytes through a tunnel, unparsed. When the owner changes, the connection is closed, as with
+// Sentinel.
 
 // ownerWaitMS is how long a client waits for an owner: longer than the failover of a silent host.
 const ownerWaitMS = 10_000
 
-// receiptWaitMS bounds how long a killed connection, or one of a former owner, stays open for its receipt. A handover ends sooner.
+// receiptWaitMS limits how long a connection stays open for its receipt after it was killed or its node lost ownership.
+// A handover ends sooner.
 const receiptWaitMS = 800
 
 const redisNoOwner = "-CLUSTERDOWN The node that owns all keys cannot be reached\r\n"
@@ -48,7 +50,7 @@ func (c *Cluster) PutBack(db uint16, source uint8, key []byte, elements [][]byte
 	return errors.New("the node serves no requests")
 }
 
-// answered is closed when its batch is done.
+// answered is a link.Waker whose channel is closed when its batch is done.
 type answered chan struct{}
 
 // Wake implements link.Waker.
@@ -149,8 +151,9 @@ func (s *redisSession) beginReceipt() bool {
 	return s.whole.ended
 }
 
-// awaitReceipt keeps a connection open after QUIT, CLIENT KILL, the end of its input or a change of owner, until it shows
-// whether the client got its popped elements. One that closed while a reply was on its way answers that with a reset.
+// awaitReceipt keeps a connection open after QUIT, CLIENT KILL, the end of its input or a change of owner, until it is
+// known whether the client received its popped elements. A client that closed its socket while a reply was in flight
+// responds with a TCP reset.
 func (s *redisSession) awaitReceipt(nowMS int64) wire.Next {
 	if _, broken := link.SocketState(s.peer.FD); broken {
 		return wire.Cut
@@ -210,7 +213,7 @@ func (s *redisSession) leave(out *wire.Out) wire.Next {
 	return wire.Close
 }
 
-// findOwner reports whether requests can run now, here or through the tunnel. If not, the session answers next.
+// findOwner reports whether requests can run now, locally or through the tunnel. If not, the caller must return next.
 func (s *redisSession) findOwner(out *wire.Out) (next wire.Next, ok bool) {
 	w, table := &s.whole, s.cluster.env.Router.Load()
 	switch {
@@ -236,7 +239,7 @@ func (s *redisSession) findOwner(out *wire.Out) (next wire.Next, ok bool) {
 	return wire.Wait, false
 }
 
-// adoptTunnel reports whether the tunnel is open, and then replaces the local session by it.
+// adoptTunnel reports whether the tunnel is open. If so, the tunnel replaces the local session.
 func (s *redisSession) adoptTunnel(nowMS int64) bool {
 	w := &s.whole
 	if s.current == link.TunnelSession(w.tunnel) {

@@ -162,8 +162,8 @@ func (s *session) sendPart(p *part, node route.NodeID) {
 // retryEvery, in ms, limits the retry rate while two nodes disagree about a slot's owner.
 const retryEvery = 10
 
-// silentMS is how long without a reply means that a node has stalled or is partitioned. The retry period then
-// restarts, because a failover takes time from when the failure is detected.
+// After silentMS without a reply, a node is assumed to be stalled or partitioned. The retry period then restarts,
+// because a failover begins only when the failure is detected.
 const silentMS = 500
 
 // retryTurn resends the unexecuted requests to their current owners, as long as that may help. It reports whether

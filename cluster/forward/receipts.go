@@ -15,14 +15,15 @@ import (
 // popped (cluster/replica/receipts.go). The node to which the client is connected answers from the client's socket.
 
 const (
-	// closedReceiptsMin closed connections are remembered, or up to twice as many. The owner asks within milliseconds.
+	// The node remembers between closedReceiptsMin and twice as many closed connections. The owner asks within
+	// milliseconds.
 	closedReceiptsMin = 16 << 10
-	// silentMax is how long a client's host may ignore what is sent to it, while the owner asks, before it is disconnected.
-	// A client that merely does not read is not silent: its host answers window probes.
+	// silentMax is how long a client's host may be unresponsive, while the owner asks for receipts, before the client
+	// is disconnected. A client that merely does not read is still responsive, because its host answers window probes.
 	silentMax = 10 * time.Second
 )
 
-// receipts knows the watches of this node's clients by their IDs.
+// receipts holds the socket watches of this node's clients, by client ID.
 type receipts struct {
 	mu                   sync.Mutex
 	serial               uint64
@@ -37,13 +38,13 @@ type socketWatch struct {
 	fd       int
 	isTCP    bool   // otherwise the client is on this host
 	before   uint64 // link.BytesWritten when the watch began
-	pending  uint64 // output from before the session's, that had not been written then
+	pending  uint64 // earlier output that was still unwritten when the watch began
 
 	framing       *wire.Framing      // nil: no TLS
 	framingBefore wire.FramingOffset // at before
-	passedBytes   atomic.Uint64      // of the output, that the loop has got. The receipt of a client on this host
+	passedBytes   atomic.Uint64      // output bytes handed to the loop; the receipt for a client on this host
 
-	mu          sync.Mutex // the socket stays open while it is held, unless last is final
+	mu          sync.Mutex // while mu is held the socket stays open, unless last is final
 	last        link.Receipt
 	silentSince time.Time
 }
@@ -89,7 +90,8 @@ func (w *socketWatch) receipt() link.Receipt {
 	return w.last
 }
 
-// update reads the socket's state. It aborts a silent connection, so that no reply arrives after its element has gone back.
+// update reads the socket's state. It aborts a silent connection, so that a reply cannot arrive after its element has
+// been put back.
 func (w *socketWatch) update() {
 	if w.last.IsFinal() {
 		return
@@ -134,8 +136,8 @@ func (w *socketWatch) endInput() {
 	}
 }
 
-// end makes the last receipt. Only acknowledged bytes count, unless the client has reset the connection: a reset
-// acknowledges nothing, and some clients end every connection with one.
+// end computes the final receipt. Only acknowledged bytes count, unless the client has reset the connection. Then all
+// sent bytes count, because a reset acknowledges nothing and some clients end every connection with one.
 func (w *socketWatch) end(why wire.Reason) {
 	switch {
 	case !w.isTCP && why == wire.ByError: // a write has failed, or the client has left output unread

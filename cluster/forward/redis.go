@@ -61,7 +61,8 @@ type RedisEnv struct {
 	OneOwner   func() bool        // one node owns all slots
 	Deliveries command.Deliveries // nil: no reply waits for the replicas
 
-	// SentinelMaster returns the address that Sentinel's clients are given while this node is the owner. nil: there are none.
+	// SentinelMaster returns the address that Sentinel's clients receive while this node is the owner. It is nil if
+	// Sentinel is not served.
 	SentinelMaster func() string
 }
 

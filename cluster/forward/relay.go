@@ -111,8 +111,8 @@ func (s *redisSession) tryRelay(row *command.Spec, args [][]byte, out *wire.Out)
 	return true
 }
 
-// appendForwarded appends a request for another node. This node has checked the command and the
-// keys that it names against the user's ACL; a command that may reach more takes the rules along.
+// appendForwarded appends a request for another node. This node has checked the command and its named keys against the
+// user's ACL. If the command may access other keys, the request includes the ACL rules.
 func (s *redisSession) appendForwarded(b []byte, row *command.Spec, args [][]byte) []byte {
 	if row.ChecksACLWhileRunning() {
 		if name, rules := s.localSession.Restrictions(); rules != "" {

@@ -12,8 +12,8 @@ import (
 // every key, and cannot recover from NOSCRIPT inside a transaction. So the node that the client
 // talks to caches each script, and loads it into a key's owner before the first EVALSHA there.
 
-// sentScripts are the scripts that a loop has loaded into other nodes. They count until a script
-// flush or the next epoch, which every restart of a node begins.
+// sentScripts are the scripts that a loop has loaded into other nodes. The set is valid until a script flush or the
+// next epoch. Every restart of a node begins a new epoch.
 type sentScripts struct {
 	set     map[sentScript]struct{}
 	epoch   uint64

@@ -29,7 +29,7 @@ const (
 // Protocol is the protocol of a listener's clients.
 type Protocol uint8
 
-// Protocols. The numbers of link.Target.Protocol are those of Text and Packets.
+// Protocols. Text and Packets are also the values of link.Target.Protocol.
 const (
 	Text Protocol = iota
 	Packets
@@ -199,7 +199,7 @@ func (s *session) routeRequest(table *route.Table, r *request) {
 	}
 }
 
-// isHere reports whether this node executes requests of a slot, whose owner is given.
+// isHere reports whether this node executes the requests of a slot that the given node owns.
 func (s *session) isHere(node route.NodeID, slot uint16) bool {
 	env := &s.loop.cluster.env
 	return node == 0 || node == env.Self() && env.Ready(slot)

@@ -71,8 +71,8 @@ func (r *request) takeKeys(line, verb, list []byte) {
 	r.action, r.verb, r.list = runAtOwners, verb, list
 }
 
-// value reads the length of the data block from the place-th token of rest. If that is invalid, the protocol expects no
-// data block.
+// value reads the length of the data block from the token of rest at position place. If the length is invalid, the
+// protocol expects no data block.
 func (s *session) value(r *request, rest []byte, place int) {
 	r.takeKey(rest)
 	token := rest

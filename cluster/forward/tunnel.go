@@ -21,10 +21,11 @@ const (
 	tunnelGrace = time.Second
 	// tunnelDrain is how long the owner may take to read the last requests of a client that has gone.
 	tunnelDrain = 30 * time.Second
-	// tunnelBulkMin is the size of one read from which a client is assumed to send a pipeline. The owner may not have
-	// read all of it although it has replied.
+	// A client is assumed to be pipelining if one read returns at least tunnelBulkMin bytes. A reply then does not
+	// prove that the owner has read all of the input.
 	tunnelBulkMin = 4 << 10
-	// tunnelQuiet is how long the owner's replies to a broken client must have ceased before the tunnel is reset.
+	// tunnelQuiet is how long the owner must have sent no replies before the tunnel of a broken client connection is
+	// reset.
 	tunnelQuiet = 100 * time.Millisecond
 	// tunnelWatch is how often the connection of a client that sends no more is checked for a reset.
 	tunnelWatch = 20 * time.Millisecond
@@ -51,7 +52,7 @@ type tunnel struct {
 	answered  bool        // a reply has followed the last input
 	bulkAt    time.Time   // see tunnelBulkMin
 	watch     *time.Timer // see tunnelWatch
-	broken    bool        // it has found a reset
+	broken    bool        // the timer has found a reset
 
 	mu         sync.Mutex
 	changed    sync.Cond
@@ -121,9 +122,9 @@ func (t *tunnel) status() (opened, ended bool) {
 	return t.conn != nil, t.ended
 }
 
-// writeRequests sends requests until either side has ended, and closes the connection when the owner's has.
+// writeRequests sends requests until either side has ended. It closes the connection once the owner's side has ended.
 func (t *tunnel) writeRequests(conn net.Conn) {
-	defer plainConn(conn).Close() // without TLS's notice of an orderly end
+	defer plainConn(conn).Close() // without TLS's close_notify
 	defer t.awaitEnd()
 	var b []byte
 	for {
@@ -147,7 +148,7 @@ func (t *tunnel) writeRequests(conn net.Conn) {
 			t.wake()
 		}
 		if _, err := conn.Write(b); err != nil {
-			_ = conn.SetReadDeadline(time.Now().Add(tunnelGrace)) // the owner's last words may be unread
+			_ = conn.SetReadDeadline(time.Now().Add(tunnelGrace)) // the owner's last replies may be unread
 			return
 		}
 	}

@@ -38,7 +38,7 @@ func (b *Batch) End() bool { return b.left.Add(-1) == 0 }
 // Pending reports whether calls are in flight.
 func (b *Batch) Pending() bool { return b.left.Load() != 0 }
 
-// done ends one call. When it was the last, the batch may be used again at once.
+// done ends one call. After the last call, the batch may be reused at once.
 func (b *Batch) done() {
 	waker, fd := b.Waker, b.FD
 	if b.left.Add(-1) == 0 {

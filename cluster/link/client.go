@@ -37,23 +37,23 @@ type Dialer func(ctx context.Context) (net.Conn, error)
 type Client struct {
 	dial      Dialer
 	dedicated bool          // one stream, whose requests may block for long
-	poller    *Poller       // of the loop that sends and reads; nil: goroutines do
+	poller    *Poller       // the poller of the loop that does the I/O; nil if goroutines do it
 	wake      chan struct{} // signals new data in out
 	stop      context.CancelFunc
 	done      chan struct{}
 
 	mu       sync.Mutex
 	conn     net.Conn
-	down     bool // it cannot be reached, as far as is known
+	down     bool // the node is believed to be unreachable
 	closed   bool
 	out      []byte
 	spare    []byte
 	calls    []*Call     // by number
-	free     []uint32    // numbers
-	inFlight int         // calls
+	free     []uint32    // unused call numbers
+	inFlight int         // number of calls
 	since    time.Time   // when inFlight became nonzero
 	timed    bool        // the reply deadline is set
-	polled   *polledConn // the connection, in place of conn, if the poller has it
+	polled   *polledConn // replaces conn if the poller owns the connection
 }
 
 // NewClient returns a Client that connects when there is something to send.
@@ -98,9 +98,9 @@ type Target struct {
 	Stream   uint32
 	Slot     uint16
 	Protocol uint8 // an index of Server.Open
-	Last     bool  // the stream ends with it
-	Anywhere bool  // it concerns no slot, but the node
-	Many     bool  // it concerns other slots, too
+	Last     bool  // this is the stream's last request
+	Anywhere bool  // the request is for the node, not for a slot
+	Many     bool  // the request also uses other slots
 }
 
 // Send queues a request, the concatenation of parts. It is written after Flush.
@@ -311,8 +311,8 @@ func (c *Client) recycleBuffer(b []byte) {
 	c.mu.Unlock()
 }
 
-// checkTimeout decides whether a read timeout is an error, given when data last arrived. No reply may be due, or not
-// yet.
+// checkTimeout decides whether a read timeout is an error. It is not if no call is in flight, or if the reply is not
+// overdue yet. heard is when data last arrived.
 func (c *Client) checkTimeout(conn net.Conn, heard time.Time, err error) error {
 	if !errors.Is(err, os.ErrDeadlineExceeded) {
 		return err
@@ -417,7 +417,7 @@ func (c *Client) complete(call *Call, flags uint8) {
 	call.Batch.done()
 }
 
-// Recycle makes a Call ready for another request, without the memory of a large reply.
+// Recycle prepares a Call for another request. It releases the reply buffer if that is large.
 func (c *Call) Recycle() {
 	if cap(c.Reply) > replyKept {
 		c.Reply = nil

@@ -13,8 +13,8 @@ const (
 // Request flags.
 const (
 	flagLast      = 1 << iota // the stream ends with this request, which may be empty
-	flagAnywhere              // it concerns no slot
-	flagMany                  // it concerns other slots, too
+	flagAnywhere              // the request uses no slot
+	flagMany                  // the request also uses other slots
 	flagDedicated             // the connection has no other stream, so its session may block indefinitely
 	flagTunnel                // the connection becomes a tunnel
 )

@@ -152,8 +152,7 @@ func (c *Client) writeNow() {
 	}
 }
 
-// readNow reads the replies that have arrived. ended means that the end of the stream follows them and raises no
-// further event.
+// readNow reads the replies that have arrived. If ended is set, EOF follows them and will raise no further event.
 func (c *Client) readNow(buf []byte, ended bool) {
 	c.mu.Lock()
 	o := c.polled

@@ -2,8 +2,9 @@ package link
 
 // A Receipt says how much of a session's output has reached its client.
 type Receipt struct {
-	// Bytes have been acknowledged by the client's host. If the connection has ended while the client could still read, they
-	// have been sent: a reset, and a close by the server, do not wait for an acknowledgement.
+	// Bytes counts the bytes that the client's host has acknowledged. If the connection ended while the client could
+	// still read, it counts the bytes sent instead, because neither a reset nor a close by the server waits for an
+	// acknowledgement.
 	Bytes uint64
 	State ClientState
 }
@@ -12,8 +13,8 @@ type Receipt struct {
 type ClientState uint8
 
 const (
-	ClientClosed   ClientState = iota // or the node knows no such client
-	ClientReset                       // by the client, which had not ended its input
+	ClientClosed   ClientState = iota // also used if the node does not know the client
+	ClientReset                       // the client reset the connection without ending its input first
 	ClientOpen                        //
 	ClientFinished                    // the client has ended its input, and may still read
 )
@@ -23,17 +24,17 @@ func (r Receipt) IsFinal() bool { return r.State == ClientClosed || r.State == C
 
 // A PeerState is what a TCP socket knows of its peer.
 type PeerState struct {
-	AckedBytes  uint64 // on the scale of BytesWritten
+	AckedBytes  uint64 // comparable with the result of BytesWritten
 	IsSilent    bool   // it has answered neither a retransmission nor a window probe lately
 	HasFinished bool   // it has closed its side, which the event loop may not have read yet
-	HasEnded    bool   // nothing arrives any more
+	HasEnded    bool   // no more data will arrive
 	IsBroken    bool   // the connection has been reset, and no read or write has reported that yet
 }
 
 // ClientNode returns the node to which a client is connected, from the client's ID.
 func ClientNode(client uint64) uint16 { return uint16(client >> clientSerialBits) }
 
-// ClientID returns the ID of a node's client. It is not 0 unless node is.
+// ClientID returns the ID of a node's client. The ID is nonzero if node is nonzero.
 func ClientID(node uint16, serial uint64) uint64 {
 	return uint64(node)<<clientSerialBits | serial&(1<<clientSerialBits-1)
 }

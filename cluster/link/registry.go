@@ -39,8 +39,8 @@ func (r *Registry) Each(f func(loop, fd int)) {
 	}
 }
 
-// Cut calls nudge for each connection while their sessions report that they are killed, so that netio closes those
-// with pending output. done must return once the loops have handled the nudges.
+// Cut closes the connections that have pending output. It calls nudge for each connection, and meanwhile their sessions
+// report that they are killed, so that netio closes them. done must return once the loops have handled the nudges.
 func (r *Registry) Cut(nudge func(loop, fd int), done func()) {
 	r.cutting.Store(true)
 	r.mu.Lock()

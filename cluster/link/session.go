@@ -11,7 +11,7 @@ import (
 // SecretLen is the length of the secret that proves that a connection comes from a node of the cluster.
 const SecretLen = 32
 
-// streamsMax bounds the sessions of one connection: a loop of the other node has no more clients.
+// streamsMax limits the sessions of one connection. No loop of the other node has more clients than this.
 const streamsMax = 1 << 20
 
 // Server makes the sessions of connections that other nodes open.
@@ -23,11 +23,12 @@ type Server struct {
 	// refuse.
 	Tunnel func(loop int, peer wire.Peer, tunnel uint64) TunnelSession
 
-	// Owns reports whether this node executes a slot's requests for a node with the given epoch. nil means that it
-	// does.
+	// Owns reports whether this node executes a slot's requests for a node with the given epoch. A nil Owns accepts all
+	// requests.
 	Owns func(epoch uint32, slot uint16) bool
 
-	// ServesAll reports whether this node serves all the slots that it owns in this epoch. nil means that it does.
+	// ServesAll reports whether this node serves all the slots that it owns in this epoch. A nil ServesAll counts as
+	// true.
 	ServesAll func(epoch uint32) bool
 
 	// Secrets returns the accepted secrets. A connection that does not begin with one is cut.
@@ -51,8 +52,8 @@ func (s *Server) Session(loop int, peer wire.Peer) wire.Session {
 	return &session{server: s, loop: loop, peer: peer, streams: map[uint32]wire.Session{}}
 }
 
-// open begins a stream. Its session needs a unique descriptor. A sole stream gets the connection's, so that other
-// sessions can wake it.
+// open begins a stream, whose session needs a unique descriptor. A connection's only stream uses the connection's
+// descriptor, so that other sessions can wake it.
 func (s *Server) open(c *session, protocol uint8, sole bool) wire.Session {
 	if int(protocol) >= len(s.Open) || s.Open[protocol] == nil {
 		return s.refuse(c, protocol)
@@ -322,8 +323,8 @@ func (s *session) endWait() {
 
 // A Waiter is a session whose request may block until another client acts.
 type Waiter interface {
-	// GiveUp cancels the blocked request without a reply. It returns false if there is none, or if it has a reply
-	// already.
+	// GiveUp cancels the blocked request without a reply. It returns false if no request is blocked, or if the request
+	// already has a reply.
 	GiveUp() bool
 }
 

@@ -3,7 +3,7 @@ package link
 import "golang.org/x/sys/unix"
 
 // SocketState returns the number of written bytes that a socket's peer has not acknowledged, and whether the connection
-// has been reset. A descriptor that is no socket has neither.
+// has been reset. It returns 0 and false if fd is not a socket.
 func SocketState(fd int) (unacked int, broken bool) {
 	unacked, err := unix.IoctlGetInt(fd, unix.SIOCOUTQ)
 	if err != nil {
@@ -14,7 +14,8 @@ func SocketState(fd int) (unacked int, broken bool) {
 	return unacked, err == nil && poll[0].Revents&unix.POLLERR != 0
 }
 
-// BytesWritten returns a number that grows with each write to a TCP socket; false: the descriptor is none.
+// BytesWritten returns a number that grows with each write to a TCP socket. ok is false if fd is not a TCP socket, or
+// if no consistent reading was possible.
 func BytesWritten(fd int) (n uint64, ok bool) {
 	for range 3 { // an acknowledgement between the calls would be counted twice, or not at all
 		before, err := unix.IoctlGetInt(fd, unix.SIOCOUTQ)
@@ -29,8 +30,8 @@ func BytesWritten(fd int) (n uint64, ok bool) {
 	return 0, false
 }
 
-// ReadPeerState returns what a TCP socket knows of its peer; false: the descriptor is none. It takes the error of a
-// reset from the socket, whose reads then just end.
+// ReadPeerState returns what a TCP socket knows about its peer. ok is false if fd is not a TCP socket. The call clears
+// the socket's pending error (SO_ERROR), so after a reset later reads return EOF instead of that error.
 func ReadPeerState(fd int) (s PeerState, ok bool) {
 	const latelyMS = 500
 	info, err := unix.GetsockoptTCPInfo(fd, unix.IPPROTO_TCP, unix.TCP_INFO)
@@ -52,7 +53,8 @@ func BytesUnsent(fd int) uint64 {
 	return uint64(max(n, 0))
 }
 
-// Abort ends a connection for its event loop, whose close then discards the unsent bytes.
+// Abort shuts a connection down, so that its event loop closes it. It sets SO_LINGER to 0, so the close discards unsent
+// bytes.
 func Abort(fd int) {
 	_ = unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}) // both fail if it has ended already
 	_ = unix.Shutdown(fd, unix.SHUT_RDWR)

@@ -56,7 +56,7 @@ func OpenTunnel(conn net.Conn, t Target, client wire.Peer, id uint64) error {
 	return conn.SetDeadline(time.Time{})
 }
 
-// beginTunnel answers the request with flagTunnel that in begins with.
+// beginTunnel answers a request that has flagTunnel. The request is at the start of the input.
 func (s *session) beginTunnel(r request, in []byte, out *wire.Out) (n int, next wire.Next) {
 	if r.length > peerMax || s.server.Tunnel == nil || len(s.streams) > 0 {
 		return 0, wire.Cut

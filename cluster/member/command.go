@@ -21,9 +21,9 @@ const noQuorumTimeout = 3 * time.Second
 // Errors of commands.
 var (
 	errCommandTimeout = errors.New("the voters are busy and did not agree in time; `panda cluster status` shows whether the change takes effect later")
-	errHasQuorum      = errors.New("the voters have a majority: leave without --force")
+	errHasQuorum      = errors.New("a majority of the voters is reachable, so run the command without --force")
 	errStillAlive     = errors.New("the node to be replaced is alive; `panda cluster leave` makes it hand over its keys")
-	errCopies         = fmt.Errorf("a key has 1 to %d copies", route.CopiesMax)
+	errCopies         = fmt.Errorf("the number of copies must be from 1 to %d", route.CopiesMax)
 	errNotMember      = errors.New("the node to be replaced does not exist")
 )
 

@@ -35,7 +35,7 @@ const (
 	headerNode     = "Panda-Node"
 )
 
-// control serves the control port and calls those of other nodes.
+// control serves this node's control port and sends requests to the control ports of other nodes.
 type control struct {
 	node    *Node
 	listen  net.Listener
@@ -120,8 +120,8 @@ func deriveSecret(key []byte, purpose string) []byte {
 	return m.Sum(nil)
 }
 
-// authenticate refuses requests of non-members. A removed member, which cannot know of its removal otherwise, gets
-// errRemoved.
+// authenticate refuses requests from non-members. A removed member gets errRemoved, which is its only way to learn of
+// the removal.
 func (c *control) authenticate(next http.HandlerFunc) http.HandlerFunc {
 	return func(w http.ResponseWriter, r *http.Request) {
 		given, err := hex.DecodeString(strings.TrimPrefix(r.Header.Get("Authorization"), "Bearer "))
@@ -143,7 +143,7 @@ func (c *control) authenticate(next http.HandlerFunc) http.HandlerFunc {
 		case !known:
 			http.Error(w, "not a node of this cluster", http.StatusForbidden)
 		case s.Member(id) == nil && epoch > s.Epoch:
-			http.Error(w, "this node has not heard of the new one yet", http.StatusServiceUnavailable)
+			http.Error(w, "this node does not know yet that the sender has joined", http.StatusServiceUnavailable)
 		case s.Member(id) == nil:
 			http.Error(w, errRemoved.Error(), http.StatusGone)
 		default:
@@ -283,7 +283,7 @@ func (c *control) serveRaft(w http.ResponseWriter, r *http.Request) {
 		b = b[4+n:]
 	}
 	if err != nil || l == nil {
-		http.Error(w, fmt.Sprint("the log does not take this: ", err), http.StatusBadRequest)
+		http.Error(w, fmt.Sprint("the Raft log rejected the message: ", err), http.StatusBadRequest)
 	}
 }
 
@@ -332,7 +332,7 @@ func (c *control) serveChange(w http.ResponseWriter, r *http.Request) {
 	case err == nil && epoch >= s.Epoch:
 		w.WriteHeader(http.StatusNoContent)
 	case err != nil || before == nil || before.Epoch != epoch || s.Epoch != epoch+1:
-		http.Error(w, "it is not one change", http.StatusConflict)
+		http.Error(w, "the caller's state is not exactly one epoch behind", http.StatusConflict)
 	default:
 		writeResult(w, func() ([]byte, error) { return before.EncodeDelta(s) })
 	}
@@ -374,11 +374,11 @@ func (c *control) serveJoin(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	if err := json.NewDecoder(http.MaxBytesReader(w, r.Body, joinRequestMax)).Decode(&a); err != nil {
-		http.Error(w, "this is no application", http.StatusBadRequest)
+		http.Error(w, "malformed join request", http.StatusBadRequest)
 		return
 	}
 	if c.node.Self() == 0 {
-		http.Error(w, "this node is in no cluster itself", http.StatusConflict)
+		http.Error(w, "the node at that address is not in a cluster", http.StatusConflict)
 		return
 	}
 	writeResult(w, func() ([]byte, error) {

@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
-// format is the newest topology format that this release understands. A release drops the fields of a state that it
-// does not know, so a feature that adds a field is refused until all members understand it.
+// format is the newest topology format that this release understands. A release drops unknown fields from a state, so a
+// feature that adds a field is refused until all members understand the field.
 const format = topology.FormatMySQL
 
 // checkFormat returns an error unless every member of s is alive and understands a format.

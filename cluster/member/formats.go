@@ -1,6 +1,6 @@
 package member
 
-// keyspaceFormat is the level of the keyspace's records that this release can apply, which each node gossips.
+// keyspaceFormat is the highest level of keyspace records that this release can apply. Each node gossips its level.
 // 1: hash fields that expire, and keys of more than 16,000 bytes.
 // 2: popped members of sets and sorted sets, and packs of popped elements, which a failover puts back.
 const keyspaceFormat = 2
@@ -9,7 +9,8 @@ const keyspaceFormat = 2
 // and has not been heard since this process started, does not count: it cannot catch up until it is upgraded.
 func (n *Node) HasOldPeers() bool { return n.hasPeersBelow(1) }
 
-// AllKeepMembers reports whether all members that count for HasOldPeers can put back popped members of sets, and packs.
+// AllKeepMembers reports whether all nodes can restore popped set members and packs of popped elements. It ignores the
+// same nodes as HasOldPeers.
 func (n *Node) AllKeepMembers() bool { return !n.hasPeersBelow(2) }
 
 func (n *Node) hasPeersBelow(format int) bool {
@@ -29,7 +30,7 @@ func (n *Node) hasPeersBelow(format int) bool {
 	return false
 }
 
-// entryFormat is the level of the entries of MySQL shards that this release can apply, which each node gossips.
+// entryFormat is the highest level of MySQL shard entries that this release can apply. Each node gossips its level.
 // 1: entries with results.
 const entryFormat = 1
 
@@ -44,7 +45,8 @@ func (n *Node) AllReadResults() bool {
 	return true
 }
 
-// WatchResults sets the function that reports whether a shard on this node has entries with results; nil: none has.
+// WatchResults sets the function that reports whether a shard on this node has entries with results. A nil function
+// counts as false.
 func (n *Node) WatchResults(has func() bool) { n.hasResults.Store(&has) }
 
 // needsResults reports whether a new member must be able to apply entries with results. Gossip alone cannot tell,

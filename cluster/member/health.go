@@ -7,14 +7,14 @@ import (
 	"time"
 )
 
-// queryServes asks the one owner whether it executes requests. It answers with an error if not.
+// queryServes asks the owner of a single-owner cluster whether it executes requests. If not, the answer is an error.
 const queryServes = "serves"
 
 // servesTimeout is below the usual timeout of a load balancer's check.
 const servesTimeout = time.Second
 
-// checkHealth returns why clients should go to another node, or nil. With many owners, the slots of a dead one do not
-// count: every node lacks them, and all other keys work.
+// checkHealth returns the reason why clients should use another node, or nil. In a cluster with several owners, a dead
+// owner does not make this node unhealthy: its slots are unavailable through every node, and all other keys still work.
 func (n *Node) checkHealth(ctx context.Context) error {
 	s := n.Status()
 	switch {

@@ -109,7 +109,8 @@ func certify(id route.NodeID, public ed25519.PublicKey, ca, caKey []byte) ([]byt
 	return x509.CreateCertificate(rand.Reader, template, parent, public, key)
 }
 
-// tlsConfig returns the configuration for both ends of connections between nodes. must requires a client certificate.
+// tlsConfig returns the configuration for both ends of connections between nodes. If must is set, a client certificate
+// is required.
 func (i *identity) tlsConfig(must bool) (*tls.Config, error) {
 	key, err := x509.ParsePKCS8PrivateKey(i.Key)
 	if err != nil {

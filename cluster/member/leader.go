@@ -70,7 +70,7 @@ func (n *Node) reportSuspects() {
 				continue
 			}
 			if err := n.callVoter(context.Background(), "suspect", id, nil); err != nil {
-				n.config.Log.Debug("could not report a node that refuses connections to the voters", "node", id, "error", err)
+				n.config.Log.Debug("could not report to the voters that a node refuses connections", "node", id, "error", err)
 			}
 		}
 	}
@@ -90,7 +90,7 @@ func (n *Node) reconcileMembers() {
 	ctx, cancel := context.WithTimeout(context.Background(), rpcTimeout)
 	defer cancel()
 	var vanished []route.NodeID
-	refuses, released := map[route.NodeID]int64{}, map[route.NodeID]bool{} // refuses: generation of a process that is dead
+	refuses, released := map[route.NodeID]int64{}, map[route.NodeID]bool{} // refuses holds the generation of each dead process
 	for _, m := range n.State().Members {
 		if hasDrained(n.State(), &m) {
 			released[m.ID] = n.hasReleased(ctx, &m)
@@ -189,7 +189,8 @@ func hasDrained(s *topology.State, m *topology.Member) bool {
 	return left == 0 && !s.MySQL.NeedsNode(m.ID)
 }
 
-// hasReleased asks a node whether it has delivered all its data, because other nodes ignore what a non-member sends.
+// hasReleased asks a node whether it has delivered all its data. It must do so before its removal, because other nodes
+// ignore what a non-member sends.
 func (n *Node) hasReleased(ctx context.Context, m *topology.Member) (all bool) {
 	ctx, cancel := context.WithTimeout(ctx, dialMax)
 	defer cancel()
@@ -204,7 +205,7 @@ func (n *Node) reconcileVoters(l *topology.Log) {
 	add, remove := nextVoters(n.State(), n.Self(), n.downtime)
 	if heir, votes := chooseSuccessor(n.State(), n.Self(), n.downtime); votes {
 		if err := l.TransferLeadership(ctx, heir); err != nil {
-			n.config.Log.Warn("no other node leads the voters yet", "error", err)
+			n.config.Log.Warn("could not transfer the leadership of the voters yet", "error", err)
 		}
 		return
 	} else if heir != 0 {
@@ -220,8 +221,8 @@ func (n *Node) reconcileVoters(l *topology.Log) {
 	n.config.Log.Info("the voters have changed", "added", add, "removed", remove)
 }
 
-// chooseSuccessor returns the node to lead in place of a leaving leader: a voter, or a member that must become one
-// first. It returns 0 if there is none.
+// chooseSuccessor returns the node that should replace a leaving leader, or 0. That is a voter, or a member that must
+// first become a voter.
 func chooseSuccessor(s *topology.State, self route.NodeID, silence func(route.NodeID) time.Duration) (heir route.NodeID, votes bool) {
 	if m := s.Member(self); m == nil || m.Phase != topology.Leaving {
 		return 0, false
@@ -238,9 +239,9 @@ func chooseSuccessor(s *topology.State, self route.NodeID, silence func(route.No
 	return heir, false
 }
 
-// downtime returns how long a node has been dead, or 0 if it is alive. For a node that this process has never seen,
-// the time counts from when a majority formed: after a cluster-wide power failure it may return next, with the most
-// data. Only runLeader calls it.
+// downtime returns how long a node has been dead, or 0 if it is alive. If this process has never seen the node, the
+// time counts from when a majority formed, because after a cluster-wide power failure that node may be about to return
+// with the newest data. Only runLeader calls it.
 func (n *Node) downtime(id route.NodeID) time.Duration {
 	if n.alive(id) {
 		return 0

@@ -10,7 +10,7 @@ import (
 const (
 	leaseFor       = 1500 * time.Millisecond // counted from before the request; gossip needs 2.5 s to declare a node dead
 	renewEvery     = 400 * time.Millisecond
-	leaseLostAfter = 5 * time.Second // without a lease, before the status says so; an election takes less
+	leaseLostAfter = 5 * time.Second // how long a node lacks a lease before the status reports it; longer than an election
 )
 
 // Leased reports whether the lease is valid, by the monotonic clock.
@@ -44,7 +44,7 @@ func (n *Node) renewLease() {
 	}
 }
 
-// confirmCurrent reports whether the node uses everything that the voters had committed before the call.
+// confirmCurrent reports whether the node has applied everything that the voters had committed before the call.
 func (n *Node) confirmCurrent() bool {
 	ctx, cancel := context.WithTimeout(context.Background(), leaseFor)
 	defer cancel()

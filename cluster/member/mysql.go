@@ -45,7 +45,7 @@ func handleChangeMySQL(n *Node, ctx context.Context, args json.RawMessage) (any,
 	}
 	for _, id := range c.Removes() {
 		if n.State().Member(id) != nil && !n.isDead(ctx, id) {
-			return nil, fmt.Errorf("node %d is alive; `panda cluster leave %[1]d` removes it without a loss", id)
+			return nil, fmt.Errorf("node %d is alive; `panda cluster leave %[1]d` removes it without losing data", id)
 		}
 	}
 	s, err := n.update(ctx, func(s *topology.State) error {

@@ -53,14 +53,15 @@ type Config struct {
 	Writes        func() (stalled time.Duration, lacksCopies bool) // why this node acknowledges no writes
 	Serves        func() bool                                      // this node executes the requests of a cluster with one owner; may be nil
 	Lost          func() int64                                     // changes received from nodes that no longer owned their slots
-	SwapDataOwner func(name string) (before string)                // records which membership the data directory belongs to, and returns the previous one; nil: it stores no replicas
+	SwapDataOwner func(name string) (before string)                // records the membership that owns the data directory, and returns the previous one; nil if the directory stores no replicas
 	Left          func(id route.NodeID)                            // a node has left, died or moved, so its replies will not come
 	LedShards     func() string                                    // the MySQL shards that this node leads, for gossip; may be nil
 	MySQLStatus   func(context.Context) any                        // the state of the shards, for operators; may be nil
 	OnGossip      func()                                           // another node has died, returned or changed its gossip; may be nil, and must not block
 
-	// Opened is called before the node knows any state. The function that it returns receives each new state before
-	// anything acts on it, and that function's result is called once the router has the table. Neither may block.
+	// Opened is called before the node knows any state. It returns a callback, which receives each new state before
+	// anything acts on it. The callback returns published, which is called once the router has the table. Neither may
+	// block.
 	Opened func(*Node) func(*topology.State) (published func())
 
 	Log *slog.Logger
@@ -99,7 +100,7 @@ type Node struct {
 	lease       atomic.Int64                // its expiry, as a time.Duration since started
 	leaseEnded  atomic.Bool                 // EndLease was called
 	leaderSince time.Time                   // owned by runLeader
-	noticed     map[incarnation]time.Time   // members that gossip has not seen, when the leader first looked for them
+	noticed     map[incarnation]time.Time   // when the leader first looked for each member that gossip has not seen
 	deaths      chan struct{}               // gossip reports a dead node
 
 	membership     sync.Mutex      // joining and leaving
@@ -149,7 +150,7 @@ func Open(c Config) (*Node, error) {
 		n.changed = c.Opened(n)
 	}
 	if self != nil && self.Secure != c.Secure {
-		return nil, fmt.Errorf("the cluster uses TLS between nodes: %v; cluster.tls says otherwise", self.Secure)
+		return nil, fmt.Errorf("cluster.tls does not match the cluster (TLS between nodes: %v)", self.Secure)
 	}
 	if n.control, err = listenControl(n); err != nil {
 		return nil, err
@@ -170,7 +171,8 @@ func Open(c Config) (*Node, error) {
 	return n, nil
 }
 
-// start takes part in a cluster: a new one with its first state, or an existing one with the known state.
+// start begins this node's participation in a cluster. For a new cluster, first is the initial state; for an existing
+// cluster, known is the last known state.
 func (n *Node) start(self *identity, first, known *topology.State) error {
 	if b, err := os.ReadFile(filepath.Join(n.config.Dir, stateFile)); err == nil && first == nil && known == nil {
 		known = &topology.State{}
@@ -210,7 +212,7 @@ func (n *Node) start(self *identity, first, known *topology.State) error {
 	return nil
 }
 
-// Close ends the membership of this process; the node stays a member.
+// Close stops this process's participation in the cluster. The node remains a member.
 func (n *Node) Close() error {
 	close(n.stop)
 	n.running.Wait()
@@ -381,9 +383,9 @@ func (n *Node) syncState(saved *topology.State) *topology.State {
 	return saved
 }
 
-// exit ends a membership. The node becomes standalone and may join again. membership is held.
+// exit ends a membership. The node becomes standalone and may join again. The caller holds n.membership.
 func (n *Node) exit() {
-	n.config.Log.Warn("this node is in no cluster any more")
+	n.config.Log.Warn("this node is no longer in a cluster")
 	n.self.Store(nil)
 	if n.config.SwapDataOwner != nil {
 		n.config.SwapDataOwner("")
@@ -499,7 +501,7 @@ func (n *Node) alive(id route.NodeID) bool {
 	return g != nil && g.Peers()[int(id)].Alive
 }
 
-// serverTLS returns the configuration for incoming connections. must requires a client certificate.
+// serverTLS returns the configuration for incoming connections. If must is set, a client certificate is required.
 func (n *Node) serverTLS(must bool) (*tls.Config, error) {
 	self := n.self.Load()
 	if self == nil {

@@ -34,7 +34,7 @@ var (
 	errUnknownOperation = errors.New("no such order")
 	errNoSuchNode       = errors.New("there is no such node")
 	errNotSeen          = errors.New("this voter has just started and has not seen all other nodes yet")
-	errLastNode         = errors.New("the last node that has slots cannot give them away")
+	errLastNode         = errors.New("this is the last node that has slots, so no other node can take them")
 	errAuthority        = errors.New("the answering node does not belong to the token's cluster")
 	errUnreachable      = errors.New("no cluster node answers: ADDRESS must be a node's cluster.listen, and the next port must be open too")
 )
@@ -166,9 +166,9 @@ func handleReturned(n *Node, ctx context.Context, args json.RawMessage) (any, er
 	return nil, err
 }
 
-// deadIncarnations returns the registered processes that no longer exist: vanished, silent or superseded ones. They
-// are marked down together, so that after a cluster-wide power failure the table still shows which had the most
-// data. known reports that gossip has had time to see all other nodes.
+// deadIncarnations returns the registered processes that have vanished, are silent or were superseded. They are marked
+// down together, so that after a cluster-wide power failure the table still shows which node had the newest data. known
+// reports whether gossip has had time to see all other nodes.
 func (n *Node) deadIncarnations(vanished []route.NodeID) (list []incarnation, known bool) {
 	g := n.gossip.Load()
 	if g == nil {
@@ -199,8 +199,8 @@ func (n *Node) deadIncarnations(vanished []route.NodeID) (list []incarnation, kn
 	return list, true
 }
 
-// stillRegistered returns the members whose process in s is among the dead ones; others may have restarted
-// meanwhile.
+// stillRegistered returns the members whose registered process in s is listed in dead. That leaves out members that
+// have restarted meanwhile.
 func stillRegistered(s *topology.State, dead []incarnation) (list []route.NodeID) {
 	for _, p := range dead {
 		if m := s.Member(p.id); m != nil && m.Generation == p.generation {
@@ -527,7 +527,7 @@ func handleAdmit(n *Node, ctx context.Context, args json.RawMessage) (any, error
 // with another voter if the first is slow or loses its vote.
 func (a *joinRequest) addMember(s *topology.State, now time.Time) (route.NodeID, error) {
 	if s.Secure != a.Secure {
-		return 0, fmt.Errorf("the cluster uses TLS between nodes: %v; cluster.tls of the new node says otherwise", s.Secure)
+		return 0, fmt.Errorf("cluster.tls of the new node does not match the cluster (TLS between nodes: %v)", s.Secure)
 	}
 	if (s.MySQL != nil || s.OneOwner) && a.Format < topology.FormatMySQL {
 		return 0, errors.New("this cluster serves MySQL or has one owner, which the new node's version of panda does not support; upgrade it first")
@@ -656,8 +656,7 @@ func (n *Node) ReportSynced(ctx context.Context, c *topology.Copy) error {
 	return n.callVoter(ctx, "copied", c, nil)
 }
 
-// ReportStale reports that a follower has missed changes. On return this node uses a table that reflects it, or a
-// later one.
+// ReportStale reports that a follower has missed changes. When it returns, this node's table includes that report.
 func (n *Node) ReportStale(ctx context.Context, c *topology.Copy) error {
 	var epoch uint64 // 0: the voter runs an older version, which returns no epoch
 	if err := n.callVoter(ctx, "missed", c, &epoch); err != nil {
@@ -700,7 +699,7 @@ func markRefusing(s *topology.State, id route.NodeID, generation int64, others .
 	}
 }
 
-// electionStagger is how long a voter gives the preceding one to replace a dead leader.
+// electionStagger is how long each voter waits for the preceding voter to replace a dead leader.
 const electionStagger = 150 * time.Millisecond
 
 // replaceLeader starts an election at once if the leader's process is gone. Live voters try in order.
@@ -736,18 +735,19 @@ func handleResign(n *Node, ctx context.Context, args json.RawMessage) (any, erro
 }
 
 const (
-	// agreeMax is how long a stopping node waits for voters without a live majority; otherwise it waits coverMax.
+	// agreeMax is how long a stopping node waits for the voters if no majority is alive. Otherwise it waits coverMax.
 	agreeMax = 2 * time.Second
 
-	// coverMax is how long it waits for its sole copies to be replicated. Container runtimes kill a process after 30 s.
+	// coverMax is how long a stopping node waits for its sole copies to be replicated. Container runtimes kill a
+	// process after 30 s.
 	coverMax = 20 * time.Second
 
-	// knownMax is how long it keeps serving nodes that have not learned of its slots' new owners.
+	// knownMax is how long a stopping node keeps serving nodes that do not know the new owners of its slots yet.
 	knownMax = 2 * time.Second
 )
 
-// awaitReplicas waits until the slots that only this node has are copied to their intended replicas, such as a node
-// that has just restarted.
+// awaitReplicas waits until every slot that exists only on this node has been copied to its intended replicas, such as
+// a node that has just restarted.
 func (n *Node) awaitReplicas(ctx context.Context) {
 	ctx, cancel := context.WithTimeout(ctx, coverMax)
 	defer cancel()

@@ -106,7 +106,7 @@ func (n *Node) Status() Status {
 	return st
 }
 
-// WriteProblem says why this node acknowledges no writes; "": it does.
+// WriteProblem returns the reason why this node acknowledges no writes, or "" if writes work.
 func (s *Status) WriteProblem() string {
 	switch {
 	case s.LacksCopies:
@@ -119,7 +119,7 @@ func (s *Status) WriteProblem() string {
 	return ""
 }
 
-// countWaitingReplicas counts the replicas assigned to dead members that do not exist yet.
+// countWaitingReplicas counts the replicas that are assigned to dead members and have not been created yet.
 func countWaitingReplicas(s *topology.State) (n int) {
 	for _, m := range s.Members {
 		for slot := uint16(0); m.Down && slot < route.Slots; slot++ {
@@ -181,7 +181,7 @@ type Order struct {
 type OrderReply struct {
 	Token string `json:"token"`
 	MySQL bool   `json:"mysql,omitempty"` // the cluster serves MySQL
-	Alone bool   `json:"alone,omitempty"` // with MySQL: the node has just left it
+	Alone bool   `json:"alone,omitempty"` // the node has just left a cluster that serves MySQL
 }
 
 // Handler returns the HTTP handler for operators.

@@ -32,7 +32,7 @@ func hijack(w http.ResponseWriter) net.Conn {
 	return conn
 }
 
-// dialStream opens a stream to a path of a control port, which hijack accepts.
+// dialStream opens a stream to a path of a control port. The other node accepts it with hijack.
 func (c *control) dialStream(ctx context.Context, address, path string) (net.Conn, error) {
 	conn, err := c.node.dial(ctx, address)
 	if err != nil {

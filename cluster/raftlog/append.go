@@ -9,7 +9,7 @@ import (
 )
 
 const (
-	// zeroStep is how far the file is filled with zeros ahead of small batches. A sync of blocks that already exist
+	// zeroStep is how far the file is pre-filled with zeros ahead of small batches. Syncing blocks that already exist
 	// needs no commit of the file system's journal.
 	zeroStep = 256 << 10
 

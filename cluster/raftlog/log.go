@@ -216,7 +216,7 @@ func (l *Log) Bounds() (base, last uint64) {
 	return l.terms[0].Index, l.last
 }
 
-// Term returns the term of an index within Bounds, both included.
+// Term returns the term of an index within Bounds, inclusive.
 func (l *Log) Term(index uint64) (term uint64, ok bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -226,8 +226,8 @@ func (l *Log) Term(index uint64) (term uint64, ok bool) {
 	return l.terms[l.terms.find(index)].Term, true
 }
 
-// Entries appends to dst the entries from low up to high, exclusive. It may stop early, after at least one entry,
-// and does so at about bytesMax bytes.
+// Entries appends the entries in [low, high) to dst. It may stop early, but appends at least one entry and at most
+// about bytesMax bytes.
 func (l *Log) Entries(dst []Entry, low, high uint64, bytesMax int64) ([]Entry, error) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -25,7 +25,7 @@ type segment struct {
 	seed     uint32
 	first    uint64
 	created  time.Time
-	size     int64 // of the records; of the file, for an older segment that was never loaded
+	size     int64 // size of the records, or of the file for an older segment that was never loaded
 
 	file  dio.File
 	spans []span // of the entries from first on
@@ -152,7 +152,7 @@ func (s *segment) unload() error {
 	return file.Close()
 }
 
-// read returns entries from low up to at most high, exclusive: at least one, and about bytesMax bytes.
+// read returns a prefix of the entries in [low, high): at least one entry, and at most about bytesMax bytes.
 func (s *segment) read(low, high uint64, bytesMax int64) ([]Entry, error) {
 	if high > s.first+uint64(len(s.spans)) {
 		return nil, damaged(s.sequence, "entries are missing")

@@ -13,8 +13,8 @@ type Retention struct {
 	Grace    time.Duration // but for at least this long
 }
 
-// Trimmable returns the highest index, not above limit, at which Trim would free only segments that r does not keep.
-// It returns 0 if there is no such segment.
+// Trimmable returns the highest index, up to limit, to which Trim can cut the log without violating r. It returns 0 if
+// no segment can be removed.
 func (l *Log) Trimmable(r Retention, limit uint64) (index uint64) {
 	now := l.options.Now()
 	l.mu.Lock()

@@ -30,7 +30,8 @@ type Confirmed [][]route.NodeID
 // unconfirmed is the result when no replica is known to have the changes.
 var unconfirmed = Confirmed{nil}
 
-// Least counts the nodes that satisfy a condition in the set that has the fewest. Without sets it returns math.MaxInt32.
+// Least counts the nodes that satisfy a condition in each set, and returns the smallest count. Without sets it returns
+// math.MaxInt32.
 func (c Confirmed) Least(counts func(route.NodeID) bool) int {
 	least := math.MaxInt32
 	for _, set := range c {
@@ -48,7 +49,7 @@ func (c Confirmed) Least(counts func(route.NodeID) bool) int {
 // Count is Least for all nodes.
 func (c Confirmed) Count() int { return c.Least(func(route.NodeID) bool { return true }) }
 
-// confirmations holds those calls.
+// confirmations holds the pending calls of Confirm.
 type confirmations struct {
 	mu      sync.Mutex
 	arrived []*confirmation
@@ -59,8 +60,8 @@ type confirmations struct {
 	sets    [][]route.NodeID // the distinct replica sets of this node's slots in table
 }
 
-// Confirm returns the replicas that have all changes that this node has made so far. It returns as soon as each of its
-// slots has enough of them, or else after confirmMax.
+// Confirm returns the replicas that have all of this node's changes so far. It returns as soon as each slot has the
+// requested number of such replicas, or else after confirmMax.
 func (r *Replicator) Confirm(ctx context.Context, enough int) Confirmed {
 	c := &confirmation{enough: enough, until: time.Now().Add(confirmMax), result: make(chan Confirmed, 1)}
 	if !r.env.Stream.Settle(flushTimeout) {
@@ -164,8 +165,8 @@ func (r *Replicator) noteFailovers(old, s *topology.State) {
 	}
 }
 
-// LastFailover returns when this node last learned that an owner had been declared dead, and when that was itself.
-// The owner's last changes may be lost.
+// LastFailover returns when this node last learned that any owner had been declared dead, and when it last learned that
+// of itself. The dead owner's last changes may be lost.
 func (r *Replicator) LastFailover() (anyNode, self time.Time) {
 	return time.Unix(0, r.failedOver.Load()), time.Unix(0, r.deposed.Load())
 }

@@ -12,30 +12,34 @@ import (
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
-// A job that a pop has removed would be lost if a node died before the client had taken charge of it. So with one owner
-// at level quorum, the replicas learn of each such delivery before they learn of the pop, and keep it until the owner
-// says that it is settled (deliverycopies.go). The next owner puts unsettled deliveries back. The owner does so itself if
-// the connection ends before the reply has arrived, or the node through which the client is connected goes down.
+// A popped job would be lost if a node died before the client had recorded it. So in a cluster with one owner at level
+// quorum, each such delivery is replicated before its pop. The replicas keep it until the owner reports it as settled
+// (deliverycopies.go), and the next owner puts unsettled deliveries back. The current owner puts a delivery back if the
+// connection ends before the reply arrives, or if the client's node goes down.
 //
-// No delivery is settled before its reply has reached the client's host, as the receipts of the client's node tell
-// (receipts.go). A non-blocking pop is settled then, and a blocking one by the client's next request, by the end of its connection, or by time, which passes
-// only while writes are confirmed. So an element that a client has read goes back only if a node or the network fails or
-// seems to (openDelivery.mayBeAbandoned), or if the server closes the connection before the receipt has come.
-// A delivery that goes back is settled once the replicas have it in its key.
+// A delivery is never settled before a receipt from the client's node shows that the reply has reached the client's
+// host (receipts.go). A non-blocking pop is settled at that point. A blocking pop is settled by the client's next
+// request, by the end of its connection, or by a timeout that runs only while writes are being confirmed.
+//
+// An element that a client has read is therefore put back only if a node or the network fails or appears to fail
+// (openDelivery.mayBeAbandoned), or if the server closes the connection before the receipt arrives. A delivery that is
+// put back is settled once the replicas have the element in its key again.
 
 const (
 	// settleAfter is how long a delivery stays unsettled if its client sends no further request. Celery records a job on
 	// another connection, a few milliseconds after it has received it.
 	settleAfter = 500 * time.Millisecond
-	// A reply that is held back for longer than lateAfter may meet a client that is just timing out. That gets settleLate to close.
+	// If a reply is held back for longer than lateAfter, its client may be about to time out. The delivery then stays
+	// unsettled for settleLate, so that the client has time to close the connection.
 	lateAfter  = time.Second
 	settleLate = 5 * time.Second
-	// returnUnheard is how long a client's node may give no receipts before the client's deliveries go back.
+	// returnUnheard is how long a client's node may send no receipts before the client's deliveries are put back.
 	returnUnheard = 10 * time.Second
-	// returnDown replaces it for a node that counts as down. One that has just restarted still does, and serves clients.
+	// returnDown replaces returnUnheard for a node that is marked down. A node that has just restarted is still marked
+	// down, but serves clients.
 	returnDown = time.Second
-	// reviewEvery is how often the unsettled deliveries are looked at. A longer gap than reviewGapMax is a pause of this
-	// process, and does not count.
+	// reviewEvery is how often the unsettled deliveries are reviewed. A gap longer than reviewGapMax means that this
+	// process was paused, and does not count.
 	reviewEvery  = 20 * time.Millisecond
 	reviewGapMax = 100 * time.Millisecond
 	// An owner that hands over waits up to handoverReceiptsMax for receipts. A host may delay its acknowledgement by 200 ms.
@@ -44,7 +48,8 @@ const (
 	spareMax, spareBytesMax = 1024, 4 << 10
 	// pushRetry is the delay after a key has refused an element.
 	pushRetry = 200 * time.Millisecond
-	// One request puts back at most pushElementsMax elements, and ends with the one that exceeds pushBytesMax.
+	// One request puts back at most pushElementsMax elements. It ends after the element that takes it over
+	// pushBytesMax.
 	pushElementsMax, pushBytesMax = 1024, 1 << 20
 )
 
@@ -85,8 +90,9 @@ type openDelivery struct {
 	endBytes uint64 // of the client's output
 	blocking bool
 	poppedAt time.Time
-	// A request can outlast a partition in the kernel of a client that has closed its socket. The reply then meets a reset,
-	// just as if the client had read it and reset the connection. Only the pause before the request tells them apart.
+	// A request can survive a partition in the kernel of a client that has already closed its socket. The reply then
+	// triggers a reset, just as if the client had read it and reset the connection. Only the pause before the request
+	// distinguishes the two cases.
 	mayBeAbandoned bool
 
 	replied  bool
@@ -95,12 +101,12 @@ type openDelivery struct {
 	taken    bool          // the client has sent its next request
 	age      time.Duration // since the reply arrived
 	unheard  time.Duration // since the last receipt
-	dueAt    time.Time     // when age was enough
+	dueAt    time.Time     // when age reached its limit
 	returned bool
 }
 
-// applyReceipt reports whether a delivery whose reply has been released is settled. It sets d.returned if that has become
-// impossible. askedAt is when the receipt was asked for.
+// applyReceipt reports whether a receipt settles a delivery whose reply has been released. It sets d.returned if the
+// delivery can no longer be settled. askedAt is when the receipt was requested.
 func (d *openDelivery) applyReceipt(receipt link.Receipt, askedAt time.Time, v *review) bool {
 	if d.unheard += v.passed; v.now.Sub(askedAt) < receiptTimeout {
 		d.unheard = 0
@@ -173,8 +179,9 @@ func (r *Replicator) Replied(ids []uint64, barrier, endBytes uint64) {
 	}
 }
 
-// Settle implements command.Deliveries. A request that was sent while the reply was held back is read just after the
-// reply has been written, so it takes a receipt, too. A former owner leaves its deliveries to the next one.
+// Settle implements command.Deliveries. The client's next request also needs a receipt, because a request sent while
+// the reply was held back is read just after the reply is written. A former owner leaves its deliveries to the next
+// owner.
 func (r *Replicator) Settle(ids []uint64) (n int) {
 	x := &r.deliveries
 	x.mu.Lock()
@@ -234,8 +241,8 @@ func (x *deliveries) settle(id uint64) {
 	}
 }
 
-// cut closes the connections whose replies wait. All deliveries go back, since a client may have been recording its job
-// on such a connection.
+// cut closes the connections whose replies are waiting. All deliveries are put back, because a client may have been
+// recording its job on such a connection.
 func (snd *sender) cut() {
 	x := &snd.r.deliveries
 	x.mu.Lock()
@@ -246,9 +253,9 @@ func (snd *sender) cut() {
 	snd.env.Cut()
 }
 
-// settleForHandover is called when the loops have stopped executing requests under the given states. If this node passes
-// its slots on in order, it still writes all replies, and waits for their receipts so that the next owner does not undo
-// the pops. It does not wait for blocking ones, since their workers lose the connections on which they record their jobs.
+// settleForHandover is called when the loops have stopped executing requests under the given states. In an orderly
+// handover this node still writes all replies and waits for their receipts, so that the next owner does not undo the
+// pops. It does not wait for blocking pops, because their workers lose the connections on which they record their jobs.
 func (snd *sender) settleForHandover(states []*topology.State) {
 	self := snd.env.Self()
 	hasFailed := func(s *topology.State) bool { m := s.Member(self); return m != nil && m.Down && !m.Resigned }
@@ -298,7 +305,7 @@ type review struct {
 	others map[uint64]bool         // the clients whose nodes must be asked
 }
 
-// reviewDeliveries settles the deliveries whose time has come, and puts back those that were lost on their way.
+// reviewDeliveries settles the deliveries that are due, and puts back those that did not reach their clients.
 func (snd *sender) reviewDeliveries(now time.Time) {
 	x := &snd.r.deliveries
 	x.mu.Lock()
@@ -328,7 +335,7 @@ func (snd *sender) reviewDeliveries(now time.Time) {
 	}
 }
 
-// reviewDelivery reports whether a delivery is settled. It sets d.returned if that has become impossible.
+// reviewDelivery reports whether a delivery is settled. It sets d.returned if the delivery can no longer be settled.
 func (snd *sender) reviewDelivery(d *openDelivery, v *review) bool {
 	receipt, askedAt := snd.readReceipt(d.client, v) // also while the reply is held back, to notice a client that gives up
 	m := snd.state.Member(route.NodeID(link.ClientNode(d.client)))
@@ -389,7 +396,7 @@ func (r *Replicator) putBack(lost map[uint64]Delivery) {
 		pushed += len(batch)
 	}
 	if pushed > 0 {
-		r.env.Log.Info("popped elements that may not have reached their clients are back in their keys", "elements", pushed)
+		r.env.Log.Info("put back popped elements that may not have reached their clients", "elements", pushed)
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -14,8 +14,9 @@ import (
 // list outlasts any number of failovers. After a failover the new owner takes the last pops from whichever replica has
 // them, so it also collects all replicas' lists.
 
-// In a frameDeliveries each entry is an ID (u64) and a kind (u8). Unless that is deliverySettled, it is the
-// Delivery.Source. The database (u16) follows, and the key and the element, each after its length (u32).
+// In a frameDeliveries each entry starts with an ID (u64) and a kind (u8), which is deliverySettled or a
+// Delivery.Source. For a source, the database (u16), the key and the element follow. The key and the element each have
+// a length prefix (u32).
 const (
 	deliverySettled = 0
 	lastListSource  = 2 // release 1.0.0-rc1 takes any other source for a list's
@@ -24,7 +25,7 @@ const (
 // unsentKeptMax bounds the buffer of entries that is kept for reuse.
 const unsentKeptMax = 256 << 10
 
-// allDeliveries is the ID whose settlement begins a whole list.
+// allDeliveries is a special ID. A settlement with this ID starts a complete list.
 const allDeliveries = 0
 
 func appendSettled(b []byte, id uint64) []byte {
@@ -64,7 +65,8 @@ func parseDeliveries(b []byte, f func(id uint64, d *Delivery)) bool {
 	return len(b) == 0
 }
 
-// sendDeliveries queues what the followers do not know of deliveries yet. It is called before the pops are queued.
+// sendDeliveries queues the delivery updates that the followers have not received. It is called before the pops are
+// queued.
 func (snd *sender) sendDeliveries() {
 	if snd.env.Confirmed == nil || !snd.r.OneOwner() {
 		return
@@ -106,7 +108,7 @@ func (snd *sender) sendDeliveries() {
 	}
 }
 
-// inherit makes what earlier owners have left this node's to put back. mu is held.
+// inherit takes over the deliveries that earlier owners have left, and marks them to be put back. mu is held.
 func (x *deliveries) inherit() {
 	if x.owning, x.superseded = true, false; len(x.kept) == 0 {
 		return
@@ -167,7 +169,8 @@ func (x *deliveries) appendKept(b []byte) []byte {
 	return b
 }
 
-// collectDeliveries adds the lists of replicas, which accept no more pops from the dead owner, to this node's.
+// collectDeliveries adds the replicas' lists to this node's list. The replicas no longer accept pops from the dead
+// owner.
 func (r *Replicator) collectDeliveries(ctx context.Context, epoch uint64, replicas []position) error {
 	x := &r.deliveries
 	for _, p := range replicas {

@@ -21,8 +21,8 @@ const (
 	reconcileRetry   = 5 * time.Millisecond
 )
 
-// failOver makes this node serve slots whose owner is dead; at level quorum, after their replicas are reconciled. mu
-// is held.
+// failOver makes this node serve slots whose owner is dead. At level quorum their replicas are reconciled first. mu is
+// held.
 func (o *ownership) failOver(slots []uint16) {
 	if o.env.Leased == nil {
 		o.inherit(slots)

@@ -42,7 +42,7 @@ type follower struct {
 	lastChange      uint64  // the last frame with a change, or with late data of a copy
 	acked           uint64  // frames that the node has applied
 	failed          bool    // it has missed changes
-	staleSlots      slotSet // slots that it missed changes of while the voters may still consider it in sync
+	staleSlots      slotSet // slots whose changes it missed, while the voters may still consider it in sync
 	checkedTables   [2]*route.Table
 	inTables        bool          // it is a replica in one of checkedTables
 	failures        uint64        // how often it has failed
@@ -193,7 +193,8 @@ func (f *follower) recordStaleSlots() {
 	}
 }
 
-// resume restarts replication to a failed follower. If it is to own slots, the last changes made here are lost.
+// resume restarts replication to a failed follower. If the follower is about to own slots, this node's last changes to
+// them are lost.
 func (f *follower) resume() {
 	owed := f.unsentReleases
 	if len(owed) > 0 || slices.ContainsFunc(f.sender.handovers, func(h *handover) bool { return h.to == f.id }) {

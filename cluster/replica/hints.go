@@ -28,8 +28,8 @@ type hintSet struct {
 	since      time.Time
 	log        *hint.Log
 
-	// The hints suffice if the node's sequence of a slot is in from..upTo: it is unknown which changes in that range
-	// reached it. Later sequences may come from another owner, and may have gaps.
+	// The hints suffice if the node's sequence of a slot is in from..upTo, the range of changes that may or may not
+	// have reached it. Later sequences may come from another owner, and may have gaps.
 	from, upTo []uint64
 
 	backup       [route.Slots]*follower // per slot, the next owner, which stores the same hints
@@ -94,13 +94,13 @@ func (h *hintSet) add(b []byte) {
 	h.log.Add(b)
 }
 
-// covers reports whether the hints are all that a node needs if it has a slot up to seq.
+// covers reports whether the hints suffice for a node that has a slot up to seq.
 func (h *hintSet) covers(slot uint16, seq uint64) bool {
 	return h.from[slot] <= seq && seq <= h.upTo[slot]
 }
 
-// inheritHints starts hints for slots taken over from a dead owner, for that owner and for replicas that died with
-// it.
+// inheritHints starts hints for the slots taken over from a dead owner. The hints are for that owner and for replicas
+// that died with it.
 func (snd *sender) inheritHints(old, s *topology.State) {
 	if old.Table == nil || snd.env.Hints == nil {
 		return

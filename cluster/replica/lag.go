@@ -14,7 +14,7 @@ const lagStatusEvery = 200 * time.Millisecond
 type Lag struct {
 	Replica route.NodeID `json:"replica"`
 	Bytes   int          `json:"bytes"`   // queued or sent, and not acknowledged
-	Seconds float64      `json:"seconds"` // at least this long ago, it was sent something that it has not acknowledged
+	Seconds float64      `json:"seconds"` // a lower bound on the age of its oldest unacknowledged frame
 }
 
 // A lagProbe times the acknowledgement of one frame.

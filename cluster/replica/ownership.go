@@ -36,13 +36,13 @@ type ownership struct {
 	previousGeneration [route.Slots]int64        // of that owner's process; a newer process has nothing to release
 	lastForeignEpoch   [route.Slots]uint64       // the last epoch in which another node owned the slot
 	released           [route.Slots]uint64       // the epoch in which the slot was released to this node
-	silent             slotSet                   // their previous owner was declared dead since; it may have returned without them
+	silent             slotSet                   // slots whose previous owner has since been declared dead; it may have returned without them
 	ownedSince         [route.Slots]uint64       // epoch of the first known table in which this node owns the slot
 	opened             slotSet                   // since the last recheckHints
 	openedAt           [route.Slots]uint64       // the slot's sequence when it opened; this node's own changes follow
 
-	// holds is the set of slots of which this node has all changes and for which no other node executes requests. A held
-	// slot that it does not own is handed over to its owner.
+	// holds is the set of slots for which this node has all changes and no other node executes requests. If this node
+	// holds a slot but does not own it, it hands the slot over to the owner.
 	holds        slotSet
 	mustHandOver bool // a release brought slots that this node does not own
 
@@ -160,7 +160,7 @@ func (o *ownership) inherit(slots []uint16) {
 		o.holds.add(slot)
 		o.inherited.add(slot)
 	}
-	o.env.Log.Info("slots of a dead node are served here now", "slots", len(slots))
+	o.env.Log.Info("this node has taken over slots of a dead node", "slots", len(slots))
 }
 
 // takeInherited returns the slots inherited since the last call, provided that adopted is the newest state.

@@ -27,8 +27,8 @@ const (
 	queueMax     = 64 << 20 // bytes of changes queued for run; beyond it followers need a full copy
 	voterTimeout = 5 * time.Second
 
-	// silentMax is how long a new owner waits for a silent old owner: longer than that node's lease. A live one gets
-	// livingMax, because its last changes are lost after the timeout.
+	// silentMax is how long a new owner waits for a silent old owner; it is longer than that node's lease. A live old
+	// owner gets livingMax, because its last changes are lost after the timeout.
 	silentMax = 2 * time.Second
 	livingMax = 15 * time.Second
 
@@ -67,7 +67,8 @@ type Env struct {
 
 	// Redeliver puts back elements that have the same database, key and source; after an error it is called again.
 	Redeliver func([]Delivery) error
-	// Receipt answers for one of this node's tunnels. AllKeepMembers reports whether all nodes know sources beyond lastListSource.
+	// Receipt returns the receipt for one of this node's tunnels. AllKeepMembers reports whether all nodes support
+	// sources beyond lastListSource.
 	Receipt        func(tunnel uint64) link.Receipt
 	AllKeepMembers func() bool
 
@@ -86,7 +87,8 @@ type Env struct {
 	OnConfirmed func()
 	Cut         func()
 
-	// RefuseWrites is called when a slot of this node has fewer than MinCopies copies, and when none has any more.
+	// RefuseWrites is called when one of this node's slots drops below MinCopies copies, and again when all have
+	// recovered.
 	MinCopies    int
 	RefuseWrites func(bool)
 
@@ -207,7 +209,7 @@ func (r *Replicator) ServesAll(epoch uint32) bool {
 	return t != nil && uint32(t.Epoch) == epoch && r.ownership.closedCount.Load() == 0
 }
 
-// Follow receives a new state before its table takes effect. The caller calls the result once it has.
+// Follow receives a new state before its table takes effect. The caller calls published once the table is in effect.
 func (r *Replicator) Follow(s *topology.State) (published func()) {
 	if s.Table == nil { // it may join another cluster, whose epochs are lower
 		r.resetRounds()

@@ -20,7 +20,7 @@ type receiverState struct {
 	// applyMu is held while changes are applied: the same ones may arrive over two connections, on two loops.
 	applyMu    sync.Mutex
 	round      [route.Slots]atomic.Uint64 // the newest round, whose frameItems and frameMissed are applied
-	items      [route.Slots]uint64        // the number of the round's last frameItems that had some of the slot
+	items      [route.Slots]uint64        // the number of the round's last frameItems with items of the slot
 	copiedUpTo [route.Slots]uint64        // sequences up to here are in the running copy, or deleted
 	minEpoch   [route.Slots]uint64        // first epoch of the owner that began the round; older changes are rejected
 	backlog    backlog
@@ -259,7 +259,7 @@ func (c *backlog) add(b []byte) {
 		for c.bytes+len(b) > backlogBytes && len(c.pieces) > 0 {
 			piece = c.dropOldest()
 		}
-		if cap(piece) > 2*backlogPiece { // bytes would not count it
+		if cap(piece) > 2*backlogPiece { // c.bytes would not count the spare capacity
 			piece = nil
 		}
 		c.pieces = append(c.pieces, append(piece, b...))
@@ -267,7 +267,7 @@ func (c *backlog) add(b []byte) {
 	c.bytes += len(b)
 }
 
-// skip advances a slot to seq without adding records. all means that there was no change in between.
+// skip advances a slot to seq without adding records. If all is set, the skipped range had no changes.
 func (c *backlog) skip(slot uint16, seq uint64, all bool) {
 	if c.upTo[slot] = seq; !all {
 		c.gone[slot] = seq
@@ -288,8 +288,8 @@ func (c *backlog) dropOldest() []byte {
 	return piece[:0]
 }
 
-// appendSince appends the changes of slots after the sequences in from. It omits slots whose changes are partly
-// gone, because the receiver would take the rest for all.
+// appendSince appends the changes of the given slots that follow the sequences in from. It omits a slot if some of
+// those changes have been dropped, because the receiver would assume that the rest is complete.
 func (c *backlog) appendSince(dst []byte, slots *slotSet, from *[route.Slots]uint64) []byte {
 	for _, b := range c.pieces {
 		for len(b) > 0 {

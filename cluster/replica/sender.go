@@ -199,9 +199,9 @@ func (snd *sender) send(records []byte) {
 	}
 }
 
-// isLocalChange reports whether a change is one that each replica makes by itself, such as an eviction, in a slot
-// that another node may execute. That node assigns the same sequence to a change of its own, which a replica that
-// had received this one would discard as a duplicate.
+// isLocalChange reports whether a change is one that each replica makes by itself, such as an eviction, in a slot that
+// another node may execute. Such a change must not be sent. The other node assigns the same sequence to its own change,
+// and a replica would then discard that change as a duplicate.
 func (snd *sender) isLocalChange(kind record.Kind, slot uint16) bool {
 	return (kind == record.KindEvict || kind == record.KindExpire || kind == record.KindFlush) && !snd.ownership.executes(slot)
 }
@@ -250,8 +250,8 @@ func (snd *sender) flushAll() {
 	snd.drain()
 }
 
-// abortUnconfirmed cuts the connections that wait for changes which the slots' new owner did not accept, so that no
-// client sees them acknowledged.
+// abortUnconfirmed closes the connections that wait for changes that the new owner has rejected, so that no client sees
+// those changes acknowledged.
 func (snd *sender) abortUnconfirmed() {
 	snd.env.Log.Warn("the latest changes are lost, because other nodes now own their slots")
 	if snd.env.Cut != nil {

@@ -17,14 +17,16 @@ const (
 	// ackTimeout is how long a replica may acknowledge nothing, plus a second for each ackBytesPerSecond in flight.
 	ackTimeout        = 10 * time.Second
 	ackBytesPerSecond = 10 << 20
-	// cutAfter is how much longer the voters get to remove it.
+	// cutAfter is the additional time that the voters get to remove a silent replica before the waiting client
+	// connections are closed.
 	cutAfter = 5 * time.Second
 )
 
-// Stalled returns how long replies have waited without any progress of the replicas, or 0 if that is not for long.
+// Stalled returns how long replies have been waiting for the replicas, or 0 if that is less than stallAfter.
 func (r *Replicator) Stalled() time.Duration { return time.Duration(r.sender.stalled.Load()) }
 
-// endStalls drops the replicas, and then the clients, for which the oldest unconfirmed group has waited too long.
+// endStalls handles a group that has been unconfirmed for too long. It first drops the silent replicas, and later the
+// waiting clients.
 func (snd *sender) endStalls(now time.Time) {
 	if len(snd.commitPoints) == 0 {
 		snd.stalled.Store(0)
@@ -39,7 +41,7 @@ func (snd *sender) endStalls(now time.Time) {
 		silent := min(waited, now.Sub(f.ackedAt))
 		allowed := ackTimeout + time.Duration(f.inFlightBytes/ackBytesPerSecond)*time.Second
 		if patience = max(patience, waited-silent+allowed); silent > allowed {
-			snd.env.Log.Warn("a replica acknowledges nothing, and is given up", "node", f.id, "seconds", int(silent.Seconds()))
+			snd.env.Log.Warn("a replica has stopped acknowledging changes, and is marked as stale", "node", f.id, "seconds", int(silent.Seconds()))
 			f.fail()
 			f.reconnect()
 			snd.cutAt = now.Add(cutAfter)
@@ -49,7 +51,7 @@ func (snd *sender) endStalls(now time.Time) {
 		waited = 0
 	}
 	if snd.stalled.Store(int64(waited)); waited > patience+cutAfter && now.After(snd.cutAt) {
-		snd.env.Log.Warn("changes are not confirmed: the connections that wait for them are closed", "seconds", int(waited.Seconds()))
+		snd.env.Log.Warn("changes were not confirmed in time, so the connections that wait for them are closed", "seconds", int(waited.Seconds()))
 		snd.cut()
 		snd.cutAt = now.Add(cutAfter)
 	}

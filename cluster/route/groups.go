@@ -12,15 +12,15 @@ type Candidate struct {
 	Rack       string
 	DataCenter string
 	Reserve    bool // it gets a replica only if the group would otherwise have fewer
-	LeaderRank int  // a group's leader is among its replicas of the lowest rank
+	LeaderRank int  // the group's leader is chosen among the replicas with the lowest rank
 }
 
-// PlaceGroups computes the replicas of a few consensus groups, changing old as little as possible. Each row starts with
-// the group's leader. Placing the result again changes nothing. exists reports whether a replica of old has been
-// copied yet; one that has not is cheaper to move.
+// PlaceGroups assigns the replicas of a few consensus groups to nodes, changing old as little as possible. Each row
+// starts with the group's leader. It is idempotent. exists reports whether a replica of old has been copied yet; one
+// that has not is cheaper to move.
 //
-// Place would not do: it meets shares of 16,384 slots approximately, while here each replica is a whole data directory
-// and each group must survive the loss of a rack.
+// Place is unsuitable here, because it only balances 16,384 slots approximately. Here each replica is a whole data
+// directory, and each group must survive the loss of a rack.
 func PlaceGroups(old [][]NodeID, candidates []Candidate, replicas int, exists func(group int, id NodeID) bool) [][]NodeID {
 	p := &groupPlan{exists: exists, nodes: slices.Clone(candidates), loads: make([]int, len(candidates)), rows: make([][]int, len(old))}
 	slices.SortFunc(p.nodes, func(a, b Candidate) int { return cmp.Compare(a.ID, b.ID) })
@@ -55,7 +55,7 @@ type groupPlan struct {
 	exists func(group int, id NodeID) bool
 }
 
-// fits reports whether group g has no replica on node n's host, ignoring the one in column but.
+// fits reports whether node n's host has no replica of group g. The replica at index `but` is ignored.
 func (p *groupPlan) fits(g, but, n int) bool {
 	for c, other := range p.rows[g] {
 		if c != but && p.nodes[other].Host == p.nodes[n].Host {
@@ -65,8 +65,8 @@ func (p *groupPlan) fits(g, but, n int) bool {
 	return true
 }
 
-// penalty scores node n as a replica of group g beside all but the one in column but. A reserve is worse than any
-// crowding, and a shared data center worse than any shared rack.
+// penalty scores node n as a replica of group g, ignoring the replica at index `but`. A reserve node scores worse than
+// any sharing of locations, and a shared data center scores worse than any shared rack.
 func (p *groupPlan) penalty(g, but, n int) (score int) {
 	const rack, center, reserve = 1, CopiesMax + 1, (CopiesMax + 2) * CopiesMax
 	node := &p.nodes[n]
@@ -84,8 +84,8 @@ func (p *groupPlan) penalty(g, but, n int) (score int) {
 	return score
 }
 
-// best returns the node with the lowest penalty and then the lowest load for column but of group g, or -1. Ties go to
-// a different node for each group, so that all nodes help when one is lost.
+// best returns the best node for the replica at index `but` of group g, or -1. It prefers the lowest penalty, and then
+// the lowest load. Ties go to a different node for each group, so that all nodes share the recovery when one is lost.
 func (p *groupPlan) best(g, but int) int {
 	best, bestPenalty := -1, 0
 	for n := range p.nodes {
@@ -106,7 +106,7 @@ func mix(g int, id NodeID) uint64 {
 	return x ^ x>>32
 }
 
-// resize gives group g its number of replicas, as far as there are hosts.
+// resize adds or removes replicas until group g has the given number, or until no unused host is left.
 func (p *groupPlan) resize(g, replicas int) {
 	for row := p.rows[g]; len(row) > replicas; row = p.rows[g] {
 		worst := len(row) - 1
@@ -128,8 +128,8 @@ func (p *groupPlan) resize(g, replicas int) {
 	}
 }
 
-// moveReplica makes the move that lowers a penalty most, or else that evens out the loads most. It reports whether
-// there was one.
+// moveReplica makes the move that lowers a penalty most, or else the move that balances the loads best. It reports
+// whether it moved a replica.
 func (p *groupPlan) moveReplica() bool {
 	group, column, target := -1, 0, 0
 	bestSafety, bestBalance, bestIsFree := 0, 1, true // a move between loads that differ by one gains nothing
@@ -174,8 +174,8 @@ func (p *groupPlan) chooseLeaders() {
 	}
 }
 
-// shedLeadership finds the shortest chain of transfers by which node from leads one group less, and a node that leads
-// at least two fewer leads one more. It reports whether there was one.
+// shedLeadership moves one leadership from the given node to a node that leads at least two fewer groups, through the
+// shortest chain of transfers. It reports whether such a chain exists.
 func (p *groupPlan) shedLeadership(from int, led []int) bool {
 	type transfer struct{ group, column int }
 	via := map[int]transfer{from: {}}

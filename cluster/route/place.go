@@ -195,8 +195,8 @@ func (p *plan) crowding(row []NodeID, but, member int) (n int) {
 	return n
 }
 
-// choose returns the best member for a slot, ignoring the replica in column but: one on another host, least crowded,
-// and with room. It returns -1 if there is none.
+// choose returns the best member for a slot, or -1. The member must be on an unused host, and choose prefers the least
+// crowded location and a member with room. The replica at index `but` is ignored.
 func (p *plan) choose(slot uint16, row []NodeID, but int, may func(member int) bool) int {
 	best, crowd := -1, 0
 	for i := range p.members {
@@ -220,8 +220,8 @@ func (p *plan) hostTaken(row []NodeID, but, member int) bool {
 	return false
 }
 
-// prefers reports whether member a suits a slot better than b, because it has less of its share. Ties are broken by
-// tieBreaker, so that any two members share some slots and all help when one is lost.
+// prefers reports whether member a suits a slot better than member b, which it does if it has filled less of its share.
+// tieBreaker breaks ties, so that any two members share some slots and all members share the recovery when one is lost.
 func (p *plan) prefers(slot uint16, a, b int) bool {
 	hasA, hasB := p.loads[a]*p.targets[b], p.loads[b]*p.targets[a]
 	return hasA < hasB || hasA == hasB && p.tieBreaker(slot, p.members[a].ID) > p.tieBreaker(slot, p.members[b].ID)
@@ -282,7 +282,7 @@ func (p *plan) shuffled() []uint16 {
 	return list
 }
 
-// movePass considers each replica of the giving members once. It reports whether it moved any.
+// movePass considers once each replica of the members for which gives returns true. It reports whether it moved any.
 func (p *plan) movePass(gives func(from int) bool, takes func(from, to int) bool) (moved bool) {
 	for _, s := range p.shuffled() {
 		row := p.table.Replicas(s)
@@ -308,7 +308,8 @@ func (p *plan) movePass(gives func(from int) bool, takes func(from, to int) bool
 	return moved
 }
 
-// balanceOwners makes each member own its share of its replicas. That moves no data.
+// balanceOwners reorders the rows so that each member owns slots in proportion to its number of replicas. That moves no
+// data.
 func (p *plan) balanceOwners() {
 	p.balanceSets()
 	owned := make([]int, len(p.members))

@@ -64,7 +64,7 @@ func (n *Node) ownDirectory(shard int) string {
 // LayoutPath returns the file from which ReadLayout reads.
 func (n *Node) LayoutPath() string { return n.consentPath() }
 
-// ReadLayout returns the last layout that a node has known. The node need not run.
+// ReadLayout returns the last layout that a node knew. The node need not be running.
 func ReadLayout(path string) (*topology.Layout, error) {
 	var c consent
 	if err := readJSON(path, &c); err != nil {

@@ -17,10 +17,10 @@ import (
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
-// copyChunkBytes is how much of a file is copied between two checks of whether the node stops.
+// copyChunkBytes is how much of a file is copied between two checks for shutdown.
 const copyChunkBytes = 64 << 20
 
-var errNotOffered = errors.New("the topology wants this node's own tables as the home shard, but `panda cluster enable-mysql` has not been run here")
+var errNotOffered = errors.New("the cluster expects this node's own tables to become the home shard, but `panda cluster enable-mysql` has not been run here")
 
 // mayBootstrap reports whether a node is to prepare the first replica of a shard's group. A group that this disk has
 // bootstrapped once is never bootstrapped again, even if the replica is gone and the topology is outdated.
@@ -102,7 +102,7 @@ func (k *keeper) applyFormerLog(group uint64) error {
 			err = k.ctx.Err()
 		}
 	}
-	usable := r.Group().Status().Usable // then the cause, such as a full disk, can be removed
+	usable := r.Group().Status().Usable // if so, the cause, such as a full disk, can be fixed
 	failed := r.Close()
 	stored, intact := r.Stored()
 	if err == nil || failed != nil || !intact || usable || k.ctx.Err() != nil {

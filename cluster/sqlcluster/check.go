@@ -20,10 +20,11 @@ type Comparison struct {
 	Repaired   []route.NodeID `json:"repaired,omitempty"`
 	Silent     []route.NodeID `json:"silent"`
 	Error      string         `json:"error,omitempty"`
-	Leaderless bool           `json:"leaderless,omitempty"` // the Error is that the shard had no leader, or lost it
+	Leaderless bool           `json:"leaderless,omitempty"` // Error is set because the shard had no leader, or lost it
 }
 
-// Compare compares the replicas of the shards that this node leads. One that is damaged or outvoted is copied again.
+// Compare compares the replicas of the shards that this node leads. A damaged or outvoted replica is replaced by a new
+// copy.
 func (n *Node) Compare(ctx context.Context) (list []Comparison) {
 	t := n.tenure.Load()
 	if t == nil {

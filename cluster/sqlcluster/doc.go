@@ -33,7 +33,7 @@
 // # Invariants
 //
 //  1. The node's own tables are only read; lost.go marks their directory as outdated. The home shard starts as a copy of it.
-//  2. A Raft group is bootstrapped once: by the node and disk that its Birth names, which record that first (birth.go).
+//  2. A Raft group is bootstrapped once: by the node and disk that its Birth names. They record this beforehand (birth.go).
 //  3. A replica is deleted only if a committed configuration lacks it, it never joined its group, or no client can have
 //     used that group. Any other folder is left alone and reported.
 //  4. Clients reach a shard only once the topology calls it ready.

@@ -38,8 +38,9 @@ func (n *Node) awaitStart(ctx context.Context) error {
 	}
 }
 
-// checkOffer returns an error unless this node can enable MySQL in a cluster. former describes the shards of an
-// abandoned cluster if the node has replicas of them, and is nil if its own tables are to become the home shard.
+// checkOffer returns an error unless this node can enable MySQL in a cluster. If the node has replicas from an
+// abandoned cluster, former describes that cluster's shards. If former is nil, the node's own tables become the home
+// shard.
 func (n *Node) checkOffer(ctx context.Context) (former *topology.MySQL, err error) {
 	if err := n.awaitStart(ctx); err != nil {
 		return nil, err
@@ -102,7 +103,7 @@ func (n *Node) checkRoom() error {
 		return err
 	}
 	if free := int64(space.Bavail) * int64(space.Bsize); free < needed {
-		return fmt.Errorf("the home shard starts as a copy of %s, which needs %d MB, but %s has %d MB free; cluster.mysql_dir names another folder",
+		return fmt.Errorf("the home shard starts as a copy of %s, which needs %d MB, but %s has %d MB free; set cluster.mysql_dir to another folder",
 			own, needed>>20, n.config.ReplicaDir, free>>20)
 	}
 	return nil
@@ -180,9 +181,9 @@ func (n *Node) offerTables(ctx context.Context, s *topology.State, o *Order) (no
 	}
 	if former != nil {
 		note = "MySQL continues from this node's replicas. Commits that had not reached them are lost.\n" +
-			"A shard of which this node has no replica waits for a node that has one to join; see `panda cluster status`."
+			"If this node has no replica of a shard, that shard waits until a node with a replica joins; see `panda cluster status`."
 	} else {
-		note = fmt.Sprintf("The cluster serves a copy of %s, which is no longer used or changed.", n.server.Options().DataDir)
+		note = fmt.Sprintf("The cluster serves a copy of %s. The original is no longer used or changed.", n.server.Options().DataDir)
 		err = n.changeConsent(func(c *consent) { c.Offered = s.Cluster })
 	}
 	if err != nil {

@@ -32,11 +32,11 @@ const (
 
 // A consent records that the node's owner has let it serve a cluster's tables.
 type consent struct {
-	Cluster string       `json:"cluster"` // "": the node has never taken part
+	Cluster string       `json:"cluster"` // "" if the node has never served a cluster's tables
 	Node    route.NodeID `json:"node"`
 	Offered string       `json:"offered"` // the cluster whose home shard may copy the node's own data directory
 
-	Known *topology.MySQL `json:"known"` // for the cluster that follows `panda cluster leave --force`
+	Known *topology.MySQL `json:"known"` // kept for a new cluster after `panda cluster leave --force`
 }
 
 func (c *consent) covers(s *topology.State, self route.NodeID) bool {
@@ -126,7 +126,7 @@ func (d *disk) folder(shard int, group uint64) string {
 // folders returns the paths of all replicas, by group.
 func (d *disk) folders() map[uint64]string {
 	found := map[uint64]string{}
-	entries, _ := os.ReadDir(d.path) // what cannot be listed cannot be opened either
+	entries, _ := os.ReadDir(d.path) // a folder that cannot be listed cannot be opened either
 	for _, e := range entries {
 		if _, group, ok := parseFolder(e.Name()); ok {
 			found[group] = filepath.Join(d.path, e.Name())
@@ -135,7 +135,8 @@ func (d *disk) folders() map[uint64]string {
 	return found
 }
 
-// exists counts a path that cannot be examined as present, so that using it reports the error.
+// exists reports whether a path exists. It also returns true if the path cannot be examined, so that the caller gets
+// the error when it uses the path.
 func exists(path string) bool {
 	_, err := os.Lstat(path)
 	return !errors.Is(err, fs.ErrNotExist)
@@ -152,7 +153,7 @@ func createFolder(path string, self route.NodeID) error {
 	return writeJSON(filepath.Join(path, ownerFile), self)
 }
 
-// removeFolder renames the folder first, so that a crash leaves all of a replica or nothing.
+// removeFolder deletes a replica's folder. It renames the folder first, so that a crash never leaves a partial replica.
 func removeFolder(path string) error {
 	if !exists(path) {
 		return nil

@@ -36,7 +36,7 @@ type Order struct {
 	Name     string         `json:"name"`
 	Replicas int            `json:"replicas"` // enable; 0: the default, or as before
 	Trust    []route.NodeID `json:"trust"`    // enable
-	Joined   bool           `json:"joined"`   // enable: it follows a join, and was not asked for by itself
+	Joined   bool           `json:"joined"`   // enable: the order is part of a join, not an explicit command
 	Pattern  string         `json:"pattern"`  // spread, cancel-moves
 	Shards   int            `json:"shards"`   // spread; 0: as before
 	Remove   []route.NodeID `json:"remove"`   // recover
@@ -102,7 +102,7 @@ func (n *Node) Health() error {
 			return nil
 		}
 	}
-	return errors.New("this node reaches no shard's leader")
+	return errors.New("this node cannot reach the leader of any shard")
 }
 
 func reply(w http.ResponseWriter, v any) {
@@ -111,7 +111,7 @@ func reply(w http.ResponseWriter, v any) {
 }
 
 func (n *Node) runOrder(ctx context.Context, o *Order) (note string, err error) {
-	if o.Name == OrderCancel { // beside the command that waits for the moves
+	if o.Name == OrderCancel { // runs concurrently with the command that waits for the moves
 		return n.cancelMoves(ctx, o.Pattern)
 	}
 	if !n.commands.TryLock() {

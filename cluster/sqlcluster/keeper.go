@@ -18,8 +18,8 @@ const (
 	leadMin     = 3 * time.Second
 	transferMax = 5 * time.Second
 
-	// seedingMax is how many copies a node receives at once, so that they leave disk and network to the clients. A
-	// replica whose copy has not begun after seedingWait, such as one without a leader, no longer counts.
+	// seedingMax is how many copies a node receives at once, which leaves disk and network bandwidth for clients. A
+	// replica stops counting if its copy has not begun after seedingWait, for example because it has no leader.
 	seedingMax  = 2
 	seedingWait = 5 * time.Second
 
@@ -35,9 +35,9 @@ type keeper struct {
 
 	replica    atomic.Pointer[replica]
 	failure    atomic.Pointer[error]
-	settled    atomic.Bool                          // only an event can give it work
+	settled    atomic.Bool                          // the keeper is idle until the next event
 	report     atomic.Pointer[topology.ShardVoters] // for the voters; nil: they are up to date
-	unreported atomic.Bool                          // it leads, and the topology may name another leader
+	unreported atomic.Bool                          // the replica leads, but the topology may name another leader
 
 	// Owned by run.
 	target     []route.NodeID // as last given to the group
@@ -57,7 +57,7 @@ func (k *keeper) run() {
 		k.failure.Store(&err)
 		wake, retry := k.wake, (<-chan time.Time)(nil)
 		if err != nil && k.ctx.Err() == nil {
-			k.node.config.Log.Error("[mysql] a replica cannot be kept", "shard", k.number, "error", err)
+			k.node.config.Log.Error("[mysql] cannot open or update a replica; retrying", "shard", k.number, "error", err)
 			wake, retry, pause = nil, time.After(pause), min(2*pause, retryMax)
 		} else {
 			pause = reconcileEvery
@@ -100,7 +100,7 @@ func (k *keeper) step(v *view) (settled bool, err error) {
 	group := k.replica.Load().Group()
 	status := group.Status()
 	if mayDelete(&status, isTarget) {
-		k.node.config.Log.Info("[mysql] deleting a replica that its shard no longer has", "shard", k.number)
+		k.node.config.Log.Info("[mysql] deleting a replica that was removed from its shard", "shard", k.number)
 		signal(k.wake) // it may be a target again
 		return false, errors.Join(k.closeReplica(), removeFolder(folder))
 	}
@@ -119,10 +119,11 @@ func (k *keeper) step(v *view) (settled bool, err error) {
 	return k.lead(v, shard, &status), nil
 }
 
-// mayDelete reports whether a replica's group cannot be counting on it. The topology alone never decides that.
+// mayDelete reports whether it is certain that a replica's group does not depend on it. The topology alone never
+// decides that.
 func mayDelete(s *consensus.Status, isTarget bool) bool { return s.Removed || s.Empty && !isTarget }
 
-// open opens the replica, unless it would need a copy while the node receives enough of them.
+// open opens the replica, unless it needs a copy and the node is already receiving seedingMax copies.
 func (k *keeper) open(shard *topology.Shard, folder string) (opened bool, err error) {
 	if !exists(folder) && shard.Ready {
 		k.seeding.Lock()
@@ -185,8 +186,8 @@ func reachableTarget(v *view, shard *topology.Shard, voters []route.NodeID) (tar
 	return target
 }
 
-// lead does a leader's duties: it reports to the voters, and hands over to the node that should lead. A leader that
-// an election has chosen reports that first, and stays if the balance allows it.
+// lead performs a leader's duties: it reports to the voters, and transfers leadership to the intended leader. A newly
+// elected leader first reports its election, and remains the leader if the balance allows it.
 func (k *keeper) lead(v *view, shard *topology.Shard, status *consensus.Status) (settled bool) {
 	if status.Term != k.ledTerm {
 		k.ledTerm, k.transferAt = status.Term, time.Now().Add(leadMin)

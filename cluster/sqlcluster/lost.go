@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
-// supersededFile is in the node's own data directory once the cluster's tables have taken its place. That directory has
-// outdated rows and accounts, so the loss of cluster.dir must not bring it back.
+// supersededFile marks the node's own data directory once the cluster's tables have replaced it. That directory has
+// outdated rows and accounts, so it must not be served again even if cluster.dir is lost.
 const supersededFile = "panda-superseded"
 
 func (n *Node) supersededPath() string {
@@ -38,8 +38,8 @@ func (n *Node) markSuperseded(state string) {
 	}
 }
 
-// recoverConsent replaces a lost consent if the node has a replica of one of its cluster's present groups, which it
-// cannot have got without one.
+// recoverConsent recreates a lost consent file if the node has a replica of one of the cluster's current groups. Such a
+// replica proves that the consent was given.
 func (n *Node) recoverConsent() error {
 	m := n.member.Load()
 	s, self := m.State(), m.Self()
@@ -50,7 +50,7 @@ func (n *Node) recoverConsent() error {
 	for _, e := range entries {
 		_, group, ok := parseFolder(e.Name())
 		if ok && slices.ContainsFunc(s.MySQL.Shards, func(shard topology.Shard) bool { return shard.Group == group && slices.Contains(shard.Target, self) }) {
-			n.config.Log.Warn("[mysql] a missing file is written again", "file", n.consentPath())
+			n.config.Log.Warn("[mysql] recreating a missing file", "file", n.consentPath())
 			return n.changeConsent(func(c *consent) { c.Cluster, c.Node = s.Cluster, self })
 		}
 	}
@@ -68,7 +68,7 @@ func (n *Node) serveOwn() error {
 	if _, err := os.Stat(filepath.Join(n.config.ReplicaDir, diskFile)); err == nil && string(state) == hasLeft {
 		return errors.Join(os.Remove(n.supersededPath()), n.server.ServeOwn())
 	}
-	n.config.Log.Error(fmt.Sprintf("[mysql] this node has served a cluster's tables, and %s has lost that state, so MySQL's clients are refused. "+
+	n.config.Log.Error(fmt.Sprintf("[mysql] MySQL's clients are refused: this node has served a cluster's tables, but the files that record this are missing from %s. "+
 		"Put those files back, or join the cluster again, or run panda cluster enable-mysql. To serve the outdated tables of its own directory, remove %s and restart",
 		n.config.Dir, n.supersededPath()))
 	n.lostState = true

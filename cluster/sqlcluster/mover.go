@@ -29,7 +29,7 @@ type mover struct {
 	interrupt context.CancelFunc // of the running makeMoves
 }
 
-// cancel makes the mover give up some databases. The copy that is running starts again, if it is of another one.
+// cancel cancels the moves of the named databases. If another database is being copied, its copy starts again.
 func (m *mover) cancel(names []string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -54,7 +54,7 @@ func (m *mover) uncancel(names []string) {
 	}
 }
 
-// begin returns the databases that are cancelled, and arranges for a call of interrupt when there are more.
+// begin returns the cancelled databases, and registers interrupt to be called when more are cancelled.
 func (m *mover) begin(interrupt context.CancelFunc) (cancelled map[string]bool) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -145,8 +145,8 @@ func (t *tenure) makeMoves(ctx context.Context, home *sql.Server, m *sql.Mover) 
 	return err
 }
 
-// forgetVoidMoves removes the records that contradict the topology. A recovery may have set either of them back, and
-// the directory may come from another cluster.
+// forgetVoidMoves removes the move records that contradict the topology. A recovery may have rolled back either the
+// records or the topology, and the directory may come from another cluster.
 func (t *tenure) forgetVoidMoves(ctx context.Context, home *sql.Server, m *sql.Mover) error {
 	stored := home.Moves() // first, since a move is stored only after the topology has its database
 	if err := (directory{t}).Refresh(ctx); err != nil {
@@ -166,7 +166,7 @@ func (t *tenure) forgetVoidMoves(ctx context.Context, home *sql.Server, m *sql.M
 	})
 }
 
-// attemptMove returns an error only if no other database can be moved now either.
+// attemptMove tries once to move a database. It returns an error only if the failure also prevents all other moves.
 func (t *tenure) attemptMove(ctx context.Context, m *sql.Mover, name string) error {
 	err := m.Move(ctx, name)
 	switch {
@@ -176,7 +176,7 @@ func (t *tenure) attemptMove(ctx context.Context, m *sql.Mover, name string) err
 	case errors.Is(err, sql.ErrNotLeader) || ctx.Err() != nil:
 		return err
 	}
-	t.node.config.Log.Warn("[mysql] an attempt to move a database has ended", "database", name, "error", err)
+	t.node.config.Log.Warn("[mysql] an attempt to move a database failed", "database", name, "error", err)
 	t.noteMove("%s will be moved again: %v", name, err)
 	if !errors.Is(err, sql.ErrLinkLost) {
 		t.mover.failures[name]++
@@ -202,7 +202,7 @@ func (t *tenure) giveUp(ctx context.Context, m *sql.Mover, name, reason string) 
 	})
 }
 
-// finishMoves tells the topology of the databases that have left the home shard, and then drops their originals.
+// finishMoves records in the topology which databases have left the home shard, and then drops their originals.
 func (t *tenure) finishMoves(ctx context.Context, home *sql.Server, m *sql.Mover) error {
 	stored := home.Moves()
 	untold := slices.DeleteFunc(slices.Clone(t.view.Load().state.MySQL.AtHome), func(name string) bool { return !stored.States[name].HasLeft() })

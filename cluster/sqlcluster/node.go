@@ -32,8 +32,8 @@ type Config struct {
 	Stop       func() // a client has sent COM_SHUTDOWN
 	Log        *slog.Logger
 
-	MayStop   func() error // is asked before Stop; nil: the privilege is enough
-	HasLogins func() bool  // whether the status, which needs no login, must quote no data; nil: it may
+	MayStop   func() error // called before Stop; if nil, the SHUTDOWN privilege is enough
+	HasLogins func() bool  // if true, the status must quote no data, because it needs no login; nil counts as false
 }
 
 // A Server owns the node's MySQL listeners and options. The first three methods replace whatever was served before,
@@ -69,7 +69,7 @@ type Node struct {
 	consent   atomic.Pointer[consent]
 	lostState bool                   // see serveOwn; set before the start
 	tenure    atomic.Pointer[tenure] // nil: the node does not serve the cluster's tables
-	failure   atomic.Pointer[error]  // why it does not, although it should
+	failure   atomic.Pointer[error]  // why tenure is nil although the node should serve them
 
 	commands sync.Mutex // held by the operator's command that runs
 	changing sync.Mutex // held while the consent or the tenure changes
@@ -101,7 +101,7 @@ func Open(c Config) (*Node, error) {
 
 func (n *Node) consentPath() string { return filepath.Join(n.config.Dir, consentFile) }
 
-// Attach gives the Node its membership, before any other method is called but Changed, LedShards and Released.
+// Attach gives the Node its membership. Only Changed, LedShards and Released may be called before it.
 func (n *Node) Attach(m *member.Node) { n.member.Store(m) }
 
 // Start serves MySQL: the cluster's tables if the node takes part, and otherwise its own.
@@ -191,7 +191,7 @@ func (n *Node) refuseClients() error {
 	return errors.Join(err, n.tenure.Swap(nil).close())
 }
 
-// remember stores what a later cluster needs in order to continue with this one's shards. changing is held.
+// remember stores what a later cluster needs to take over this cluster's shards. The caller holds n.changing.
 func (n *Node) remember(m *topology.MySQL) error {
 	known := &topology.MySQL{SpreadShards: m.SpreadShards, FoldNames: m.FoldNames, Patterns: m.Patterns, AtHome: m.AtHome}
 	for _, s := range m.Shards {
@@ -205,7 +205,7 @@ func (n *Node) remember(m *topology.MySQL) error {
 	return n.storeConsent(&next)
 }
 
-// storeConsent is called with changing held.
+// storeConsent stores the consent. The caller holds n.changing.
 func (n *Node) storeConsent(c *consent) error {
 	if err := writeJSON(n.consentPath(), c); err != nil {
 		return err

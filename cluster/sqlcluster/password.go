@@ -6,8 +6,9 @@ import (
 	"fmt"
 )
 
-// resetRoot gives root all privileges and a new password, for connections from a node's own host. The operator may read
-// the replicas' files anyway. Only the hash reaches the logs.
+// resetRoot gives root all privileges and a new password, for connections from a node's own host. This grants the
+// operator no new access, because the operator can already read the replicas' files. Only the password's hash is
+// logged.
 func (n *Node) resetRoot() (note string, err error) {
 	t := n.tenure.Load()
 	if t == nil {

@@ -16,8 +16,8 @@ import (
 // recoveryWaitMax is how long a recovery waits for its shards, to look for lost moves.
 const recoveryWaitMax = 2 * time.Minute
 
-// recoverShards removes nodes that are gone for good, and continues each shard that loses its majority by that from
-// its most advanced replica. Without Order.Force it only says what it would do.
+// recoverShards removes nodes that are permanently lost. Each shard that thereby loses its majority restarts from its
+// most up-to-date replica. Without Order.Force it only describes what it would do.
 func (n *Node) recoverShards(ctx context.Context, o *Order) (note string, err error) {
 	m := n.member.Load()
 	if err := m.Refresh(ctx); err != nil {
@@ -32,7 +32,7 @@ func (n *Node) recoverShards(ctx context.Context, o *Order) (note string, err er
 		if _, answers := reports[id]; s.Member(id) == nil {
 			return "", fmt.Errorf("there is no node %d", id)
 		} else if answers {
-			return "", fmt.Errorf("node %d is alive; `panda cluster leave %[1]d` removes it without a loss", id)
+			return "", fmt.Errorf("node %d is alive; `panda cluster leave %[1]d` removes it without losing data", id)
 		}
 	}
 	if silent = slices.DeleteFunc(silent, func(id route.NodeID) bool { return slices.Contains(o.Remove, id) }); len(silent) > 0 {
@@ -59,8 +59,8 @@ func (n *Node) recoverShards(ctx context.Context, o *Order) (note string, err er
 	return strings.TrimSpace(text.String()), err
 }
 
-// undoLostMoves makes the databases reachable whose moves a recovery has lost, and says what the operator must know. The
-// home shard has them again, while the topology names their shards.
+// undoLostMoves makes databases reachable again if a recovery has rolled back their moves. Such a database is back in
+// the home shard, while the topology still names its target shard. The result is a note for the operator.
 func (n *Node) undoLostMoves(ctx context.Context) (note string) {
 	const advice = "Before clients return, repeat `panda cluster spread` for each pattern once all shards are ok. Databases whose moves were lost are missing until then"
 	t := n.tenure.Load()
@@ -84,7 +84,8 @@ func (n *Node) undoLostMoves(ctx context.Context) (note string) {
 	return note + t.describePartialCopies(ctx) + describeHidden(slices.Compact(doubled))
 }
 
-// describePartialCopies names the databases whose shards have gone back to the middle of their moves.
+// describePartialCopies names the incomplete databases of shards that a recovery has rolled back to the middle of a
+// move.
 func (t *tenure) describePartialCopies(ctx context.Context) (note string) {
 	m := t.member.State().MySQL
 	for _, shard := range m.Shards {
@@ -94,7 +95,7 @@ func (t *tenure) describePartialCopies(ctx context.Context) (note string) {
 		var names []string
 		t.askLeader(ctx, homeWaitMax, databasesRequest{Shard: shard.Number, Partial: true}, &names) // without an answer, the clients' errors name them
 		if names = slices.DeleteFunc(names, m.IsAtHome); len(names) > 0 {
-			note += fmt.Sprintf("Shard %d has ONLY A PART of %s, and refuses them. Run DROP DATABASE, and restore them from a backup\n", shard.Number, listNames(names))
+			note += fmt.Sprintf("Shard %d has ONLY A PART of %s, and refuses to serve these databases. Run DROP DATABASE, and restore them from a backup\n", shard.Number, listNames(names))
 		}
 	}
 	return note
@@ -129,8 +130,8 @@ func describeRecovery(survivor topology.Survivor, replicas []ReplicaStatus) stri
 		survivor.Shard, survivor.Node, stored, last, folderName(survivor.Shard, survivor.Group)+lostSuffix)
 }
 
-// planRecovery finds the shards that can never have a leader again. A voter that is down counts as one that returns,
-// unless it is among the gone ones.
+// planRecovery finds the shards that can never elect a leader again. It assumes that a voter that is down will return,
+// unless the voter is listed in gone.
 func planRecovery(s *topology.State, reports map[route.NodeID]*NodeReport, gone []route.NodeID) (plan []topology.Survivor) {
 	stays := func(id route.NodeID) bool { return s.Member(id) != nil && !slices.Contains(gone, id) }
 	for _, shard := range s.MySQL.Shards {
@@ -164,8 +165,8 @@ func planRecovery(s *topology.State, reports map[route.NodeID]*NodeReport, gone 
 	return plan
 }
 
-// mostAdvanced returns the node that can reach the latest entry, or 0. A usable replica can apply its whole log, and
-// any other has only its directory.
+// mostAdvanced returns the node whose replica is the most up to date, or 0. A usable replica counts with its whole log,
+// and an unusable one only with its directory.
 func mostAdvanced(replicas []ReplicaStatus) route.NodeID {
 	byLog := func(a, b ReplicaStatus) int {
 		return cmp.Or(cmp.Compare(a.LastTerm, b.LastTerm), cmp.Compare(a.LastIndex, b.LastIndex))

@@ -5,7 +5,8 @@ import (
 	"fmt"
 )
 
-// repairShard has all other replicas of a shard copied from this node's. Without Order.Force it only says so.
+// repairShard replaces all other replicas of a shard with copies of this node's replica. Without Order.Force it only
+// describes what it would do.
 func (n *Node) repairShard(ctx context.Context, o *Order) (note string, err error) {
 	var r *replica
 	t := n.tenure.Load()

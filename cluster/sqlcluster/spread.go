@@ -49,7 +49,7 @@ func (n *Node) spread(ctx context.Context, o *Order) (note string, err error) {
 	}
 	hidden, err := t.keepLatecomers(ctx, o.Pattern)
 	if err != nil {
-		return "", fmt.Errorf("the pattern is added, but repeat the command, which could not finish: %w", err)
+		return "", fmt.Errorf("the pattern was added, but the command could not finish; run it again: %w", err)
 	}
 	m := t.member.State().MySQL
 	names := slices.DeleteFunc(slices.Clone(m.AtHome), func(name string) bool { return !m.Spreads(o.Pattern, name) })
@@ -63,16 +63,17 @@ func (n *Node) spread(ctx context.Context, o *Order) (note string, err error) {
 	return strings.TrimSpace(note + "\n" + describeHidden(hidden)), err
 }
 
-// describeHidden warns of databases that both the home shard and their own have, which a recovery can cause.
+// describeHidden warns of databases that exist both in the home shard and in their own shard, which can happen after a
+// recovery.
 func describeHidden(names []string) string {
 	if len(names) == 0 {
 		return ""
 	}
-	return fmt.Sprintf("CHECK %s: their shards serve them. The home shard's directory still has the originals, "+
+	return fmt.Sprintf("CHECK %s: these databases are served by their own shards. The home shard's directory still has the originals, "+
 		"which MAY BE NEWER, and this node's log names them all", listNames(names))
 }
 
-// addPattern adds a pattern so that the databases which exist stay where they are, if all of them can be moved.
+// addPattern adds a pattern if all matching databases can be moved. They stay in the home shard until their move.
 func (t *tenure) addPattern(ctx context.Context, o *Order) error {
 	if err := t.member.Refresh(ctx); err != nil {
 		return err
@@ -124,9 +125,9 @@ func slavesError(slaves int, names []string) error {
 		"but get no further changes of them; --force accepts that", slaves, listNames(names))
 }
 
-// keepLatecomers makes the databases reachable that were created in the home shard while their pattern was added. If
-// their shard has the whole of such a database too, that one counts: the home shard's is the original of a move. It
-// returns the names of those.
+// keepLatecomers handles databases that were created in the home shard while their pattern was being added, so that
+// they stay reachable. If the target shard also has a complete database of that name, the target's is served, because
+// the home shard's is the original of a move. keepLatecomers returns the names of these hidden originals.
 func (t *tenure) keepLatecomers(ctx context.Context, pattern string) (hidden []string, err error) {
 	names, err := t.listDatabases(ctx, topology.HomeShard)
 	if err == nil {
@@ -144,7 +145,7 @@ func (t *tenure) keepLatecomers(ctx context.Context, pattern string) (hidden []s
 		var there []string
 		switch shard := m.Shard(m.ShardOf(name)); {
 		case shard == nil || !shard.Ready && shard.Birth.Origin == topology.Empty:
-		case !shard.Ready: // it may have a newer one
+		case !shard.Ready: // the shard may have a newer version
 			return nil, errNoLeader
 		case !t.member.AllReadResults():
 			return nil, errOlderNode
@@ -176,7 +177,7 @@ func (t *tenure) moveAll(ctx context.Context, names []string, despiteSlaves bool
 		case ctx.Err() != nil:
 			return "", ctx.Err()
 		case err != nil && q.Start != nil:
-			return "", fmt.Errorf("the pattern is added, but repeat the command, which could not start the moves: %w", err)
+			return "", fmt.Errorf("the pattern was added, but the moves could not start; repeat the command: %w", err)
 		case reply.Slaves > 0:
 			return "", slavesError(reply.Slaves, names)
 		case err != nil || reply.Unfinished > 0:
@@ -205,7 +206,7 @@ func (n *Node) cancelMoves(ctx context.Context, pattern string) (note string, er
 	m := t.member.State().MySQL
 	names := slices.DeleteFunc(slices.Clone(m.AtHome), func(name string) bool { return !m.Spreads(pattern, name) })
 	if len(names) == 0 {
-		return "No database that matches is waiting for its move.", nil
+		return "No matching database is waiting to be moved.", nil
 	}
 	for {
 		var reply movesReply
@@ -215,7 +216,7 @@ func (n *Node) cancelMoves(ctx context.Context, pattern string) (note string, er
 		switch {
 		case reply.Unfinished > 0:
 		case len(reply.Obstacles) == 0:
-			return "It was too late, and all have moved: " + listNames(names), nil
+			return "Nothing was cancelled, because these databases have already moved: " + listNames(names), nil
 		default:
 			return "These databases stay in the home shard: " + listNames(slices.Sorted(maps.Keys(reply.Obstacles))), nil
 		}
@@ -290,22 +291,22 @@ func (n *Node) asLeader(shard int, do func(*tenure, *sql.Server, *sql.Mover) err
 	return r.WithMover(ctx, func(_ context.Context, server *sql.Server, m *sql.Mover) error { return do(t, server, m) })
 }
 
-// A databasesRequest asks a shard's leader for the names of its databases. If it names some, it asks the home shard's
-// for a movesReply instead.
+// A databasesRequest asks a shard's leader for the names of its databases. A request that lists databases goes to the
+// home shard's leader instead, and the answer is a movesReply.
 type databasesRequest struct {
 	Shard   int
-	Partial bool     `json:",omitempty"` // only those of which it has a part, and which are otherwise left out
+	Partial bool     `json:",omitempty"` // list only the partial copies, which are otherwise left out
 	Check   []string // which cannot be moved?
-	Start   []string // move them, and then as Watch
+	Start   []string // start their moves, and reply as for Watch
 	Watch   []string // how many are under way, and which have failed?
 
 	DespiteSlaves bool // for Start
-	Cancel        bool // the moves that it watches
+	Cancel        bool // cancel the moves in Watch
 }
 
 type movesReply struct {
 	Unfinished int
-	Slaves     int               // for Start, they have prevented it
+	Slaves     int               // for Start: the number of slaves that prevented the moves
 	Obstacles  map[string]string // by database
 }
 

@@ -30,10 +30,10 @@ type Status struct {
 	Replicas     int           `json:"replicas"`
 	SpreadShards int           `json:"spread_shards"`
 	Patterns     []string      `json:"patterns"`
-	AtHome       []string      `json:"at_home,omitempty"`   // databases that match one, and are still in the home shard
+	AtHome       []string      `json:"at_home,omitempty"`   // databases that match a pattern, but are still in the home shard
 	Spreading    string        `json:"spreading,omitempty"` // describes what the home shard's leader is doing about those
 	Moving       int           `json:"moving"`              // replicas that are being added or removed
-	Waiting      int           `json:"waiting"`             // those that cannot be until a node or a majority is back
+	Waiting      int           `json:"waiting"`             // replicas whose move waits for a node or a majority to return
 	Shards       []ShardStatus `json:"shards"`
 	Nodes        []NodeStatus  `json:"nodes"`
 }
@@ -69,7 +69,7 @@ type ReplicaStatus struct {
 	Intact    bool         `json:"intact"` // it has a directory that can be opened, usable or not
 	Stored    uint64       `json:"stored"` // the index of that directory
 	Damaged   bool         `json:"damaged,omitempty"`
-	Disputes  bool         `json:"disputes,omitempty"` // it has halted before an entry that does not fit its rows
+	Disputes  bool         `json:"disputes,omitempty"` // it has halted at an entry that conflicts with its rows
 	// HoldsMemoryRows says that it leads, and has rows of MEMORY tables that a change of leader would lose.
 	HoldsMemoryRows bool             `json:"holds_memory_rows,omitempty"`
 	LogBytes        int64            `json:"log_bytes"`
@@ -323,7 +323,7 @@ func (s *ShardStatus) describe(replicas int) string {
 	add := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	switch {
 	case s.Orphaned:
-		return "waits for a node that has it to join; `panda cluster recover-mysql` gives it up"
+		return "waits for a node with a replica to join; `panda cluster recover-mysql` gives it up"
 	case !s.Ready:
 		add("being created")
 	case s.Leader == 0:
@@ -353,7 +353,7 @@ func (s *ShardStatus) describe(replicas int) string {
 	return cmp.Or(strings.Join(list, "; "), "ok")
 }
 
-// countMoves counts the targets that have no usable, voting replica yet, and the voters that are no targets.
+// countMoves counts the targets that have no usable, voting replica yet, and the voters that are not targets.
 func (s *ShardStatus) countMoves() (n int) {
 	for _, id := range s.Target {
 		if !slices.Contains(s.Voters, id) || slices.ContainsFunc(s.Replicas, func(r ReplicaStatus) bool { return r.Node == id && (!r.Usable || !r.Voter) }) {
@@ -408,8 +408,8 @@ func (n *Node) Summary() *Summary {
 	return s
 }
 
-// IsOutside reports whether the node has MySQL and is a member of a cluster that has it too, but does not serve the
-// cluster's tables. A join that stops halfway leaves it so.
+// IsOutside reports whether MySQL is enabled both on the node and in its cluster, but the node does not serve the
+// cluster's tables. An interrupted join leaves a node in that state.
 func (n *Node) IsOutside() bool {
 	return n.config.HasMySQL && n.isStarted() && n.member.Load().State().MySQL != nil && n.tenure.Load() == nil
 }

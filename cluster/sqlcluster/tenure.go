@@ -181,7 +181,7 @@ func (t *tenure) runReports() {
 		case <-t.toReport:
 		}
 		if err := t.report(); err != nil && t.ctx.Err() == nil {
-			t.node.config.Log.Debug("[mysql] the voters have not taken a report", "error", err)
+			t.node.config.Log.Debug("[mysql] could not send a report to the voters", "error", err)
 		}
 	}
 }

@@ -12,8 +12,8 @@ import (
 const (
 	probeFile     = "probe"
 	probeInterval = 2 * time.Second
-	// stallChecks is how many checks in a row, one a second, find a write unfinished before the disk counts as hung.
-	// Unlike a deadline, a count is not reached by a pause of the whole process.
+	// stallChecks is how many consecutive checks, one per second, must find a write unfinished before the disk counts
+	// as hung. A deadline would also expire when the whole process is paused; a count does not.
 	stallChecks = 10
 )
 
@@ -28,8 +28,8 @@ func (d *disk) probe() {
 	}
 }
 
-// watchDisk calls probe until stop is closed. It calls report each second while a call of probe hangs, and once when
-// that has returned.
+// watchDisk calls probe until stop is closed. It calls report every second while probe hangs, and once more when probe
+// returns.
 func watchDisk(stop <-chan struct{}, probe func(), report func(stalled bool)) {
 	for {
 		done := make(chan struct{})

@@ -87,7 +87,7 @@ func (a *answer) err() error {
 	return nil
 }
 
-// call sends a call to a node, which may be this one. Errors other than MySQL's mean that it may help to try again.
+// call sends a call to a node, which may be this one. Any error that is not a MySQL error can be retried.
 func (f *Front) call(ctx context.Context, node route.NodeID, q *call) (*answer, error) {
 	if node == f.config.Self {
 		a := &answer{}

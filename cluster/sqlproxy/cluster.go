@@ -169,7 +169,7 @@ func (f *Front) serveLink(ctx context.Context, s *stream, q *call) error {
 	}
 }
 
-// registerLink has a stream closed if its node dies, so that its receiver's locks are released.
+// registerLink arranges for a stream to be closed if its node dies, so that its receiver's locks are released.
 func (f *Front) registerLink(s *stream) (done func()) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -35,7 +35,8 @@ func (s *session) Settings() mysql.Settings {
 	return settings
 }
 
-// lostTransactionFlag shows a lost transaction as open until the client has its error. Some drivers send no COMMIT otherwise.
+// lostTransactionFlag reports a lost transaction as still open until the client has received the error. Otherwise some
+// drivers would skip the COMMIT.
 func (s *session) lostTransactionFlag() results.StatusFlags {
 	if s.rolledBack {
 		return results.StatusInTransaction
@@ -141,7 +142,7 @@ func (p *statement) Close() {
 	}
 }
 
-// A word classifies the first word of a statement. It is only a guess at what the statement does: a wrong one costs a
+// A word classifies the first word of a statement. It is only a guess at what the statement does. A wrong guess costs a
 // round trip, or closes a connection that could have survived.
 type word uint8
 

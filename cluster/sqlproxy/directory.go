@@ -42,7 +42,7 @@ type Replica interface {
 	Confirm(ctx context.Context) (term uint64, err error)
 	// ReadBarrier waits until the replica has applied everything that was committed before the call.
 	ReadBarrier(ctx context.Context) error
-	// Share replicates a state, with which every replica calls sql.Server.ApplyShared.
+	// Share replicates a state, which every replica passes to sql.Server.ApplyShared.
 	Share(term uint64, state []byte) error
 }
 

@@ -21,7 +21,7 @@
 // # When a link fails
 //
 //	the session was                          the client sees
-//	idle, or had done and sent nothing       a pause; the command is repeated from the image
+//	idle, or without effects or output       a pause; the command is repeated from the image
 //	in a transaction, or within a result     error 1213, for the application's next statement
 //	possibly committing                      a closed connection, since the outcome is unknown
 //	pinned by locks or temporary tables      a closed connection

@@ -27,7 +27,7 @@ const (
 	leaderWait = 10 * time.Second
 	// callTimeout bounds one attempt to reach a node.
 	callTimeout = 3 * time.Second
-	// detourAfter is how long a request that any shard can take waits for the one that it prefers.
+	// detourAfter is how long a request waits for its preferred shard if any other shard could also serve it.
 	detourAfter = time.Second
 	// staleAfter is how long a login on the read port waits for a majority, before it uses the replica's own accounts.
 	staleAfter = 4 * time.Second
@@ -42,7 +42,7 @@ type Config struct {
 	Log       *slog.Logger
 	Dial      func(ctx context.Context, to route.NodeID, service string) (net.Conn, error)
 	Stop      func()       // called for COM_SHUTDOWN
-	MayStop   func() error // is asked before Stop; nil: the privilege is enough
+	MayStop   func() error // called before Stop; if nil, the SHUTDOWN privilege is enough
 
 	leaderWait time.Duration // 0: the constant of that name
 }
@@ -63,7 +63,7 @@ type Front struct {
 	mu       sync.Mutex
 	sessions map[uint64]*session
 	hosted   map[hostedKey]*hosted
-	links    map[*stream]struct{} // on which other nodes use receivers here
+	links    map[*stream]struct{} // streams on which other nodes send to this node's receivers
 	wake     chan struct{}        // closed and replaced when the Directory has changed
 	copies   map[int]*sharedCopy
 }
@@ -163,7 +163,7 @@ func (f *Front) allHosted() []*hosted {
 // errUnavailable means that a node cannot serve a shard now. Another one, or a later attempt, may.
 var errUnavailable = errors.New("the shard is not available on this node")
 
-// An access says which replicas of a shard will do.
+// An access selects which replicas of a shard may serve a request.
 type access uint8
 
 const (
@@ -280,10 +280,10 @@ func (f *Front) ask(want search, q call) (a *answer, err error) {
 type local struct {
 	Replica
 	engine Engine
-	term   uint64 // 0 unless it was asked to lead
+	term   uint64 // 0 unless the request needs the leader
 }
 
-// enter returns this node's replica of a shard, if it gives the access that is asked for.
+// enter returns this node's replica of a shard, if that replica allows the requested access.
 func (f *Front) enter(ctx context.Context, shard int, a access) (l local, err error) {
 	if l, err = f.confirm(ctx, shard, a); err != nil || shard == sql.HomeShard {
 		return l, err

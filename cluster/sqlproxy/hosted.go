@@ -20,9 +20,11 @@ import (
 const (
 	// interruptEvery is how often a session that must end is interrupted, since a statement may just be starting.
 	interruptEvery = 50 * time.Millisecond
-	// abortAfter is how long such a session may wait for its client to read, while a new leader waits for its locks.
+	// abortAfter is how long such a session may wait for its client to read while it holds locks that a new leader
+	// needs.
 	abortAfter = 3 * time.Second
-	// occupiedAfter is the age from which a transaction is not expected to end within a planned transfer.
+	// occupiedAfter is the age at which a transaction is no longer expected to finish during a planned leadership
+	// transfer.
 	occupiedAfter = time.Second
 	// scratchMax is the largest buffer that a connection keeps between two commands.
 	scratchMax = 32 << 10
@@ -245,8 +247,8 @@ func (h *hosted) measure(p *progress) {
 	}
 }
 
-// Occupied reports whether a transfer of a shard that this node leads would probably make a client fail: one holds locks
-// or temporary tables, or has a transaction or a statement that has lasted for a while.
+// Occupied reports whether transferring a shard that this node leads would probably cause an error for a client. That
+// is so if a client holds locks or temporary tables, or has a long-running transaction or statement.
 func (f *Front) Occupied(shard int) bool {
 	long := time.Now().Add(-occupiedAfter)
 	leading := map[uint64]bool{}

@@ -103,7 +103,8 @@ func (e *engine) LoginTo(user, host, ip, database string) (*accounts.Login, erro
 	return a.Login, nil
 }
 
-// findAccount answers callLogin. An account whose own name ends in a shard's number comes first.
+// findAccount answers callLogin. If an account's full name matches, including a suffix such as #7, it takes precedence
+// over the account without the suffix.
 func findAccount(e Engine, c *sql.Client) *accounts.Login {
 	login := e.Login(c.User, c.Host, c.IP)
 	if c.AccountUser == c.User || login != nil && login.User == c.User && !login.SkipGrants {
@@ -124,7 +125,8 @@ func (f *Front) splitUser(user string) (name string, shard int) {
 
 func (f *Front) isBorn(shard int) bool { return slices.Contains(f.config.Directory.Shards(), shard) }
 
-// shardOf returns the shard of a database, or otherwise if the name is empty or the shard does not exist.
+// shardOf returns the shard of a database. It returns the fallback `otherwise` if the name is empty or the shard does
+// not exist.
 func (f *Front) shardOf(database string, otherwise int) int {
 	if shard, _ := f.config.Directory.ShardOf(database); database != "" && f.isBorn(shard) {
 		return shard

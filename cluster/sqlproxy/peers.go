@@ -8,7 +8,8 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// idleMax is how many unused streams to one node are kept, to save short connections the TLS handshake between nodes.
+// idleMax is how many idle streams to one node are pooled, so that short connections need no TLS handshake between
+// nodes.
 const idleMax = 64
 
 // peers holds the node's streams.
@@ -102,7 +103,7 @@ func (p *peers) accept(s *stream) (done func()) {
 	}
 }
 
-// closeUsed closes the streams in use, and ends the attempts to connect, for which match returns true.
+// closeUsed closes the active streams and cancels the connection attempts for which match returns true.
 func (p *peers) closeUsed(match func(node route.NodeID, w watched) bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -12,8 +12,9 @@ import (
 	"github.com/pandabeardb/panda/internal/varbin"
 )
 
-// aliveFor is how long after its last reply the front takes a leader to be alive, and consents to a write in advance.
-// Later the leader must ask, so that a connection which was idle while its leader died always survives.
+// aliveFor is how long after a leader's last reply the front assumes that it is alive, and consents to a write in
+// advance. After that the leader must ask first, so that a connection always survives if it was idle when its leader
+// died.
 const aliveFor = 2 * time.Millisecond
 
 // A remote is a link to a session on another node.

@@ -51,15 +51,15 @@ type request struct {
 
 	slave  *master.Host
 	dump   *master.Request
-	events master.Stream // does not travel
+	events master.Stream // not sent between nodes
 }
 
 // An outcome says what a request has done.
 type outcome uint8
 
 const (
-	done    outcome = iota // it has ended, perhaps with an error
-	moved                  // nothing; the rest of it belongs in another shard
+	done    outcome = iota // the request has ended, possibly with an error
+	moved                  // the current statement did nothing; the rest of the request belongs in another shard
 	lost                   // the session is gone with its transaction; the current statement has had no lasting effect
 	unknown                // the session is gone, and the current statement may have committed
 )
@@ -99,7 +99,7 @@ type receiver interface {
 // A link is the front's connection to a hosted session.
 type link interface {
 	do(q *request, to receiver) *reply
-	// interrupt ends the running statement, and sever the session. Any goroutine may call them.
+	// interrupt ends the running statement, and sever ends the session. Any goroutine may call them.
 	interrupt() error
 	sever()
 	close(aborted bool)

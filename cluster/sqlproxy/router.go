@@ -28,7 +28,8 @@ func (h *hosted) Locate(database string, fresh bool) (l sql.Location) {
 	return l
 }
 
-// refresh catches up with the topology. If that has no majority, it cannot have changed lately.
+// refresh catches up with the topology. A failure is ignored, because without a majority the topology cannot have
+// changed recently.
 func (f *Front) refresh() {
 	ctx, cancel := context.WithTimeout(f.ctx, callTimeout)
 	defer cancel()
@@ -94,7 +95,7 @@ func (f *Front) processes() (all []infoschema.Process) {
 			all = append(all, l.engine.SQL().Processes()...)
 		}
 	}
-	for _, s := range f.allSessions() { // the oldest entry, which counts only if no replica has one
+	for _, s := range f.allSessions() { // these entries sort as the oldest, so they count only if no replica lists the connection
 		p := infoschema.Process{ID: s.client.ID, User: s.client.User, Host: s.client.Host, Command: "Sleep", Since: s.connected}
 		if s.busy.Load() {
 			p.Command, p.State = "Query", "Waiting for a leader"
@@ -104,7 +105,8 @@ func (f *Front) processes() (all []infoschema.Process) {
 	return all
 }
 
-// Kill asks the node of the connection. If that is gone, it ends what is left of the connection on this node.
+// Kill forwards the request to the connection's node. If that node is gone, it ends the connection's remaining sessions
+// on this node.
 func (h *hosted) Kill(k sql.Kill) error {
 	f := h.front
 	ctx, cancel := context.WithTimeout(f.ctx, 2*callTimeout)

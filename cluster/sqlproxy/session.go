@@ -28,7 +28,7 @@ const detourTime = 5 * time.Second
 // A session is a client's connection at the front. It implements mysql.Session.
 type session struct {
 	front        *Front
-	connection   *sql.Client // the protocol's, which changes it between commands
+	connection   *sql.Client // owned by the protocol layer, which changes it between commands
 	client       sql.Client  // as the shards see it
 	hangUp       func()
 	defaultShard int
@@ -64,7 +64,8 @@ type attachment struct {
 	interrupted atomic.Bool // for shutdown
 }
 
-// do runs a command, in whichever shards and on however many links it takes. out may be nil if it has no results.
+// do runs a command, moving between shards and retrying on new links as needed. out may be nil if the command has no
+// results.
 func (s *session) do(q request, out results.Output) (*reply, error) {
 	return s.doWith(q, nil, out)
 }
@@ -211,9 +212,9 @@ func (s *session) lose() error {
 	return nil
 }
 
-// reportRollback returns error 1213 to the application's first statement after the loss of a transaction. A driver may
-// drop the error of anything else, and would then commit the rest of the transaction. So all that runs as usual, unless
-// the client has a part of its result.
+// reportRollback returns error 1213 for the application's first statement after a transaction is lost. Other commands,
+// such as a driver's housekeeping, run normally unless the client already has part of their result. A driver might
+// ignore their errors, and would then commit the rest of the transaction.
 func (s *session) reportRollback() error {
 	if !s.rolledBack {
 		return nil

@@ -42,8 +42,8 @@ func (f *Front) WriteGrants(statements []string) error {
 	return err
 }
 
-// publish passes on the changes that a statement has made to accounts and global variables, before its client learns
-// that it has ended.
+// publish replicates a statement's changes to accounts and global variables before the client receives the statement's
+// result.
 func (h *hosted) publish() {
 	f, changes := h.front, h.route.TakeSharedChanges()
 	if len(changes.Forwarded) > 0 {
@@ -65,7 +65,8 @@ func (h *hosted) publish() {
 	}
 }
 
-// pushShared has the leader of every other shard fetch the state. A shard without one fetches it after its election.
+// pushShared asks the leader of every other shard to fetch the state. A shard without a leader fetches it after its
+// election.
 func (f *Front) pushShared() {
 	d := f.config.Directory
 	if !d.Spreads() && len(d.Shards()) <= 1 {

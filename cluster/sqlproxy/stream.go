@@ -16,7 +16,8 @@ import (
 	"github.com/pandabeardb/panda/internal/varbin"
 )
 
-// A frameKind is the type of a message on a stream. A frame is four bytes of length, its kind, and that many bytes.
+// A frameKind is the type of a message on a stream. A frame consists of a 4-byte payload length, the kind, and the
+// payload.
 type frameKind byte
 
 const (
@@ -93,7 +94,7 @@ func (s *stream) begin(kind frameKind) []byte {
 	return append(s.out, 0, 0, 0, 0, byte(kind))
 }
 
-// end completes a frame, and sends the collected ones if they are many.
+// end completes a frame, and flushes the buffer if it is large enough.
 func (s *stream) end(out []byte) error {
 	size := len(out) - s.start - frameHead
 	if size > frameMax {
@@ -106,7 +107,7 @@ func (s *stream) end(out []byte) error {
 	return s.flush()
 }
 
-// send is end, and sends all frames.
+// send completes a frame and flushes the buffer.
 func (s *stream) send(out []byte) error {
 	if err := s.end(out); err != nil {
 		return err

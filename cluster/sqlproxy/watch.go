@@ -13,7 +13,8 @@ const (
 	watchEvery = time.Second
 	// deposedGrace is how long a deposed leader may still deliver the outcome of its last commits.
 	deposedGrace = time.Second
-	// A node that fails probesMax probes in a row is taken for dead. One failure may be this node's own pause.
+	// A node that fails probesMax probes in a row is considered dead. A single failure may be caused by a pause of this
+	// node.
 	probeTimeout = 4 * time.Second
 	probesMax    = 2
 )
@@ -116,7 +117,8 @@ func (f *Front) leaveDeposed(shard int, l leadership) {
 	})
 }
 
-// disconnectPinned tells idle clients that the locks which they took before a term are gone.
+// disconnectPinned disconnects idle clients that took locks before the given term, so that they notice the loss of
+// those locks.
 func (f *Front) disconnectPinned(shard int, term uint64) {
 	for _, s := range f.allSessions() {
 		if a := s.link.Load(); a != nil && a.shard == shard && a.term != 0 && a.term < term && s.pinned.Load() {
@@ -125,8 +127,8 @@ func (f *Front) disconnectPinned(shard int, term uint64) {
 	}
 }
 
-// HangUpWaiting closes the connections of the clients that wait for this node as a shard's former leader. It is for a
-// node whose disk hangs, so that their statements cannot end.
+// HangUpWaiting disconnects the clients whose statements wait on this node, the shard's former leader. It is called
+// when the node's disk hangs, because those statements cannot finish.
 func (f *Front) HangUpWaiting(shard int) {
 	for _, s := range f.allSessions() {
 		if a := s.link.Load(); a != nil && a.node == f.config.Self && a.shard == shard && a.term != 0 && s.busy.Load() {

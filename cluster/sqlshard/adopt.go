@@ -44,7 +44,7 @@ func Unreplicable(dir *datadir.Dir) (problems []Problem, err error) {
 	return problems, nil
 }
 
-// remedyFor returns what makes a table fit for a cluster, or "" if it is.
+// remedyFor returns the statement or advice that makes a table replicable, or "" if it already is.
 func remedyFor(t *disk.Table) string {
 	engine := t.RowEngine()
 	alter := "ALTER TABLE " + frm.QuoteIdentifier(t.Schema) + "." + frm.QuoteIdentifier(t.Name) + " "

@@ -14,13 +14,13 @@ import (
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
-// ServiceAhead is the name of the streams on which a leader's DDL has followers work ahead of its entry. A stream lasts as
-// long as the statement. It has the group's ID, and then requests with their lengths; the answer to each is one byte,
-// which is 1 if readers are in the way.
+// ServiceAhead names the streams on which a leader asks its followers to prepare a DDL statement before the statement
+// is logged. A stream lasts as long as the statement. It carries the group's ID, followed by length-prefixed requests.
+// Each reply is one byte, which is 1 if readers on the follower block the table's metadata lock.
 const ServiceAhead = "mysql-ahead"
 
 const (
-	// aheadCheckInterval is how often DDL looks at the lag of a follower that it waits for.
+	// aheadCheckInterval is how often a DDL statement checks the lag of a follower while it waits for that follower.
 	aheadCheckInterval = 50 * time.Millisecond
 	// aheadRequestBytesMax is far more than a table's definition takes.
 	aheadRequestBytesMax = 16 << 20
@@ -37,7 +37,7 @@ type followers struct {
 type aheadPeer struct {
 	idle chan struct{} // closed when the last request has been answered or has failed
 
-	// They belong to that request's goroutine until then.
+	// The goroutine of the current request owns these fields until idle is closed.
 	conn    net.Conn // nil: none
 	blocked bool     // the answer
 }

@@ -17,11 +17,11 @@ import (
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
-// ServiceCompare is the name of the streams on which a leader asks for sums.
+// ServiceCompare names the streams on which a leader asks for table checksums.
 const ServiceCompare = "mysql-compare"
 
 const (
-	// A follower may take sumWaitMin, and sumWaitFactor times as long as the leader.
+	// A follower's checksum may take sumWaitMin plus sumWaitFactor times as long as the leader's.
 	sumWaitMin    = 20 * time.Second
 	sumWaitFactor = 4
 
@@ -38,10 +38,10 @@ type Comparison struct {
 	Repaired  []route.NodeID // replicas that a copy will replace
 }
 
-// A Difference is a table that a replica cannot read, or has in another state than the leader.
+// A Difference is a table that a replica cannot read, or whose contents differ from the leader's.
 type Difference struct {
 	Node  route.NodeID
-	Table string // "": a page that a copy has found damaged
+	Table string // "" for a damaged page that was found while copying
 	Kind  DifferenceKind
 }
 
@@ -57,10 +57,10 @@ const (
 type compareRequest struct {
 	Group    consensus.GroupID
 	Sum      uint64 // the ID of the sum that is wanted
-	Outvoted string // or what the replica has wrong
+	Outvoted string // if set, the replica is outvoted, and this names its wrong part
 	// Sources are the nodes whose copy may replace an outvoted replica. Release 1.0.0-rc1 names none.
 	Sources []route.NodeID `json:",omitempty"`
-	Vote    uint64         `json:",omitempty"` // or it asks for a vote on the entry with this index
+	Vote    uint64         `json:",omitempty"` // if set, requests a vote on the entry with this index
 	// KnowsUnreadable says that the leader understands sql.SumUnreadable. Release 1.0.0-rc1 would count it as a vote.
 	KnowsUnreadable bool `json:",omitempty"`
 }
@@ -71,7 +71,8 @@ type compareReply struct {
 	Vote       vote `json:",omitempty"`
 }
 
-// Compare has all replicas sum each table at one index, under load, and has the wrong ones replaced. It runs on the leader.
+// Compare has all replicas checksum each table at the same log index, without stopping clients, and has the wrong
+// replicas replaced. It runs on the leader.
 func (s *Shard) Compare(ctx context.Context) (Comparison, error) {
 	c, compared, err := s.compareTables(ctx)
 	if err != nil {
@@ -164,8 +165,8 @@ func findDifferences(table string, sums map[route.NodeID]string, leader route.No
 	return all
 }
 
-// chooseRepairs returns one difference for each replica that a copy is to replace, and the compared replicas that have
-// every table right. There are no repairs without such a source, or while a table is disputed.
+// chooseRepairs returns one difference for each replica that must be replaced by a copy. sources are the compared
+// replicas whose tables are all correct. There are no repairs if there is no source, or while a table is disputed.
 func chooseRepairs(all []Difference, compared []route.NodeID) (repairs []Difference, sources []route.NodeID) {
 	isWrong := func(node route.NodeID) bool {
 		return slices.ContainsFunc(repairs, func(d Difference) bool { return d.Node == node })

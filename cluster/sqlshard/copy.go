@@ -128,7 +128,7 @@ func (in *instance) takeSnapshot(ctx context.Context) (image *replicated.Image, 
 	}
 }
 
-// A copyWriter sums what it writes.
+// A copyWriter computes the checksum of what it writes.
 type copyWriter struct {
 	ctx    context.Context
 	stream io.Writer
@@ -200,14 +200,15 @@ func receiveCopy(storage Storage, stream io.Reader) error {
 	return header.State.Write(folder)
 }
 
-// checkRoom keeps a copy that cannot fit from filling the disk of the node's other replicas again and again.
+// checkRoom refuses a copy that cannot fit. Otherwise each retry would fill the disk, which the node's other replicas
+// share.
 func checkRoom(folder dio.FS, files []datadir.SnapshotFile) error {
 	var needed int64
 	for _, f := range files {
 		needed += f.Size
 	}
 	if free, _, err := folder.Space(); err == nil && free < needed {
-		return fmt.Errorf("a copy needs %d MB beside the present directory: %w", needed>>20, syscall.ENOSPC)
+		return fmt.Errorf("a copy needs %d MB in addition to the current directory: %w", needed>>20, syscall.ENOSPC)
 	}
 	return nil
 }
@@ -223,7 +224,7 @@ func readCopyHeader(r io.Reader) (h copyHeader, err error) {
 	}
 	for _, f := range h.Files {
 		if name := strings.TrimSuffix(f.Name, "/"); !fs.ValidPath(name) || strings.Count(f.Name, "/") > 1 || name == datadir.ReplicaFile || f.Size < 0 {
-			return h, fmt.Errorf("a copy cannot have the file %q", f.Name)
+			return h, fmt.Errorf("a copy contains the invalid file name %q", f.Name)
 		}
 	}
 	return h, err

@@ -19,7 +19,7 @@ import (
 //	the operator chooses another replica  it copies from that one
 //	the operator chooses it               it merges the log until it leads, and the others then copy from it
 
-var errMerging = errors.New("the replica that `panda cluster repair-mysql` has chosen does not lead yet; if that lasts, repeat the command")
+var errMerging = errors.New("the replica that `panda cluster repair-mysql` has chosen is not the leader yet; if this persists, repeat the command")
 
 // dispute halts the replica before an entry.
 func (m *machine) dispute(in *instance, cause *sql.DisputeError) error {
@@ -45,12 +45,12 @@ type vote uint8
 
 const (
 	voteNone    vote = iota
-	voteFitted       // it has applied the entry to its own rows
-	voteDecided      // the operator has chosen its rows since then
+	voteFitted       // the replica has applied the entry to its own rows
+	voteDecided      // the operator has since declared the replica correct
 )
 
-// findMajority returns the voters that an entry has fitted, with the leader last, if they are a majority. A replica that
-// the operator has chosen decides alone.
+// findMajority returns the voters that applied an entry without a conflict, with the leader last, if they are a
+// majority. A replica that the operator has chosen decides alone.
 func (s *Shard) findMajority(ctx context.Context, index uint64, candidates []route.NodeID) (nodes []route.NodeID, err error) {
 	voters := slices.DeleteFunc(s.Group().Status().Members, func(m consensus.Member) bool { return !m.Voter })
 	for _, node := range candidates {
@@ -68,7 +68,8 @@ func (s *Shard) findMajority(ctx context.Context, index uint64, candidates []rou
 	return nodes, nil
 }
 
-// voteOn returns this replica's vote on an entry. A later copy has none, since it only repeats its source.
+// voteOn returns this replica's vote on an entry. A replica that was copied after the entry has no vote, because it
+// would only repeat the vote of its source.
 func (m *machine) voteOn(entry uint64) (vote, error) {
 	applied, usable := m.Applied()
 	if !usable || m.merges.Load() || applied < entry {
@@ -91,7 +92,8 @@ func (s *Shard) Disputes() bool {
 	return repair.Disputes != 0
 }
 
-// prevail is ReplaceOthers for a replica that disputes an entry. The others that it cannot reach learn of it from the log.
+// prevail implements ReplaceOthers for a replica that disputes an entry. Unreachable replicas learn of the decision
+// from the log.
 func (s *Shard) prevail(ctx context.Context) error {
 	if err := s.checkMergeable(); err != nil {
 		return fmt.Errorf("nothing has been changed: %w", err)
@@ -112,7 +114,7 @@ func (s *Shard) prevail(ctx context.Context) error {
 	s.setMerging(in, true)
 	s.usable.Store(true)
 	s.options.Changed()
-	s.Group().Resign() // which has it read that
+	s.Group().Resign() // makes the group read the new state
 	return nil
 }
 
@@ -147,8 +149,8 @@ func (m *machine) setMerging(in *instance, merges bool) {
 	in.replica.MergeConflicts(merges)
 }
 
-// endMerging is called when the replica has applied all that former leaders have proposed. The checkpoint keeps a crash from
-// repeating any of it.
+// endMerging is called when the replica has applied all entries of former leaders. It writes a checkpoint, so that none
+// of them is applied again after a crash.
 func (m *machine) endMerging(in *instance) error {
 	if !m.merges.Load() {
 		return nil

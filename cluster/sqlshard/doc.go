@@ -45,7 +45,7 @@
 //     stored (sql.definitionStep); only the rows of ALTER TABLE are converted on each replica, with the leader's
 //     settings, and checked against the leader's sum. Followers do that work (sql.preparation) and wait for their
 //     readers (sql.leaderStatement.fence) before the entry is proposed, so the ordered log has no slow step. A follower
-//     whose rows an entry does not fit halts (sql.DisputeError), and is replaced only if a majority or the operator
+//     halts if an entry conflicts with its rows (sql.DisputeError), and is replaced only if a majority or the operator
 //     says so. DDL runs before it is proposed, under a replicated.Mark; a replica whose marked work is never committed
 //     undoes it or is replaced by a copy.
 //  3. A statement needs the leader's lease (consensus.Group.Confirm). A leader that loses its term rolls everything

@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	// A follower that has applied less than lingerBytesMax waits for lingerTime, unless a reader needs it. Each commit
-	// copies the pages that it changes, so that fewer and larger ones cost less.
+	// A follower that has applied less than lingerBytesMax waits lingerTime for more entries, unless a reader is
+	// waiting. Each commit copies the pages that it changes, so fewer and larger commits cost less.
 	lingerTime     = 40 * time.Millisecond
 	lingerBytesMax = 256 << 10
 )
@@ -31,7 +31,8 @@ type machine struct {
 	shard   *Shard
 	path    string // of the directory; "": it is simulated
 
-	// opening is held to open or replace the directory, and to order its repair. No user of an instance may wait for it.
+	// opening is held while the directory is opened or replaced, or its repair is ordered. A goroutine that uses an
+	// instance must not wait for it.
 	opening sync.Mutex
 
 	mu      sync.Mutex // held to start using current, and to clear it
@@ -40,7 +41,7 @@ type machine struct {
 	intact  atomic.Bool                       // the directory exists and can be opened, whether or not it matches the log
 	merges  atomic.Bool                       // replicated.Repair.Merges
 	resumes atomic.Uint64                     // the index at which the closed directory will resume
-	ordered atomic.Pointer[replicated.Repair] // by outvote, until a copy is installed
+	ordered atomic.Pointer[replicated.Repair] // set by outvote, until a copy is installed
 	entries []replicated.Entry
 }
 
@@ -51,11 +52,11 @@ type instance struct {
 	replica    *sql.Replica
 	release    func()
 	damaged    atomic.Bool // a copy or a statement has found a page with a wrong checksum
-	handedOver atomic.Bool // because of that
+	handedOver atomic.Bool // leadership was transferred because of that page
 
 	closing context.Context
 	cancel  context.CancelFunc
-	users   sync.WaitGroup // other goroutines than the group's
+	users   sync.WaitGroup // goroutines other than the group's
 }
 
 // serving returns the open directory, unless it is unusable.
@@ -66,7 +67,7 @@ func (m *machine) serving() *instance {
 	return m.current.Load()
 }
 
-// acquire is serving for a caller that keeps the directory open until it calls users.Done.
+// acquire is like serving, but keeps the directory open until the caller calls users.Done.
 func (m *machine) acquire() *instance {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -88,7 +89,7 @@ func (m *machine) acquireHalted() *instance {
 	return in
 }
 
-// adopt opens whatever the folder has as the state at index 0.
+// adopt opens the folder's current contents as the state at index 0.
 func (m *machine) adopt() error {
 	former, err := replicated.Disown(m.options.Storage.Data(), sql.SharedStateFile)
 	if err != nil {
@@ -195,7 +196,8 @@ func (m *machine) closeDirectory() error {
 	return in.close()
 }
 
-// condemn makes the directory unusable until a copy has replaced it. Any goroutine that has acquired in may call it.
+// condemn makes the directory unusable until a copy has replaced it. Any goroutine that has acquired the instance may
+// call it.
 func (m *machine) condemn(in *instance, why error) {
 	m.options.Log.Error("[mysql] the replica halts, and keeps its directory until a copy replaces it", "reason", why)
 	m.usable.Store(false)
@@ -205,7 +207,7 @@ func (m *machine) condemn(in *instance, why error) {
 	m.options.Changed()
 }
 
-// repair deals with the error of a call of the replica, and returns it.
+// repair handles an error that the replica has returned, and returns the error.
 func (m *machine) repair(in *instance, err error) error {
 	if dispute, ok := errors.AsType[*sql.DisputeError](err); ok {
 		err = cmp.Or(m.dispute(in, dispute), fmt.Errorf("entry %d does not fit the replica's rows", dispute.Index))

@@ -59,8 +59,8 @@ func (s *Shard) outvoteOthers(ctx context.Context) error {
 	return errors.Join(failures...)
 }
 
-// outvote makes the directory unusable until a copy from one of the sources has replaced it, or from any node if there are
-// none. That also holds for a directory that is unusable already.
+// outvote makes the directory unusable until a copy from one of the sources replaces it. If sources is empty, any node
+// may supply the copy. This also applies to a directory that is already unusable.
 func (s *Shard) outvote(what string, sources []route.NodeID) error {
 	s.opening.Lock()
 	defer s.opening.Unlock()
@@ -80,7 +80,8 @@ func (s *Shard) outvote(what string, sources []route.NodeID) error {
 	return err
 }
 
-// readRepair returns the directory's Repair. One that outvote could not write holds until the replica is closed.
+// readRepair returns the directory's Repair. If outvote could not write it to disk, it stays in effect until the
+// replica is closed.
 func (m *machine) readRepair() (replicated.Repair, error) {
 	if repair := m.ordered.Load(); repair != nil {
 		return *repair, nil

@@ -31,7 +31,7 @@ const (
 	defaultBinlogName = "mysql-bin"
 	// interruptInterval is how long Close lets an entry be applied. The next start repeats it.
 	interruptInterval = 500 * time.Millisecond
-	// handOverInterval keeps the leadership from circling while all disks are full.
+	// handOverInterval keeps leadership from passing endlessly between nodes while all their disks are full.
 	handOverInterval = 30 * time.Second
 )
 
@@ -45,17 +45,20 @@ type Options struct {
 	Host  *consensus.Host
 	Group consensus.GroupID
 	Self  route.NodeID
-	// First is the replica that founds the shard. It adopts whatever its data folder has, even a former replica.
+	// First is the replica that bootstraps the shard. It adopts the contents of its data folder, even if they are a
+	// former replica.
 	First consensus.ID
 	Hints func() consensus.HintLimits
-	// AllReadResults reports whether the releases of all nodes can apply entries that have results; nil: they can.
+	// AllReadResults reports whether the releases of all nodes can apply entries that have results. A nil function
+	// counts as true.
 	AllReadResults func() bool
 	// Dial opens a stream to another node's ServeComparison or ServeAhead, under the name ServiceCompare or ServiceAhead.
 	Dial func(ctx context.Context, to route.NodeID, service string) (net.Conn, error)
 
 	Directory datadir.Options
-	// Assemble makes the server each time the directory is opened: everything but its binary log and the start of its
-	// events and its slave. release, which may be nil, is called when its sessions have ended, before it is closed.
+	// Assemble builds the server each time the directory is opened. It does not set up the binary log, or start the
+	// event scheduler or the slave. release may be nil; it is called after the server's sessions have ended and before
+	// the server is closed.
 	Assemble func(dir *datadir.Dir) (server *sql.Server, release func(), err error)
 	// BinlogName is the base name of the first replica's binary log. Existing files of that name are continued.
 	BinlogName string
@@ -88,7 +91,8 @@ func Identify(folder string, node route.NodeID) (consensus.ID, error) {
 	return consensus.Identify(log, node)
 }
 
-// Remove deletes a closed replica. The log goes last, since it knows that the replica is no member.
+// Remove deletes a closed replica. It deletes the log last, because the log records that the replica is no longer a
+// member.
 func Remove(folder string) error {
 	if err := os.RemoveAll(filepath.Join(folder, DataFolder)); err != nil {
 		return err
@@ -167,8 +171,8 @@ func (s *Shard) Dir() *datadir.Dir {
 	return nil
 }
 
-// Stored returns the index that the directory has reached, even if it is unusable. ok is false if there is none, or if its
-// files cannot be opened.
+// Stored returns the log index that the directory has reached, even if it is unusable. ok is false if there is no
+// directory, or if its files cannot be opened.
 func (s *Shard) Stored() (index uint64, ok bool) {
 	index, _ = s.Applied()
 	return index, s.intact.Load()
@@ -295,14 +299,15 @@ func (c sqlConsensus) AllReadResults() bool {
 	return c.options.AllReadResults == nil || c.options.AllReadResults()
 }
 
-// ReportDamage hands over only until that has succeeded once, since the next leader may be damaged too.
+// ReportDamage records a damaged page and transfers leadership. It stops after one successful transfer, because the
+// next leader may be damaged too.
 func (c sqlConsensus) ReportDamage(err error) {
 	in := c.serving()
 	if in == nil {
 		return
 	}
 	if !in.damaged.Swap(true) {
-		c.options.Log.Error("[mysql] a statement has met a damaged page; `panda cluster slots --check` repairs the replica", "error", err)
+		c.options.Log.Error("[mysql] a statement has found a damaged page; `panda cluster slots --check` repairs the replica", "error", err)
 	}
 	if !in.handedOver.Load() && c.group.Status().Serving {
 		c.handOver("the leader has a damaged page", func() { in.handedOver.Store(true) })
@@ -321,10 +326,10 @@ func (c sqlConsensus) handOver(reason string, succeeded func()) {
 		defer cancel()
 		err := c.group.Transfer(ctx, 0)
 		if err != nil {
-			c.options.Log.Warn("[mysql] "+reason+", but it cannot hand over", "error", err)
+			c.options.Log.Warn("[mysql] "+reason+", but it cannot transfer leadership", "error", err)
 			return
 		}
-		c.options.Log.Warn("[mysql] " + reason + ", so it hands over")
+		c.options.Log.Warn("[mysql] " + reason + ", so it transfers leadership")
 		succeeded()
 	}()
 }

@@ -17,8 +17,8 @@ const (
 	trashFolder = "trash" // a directory that is being deleted
 )
 
-// replacedFolders hold the directories that repairs have replaced. The first stays until the operator deletes it. The
-// second is the newest of the later ones, so that repeated repairs cannot fill the disk.
+// replacedFolders hold the directories that repairs have replaced. The first holds the oldest directory until the
+// operator deletes it. The second holds only the newest, so that repeated repairs cannot fill the disk.
 var replacedFolders = [...]string{"replaced", "replaced-last"}
 
 // A Storage holds a replica's data directory, and the copy that is to replace it.
@@ -87,7 +87,8 @@ func (s *folderStorage) InstallCopy(keep bool) error {
 	return err
 }
 
-// exists counts a path that cannot be examined as present, so that using it reports the error.
+// exists reports whether a path exists. It also returns true if the path cannot be examined, so that the caller gets
+// the error when it uses the path.
 func exists(path string) bool {
 	_, err := os.Lstat(path)
 	return !errors.Is(err, fs.ErrNotExist)

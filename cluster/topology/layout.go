@@ -1,7 +1,7 @@
 package topology
 
-// A restored backup of a cluster has its spread shards, by number, in the folder that is named like the home shard's
-// data directory with RestoredSuffix. LayoutFile in that folder is a Layout in JSON.
+// When a cluster's backup is restored, the spread shards go into numbered subfolders of one folder. That folder's path
+// is the home shard's data directory plus RestoredSuffix. It also contains LayoutFile, a Layout in JSON.
 const (
 	RestoredSuffix = "-shards"
 	LayoutFile     = "layout.json"
@@ -27,7 +27,7 @@ func (m *MySQL) Layout() *Layout {
 	return l
 }
 
-// restore gives a new configuration a layout, whose shards all start from directories of one node.
+// restore applies a layout to a new configuration. Every shard is initialized from a directory on the same node.
 func (m *MySQL) restore(l *Layout, first Birth) error {
 	m.FoldNames, m.AtHome = l.FoldNames, l.AtHome
 	for _, pattern := range l.Patterns {

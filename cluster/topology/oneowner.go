@@ -10,8 +10,8 @@ import (
 // In a cluster with OneOwner, all slots have the same owner in every epoch. A replica is synced and found stale slot
 // by slot, as in any cluster, but only one that has every slot can become the owner.
 
-// placeWhole returns the nodes that should each have all slots: those of old that still serve, and then the others
-// that spread the copies best. No two share a host.
+// placeWhole returns the nodes that should each have all slots. It keeps the nodes in old that still serve, and adds
+// those that spread the copies best. No two share a host.
 func placeWhole(old []route.NodeID, members []route.Member, copies int) (row []route.NodeID) {
 	var chosen []route.Member
 	position := func(m route.Member) int {

@@ -129,10 +129,10 @@ func (s *State) Resign(id route.NodeID) {
 	}
 }
 
-// MarkUp records that a member is alive. has means that it still has its data, in memory or in its data directory.
-// vanished lists members whose processes are certainly gone; those without a log have lost their data and are not
-// waited for. If that applies to all replicas of a slot, its owner stays, because its snapshot, if any, is the most
-// recent.
+// MarkUp records that a member is alive. The parameter `has` says whether it still has its data, in memory or in its
+// data directory. vanished lists members whose processes are certainly gone; those without a log have lost their data
+// and are not waited for. If that applies to all replicas of a slot, its owner stays, because its snapshot, if any, is
+// the most recent.
 func (s *State) MarkUp(id route.NodeID, generation int64, has bool, vanished ...route.NodeID) {
 	m := s.Member(id)
 	if m == nil {

@@ -20,7 +20,7 @@ type MySQLChange struct {
 	Spread   *Spreading    `json:"spread,omitempty"`
 	KeepHome []string      `json:"keep_home,omitempty"` // added to MySQL.AtHome
 	Moved    []string      `json:"moved,omitempty"`     // removed from it
-	Create   int           `json:"create,omitempty"`    // the number of a shard to be born
+	Create   int           `json:"create,omitempty"`    // the number of a shard to create
 	Replicas int           `json:"replicas,omitempty"`
 	Voters   []ShardVoters `json:"voters,omitempty"`
 	Recover  *Recovering   `json:"recover,omitempty"`
@@ -53,7 +53,7 @@ type ShardVoters struct {
 	Shard   int            `json:"shard"`
 	Group   uint64         `json:"group"`
 	Voters  []route.NodeID `json:"voters"`  // sorted
-	Elected route.NodeID   `json:"elected"` // the leader, if an election and not the Target has chosen it
+	Elected route.NodeID   `json:"elected"` // the leader, if it was chosen by an election and not by Target
 }
 
 // Recovering removes dead members, and gives the shards that lose their majority a new Raft group.
@@ -76,7 +76,7 @@ const spreadShardsDefault = 32
 var (
 	ErrNoMySQL       = errors.New("MySQL is not enabled in this cluster; `panda cluster enable-mysql` on the node that has the tables enables it")
 	errReplicas      = errors.New("a shard has 1, 3 or 5 replicas")
-	errLastMySQLNode = errors.New("this is the last node that holds MySQL's tables, so it cannot give them away")
+	errLastMySQLNode = errors.New("this is the last node that holds MySQL's tables, so no other node can take them")
 )
 
 // Removes returns the members that the change removes.
@@ -165,8 +165,8 @@ func (s *State) enableMySQL(e *Enabling) error {
 	return s.enlist(&e.Enlisting)
 }
 
-// checkTrusted makes the operator vouch for every node that has ever joined. Each has the keys of the cluster, with
-// which it can read all tables, and until now any local user could have obtained a token.
+// checkTrusted requires the operator to confirm every node that has ever joined. Each has the cluster's keys, which
+// allow it to read all tables, and until now any local user could have obtained a token.
 func (s *State) checkTrusted(e *Enabling) error {
 	var others, lines []string
 	complete := true

@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// PlanShards recomputes the Target of every shard for the present members, and chooses where new shards are born. It
-// changes nothing if the members are as they were at the last call.
+// PlanShards recomputes the Target of every shard for the current members, and chooses where new shards are
+// bootstrapped. It changes nothing if the members are as they were at the last call.
 func (s *State) PlanShards() {
 	m := s.MySQL
 	if m == nil {

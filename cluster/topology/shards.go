@@ -24,15 +24,15 @@ const (
 // MySQL is the cluster's MySQL configuration: which nodes take part, which shard has which databases, and where the
 // replicas belong. A shard's own Raft configuration says where they are.
 type MySQL struct {
-	Replicas     int  `json:"replicas"`      // of each shard, as far as there are hosts
+	Replicas     int  `json:"replicas"`      // per shard, if there are enough hosts
 	SpreadShards int  `json:"spread_shards"` // numbered from 1
 	FoldNames    bool `json:"fold_names"`    // lower_case_table_names
 
 	Patterns []string `json:"patterns"` // LIKE patterns of the databases that are spread
-	AtHome   []string `json:"at_home"`  // sorted: databases that match one, but have not been moved out of the home shard
+	AtHome   []string `json:"at_home"`  // sorted: databases that match a pattern, but have not been moved out of the home shard
 
 	Nodes  []MySQLNode `json:"nodes"`
-	Shards []Shard     `json:"shards"` // those that are born, by number
+	Shards []Shard     `json:"shards"` // the shards that have been created, by number
 }
 
 // A MySQLNode is a member that holds replicas of shards and serves MySQL's clients.
@@ -52,7 +52,7 @@ const (
 	FormerGroup  Origin = "replica"   // the node's replica of Shard.Former
 )
 
-// A Birth names the only node, and the only disk of it, that may bootstrap a shard's Raft group.
+// A Birth names the only node, and the only disk on that node, that may bootstrap a shard's Raft group.
 type Birth struct {
 	Node   route.NodeID `json:"node"` // 0: the shard waits for a node that has a replica of Shard.Former
 	Disk   string       `json:"disk"`
@@ -82,7 +82,7 @@ func (m *MySQL) clone() *MySQL {
 	return &n
 }
 
-// Shard returns a shard, or nil if it is not born. m may be nil.
+// Shard returns a shard, or nil if it has not been created. m may be nil.
 func (m *MySQL) Shard(number int) *Shard {
 	if m == nil {
 		return nil
@@ -107,7 +107,7 @@ func (m *MySQL) Node(id route.NodeID) *MySQLNode {
 	return nil
 }
 
-// NeedsNode reports whether a shard counts on a node: as a voter, or to be born. m may be nil.
+// NeedsNode reports whether a shard depends on a node, as a voter or for its bootstrap. m may be nil.
 func (m *MySQL) NeedsNode(id route.NodeID) bool {
 	return m != nil && slices.ContainsFunc(m.Shards, func(s Shard) bool { return slices.Contains(s.holders(), id) })
 }
@@ -156,7 +156,7 @@ func (m *MySQL) Destination(database string) int {
 	return 1 + int(uint64(scattered)*uint64(m.SpreadShards)>>32)
 }
 
-// Spreads reports whether a pattern assigns a database to another shard than home.
+// Spreads reports whether a pattern assigns a database to a shard other than the home shard.
 func (m *MySQL) Spreads(pattern, database string) bool {
 	pattern, database = m.fold(pattern), m.fold(database)
 	switch database {

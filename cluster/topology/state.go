@@ -46,11 +46,11 @@ type Member struct {
 	Missed uint64 `json:"missed,omitempty"`
 
 	// See survivor.go.
-	HadAllUntil uint64 `json:"had_all_until,omitempty"` // the epoch in which its copy began to age; 0: it has none
+	HadAllUntil uint64 `json:"had_all_until,omitempty"` // the epoch in which its copy became stale; 0: it has no stale copy
 	Survivor    bool   `json:"survivor,omitempty"`      // it has become the owner with that copy
 }
 
-// WithStatusOf returns m's description with the ID and status of now.
+// WithStatusOf returns m's description, with the ID and status of the given member.
 func (m Member) WithStatusOf(now Member) Member {
 	m.ID, m.Phase, m.Generation, m.Down, m.Resigned, m.Refuses, m.Had = now.ID, now.Phase, now.Generation, now.Down, now.Resigned, now.Refuses, now.Had
 	m.Missed, m.HadAllUntil, m.Survivor = now.Missed, now.HadAllUntil, now.Survivor

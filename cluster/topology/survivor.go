@@ -27,7 +27,8 @@ func hasAllSlots(t *route.Table, id route.NodeID) bool {
 	return replicas == route.Slots
 }
 
-// noteDropped records which members have dropped out of a row of a spread table, although they should have the slot.
+// noteDropped records which members have dropped out of a slot's row although they should have the slot. It is for
+// clusters with several owners.
 func (s *State) noteDropped(slot uint16, before, row []route.NodeID) {
 	for _, id := range before {
 		if slices.Contains(row, id) || !s.Target.Has(slot, id) {
@@ -39,8 +40,9 @@ func (s *State) noteDropped(slot uint16, before, row []route.NodeID) {
 	}
 }
 
-// noteRecovered forgets the older copies of the members of a spread table whose slots have all their replicas again. It
-// is not enough that a survivor has its slots: only a sync from it shows that it has learned of them and kept their keys.
+// noteRecovered forgets a member's older copy once its slots are fully replicated again, in a cluster with several
+// owners. It is not enough that the table assigns the slots to a survivor. Only a sync from the survivor proves that it
+// knows of them and has kept their keys.
 func (s *State) noteRecovered() {
 	for i := range s.Members {
 		if m := &s.Members[i]; !s.OneOwner && !m.Down && (m.Survivor || m.HadAllUntil != 0) && s.isFullyReplicated(m.ID) {
@@ -61,8 +63,8 @@ func (s *State) isFullyReplicated(id route.NodeID) bool {
 	return true
 }
 
-// findSurvivor returns the member with the most recent older copy of a slot, for the case that id returns empty; nil:
-// there is none. vanished is as for MarkUp.
+// findSurvivor returns the member with the most recent older copy of a slot, or nil. It is used when node id returns
+// empty. vanished is as for MarkUp.
 func (s *State) findSurvivor(slot uint16, id route.NodeID, vanished []route.NodeID) (best *Member) {
 	for _, other := range s.Target.Replicas(slot) {
 		m := s.Member(other)
@@ -93,8 +95,8 @@ func (s *State) HasSurvivor(id route.NodeID, vanished []route.NodeID) bool {
 	return false
 }
 
-// PreferSurvivor is called after MarkUp of a process that has begun empty. Where that would be the owner, a survivor
-// takes its place. The slots wait for a survivor that is down, as they do for any last replica.
+// PreferSurvivor is called after MarkUp for a process that started empty. If that process would own a slot, a survivor
+// owns it instead. If the survivor is down, the slot waits for it, as for any last replica.
 func (s *State) PreferSurvivor(id route.NodeID, vanished []route.NodeID) {
 	if !s.HasSurvivor(id, vanished) || s.OneOwner && s.Table.Owner(0) != id {
 		return

@@ -18,8 +18,8 @@ type Cascade struct {
 	TableMap, Rows []byte
 }
 
-// AppendCascade appends one record with the first of changes, and with those after it that have the same table and
-// kind, until it has about size bytes. It returns the remaining changes.
+// AppendCascade appends one record of about size bytes at most. The record holds the first change, and the following
+// ones that have the same table and kind. It returns the remaining changes.
 func AppendCascade(dst []byte, offset int64, changes []disk.CascadedChange, size int) (_ []byte, rest []disk.CascadedChange) {
 	t, deletes, h := changes[0].Table, changes[0].After == nil, Header{Type: UpdateRowsEvent}
 	if deletes {
@@ -48,7 +48,7 @@ func CutCascade(records []byte) (c Cascade, rest []byte, err error) {
 	return c, rest, err
 }
 
-// ShiftCascades adds to the offsets of records, for events that have been put behind others.
+// ShiftCascades adds a constant to the offsets of records, after their events have been appended to other events.
 func ShiftCascades(records []byte, by int) error {
 	for len(records) > 0 {
 		c, rest, err := CutCascade(records)

@@ -97,7 +97,7 @@ const (
 	FlagInUse          = 0x01 // format description: the file was not closed
 	FlagThreadSpecific = 0x04 // the statement uses a temporary table or CONNECTION_ID()
 	FlagSuppressUse    = 0x08 // the statement needs no default database
-	FlagArtificial     = 0x20 // the master made the event up for one slave; it is in no file
+	FlagArtificial     = 0x20 // the master generated the event for one slave; it is not in any file
 	FlagRelayLog       = 0x40 // the slave wrote the event into its relay log
 	FlagIgnorable      = 0x80 // a slave that does not know the type may skip the event
 )

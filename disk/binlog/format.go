@@ -22,7 +22,7 @@ var postHeaderSizes = [...]byte{56, 13, 0, 8, 0, 18, 0, 4, 4, 4, 4, 18, 0, 0, 84
 // A Format is a format description, the first event of every file.
 type Format struct {
 	ServerVersion string
-	Created       uint32 // not 0 in the first file after a start of the server, which has lost its temporary tables
+	Created       uint32 // non-zero in the first file after a server start, to signal that temporary tables are gone
 	Origin        Origin
 	Checksum      bool // the following events end in a CRC-32
 }

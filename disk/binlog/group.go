@@ -14,7 +14,7 @@ type Group struct {
 	Head []byte // BEGIN, or all of a short group
 	Body *Cache // may be nil
 	Tail []byte // XID, COMMIT or ROLLBACK
-	// WithEngine says that the group counts only if InnoDB's commit does. Recovery removes it otherwise.
+	// WithEngine means that the group is valid only if InnoDB commits. Otherwise recovery removes it.
 	WithEngine bool
 	// Durable syncs the log whatever sync_binlog says.
 	Durable bool
@@ -65,7 +65,7 @@ func (g *Group) WriteTo(w io.Writer) (int64, error) {
 	return int64(head) + body + int64(tail), err
 }
 
-// placerBytes is how much a placer collects for one write.
+// placerBytes is how many bytes a placer buffers for one write.
 const placerBytes = 256 << 10
 
 // A placer appends a stream of events to the active file, and sets each event's end position on the way.

@@ -144,8 +144,8 @@ func (l *Log) ResolveIntents(resolve func(*Intent) error) error {
 	return err
 }
 
-// isSettled reports whether an intent's statement is in the log, or whether the log has moved on too far for the
-// intent to matter: it was purged, or another server has used the directory since.
+// isSettled reports whether an intent needs no recovery. That is the case if its statement is in the log, if that part
+// of the log was purged, or if another server has used the directory since.
 func (l *Log) isSettled(in *Intent) (bool, error) {
 	r, err := l.files.NewReader(path.Base(in.Start.File), logfiles.FirstOffset)
 	if errors.Is(err, logfiles.ErrNotInIndex) || errors.Is(err, fs.ErrNotExist) {

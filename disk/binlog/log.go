@@ -23,7 +23,8 @@ type LogOptions struct {
 	Digest   string             // of the options that decide what logged statements do; at most 16 letters
 	Settings func() LogSettings // called at each use
 	Warn     func(text string)
-	// Archived keeps expired files at the start, when the archive cannot yet hold those that it lacks.
+	// Archived keeps expired files at startup, because the archiver has not yet had a chance to protect the files that
+	// it still needs.
 	Archived bool
 }
 
@@ -113,8 +114,8 @@ func (l *Log) Header() Header {
 	return Header{Timestamp: uint32(time.Now().Unix()), ServerID: l.options.Settings().ServerID}
 }
 
-// startFile creates the next file and stores its position. first signals to slaves that no earlier session has
-// survived, so that they drop the temporary tables. A non-empty incident stops them.
+// startFile creates the next file and stores its position. If first is set, the file signals a restart, so slaves drop
+// their temporary tables. A non-empty incident stops the slaves.
 func (l *Log) startFile(first bool, incident string, store func(disk.LogPosition) error) error {
 	head := l.FileHead(first)
 	if at := len(head); incident != "" {
@@ -168,7 +169,7 @@ const lostEventsMessage = "error writing to the binary log"
 // incident, as soon as it can be written.
 func (l *Log) ReportLostEvents(cause error) {
 	if l.sequencer != nil && l.Write(&Group{Head: AppendIncident(nil, l.Header(), lostEventsMessage)}) != nil {
-		return // it no longer leads, so the change ends with its term
+		return // this replica no longer leads, so the change is discarded with its term
 	}
 	l.options.Warn(fmt.Sprintf("a change could not be written to the binary log, so slaves will stop with an incident: %v", cause))
 	if l.sequencer == nil {
@@ -177,8 +178,8 @@ func (l *Log) ReportLostEvents(cause error) {
 	}
 }
 
-// clockStepMax is how far the clock may be set back within a file. A restore to a time finds a larger step by the time at
-// which the next file begins.
+// clockStepMax is how far the clock may be set back within a file. A larger step starts a new file, whose start time
+// lets a point-in-time restore detect the step.
 const clockStepMax = 2 * time.Second
 
 // Append implements disk.CommitLog. Groups that recovery may remove come last.
@@ -423,7 +424,7 @@ func (l *Log) TableID(t *disk.Table) uint64 {
 	if l.tableIDs == nil || len(l.tableIDs) >= tableIDsMax {
 		l.tableIDs = map[string]tableID{}
 	}
-	const dummy = 1<<24 - 1 // slaves take this number for an event without rows, and keep only 32 bits
+	const dummy = 1<<24 - 1 // slaves treat this ID as an event without rows, and keep only 32 bits
 	if l.lastTableID = (l.lastTableID + 1) % (1<<32 - 1); l.lastTableID == dummy {
 		l.lastTableID++
 	}

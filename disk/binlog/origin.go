@@ -7,14 +7,15 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// A format description has a fixed field for the server's version, which ends at its first zero. An Origin follows there.
+// A format description has a fixed-size field for the server's version, which ends at its first zero byte. The Origin
+// is stored in the rest of that field.
 const (
 	originUnlogged = "!"
-	// unloggedFolder precedes the file of the stored position once a server has run without the log.
+	// unloggedFolder is prefixed to the file name of the stored position once a server has run without the log.
 	unloggedFolder = "unlogged/"
 )
 
-// An Origin tells a restore under which conditions a file was begun.
+// An Origin records, for a restore, the conditions under which a file was started.
 type Origin struct {
 	Settings string // LogOptions.Digest; "": the server has not recorded it
 	Unlogged bool   // a server without a log has used the data directory since the previous file
@@ -35,7 +36,8 @@ func parseOrigin(padding []byte) (o Origin) {
 	return o
 }
 
-// ChangeDigest reports whether a digest differs from the one of the last call, or at first from LogOptions.Digest.
+// ChangeDigest reports whether digest differs from that of the previous call. The first call compares it with
+// LogOptions.Digest.
 func (l *Log) ChangeDigest(digest string) bool {
 	if last := l.lastDigest.Swap(&digest); last != nil {
 		return *last != digest
@@ -43,7 +45,7 @@ func (l *Log) ChangeDigest(digest string) bool {
 	return l.options.Digest != digest
 }
 
-// NoteUnlogged records in a data directory that has had a log that it is now used without one.
+// NoteUnlogged records that a data directory which had a binary log is now used without one.
 func NoteUnlogged(commits disk.CommitPipeline) error {
 	stored, _, err := commits.StoredPositions()
 	if err != nil || stored.File == "" || strings.HasPrefix(stored.File, unloggedFolder) {

@@ -35,7 +35,7 @@ const (
 	statusMariaMicroseconds  = 128
 )
 
-// schemasUnlisted is the count of statusUpdatedSchemas that has no names after it.
+// schemasUnlisted is a special database count in statusUpdatedSchemas, which means that no names follow.
 const schemasUnlisted = 254
 
 // A Query is a statement with the session state that it depends on.

@@ -15,11 +15,11 @@ import (
 type tailScan struct {
 	keep      uint64 // the end of the last group that stays
 	reached   uint64 // the end of the last complete group
-	discarded bool   // after keep follows a group that the engine's recovery has not undone
+	discarded bool   // a group after keep has changes that the engine's recovery did not undo
 }
 
-// recover cuts the last file back to its committed groups, if it was not closed, and returns its name. incident is
-// the message with which slaves must be stopped because the log and the tables disagree, or empty.
+// recover truncates the last file to its committed groups, if it was not closed, and returns its name. If the log and
+// the tables disagree, incident is the message with which slaves must be stopped; otherwise it is empty.
 func (l *Log) recover() (crashed, incident string, err error) {
 	files := l.files.List()
 	if len(files) == 0 {
@@ -75,9 +75,9 @@ func (l *Log) recover() (crashed, incident string, err error) {
 	return last.Name, incident, err
 }
 
-// seal ends a recovered file with a rotate event, by which a restore tells it from a truncated copy. If the next file is
-// not made after all, the next recovery removes the event again. The event has the time of the file's last write, by which
-// all its groups were committed.
+// seal ends a recovered file with a rotate event, so that a restore can distinguish it from a truncated copy. If the
+// next file is never created, the next recovery removes the event. The event's timestamp is the time of the file's last
+// write, when all its groups were committed.
 func (l *Log) seal(name string, written time.Time) {
 	h := l.Header()
 	if written.Unix() > 0 {
@@ -113,9 +113,9 @@ func isDamage(err error) bool {
 	return errors.Is(err, io.EOF) || errors.Is(err, logfiles.ErrTruncated) || errors.Is(err, logfiles.ErrBogus) || errors.Is(err, logfiles.ErrTooLarge)
 }
 
-// scanTail reads a file to its first damaged event. Of the groups that end after committed, it keeps those that
-// precede the first one whose commit point is in InnoDB. With ddlPending, every statement outside a transaction is such
-// a group.
+// scanTail reads a file up to its first damaged event, and decides which groups to keep. Beyond the offset `committed`,
+// it keeps groups only up to the first one whose commit point is in InnoDB. If ddlPending is set, every statement
+// outside a transaction counts as such a group.
 func scanTail(r *logfiles.Reader, committed uint64, ddlPending bool) (s tailScan, err error) {
 	s.keep = r.Position().Offset
 	s.reached = s.keep

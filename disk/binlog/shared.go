@@ -19,7 +19,8 @@ func NewSharedLog(o LogOptions, files *logfiles.Set, s Sequencer) *Log {
 	return &Log{options: o, files: files, sequencer: s}
 }
 
-// BeginTerm moves table IDs and XIDs away from those of earlier leaders, since readers cache table maps by their IDs.
+// BeginTerm advances table IDs and XIDs so that they differ from those of earlier leaders, since readers cache table
+// maps by ID.
 func (l *Log) BeginTerm(term uint64) {
 	const tableIDBits, xidBits = 16, 40
 	l.lastXID.Store(term << xidBits)
@@ -28,7 +29,7 @@ func (l *Log) BeginTerm(term uint64) {
 	l.tableIDs, l.lastTableID = nil, term<<tableIDBits
 }
 
-// FileHead returns the event that begins a new file. first says that no session of before has survived.
+// FileHead returns the event that begins a new file. first means that no earlier session has survived.
 func (l *Log) FileHead(first bool) []byte {
 	h := l.Header()
 	created := uint32(0)

@@ -29,9 +29,9 @@ type File struct {
 	readAheads sync.WaitGroup // read-ahead in progress
 }
 
-// A Check verifies consecutive pages, numbered from first, and stores one result per page in wrong. raw holds the
-// bytes of the file. For a compressed File, Check decompresses raw into pages; otherwise both are the same. It runs
-// once, when the pages are read.
+// A Check verifies consecutive pages, starting at page number `first`, and stores one result per page in the slice
+// `wrong`. raw holds the bytes of the file. For a compressed File, Check decompresses raw into pages; otherwise both
+// are the same. It runs once, when the pages are read.
 type Check func(first uint32, raw, pages [][]byte, wrong []error)
 
 // Open registers a source with the buffer pool. If unpacks is set, pages have pageSize bytes in the file and check

@@ -2,11 +2,12 @@ package buffer
 
 import "sync/atomic"
 
-// hazardCount is how many readers can use pages without pins at the same time, if their numbers differ.
+// hazardCount is the number of hazard slots. That many readers with distinct numbers can use pages without pins at the
+// same time.
 const hazardCount = 64
 
-// A hazardSlot announces the page that one reader is using. It has a cache line of its own, and one for the neighbour
-// that processors fetch with it.
+// A hazardSlot announces the page that one reader is using. It is padded to two cache lines, because processors also
+// prefetch the adjacent line.
 type hazardSlot struct {
 	page     atomic.Pointer[Page]
 	requests uint64        // that were served without a pin; only the slot's holder uses it
@@ -14,7 +15,7 @@ type hazardSlot struct {
 	_        [104]byte
 }
 
-// noPage is what countRequests announces.
+// noPage is the placeholder with which countRequests occupies a slot.
 var noPage Page
 
 // countRequests returns the requests of the slot's readers, or their last known number if the slot is in use.
@@ -26,8 +27,8 @@ func (h *hazardSlot) countRequests() uint64 {
 	return h.reported.Load()
 }
 
-// A Reader holds one page at a time, usually by a hazard pointer. Unlike a pin, that writes no memory that other readers
-// of the page use.
+// A Reader holds one page at a time, usually through a hazard pointer. Unlike a pin, a hazard pointer writes to no
+// memory that is shared with other readers of the page.
 type Reader struct {
 	file   *File
 	slot   *hazardSlot
@@ -57,7 +58,7 @@ func (r *Reader) Read(no uint32) ([]byte, error) {
 	return p.Data, nil
 }
 
-// announce keeps a frame from being reused, provided that it still has its key afterwards.
+// announce publishes a hazard pointer to a frame. The frame is protected only if it still has its key afterwards.
 func (r *Reader) announce(p *Page) bool {
 	if r.owns {
 		r.slot.page.Store(p)

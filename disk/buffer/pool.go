@@ -15,8 +15,8 @@ const (
 	// runPages is how many pages a sequential reader reads at once: an InnoDB extent of 1 MiB, the size from which disks
 	// reach their full speed.
 	runPages = 64
-	// readAheadMax is how many runs are read ahead of a long scan. Remote disks and those with several channels need
-	// more than one request for their full speed, and the goroutine that verifies pages and reads rows may have to wait
+	// readAheadMax is how many runs are read ahead of a long scan. Remote and multi-channel disks need several
+	// outstanding requests to reach full speed. Also, the goroutine that verifies pages and reads rows may have to wait
 	// for a processor. The smallest pool has room for one run in each shard.
 	readAheadMax = shardCount
 	// shardCount is the number of shards. Each has its own lock, so that readers rarely wait for each other.
@@ -195,7 +195,8 @@ func (t *shard) freeFrame() *Page {
 // replacedProbes is how many replaced pages are tried for reuse: a large commit has thousands pinned.
 const replacedProbes = 4
 
-// reuseReplaced returns the frame of an unpinned replaced page, trying at most looks of them.
+// reuseReplaced returns the frame of an unpinned replaced page. The parameter `looks` limits how many pages it
+// examines.
 func (t *shard) reuseReplaced(looks int) *Page {
 	for range min(looks, t.replaced.count) {
 		p := t.replaced.first

@@ -23,8 +23,8 @@ const (
 	nextDefinitionSuffix = ".frm.next"
 )
 
-// ChangePartitions gives a closed table the definition now, with the partitions in details. It creates the new ones and
-// drops those that are no longer listed, with their rows. It touches no other.
+// ChangePartitions gives a closed table a new definition, now, with the partitions listed in details. It creates the
+// new partitions, and drops those that are no longer listed, with their rows. The other partitions are untouched.
 func (d *Dir) ChangePartitions(now *disk.Table, details *disk.Details) error {
 	if err := checkNameLength(now.Name, details.Partitions); err != nil {
 		return err

@@ -50,7 +50,7 @@ func (c *caseFoldingFS) namesOf(folder string) map[string]string {
 	for _, f := range files {
 		small := strings.ToLower(f.Name())
 		if _, twice := names[small]; twice {
-			names[small] = "" // which one is meant cannot be known
+			names[small] = "" // the name is ambiguous
 		} else {
 			names[small] = f.Name()
 		}

@@ -21,8 +21,9 @@ func IsDataLost(err error) bool {
 	return errors.Is(err, innodb.ErrTablespaceMissing) || errors.Is(err, innodb.ErrNotInDictionary)
 }
 
-// InferTable returns what Drop needs of a table whose .frm file cannot be trusted: its engine or its partitions, judging
-// by the data that exists. A table without data counts as a MEMORY table, which has only the .frm file.
+// InferTable returns a minimal definition with which Drop can remove a table whose .frm file cannot be trusted. It
+// infers the engine or the partitions from the existing data. A table without data is treated as a MEMORY table, which
+// has only a .frm file.
 func (d *Dir) InferTable(n Name) *disk.Table {
 	t := &disk.Table{Schema: n.Schema, Name: n.Table, Path: n.Path, Engine: "MEMORY"}
 	for end, engine := range map[string]string{".MYI": "MyISAM", ".MYD": "MyISAM", ".ARZ": "ARCHIVE", ".CSV": "CSV", mergeExtension: "MRG_MYISAM"} {
@@ -78,13 +79,13 @@ func (d *Dir) HasMismatch(t *disk.Table) bool {
 	return slices.ContainsFunc(d.myisamParts(t), func(p *disk.Table) bool { return d.myisam.Mismatch(p) != nil })
 }
 
-// IsSuspect reports whether Mend may find something to do in a table, which may be open.
+// IsSuspect reports whether a table may need Mend. The table may be open.
 func (d *Dir) IsSuspect(t *disk.Table) bool {
 	return d.o.Write && slices.ContainsFunc(d.myisamParts(t), d.myisam.IsSuspect)
 }
 
-// Protect verifies an open table's checksums and trigger files, and adds what detects damage in those that another
-// program has written.
+// Protect verifies an open table's checksums and trigger files. It adds damage detection to files that another program
+// has written.
 func (d *Dir) Protect(t *disk.Table) error {
 	if !d.o.Write {
 		return nil

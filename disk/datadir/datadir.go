@@ -309,7 +309,7 @@ func (d *Dir) listFRMFiles(folder string) (names []string, err error) {
 // searches all databases.
 func (d *Dir) Find(schema, table string) (Name, error) {
 	if exact := PathOf(schema, table); d.o.Write && schema != "" && !d.singleSchema && d.exists(exact+".frm") && !d.isBeingCreated(exact) {
-		return Name{schema, table, exact}, nil // nothing is listed: there may be many thousand
+		return Name{schema, table, exact}, nil // avoids listing what may be thousands of files
 	}
 	if d.o.Write && schema != "" && !d.singleSchema && !strings.HasPrefix(schema, "#") && !strings.HasPrefix(table, "#") {
 		return Name{}, fmt.Errorf("%s.%s: %w", schema, table, ErrNoTable) // only names with #mysql50# have files of other names
@@ -321,7 +321,7 @@ func (d *Dir) Find(schema, table string) (Name, error) {
 	if err != nil {
 		return Name{}, err
 	}
-	if d.singleSchema { // it may have another name than the database had
+	if d.singleSchema { // the directory's name may differ from the original database's
 		schema = ""
 	}
 	var exact, near []Name

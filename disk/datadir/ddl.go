@@ -31,7 +31,7 @@ func (d *Dir) Schemas() (schemas []Schema, err error) {
 	return schemas, nil
 }
 
-// HasSchema reports whether a database exists. It lists no other.
+// HasSchema reports whether a database exists, without listing all databases.
 func (d *Dir) HasSchema(name string) (bool, error) {
 	if folder := collation.FileName(name); collation.TableName(folder) == name && d.o.Write && d.exists(folder+"/"+schemaFile) {
 		return true, nil
@@ -237,8 +237,8 @@ func (d *Dir) lockForDDL(t *disk.Table, waitFor ...*disk.Table) (release func(),
 	return func() {}, nil
 }
 
-// Replace drops old and puts by in its place, as the last step of ALTER TABLE. A crash leaves one or the other.
-// Neither may be open.
+// Replace drops the table old and gives its name to the table `by`, as the last step of ALTER TABLE. A crash leaves one
+// or the other. Neither may be open.
 func (d *Dir) Replace(old, by *disk.Table) error {
 	if len(old.Partitions) > 0 && len(by.Partitions) > 0 {
 		return d.applyPartitionDDL(intentReplaceParts, old.Path, by.Path)

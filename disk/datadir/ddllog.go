@@ -77,7 +77,8 @@ func (d *Dir) renameDurably(from, to string) error {
 	return err
 }
 
-// exists also counts a file that cannot be opened just now, so that the caller fails on it instead of replacing it.
+// exists reports whether a file exists. A file that cannot be opened right now counts as existing, so that the caller
+// fails instead of replacing it.
 func (d *Dir) exists(name string) bool {
 	f, err := d.disk.Open(name, dio.ReadOnly)
 	if err == nil {

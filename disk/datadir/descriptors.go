@@ -131,7 +131,7 @@ func (d *descriptorCache) pin(name string) error {
 	return nil
 }
 
-// trim closes idle files until the group can open room more. Files in use may exceed the limit.
+// trim closes idle files until the group has space for the given number of new ones. Files in use may exceed the limit.
 func (d *descriptorCache) trim(g *fileGroup, room int) {
 	for d.evict(g, func() bool { return g.open.Len()+room > g.max }) {
 	}
@@ -164,8 +164,8 @@ func (d *descriptorCache) evict(g *fileGroup, needed func() bool) bool {
 		return false
 	}
 	defer victim.mu.Unlock()
-	// The kernel may forget the write error of a closed file. InnoDB must receive it before its next checkpoint; the
-	// other engines promise nothing until they sync.
+	// The kernel may forget the write error of a closed file. InnoDB must see that error before its next checkpoint.
+	// The other engines guarantee no durability until they sync.
 	if g == &d.innodb && victim.unsynced.Swap(false) {
 		victim.failed = victim.file.Sync()
 	}
@@ -205,7 +205,7 @@ func (f *tableFile) reopen() error {
 	}
 }
 
-// tryOpen holds the folder's lock, so that no Rename comes between the name and the descriptor.
+// tryOpen opens the file under the folder's lock, so that no Rename can occur between reading the name and opening it.
 func (f *tableFile) tryOpen() error {
 	d := f.folder
 	d.mu.Lock()

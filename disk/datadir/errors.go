@@ -28,7 +28,8 @@ var (
 	ErrUnsupportedEngine = errors.New("tables of this engine cannot be read")
 )
 
-// IsWrongChecksum reports whether an error is that a page has one. IsDamage also covers pages that could not be read now.
+// IsWrongChecksum reports whether err means that a page has a wrong checksum. IsDamage also covers pages that could not
+// be read.
 func IsWrongChecksum(err error) bool { return errors.Is(err, buffer.ErrDamaged) }
 
 // IsDamage reports whether an error concerns a damaged part of a file, which Options.Force would skip.

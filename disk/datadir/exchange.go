@@ -19,7 +19,7 @@ import (
 // last, and startup completes what it describes.
 const exchangeLogFile = "panda-exchange"
 
-// exchangeTables replaces old with by. Both tables are closed, and therefore flushed.
+// exchangeTables replaces the table old with the table `by`. Both are closed, and therefore flushed.
 func (d *Dir) exchangeTables(old, by *disk.Table) error {
 	if err := d.writeAtomically(exchangeLogFile, fmt.Appendf(nil, "%s\n%s\n%s\n%s\n", old.Path, by.Path, kindOf(old), kindOf(by))); err != nil {
 		return err
@@ -27,7 +27,7 @@ func (d *Dir) exchangeTables(old, by *disk.Table) error {
 	err := d.Drop(old)
 	if err == nil {
 		if err = d.Rename(by, &disk.Table{Schema: old.Schema, Name: old.Name}); err != nil {
-			return err // a start tries it again
+			return err // the next start retries
 		}
 	}
 	return errors.Join(err, d.disk.Remove(exchangeLogFile), d.disk.SyncFolder("."))
@@ -48,7 +48,7 @@ func (d *Dir) recoverExchange() error {
 	if err != nil {
 		return err
 	}
-	ready := d.exists(by.Path+".MYD") || d.exists(by.Path+".CSV") || d.exists(by.Path+".ARZ") // the new one has still its own name
+	ready := d.exists(by.Path+".MYD") || d.exists(by.Path+".CSV") || d.exists(by.Path+".ARZ") // the new table has not been renamed yet
 	if isInnoDB(by) {
 		ready = e.Has(by.Path)
 	} else if len(by.Partitions) > 0 {
@@ -60,7 +60,7 @@ func (d *Dir) recoverExchange() error {
 	case ready:
 		err = d.Drop(old)
 	}
-	whole := isInnoDB(by) || len(by.Partitions) > 0 // no crash leaves a part of it renamed
+	whole := isInnoDB(by) || len(by.Partitions) > 0 // its rename is atomic across a crash
 	if err == nil && ready && whole {
 		err = d.Rename(by, &disk.Table{Schema: old.Schema, Name: old.Name})
 	}
@@ -100,7 +100,7 @@ func tableFromPath(at, kind string) *disk.Table {
 // time in seconds and the session.
 var alterCopyPattern = regexp.MustCompile(`^(@0023sql@002d[0-9a-f]{8}_[0-9a-f]+)[.#]`)
 
-// tempFilePattern matches a file that was to replace another.
+// tempFilePattern matches a temporary file that was written to replace another file.
 var tempFilePattern = regexp.MustCompile(`^(panda-.*|db\.opt|.*\.(frm|par|MRG|TRG|TRN|MYI))\` + tempSuffix + `$`)
 
 // removeLeftovers removes the temporary files and ALTER TABLE copies that a crash has left.
@@ -120,7 +120,7 @@ func (d *Dir) removeLeftovers() error {
 			continue
 		}
 		files, failed := d.disk.List(folder.Name())
-		if !errors.Is(failed, fs.ErrPermission) { // nothing in there is a server's
+		if !errors.Is(failed, fs.ErrPermission) { // an unreadable directory does not belong to the server
 			err = errors.Join(err, failed)
 		}
 		for _, f := range files {

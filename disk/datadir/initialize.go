@@ -13,13 +13,14 @@ import (
 )
 
 // InitializeFile marks a directory whose accounts have yet to be created. Open writes it into a new directory, to
-// distinguish an interrupted first start from lost grant tables. An operator may write it to replace those.
+// distinguish an interrupted first start from lost grant tables. An operator may create it to have lost grant tables
+// recreated.
 const InitializeFile = "panda-initialize"
 
 // usedFiles matches the files that show that a server has used a directory.
 var usedFiles = regexp.MustCompile(`(?i)^(ibdata\d+|ib_logfile\d+|master\.info|.*\.index)$`)
 
-// initialize creates InnoDB's files where that loses nothing, and marks a new directory.
+// initialize creates InnoDB's files if no data can be lost by that, and marks a new directory.
 func (d *Dir) initialize() error {
 	if system, err := innodb.SystemFiles(d.disk); err != nil || len(system) > 0 {
 		return err
@@ -37,7 +38,7 @@ func (d *Dir) initialize() error {
 	isNew := !usedByServer && len(accounts) == 0
 	for _, s := range schemas {
 		tables, err := d.TablesOf(s)
-		if err != nil && (usedByServer || !errors.Is(err, fs.ErrPermission)) { // else it may be no database
+		if err != nil && (usedByServer || !errors.Is(err, fs.ErrPermission)) { // otherwise it may not be a database
 			return err
 		}
 		isNew = isNew && err == nil && len(tables) == 0

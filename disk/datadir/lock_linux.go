@@ -7,9 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lockFile takes a lock on a file on which a server has an exclusive one while it runs
-// (os_file_lock), so that none starts meanwhile, either; shared with other readers, or
-// exclusive.
+// lockFile locks a file that a running server locks exclusively (os_file_lock). The lock therefore also prevents a
+// server from starting. Unless exclusive is set, it is shared with other readers.
 func lockFile(path string, exclusive bool) (*os.File, error) {
 	mode, kind := os.O_RDONLY, int16(unix.F_RDLCK)
 	if exclusive {
@@ -19,7 +18,7 @@ func lockFile(path string, exclusive bool) (*os.File, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Of the open file and not of the process: closing another one must not end it.
+	// The lock belongs to the open file and not to the process, so closing another descriptor does not release it.
 	err = unix.FcntlFlock(f.Fd(), unix.F_OFD_SETLK, &unix.Flock_t{Type: kind})
 	if err == nil {
 		return f, nil

@@ -13,7 +13,7 @@ func (d *Dir) EngineStats() disk.EngineStats {
 	return disk.EngineStats{}
 }
 
-// LockWaits returns which connections wait for InnoDB's row locks of which others.
+// LockWaits returns the current waits for InnoDB's row locks, each with its waiting and its blocking connection.
 func (d *Dir) LockWaits() []disk.LockWait {
 	if e, err := d.innodb(); err == nil {
 		return e.LockWaits()
@@ -21,7 +21,7 @@ func (d *Dir) LockWaits() []disk.LockWait {
 	return nil
 }
 
-// TransactionStates describes those of some results of Begin that have not ended.
+// TransactionStates describes those of the given transactions that are still open. They must come from Begin.
 func (d *Dir) TransactionStates(all []disk.Transaction) []disk.TransactionState {
 	e, err := d.innodb()
 	if err != nil {

@@ -37,7 +37,7 @@ func (d *Dir) createPartitions(t *disk.Table, details *disk.Details, definition 
 	if len(list) == 0 {
 		return fmt.Errorf("%s: %w", t, ErrNoPartitions)
 	}
-	if e, err := d.engineFor(partitionTable(t, t.Path, &list[0])); e == nil { // rows that no file has
+	if e, err := d.engineFor(partitionTable(t, t.Path, &list[0])); e == nil { // the engine stores no files
 		return errors.Join(err, fmt.Errorf("%s: partitions: %w: %s", t, ErrUnsupportedEngine, list[0].Engine))
 	}
 	return d.runLoggedPartitionDDL(intentCreateParts, t.Path, "", func() error {
@@ -65,8 +65,8 @@ func (d *Dir) createEachPartition(t *disk.Table, list []frm.Partition, details *
 	return nil
 }
 
-// runLoggedPartitionDDL runs an operation that a crash or an error leaves either complete or undone. If it can do neither,
-// its table cannot be opened until the next such operation, or the next start, has completed it.
+// runLoggedPartitionDDL runs an operation that is either completed or undone after a crash or an error. If neither is
+// possible, the table cannot be opened until the next such operation, or the next start, has completed it.
 func (d *Dir) runLoggedPartitionDDL(kind, table, other string, do func() error) error {
 	if err := d.checkWritable(); err != nil {
 		return err
@@ -97,7 +97,8 @@ func (d *Dir) runLoggedPartitionDDL(kind, table, other string, do func() error) 
 	return errors.Join(err, failed)
 }
 
-// checkNoUnfinishedDDL refuses a table whose rows the completion of an operation could still delete.
+// checkNoUnfinishedDDL refuses a table with an unfinished operation, because completing that operation could delete its
+// rows.
 func (d *Dir) checkNoUnfinishedDDL(t *disk.Table) error {
 	if table := d.unfinishedDDL.Load(); table != nil && *table == t.Path {
 		return fmt.Errorf("%s: a change of its partitions failed halfway; restart the server to complete it", t)
@@ -222,7 +223,7 @@ func (d *Dir) dropEachPartition(list []frm.Partition, table string) error {
 		return err
 	}
 	err := d.eachPartition(list, table, func(e disk.Definer, part *disk.Table, _ *frm.Partition) error { return e.Drop(part) })
-	for _, p := range list { // what an engine has already forgotten
+	for _, p := range list { // remove the files that the engine no longer knows
 		for _, end := range []string{".ibd", ".MYD", ".MYI"} {
 			if err == nil {
 				err = d.removeIfExists(table + partitionSeparator + p.File + end)

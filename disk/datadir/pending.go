@@ -26,7 +26,7 @@ import (
 // no sync: the next operation that depends on it makes it durable.
 const markerExtension = ".pnd"
 
-// A marker is empty, or has one of these words and the path that the table moves to, each on a line.
+// A marker is empty, or has two lines: one of these words, and the table's new path.
 const moveRename, moveReplace = "rename", "replace"
 
 // withMarker runs an operation on an InnoDB table. It first waits for the transactions that have reached the tables in
@@ -96,7 +96,7 @@ func (d *Dir) isBeingCreated(table string) bool {
 
 func (d *Dir) createInnoDB(t *disk.Table, details *disk.Details, definition []byte) error {
 	if e, err := d.innodb(); err == nil && e.Has(t.Path) {
-		return e.Create(t, details) // which refuses; settle would drop that table, which is not ours
+		return e.Create(t, details) // this fails; with a marker, settle would drop the existing table
 	}
 	table := t.Path
 	return d.withMarker(table, "", nil, func(e *innodb.Engine) error {
@@ -127,13 +127,13 @@ func (d *Dir) dropInnoDB(t *disk.Table) error {
 	})
 }
 
-// renameInnoDB gives a table the name of to. With replace, to is a table that is dropped.
+// renameInnoDB renames t to the name of the table `to`. If replace is set, that table exists and is dropped.
 func (d *Dir) renameInnoDB(t, to *disk.Table, replace bool) error {
 	kind, waitFor := moveRename, []*disk.Table{t}
 	if replace {
 		kind, waitFor = moveReplace, []*disk.Table{to, t}
 	}
-	if e, err := d.innodb(); err == nil && !e.Has(t.Path) { // settle would take it for moved
+	if e, err := d.innodb(); err == nil && !e.Has(t.Path) { // settle would assume that the table has been moved
 		return fmt.Errorf("%s: %w", t, innodb.ErrNotInDictionary)
 	}
 	return d.withMarker(t.Path, kind+"\n"+to.Path+"\n", waitFor, func(e *innodb.Engine) (err error) {
@@ -164,7 +164,7 @@ func (d *Dir) finishMove(from, to string) error {
 	return err
 }
 
-// AlterInPlace gives an InnoDB table, which must not be open, a definition for which CanAlterInPlace holds. build has the
+// AlterInPlace gives a closed InnoDB table a new definition, which CanAlterInPlace must have accepted. build has the
 // new indexes, if there are any. Replacing the .frm file is the commit point.
 func (d *Dir) AlterInPlace(old, now *disk.Table, build *IndexBuild) error {
 	definition, err := frm.Append(nil, now)
@@ -189,11 +189,11 @@ func (d *Dir) AlterInPlace(old, now *disk.Table, build *IndexBuild) error {
 	})
 }
 
-// newDefinitionExtension is that of a .frm file before it replaces another. It is no longer than ".frm", so every table
-// can have it.
+// newDefinitionExtension is the extension of a new .frm file until it replaces the old one. It has the length of
+// ".frm", so it cannot make a file name too long.
 const newDefinitionExtension = ".pnf"
 
-// settle completes or undoes the operation whose marker a table has, and removes the marker.
+// settle completes or undoes the operation recorded in a table's marker, and removes the marker.
 func (d *Dir) settle(e *innodb.Engine, table string) error {
 	text, err := d.readFile(table + markerExtension)
 	if errors.Is(err, fs.ErrNotExist) {

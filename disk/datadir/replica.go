@@ -15,14 +15,14 @@ import (
 // ReplicaFile marks a directory that belongs to a cluster. Only the cluster's log may change it.
 const ReplicaFile = "panda-replica"
 
-// ErrReplica means that a cluster's directory was to be changed from outside.
+// ErrReplica reports an attempt to change a cluster's directory from outside the cluster.
 var ErrReplica = errors.New("the directory is a replica in a cluster, and changing it here would bypass the cluster's log; " +
 	"connect to the cluster, or work on a copy without the file " + ReplicaFile)
 
-// LastWritesFile is where a replica records how new its tables' files must be.
+// LastWritesFile is where a replica records its last writes, in order to detect outdated table files.
 const LastWritesFile = tablespace.LastWritesFile
 
-// An AgeCheck looks for a table's file that is older than what a replica has written to it.
+// An AgeCheck looks for a table file that is older than the replica's last write to it.
 type AgeCheck struct {
 	Outdated string // the name of such a file, or ""
 	absent   []uint32
@@ -76,7 +76,8 @@ func (d *Dir) TableID(t *disk.Table) uint64 {
 	return hash
 }
 
-// OwnsWrongChecksum reports whether an error is that a page of the directory has one, and not a page of a Scratch.
+// OwnsWrongChecksum reports whether err means a wrong checksum in a page of this directory, as opposed to a page of a
+// Scratch.
 func (d *Dir) OwnsWrongChecksum(err error) bool {
 	page, ok := errors.AsType[*buffer.PageError](err)
 	return ok && page.Pool == d.pool && IsWrongChecksum(page)

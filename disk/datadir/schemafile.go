@@ -44,7 +44,7 @@ func (d *Dir) SchemaCollation(n Name) (uint16, error) {
 	return id, err
 }
 
-// RequireSchemaFile makes it an error if a database loses the db.opt file that CreateSchema has written.
+// RequireSchemaFile marks a database so that a later loss of its db.opt file is reported as an error.
 func (d *Dir) RequireSchemaFile(name string) {
 	// The database is complete without the mark, so neither a failure nor a crash that loses it matters.
 	if f, err := d.disk.Open(collation.FileName(name)+"/"+schemaMarkFile, dio.Create); err == nil {

@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// A Scratch holds temporary InnoDB and MyISAM tables. It is a second data directory with the smallest buffer pool, whose
-// files end with the process. Its commits pass neither the binary log nor a cluster's.
+// A Scratch holds temporary InnoDB and MyISAM tables. It is a second data directory with a minimal buffer pool, and its
+// files disappear when the process ends. Its commits are neither written to the binary log nor replicated.
 type Scratch struct {
 	dir    *Dir
 	folder *scratchFS

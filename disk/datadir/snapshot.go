@@ -28,9 +28,9 @@ const (
 // ErrSnapshotOpen is returned by Dir.Snapshot while another one is open.
 var ErrSnapshotOpen = errors.New("another backup of the tables is running")
 
-// A Snapshot is the files of a data directory as a kill of the server would have left them at one moment. The server
-// goes on writing: before it changes a block that has not been copied yet, the old content moves to a temporary
-// file. A failure there ends the snapshot, and never the write.
+// A Snapshot holds the files of a data directory as they would be if the server had been killed at one moment. The
+// server keeps writing: before it changes a block that has not been copied yet, it saves the old content in a temporary
+// file. If that fails, the snapshot fails, but the write does not.
 type Snapshot struct {
 	folder *snapshotFS
 	files  []*snapshotFile // in the order of Files
@@ -83,7 +83,8 @@ func (d *Dir) Snapshot() (*Snapshot, error) {
 	return s, nil
 }
 
-// rank puts the redo log first, so that commits soon have nothing to preserve, and ibdata10 after ibdata9.
+// rank orders the files for copying. The redo log comes first, so that commits soon need no copy-on-write, and ibdata10
+// comes after ibdata9.
 func (f *snapshotFile) rank() int {
 	if strings.HasPrefix(f.Name, "ib_logfile") {
 		return 0
@@ -94,7 +95,7 @@ func (f *snapshotFile) rank() int {
 	return 1
 }
 
-// The files that make up the tables. Logs, sockets and replication's files may lie beside them.
+// The files that make up the tables. The directory may also contain logs, sockets and replication files.
 var (
 	topLevelFiles = regexp.MustCompile(`^(ibdata\d+|ib_logfile\d+|panda-(commit|definition|exchange|initialize)|mysql_upgrade_info)$`)
 	logFiles      = regexp.MustCompile(`\.(\d{6,}|index)$`)
@@ -110,7 +111,7 @@ func (s *Snapshot) list(root, dir string) error {
 		name := path.Join(dir, info.Name())
 		if info.Mode()&os.ModeSymlink != 0 {
 			if info, err = os.Stat(filepath.Join(root, name)); err != nil {
-				continue // it leads nowhere
+				continue // a dangling link
 			}
 		}
 		switch {
@@ -158,7 +159,7 @@ func (s *Snapshot) copyFile(f *snapshotFile, buffer []byte, write func([]byte) e
 	}
 	s.mu.Unlock()
 	for at := int64(0); at < f.Size && err == nil; at += readBytes {
-		// Writers do not wait for this read. Whatever they change meanwhile, they preserve first.
+		// Writers do not wait for this read. They preserve each block before they change it.
 		n := 0
 		if file != nil {
 			if n, err = file.ReadAt(buffer, at); err != nil && err != io.EOF {
@@ -185,7 +186,8 @@ func (s *Snapshot) open(f *snapshotFile) (dio.File, error) {
 	return s.folder.FS.Open(f.current, mode)
 }
 
-// overlay puts the preserved blocks into data, of which the file has supplied read bytes, and marks it as copied.
+// overlay copies the preserved blocks into data, and marks the range as copied. The parameter read is the number of
+// bytes that were read from the file.
 func (s *Snapshot) overlay(f *snapshotFile, data []byte, offset int64, read int) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()

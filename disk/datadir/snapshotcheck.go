@@ -43,8 +43,9 @@ func (s *Snapshot) CopyChecked(write func(data []byte) error) error {
 	return nil
 }
 
-// A PageCheck verifies the checksums of the InnoDB pages that are in use and of MyISAM's blocks, while the files of a Snapshot are read in order.
-// IsDamage is true of its errors. A tablespace that belongs to no table is not checked, since nothing reads it.
+// A PageCheck verifies checksums while the files of a Snapshot are read in order. It covers the InnoDB pages that are
+// in use, and MyISAM's blocks. Its errors satisfy IsDamage. A tablespace that belongs to no table is not checked, since
+// nothing reads it.
 type PageCheck struct {
 	definitions map[string]bool
 	myisam      map[string]*myisam.CopyCheck // by path, of the tables whose checksums are still to come
@@ -61,7 +62,8 @@ func NewPageCheck(files []SnapshotFile) *PageCheck {
 		if table, ok := strings.CutSuffix(f.Name, ".frm"); ok {
 			c.definitions[table] = true
 		}
-		// MySQL leaves the checksums of a table that it drops or converts, and a crash may have interrupted a repair.
+		// MySQL leaves the checksum file behind when it drops or converts a table, and a crash may have interrupted a
+		// repair.
 		if part, ok := strings.CutSuffix(f.Name, myisam.SumsSuffix); ok && seen[part+".MYD"] && seen[part+".MYI"] && !seen[part+myisam.RepairSuffix+".MYI"] {
 			c.myisam[part] = &myisam.CopyCheck{Path: part}
 		}

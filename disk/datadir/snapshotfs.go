@@ -78,7 +78,7 @@ func (d *snapshotFS) Remove(name string) error {
 	return d.relink("", path.Clean(name), func() error { return d.FS.Remove(name) })
 }
 
-// relink makes a change that takes the name target from its file, and gives it to the file source, if that is not "".
+// relink runs change, which unlinks the name target. If source is not empty, change also renames that file to target.
 func (d *snapshotFS) relink(source, target string, change func() error) error {
 	d.gate.RLock()
 	defer d.gate.RUnlock()

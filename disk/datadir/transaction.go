@@ -250,7 +250,7 @@ func (t *transaction) Savepoint() disk.Savepoint {
 
 func (t *transaction) Undo(to disk.Savepoint) (err error) {
 	for i, p := range t.parts {
-		at := disk.Savepoint(0) // the engine came later
+		at := disk.Savepoint(0) // the engine joined after the savepoint
 		if i < len(t.savepoints[to]) {
 			at = t.savepoints[to][i]
 		}

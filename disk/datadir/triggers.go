@@ -13,14 +13,14 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 )
 
-// A table's triggers are in its .TRG file, and each has a .TRN file that names the table. The .TRG file is written first
-// and removed last, so a .TRN file without it shows a loss. Earlier releases could leave a .TRN file behind, so only
-// one with confirmedLine counts.
+// A table's triggers are in its .TRG file, and each trigger has a .TRN file that names the table. The .TRG file is
+// written first and removed last, so a .TRN file without it means that the .TRG file was lost. Earlier releases could
+// leave a .TRN file behind, so only one with confirmedLine counts as evidence.
 
 // confirmedLine ends a .TRN file whose table is known to have had a .TRG file. MySQL ignores it.
 const confirmedLine = "panda_needs_trg=1\n"
 
-// ErrTriggersMissing reports that loss.
+// ErrTriggersMissing means that a table's .TRG file was lost.
 var ErrTriggersMissing = fmt.Errorf("%w: it is missing", frm.ErrDamaged)
 
 // Triggers reads a table's triggers, in the order in which they were made.

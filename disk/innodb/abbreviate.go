@@ -50,8 +50,9 @@ func leadingBytes(fields [][]byte) (n uint64) {
 	return n
 }
 
-// characterRanks orders the characters of a collation that compares one character at a time. Printable ASCII has odd ranks.
-// Another character that equals none of those has the even rank between its neighbours, which it shares with others.
+// characterRanks orders the characters of a collation that compares one character at a time. Printable ASCII characters
+// have odd ranks. Any character that equals none of them gets the even rank between its two ASCII neighbours, so
+// several characters can share an even rank.
 type characterRanks struct {
 	compare   collation.Compare
 	multibyte bool     // UTF-8
@@ -87,7 +88,8 @@ func (r *characterRanks) search(character []byte) byte {
 	return byte(2 * at)
 }
 
-// abbreviate returns the ranks of the first eight characters of a text, padded with blanks, up to the first even one.
+// abbreviate returns the ranks of the first eight characters of a text, which is padded with blanks. It stops at the
+// first even rank.
 func (r *characterRanks) abbreviate(text []byte) (n uint64) {
 	if text == nil {
 		return 0

@@ -29,7 +29,7 @@ type IndexBuild struct {
 	columns []bool // those that the new indexes contain
 
 	mu     sync.Mutex // guards the logs, and failed
-	failed error      // of writing a log; it fails the build, and not the writer
+	failed error      // an error in writing a log; it fails the build, not the writer
 }
 
 // A newIndex is one index of an IndexBuild.
@@ -43,14 +43,16 @@ type newIndex struct {
 const (
 	changeLogBytes = 2 << 20 // a writer sorts this much when the log is full
 
-	// CatchUp ends when the logs have so few entries that writers hardly notice the last round, or if they keep up with it.
+	// CatchUp ends when the logs have so few entries that the last round hardly delays writers, or after
+	// catchUpRoundsMax rounds.
 	lastRoundEntries = 256
 	catchUpRoundsMax = 16
 	fixesPerStep     = 16 // each changes a page of its own
 )
 
-// BeginIndexBuild begins to build the indexes of now that an open table lacks; see CanAlterInPlace. It returns nil if there
-// are none. o supplies the lock wait timeout and the means to kill the build. The caller must call Close.
+// BeginIndexBuild begins to build the indexes that the new definition, now, adds to an open table; see CanAlterInPlace.
+// It returns nil if there are none. o supplies the lock wait timeout and the means to kill the build. The caller must
+// call Close.
 func BeginIndexBuild(opened disk.OpenTable, now *disk.Table, o disk.TransactionOptions) *IndexBuild {
 	r := opened.(*openTable)
 	b := &IndexBuild{state: r.engine.stateOf(r), options: o, columns: make([]bool, len(now.Columns))}
@@ -75,8 +77,8 @@ func BeginIndexBuild(opened disk.OpenTable, now *disk.Table, o disk.TransactionO
 	return b
 }
 
-// noteChange tells a running IndexBuild of a row that a transaction has changed and locked. old or now is nil for an
-// insert or a delete. id is the row's DB_ROW_ID, if it has one.
+// noteChange logs, for a running IndexBuild, a row that a transaction has changed and locked. old is nil for an insert,
+// and now is nil for a delete. id is the row's DB_ROW_ID, if it has one.
 func (l *tableState) noteChange(old, now [][]byte, id []byte) {
 	if b := l.build.Load(); b != nil {
 		b.logChange(old, now, id)
@@ -280,8 +282,8 @@ func (b *IndexBuild) committedEntry(x *newIndex, logged [][]byte) ([][]byte, err
 	return nil, nil
 }
 
-// applyFixes changes the tree, and remembers the entries that may be duplicates. A duplicate need not be real before
-// the last round, because the other entry may be about to go.
+// applyFixes changes the tree, and remembers the entries that may be duplicates. A duplicate is certain only in the
+// last round, because the other entry may be about to be deleted.
 func (b *IndexBuild) applyFixes(x *newIndex, fixes []fix) error {
 	r := b.state.openTable
 	err := r.engine.store.changePages(func(w *mtr) (err error) {

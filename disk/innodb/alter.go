@@ -77,8 +77,8 @@ func (e *Engine) MatchDefinition(t *disk.Table) error {
 // alone or with its whole table.
 var ErrIndexTooNew = errors.New("the index is newer than the transaction's snapshot")
 
-// replaceState publishes a table's new dictionary entry. Its AUTO_INCREMENT counter and its old versions pass to a new
-// state for r, unless that is nil. The latch and mu are held.
+// replaceState publishes a table's new dictionary entry. Unless r is nil, it creates a state for r, which inherits the
+// AUTO_INCREMENT counter and the old row versions. The latch and mu are held.
 func (e *Engine) replaceState(path string, entry *tableEntry, r *openTable) {
 	old := e.states[path]
 	e.evictTable(path)
@@ -87,8 +87,8 @@ func (e *Engine) replaceState(path string, entry *tableEntry, r *openTable) {
 	}
 }
 
-// openRenamed opens a table under the name of to, for inheritState. It returns nil if nothing is to be inherited: the
-// table has no state, or it is the copy that ALTER TABLE has filled.
+// openRenamed opens a table under its new name, for inheritState. It returns nil if there is nothing to inherit,
+// because the table has no state or is the copy that ALTER TABLE has filled.
 func (e *Engine) openRenamed(t, to *disk.Table, entry *tableEntry) *openTable {
 	e.mu.Lock()
 	old := e.states[t.Path]
@@ -131,7 +131,7 @@ func (e *Engine) inheritState(old *tableState, r *openTable) {
 	}
 }
 
-// renameColumns gives the rows of SYS_COLUMNS the names that a definition has in their positions.
+// renameColumns updates the names in SYS_COLUMNS from a definition, matching the columns by position.
 func (c *catalog) renameColumns(t *disk.Table, entry *tableEntry) (renamed bool, err error) {
 	const nameField = 4
 	rows, err := c.find(systemColumns.tree(c.system, c.Columns), [][]byte{encodeUint(entry.id, 8)})

@@ -89,8 +89,8 @@ func (w *mtr) insertRecord(r *openTable, x *index, values [][]byte) error {
 	return w.insertTuple(&indexTuple{tree: btree{x, r.space}, layout: x.fieldLayout, record: w.encodeRecord(x, values, apart), key: values[:x.keyFieldCount]})
 }
 
-// storeOffPage replaces the values that do not fit in a record with references, and marks them. kept, unless it is nil,
-// marks those that are references already.
+// storeOffPage moves the values that do not fit in a record off-page, replaces them with references, and marks them in
+// apart. kept marks the values that are references already, and may be nil.
 func (w *mtr) storeOffPage(r *openTable, x *index, values [][]byte, kept []bool) (apart []bool, err error) {
 	apart, err = x.chooseMoreOffPage(r, values, slices.Clone(kept))
 	for i := 0; i < len(apart) && err == nil; i++ {

@@ -112,7 +112,7 @@ func (e *Engine) ResumeAutoIncrements(counters map[string]uint64) {
 	}
 }
 
-// ReserveAutoIncrement is Reserve once no other transaction has the table's AUTO-INC lock.
+// ReserveAutoIncrement waits until no other transaction holds the table's AUTO-INC lock, and then acts like Reserve.
 func (t *Transaction) ReserveAutoIncrement(opened disk.OpenTable, n int, offset, step uint64) (first uint64, err error) {
 	err = t.withAutoIncrement(opened, func(l *tableState) (err error) {
 		first, err = l.reserve(n, offset, step)
@@ -121,7 +121,8 @@ func (t *Transaction) ReserveAutoIncrement(opened disk.OpenTable, n int, offset,
 	return first, err
 }
 
-// AdvanceAutoIncrement is AdvancePast once no other transaction has the table's AUTO-INC lock.
+// AdvanceAutoIncrement waits until no other transaction holds the table's AUTO-INC lock, and then acts like
+// AdvancePast.
 func (t *Transaction) AdvanceAutoIncrement(opened disk.OpenTable, number uint64) error {
 	return t.withAutoIncrement(opened, func(l *tableState) error {
 		l.advancePast(number)

@@ -73,7 +73,7 @@ func (c *mvccScan) collectBatch() (found bool, err error) {
 	return false, err
 }
 
-// trimBatch drops the collected records from the first on that is past the upper bound or at a changed row.
+// trimBatch truncates the batch at the first record that is past the upper bound or belongs to a changed row.
 func (c *mvccScan) trimBatch() {
 	changed := c.nextChanged()
 	if changed == nil && len(c.high) == 0 {
@@ -170,7 +170,7 @@ func (t *btree) keyAfter(key [][]byte, n int) ([][]byte, error) {
 		}
 		no, next := p.No, page.Next(p.Data)
 		p.Release()
-		switch n--; { // a cycle of pages ends, too
+		switch n--; { // the countdown also ends a cycle of pages
 		case failed != nil:
 			return nil, t.pageError(no, failed)
 		case found != nil || next == page.None || n < -1:

@@ -188,4 +188,4 @@ type foreignIndex struct {
 	columns []string
 }
 
-var errBootstrapLayout = errors.New("BUG: innodb: a new shared space has its pages at other places")
+var errBootstrapLayout = errors.New("BUG: innodb: a new system tablespace has an unexpected page layout")

@@ -40,7 +40,7 @@ func (t *btree) page(no uint32, level int, scan bool) (*buffer.Page, error) {
 	return p, nil
 }
 
-// checkPage returns an error unless a page belongs to the tree and has a level, or any if level is negative.
+// checkPage returns an error unless a page belongs to the tree and is at the given level. A negative level matches any.
 func (t *btree) checkPage(p []byte, level int) (err error) {
 	page.PrefetchDirectory(p)
 	switch {
@@ -143,7 +143,8 @@ func (t *btree) searchPage(p []byte, key, record [][]byte, compact bool) (last i
 	return 0, false, page.ErrList
 }
 
-// equalIntegersMax is how many records with the same first field are passed one by one, before a binary search is cheaper.
+// equalIntegersMax is how many records with the same first field are scanned linearly. Beyond that, a binary search is
+// cheaper.
 const equalIntegersMax = 8
 
 // passEqualIntegers completes a search of a COMPACT page that has only compared the first field. ok is false if it gives up.

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// idleAfter is how long an engine must have had no commit before it gives up its dirty pages for others.
+// idleAfter is how long an engine must go without a commit before it flushes its dirty pages to make room for other
+// engines.
 const idleAfter = time.Second
 
 // A Budget lets the engines that share a buffer pool also share its room for dirty pages, and Options.ChangesBytes.
@@ -41,8 +42,9 @@ func (b *Budget) leave(s *store) {
 	b.stores.Store(new(slices.DeleteFunc(slices.Clone(b.all()), func(other *store) bool { return other == s })))
 }
 
-// share returns how many of most dirty pages a store may have: what the others leave, but at least an equal part of
-// half. So all together stay below one and a half times most.
+// share returns how many dirty pages a store may have, given the pool's limit `most`. A store may use whatever the
+// others leave, and is guaranteed an equal share of half the limit. The total therefore stays below 1.5 times the
+// limit.
 func (b *Budget) share(s *store, most int) int {
 	stores, left := b.all(), most
 	for _, other := range stores {
@@ -53,8 +55,8 @@ func (b *Budget) share(s *store, most int) int {
 	return max(left, most/2/max(len(stores), 1), 1)
 }
 
-// reclaim is called when a store is short of dirty pages. It has the idle ones write all of theirs, and the others what
-// exceeds their shares.
+// reclaim is called when a store nears its limit of dirty pages. It makes idle stores flush all their dirty pages, and
+// the other stores flush those above their shares.
 func (b *Budget) reclaim() {
 	b.mu.Lock()
 	defer b.mu.Unlock()
@@ -71,8 +73,8 @@ func (b *Budget) reclaim() {
 	b.seen, b.lastCheck = seen, time.Now()
 }
 
-// AllowSpilling lets a replicated engine move large transactions to the pages, as any other does. A follower does, so
-// that it can apply whatever a leader with more memory has committed.
+// AllowSpilling lets a replicated engine spill large transactions to the pages, as a standalone engine does. A follower
+// enables it, so that it can apply whatever a leader with more memory has committed.
 func (e *Engine) AllowSpilling(allowed bool) { e.store.keepsChangesInMemory.Store(!allowed) }
 
 // releaseAll unpins the dirty pages of an engine that is closed.

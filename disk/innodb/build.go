@@ -124,7 +124,8 @@ func (b *treeBuilder) add(fields [][]byte) error {
 	return b.store.changePages(func(w *mtr) error { return b.writeLevels(w, false) })
 }
 
-// pagesPerStep returns how many pages' worth of records are written at once. Compressed pages are more, and take longer.
+// pagesPerStep returns how many pages' worth of records are written at once. In a compressed table the same records
+// need more pages, and take longer.
 func (b *treeBuilder) pagesPerStep() int {
 	if size := b.tree.space.Compressed; size > 0 {
 		return 1 + builtPagesPerStep/2*size/page.Size
@@ -233,7 +234,7 @@ func (b *treeBuilder) writeRoot(w *mtr) error {
 	return w.noteLeafChange(t, t.root, root)
 }
 
-// A DuplicateRowError is a disk.DuplicateError that was found after the row had been handed over.
+// A DuplicateRowError is a disk.DuplicateError that was detected only after the row had been accepted.
 type DuplicateRowError struct {
 	disk.DuplicateError
 	Values [][]byte // by column; at least those of the key
@@ -270,7 +271,7 @@ func (x keyedIndex) duplicateError(fields [][]byte) error {
 	return e
 }
 
-// killCheckTuples is after how many tuples a build looks whether its statement was killed.
+// killCheckTuples is the number of tuples between a build's checks for KILL.
 const killCheckTuples = 4096
 
 func checkKilled(o *disk.TransactionOptions) error {
@@ -285,7 +286,7 @@ func checkKilled(o *disk.TransactionOptions) error {
 	}
 }
 
-// eachSorted calls do with each tuple of a sorter, and tells it whether the one before has the same unique key.
+// eachSorted calls do with each tuple of a sorter. duplicate is true if the previous tuple has the same unique key.
 func (x keyedIndex) eachSorted(sorted *extsort.Sorter, o *disk.TransactionOptions, do func(fields [][]byte, duplicate bool) error) error {
 	var previous keyCopy
 	for n := 1; ; n++ {

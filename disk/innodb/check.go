@@ -37,8 +37,8 @@ func newCheckedSpace(s *tablespace.Space, damaged func(error)) *checkedSpace {
 	return &checkedSpace{a, make([]bool, s.Pages())}
 }
 
-// CheckSystem verifies the system tablespace's lists and dictionary, and the checksums of the pages that no checked
-// table has. Call it after the tables.
+// CheckSystem verifies the system tablespace's lists and dictionary, and the checksums of the pages that belong to no
+// checked table. Call it after the tables.
 func (c *Checker) CheckSystem(damaged func(error)) {
 	s := c.engine.system
 	if s == nil {
@@ -195,7 +195,8 @@ func (w *treeCheck) reach(no uint32, segment uint64) bool {
 	return true
 }
 
-// walk checks a subtree. level is -1 for the root, and least is the key of the node pointer that leads here, if any.
+// walk checks a subtree. level is -1 for the root. The parameter `least` is the key of the subtree's node pointer, if
+// any.
 func (w *treeCheck) walk(no uint32, level int, least [][]byte) {
 	segment := w.upper
 	if level == 0 {

@@ -96,7 +96,8 @@ func (s *store) needsCleaning() bool {
 	return s.isDirtierThan(6)
 }
 
-// clean is the page cleaner's job. An error reaches the commit that finally has to clean for itself.
+// clean is the page cleaner's job. It reports no error; a commit gets the error later, when it has to flush pages
+// itself.
 func (s *store) clean() {
 	if s.budget != nil && 2*s.cleaner.pinned.Load() > int64(s.dirtyMax()) {
 		s.budget.reclaim()
@@ -119,7 +120,7 @@ func (s *store) flushOldest() (progress bool, err error) {
 	if progress, err = s.flushRound(); err != nil {
 		return false, err
 	}
-	lsn := s.publishedLSN.Load() // first: the pages of a later group may not all be in the queue yet
+	lsn := s.publishedLSN.Load() // load this first, because the pages of a later group may not all be queued yet
 	c.mu.Lock()
 	if len(c.queue) > 0 {
 		lsn = min(lsn, c.queue[0].oldest)

@@ -39,7 +39,7 @@ func compressedFlags(t *disk.Table) uint32 {
 // IsCompressed reports whether the table has compressed pages.
 func (r *openTable) IsCompressed() bool { return r.space.Compressed > 0 }
 
-// recordLimits returns the size above which a record's values move off-page, and that which it must not exceed.
+// recordLimits returns two record sizes: above goal, values move off-page; most is the hard limit.
 func (x *index) recordLimits(s *tablespace.Space) (goal, most int) {
 	if s.Compressed == 0 {
 		return recordGoal, recordMax
@@ -66,7 +66,7 @@ func (w *mtr) noteTree(t *btree) {
 
 var packers = sync.Pool{New: func() any { return new(page.Packer) }}
 
-// pack compresses a page of the tree. If it needs more bytes than a page has, packed is nil.
+// pack compresses a page of the tree. If the result does not fit in a compressed page, packed is nil.
 func (t *btree) pack(p []byte) (packed []byte, need int, err error) {
 	layout, trx := t.fieldLayout, 0
 	if page.Level(p) > 0 {
@@ -89,8 +89,8 @@ func (t *btree) pack(p []byte) (packed []byte, need int, err error) {
 	return packed, need, err
 }
 
-// packPages gives each changed index page of a compressed table its image. A split changes further pages, which
-// Writer.Modify leaves without one.
+// packPages computes the compressed image of each changed index page of a compressed table. A split changes further
+// pages, and Writer.Modify clears their images.
 func (w *mtr) packPages() error {
 	for again := len(w.compressedTrees) > 0; again; {
 		again = false
@@ -108,8 +108,9 @@ func (w *mtr) packPages() error {
 	return nil
 }
 
-// packPage compresses a page or splits it. One with the same records keeps its stream, because a page that MySQL has
-// filled may not fit when it is compressed again, and splitting it would change its neighbour in turn.
+// packPage compresses a page or splits it. A page whose records are unchanged keeps its compressed stream. Otherwise a
+// page that MySQL has filled might not fit when it is recompressed, and splitting it would change its neighbour in
+// turn.
 func (w *mtr) packPage(at tablespace.PageID, d *tablespace.PageCopy) (err error) {
 	if d.Before != nil && page.SameRecords(d.Before.Data, d.Data) {
 		if d.Packed, err = at.Space.ReadPacked(at.No); err == nil {
@@ -134,7 +135,7 @@ func (w *mtr) packPage(at tablespace.PageID, d *tablespace.PageCopy) (err error)
 // packedFill is how much of a compressed page a build or an append fills.
 func packedFill(s *tablespace.Space) int { return s.Compressed * 15 / 16 }
 
-// splitToFit splits a page whose records compress to need bytes.
+// splitToFit splits a page that does not fit when compressed. need is its compressed size.
 func (w *mtr) splitToFit(t *btree, no uint32, p []byte, need int) error {
 	layout, level, least := t.fieldLayout, page.Level(p), 1
 	if level > 0 {

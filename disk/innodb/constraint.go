@@ -78,7 +78,8 @@ func (c *catalog) addConstraint(k *constraint) error {
 	return err
 }
 
-// removeConstraints removes and returns the foreign keys of a table or, if to is set, those that reference it.
+// removeConstraints removes and returns the foreign keys of a table. If `to` is set, it selects the foreign keys that
+// reference the table instead.
 func (c *catalog) removeConstraints(path string, to bool) (taken []*constraint, err error) {
 	roots, err := c.foreignRoots()
 	if err != nil {

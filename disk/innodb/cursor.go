@@ -38,7 +38,8 @@ type cursor struct {
 	freedLeaves uint64 // Space.FreedLeaves when the cursor reached the page
 }
 
-// Next returns the next row that is not deleted. For an owner it only moves to the next record within the bounds.
+// Next returns the next row that is not deleted. If the cursor has an owner, Next only moves to the next record within
+// the bounds.
 func (c *cursor) Next() (*disk.Row, error) {
 	for !c.done {
 		ok, err := c.step()

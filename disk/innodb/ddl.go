@@ -98,7 +98,7 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 }
 
 // runDDL changes the dictionary in one mini-transaction. do returns a function that publishes the change once it is
-// durable. The files functions then run while all other writers are still excluded.
+// durable. The functions in `files` run after that, while all other writers are still excluded.
 func (e *Engine) runDDL(do func(w *mtr, c *catalog) (func(), error), files ...func() error) error {
 	if e.store == nil {
 		return fmt.Errorf("the directory: %w", disk.ErrReadOnly)
@@ -162,7 +162,7 @@ func (e *Engine) createFile(name string, id, flags, pages uint32) (*tablespace.S
 	return s, nil
 }
 
-// closeFile closes a table's file, to which nothing more may be written.
+// closeFile closes a table's file. No further writes to it are allowed.
 func (e *Engine) closeFile(name string) error {
 	e.mu.Lock()
 	s := e.spaces[name]
@@ -409,9 +409,9 @@ func (e *Engine) unusedEntry(t *disk.Table) (*tableEntry, error) {
 
 const ddlLockWait = 50 * time.Second // the same as for a row lock
 
-// LockForDDL waits until no transaction has uncommitted changes in a table and blocks new ones until release is
-// called. Rename and Replace need it, because foreign keys let a transaction change tables that it has not opened. A
-// dropped table takes such changes with it.
+// LockForDDL waits until no transaction has uncommitted changes in the tables, and blocks new changes until release is
+// called. Rename and Replace need it, because foreign keys let a transaction change tables that it has not opened. Drop
+// does not, because it discards such changes.
 func (e *Engine) LockForDDL(tables ...*disk.Table) (release func(), err error) {
 	tx, err := e.Begin(disk.TransactionOptions{LockWait: ddlLockWait})
 	for kept := map[*tableState]bool{}; err == nil; {
@@ -466,7 +466,7 @@ func (c *catalog) dropIndexes(entry *tableEntry) error {
 	return err
 }
 
-// Rename renames a table to the path of to.
+// Rename gives t the path of the table `to`.
 func (e *Engine) Rename(t, to *disk.Table) error {
 	if err := e.RenameUnsynced(t, to); err != nil {
 		return err

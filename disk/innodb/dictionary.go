@@ -22,7 +22,7 @@ type tableEntry struct {
 	indexes            []indexEntry
 	pendingForeignKeys []disk.ForeignKey // of an ALTER TABLE copy, until it is renamed
 	autoIncrement      uint64            // the initial value given at creation; not stored on disk
-	completeFrom       uint64            // a copying ALTER TABLE has lost the rows of snapshots from before this commit
+	completeFrom       uint64            // older snapshots cannot read the table, because ALTER TABLE copied only the latest rows
 }
 
 type indexEntry struct {

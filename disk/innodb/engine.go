@@ -72,7 +72,7 @@ type Options struct {
 	Budget *Budget
 	// SyncKeepsName says that syncing a new file makes its name durable too, so that its folder need not be synced.
 	SyncKeepsName bool
-	// LogSize is that of a redo log which replaces a removed one.
+	// LogSize is the size of the new redo log, if the old one was removed.
 	LogSize LogSize
 	// Failed, unless nil, is called when a change fails in a way that only recovery can settle.
 	Failed func(error)

@@ -168,8 +168,8 @@ func (t *Transaction) acquireTableLock(l *tableState, whole, exclusive bool) (wa
 	return t.AcquireTable(&l.TableVersions, whole, exclusive)
 }
 
-// LockTable prevents other transactions from changing a table's rows through foreign keys, or if exclusive also
-// from reading them, until the transaction ends.
+// LockTable prevents other transactions from changing a table's rows through foreign keys, until this transaction ends.
+// If exclusive is set, it also prevents them from reading the rows that way.
 func (t *Transaction) LockTable(opened disk.OpenTable, exclusive bool) error {
 	l, err := t.writableState(opened)
 	if err == nil {
@@ -273,8 +273,9 @@ func (t *Transaction) cascadeToChildren(all *foreignKeyMap, l *tableState, old, 
 	return t.engine.checkNoNewChild(all, l.table.Path)
 }
 
-// checkNoNewChild returns errRedefined if a parent has a child that followed lacks. ALTER TABLE may have created a copy,
-// and filled it with rows that a cascade had not locked yet. A later copy waits for the cascade's locks.
+// checkNoNewChild returns errRedefined if a parent has gained a child table since the map `followed` was read. ALTER
+// TABLE may have created a copy, and filled it with rows that a cascade had not locked yet. A copy that starts later
+// waits for the cascade's locks.
 func (e *Engine) checkNoNewChild(followed *foreignKeyMap, parent string) error {
 	all, err := e.foreignKeys()
 	if err != nil || all == followed {

@@ -18,7 +18,7 @@ type commitRequest struct {
 	record disk.CommitRecord    // for the commit log; may be nil
 	source *disk.SourcePosition // a slave's position; may be nil
 	rows   []*mvcc.VersionChain // the rows with changes in memory, without duplicates
-	turn   sync.WaitGroup       // done once the request is finished, or is to lead the next batch
+	turn   sync.WaitGroup       // done when the request is finished, or must lead the next batch
 	done   bool
 	err    error
 }

@@ -12,8 +12,8 @@ import (
 // recordMax is the maximum record size, chosen so that two records fit in a page.
 const recordMax = 8126
 
-// recordGoal is the size down to which values are moved off-page if possible. MySQL's rollback cannot restore a longer
-// REDUNDANT record.
+// recordGoal is the target size of a record: values are moved off-page, if possible, until the record is no longer.
+// MySQL's rollback cannot restore a longer REDUNDANT record.
 const recordGoal = 8122
 
 // An indexTuple is a record to be inserted into an index.
@@ -35,7 +35,8 @@ func (x *index) chooseOffPage(r *openTable, values [][]byte) (apart []bool, err 
 	return x.chooseMoreOffPage(r, values, nil)
 }
 
-// chooseMoreOffPage is chooseOffPage for a row of which apart, unless it is nil, marks values that are references already.
+// chooseMoreOffPage is like chooseOffPage, but some values may already be off-page references. apart marks those, and
+// may be nil.
 func (x *index) chooseMoreOffPage(r *openTable, values [][]byte, apart []bool) (_ []bool, err error) {
 	total := x.recordSize(values)
 	for i := range apart {
@@ -156,8 +157,8 @@ func (t *btree) searchExact(p []byte, key, scratch [][]byte) (previous, origin i
 	return previous, origin, found, err
 }
 
-// descend returns the pages from the root to the leaf with the records that follow key or, if exact, to the leaf to
-// which key itself belongs. The next call reuses the slice.
+// descend returns the path from the root to a leaf. If exact is set, that is the leaf to which key belongs; otherwise
+// it is the leaf with the records that follow key. The next call reuses the slice.
 func (w *mtr) descend(t *btree, key [][]byte, exact bool) (path []uint32, err error) {
 	w.noteTree(t)
 	scratch := w.keyBuffer(t)
@@ -210,7 +211,7 @@ func (w *mtr) insertAt(t *btree, path []uint32, layout *page.Layout, record page
 	return w.put(t, at, layout, record)
 }
 
-// put stores a record at its place, instead of the one that may be there.
+// put stores a record at its place, replacing any record with the same key.
 func (w *mtr) put(t *btree, at place, layout *page.Layout, record page.Record) error {
 	records, position, err := t.insert(at, layout, record)
 	if err != nil {
@@ -300,8 +301,8 @@ func (t *btree) previous(p []byte, key, scratch [][]byte) (int, error) {
 	return page.Infimum(p), nil
 }
 
-// containsPrefix reports whether a leaf has a record that begins with key; more means that the next leaf may. pass
-// excludes the record in scratch.
+// containsPrefix reports whether a leaf has a record that begins with key; more means that the next leaf may have one.
+// Each matching record is decoded into scratch, and is skipped if pass returns true.
 func (t *btree) containsPrefix(p []byte, key, scratch [][]byte, pass func(deleted bool) bool) (found, more bool, err error) {
 	origin, err := t.previous(p, key, scratch)
 	if err != nil {

@@ -222,7 +222,7 @@ func (in *Inspector) fieldText(f *field, value []byte) string {
 // Tables calls each for every table in the dictionary, with its tablespace ID and its indexes' roots.
 func (in *Inspector) Tables(each func(name string, space uint32, indexes []string)) error {
 	if in.space.ID != 0 {
-		return errors.New("only the shared space has a dictionary")
+		return errors.New("only the system tablespace has a dictionary")
 	}
 	tables, err := readDictionary(in.space)
 	if err != nil {

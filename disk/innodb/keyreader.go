@@ -36,7 +36,7 @@ func NewKeyReader(opened disk.OpenTable, columns []bool, number uint64) *KeyRead
 		row: disk.Row{Form: disk.FormIndex, Values: newOwnLines(len(r.table.Columns))}}
 }
 
-// newOwnLines returns n values that fill whole cache lines, so that the allocator puts no other reader's beside them.
+// newOwnLines returns n values that fill whole cache lines, to prevent false sharing with other readers.
 func newOwnLines(n int) [][]byte { return make([][]byte, n, (n+7)&^7) }
 
 // Read returns the row with a complete key as a consistent read of t sees it, or nil. Without a transaction it returns
@@ -56,7 +56,7 @@ func (k *KeyReader) Read(t *Transaction, key [][]byte) (row *disk.Row, ok bool) 
 	return row, ok && k.store.publishing.Load() == before
 }
 
-// pagesServe reports whether a transaction sees a row as the pages have it now.
+// pagesServe reports whether the current pages hold the version of a row that a transaction must see.
 func (k *KeyReader) pagesServe(t *Transaction, key [][]byte) bool {
 	level := t.Options.Isolation
 	if t.Ended != nil || t.predatesLoad(k.state) || t.SnapshotPredates(k.state.indexStates[0].completeFrom) ||

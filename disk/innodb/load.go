@@ -39,7 +39,8 @@ type builds struct {
 // loadRowIDs is how many values of DB_ROW_ID a Load reserves at a time.
 const loadRowIDs = 1024
 
-// In place of DB_TRX_ID, a sorted record says whether the row also is a version of the transaction.
+// These values replace DB_TRX_ID in a sorted record. They say whether the transaction also has the row as a version in
+// memory.
 var inserted, notInserted = []byte{1}, []byte{}
 
 // BeginLoad turns a transaction that has only inserted rows into an empty table into a Load of that table. It returns nil
@@ -196,7 +197,7 @@ func (d *Load) insertSingly() (skipped uint64, err error) {
 	return skipped + taken, err
 }
 
-// buildTrees builds the clustered index while it sorts the entries of the others, and then those.
+// buildTrees builds the clustered index while it sorts the entries of the secondary indexes, and then builds those.
 func (d *Load) buildTrees() (skipped uint64, err error) {
 	l, rows := d.state, newTreeBuilder(d.state.openTable, d.state.clustered)
 	trx, err := d.beginBuild()
@@ -257,10 +258,11 @@ func (d *Load) freePages(c *catalog) (err error) {
 	return err
 }
 
-// covers reports whether the trees contain the changed rows of a table, so that a commit must not apply those. d may be nil.
+// covers reports whether the Load's trees already contain the changed rows of a table, so that the commit must skip
+// them. d may be nil.
 func (d *Load) covers(table any) bool { return d != nil && table == any(d.state) }
 
-var errLoadFailed = errors.New("BUG: innodb: a load that failed was to be committed")
+var errLoadFailed = errors.New("BUG: innodb: attempt to commit a failed load")
 
 // writeRoots adds the roots to the mini-transaction of the commit. d may be nil.
 func (d *Load) writeRoots(w *mtr) error {

@@ -165,7 +165,7 @@ func (l *tableState) appendIndexed(dst []undo.Field, stored *storedVersion, valu
 // appendUndo adds the undo record of a change to the right log, and returns the system fields of the row's new version.
 func (w *mtr) appendUndo(c *loggedChange, r *undo.Record) (trxID uint64, pointer undo.Pointer, err error) {
 	if c.logs == nil {
-		if r.Type == undo.Insert { // it cannot be rolled back, and no reader needs more than its ID
+		if r.Type == undo.Insert { // a committed insert is never rolled back, and readers need only its ID
 			return w.trxID, undo.NoHistory, nil
 		}
 		pointer, err = w.appendShared(r)

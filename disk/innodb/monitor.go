@@ -25,7 +25,7 @@ func (e *Engine) Stats() disk.EngineStats {
 	return stats
 }
 
-// LockWaits returns which connections wait for row locks of which others.
+// LockWaits returns the current waits for row locks, each with its waiting and its blocking connection.
 func (e *Engine) LockWaits() []disk.LockWait {
 	if e.store == nil {
 		return nil
@@ -56,7 +56,8 @@ func (e *Engine) LastDeadlock() *disk.Deadlock {
 // keyBytesShown bounds each field of a described key.
 const keyBytesShown = 256
 
-// DescribeLock names the table, and unless order is -1 one of its indexes and a key in it. It implements mvcc.Describer.
+// DescribeLock implements mvcc.Describer. It names the table and, unless order is -1, one of its indexes and a key in
+// that index.
 func (l *tableState) DescribeLock(order int, key [][]byte) (lock disk.AwaitedLock) {
 	if lock.Schema, lock.Table = l.table.Schema, l.table.Name; order < 0 {
 		return lock

@@ -52,7 +52,7 @@ type mtr struct {
 	isDDL           bool                // dictionary trees, whose readers hold no latch, keep all their leaves
 }
 
-// commit makes the changes durable; see store.commitPages.
+// commit makes the changes durable. For the callback `shown`, see store.commitPages.
 func (w *mtr) commit(shown func()) error {
 	err := w.store.commitPages(w, func() {
 		for _, l := range w.purged {
@@ -91,7 +91,7 @@ func (w *mtr) Drop() {
 	w.store.spareMtr = w
 }
 
-var errNoID = errors.New("BUG: innodb: a row without an ID is to be changed")
+var errNoID = errors.New("BUG: innodb: attempt to change a row without an ID")
 
 // startMtr begins a mini-transaction. The caller holds store.writing until mtr.Drop.
 func (s *store) startMtr() (*mtr, error) {
@@ -140,7 +140,8 @@ func (w *mtr) fieldsOf(t *disk.Table, x *index, row *rowImage) [][]byte {
 	return x.fillFields(w.values[:len(x.fields)], t, row, &w.padding)
 }
 
-// oldFieldsOf is fieldsOf for the first n fields of a record that is removed or replaced, with memory of its own.
+// oldFieldsOf is like fieldsOf, for the first n fields of a record that is removed or replaced. It uses a separate
+// buffer.
 func (w *mtr) oldFieldsOf(t *disk.Table, x *index, row *rowImage, n int) [][]byte {
 	if len(w.old) < len(x.fields) {
 		w.old = make([][]byte, len(x.fields))
@@ -187,7 +188,7 @@ func (x *index) fieldsOf(t *disk.Table, row *rowImage, n int) [][]byte {
 	return x.fillFields(make([][]byte, n), t, row, nil)
 }
 
-// fillFields is fieldsOf with a slice supplied by the caller. room is that of padColumn.
+// fillFields is like fieldsOf, with a slice supplied by the caller. room is passed to padColumn.
 func (x *index) fillFields(values [][]byte, t *disk.Table, row *rowImage, room *[]byte) [][]byte {
 	for i := range values {
 		switch f := &x.fields[i]; f.column {

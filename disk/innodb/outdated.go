@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// FindReplacedFile returns the name of a file that has replaced one of the absent tablespaces, or "". It may be from
-// before an ALTER TABLE.
+// FindReplacedFile returns the name of a file that has replaced one of the absent tablespaces, or "". Such a file may
+// be an old copy from before an ALTER TABLE.
 func (e *Engine) FindReplacedFile(absent []uint32) string {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -85,7 +85,8 @@ func (s *store) addToHistory(b *batchUndo, seq uint64) {
 	s.schedulePurge()
 }
 
-// schedulePurge has the purger woken when no read view needs the oldest log. store.writing and the latch are held.
+// schedulePurge arranges for the purger to be woken when no read view needs the oldest log. store.writing and the latch
+// are held.
 func (s *store) schedulePurge() {
 	s.undoLogs.Store(int64(len(s.history.logs)))
 	if len(s.history.logs) == 0 {
@@ -103,8 +104,9 @@ func (s *store) purgeInBackground() {
 	}
 }
 
-// A purge removes what the undo logs that no read view needs have left behind: delete-marked records, old off-page
-// values, and the logs themselves. Purging a record twice does no harm, so a restart begins with the whole oldest log.
+// A purge processes the undo logs that no read view needs any more. It removes their delete-marked records and old
+// off-page values, and then the logs themselves. Purging a record twice does no harm, so after a restart it begins at
+// the start of the oldest log.
 type purge struct {
 	*store
 	tables map[uint64]*tableState // by ID; nil: dropped
@@ -181,7 +183,7 @@ func (p *purge) step(w *mtr, from undo.Pointer) (next undo.Pointer, err error) {
 	return undo.After(data, at), err
 }
 
-// purgeRecord removes what the change with an undo record has left behind. p is the record's page.
+// purgeRecord removes the obsolete data of the change that an undo record describes. p is the record's page.
 func (w *mtr) purgeRecord(l *tableState, p []byte, pointer undo.Pointer) error {
 	t, r := &btree{l.clustered, l.space}, &w.undoRecord
 	if r.OffPage { // freeing a value clears its reference in the undo record
@@ -245,7 +247,8 @@ func (w *mtr) purgeEntries(l *tableState, r *undo.Record) error {
 	return nil
 }
 
-// isEntryNeeded reports whether a version of a row that a reader or a rollback can reach has a secondary index entry.
+// isEntryNeeded reports whether a secondary index entry belongs to any version of a row that a reader or a rollback can
+// still reach.
 func (w *mtr) isEntryNeeded(o *indexState, row, key [][]byte) (needed bool, err error) {
 	v := w.probe.bind(o.state, w.Writer)
 	exists, err := v.find(row)

@@ -14,8 +14,8 @@ const reverseChunkMin, reverseChunkMax = 8, 512
 // ScansInReverse marks the table as a disk.ReverseScanner.
 func (r *openTable) ScansInReverse() {}
 
-// A reverseScan reads an index range in descending order. It cuts chunks off the end of the range and reads each of
-// them forwards. A locking scan takes one record at a time, so that it locks no row before it is asked for.
+// A reverseScan reads an index range in descending order. It takes chunks from the end of the range and reads each of
+// them forwards. A locking scan takes one record at a time, so that it locks no row before the caller asks for it.
 type reverseScan struct {
 	table *openTable
 	open  func(*disk.Scan) (disk.Cursor, error)

@@ -25,7 +25,8 @@ type rollback struct {
 	done   bool
 }
 
-// undoSpilled rolls back the changes in the pages after the first to. Only recovery can complete a rollback that fails.
+// undoSpilled rolls back the changes in the pages, until only the given number of changes remains. Only recovery can
+// complete a rollback that fails.
 func (t *Transaction) undoSpilled(to int) error {
 	r := rollback{engine: t.engine, trx: t, logs: &t.logs, tables: t.spilledTo, to: to, ends: t.Ended != nil}
 	err := r.run()
@@ -210,7 +211,7 @@ func (w *mtr) restoreClustered(t *btree, at place) error {
 		record.MarkDeleted(t.compact)
 	}
 	err := w.put(t, at, t.fieldLayout, record)
-	if err == nil && v.deleted && w.isSeenByAll(v.trxID()) { // purge may have passed it by
+	if err == nil && v.deleted && w.isSeenByAll(v.trxID()) { // purge may already have skipped it
 		if at, err = w.locate(t, r.Key); err == nil {
 			err = w.remove(t, at)
 		}

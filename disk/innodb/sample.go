@@ -32,7 +32,7 @@ func (r *openTable) Sample(n int, columns []bool, each func(*disk.Row)) error {
 	return nil
 }
 
-// sampleLeaf passes about n rows of a leaf to each.
+// sampleLeaf passes about n rows of a leaf to the callback.
 func (c *cursor) sampleLeaf(no uint32, n float64, each func(*disk.Row)) (err error) {
 	c.releasePage()
 	if c.page, err = c.btree.page(no, 0, false); err != nil {
@@ -43,7 +43,7 @@ func (c *cursor) sampleLeaf(no uint32, n float64, each func(*disk.Row)) (err err
 		if ok, err := c.step(); err != nil || !ok {
 			return err
 		}
-		if _, position := math.Modf(float64(int(no)+i) * math.Phi); position*float64(records) >= n || c.deleted() { // no period of the data matches this one
+		if _, position := math.Modf(float64(int(no)+i) * math.Phi); position*float64(records) >= n || c.deleted() { // the golden ratio avoids aliasing with periodic data
 			continue
 		}
 		if err := c.read(); err != nil {

@@ -44,7 +44,7 @@ type mvccScan struct {
 	probe      mvcc.Probe
 	batch      *pageBatch // nil before the first NextBatch
 
-	epoch     uint64  // the table's when the page cursor was positioned
+	epoch     uint64  // the table's epoch when the page cursor was positioned
 	resume    keyCopy // the page cursor's lower bound after a refresh
 	readsUndo bool    // in this epoch, stored records may be too new for the view
 	stored    *storedVersion
@@ -124,8 +124,8 @@ func (c *mvccScan) open(r *openTable, pages *disk.Scan) error {
 	return nil
 }
 
-// isOverridden reports whether versions in memory determine where the row of the pending record is. Closing the last
-// read view of an old version purges them, so each record is checked only when its turn comes.
+// isOverridden reports whether versions in memory override the pending record. Each record is checked only when the
+// scan reaches it, because those versions are purged as soon as their last read view closes.
 func (c *mvccScan) isOverridden() bool {
 	if !c.index.state.HasVersions() {
 		return false
@@ -163,7 +163,8 @@ func (c *mvccScan) nextCandidate() (*candidate, error) {
 	}
 }
 
-// searchCandidate is nextCandidate without releasing the latch. tired means that it has given up at c.skipped.
+// searchCandidate is like nextCandidate, but never releases the latch. tired means that it stopped at c.skipped, so
+// that the caller can yield the latch.
 func (c *mvccScan) searchCandidate() (found *candidate, tired bool, err error) {
 	plain := !c.index.state.HasVersions() && c.lock == disk.LockNone && !c.readsUndo && !c.withIDs
 	if c.last == nil && c.onPage && !plain { // versions and locks need the position as a key
@@ -205,8 +206,8 @@ func (c *mvccScan) searchCandidate() (found *candidate, tired bool, err error) {
 	return nil, true, nil
 }
 
-// mergeCandidate returns the first row up to the pending record, from memory or from the pages. With passed, the search
-// starts after c.skipped.
+// mergeCandidate returns the first row up to the pending record, from memory or from the pages. If `passed` is set, the
+// search starts after c.skipped.
 func (c *mvccScan) mergeCandidate(passed bool) (found *candidate, err error) {
 	key, v := c.nextVersioned(passed)
 	storedCounts := c.pending != nil && (key == nil || v == nil && c.index.compareKeys(key, c.pendingKey) == 0)
@@ -454,7 +455,8 @@ func (c *mvccScan) lockNextKey(key [][]byte, exclusive bool) error {
 	return err
 }
 
-// startsAtRow reports whether a row's primary key is the lower bound of the scan, which the gap before it then cannot reach.
+// startsAtRow reports whether a row's primary key equals the scan's lower bound. The gap before the row is then outside
+// the range.
 func (c *mvccScan) startsAtRow(key [][]byte) bool {
 	return !c.emitted && !c.lowOpen && c.index.position == 0 && len(c.low) == len(key) && c.index.compareKeys(key, c.low) == 0
 }

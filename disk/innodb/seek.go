@@ -32,8 +32,8 @@ func (c *mvccScan) Seek(low, high [][]byte) (ok bool, err error) {
 	return true, nil
 }
 
-// seekAgain positions the cursor of a consistent read before another range. Every leaf that was pinned while the read view
-// was open is good for it, so a range that begins in the current leaf needs no descent.
+// seekAgain positions the cursor of a consistent read before another range. Any leaf that was pinned while the read
+// view was open is valid for that view, so a range that begins in the current leaf needs no descent.
 func (c *cursor) seekAgain(low, high [][]byte) error {
 	c.low, c.lowOpen, c.high, c.highOpen = low, false, high, false
 	c.done, c.pages = false, 0

@@ -13,9 +13,9 @@ const (
 	sliceSteps = 1000
 )
 
-// runSlice runs one slice of a spill, a rollback, a purge or a build. It does not sync the redo log. do may be called a
-// second time, so it must keep its results to the function that it returns, which runs under the latch when the pages
-// are published. That function may be nil.
+// runSlice runs one slice of a spill, a rollback, a purge or a build. It does not sync the redo log. do may be retried,
+// so it must defer all other side effects to the publish function that it returns. That function, which may be nil,
+// runs under the latch when the pages are published.
 func (s *store) runSlice(do func(w *mtr) (publish func(), err error)) error {
 	if err := s.throttle(); err != nil {
 		return err
@@ -29,7 +29,7 @@ func (s *store) runSlice(do func(w *mtr) (publish func(), err error)) error {
 	return err
 }
 
-// throttle does the slow I/O that a slice would otherwise have to do, or leave to a commit, under store.writing.
+// throttle does slow I/O ahead of a slice, so that neither the slice nor a commit has to do it under store.writing.
 func (s *store) throttle() error {
 	s.cleaner.eager.Store(true)
 	if _, unsynced := s.log.Backlog(); unsynced > redo.GroupMax/2 {

@@ -107,9 +107,10 @@ func openStore(e *Engine, folder dio.FS) (*store, error) {
 
 var errChanged = errors.New("BUG: innodb: the log has changed since it was recovered")
 
-var errNoDoublewrite = errors.New("the shared space has no room for copies of pages")
+var errNoDoublewrite = errors.New("the system tablespace has no doublewrite buffer")
 
-// commitPages logs a mini-transaction's pages and publishes them. It calls shown before any reader can see them.
+// commitPages logs a mini-transaction's pages and publishes them. It runs the callback `shown` before any reader can
+// see them.
 func (s *store) commitPages(w *mtr, shown func()) (err error) {
 	if s.fatal != nil {
 		return s.fatal
@@ -185,8 +186,8 @@ func (w *mtr) encode(unlinked bool) (places []tablespace.PageID, fits bool) {
 	return changed, true
 }
 
-// logAhead logs the pages of long values, each in a group of its own, when they do not fit in that of their
-// mini-transaction. They are free pages until that group is logged, so a crash in between changes nothing.
+// logAhead logs the pages of long values, each in a separate group, when they do not fit in the mini-transaction's
+// group. They remain free pages until that group is logged, so a crash in between changes nothing.
 func (s *store) logAhead(w *mtr) error {
 	var g redo.Group
 	for _, at := range slices.SortedFunc(maps.Keys(w.Copies), tablespace.ComparePageIDs) {

@@ -106,7 +106,7 @@ func (v *storedVersion) find(key [][]byte) (found bool, err error) {
 	}
 }
 
-// readAhead has the following pages read, if lookups go through the leaves in the order of the file.
+// readAhead starts read-ahead if the lookups visit the leaves in file order.
 func (v *storedVersion) readAhead(leaf uint32) {
 	if leaf == v.lastLeaf+1 {
 		if p, err := v.table.space.Scan(leaf); err == nil { // the lookup reports an error
@@ -170,7 +170,7 @@ func (v *storedVersion) value(field int) (_ []byte, err error) {
 	return v.blobs[field], err
 }
 
-// read stores the columns that a layout of any of the table's indexes wants.
+// read stores the columns that the layout `wanted` selects. The layout may belong to any of the table's indexes.
 func (v *storedVersion) read(wanted *page.Layout, values [][]byte) (err error) {
 	for _, f := range wanted.Fields[:wanted.Last] {
 		if f.Target >= 0 && err == nil {

@@ -165,8 +165,8 @@ func (l *tableState) parseRowID(id []byte) ([][]byte, error) {
 	return key, nil
 }
 
-// findStored returns the key of a stored row that begins with prefix and has no newer version in memory, or nil. It also
-// returns an entry that a transaction other than of is removing.
+// findStored returns the key of a stored row that begins with prefix and has no newer version in memory, or nil. It
+// also returns an entry that another transaction is removing.
 func (o *indexState) findStored(of *mvcc.Trx, prefix [][]byte) ([][]byte, error) {
 	t := btree{o.index, o.state.space}
 	scratch := make([][]byte, t.keyFieldCount)

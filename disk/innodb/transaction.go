@@ -70,8 +70,9 @@ func (t *Transaction) writableState(opened disk.OpenTable) (*tableState, error) 
 	return l, nil
 }
 
-// stateOf returns a table's in-memory state. A transaction that reached a since-dropped table through a foreign key
-// keeps the old state. r.canWrite must have succeeded: it finds the record format, and the state outlives r.
+// stateOf returns a table's in-memory state. A transaction that reached a table through a foreign key keeps the old
+// state if the table is dropped. r.canWrite must have succeeded, because it determines the record format, and the state
+// outlives r.
 func (e *Engine) stateOf(r *openTable) *tableState {
 	if l := r.cachedState.Load(); l != nil {
 		return l
@@ -132,8 +133,8 @@ func (t *Transaction) insert(l *tableState, row *rowImage) error {
 	return t.addVersion(l, row, nil)
 }
 
-// finishChange ends the change of a row that began at a savepoint and has resulted in err. It rolls the change back if
-// that or the spill is an error.
+// finishChange completes the change of a row. began is the savepoint before the change, and err is its result. The
+// change is rolled back if it failed, or if the spill after it fails.
 func (t *Transaction) finishChange(l *tableState, began disk.Savepoint, err error) error {
 	if err == nil {
 		err = t.spillIfLarge(l)
@@ -311,7 +312,7 @@ func (t *Transaction) remove(l *tableState, row *disk.Row) error {
 // lockForWrite locks a row exclusively and returns its version chain.
 func (t *Transaction) lockForWrite(l *tableState, row *disk.Row) (*mvcc.VersionChain, error) {
 	defer t.EndWait()
-	if err := l.initAutoIncrement(); err != nil { // before the highest value can change, or a deleted row's would be given out again
+	if err := l.initAutoIncrement(); err != nil { // initialize first, or the value of a deleted row could be reused
 		return nil, err
 	}
 	key, err := l.parseRowID(row.ID)

@@ -12,7 +12,8 @@ type unchangedRun struct {
 	until [][]byte // the key of the next changed row; nil: there is none
 }
 
-// prefetchAfterRecords is how many records of a leaf show that a scan is no short lookup.
+// prefetchAfterRecords is how many records of a leaf a scan reads before it starts prefetching. Short lookups read
+// fewer.
 const prefetchAfterRecords = 4
 
 // beginUnchanged starts a run after the scan's position, if the page cursor is there. The latch is held.

@@ -38,7 +38,7 @@ func (r *openTable) checkWritable() error {
 func checkOrder(t *disk.Table, x *disk.Index) error {
 	for _, p := range x.Parts {
 		if c := &t.Columns[p.Column]; c.IsText() && !collation.Proved(c.Collation) {
-			return fmt.Errorf("%s: column %s has an order that is not known to be the server's: %w", t, c.Name, disk.ErrReadOnly)
+			return fmt.Errorf("%s: column %s may sort differently than in MySQL: %w", t, c.Name, disk.ErrReadOnly)
 		}
 	}
 	return nil

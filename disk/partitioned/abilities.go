@@ -2,7 +2,7 @@ package partitioned
 
 import "github.com/pandabeardb/panda/disk"
 
-// The optional interfaces of a table must be known from its type, so there is one type for each set of them.
+// Callers detect a table's optional interfaces by type assertion, so there is one type for each set of interfaces.
 type (
 	// searchable has parts that estimate ranges and read their indexes in reverse: a MERGE table.
 	searchable struct{ *table }
@@ -55,7 +55,7 @@ func Of(r disk.OpenTable) *Table {
 // ScansInReverse marks the table as a disk.ReverseScanner.
 func (searchable) ScansInReverse() {}
 
-// divesMax bounds the parts that one estimate asks. The others are assumed to be alike.
+// divesMax limits the number of parts that one estimate examines. The others are assumed to be similar.
 const divesMax = 64
 
 // RecordsInRange sums the estimates of the parts that the scan reads.

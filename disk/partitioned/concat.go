@@ -56,8 +56,8 @@ func (c *concatCursor) NextBatch() (*disk.Batch, error) {
 	return nil, nil
 }
 
-// Split ends the cursor within its current part, or after it. It then opens and closes no part, which only the goroutine
-// of the transaction may do.
+// Split ends the cursor within its current part, or after it. The cursor then neither opens nor closes parts, because
+// only the transaction's goroutine may do that.
 func (c *concatCursor) Split(pages int) (disk.Cursor, error) {
 	if (c.current == nil || c.ended) && len(c.pending) > 0 {
 		if err := c.openNext(); err != nil {

@@ -60,8 +60,9 @@ func (t *Table) partsOf(scan *disk.Scan) []int {
 	return t.all
 }
 
-// partsForKey returns the only partition that can have the row of a unique key, or all parts for any other scan. It serves
-// the lookups of upserts and replication, which have no plan. In other partitions they would lock gaps for nothing.
+// partsForKey returns the only partition that can contain the row for a unique key lookup, or all parts for any other
+// scan. It serves upserts and replication, which have no plan to prune partitions, and would otherwise take needless
+// gap locks in the other partitions.
 func (t *Table) partsForKey(scan *disk.Scan) []int {
 	if scan.Index < 0 || scan.LowOpen || scan.HighOpen || t.routeFinds == nil {
 		return t.all

@@ -192,7 +192,7 @@ func (t *Table) IsKeyDisabled(index int) bool {
 	return false
 }
 
-// Details returns those of the first part, with the highest AUTO_INCREMENT value of all parts.
+// Details returns the details of the first part, with the highest AUTO_INCREMENT value of all parts.
 func (t *Table) Details() (*disk.Details, error) {
 	all := &disk.Details{}
 	if t.union != nil {

@@ -13,7 +13,7 @@ import (
 // ErrDuplicateInMember means that a row violates a unique key which a MERGE table itself does not have.
 var ErrDuplicateInMember = errors.New("an underlying table has a row with the same key")
 
-// Insert passes a row to insert, with the part that it belongs in.
+// Insert calls insert with a row and the part that the row belongs in.
 func (t *Table) Insert(tx disk.Transaction, insert func(disk.OpenTable, [][]byte) error, values [][]byte) error {
 	part, err := t.partFor(values)
 	if err == nil {
@@ -128,7 +128,7 @@ func (t *Table) partFor(values [][]byte) (disk.OpenTable, error) {
 	return t.parts[part], nil
 }
 
-// ownError hides the number of a key that only the member of a MERGE table has.
+// ownError turns a duplicate key error into ErrDuplicateInMember, if only the member of a MERGE table has that key.
 func (t *Table) ownError(err error) error {
 	if duplicate, ok := errors.AsType[*disk.DuplicateError](err); ok && duplicate.Index >= len(t.table.Indexes) {
 		return fmt.Errorf("%s: %w", t.table, ErrDuplicateInMember)

@@ -93,7 +93,8 @@ func (c *copyAlter) discard() error {
 	return c.session.dropUnfinishedTable(c.made, c.temporary)
 }
 
-// copyName returns a name for the intermediate table. Followers may still have the one of the session's last statement.
+// copyName returns a new name for the intermediate table. Followers may still have the intermediate table of the
+// session's previous statement.
 func (s schemaChange) copyName() string {
 	number := uint32(s.server.started.Unix())
 	if s.replica != nil {

@@ -30,11 +30,11 @@ func firstAlterLock(q *ast.AlterTable) mdl.Mode {
 	return mdl.SharedNoWrite
 }
 
-// renameInPlaceBytes is the size from which a table's columns are renamed in place. A smaller one is copied, so that the
-// client gets the number of rows as from MySQL.
+// renameInPlaceBytes is the minimum size of a table whose columns are renamed in place. A smaller table is copied, so
+// that the client gets the same row count as from MySQL.
 const renameInPlaceBytes = 1 << 20
 
-// inPlaceAlterer returns the means to give a permanent table its new definition in place, or nil if it must be copied.
+// inPlaceAlterer returns the Directory that can alter a permanent table in place, or nil if the table must be copied.
 func (p *alterPlan) inPlaceAlterer() inPlaceAlterer {
 	source, d, changes, q := p.source, p.definition, p.changes, p.statement
 	dir, ok := p.session.server.tables.Dir.(inPlaceAlterer)
@@ -58,7 +58,7 @@ type inPlaceAlter struct {
 	dir     inPlaceAlterer
 	source  *planner.Source
 	now     *disk.Table
-	indexes *datadir.IndexBuild // nil if now has no new index
+	indexes *datadir.IndexBuild // nil if the new definition adds no index
 	step    *definitionStep     // nil unless the session is a leader
 }
 
@@ -98,15 +98,16 @@ func (m *inPlaceAlter) describeDuplicate(err error) error {
 	return errno.New(errno.DupEntry, values.AppendKey(nil, m.now, x, disk.FormIndex, duplicate.Values, m.session.evalSession.Zone), x.Name)
 }
 
-// beginIndexBuild returns nil if now has no new index.
+// beginIndexBuild returns nil if the new definition, now, adds no index.
 func (s schemaChange) beginIndexBuild(dir inPlaceAlterer, source *planner.Source, now *disk.Table, killed func() <-chan struct{}) *datadir.IndexBuild {
 	now.Path = source.Table.Path
 	wait, _ := s.locks.owner.WaitLimit()
 	return dir.BeginIndexBuild(source.Rows, now, disk.TransactionOptions{LockWait: wait, Connection: s.client.ID, Killed: killed})
 }
 
-// buildIndexes brings a build to the point where little remains to be done under the exclusive lock. Its waits hold up no
-// other session, so that lock is not requested behind a dump or another long transaction.
+// buildIndexes runs a build until little work remains for the exclusive lock. It waits for other transactions without
+// blocking any session, so that the request for the exclusive lock does not queue behind a dump or another long
+// transaction.
 func (s schemaChange) buildIndexes(source *planner.Source, build *datadir.IndexBuild, step *definitionStep) error {
 	awaitFollowers := func() error { return nil }
 	if s.sendsSteps() {
@@ -158,7 +159,7 @@ func (s schemaChange) finishInPlace(dir inPlaceAlterer, source *planner.Source, 
 	}, source)
 }
 
-// excludeWriters prepares the copy of a table that was locked for an index build. They may have used AUTO_INCREMENT
+// excludeWriters prepares to copy a table that was locked only for an index build. Writers may have used AUTO_INCREMENT
 // values since the definition was read.
 func (s schemaChange) excludeWriters(source *planner.Source, d *ddl.Builder) error {
 	if err := s.acquireMDL(source.Schema, source.Name, source.Name, mdl.SharedNoWrite); err != nil {

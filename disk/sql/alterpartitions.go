@@ -23,7 +23,7 @@ type partitionAlter struct {
 	dir     partitionAlterer
 	source  *planner.Source
 	now     *disk.Table
-	details *disk.Details // with all partitions of now
+	details *disk.Details // with all partitions of the new definition
 	emptied []string      // the partitions to truncate; the definition then stays
 }
 

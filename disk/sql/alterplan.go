@@ -21,12 +21,12 @@ type alterPlan struct {
 	newName     *ast.TableName  // the old one unless the statement renames the table
 	changes     []ast.AlterSpec // of columns, keys and constraints
 	order       []ast.OrderItem // of ORDER BY
-	enablesKeys bool            // some are disabled, and a copy has them all
+	enablesKeys bool            // some keys are disabled, and a copy enables them all
 	partitionOp *ast.AlterSpec  // nil if there is none
 
 	definition *ddl.Builder
 	lost       []int  // the partitions whose rows are deleted
-	name       string // in definition
+	name       string // the name used in definition
 	copyName   string // of the intermediate table, if one is needed
 }
 
@@ -34,7 +34,7 @@ type alterPlan struct {
 type alterMethod interface {
 	// build does the long part of the work, while other sessions can still read the table.
 	build() error
-	// swap takes the exclusive lock, and makes the new definition the table's.
+	// swap takes the exclusive lock, and installs the new definition.
 	swap() error
 	// discard frees whatever build has made and swap has not used.
 	discard() error
@@ -124,7 +124,8 @@ func (p *alterPlan) chooseMethod() (alterMethod, error) {
 	return &copyAlter{alterPlan: p}, nil
 }
 
-// validateAlteredKeys checks the foreign keys from and to a table that is being altered under the name copy.
+// validateAlteredKeys checks the foreign keys from and to a table that is being altered. The parameter copy is the name
+// of the intermediate table.
 func (s schemaChange) validateAlteredKeys(d *ddl.Builder, old *disk.Table, copy string) (err error) {
 	was, becomes := s.foreignKeyCatalog(old), s.foreignKeyCatalog(&d.Table)
 	if was != nil {

@@ -20,7 +20,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
-// BinaryLogOptions are the settings of the binary log that are no system variables.
+// BinaryLogOptions are the settings of the binary log that are not system variables.
 type BinaryLogOptions struct {
 	Files         logfiles.Options
 	Filter        recorder.Filter
@@ -28,10 +28,10 @@ type BinaryLogOptions struct {
 	ShowPasswords bool // show-slave-auth-info
 	Warn          func(text string)
 	Archived      bool              // as in binlog.LogOptions
-	MemoryImages  map[string][]byte // that LoadMemoryImages will get
+	MemoryImages  map[string][]byte // the images that will be passed to LoadMemoryImages
 }
 
-// masterState is a server's side of replication as a master.
+// masterState is the state of a server in its role as a replication master.
 type masterState struct {
 	master.Master
 	shared        *recorder.Server // nil: there is no binary log
@@ -71,8 +71,8 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 	return errors.Join(s.logEmptiedMemoryTables(o.MemoryImages), g.Configure("log_bin", "ON"))
 }
 
-// OmitBinaryLog takes the place of OpenBinaryLog for a server without a log. If a later one has a log again, no restore
-// passes that point unawares.
+// OmitBinaryLog replaces OpenBinaryLog for a server without a log. It records the gap, so that if the log is enabled
+// again later, a restore cannot silently skip it.
 func (s *Server) OmitBinaryLog() error {
 	if commits := s.tables.Dir.Commits(); commits != nil {
 		return binlog.NoteUnlogged(commits)
@@ -133,7 +133,7 @@ func (l *sessionLog) beginCommand(text []byte, out Output) Output {
 }
 
 // endCommand is called when a client's statement has released its locks. It waits for a semi-synchronous slave before
-// the client learns of a commit.
+// the commit is reported to the client.
 func (l *sessionLog) endCommand(err error) error {
 	s, held := l.session, l.held
 	l.text, l.held = nil, heldEnd{}
@@ -261,7 +261,7 @@ var loggingVariables = map[string]struct{ inSubStatement, inTransaction errno.Co
 	"binlog_direct_non_transactional_updates": {errno.StoredFunctionPreventsSwitchBinlogDirect, errno.InsideTransactionPreventsSwitchBinlogDirect},
 }
 
-// setLogOrigin gives the session's events another server's ID, or with 0 this server's again.
+// setLogOrigin logs the session's events under another server's ID. 0 restores this server's ID.
 func (s *Session) setLogOrigin(serverID uint32) {
 	if s.binlog != nil {
 		s.binlog.Origin = serverID

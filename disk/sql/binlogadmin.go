@@ -91,8 +91,8 @@ func (s masterCommands) execPurge(q *ast.Purge, parameters []values.Value) error
 	return nil
 }
 
-// showMaster executes the SHOW statements of a master. handled is false for others, and for those that a server without
-// a binary log answers elsewhere.
+// showMaster executes the SHOW statements of a master. handled is false for other statements, and for those that other
+// code answers when there is no binary log.
 func (s masterCommands) showMaster(q *ast.Show, parameters []values.Value, out Output) (handled bool, err error) {
 	shared := s.server.master.shared
 	switch {

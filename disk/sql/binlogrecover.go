@@ -17,13 +17,13 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// What the next start does about DDL that a crash has kept out of the binary log. These values, and those of the
-// objects, are stored in the files of intents.
+// A remedy says how recovery handles DDL that crashed before it reached the binary log. The remedies and the object
+// kinds are stored in intent files.
 const (
 	remedyLog    = "log"    // it is atomic: log it if its objects have changed
 	remedyFinish = "finish" // it drops objects one by one: if it has begun, drop the rest and log it
 	remedyRepeat = "repeat" // it empties a table, which leaves no trace: run it again, and log it
-	remedyDrop   = "drop"   // it fills a new table, whose rows were not committed: drop that
+	remedyDrop   = "drop"   // it fills a new table whose rows were not committed: drop the table
 	remedyNone   = "none"   // it renames several tables: stop the slaves, unless it has clearly not begun
 )
 
@@ -32,7 +32,7 @@ const (
 	objectSchema   = "SCHEMA"
 	objectEvent    = "EVENT"
 	objectAccounts = "ACCOUNTS"
-	// The others are programs.KindOf.
+	// The other kinds are the results of programs.KindOf.
 )
 
 // digest returns a hash of an object's definition, or "" if it does not exist.
@@ -112,7 +112,7 @@ func (s *Server) countChanged(objects []binlog.ObjectState) (n int) {
 	return n
 }
 
-// areDistinguishable reports whether any renaming among tables shows in their digests.
+// areDistinguishable reports whether the digests would reveal every possible renaming among the tables.
 func areDistinguishable(objects []binlog.ObjectState) bool {
 	seen := map[string]bool{}
 	for _, o := range objects {
@@ -130,7 +130,7 @@ func (s *Server) resolveIntent(in *binlog.Intent, warn func(string)) error {
 	changed := s.countChanged(in.Objects)
 	switch {
 	case in.Remedy == remedyRepeat:
-		if s.repeatStatement(in) != nil { // so it failed before, too
+		if s.repeatStatement(in) != nil { // the original statement must have failed too
 			return nil
 		}
 	case changed == 0 && (in.Remedy != remedyNone || areDistinguishable(in.Objects)):
@@ -139,7 +139,7 @@ func (s *Server) resolveIntent(in *binlog.Intent, warn func(string)) error {
 		warn(fmt.Sprintf("a crash interrupted CREATE TABLE … SELECT; its table %s.%s is dropped", first.Schema, first.Name))
 		return s.RunInternal("SET foreign_key_checks = 0; DROP TABLE IF EXISTS " + frm.QuoteIdentifier(first.Schema) + "." + frm.QuoteIdentifier(first.Name))
 	case in.Remedy == remedyFinish:
-		s.repeatStatement(in) // it reports what is gone already
+		s.repeatStatement(in) // errors only report objects that are already dropped
 	case in.Remedy == remedyNone || changed < len(in.Objects):
 		log.ReportLostEvents(errors.New("a crash interrupted a statement that changes several tables, among them " + first.Schema + "." + first.Name))
 		return nil

@@ -229,8 +229,9 @@ func (s *Session) runSubStatement(do func(h *programHost) error) error {
 	return do(s.newProgramHost(nil))
 }
 
-// withSavepointLevel runs a function or trigger in its own database and settings, on a new savepoint level: it
-// cannot see existing savepoints, and its own end with it. So do its values of LAST_INSERT_ID() and FOUND_ROWS().
+// withSavepointLevel runs a function or trigger in its own database and settings, on a new savepoint level. The program
+// cannot see existing savepoints. Its own savepoints, and its values of LAST_INSERT_ID() and FOUND_ROWS(), are
+// discarded when it ends.
 func (s *Session) withSavepointLevel(schema string, context creationContext, do func() error) error {
 	defer func(id, sessionID uint64, set bool, found int64) {
 		s.evalSession.LastInsertID, s.variables.LastInsertID, s.evalSession.LastInsertSet, s.evalSession.FoundRows = id, sessionID, set, found

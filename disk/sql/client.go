@@ -132,7 +132,7 @@ func (s *Session) listFields(table, like string, out Output) error {
 	return out.End(s.okStatus())
 }
 
-// implicitDefault is the text of what a NOT NULL column without a default gets.
+// implicitDefault returns, as text, the implicit default value of a NOT NULL column.
 func implicitDefault(t *values.Type) []byte {
 	if t.Class() == values.ClassString {
 		return []byte{}

@@ -11,14 +11,14 @@ type Placement interface {
 	// HasPatterns reports whether any database can be outside the home shard.
 	HasPatterns() bool
 	ShardOf(database string) int
-	// Destination is ShardOf once the database has been moved out of the home shard.
+	// Destination returns what ShardOf will return once the database has moved out of the home shard.
 	Destination(database string) int
 }
 
 // A Cluster connects the server of a shard to the other shards. Unlike a Router, it also serves events and the slave
 // thread. It is safe for concurrent use.
 type Cluster interface {
-	// Placement returns the newest one that this node knows.
+	// Placement returns the newest Placement that this node knows.
 	Placement() Placement
 	// Shards returns the shard of a database, unless that shard does not exist. For "" it returns all shards.
 	Shards(database string) []int
@@ -40,7 +40,7 @@ type Link interface {
 	Close()
 }
 
-// ErrLinkLost means that another shard has no leader that can be reached, or has changed it.
+// ErrLinkLost means that the leader of another shard is unreachable or has changed.
 var ErrLinkLost = clusterError(errno.GetTemporaryErrmsg, "The connection to the leader of another shard was lost")
 
 // JoinCluster tells a server which shard it is. It must be called before the server is used.
@@ -67,7 +67,8 @@ func (s *Server) shardOf(database string) int {
 	return s.placement().ShardOf(database)
 }
 
-// checkOwnDatabase keeps events, which cannot move, from creating a database where no client would find it.
+// checkOwnDatabase prevents an event from creating a database that belongs in another shard. An event cannot move to
+// that shard, and no client would find the database here.
 func (s *Session) checkOwnDatabase(name string) error {
 	if !s.seesAllDatabases() && !s.server.ownsDatabase(name) {
 		return errno.New(errno.NotSupportedYet, "creating a database of another shard from an event")

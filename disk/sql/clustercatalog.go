@@ -15,11 +15,11 @@ import (
 
 // A Question asks another shard about its definitions. It has no effect, and is encoded with gob.
 type Question struct {
-	// Either rows of information_schema, as an account sees them in a time zone,
+	// Set for a request for rows of information_schema, as an account sees them in a time zone.
 	Lookup   infoschema.Lookup
 	Identity *accounts.Identity // nil: it sees everything
 	Zone     []zoneSpan
-	// or a table's definition.
+	// Set for a request for a table's definition.
 	Database, Table string
 
 	AnyReplica bool // a follower that has caught up may answer
@@ -80,7 +80,7 @@ func (s *Session) ask(shard int, q Question) (*Answer, error) {
 	return s.server.cluster.Ask(shard, &q, s.evalSession.Killed)
 }
 
-// isUnknownQuestion reports whether a shard's leader runs release 1.0.0-rc1.
+// isUnknownQuestion reports whether err means that the shard's leader runs release 1.0.0-rc1.
 func isUnknownQuestion(err error) bool {
 	return err != nil && toMySQLError(err).Code == errno.UnknownComError
 }

@@ -14,9 +14,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/tablecache"
 )
 
-// Tables without row locks, such as those of MyISAM and MEMORY, are locked as a whole for one statement. A statement
-// locks all that it can reach before it reads or changes a row, and in the order of their names. Such statements are
-// therefore atomic to each other, and never deadlock.
+// Tables without row locks, such as MyISAM and MEMORY tables, are locked as a whole for one statement. A statement
+// locks all tables that it can reach, in name order, before it reads or changes a row. Such statements are therefore
+// isolated from each other, and never deadlock.
 
 // The modes of the lock on a table's data.
 const (
@@ -44,9 +44,9 @@ type dataRequest struct {
 // dataSnapshotRows are the rows that a table had when it was locked with dataSnapshot.
 type dataSnapshotRows struct{ table, visible disk.OpenTable }
 
-// lockData locks the non-transactional tables of the running statement, unless that has been done. It is called as soon
-// as the statement opens such a table, meets a stored program or runs a derived table, so that other statements need not
-// search for any.
+// lockData locks the non-transactional tables of the running statement, if they are not locked yet. It is called only
+// when the statement opens such a table, reaches a stored program or runs a derived table, so all other statements
+// avoid the search.
 func (s *Session) lockData() error {
 	scope, d := &s.stmt.scope, &s.locks.data
 	if scope.dataLocked || scope.tree == nil && scope.expr == nil || s.locks.lockedTables != nil || s.client.internal {
@@ -124,8 +124,8 @@ func (s *Session) requestData(source *planner.Source, use recorder.Use) {
 	}
 }
 
-// mayLogText reports whether slaves may repeat the running statement, or one of its functions. They would then read the
-// rows of every insert that is logged before it.
+// mayLogText reports whether slaves may re-execute the running statement, or one of its functions. On a slave, the
+// statement would see the rows of every insert that was logged before it.
 func (s *Session) mayLogText() bool {
 	return s.binlog != nil && s.binlog.Enabled() && !s.binlog.LogsRowsOnly() && (s.stmt.scope.outer != readsSnapshot || s.stmt.callsFunction)
 }

@@ -206,7 +206,7 @@ func (s schemaChange) dropSchema(q *ast.DropSchema, out Output) error {
 			return err
 		}
 		err := s.noteStep(definitionStep{Action: stepDropSchema, Schema: q.Name}, s.server.tables.Dir.DropSchema(q.Name))
-		if errors.Is(err, syscall.ENOTEMPTY) || errors.Is(err, syscall.EEXIST) { // it has files that are no tables
+		if errors.Is(err, syscall.ENOTEMPTY) || errors.Is(err, syscall.EEXIST) { // it has files that are not tables
 			return notEmpty
 		}
 		return err
@@ -618,7 +618,7 @@ func (s schemaChange) referencingKey(source *planner.Source, going string) (*dis
 	return nil, err
 }
 
-// foreignKeyCatalog returns the means to validate a table's foreign keys, or nil if its engine has none.
+// foreignKeyCatalog returns a validator for a table's foreign keys, or nil if its engine has no foreign keys.
 func (s schemaChange) foreignKeyCatalog(t *disk.Table) *ddl.ForeignKeyValidator {
 	r, ok := s.server.tables.Dir.(ddl.ForeignKeyCatalog)
 	if !ok || !isInnoDB(t) {
@@ -720,8 +720,8 @@ func (s schemaChange) renameTable(from, to *ast.TableName, restores bool) error 
 	return s.renameFiles(source, renamed.Schema, renamed.Name)
 }
 
-// restoresName tells renameTable that the table gets a name back which it had before the statement. That needs no privileges
-// on the members of a MERGE table.
+// restoresName is an argument of renameTable. It means that the table gets back the name that it had before the
+// statement, which requires no privileges on the members of a MERGE table.
 const restoresName = true
 
 // renameFiles renames a base table and its triggers. Both names are locked.
@@ -831,7 +831,7 @@ func (s schemaChange) truncateFiles(source *planner.Source) error {
 	return s.noteStep(definitionStep{Action: stepTruncate, Schema: source.Schema, Name: source.Name}, err)
 }
 
-// truncateMergeChildren empties the underlying tables of a MERGE table, if they are all what it expects.
+// truncateMergeChildren empties the underlying tables of a MERGE table, if they all match its definition.
 func (s schemaChange) truncateMergeChildren(source *planner.Source) error {
 	rows, err := source.Rows.Scan(&disk.Scan{Index: -1})
 	if err != nil {

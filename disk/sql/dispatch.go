@@ -63,7 +63,7 @@ func (s *Session) lockAndRun(statement ast.Statement, parameters []values.Value,
 	return err
 }
 
-// dispatch calls the function that executes a statement's type. It commits first, if the statement's kind does.
+// dispatch calls the function that executes a statement's type. It first commits, if the statement commits implicitly.
 func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, out Output) error {
 	properties := ast.PropertiesOf(statement)
 	if properties.Has(ast.CommitsImplicitly) {
@@ -143,8 +143,8 @@ func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, o
 	return err
 }
 
-// commitImplicitly ends the transaction before a statement that cannot be rolled back. It then refuses DDL under the
-// session's own global read lock, for which an internal session would wait.
+// commitImplicitly ends the transaction before a statement that cannot be rolled back. It then refuses DDL if the
+// session holds the global read lock, because an internal session would wait for that lock.
 func (s *Session) commitImplicitly(statement ast.Statement) error {
 	if err := s.checkMayCommit(); err != nil {
 		return err

@@ -21,10 +21,11 @@ import (
 // resumes at the home shard's position, and skips the events that a shard has already committed.
 
 const (
-	// linkAttemptsMax is how often a shard that has no uncommitted work is tried for one event. Each attempt waits for a leader.
+	// linkAttemptsMax limits the attempts to send one event to a shard that has no uncommitted work. Each attempt waits
+	// for a leader.
 	linkAttemptsMax = 6
-	// deferredBytesMax bounds the rows that wait to be sent together. Only merged groups defer theirs, since an error
-	// makes the slave's thread repeat those singly.
+	// deferredBytesMax limits the rows that are buffered to be sent together. Only the rows of merged groups are
+	// buffered, because after an error the slave thread retries those groups one by one.
 	deferredBytesMax = 256 << 10
 	// forwardedFileBytesMax bounds the file of LOAD DATA, which travels in one message.
 	forwardedFileBytesMax = 256 << 20
@@ -46,7 +47,7 @@ type forwarder struct {
 
 type forwardedShard struct {
 	link    Link
-	stored  disk.LogPosition // what it had committed when the link was opened
+	stored  disk.LogPosition // the shard's committed position when the link was opened
 	pending disk.LogPosition // of the last event of its transaction; zero: it has none
 
 	deferred      []*applier.ForwardedRows // of that transaction, and not sent yet
@@ -109,7 +110,7 @@ func (f *forwarder) ForwardRows(shard int, rows *applier.ForwardedRows) error {
 	return err
 }
 
-// ForwardRestart tells all shards, since their temporary tables outlast the links.
+// ForwardRestart notifies all shards, because their temporary tables outlast the links.
 func (f *forwarder) ForwardRestart() error {
 	for _, number := range f.session.server.cluster.Shards("") {
 		if number == HomeShard {
@@ -118,7 +119,7 @@ func (f *forwarder) ForwardRestart() error {
 		if f.session.applier.Merged() > 0 { // they could not be repeated without their tables; the slave's thread commits them first
 			return disk.ErrDeadlock
 		}
-		if _, err := f.forward(number, &Delivery{Action: deliverRestart}); err != nil && !errors.Is(err, errNoReceiver) { // that one has none
+		if _, err := f.forward(number, &Delivery{Action: deliverRestart}); err != nil && !errors.Is(err, errNoReceiver) { // such a shard has no temporary tables
 			return err
 		}
 	}
@@ -205,7 +206,7 @@ func (f *forwarder) forwardToAll(q *applier.Statement) error {
 	return nil
 }
 
-// forward gives a shard the current event, unless it has committed that already.
+// forward sends the current event to a shard, unless the shard has already committed it.
 func (f *forwarder) forward(number int, d *Delivery) (skipped bool, err error) {
 	a := f.session.applier
 	a.BeforeForward()
@@ -236,7 +237,7 @@ func (f *forwarder) forward(number int, d *Delivery) (skipped bool, err error) {
 	return false, f.lost
 }
 
-// send sends a delivery after the deferred rows, or adds its own to those.
+// send sends the deferred rows and then d, or adds the rows of d to the deferred rows.
 func (s *forwardedShard) send(d *Delivery) (*Receipt, error) {
 	if d.Action == deliverRows && d.Merged {
 		s.pending, s.deferred = d.Position, append(s.deferred, d.Rows...)
@@ -251,7 +252,8 @@ func (s *forwardedShard) send(d *Delivery) (*Receipt, error) {
 	return s.link.Send(d)
 }
 
-// flush returns a failure of deferred rows as one of a lock, so that it is not taken for the current event's.
+// flush sends the deferred rows. It reports their failure as a lock error, so that the failure is not attributed to the
+// current event.
 func (s *forwardedShard) flush() error {
 	if len(s.deferred) == 0 {
 		return nil
@@ -275,7 +277,7 @@ func (f *forwarder) accept(r *Receipt) error {
 	return nil
 }
 
-// lose notes that a shard has lost its work. The error is one after which the slave's thread tries again.
+// lose records that a shard has lost its uncommitted work. It sets an error that makes the slave thread retry.
 func (f *forwarder) lose(number int) {
 	f.lost = clusterError(errno.LockDeadlock, fmt.Sprintf("The leader of shard %d has changed or cannot be reached", number))
 }
@@ -311,7 +313,7 @@ func (f *forwarder) closeLink(number int) {
 	}
 }
 
-// commit commits in all other shards at once. After a failure some may have committed.
+// commit commits in all other shards concurrently. After a failure some may have committed.
 func (f *forwarder) commit() error {
 	if f.lost != nil {
 		return f.lost
@@ -329,7 +331,7 @@ func (f *forwarder) commit() error {
 	})
 }
 
-// noteUnconfirmed tells moves of the commits whose link was lost, since a shard may receive them yet.
+// noteUnconfirmed records, for moves, the commits whose link was lost. A shard may still receive those commits.
 func (f *forwarder) noteUnconfirmed() {
 	if f.lost == nil {
 		return
@@ -342,7 +344,7 @@ func (f *forwarder) noteUnconfirmed() {
 	}
 }
 
-// inAllTransactions calls do at once for the shards that have a transaction.
+// inAllTransactions calls do concurrently for the shards that have a transaction.
 func (f *forwarder) inAllTransactions(do func(*forwardedShard) error) error {
 	var numbers []int
 	for number, shard := range f.shards {
@@ -370,8 +372,8 @@ func (f *forwarder) inAllTransactions(do func(*forwardedShard) error) error {
 	return failures[i]
 }
 
-// rollBack ends the transactions of all other shards. It closes their links, so that the next ones learn what they have
-// stored: DDL, or a commit whose outcome was unknown.
+// rollBack ends the transactions of all other shards. It closes their links, so that new links read each shard's stored
+// position again. DDL, or a commit with an unknown outcome, may have advanced that position.
 func (f *forwarder) rollBack() {
 	for number := range f.shards {
 		f.rollBackShard(number)

@@ -110,8 +110,8 @@ func (t grantTableReader) Rows(table string, each func(names []string, row []val
 	return err
 }
 
-// changeAccounts executes GRANT, REVOKE, CREATE USER, DROP USER or RENAME USER. Unless needs is 0, the statement
-// requires CREATE USER, or that privilege on the mysql database.
+// changeAccounts executes GRANT, REVOKE, CREATE USER, DROP USER or RENAME USER. If the parameter needs is not 0, the
+// statement requires either CREATE USER or those privileges on the mysql database.
 func changeAccounts[T ast.Statement](s *Session, q T, needs accounts.Privileges, change func(*accounts.Accounts, T, *accounts.Grantor) ([]accounts.Change, error)) error {
 	if err := s.accountChange().checkOwnAccounts(); err != nil {
 		return err
@@ -162,7 +162,7 @@ func (s accountChange) changeGrantTables(change func(a *accounts.Accounts, by *a
 }
 
 // syncSystemTables makes accounts and programs durable. A power failure could otherwise undo a REVOKE, or leave tables
-// with which the server does not start. A replica has its log for that.
+// that prevent the server from starting. A replica relies on its log instead.
 func (s *Server) syncSystemTables() error {
 	if d, ok := s.tables.Dir.(*datadir.Dir); ok && !d.IsReplica() {
 		return d.SyncSystemTables()

@@ -37,7 +37,7 @@ func (r adminHost) Rebuild(schema, name string) (rows int64, err error) {
 	return r.server.tables.Rebuild(schema, name)
 }
 
-// Mend rebuilds a damaged MyISAM table. It holds its exclusive lock only meanwhile.
+// Mend rebuilds a damaged MyISAM table. It holds an exclusive lock only during the rebuild.
 func (r adminHost) Mend(schema, name string) (warnings []string, err error) {
 	dir, ok := r.server.tables.Dir.(*datadir.Dir)
 	source, err := r.Find(schema, name)
@@ -78,7 +78,7 @@ func (r adminHost) Protect(source *planner.Source) error {
 	return dir.Protect(source.Table)
 }
 
-// ReclaimSpace rewrites a MyISAM table that has deleted rows. It holds its exclusive lock only meanwhile.
+// ReclaimSpace rewrites a MyISAM table that has deleted rows. It holds an exclusive lock only during the rewrite.
 func (r adminHost) ReclaimSpace(schema, name string) (rewritten bool, err error) {
 	source, err := r.Find(schema, name)
 	if err != nil || r.replica != nil || r.isTemporary(schema, name) || !mayHaveDeletedRows(source) {
@@ -95,7 +95,8 @@ func (r adminHost) ReclaimSpace(schema, name string) (rewritten bool, err error)
 	return true, r.server.tables.Optimize(source)
 }
 
-// mayHaveDeletedRows reports whether a MyISAM table has free space in its data file, or has partitions, which may.
+// mayHaveDeletedRows reports whether a MyISAM table has free space in its data file. It is always true for a
+// partitioned table.
 func mayHaveDeletedRows(source *planner.Source) bool {
 	d, ok := source.Rows.(disk.Describer)
 	if !ok || source.View != nil || source.Table.RowEngine() != disk.MyISAM {

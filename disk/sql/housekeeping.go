@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/programs"
 )
 
-// housekeepingBytesMax is longer than any statement that a driver or a pool sends on its own account.
+// housekeepingBytesMax is longer than any statement that a driver or a pool sends automatically.
 const housekeepingBytesMax = 8 << 10
 
 // sessionFunctions are the built-in functions with which drivers ask about their connection.

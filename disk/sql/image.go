@@ -66,7 +66,7 @@ const (
 	Roaming                        // a Snapshot that has done so; it keeps one snapshot per shard, and cannot write
 )
 
-// A State is what the node that holds a session's Image must know of the session.
+// A State is the information about a session that the node holding its Image needs.
 type State struct {
 	Schema      string
 	Transaction TransactionState
@@ -78,7 +78,8 @@ func (r *Route) State() State {
 	return State{Schema: r.session.schema, Transaction: r.transactionState(), Pinned: r.pinnedBy() != ""}
 }
 
-// EndStatement is State for a statement that has ended. It lets a database move that the session no longer depends on.
+// EndStatement is like State, but is called when a statement has ended. It also allows the moves of databases that the
+// session no longer uses.
 func (r *Route) EndStatement() State {
 	state := r.State()
 	r.session.endUse(!state.Pinned && (state.Transaction == NoTransaction || state.Transaction == Begun))
@@ -244,7 +245,7 @@ func (r *Route) importStatementRecord(in *varbin.Reader) {
 	global, level, access := accounts.Privileges(in.Uint()), disk.Isolation(in.Uint()), ast.AccessMode(in.Uint())
 	s.variables.Microseconds = uint32(in.Uint())
 	if rights := s.securityContext(); rights != nil {
-		if rights.SetSchema(s.schema); hasRights { // as on one server, they are those of the login
+		if rights.SetSchema(s.schema); hasRights { // as on a single server, the privileges date from the login
 			rights.Global = global
 		}
 	}

@@ -42,14 +42,14 @@ func (s insertStatement) buildInsertPlan(p *planner.Planner, q *ast.Insert) (i *
 	return i, source, err
 }
 
-// ignoresDelayed reports whether INSERT DELAYED is a plain INSERT for every engine. In MySQL it is one in functions
-// and triggers, on a slave, and while statements are logged as text.
+// ignoresDelayed reports whether INSERT DELAYED is treated as a plain INSERT for every engine. MySQL does so in
+// functions and triggers, on a slave, and while statements are logged as text.
 func (s insertStatement) ignoresDelayed() bool {
 	s.plans.markUncacheable()
 	return s.calls.inSubStatement() || s.client.replicator != nil || s.binlog != nil && s.variables.BinaryLog && s.variables.BinlogFormat == variables.FormatStatement
 }
 
-// insertTarget checks the privileges for an INSERT, and turns one into a view into one into the base table.
+// insertTarget checks the privileges for an INSERT. It rewrites an INSERT into a view as an INSERT into the base table.
 func (s insertStatement) insertTarget(p *planner.Planner, source *planner.Source, q *ast.Insert) (target *planner.InsertTarget, _ *ast.Insert, checks []dml.ViewCondition, err error) {
 	defer func(client planner.PrivilegeChecker) { p.Privileges = client }(p.Privileges)
 	if source.View != nil {

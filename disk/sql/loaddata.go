@@ -97,7 +97,7 @@ func (s fileTransfer) selectIntoFile(into *ast.Into, plan *planner.Query, f *eva
 	if err != nil {
 		return errno.WriteFailed(at, err)
 	}
-	file.Chmod(0o666) // whatever the umask says: clients read it, and remove it
+	file.Chmod(0o666) // regardless of the umask, because clients read and remove the file
 	plain := into.Dumpfile != ""
 	w := rowfile.NewWriter(file, rowfile.NewFormat(&into.Format, charset, s.evalSession.Mode&eval.ModeNoBackslashEscapes != 0), plain)
 	types := make([]*values.Type, len(plan.Columns))

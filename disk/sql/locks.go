@@ -75,7 +75,7 @@ func (s *Session) lockWriteTargets(statement ast.Statement) error {
 	}
 	mode := writeLockMode(statement)
 	_, changed := privilege.TargetsInto(new([1]*ast.TableName), statement)
-	named := len(changed) // the tables of views follow
+	named := len(changed) // the base tables of views are appended after these
 	for i := 0; i < len(changed); i++ {
 		t := changed[i]
 		schema := s.resolveSchema(t.Schema)
@@ -101,9 +101,9 @@ func (s *Session) lockExclusive(schema, name string) (*planner.Source, error) {
 	return s.lockAndFind(schema, name, mdl.Exclusive)
 }
 
-// withoutCascades runs DDL once no transaction has changed the tables' rows through a foreign
-// key, which takes no table lock. The engine would wait for that, too, but beyond the reach of KILL and
-// while those transactions wait for the DDL.
+// withoutCascades runs DDL once no open transaction has changed the tables' rows through a cascade, which takes no
+// table lock. The engine would wait for those transactions too, but KILL could not end that wait, and the transactions
+// could meanwhile be waiting for the DDL.
 func (s *Session) withoutCascades(define func() error, sources ...*planner.Source) error {
 	defer s.txn.Abort() // it has only these locks
 	for _, source := range sources {
@@ -265,7 +265,8 @@ func (s *Session) releaseTransactionMDL() {
 	}
 }
 
-// forgetRemovedTables takes the tables that DDL has dropped or renamed out of LOCK TABLES, which ends with the last one.
+// forgetRemovedTables removes the tables that DDL has dropped or renamed from LOCK TABLES. LOCK TABLES ends if none is
+// left.
 func (s *Session) forgetRemovedTables() error {
 	emptied := s.locks.lockedTables.Forget(func(schema, table string) bool {
 		_, err := s.server.tables.ResolveName(schema, table)

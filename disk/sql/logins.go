@@ -1,7 +1,8 @@
 package sql
 
-// Logins reports whether some account needs a login, and whether one that needs none can administer the server or read
-// the attached database. The accounts of the user guarded, if there is one, count as needing a login.
+// Logins summarizes how the accounts are protected. login is true if some account requires a login. open is true if an
+// account that requires none can administer the server or read the attached database. The accounts of the user name in
+// guarded, if any, count as requiring a login.
 func (s *Server) Logins(guarded string) (login, open bool) {
 	a := s.accounts.Load()
 	if a == nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/memory"
 )
 
-// MemoryImages returns the content of the MEMORY tables by path, for the process that follows an upgrade. It may be
-// called after Close.
+// MemoryImages returns the contents of the MEMORY tables by path, to hand over to the new process in an upgrade. It may
+// be called after Close.
 func (s *Server) MemoryImages() map[string][]byte {
 	images := map[string][]byte{}
 	for path, m := range s.tables.MemoryTables() {
@@ -18,8 +18,8 @@ func (s *Server) MemoryImages() map[string][]byte {
 	return images
 }
 
-// LoadMemoryImages fills the MEMORY tables before any client connects, and empties images. With relog the rows are
-// written to the binary log, for a start that has logged the tables as empty.
+// LoadMemoryImages fills the MEMORY tables before any client connects, and empties images. If relog is set, it writes
+// the rows to the binary log, because startup has logged the tables as empty.
 func (s *Server) LoadMemoryImages(images map[string][]byte, relog bool) (err error) {
 	if len(images) == 0 {
 		return nil

@@ -8,8 +8,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// mergeMembers returns the members that a MERGE table has if it is in a given database, because its file does not qualify
-// those beside it. It fails if the user may not merge them. Other tables have none.
+// mergeMembers returns the members that a MERGE table would have in the given database. The database matters because
+// the table's file does not qualify members in the same database. It fails if the user may not merge them. Other tables
+// have no members.
 func (s schemaChange) mergeMembers(table *planner.Source, schema string) (members []*ast.TableName, insertInto string, err error) {
 	of, ok := table.Rows.(disk.Describer)
 	if !ok || !isMergeTable(table.Table) {

@@ -56,7 +56,8 @@ func (s *Server) OpenTransactions() (n int) {
 	return n
 }
 
-// MetadataLockWaits returns which connections wait for table or metadata locks of which others.
+// MetadataLockWaits returns the current waits for table or metadata locks, each with its waiting and its blocking
+// connection.
 func (s *Server) MetadataLockWaits() (waits []disk.LockWait) {
 	s.mu.Lock()
 	ids := make(map[*mdl.Owner]uint64, len(s.sessions))

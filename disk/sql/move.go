@@ -35,10 +35,10 @@ import (
 // sharedMovesFile is the shared file that has the Moves, as JSON.
 const sharedMovesFile = "moves"
 
-// A MoveState says how far the move of a database is. The values are stored.
+// A MoveState is the progress of a database's move. The values are stored on disk.
 type MoveState string
 
-// The states of a move. A database without a move has the empty one.
+// The states of a move. The state is empty if a database has no move.
 const (
 	MoveWaiting  MoveState = "waiting"
 	MoveSwitched MoveState = "switched"
@@ -50,13 +50,13 @@ const (
 // HasLeft reports whether the home shard must no longer serve the database.
 func (s MoveState) HasLeft() bool { return s == MoveSwitched || s == MoveDone }
 
-// Moves is a shard's record of the databases that it gives away or is receiving.
+// Moves is a shard's record of the databases that are moving out of it or into it.
 type Moves struct {
 	States  map[string]MoveState `json:"states"`
 	Reasons map[string]string    `json:"reasons,omitempty"` // why a move has failed
 }
 
-// In returns the sorted databases whose moves are in a state.
+// In returns the databases whose moves are in the given state, sorted by name.
 func (m *Moves) In(state MoveState) (databases []string) {
 	for name, s := range m.States {
 		if s == state {
@@ -67,7 +67,7 @@ func (m *Moves) In(state MoveState) (databases []string) {
 	return databases
 }
 
-// serverMoves is a server's part in moves.
+// serverMoves is a server's state for database moves.
 type serverMoves struct {
 	changing sync.Mutex
 	stored   atomic.Pointer[Moves]
@@ -106,8 +106,8 @@ func (s *Server) Slaves() int { return s.master.Slaves() }
 // errDatabaseMoved ends a transaction whose database has left the shard.
 var errDatabaseMoved = clusterError(errno.LockDeadlock, "The database has moved to another shard; try restarting transaction")
 
-// checkNotMoved is called when the session has got a lock within a database. The gate keeps clients from getting that
-// far; this check covers events, and statements that are older than the move.
+// checkNotMoved is called after the session has acquired a lock within a database. The gate normally stops clients
+// earlier; this check covers events, and statements that began before the move.
 func (s *Session) checkNotMoved(database string) error {
 	if s.noteUse(database); !s.server.moves.state(database).HasLeft() || s.seesAllDatabases() {
 		return nil
@@ -124,7 +124,7 @@ func (s *Server) checkWhole(database string, statement ast.Statement) error {
 		"After a recovery, repeat `panda cluster spread`; if this error remains, run DROP DATABASE and restore it from a backup")
 }
 
-// dropPartialCopy executes DROP DATABASE for a copy that may not even have a folder, and frees its name.
+// dropPartialCopy executes DROP DATABASE for a partial copy, which may not have a folder yet, and frees its name.
 func (s *Session) dropPartialCopy(database string, out Output) error {
 	held := &heldEnd{Output: out}
 	err := s.lockAndRun(&ast.DropSchema{Name: database, IfExists: true}, nil, held)
@@ -149,11 +149,12 @@ func (s *Session) setArriving(database string, arriving bool) error {
 	})
 }
 
-// gateKey names the lock that sessions hold from their first use of a moving database until they are free to leave the
-// shard. The mover takes it first, so that it waits for whole transactions and cannot deadlock with them.
+// gateKey names the gate, a lock that a session holds from its first use of a moving database until it is free to leave
+// the shard. The mover takes the gate before any other lock, so it waits for whole transactions and cannot deadlock
+// with them.
 func gateKey(database string) string { return "move of " + database }
 
-// passGate waits while the mover switches a database that a statement names, or that is the session's current one.
+// passGate waits while the mover switches the session's current database, or a database that the statement names.
 func (s *Session) passGate(names *statementNames) error {
 	d := s.server.moves.current.Load()
 	if d == nil || s.schema != d.database && !slices.Contains(names.databases, d.database) {
@@ -182,7 +183,7 @@ type Mover struct {
 	tenure  *tenure
 }
 
-// Mover returns ErrNotLeader unless the replica leads and has the lease.
+// Mover returns a Mover, or ErrNotLeader unless the replica is the leader and holds the lease.
 func (r *Replica) Mover(ctx context.Context) (*Mover, error) {
 	m := &Mover{r, r.tenure.Load()}
 	if m.tenure == nil {
@@ -208,7 +209,7 @@ func (m *Mover) Update(change func(*Moves)) error {
 	maps.Copy(next.Reasons, before.Reasons)
 	change(next)
 	maps.DeleteFunc(next.Reasons, func(name, _ string) bool { return next.States[name] != MoveFailed })
-	content, _ := json.Marshal(next) // it has no value that could fail
+	content, _ := json.Marshal(next) // these types always encode
 	if err := m.replica.log.WriteShared(m.tenure.term, sharedMovesFile, content); err != nil {
 		return errors.Join(ErrNotLeader, err)
 	}
@@ -216,7 +217,8 @@ func (m *Mover) Update(change func(*Moves)) error {
 	return nil
 }
 
-// connectMover opens a session that may use any database of the directory. It ends with the tenure, by hangUp.
+// connectMover opens a session that may use any database in the directory. hangUp is called to end it when the tenure
+// ends.
 func (r *Replica) connectMover(hangUp func()) (*replicator, error) {
 	s, err := r.server.connectReplicator(&replicator{connections: &replicatedConnections{}, servesHome: true}, false, hangUp)
 	if err != nil {
@@ -229,7 +231,7 @@ func (r *Replica) connectMover(hangUp func()) (*replicator, error) {
 	return s, nil
 }
 
-// withSession calls do with a session of the Mover's tenure, and with a context that ends with that.
+// withSession calls do with a session and a context, both of which end with the Mover's tenure.
 func (m *Mover) withSession(ctx context.Context, do func(context.Context, *replicator) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -248,10 +250,10 @@ func (m *Mover) withSession(ctx context.Context, do func(context.Context, *repli
 	return err
 }
 
-// clearTarget opens a link to the shard of a waiting database, and drops what earlier attempts have left there.
+// clearTarget opens a link to the target shard of a waiting database, and drops what earlier attempts have left there.
 //
-// Opening ends the receiver of any earlier mover. The lease is confirmed only afterwards, so a deposed mover either
-// learns that it is deposed, or has its receiver ended before its successor sends anything.
+// Opening the link closes the receiver of any earlier mover, and the lease is confirmed only afterwards. So either a
+// deposed mover learns that it is deposed, or its receiver is closed before its successor sends anything.
 func (m *Mover) clearTarget(ctx context.Context, database string) (Link, error) {
 	s := m.replica.server
 	shard := s.placement().Destination(database)

@@ -27,13 +27,13 @@ const (
 // memoryUse is the size of a database's MEMORY tables.
 type memoryUse struct{ rows, bytes int64 }
 
-// add counts a table, and reports whether all of them can still be moved.
+// add counts a table, and reports whether the total is still small enough to move.
 func (u *memoryUse) add(source *planner.Source) bool {
 	u.rows, u.bytes = u.rows+source.Rows.Count(), u.bytes+source.Rows.Bytes()
 	return u.rows <= movedMemoryRowsMax && u.bytes <= movedMemoryBytesMax
 }
 
-// An obstacleSearch looks through a server for what ties databases to others.
+// An obstacleSearch searches a server for dependencies between databases, which prevent a move.
 type obstacleSearch struct {
 	server *Server
 	moving map[string]bool
@@ -42,7 +42,7 @@ type obstacleSearch struct {
 	inMemory memoryUse // of the database that is being searched
 }
 
-// Obstacles returns, for each of some databases that cannot leave the server, one reason.
+// Obstacles returns one reason for each of the given databases that cannot leave the server.
 func (s *Server) Obstacles(databases []string) (map[string]string, error) {
 	o := &obstacleSearch{server: s, moving: map[string]bool{}, found: map[string]string{}}
 	for _, name := range databases {

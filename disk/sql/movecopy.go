@@ -21,7 +21,8 @@ import (
 const (
 	// deliveryBytes is the size of the rows that the target commits together.
 	deliveryBytes = 512 << 10
-	// yieldCheckInterval is how often a copy checks whether it blocks DDL, behind which other sessions queue.
+	// yieldCheckInterval is how often a copy checks whether it blocks DDL. Blocked DDL would in turn block other
+	// sessions.
 	yieldCheckInterval = 250 * time.Millisecond
 )
 
@@ -30,8 +31,8 @@ var (
 	errYielded   = errors.New("DDL or LOCK TABLES needed a table while it was being copied")
 )
 
-// A departure is one attempt to move a database. It copies a snapshot, sends the changes that the log has had since,
-// compares both sides, and switches.
+// A departure is one attempt to move a database. It copies a snapshot, sends the changes logged since the snapshot,
+// compares the copy with the original, and switches.
 type departure struct {
 	*Mover
 	ctx      context.Context
@@ -43,11 +44,11 @@ type departure struct {
 	began    time.Time
 
 	changes   *spool
-	marker    []byte      // the database's name as a table map has it
+	marker    []byte      // the database's name as encoded in a table map event
 	redefined atomic.Bool // the log has DDL for the database
 	switching atomic.Bool
 
-	tables, memoryTables []string // the first are those of InnoDB
+	tables, memoryTables []string // tables lists the InnoDB tables
 }
 
 // Move copies a waiting database to its shard and switches it. After an error the database may or may not be switched.
@@ -119,7 +120,7 @@ func (d *departure) isRedefinedBy(e *replicated.Entry) bool {
 
 // statement runs a step of the move as a statement of the session.
 func (d *departure) statement(what string, do func() error) error {
-	var failure error // with its causes, which the statement reduces to a code
+	var failure error // the full error; the statement keeps only its code
 	err := d.session.runAsStatement([]byte("moving "+d.database+": "+what), func() error {
 		defer d.session.txn.Rollback()
 		if failure = d.ctx.Err(); failure == nil {
@@ -172,7 +173,8 @@ func (d *departure) yieldUntil(done <-chan struct{}) {
 	}
 }
 
-// inSnapshot calls each for the tables of InnoDB, in a snapshot that has exactly the entries before the call of taken.
+// inSnapshot calls the function each for every InnoDB table. It uses a snapshot that contains exactly the entries
+// committed before it calls taken.
 func (d *departure) inSnapshot(taken func(), each func(*planner.Source) error) error {
 	return d.statement("reading rows", func() error {
 		var viewErr error

@@ -18,20 +18,20 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/results"
 )
 
-// A movedDefinition is one object of a moving database, as it is stored. The target stores the same, without a check.
+// A movedDefinition is one object of a moving database, in its stored form. The target stores it without validation.
 type movedDefinition struct {
 	Step    definitionStep     // of a database, table, view or trigger
-	Program binlog.ObjectState // of a routine or event, with
-	Row     string             // the statement that stores it
+	Program binlog.ObjectState // of a routine or event
+	Row     string             // the statement that stores Program
 
-	// The statement that creates it, and its settings. They serve only the slaves of the target.
+	// The statement that creates the object, and its settings. Only the target's slaves need them.
 	Text               []byte
 	Mode               eval.Mode
 	Client, Connection uint16
 	Zone               string
 }
 
-// sendDefinitions creates the database in the target. Nothing is created for one that has been dropped.
+// sendDefinitions creates the database in the target, unless it has been dropped.
 func (d *departure) sendDefinitions() error {
 	s := d.session.server
 	return d.statement("reading definitions", func() error {
@@ -149,7 +149,7 @@ func (r *replicator) define(database string, m *movedDefinition) error {
 	if m.Zone != "" {
 		zone = stringValue(m.Zone)
 	}
-	v.Set("time_zone", ast.ScopeSession, &zone) // a name that only the home shard's tables know leaves UTC
+	v.Set("time_zone", ast.ScopeSession, &zone) // a zone that only the home shard knows falls back to UTC
 	r.schema = database
 	return r.runAsStatement(m.Text, func() error {
 		l := r.binlog
@@ -203,7 +203,7 @@ func (r *replicator) store(m *movedDefinition) error {
 	return r.schemaChange().setTriggers(source, triggers)
 }
 
-// storeProgram writes the row of a routine or an event. The target loads them when all are there.
+// storeProgram writes the row of a routine or an event. The target loads the programs after all have arrived.
 func (r *replicator) storeProgram(m *movedDefinition) error {
 	if m.Program.Kind == objectEvent {
 		return r.server.StoreEvent(m.Row)

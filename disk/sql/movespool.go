@@ -8,17 +8,18 @@ import (
 )
 
 const (
-	// spoolBytesMax bounds the changes that wait for a move or for the copy of ALTER TABLE, since they share the disk with the tables.
+	// spoolBytesMax limits the changes that are queued for a move or for the copy of ALTER TABLE, because they share
+	// the disk with the tables.
 	spoolBytesMax = 8 << 30
 	spoolHeadSize = 8
 )
 
 var errSpoolFull = errors.New("the database is changed faster than it can be copied")
 
-// A Change is the row events of one entry of the log, with the rows that their foreign keys have changed.
+// A Change holds the row events of one log entry, and the rows that foreign key cascades changed.
 type Change struct{ Events, Cascades []byte }
 
-// A spool is a queue of Changes in a file without a name. One goroutine adds, and another one takes.
+// A spool is a queue of Changes in an unlinked file. It has one producer and one consumer goroutine.
 type spool struct {
 	file *os.File
 
@@ -70,7 +71,7 @@ func (s *spool) clear() {
 	s.start = s.end
 }
 
-// take removes about size bytes of the changes before a position. It returns none if there are none.
+// take removes about size bytes of the changes before a position. The result is empty if there are no such changes.
 func (s *spool) take(before int64, size int) (changes []Change, err error) {
 	s.mu.Lock()
 	at, base, err := s.start, s.base, s.failure

@@ -14,13 +14,14 @@ import (
 )
 
 const (
-	// A switch blocks the users of a database. It gives up unless it has its locks after switchLockMax, and the
-	// target's confirmation after switchPauseMax. The rest of two seconds is for telling the topology.
+	// A switch blocks the users of a database. It gives up unless it gets its locks within switchLockMax, and the
+	// target's confirmation within switchPauseMax. That leaves time to update the topology within a total of two
+	// seconds.
 	switchLockMax  = 700 * time.Millisecond
 	switchPauseMax = 1300 * time.Millisecond
-	// caughtUpAfter is the time within which the target must take all waiting changes before a switch is tried.
+	// A switch is tried only when the target can apply all queued changes within caughtUpAfter.
 	caughtUpAfter = 200 * time.Millisecond
-	// A switch that has given up is tried again after switchRetryPause, for switchPatience in all.
+	// A switch that has given up is retried after switchRetryPause, for a total of switchPatience.
 	switchRetryPause = 2 * time.Second
 	switchPatience   = 30 * time.Second
 )
@@ -62,7 +63,7 @@ func (d *departure) switchWhenFree() error {
 	}
 }
 
-// catchUp sends changes until few are left. The limit of the spool ends it if that never happens.
+// catchUp sends changes until few are left. If that never happens, it fails when the spool is full.
 func (d *departure) catchUp() error {
 	for {
 		began := time.Now()
@@ -116,7 +117,7 @@ func (d *departure) awaitUsers() error {
 	return firstError(d.findOlderUser(), err)
 }
 
-// trySwitch locks the database, has the target complete its copy, and commits the move.
+// trySwitch locks the database, waits for the target to complete its copy, and commits the move.
 func (d *departure) trySwitch() error {
 	began, l := time.Now(), &d.session.locks
 	var sent chan error
@@ -150,7 +151,8 @@ func (d *departure) trySwitch() error {
 	return err
 }
 
-// lockAll returns when nothing can change the database, its routines or its events, and the copy has its definitions.
+// lockAll locks the database, its routines and its events against all changes, and checks that the copy's definitions
+// are current.
 func (d *departure) lockAll(deadline time.Time, held *[]string) error {
 	s := d.session
 	s.locks.owner.Yields = true
@@ -158,7 +160,7 @@ func (d *departure) lockAll(deadline time.Time, held *[]string) error {
 	lock := func(key string) error {
 		return d.waitUntil(deadline, func() error { return s.locks.manager.Acquire(&s.locks.owner, key, mdl.Exclusive, held) })
 	}
-	keys, err := d.lockKeys() // DDL that makes them outdated sets redefined
+	keys, err := d.lockKeys() // DDL that invalidates these keys sets d.redefined
 	if err == nil {
 		err = lock(keys[0])
 	}

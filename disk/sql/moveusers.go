@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// A usage records what a client's session has depended on since it was last free to leave the shard. A move learns from
-// it of the sessions that are older than its gate.
+// A usage records the databases that a client's session has used since it was last free to leave the shard. A move uses
+// it to find sessions that began to use a database before the gate existed.
 type usage struct {
 	mu        sync.Mutex
 	databases []string
@@ -46,7 +46,7 @@ func (s *Session) noteDefining() {
 	u.defining = time.Now()
 }
 
-// endUse is called after each of a client's statements. free says that the session could go on in another shard.
+// endUse is called after each of a client's statements. free means that the session could continue in another shard.
 func (s *Session) endUse(free bool) {
 	if !free && s.schema != "" { // its named locks and savepoints belong to that database's shard
 		s.noteUse(s.schema)
@@ -77,8 +77,8 @@ func (m *Mover) findSession(matches func(*Session, *usage) bool) uint64 {
 	return 0
 }
 
-// AwaitDefinitions waits for the DDL that is running. It may have been admitted before a database began to wait, and
-// may make something depend on that database.
+// AwaitDefinitions waits for running DDL. Such DDL may have been admitted before a database entered the waiting state,
+// and may create a dependency on that database.
 func (m *Mover) AwaitDefinitions(ctx context.Context) error {
 	now := time.Now()
 	for m.findSession(func(_ *Session, u *usage) bool { return !u.defining.IsZero() && u.defining.Before(now) }) != 0 {
@@ -93,7 +93,7 @@ func (m *Mover) AwaitDefinitions(ctx context.Context) error {
 	return nil
 }
 
-// findOlderUser fails if a session has depended on the database since before there was a gate.
+// findOlderUser returns an error if a session has been using the database since before the gate existed.
 func (d *departure) findOlderUser() error {
 	id := d.findSession(func(s *Session, u *usage) bool {
 		p := s.processListEntry()

@@ -2,7 +2,7 @@ package sql
 
 import "github.com/pandabeardb/panda/disk/sql/results"
 
-// Every kind of statement names these.
+// Aliases for the types that all kinds of statements use.
 type (
 	Output = results.Output
 	Column = results.Column

@@ -113,8 +113,8 @@ func (s *Session) canCachePlan(tree any) bool {
 		s.variables.BigSelects && !(s.variables.AutoIsNull && s.generatedInsertID)
 }
 
-// lookupPlan returns the valid cached plan of a statement, with its tables locked, or nil. Only for a query can
-// it fail.
+// lookupPlan returns the valid cached plan of a statement, with its tables locked, or nil. It returns errors only for
+// queries.
 func (s *Session) lookupPlan(tree any, parameters []values.Value) (*cachedPlan, error) {
 	k := s.plans.entries[tree]
 	if k == nil || !s.canCachePlan(tree) || !k.isValid(s.planDependencies(), parameters, s.stmt.startTime) {

@@ -8,9 +8,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
-// This file alone decides which row locks a read takes if it has no locking clause and its table is not in the FROM
-// clause of an UPDATE or DELETE. As in MySQL, that depends on the statement and not on the place of the read in it:
-// subqueries, derived tables and views are all alike. SERIALIZABLE adds its own locks in the storage engine.
+// This file decides which row locks a read takes if it has no locking clause and its table is not in the FROM clause of
+// an UPDATE or DELETE. As in MySQL, the locks depend on the kind of statement, not on where the read appears in it:
+// subqueries, derived tables and views are treated alike. SERIALIZABLE adds its own locks in the storage engine.
 
 // A readKind groups the statements whose reads lock alike.
 type readKind uint8
@@ -40,8 +40,8 @@ func readKindOf(statement ast.Statement) readKind {
 	return readsWithLocks
 }
 
-// A lockScope is the statement whose locks the session is taking: one of the client or of a procedure. Its functions
-// and triggers belong to it.
+// A lockScope is the client or procedure statement for which the session is taking locks. It includes the statement's
+// functions and triggers.
 type lockScope struct {
 	tree       ast.Statement // nil: it is an expression, or it reads no rows
 	expr       ast.Expr      // an expression of a procedure
@@ -83,8 +83,8 @@ func (s *Session) leaveScope(previous lockScope) {
 // readLocks are the row locks of the running statement's reads.
 type readLocks struct {
 	mode disk.LockMode
-	// A function or trigger whose reads lock exclusively in the tables that it changes itself, or nil. Two sessions that
-	// read a counter and then update it would otherwise deadlock, or lose an update.
+	// changedBy is a function or trigger, or nil. Its reads take exclusive locks in the tables that it also changes.
+	// Otherwise two sessions that read a counter and then update it would deadlock, or lose an update.
 	changedBy ast.Statement
 }
 

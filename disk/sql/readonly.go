@@ -46,8 +46,8 @@ func (s *Session) checkLockingReads(p *planner.Planner) error {
 	return nil
 }
 
-// writesPermanentData reports whether a statement changes anything but temporary tables, or locks a table in order
-// to.
+// writesPermanentData reports whether a statement changes anything other than temporary tables, or locks a table for
+// such a change.
 func (s *Session) writesPermanentData(statement ast.Statement) bool {
 	permanent := func(t *ast.TableName) bool { return !s.isTemporary(s.resolveSchema(t.Schema), t.Name) }
 	switch q := statement.(type) {

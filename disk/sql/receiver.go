@@ -29,21 +29,21 @@ type Purpose uint8
 const (
 	ForMoves Purpose = iota
 	ForSlave
-	ForLocks // of one session of the read port; a shard has only one receiver for each of the other purposes
+	ForLocks // one receiver per session of the read port; each other purpose has only one per shard
 )
 
 // A deliveryAction is what a Delivery asks for. The numbers travel between nodes.
 type deliveryAction uint8
 
 const (
-	deliverStart      deliveryAction = iota // drop what there is of the database
+	deliverStart      deliveryAction = iota // drop any existing copy of the database
 	deliverDefinition                       // Definition
 	deliverChanges                          // Changes, for the tables of InnoDB
 	deliverSum                              // of Table
 	deliverLoad                             // the copy is whole: read the routines and events from their tables
 	deliverRest                             // MemoryLimits, Changes for those tables, Counters and Events; it may be repeated
 
-	deliverResume   // which position is stored? Position has the series, and Connection the thread
+	deliverResume   // return the stored position; Position has the series, and Connection the thread
 	deliverRows     // Rows
 	deliverQuery    // Query, File and Position
 	deliverCommit   // with Position
@@ -66,7 +66,7 @@ type Delivery struct {
 	MemoryLimits map[string]uint64 // of all MEMORY tables
 	Counters     map[string]uint64 // the next AUTO_INCREMENT values, by table
 	Events       []string          // statements that store all events
-	EventsHeld   time.Time         // since when the home shard has not started them
+	EventsHeld   time.Time         // when the home shard stopped starting them
 
 	Term uint64 // of the home shard's leader, for deliverRest and deliverResume
 
@@ -74,7 +74,7 @@ type Delivery struct {
 	Query    *applier.Statement
 	File     []byte           // of LOAD DATA
 	Position disk.LogPosition // after the event, in its series
-	Merged   bool             // earlier groups wait for their commit
+	Merged   bool             // earlier groups are not committed yet
 
 	Lock       string
 	Connection uint64
@@ -116,7 +116,8 @@ type receivers struct {
 	committing sync.Mutex // held during deliverCommit, which may outlast its link
 }
 
-// OpenReceiver returns a Receiver. One for moves or for the slave first ends its predecessor.
+// OpenReceiver returns a new Receiver. If it is for moves or for the slave, the previous Receiver with that purpose is
+// closed first.
 func (s *Server) OpenReceiver(p Purpose) (next *Receiver, err error) {
 	r := s.replica
 	switch {
@@ -190,8 +191,8 @@ func (r *Receiver) Send(d *Delivery) (receipt *Receipt, err error) {
 	return receipt, toMySQLError(err)
 }
 
-// interruptWhenDone interrupts a session's statements from the end of a context until stop is called. One interruption
-// could fall between two of them.
+// interruptWhenDone interrupts a session repeatedly, from when ctx is done until stop is called. A single interrupt
+// could fall between two statements and be lost.
 func interruptWhenDone(ctx context.Context, s *Session) (stop func()) {
 	stopped := make(chan struct{})
 	unbind := context.AfterFunc(ctx, func() {
@@ -294,7 +295,7 @@ func (r *replicator) receiveRest(d *Delivery) error {
 	})
 }
 
-// setMemoryLimits gives the MEMORY tables their limits of the home shard, or lifts those.
+// setMemoryLimits gives the MEMORY tables the size limits that they had in the home shard, or removes the limits.
 func (r *replicator) setMemoryLimits(d *Delivery, limited bool) {
 	for name, limit := range d.MemoryLimits {
 		if !limited {
@@ -329,7 +330,8 @@ func (r *replicator) replaceEvents(d *Delivery) error {
 	})
 }
 
-// applyMoved commits the changes of a delivery that concern its database: those of MEMORY tables, or the others.
+// applyMoved commits the changes of a delivery that concern its database. inMemory selects those of MEMORY tables, or
+// those of all other tables.
 func (r *replicator) applyMoved(d *Delivery, inMemory bool) error {
 	rows := applier.NewRowApplier(movedRowHost{r.rowHost, d.Database, inMemory}, applier.RowOptions{Variables: defaultSettings()})
 	return r.runAsStatement(rowEventText, func() (err error) {

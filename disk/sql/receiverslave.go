@@ -29,8 +29,9 @@ func (r *Replica) connectForSlave(hangUp func()) (*replicator, error) {
 	return s, nil
 }
 
-// keptDeliveries has the deliveries since the last commit that a rollback has not undone, because they have changed
-// MEMORY tables. The slave's thread sends them again after a failure. Like those tables' rows, they end with the tenure.
+// keptDeliveries holds the deliveries since the last commit that changed MEMORY tables, and that a rollback therefore
+// cannot undo. The slave thread sends them again after a failure. Like the rows of those tables, they are discarded
+// when the tenure ends.
 type keptDeliveries map[deliveryKey]keptDelivery
 
 type deliveryKey struct {
@@ -39,9 +40,9 @@ type deliveryKey struct {
 }
 
 type keptDelivery struct {
-	err      error    // the answer when it comes again
-	settled  bool     // the tables are as on the master, which has had err too
-	reported slaveRun // the last one that has got err
+	err      error    // the result to return if the delivery is sent again
+	settled  bool     // the tables match the master's, where the statement also ended with err
+	reported slaveRun // the last run that received err
 }
 
 // A slaveRun identifies one run of the slave's thread. A new leader starts the thread by itself, but any further run in
@@ -55,8 +56,8 @@ func (run slaveRun) restarts(earlier slaveRun) bool {
 var errMemoryInDoubt = errno.New(errno.SlaveFatalError, "a failure has interrupted a change of a MEMORY table in another shard. Check the table, "+
 	"then repeat the change with START SLAVE, or first skip it with SET GLOBAL sql_slave_skip_counter = 1")
 
-// receiveOnce executes a delivery of the forwarder, unless some of its changes are there already. Only the operator can
-// have those repeated, after the slave has stopped at them.
+// receiveOnce executes a delivery from the forwarder, unless some of its changes were already applied. The slave stops
+// at a partly applied delivery, and only the operator can make it repeat that delivery.
 func (r *Receiver) receiveOnce(d *Delivery, receipt *Receipt) error {
 	if d.Action == deliverResume {
 		r.term.Store(d.Term)
@@ -132,8 +133,8 @@ func (s *Server) forwardedPosition() (disk.LogPosition, error) {
 	return stored.LogPosition, err
 }
 
-// settledPosition returns forwardedPosition for the home shard's leader in a term. It waits for a running commit, which
-// may have lost its link, and shuts out the commits of earlier leaders that are still on their way.
+// settledPosition returns forwardedPosition to the home shard's leader of the given term. It waits for a running
+// commit, which may have lost its link, and fences off commits from earlier leaders that are still in flight.
 func (r *replicator) settledPosition(term uint64) (disk.LogPosition, error) {
 	all := &r.server.replica.receivers
 	if slave := all.newest[ForSlave].Load(); slave != nil && slave.term.Load() < term {

@@ -27,13 +27,14 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// ReplaySettings are what decides the effect of a server's logged statements, apart from the log and the files of its tables.
+// ReplaySettings are the settings that, together with the log and the table files, determine the effect of a server's
+// logged statements.
 type ReplaySettings struct {
 	FoldsNames    bool   `json:"lower_case_table_names"`
 	DefaultEngine string `json:"default_storage_engine"`
 
-	// Complete is false for the releases that recorded only the above. Their logs lack the settings of sessions, and a
-	// file that a crash ended has no last event.
+	// Complete is false for older releases, which recorded only the fields above. Their logs lack the session settings,
+	// and a file that was ended by a crash has no final event.
 	Complete     bool               `json:"complete,omitempty"`
 	Variables    map[string]string  `json:"variables,omitempty"`
 	SysdateIsNow bool               `json:"sysdate_is_now,omitempty"`
@@ -80,7 +81,7 @@ func (s *Server) FilledMemoryTables() []string { return s.tables.FilledMemoryTab
 // ReplayOptions configure a Replayer.
 type ReplayOptions struct {
 	Settings ReplaySettings
-	// HadRows reports whether the MEMORY table with a path may have had rows where the replay begins.
+	// HadRows reports whether the MEMORY table at path may have had rows at the start of the replay.
 	HadRows func(path string) bool
 	// Temporary lists the temporary tables that existed where the replay begins.
 	Temporary []TemporaryTable
@@ -143,7 +144,7 @@ func (r *Replayer) Apply(event []byte) error {
 	const groupsPerCommit = 64
 	a := r.applier
 	err := a.Apply(event)
-	if h := r.host; h.options.Temporary != nil { // after the first file's format description, which may say that the server has started
+	if h := r.host; h.options.Temporary != nil { // after the first file's format description, which may indicate a server start
 		h.lacking, h.options.Temporary = slices.Clone(h.options.Temporary), nil
 	}
 	if r.host.refusal != nil {
@@ -226,8 +227,8 @@ func (h *replayHost) applySettings(settings map[string]string) error {
 	return h.setNumber("max_sp_recursion_depth", 0, recursionMax)
 }
 
-// examine reports whether a statement is to be run. It leaves out one that only changes unknown MEMORY tables, or that
-// lacks a temporary table. ofThread is binlog.FlagThreadSpecific.
+// examine reports whether a statement should be run. It skips a statement that changes only MEMORY tables with unknown
+// rows, or that needs a missing temporary table. ofThread is binlog.FlagThreadSpecific.
 func (h *replayHost) examine(statement ast.Statement, text []byte, ofThread bool) (run bool, err error) {
 	if ofThread && h.namesLackingTable(statement) {
 		return false, h.inexact(text, usesOldTemporary)
@@ -276,8 +277,8 @@ func (h *replayHost) examine(statement ast.Statement, text []byte, ofThread bool
 
 const usesOldTemporary = "uses a temporary table that was created before the backup, and cannot be repeated"
 
-// namesLackingTable reports whether a statement means a temporary table that is older than the replay. Here it would fail,
-// or use a permanent table of that name.
+// namesLackingTable reports whether a statement refers to a temporary table that was created before the start of the
+// replay. Such a statement would fail, or would use a permanent table of that name.
 func (h *replayHost) namesLackingTable(statement ast.Statement) (found bool) {
 	if len(h.lacking) == 0 {
 		return false
@@ -319,7 +320,7 @@ func (h *replayHost) namesLackingTable(statement ast.Statement) (found bool) {
 	return found
 }
 
-// DropTemporaryTables is called where the server has restarted.
+// DropTemporaryTables is called at each point of the log where the server restarted.
 func (h *replayHost) DropTemporaryTables() {
 	h.lacking = nil
 	h.replicator.DropTemporaryTables()

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/parser"
 )
 
-// replayNote begins a comment that a server logs when its log ceases to be enough for an exact replay.
+// replayNote is the prefix of a comment that a server logs when its log no longer allows an exact replay.
 const replayNote = "/* panda restore: "
 
 func (s *Server) logReplayNote(text string) {
@@ -41,8 +41,8 @@ func ReplayNote(h binlog.Header, event []byte) string {
 	return strings.TrimSuffix(string(q.Text[len(replayNote):]), " */")
 }
 
-// MayBeInexact reports whether a Replayer may refuse an event for a reason that depends on the tables: it repeats a change
-// of rows from its text, or may convert a MEMORY table.
+// MayBeInexact reports whether a Replayer may refuse an event, depending on the tables. That applies to a row change
+// that is logged as text, and to a statement that may convert a MEMORY table.
 func MayBeInexact(h binlog.Header, event []byte) bool {
 	var q binlog.Query
 	if h.Type != binlog.QueryEvent {
@@ -70,8 +70,8 @@ func MayBeInexact(h binlog.Header, event []byte) bool {
 	return err != nil || h.Flags&binlog.FlagThreadSpecific != 0
 }
 
-// NoteNextUnloggedChange has the next change with sql_log_bin = 0 leave a note in the log. It is called for each backup,
-// and at each start of a server that has had one.
+// NoteNextUnloggedChange makes the next change with sql_log_bin = 0 leave a note in the log. It is called for each
+// backup, and at each start of a server that has been backed up.
 func (s *Server) NoteNextUnloggedChange() {
 	if log := s.master.shared; log != nil {
 		log.Unlogged.ReportNext(func(what string) {

@@ -31,13 +31,15 @@ const (
 	sharedSlaveFile = "slave"
 )
 
-// replicaDefaults keep a binary log that the user has not configured from refusing functions, and from filling the disk.
+// replicaDefaults apply if the user has not configured a binary log. They keep the log from refusing stored functions
+// and from filling the disk.
 var replicaDefaults = map[string]string{"log_bin_trust_function_creators": "ON", "expire_logs_days": "10"}
 
 // Consensus is the group of replicas, as one of them sees it.
 type Consensus interface {
 	replicated.Proposer
-	// Leased reports, without waiting, that no other replica can be leading. Confirm waits until that is so.
+	// Leased reports, without waiting, whether this replica is certain to be the only leader. Confirm waits until it
+	// is.
 	Leased(term uint64) bool
 	Confirm(ctx context.Context, term uint64) error
 	// ReadIndex waits until this replica has applied all that was committed before the call.
@@ -52,7 +54,7 @@ type Consensus interface {
 	HasLeader() bool
 	// IsLastUsable reports whether no other voter could lead.
 	IsLastUsable() bool
-	// AllReadResults reports whether the releases of all nodes can apply entries that have results.
+	// AllReadResults reports whether every node runs a release that can apply entries with results.
 	AllReadResults() bool
 	// Followers returns the other replicas, for one statement.
 	Followers() Followers
@@ -62,10 +64,11 @@ type Consensus interface {
 type ReplicaOptions struct {
 	Folder    dio.FS // of the server's directory
 	Consensus Consensus
-	// Adopt makes a directory that is no replica yet the first one, with a binary log of this base name.
+	// Adopt, if set, turns a standalone directory into the first replica. It is the base name of the binary log.
 	Adopt string
 	Warn  func(text string)
-	// Altered lets tests hold a follower that has copied the rows or built the indexes of ALTER TABLE. It may be nil.
+	// Altered is a test hook, called when a follower has copied the rows or built the indexes of ALTER TABLE. It may be
+	// nil.
 	Altered func(killed <-chan struct{})
 }
 
@@ -88,22 +91,22 @@ type Replica struct {
 	follower *follower              // nil until the first entry after a start or a tenure
 
 	merges        atomic.Bool // see MergeConflicts
-	disputedTable string      // whose rows the entry that is being applied does not fit
+	disputedTable string      // the table whose rows conflict with the entry being applied
 
-	flowing atomic.Pointer[context.Context] // done while an entry holds up the log
-	holdUp  context.CancelFunc              // of flowing
+	flowing atomic.Pointer[context.Context] // canceled while a slow entry holds up the log
+	holdUp  context.CancelFunc              // cancels flowing
 
-	// captured collects the statements that change the system tables for the holder of programsLock.
+	// captured collects the statements with which the holder of programsLock changes the system tables.
 	captured  atomic.Pointer[[][]byte]
 	sums      tableSums
 	receivers receivers
 
 	preparations preparations
-	sharedWork   atomic.Pointer[sharedWork] // nil: it has asked for none
-	copyCascades atomic.Uint64              // counts the statements whose foreign keys have changed the copy of an ALTER TABLE
+	sharedWork   atomic.Pointer[sharedWork] // nil until this leader asks followers for work
+	copyCascades atomic.Uint64              // counts the statements that have cascaded to the copy of an ALTER TABLE
 }
 
-// A tenure is one term of leadership. Sessions that may write belong to one, and end with it.
+// A tenure is one term of leadership. Every session that may write belongs to a tenure, and ends with it.
 type tenure struct {
 	term     uint64
 	ctx      context.Context
@@ -238,7 +241,7 @@ func (r *Replica) announce(note *replicaNote, then func()) error {
 	return r.log.Announce(text, then)
 }
 
-// resign ends the tenure at once, so that no statement goes on with the locks that a failed commit releases.
+// resign ends the tenure at once, so that no other statement proceeds when a failed commit releases its locks.
 func (r *Replica) resign() {
 	if t := r.tenure.Load(); t != nil && !t.over.Swap(true) {
 		t.cancel()
@@ -249,7 +252,7 @@ func (r *Replica) resign() {
 	r.consensus.Resign()
 }
 
-// sessionsOf returns the sessions of a tenure, or for nil those that only read.
+// sessionsOf returns the sessions of a tenure. If t is nil, it returns the read-only sessions.
 func (r *Replica) sessionsOf(t *tenure) (all []*Session) {
 	s := r.server
 	s.mu.Lock()
@@ -303,7 +306,7 @@ func (r *Replica) StepDown() {
 	r.doubtful.Store(len(r.log.Marks()) > 0)
 }
 
-// endSessions disconnects the sessions of a tenure, or the readers, and waits until their count is 0.
+// endSessions disconnects the sessions of a tenure, or the read-only sessions if t is nil, and waits until count is 0.
 func (r *Replica) endSessions(t *tenure, count *atomic.Int64) {
 	for disconnected := map[*Session]bool{}; count.Load() > 0; time.Sleep(sessionPollInterval) {
 		for _, s := range r.sessionsOf(t) {
@@ -315,7 +318,7 @@ func (r *Replica) endSessions(t *tenure, count *atomic.Int64) {
 	}
 }
 
-// InterruptApply makes a running Apply fail, which may be in the middle of a long ALTER TABLE.
+// InterruptApply makes a running Apply fail, even in the middle of a long ALTER TABLE.
 func (r *Replica) InterruptApply() {
 	s := r.server
 	s.mu.Lock()
@@ -340,7 +343,7 @@ func (r *Replica) Close() {
 	}
 }
 
-// Share gives all replicas a state, which each passes to Server.ApplyShared now and whenever it is opened.
+// Share replicates a state. Each replica passes it to Server.ApplyShared, now and whenever the replica is opened.
 func (r *Replica) Share(term uint64, state []byte) error {
 	err := r.log.WriteShared(term, SharedStateFile, state)
 	switch {

@@ -21,11 +21,11 @@ import (
 // entry. This file is the leader's side.
 
 const (
-	// A leader waits for the followers' work for workWaitMin, and workWaitFactor times as long as its own took.
+	// A leader waits for the followers' work for workWaitMin plus workWaitFactor times the duration of its own work.
 	workWaitMin    = time.Minute
 	workWaitFactor = 4
-	// aheadLagMax is the lag at which DDL stops waiting for a follower. ALTER TABLE accepts as much as its own work took,
-	// if that is more, since the follower would otherwise fall behind by that much again.
+	// aheadLagMax is the lag at which DDL stops waiting for a follower. ALTER TABLE raises the limit to the duration of
+	// its own work, because the follower would otherwise fall behind by that much again.
 	aheadLagMax = 3 * time.Second
 )
 
@@ -33,8 +33,8 @@ const (
 type Followers interface {
 	// Send passes a request to Replica.ServeLeader of each follower that is not busy with an earlier one. It does not wait.
 	Send(request []byte)
-	// Await waits for those that have not answered, as long as they are less than lagMax behind. It reports whether
-	// one has answered that readers are in the way.
+	// Await waits for the followers that have not answered, as long as they are less than lagMax behind. It reports
+	// whether any of them answered that readers block the lock.
 	Await(atMost, lagMax time.Duration, stop <-chan struct{}) (blocked bool)
 	Close()
 }
@@ -43,7 +43,7 @@ type Followers interface {
 type aheadRequest struct {
 	Work  *alterWork    `json:",omitempty"`
 	Fence string        `json:",omitempty"` // the key of a table's metadata lock
-	Wait  time.Duration `json:",omitempty"` // for its readers
+	Wait  time.Duration `json:",omitempty"` // how long to wait for the table's readers
 }
 
 // alterWork is the slow part of ALTER TABLE.
@@ -55,7 +55,7 @@ type alterWork struct {
 
 // leaderAhead is what the running statement has asked of the followers.
 type leaderAhead struct {
-	followers Followers // nil: nothing
+	followers Followers // nil if nothing was requested
 	fenced    map[string]bool
 	work      uint64 // the ID of its alterWork; 0: none
 }
@@ -66,7 +66,7 @@ type sharedWork struct {
 	Running []uint64 `json:",omitempty"`
 }
 
-// hasEnded reports whether the statement of some work had failed or was committed.
+// hasEnded reports whether the statement that requested w has failed or committed.
 func (s *sharedWork) hasEnded(w *alterWork) bool {
 	return s != nil && w.Step.Prepared <= s.Last && !slices.Contains(s.Running, w.Step.Prepared)
 }
@@ -114,7 +114,7 @@ func (rs *replicaSession) askAhead(q *aheadRequest, atMost, lagMax time.Duration
 	return nil
 }
 
-// endAhead is called when the statement's entry is committed, or there will be none.
+// endAhead is called when the statement's entry is committed, or when the statement ends without an entry.
 func (rs *replicaSession) endAhead() {
 	if rs.endWork(); rs.followers != nil {
 		rs.followers.Close()
@@ -127,8 +127,8 @@ func (s *Session) sendsSteps() bool {
 	return s.schemaChange().notedSteps() != nil && s.replica.log.SendsResults()
 }
 
-// shareWork has the followers begin the work of a step, and puts its ID there. create may be nil. await returns when they
-// have done it.
+// shareWork asks the followers to begin the work of a step, and stores the work's ID in the step. create may be nil.
+// await blocks until they have finished.
 func (s schemaChange) shareWork(source *planner.Source, create, step *definitionStep) (await func() error) {
 	rs := s.replica
 	rs.changeSharedWork(func(shared *sharedWork) {
@@ -139,14 +139,14 @@ func (s schemaChange) shareWork(source *planner.Source, create, step *definition
 	step.Prepared = rs.work
 	q, began := &aheadRequest{Work: &alterWork{Digest: s.server.tableDigest(source.Schema, source.Name), Create: create, Step: *step}}, time.Now()
 	rs.sendAhead(q)
-	return func() error { // the second request reaches a follower that has restarted, and has the others catch up with their indexes
+	return func() error { // the second request reaches restarted followers, and makes the others update their indexes
 		took := time.Since(began)
 		return rs.askAhead(q, workWaitMin+workWaitFactor*took, max(aheadLagMax, took), "Waiting for replicas to alter the table")
 	}
 }
 
-// withFence calls lock, which locks a table exclusively, when the followers have fenced it. In this order their readers do
-// not hold up the leader's.
+// withFence waits until the followers have fenced a table, and then calls lock to lock it exclusively. With this order,
+// readers on the followers do not block readers on the leader.
 func (s *Session) withFence(schema, name string, lock func() error) error {
 	rs, q := s.replica, &aheadRequest{Fence: schema + "." + name}
 	if !s.sendsSteps() || disk.IsAlterCopy(name) || rs.fenced[q.Fence] {
@@ -156,7 +156,7 @@ func (s *Session) withFence(schema, name string, lock func() error) error {
 		return lock()
 	}
 	q.Wait = fenceWaitMax
-	if own := s.variables.TableLockWait; own < blockedChecksMax*blockedCheckInterval { // it gives up before readers are ended
+	if own := s.variables.TableLockWait; own < blockedChecksMax*blockedCheckInterval { // the statement times out before blocking readers are disconnected
 		q.Wait = own
 	}
 	fence := func() error {
@@ -173,8 +173,8 @@ func (s *Session) withFence(schema, name string, lock func() error) error {
 	return fence()
 }
 
-// A notedCopy is the step of an ALTER TABLE that copies rows. All methods accept nil, which is for a session that notes
-// no steps.
+// A notedCopy is the step of an ALTER TABLE that copies rows. It is nil in a session that records no steps, so all
+// methods accept a nil receiver.
 type notedCopy struct {
 	session *Session
 	made    *planner.Source
@@ -217,7 +217,7 @@ func (c *notedCopy) seal() (err error) {
 	return err
 }
 
-// note takes the outcome of the replacement, and notes it and the copy as one step.
+// note records the copy and the replacement of the table as one step. err is the outcome of the replacement.
 func (c *notedCopy) note(err error) error {
 	if c != nil && err == nil {
 		steps := c.session.schemaChange().notedSteps()
@@ -226,7 +226,7 @@ func (c *notedCopy) note(err error) error {
 	return err
 }
 
-// sumCopy returns the sum of the rows that ALTER TABLE has committed to its copy.
+// sumCopy returns the checksum of the rows that ALTER TABLE has committed to its copy.
 func (s schemaChange) sumCopy(made *planner.Source) (*rowSum, error) {
 	sum, err := s.scanSum(s.server.replica.closing, made)
 	return sum, errors.Join(err, s.txn.Commit())

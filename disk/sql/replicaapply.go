@@ -24,28 +24,28 @@ import (
 )
 
 const (
-	// mergedBytesMax bounds the events of the entries that a follower commits together. More scattered changes than these
-	// often exceed one redo group, and their commit is then repeated with undo records.
+	// mergedBytesMax limits the event bytes of the entries that a follower commits together. Larger sets of scattered
+	// changes often exceed one redo group, and their commit must then be retried with undo records.
 	mergedBytesMax = 48 << 10
-	// Sessions that have kept the log from being applied for blockedChecksMax checks are ended.
+	// A session that blocks the log for blockedChecksMax consecutive checks is disconnected.
 	blockedCheckInterval = time.Second
 	blockedChecksMax     = 5
 )
 
-// A follower is the session that applies committed entries, or one that works ahead of them.
+// A follower is a session that applies committed entries, or that prepares work for a future entry.
 type follower struct {
 	*replicator
 	replica *Replica
 	rows    *applier.RowApplier
 	applied replicated.Applied
-	warned  map[string]time.Time // of a difference, by table
+	warned  map[string]time.Time // when a difference was last reported, by table
 
-	// Of the entry that is being applied.
+	// The state of the entry that is being applied.
 	hasResults bool
 	prepared   *preparation // nil: none, or its step has used it
 }
 
-// idempotentSettings make row events tolerate that a crash has left a part of them applied.
+// idempotentSettings allow row events to be applied again after a crash has left them partly applied.
 var idempotentSettings = sync.OnceValue(func() *variables.Global {
 	g := variables.NewGlobal(nil)
 	g.Configure("slave_exec_mode", "IDEMPOTENT") // a valid value
@@ -66,8 +66,8 @@ func (r *Replica) openFollower() (*follower, error) {
 	return f, nil
 }
 
-// warnOfDifference reports a row that is not checked and that the leader had in another state, at most once a minute for
-// each table. The entry then overwrites it, so no later comparison can find that difference.
+// warnOfDifference warns that a row of an unchecked table differed from the leader's row, at most once a minute for
+// each table. The entry then overwrites the row, so no later comparison could find the difference.
 func (f *follower) warnOfDifference(t *disk.Table) {
 	name := t.Schema + "." + t.Name
 	if !isCompared(t.Schema, t.Name) || time.Since(f.warned[name]) < time.Minute {
@@ -96,7 +96,7 @@ func (r *Replica) closeFollower() {
 	}
 }
 
-// Apply applies committed entries in order. After an error, Log().Applied() tells how far it has got.
+// Apply applies committed entries in order. After an error, Log().Applied() returns the last one applied.
 func (r *Replica) Apply(entries []replicated.Entry) error {
 	defer r.watchBlockers()()
 	defer r.watchProgress()()
@@ -138,7 +138,7 @@ func isTemporaryFailure(err error) bool {
 	return disk.IOErrno(err) != 0
 }
 
-// countMerged returns how many of the first entries are applied together.
+// countMerged returns how many of the leading entries can be applied together.
 func (r *Replica) countMerged(entries []replicated.Entry, limit int) int {
 	size := 0
 	for i := range entries {
@@ -219,9 +219,10 @@ func (f *follower) RunRows(h binlog.Header, flags uint16, do func() error) error
 	return f.rowHost.RunRows(h, flags, do)
 }
 
-// commitRows applies the row events of entries with rows, unless that is nil, and commits them with the entries.
+// commitRows applies the row events of entries, and commits them together with the entries. If the applier rows is nil,
+// it only commits.
 func (f *follower) commitRows(entries []replicated.Entry, rows *applier.RowApplier) error {
-	var failure error // with its causes, which the statement reduces to a code
+	var failure error // the full error; the statement keeps only its code
 	err := f.runAsStatement(rowEventText, func() error {
 		f.txn.Begin(false) // fails only with a snapshot
 		for i := 0; i < len(entries) && rows != nil && failure == nil; i++ {
@@ -248,14 +249,14 @@ func (f *follower) commitRows(entries []replicated.Entry, rows *applier.RowAppli
 	return firstError(failure, err)
 }
 
-// applyNoted applies one entry that has work which cannot be rolled back.
+// applyNoted applies one entry whose work cannot be rolled back.
 func (f *follower) applyNoted(entries []replicated.Entry, note *replicaNote) error {
 	r, e := f.replica, &entries[0]
 	var held []string
 	defer f.locks.manager.Release(&f.locks.owner, &held)
 	err := f.runAsStatement(rowEventText, func() error { // a global read lock must not come between the work and its position
 		err := f.locks.manager.Acquire(&f.locks.owner, mdl.GlobalKey, mdl.SharedWrite, &held)
-		if err == nil && note.Remedy == remedyDrop && len(note.Objects) > 0 && r.log.FindMark(e.Mark) == nil { // nor a reader between a table and its rows
+		if err == nil && note.Remedy == remedyDrop && len(note.Objects) > 0 && r.log.FindMark(e.Mark) == nil { // readers must not see the new table without its rows
 			err = f.locks.manager.Acquire(&f.locks.owner, note.Objects[0].Schema+"."+note.Objects[0].Name, mdl.Exclusive, &held)
 		}
 		return err
@@ -274,8 +275,8 @@ func (f *follower) applyNoted(entries []replicated.Entry, note *replicaNote) err
 	return r.dir.Commits().Sync()       // so that a crash rarely finds the mark
 }
 
-// doMarkedWork runs an entry's statements under a mark, as far as the directory lacks their work. It returns the applier
-// for the entry's rows, or nil if they are there.
+// doMarkedWork sets a mark and runs those statements of an entry whose work the directory lacks. It returns the applier
+// for the entry's rows, or nil if the rows are already stored.
 func (f *follower) doMarkedWork(e *replicated.Entry, note *replicaNote) (*applier.RowApplier, error) {
 	r := f.replica
 	m := r.log.FindMark(e.Mark)
@@ -297,7 +298,7 @@ func (f *follower) doMarkedWork(e *replicated.Entry, note *replicaNote) (*applie
 		if err := r.dropCreated(&m.Intent); err != nil {
 			return nil, err
 		}
-	case !m.Follower: // this replica proposed the entry when the work was done
+	case !m.Follower: // this replica did the work as the leader, and then proposed the entry
 		return nil, nil
 	case note.Remedy == remedyRows:
 		return applier.NewRowApplier(f, applier.RowOptions{Variables: idempotentSettings()}), nil
@@ -316,7 +317,7 @@ func (f *follower) finishInterrupted(e *replicated.Entry, note *replicaNote, in 
 		return f.runStatements(e, note)
 	}
 	if note.Remedy == remedyFinish || note.Remedy == remedyRepeat {
-		if err := f.runStatements(e, note); isTemporaryFailure(err) { // otherwise it reports what is gone already
+		if err := f.runStatements(e, note); isTemporaryFailure(err) { // other errors only report objects that are already dropped
 			return err
 		}
 	}
@@ -404,7 +405,7 @@ func (r *Replica) reloadCatalogs() (err error) {
 		err = s.loadAccounts(a)
 	}
 	for _, load := range []func() error{s.loadRoutines, s.loadEvents, s.readPlugins} {
-		if failed := load(); lacksColumn(failed) { // on all replicas, so neither a copy nor another leader would help
+		if failed := load(); lacksColumn(failed) { // all replicas have this problem, so neither a new copy nor a failover would help
 			r.warn(fmt.Sprintf("the table of routines, events or plugins cannot be read: %v", failed))
 		} else {
 			err = errors.Join(err, failed)
@@ -413,7 +414,7 @@ func (r *Replica) reloadCatalogs() (err error) {
 	return err
 }
 
-// watchBlockers ends the sessions whose locks keep entries from being applied for long, until stop is called.
+// watchBlockers disconnects sessions whose locks block the log for too long. It runs until stop is called.
 func (r *Replica) watchBlockers() (stop func()) {
 	done := make(chan struct{})
 	timer := time.AfterFunc(blockedCheckInterval, func() {
@@ -432,7 +433,8 @@ func (r *Replica) watchBlockers() (stop func()) {
 	}
 }
 
-// checkBlockers returns in how many checks in a row each session has blocked the log, and ends those at the limit.
+// checkBlockers returns, for each session, the number of consecutive checks in which it has blocked the log. It
+// disconnects the sessions that reach the limit.
 func (r *Replica) checkBlockers(before map[uint64]int) map[uint64]int {
 	s, now := r.server, map[uint64]int{}
 	for _, w := range append(s.MetadataLockWaits(), r.dir.LockWaits()...) {

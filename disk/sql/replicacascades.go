@@ -12,8 +12,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// While ALTER TABLE copies a table, the foreign keys of other sessions can still change its rows. The leader's engine
-// changes the copy too. A follower gets only the changes of the table, and so repeats them in the copy that it has prepared.
+// While ALTER TABLE copies a table, foreign key cascades from other sessions can still change its rows. The leader's
+// engine changes the copy too. A follower receives only the changes to the original table, so it must repeat them in
+// its prepared copy.
 
 var errCannotFollow = errors.New("the copy cannot follow the changes of its table")
 
@@ -31,9 +32,9 @@ func (f *follower) RowChanged(source *planner.Source, before, after [][]byte) er
 	return f.rowHost.RowChanged(source, before, after)
 }
 
-// A copyPatcher repeats changes in a copy, and keeps its sum. It finds rows by the copy's primary key, so a change that the
-// copy has already does no harm. Without such a key it finds them by their values, in a scan. A change that is repeated then
-// gives a sum other than the leader's, and the entry copies the table again.
+// A copyPatcher applies changes to a copy, and maintains the copy's checksum. It finds rows by the copy's primary key,
+// which makes the changes idempotent. Without such a key, it scans for rows by their values. A change that is applied
+// twice then makes the checksum differ from the leader's, and the entry copies the table again.
 type copyPatcher struct {
 	*follower
 	old, made *planner.Source
@@ -88,7 +89,7 @@ func (c *copyPatcher) hasKey() bool {
 		!slices.ContainsFunc(t.Indexes[0].Parts, func(p disk.KeyPart) bool { return c.origin[p.Column] < 0 || t.Columns[p.Column].Nullable() })
 }
 
-// applyByValues deletes and inserts the rows that the changes have removed and added on balance.
+// applyByValues applies the net effect of the changes as deletes and inserts.
 func (c *copyPatcher) applyByValues(w *dml.Writer, changes []rowChange) error {
 	surplus, images := map[string]int{}, map[string]*disk.Row{}
 	count := func(image *disk.Row, by int) (err error) {
@@ -120,7 +121,8 @@ func (c *copyPatcher) applyByValues(w *dml.Writer, changes []rowChange) error {
 	return err
 }
 
-// findSurplus returns as many rows of the copy as there are too many of each, and counts those down.
+// findSurplus returns the rows to delete from the copy. surplus holds the number of excess duplicates of each row, and
+// is decremented for each row found.
 func (c *copyPatcher) findSurplus(surplus map[string]int) (found []*disk.Row, err error) {
 	rows, err := c.txn.Scan(c.made.Rows, &disk.Scan{Index: -1, WithIDs: true}, disk.LockNone)
 	if err != nil {

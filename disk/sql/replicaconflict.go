@@ -13,18 +13,20 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// An entry with results has each changed row as the leader had it. If a follower has that row in another state, one of the
-// two has lost a change, and the follower cannot tell which. It therefore refuses the entry. Only a replica that the operator
-// has declared right merges such entries, and lists what they displace.
+// An entry with results contains the leader's before image of each changed row. If a follower's row differs, one of the
+// two replicas has lost a change, and the follower cannot tell which. It therefore refuses the entry. Only a replica
+// that the operator has declared correct merges such entries, and it lists the rows that they overwrite.
 
 const (
 	// ConflictsFile is in the directory of a replica that has merged entries.
 	ConflictsFile = "panda-conflicts"
-	// conflictsBytesMax bounds that file. The directories that the repair sets aside have all rows.
+	// conflictsBytesMax limits the size of ConflictsFile. No row is lost, because the repair keeps the replaced
+	// directories.
 	conflictsBytesMax = 64 << 20
 )
 
-// A DisputeError says that an entry does not fit a follower's rows. The directory is intact, and has none of its changes.
+// A DisputeError means that an entry conflicts with a follower's rows. The directory is intact, and has none of the
+// entry's changes.
 type DisputeError struct {
 	Index uint64
 	Table string
@@ -34,14 +36,15 @@ func (e *DisputeError) Error() string {
 	return fmt.Sprintf("entry %d: the leader had other rows in %s", e.Index, e.Table)
 }
 
-// MergeConflicts decides whether the replica merges the entries that do not fit its rows.
+// MergeConflicts sets whether the replica merges the entries that conflict with its rows.
 func (r *Replica) MergeConflicts(merges bool) { r.merges.Store(merges) }
 
 // AnnounceMerge ends the merged part of the log. A replica that reaches this entry has missed the operator's decision, and halts.
 func (r *Replica) AnnounceMerge() error { return r.announce(&replicaNote{Prevails: true}, nil) }
 
-// isChecked reports whether the rows of a table must be as the current entry describes them. Release 1.0.0-rc1 has each
-// replica compute its own, and the MyISAM tables of the mysql database have times that differ.
+// isChecked reports whether the rows of a table must match the current entry's before images. There are two exceptions:
+// with release 1.0.0-rc1 each replica computes its own results, and timestamps in the MyISAM tables of the mysql
+// database differ between replicas.
 func (f *follower) isChecked(t *disk.Table) bool { return f.hasResults && t.Transactional() }
 
 // resolveConflict is applier.RowOptions.Conflict.
@@ -79,7 +82,7 @@ func describeImage(c *applier.Conflict, row [][]byte) string {
 	return string(text) + ")"
 }
 
-// dispute refuses the current entry, unless the replica merges. Then it adds a line to the ConflictsFile.
+// dispute refuses the current entry. If the replica merges conflicts, it adds a line to ConflictsFile instead.
 func (f *follower) dispute(schema, table, description string) error {
 	if f.replica.merges.Load() {
 		return f.replica.listConflict(schema + "." + table + ": " + description + "\n")
@@ -87,7 +90,8 @@ func (f *follower) dispute(schema, table, description string) error {
 	return f.refuseEntry(schema, table)
 }
 
-// refuseEntry makes Apply return a DisputeError. The error of a statement keeps only a code.
+// refuseEntry makes Apply return a DisputeError. The details are stored separately, because a statement's error keeps
+// only a code.
 func (f *follower) refuseEntry(schema, table string) error {
 	f.replica.disputedTable = schema + "." + table
 	return errno.New(errno.KeyNotFound, table)

@@ -30,8 +30,8 @@ func isReplicatedTable(source *planner.Source) bool {
 	return (engine == disk.InnoDB || engine == disk.MyISAM) && !recorder.IsLogTable(source.Schema, source.Name)
 }
 
-// checkReplicatedRows refuses to store rows that only the leader would have. The mysql database may have CSV tables for
-// the query logs, and RENAME can take those anywhere.
+// checkReplicatedRows refuses to store rows that only the leader would have. Such tables can exist: the mysql database
+// may have CSV tables for the query logs, and RENAME can move them to any database.
 func checkReplicatedRows(source *planner.Source) error {
 	if source.Table.RowEngine() == disk.CSV && !recorder.IsLogTable(source.Schema, source.Name) {
 		return errno.New(errno.NotSupportedYet, "changing the rows of a CSV table in a cluster")
@@ -39,10 +39,11 @@ func checkReplicatedRows(source *planner.Source) error {
 	return nil
 }
 
-// catalogTables are those that the server writes itself. It does so outside the log, which InnoDB refuses.
+// catalogTables are the system tables that the server writes itself. Those writes bypass the replication log, so the
+// tables cannot use InnoDB, which refuses unlogged writes on a replica.
 var catalogTables = []string{"user", "db", "tables_priv", "columns_priv", "procs_priv", "proxies_priv", "proc", "event", "plugin"}
 
-// replicaEngine returns the engine that a permanent table gets in a cluster if a statement asks for one.
+// replicaEngine returns the engine that a cluster uses for a permanent table in place of the requested engine.
 func (s schemaChange) replicaEngine(engine, schema, table string) (string, error) {
 	switch known := disk.EngineNamed(ddl.CanonicalEngineName(engine)); {
 	case known != disk.OtherEngine && known != disk.MyISAM && schema == mysqlSchema && slices.Contains(catalogTables, table):
@@ -57,8 +58,8 @@ func (s schemaChange) replicaEngine(engine, schema, table string) (string, error
 	return disk.InnoDB.String(), nil
 }
 
-// withReplicatedEngine runs DDL with InnoDB instead of the engines that are not replicated, both in the statement
-// and as the default.
+// withReplicatedEngine runs DDL with InnoDB substituted for any engine that is not replicated, whether the statement
+// names that engine or uses it by default.
 func (s schemaChange) withReplicatedEngine(statement ast.Statement, run func(ast.Statement) error) (err error) {
 	var options *ast.TableOptions
 	var table *ast.TableName
@@ -98,8 +99,8 @@ func (s schemaChange) replicaLike(t *disk.Table, temporary bool) (err error) {
 	return err
 }
 
-// lockMissing locks the names that DROP will find missing. Otherwise a table could be created and logged in between,
-// and followers would drop it.
+// lockMissing locks the names in a DROP statement that do not exist. Otherwise such a table could be created and logged
+// before the DROP is logged, and followers would drop it.
 func (rs *replicaSession) lockMissing(tables []*ast.TableName) error {
 	s := rs.session
 	for _, t := range tables {
@@ -114,7 +115,7 @@ func (rs *replicaSession) lockMissing(tables []*ast.TableName) error {
 	return nil
 }
 
-// prepareDefinition takes the further locks that a leader needs for DDL, which go into held.
+// prepareDefinition takes the additional locks that a leader needs for DDL, and adds them to held.
 func (rs *replicaSession) prepareDefinition(statement ast.Statement, held *[]string) error {
 	switch q := statement.(type) {
 	case *ast.DropTable:
@@ -166,9 +167,10 @@ func (rs *replicaSession) prepareDefinition(statement ast.Statement, held *[]str
 	return nil
 }
 
-// lockParents keeps other sessions from updating and deleting in the tables whose changes foreign keys carry to the
-// children of DDL, directly or not. Such a change takes no metadata lock on the child. It could be logged before DDL
-// that it has seen, and would then not fit the followers' tables. more are future parents.
+// lockParents blocks other sessions' updates and deletes in every table from which a foreign key can cascade, directly
+// or indirectly, to children, the tables that the DDL changes. A cascade takes no metadata lock on the child. It could
+// therefore run after the DDL but be logged before it, and would then not match the followers' table definitions. more
+// lists the tables that the DDL adds as parents.
 func (rs *replicaSession) lockParents(children, more []*ast.TableName, held *[]string) error {
 	s, seen := rs.session, map[string]bool{}
 	for i, tables := 0, slices.Concat(children, more); i < len(tables); i++ {
@@ -194,8 +196,8 @@ func (rs *replicaSession) lockParents(children, more []*ast.TableName, held *[]s
 	return nil
 }
 
-// lockChildren keeps tables from being renamed during an ALTER TABLE of a table that refers to them. Its steps would have
-// the old name in their foreign keys.
+// lockChildren locks the tables whose foreign keys refer to parents, so that no parent is renamed during an ALTER TABLE
+// of its child. Otherwise the steps that ALTER TABLE logs would have the parent's old name in their foreign keys.
 func (rs *replicaSession) lockChildren(parents []*ast.TableName, held *[]string) error {
 	s := rs.session
 	for _, t := range parents {
@@ -230,7 +232,8 @@ func (r *Replica) strayFiles(schema string) (paths []string) {
 // lockParents, it lets the parents be changed during the long part of the work.
 func cascadesLock(t *disk.Table) string { return "cascades to " + t.Path }
 
-// holdCascades is called before ALTER TABLE replaces a definition, when no transaction has cascaded to the table.
+// holdCascades is called before ALTER TABLE replaces a definition. At that point no open transaction has cascaded to
+// the table.
 func (s schemaChange) holdCascades(t *disk.Table) error {
 	if s.notedSteps() == nil {
 		return nil
@@ -238,8 +241,9 @@ func (s schemaChange) holdCascades(t *disk.Table) error {
 	return s.locks.manager.Acquire(&s.locks.owner, cascadesLock(t), mdl.Exclusive, &s.binlog.ddl.held)
 }
 
-// TakeCascades implements recorder.Host. It waits until the log has the definitions with which the rows were changed. The
-// copy of a running ALTER TABLE is left out, because followers make theirs later.
+// TakeCascades implements recorder.Host. If ALTER TABLE has just replaced a table that a cascade changed, it waits
+// until the new definition is in the log. It omits changes to the temporary copy of a running ALTER TABLE, because
+// followers build their own copy later.
 func (l *sessionLog) TakeCascades() ([]disk.CascadedChange, error) {
 	s := l.session
 	all := s.txn.TakeCascades()
@@ -278,7 +282,8 @@ func (s *Server) parentsOf(schema, name string) (parents []*ast.TableName) {
 	return parents
 }
 
-// pinAlter gives ALTER TABLE the leader's time, and all that decides how it numbers rows. details may be nil.
+// pinAlter makes ALTER TABLE deterministic across replicas: followers use the leader's time, insert_id, max_sort_length
+// and AUTO_INCREMENT counter. details may be nil.
 func (s schemaChange) pinAlter(details *disk.Details) {
 	switch f := s.client.replicator; {
 	case s.replica != nil:
@@ -295,7 +300,8 @@ func (s schemaChange) pinAlter(details *disk.Details) {
 }
 
 // replicaCopyOrder returns the order in which ALTER TABLE must copy rows. Replicas store the rows of a table without a
-// key in different orders, so that they would number them differently, or keep different ones of several duplicates.
+// key in different orders. Without a fixed order they would assign different AUTO_INCREMENT values, or keep different
+// duplicates.
 func (s schemaChange) replicaCopyOrder(source *planner.Source, d *ddl.Builder, ordered []ast.OrderItem, ignore bool) ([]ast.OrderItem, error) {
 	if s.server.replica == nil || s.isTemporary(source.Schema, source.Name) {
 		return ordered, nil
@@ -307,7 +313,7 @@ func (s schemaChange) replicaCopyOrder(source *planner.Source, d *ddl.Builder, o
 	if !numbers && !ignore || source.Table.RowEngine() == disk.InnoDB && ddl.HasNotNullUniqueKey(source.Table) {
 		return ordered, nil
 	}
-	var byValue, byBytes []string // values that a collation takes as equal still differ
+	var byValue, byBytes []string // values can be equal in a collation and still differ in their bytes
 	for i := range source.Table.Columns {
 		name := frm.QuoteIdentifier(source.Table.Columns[i].Name)
 		byValue, byBytes = append(byValue, name), append(byBytes, "MD5("+name+")")

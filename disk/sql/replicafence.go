@@ -10,10 +10,10 @@ import (
 )
 
 const (
-	// fenceWaitMax is how long a fence may wait for readers, which is longer than watchBlockers lets them stay.
+	// fenceWaitMax is how long a fence may wait for readers. It is longer than watchBlockers needs to disconnect them.
 	fenceWaitMax = 2 * blockedChecksMax * blockedCheckInterval
-	// fenceLease is how long fences last after the last one. The leader may be frozen, or be waiting for a transaction whose
-	// client reads from this replica.
+	// fenceLease is how long the fences last after the latest one was set. They must expire because the leader may be
+	// frozen, or may be waiting for a transaction whose client reads from this replica.
 	fenceLease = 3 * time.Second
 	// entryWaitMax is how long prepared work is kept for an entry that the leader may have committed.
 	entryWaitMax = time.Minute
@@ -29,8 +29,8 @@ type leaderStatement struct {
 	fences   []string
 }
 
-// ServeLeader executes the requests that one statement passes to Followers.Send, and calls answer after each. ctx ends
-// when the statement does, or the connection to its leader.
+// ServeLeader executes the requests that one statement passes to Followers.Send, and calls answer after each. ctx is
+// canceled when the statement ends or the connection to the leader is lost.
 func (r *Replica) ServeLeader(ctx context.Context, requests <-chan []byte, answer func(blocked bool)) {
 	l := &leaderStatement{replica: r}
 	defer l.end()
@@ -57,7 +57,7 @@ func (r *Replica) ServeLeader(ctx context.Context, requests <-chan []byte, answe
 	}
 }
 
-// prepare first catches up, so that the table is as the leader has locked it.
+// prepare first catches up with the log, so that the table is in the state in which the leader locked it.
 func (l *leaderStatement) prepare(ctx context.Context, w *alterWork) {
 	if l.prepared == nil && l.replica.consensus.ReadIndex(ctx) == nil {
 		l.prepared = l.replica.prepare(w)
@@ -67,7 +67,7 @@ func (l *leaderStatement) prepare(ctx context.Context, w *alterWork) {
 	}
 }
 
-// fence waits until a table has no readers, and keeps new ones out. If it fails, the entry waits for them.
+// fence waits until a table has no readers, and blocks new ones. If it fails, the entry waits for the readers instead.
 func (l *leaderStatement) fence(ctx context.Context, key string, wait time.Duration) (timedOut bool) {
 	if l.fencer == nil {
 		f, err := l.replica.connectFollower(nil)
@@ -94,7 +94,7 @@ func (l *leaderStatement) removeFences() {
 	}
 }
 
-// end lets the statement's entry be applied, if there is one, and removes what is left.
+// end lets the statement's entry be applied, if there is one, and then cleans up.
 func (l *leaderStatement) end() {
 	r := l.replica
 	catchUp := func(atMost time.Duration) bool {

@@ -14,16 +14,16 @@ import (
 // lockPollInterval is how often a read-only session asks again for a named lock that is held.
 const lockPollInterval = 20 * time.Millisecond
 
-// leaderLocks gives a read-only session the named locks of its shard's leader, since only those exclude all other
-// clients. A Receiver there holds its lock, and ends with the link or with the leader's term. It implements
-// eval.NamedLocks.
+// leaderLocks implements eval.NamedLocks for a read-only session. It takes the locks on the shard's leader, because
+// only those exclude all other clients. A Receiver on the leader holds the lock, until the link closes or the leader's
+// term ends.
 type leaderLocks struct {
 	session *Session
 	link    Link            // nil between statements, unless it holds a lock
 	linked  context.Context // of the link
 	sever   context.CancelFunc
 	holds   bool
-	failure error // of the running statement; ErrNotLeader lasts, and says that its lock is lost
+	failure error // of the running statement; ErrNotLeader is permanent, and means that the lock is lost
 }
 
 func (l *leaderLocks) TryAcquire(name string, _ uint64, deadline time.Time) (ok bool, wait <-chan struct{}) {
@@ -57,8 +57,9 @@ func (l *leaderLocks) confirm() error {
 	return l.failure
 }
 
-// call returns an empty Receipt after a failure. Without a lock it outlasts a change of leader. If there is none, it ends
-// at the deadline, unless that is zero. GET_LOCK has then timed out, which is no failure.
+// call sends a lock request, and returns an empty Receipt after a failure. If the session holds no lock, call retries
+// across a change of leader. While there is no leader, it waits until the deadline, or indefinitely if that is zero.
+// Reaching the deadline is a timeout of GET_LOCK, not a failure.
 func (l *leaderLocks) call(action deliveryAction, name string, deadline time.Time) *Receipt {
 	const attemptsMax = 2
 	s := l.session
@@ -109,7 +110,8 @@ func (l *leaderLocks) send(d *Delivery, givesUp func() bool) (r *Receipt, gaveUp
 	return r, l.linked.Err() != nil, firstError(err, l.linked.Err())
 }
 
-// callsOnlyLocks reports whether a statement is nothing but GET_LOCK and its like, which need no current replica.
+// callsOnlyLocks reports whether a statement only calls GET_LOCK and related functions, which do not need an up-to-date
+// replica.
 func callsOnlyLocks(statement ast.Statement) bool {
 	var own *ast.Query
 	if q, ok := statement.(*ast.SelectStatement); ok && len(q.Query.Selects) == 1 && q.Query.Selects[0].From == nil {
@@ -167,7 +169,8 @@ func (r *Replica) connectForLocks(hangUp func()) (*replicator, error) {
 	return s, err
 }
 
-// receiveLockCall executes a call of leaderLocks, under the leader's lease. To a move, the session looks like the client's.
+// receiveLockCall executes a request from leaderLocks, under the leader's lease. A move treats this session like the
+// client's own.
 func (r *replicator) receiveLockCall(d *Delivery, receipt *Receipt) error {
 	locks := &r.server.userLocks
 	defer func() { r.endUse(!locks.Holds(r.client.ID)) }()

@@ -19,9 +19,10 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/recorder"
 )
 
-// DDL and changes of MyISAM tables cannot wait in memory for a majority. The leader marks its directory, does the work,
-// and proposes it while it still has its locks. The entry removes the mark. If the entry is lost, the next term finds the
-// mark, and the replica goes on only if the work has left no trace or can be undone.
+// DDL and changes to MyISAM tables cannot be held in memory until a majority has acknowledged them. Instead the leader
+// marks its directory, does the work, and proposes the entry while it still holds its locks. The entry removes the
+// mark. If the entry is lost, the next term finds the mark, and the replica continues only if the work has left no
+// trace or can be undone.
 
 // leaderMarks are the marks of a session's running statement.
 type leaderMarks struct {
@@ -32,8 +33,8 @@ type leaderMarks struct {
 
 func newMarkID() uint64 { return rand.Uint64() | 1 }
 
-// setMark marks the directory. It commits an empty entry first: a lease may be a second old, and an entry that is lost
-// after the work costs a copy of the directory.
+// setMark marks the directory. It first commits an empty entry to confirm the leadership, because the lease may be a
+// second old. If the entry were lost after the work, the whole directory would have to be copied again.
 func (rs *replicaSession) setMark(id *uint64, in *binlog.Intent) error {
 	if *id == 0 {
 		if err := rs.log.Binlog().Write(&binlog.Group{}); errors.Is(err, disk.ErrCommitUnknown) {
@@ -74,7 +75,7 @@ func (l *sessionLog) Annotate(g *binlog.Group, kind recorder.GroupKind) {
 	} else if *mark == 0 { // MEMORY tables
 		return
 	}
-	g.Note, _ = json.Marshal(note) // it has no value that could fail
+	g.Note, _ = json.Marshal(note) // these types always encode
 	if *mark == 0 {
 		return
 	}
@@ -117,7 +118,8 @@ func (rs *replicaSession) describeDefinition(d *loggedDDL) *replicaNote {
 	return &note
 }
 
-// outcomeOf returns objects with digests that say, in the same way on all replicas, what has become of them.
+// outcomeOf returns the objects with digests of their state after the statement. The digests are comparable across
+// replicas.
 func (r *Replica) outcomeOf(before []binlog.ObjectState) []binlog.ObjectState {
 	after := slices.Clone(before)
 	for i := range after {
@@ -133,7 +135,8 @@ func (r *Replica) outcomeOf(before []binlog.ObjectState) []binlog.ObjectState {
 	return after
 }
 
-// tableID returns InnoDB's number of an object, which tells tables of one definition apart. It is 0 outside a cluster.
+// tableID returns InnoDB's ID of an object, which distinguishes tables with the same definition. It returns 0 outside a
+// cluster.
 func (s *Server) tableID(o *binlog.ObjectState) uint64 {
 	if s.replica == nil || o.Kind != objectTable {
 		return 0
@@ -145,13 +148,13 @@ func (s *Server) tableID(o *binlog.ObjectState) uint64 {
 	return s.replica.dir.TableID(source.Table)
 }
 
-// failsEverywhere reports whether followers can repeat DDL that has failed after a part of its work. Otherwise it is
-// not proposed, and only this replica is left with that work.
+// failsEverywhere reports whether followers can repeat DDL that failed halfway. If not, the DDL is not proposed, and
+// only this replica has its partial work.
 func (rs *replicaSession) failsEverywhere(d *loggedDDL, err error) bool {
 	if code := toMySQLError(err).Code; disk.IOErrno(err) != 0 || code == errno.GetErrno || code == errno.UnknownError {
 		return false
 	}
-	return rs.note.Catalog || d.compose != nil || rs.log.SendsResults() || !isTemporaryFailure(err) // the first three log only what was done
+	return rs.note.Catalog || d.compose != nil || rs.log.SendsResults() || !isTemporaryFailure(err) // in the first three cases, only completed work is logged
 }
 
 // endDefinition is called when DDL has ended with err, and still has its locks.
@@ -215,9 +218,9 @@ func (s *Server) captureSystemWrite(statement string) {
 	}
 }
 
-// replicateSystemWrites runs a change of events or plugins that the binary log does not have, and proposes its
-// statements. The caller holds programsLock. There is no mark: if the entry is lost, this replica differs in when an
-// event last ran, or in a plugin, and later statements replace or delete whole rows.
+// replicateSystemWrites runs a change of events or plugins that is not written to the binary log, and proposes its
+// statements. The caller holds programsLock. No mark is needed: if the entry is lost, this replica differs only in an
+// event's last execution time or in a plugin, and later statements replace or delete whole rows.
 func (s *Server) replicateSystemWrites(change func() error) error {
 	r := s.replica
 	if r == nil {
@@ -229,11 +232,11 @@ func (s *Server) replicateSystemWrites(change func() error) error {
 	if r.captured.Store(nil); len(note.System) == 0 {
 		return err
 	}
-	text, _ := json.Marshal(note) // it has no value that could fail
+	text, _ := json.Marshal(note) // this type always encodes
 	return cmp.Or(err, r.dir.SyncMyISAM(), r.log.Binlog().Write(&binlog.Group{Note: text}))
 }
 
-// settleMarks is called when a term begins, so that no entry will name the remaining marks.
+// settleMarks resolves the remaining marks when a term begins. No later entry can remove them.
 func (r *Replica) settleMarks() error {
 	for _, m := range r.log.Marks() {
 		in := &m.Intent
@@ -263,8 +266,8 @@ func (r *Replica) dropCreated(in *binlog.Intent) error {
 	return r.server.RunInternal("SET foreign_key_checks = 0; DROP TABLE IF EXISTS " + frm.QuoteIdentifier(o.Schema) + "." + frm.QuoteIdentifier(o.Name))
 }
 
-// imposeMarks keeps uncommitted work, because no other replica could supply a copy. It is logged for slaves as after the
-// crash of a single server, and the other replicas are copied from this one.
+// imposeMarks keeps uncommitted work when no other replica could supply a copy of the directory. The work is logged for
+// slaves, as it is after a crash of a standalone server. The other replicas are then copied from this one.
 func (r *Replica) imposeMarks() error {
 	marks, note := r.log.Marks(), &replicaNote{}
 	for _, m := range marks {

@@ -8,11 +8,12 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 )
 
-// A replicaNote is what an entry tells the other replicas besides its events. It is stored in the log as JSON.
+// A replicaNote is the data that an entry carries in addition to its events. It is stored in the log as JSON.
 type replicaNote struct {
-	// Of DDL. Followers apply the steps. An entry without results has none, and they run its statement if it has objects.
+	// For DDL. Followers apply the steps. An entry without results has no steps; followers run its statement instead,
+	// if it lists objects.
 	Steps   []definitionStep     `json:",omitzero"`
-	Work    *sharedWork          `json:",omitempty"` // whatever else followers have prepared must go first
+	Work    *sharedWork          `json:",omitempty"` // followers must first discard all other prepared work
 	Objects []binlog.ObjectState `json:",omitempty"` // with the digests that outcomeOf gave after the statement
 	Remedy  string               `json:",omitempty"`
 	Advice  bool                 `json:",omitempty"` // it changes no data, as ANALYZE or FLUSH: followers run it and ignore errors
@@ -24,21 +25,22 @@ type replicaNote struct {
 	InsertID   uint64 `json:",omitempty"`
 	SortLength int    `json:",omitempty"`
 
-	// Of a change of accounts, routines, events or plugins. Followers run these statements, and not the logged one.
+	// For a change of accounts, routines, events or plugins. Followers run these statements instead of the logged one.
 	Catalog bool     `json:",omitempty"`
 	System  [][]byte `json:",omitempty"`
 
-	// Of entries without events.
+	// For entries without events.
 	BeginsTerm bool        `json:",omitempty"`
 	Imposes    []uint64    `json:",omitempty"` // marks whose work the leader keeps: a replica that lacks them needs a copy
 	Prevails   bool        `json:",omitempty"` // the leader has merged entries: every other replica needs a copy
 	Sum        *sumRequest `json:",omitempty"`
 }
 
-// remedyRows is the remedy of a mark for rows of MyISAM tables, which cannot be derived from the tables.
+// remedyRows is the remedy of a mark for row changes in MyISAM tables. Recovery cannot tell from the tables whether
+// such changes were made.
 const remedyRows = "rows"
 
-// A zoneSpan is the first second of an offset from UTC, and that offset.
+// A zoneSpan holds the time, in seconds, at which a UTC offset takes effect, and the offset itself.
 type zoneSpan [2]int32
 
 // describeZone returns the offsets that a zone has within the range of TIMESTAMP.

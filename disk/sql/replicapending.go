@@ -7,7 +7,8 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// pendingBatchBytes is how many changes wait in memory. It is large because each batch costs a copy without a key a scan.
+// pendingBatchBytes is the size of the changes that are buffered in memory. It is large because a copy without a key
+// must be scanned once per batch.
 const pendingBatchBytes = 8 << 20
 
 // pendingChanges is the queue of a table's changes that its copy may lack. Full batches wait in a spool.
@@ -87,7 +88,7 @@ func (c *pendingChanges) close() {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	if c.recent, c.closed = nil, true; c.older != nil {
-		c.older.file.Close() // it has no name, so nothing can be lost
+		c.older.file.Close() // the file is unlinked, so an error loses nothing
 	}
 }
 

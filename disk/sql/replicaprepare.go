@@ -14,16 +14,16 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// A preparation is the slow part of an ALTER TABLE that a follower does in a session of its own, while it goes on applying
-// the log. The result is an intermediate table or unattached indexes. Nothing refers to those, and the recovery after a
-// crash removes them, so they need no mark. The statement's entry takes the result over; otherwise it is discarded.
+// A preparation is the slow part of an ALTER TABLE, which a follower runs in a separate session while it keeps applying
+// the log. The result is an intermediate table or unattached indexes. These need no mark, because nothing refers to
+// them and crash recovery removes them. Either the statement's entry takes over the result, or the result is discarded.
 type preparation struct {
 	work    *alterWork
 	ctx     context.Context
 	cancel  context.CancelFunc
-	refresh chan chan struct{} // has the result catch up with the table, and closes the element
-	take    chan string        // the sender gets the result if it has this sum
-	ended   chan struct{}      // closed when the session is
+	refresh chan chan struct{} // asks for the result to be brought up to date; the sent channel is then closed
+	take    chan string        // the sender takes over the result if the result has this checksum
+	ended   chan struct{}      // closed when the session has ended
 	wanted  atomic.Bool        // the entry has come, and takes or discards the result
 
 	// The result.
@@ -32,15 +32,15 @@ type preparation struct {
 	pending pendingChanges
 	table   *disk.Table
 	build   *datadir.IndexBuild
-	user    atomic.Pointer[Session] // whose KILL ends the build
+	user    atomic.Pointer[Session] // a KILL of this session ends the build
 }
 
-// preparations are a replica's. There is at most one for each table.
+// preparations holds a replica's preparations, at most one for each table.
 type preparations struct {
 	mu      sync.Mutex
 	all     []*preparation
-	refused func(*alterWork) bool // nil: none is
-	copies  atomic.Int32          // those that need the changes of their tables
+	refused func(*alterWork) bool // nil if no work is refused
+	copies  atomic.Int32          // the number of preparations that need their table's changes
 }
 
 var (
@@ -81,8 +81,8 @@ func (ps *preparations) discard(match func(*alterWork) bool) {
 	}
 }
 
-// refuse keeps work that matches from beginning until the next call, which may pass nil. A request may arrive late, when
-// its statement has long ended. Only the goroutine that applies the log calls it.
+// refuse prevents matching work from starting, until the next call, which may pass nil. This is needed because a
+// request may arrive long after its statement has ended. Only the goroutine that applies the log calls refuse.
 func (ps *preparations) refuse(match func(*alterWork) bool) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
@@ -97,7 +97,7 @@ func (ps *preparations) stop() {
 
 func anyWork(*alterWork) bool { return true }
 
-// prepare begins some work in the place of any other on its table. It returns nil if that is refused.
+// prepare starts w, replacing any other work on the same table. It returns nil if w is refused.
 func (r *Replica) prepare(w *alterWork) *preparation {
 	ps := &r.preparations
 	ps.discard(func(o *alterWork) bool { return o.concerns(w.Step) })
@@ -111,7 +111,7 @@ func (r *Replica) prepare(w *alterWork) *preparation {
 	p.ctx, p.cancel = context.WithCancel(r.closing)
 	ps.all = append(ps.all, p)
 	go func() {
-		if err := p.run(r); err != nil && p.ctx.Err() == nil && isTemporaryFailure(err) { // the leader meets the others too
+		if err := p.run(r); err != nil && p.ctx.Err() == nil && isTemporaryFailure(err) { // other errors occur on the leader too
 			r.warn(fmt.Sprintf("ALTER TABLE %s.%s could not be prepared: %v", w.Step.Schema, w.Step.Name, err))
 		}
 		p.cancel()
@@ -124,7 +124,8 @@ func (r *Replica) prepare(w *alterWork) *preparation {
 	return p
 }
 
-// await reports true when little is left for the entry to do, and false if the preparation ends or stop is closed.
+// await waits until the preparation is almost complete, and returns true. It returns false if the preparation ends or
+// stop is closed first.
 func (p *preparation) await(stop <-chan struct{}) bool {
 	done := make(chan struct{})
 	for refresh := p.refresh; ; refresh = nil {
@@ -187,7 +188,7 @@ func (p *preparation) copyRows(f *follower, old *planner.Source) error {
 	if taken {
 		return nil
 	}
-	f.txn.Commit() // undoing the rows would take as long as copying them; if it fails, Abort does
+	f.txn.Commit() // a rollback would take as long as the copy; if the commit fails, Abort rolls back
 	f.txn.Abort()
 	return errors.Join(err, f.schemaChange().dropTable(old.Schema, p.work.Create.Name))
 }
@@ -232,8 +233,8 @@ func (p *preparation) hold(f *follower, catchUp func() error) (taken bool, err e
 	return false, err
 }
 
-// takePrepared returns the result that was prepared for an entry's steps, or nil. It waits for one that is not complete
-// yet, and discards all others that are in the way.
+// takePrepared returns the result that was prepared for an entry's steps, or nil. It waits if that result is not
+// complete yet, and discards all conflicting preparations.
 func (f *follower) takePrepared(steps []definitionStep) (taken *preparation, err error) {
 	ps := &f.replica.preparations
 	defer ps.discard(func(w *alterWork) bool { return slices.ContainsFunc(steps, w.concerns) })

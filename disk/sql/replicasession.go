@@ -21,7 +21,8 @@ const (
 	catchUpWaitMax = 10 * time.Second
 	// heldUpAfter is how long a replica may apply one batch of entries before its readers turn to another replica.
 	heldUpAfter = 600 * time.Millisecond
-	// fullDiskBytes is the free space below which a failed write is put down to the disk: more than a file grows by.
+	// A failed write is attributed to a full disk if less than fullDiskBytes are free. No file grows by that much at
+	// once.
 	fullDiskBytes = 64 << 20
 )
 
@@ -41,7 +42,7 @@ func clusterError(code errno.Code, text string) *errno.Error {
 	return &errno.Error{Code: code, State: errno.State(code), Text: text}
 }
 
-// A replicaSession is the part of a client's session that knows that the server is a replica.
+// A replicaSession is the additional state of a client's session on a replica.
 type replicaSession struct {
 	*Replica
 	session *Session
@@ -49,7 +50,7 @@ type replicaSession struct {
 	busy    atomic.Bool // it runs a statement, or has a transaction or locked tables
 	usage   usage
 
-	// Of a session that only reads.
+	// For read-only sessions.
 	locks    leaderLocks
 	pinnedAt disk.LogPosition // the end of the binary log at its LOCK TABLES
 
@@ -74,9 +75,9 @@ func (s *Session) joinReplica() error {
 		}
 	} else {
 		rs.locks.session, s.evalSession.UserLocks, s.locks.owner.Fenced = s, &rs.locks, true
-		s.txn.SkipsShareLocks = true // they would hold up the log, and no writer
+		s.txn.SkipsShareLocks = true // share locks would block the log, but not the writers on the leader
 	}
-	if rs.count().Add(1); rs.isOver() { // in this order, so that endSessions waits for this one
+	if rs.count().Add(1); rs.isOver() { // count before the check, so that endSessions waits for this session
 		rs.count().Add(-1)
 		return ErrNotLeader
 	}
@@ -107,8 +108,8 @@ func (rs *replicaSession) isOver() bool {
 	return rs.tenure.over.Load()
 }
 
-// begin is called before each statement, which is nil for other commands. A lease or a read index at this moment makes
-// the statement's reads current: whatever they see later was committed, and includes all that was acknowledged before.
+// begin is called before each statement, and with nil before other commands. It confirms the lease or waits for a read
+// index. The statement then reads only committed data, including all writes that were acknowledged before it began.
 func (rs *replicaSession) begin(statement ast.Statement) error {
 	if rs.depth++; rs.depth > 1 {
 		return nil
@@ -129,7 +130,7 @@ func (rs *replicaSession) begin(statement ast.Statement) error {
 	return rs.confirm()
 }
 
-// confirm returns an error unless the session's tenure lasts and has the lease.
+// confirm returns an error unless the session's tenure is still active and holds the lease.
 func (rs *replicaSession) confirm() error {
 	t := rs.tenure
 	if t.over.Load() {
@@ -149,7 +150,7 @@ func (rs *replicaSession) abdicate() {
 	}
 }
 
-// catchUp waits until the replica has all that was committed, if the statement could notice.
+// catchUp waits until the replica has applied all committed entries, unless the statement could not see the difference.
 func (rs *replicaSession) catchUp(statement ast.Statement) error {
 	s := rs.session
 	switch {
@@ -182,7 +183,8 @@ func (rs *replicaSession) catchUp(statement ast.Statement) error {
 	return nil
 }
 
-// cancelWhen calls cancel when a condition has become true, unless stop is called first. A short wait starts no goroutine.
+// cancelWhen calls cancel when condition becomes true, unless stop is called first. It starts no goroutine if the wait
+// is short.
 func cancelWhen(condition func() bool, cancel func()) (stop func()) {
 	const interval = 100 * time.Millisecond
 	stopped := make(chan struct{})
@@ -204,8 +206,8 @@ func cancelWhen(condition func() bool, cancel func()) (stop func()) {
 	}
 }
 
-// waitInOnePlacement repeats a wait during which the topology has changed. A database may have arrived meanwhile, and its
-// last rows were acknowledged by the home shard before this shard committed them.
+// waitInOnePlacement calls wait, and calls it again if the topology changed meanwhile. A database may have moved to
+// this shard during the wait, and the home shard acknowledged its last rows before this shard committed them.
 func (rs *replicaSession) waitInOnePlacement(ctx context.Context, wait func(context.Context) error) error {
 	for {
 		before := rs.server.placement()
@@ -218,8 +220,8 @@ func (rs *replicaSession) waitInOnePlacement(ctx context.Context, wait func(cont
 // errHeldUp means that another replica would answer sooner.
 var errHeldUp = errors.New("the replica is busy with an entry")
 
-// CatchUp waits until the replica has applied all that was committed before the call. It gives up as soon as one step of
-// that has lasted for heldUpAfter, as a long ALTER TABLE or the wait for a reader's lock does.
+// CatchUp waits until the replica has applied all entries that were committed before the call. It gives up if a single
+// step takes longer than heldUpAfter, for example a long ALTER TABLE or a wait for a reader's lock.
 func (r *Replica) CatchUp(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -231,7 +233,8 @@ func (r *Replica) CatchUp(ctx context.Context) error {
 	return err
 }
 
-// watchProgress ends the context in flowing if stop is not called within heldUpAfter, and stop then replaces it.
+// watchProgress cancels the context in r.flowing unless stop is called within heldUpAfter. In that case stop installs a
+// new context.
 func (r *Replica) watchProgress() (stop func()) {
 	timer := time.AfterFunc(heldUpAfter, r.holdUp)
 	return func() {
@@ -247,7 +250,8 @@ func (r *Replica) resetFlow() {
 	r.flowing.Store(&ctx)
 }
 
-// readsNothing reports whether a statement can reach no table. Other commands, for which it is nil, can.
+// readsNothing reports whether a statement cannot read any table. It returns false for nil, which means another
+// command.
 func readsNothing(statement ast.Statement) bool {
 	q, ok := statement.(*ast.SetStatement)
 	if !ok {
@@ -262,7 +266,8 @@ func readsNothing(statement ast.Statement) bool {
 	})
 }
 
-// end is called when a statement has ended. If the tenure has too, it replaces the error by what the client must know.
+// end is called when a statement has ended. If the tenure has also ended, it replaces err with an error that describes
+// the outcome to the client.
 func (rs *replicaSession) end(err error) error {
 	if rs.depth--; rs.depth > 0 {
 		return err
@@ -312,8 +317,8 @@ func (rs *replicaSession) recheckSchema(name string) (bool, error) {
 	return rs.server.hasSchema(name)
 }
 
-// pinTables gives LOCK TABLES … READ a snapshot in the place of locks, which would hold up the log. The tables stay as
-// they are for this session, and so does the position of the binary log.
+// pinTables implements LOCK TABLES … READ with a snapshot, because locks would block the log. The session sees no
+// further changes to the tables or to the binary log position.
 func (rs *replicaSession) pinTables() error {
 	return rs.dir.Commits().Pause(func(func(disk.LogPosition) error) error {
 		rs.pinnedAt = rs.log.Binlog().Files().End()
@@ -327,7 +332,7 @@ func (s *Session) onlyReads() bool { return s.replica != nil && s.replica.tenure
 // HasMemoryRows reports whether a change of leader would lose rows of MEMORY tables.
 func (s *Server) HasMemoryRows() (has, known bool) { return s.tables.HasMemoryRows() }
 
-// checkReadable refuses a read-only session the tables whose rows only the leader has.
+// checkReadable denies a read-only session access to tables whose rows exist only on the leader.
 func (s *Session) checkReadable(source *planner.Source) error {
 	if s.onlyReads() && !s.stmt.inShow && !s.stmt.readsNoRows && source.Table != nil && isMemoryTable(source.Table) {
 		return errno.New(errno.NotSupportedYet, "reading a MEMORY table on the read port")
@@ -335,7 +340,7 @@ func (s *Session) checkReadable(source *planner.Source) error {
 	return nil
 }
 
-// checkReplicaVariable refuses the settings with which changes would not reach the other replicas as rows.
+// checkReplicaVariable refuses settings that would prevent changes from being replicated as rows.
 func checkReplicaVariable(name string, to *values.Value) error {
 	if to == nil {
 		return nil

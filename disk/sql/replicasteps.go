@@ -50,7 +50,7 @@ type definitionStep struct {
 	File             []byte `json:",omitempty"` // a .frm or .TRG file
 	Collation        uint16 `json:",omitempty"` // of a database
 
-	// What a .frm file lacks.
+	// Properties that a .frm file does not store.
 	AutoIncrement uint64            `json:",omitempty"`
 	MayCompress   bool              `json:",omitempty"`
 	ForeignKeys   []disk.ForeignKey `json:",omitempty"`
@@ -58,12 +58,12 @@ type definitionStep struct {
 
 	Emptied  []string      `json:",omitempty"` // partitions
 	Copy     *copySettings `json:",omitempty"`
-	Sum      string        `json:",omitempty"` // of the rows that the leader's copy has
+	Sum      string        `json:",omitempty"` // checksum of the rows in the leader's copy
 	Prepared uint64        `json:",omitempty"` // the ID under which followers were asked to do the work ahead
 }
 
-// copySettings are all that decides which rows ALTER TABLE makes of the old ones. The rows themselves could exceed any
-// limit on an entry.
+// copySettings are all the settings that determine how ALTER TABLE converts the old rows. They are logged instead of
+// the rows, which could exceed the size limit of an entry.
 type copySettings struct {
 	Origin         []int        // for each new column, the old one or -1
 	Order          []copyColumn `json:",omitempty"`
@@ -83,7 +83,7 @@ type copyColumn struct {
 	Descending bool `json:",omitempty"`
 }
 
-// notedSteps returns the steps of the running statement, or nil unless the session defines something as a leader.
+// notedSteps returns the steps of the running statement, or nil unless the session is running DDL as a leader.
 func (s schemaChange) notedSteps() *[]definitionStep {
 	if s.replica == nil || s.binlog == nil || s.binlog.ddl == nil {
 		return nil
@@ -91,7 +91,7 @@ func (s schemaChange) notedSteps() *[]definitionStep {
 	return &s.binlog.ddl.steps
 }
 
-// noteStep notes a change unless it has failed with err, which it returns.
+// noteStep records a step if err is nil. It returns err.
 func (s schemaChange) noteStep(step definitionStep, err error) error {
 	if steps := s.notedSteps(); steps != nil && err == nil {
 		*steps = append(*steps, step)
@@ -155,19 +155,21 @@ func (s schemaChange) putSchema(name string, id uint16) error {
 	return s.noteStep(definitionStep{Action: stepPutSchema, Schema: name, Collation: id}, err)
 }
 
-// isClusterUpgraded reports whether no node can run 1.0.0-rc1, which cannot drop a database that has files unknown to it.
+// isClusterUpgraded reports whether all nodes are known to be newer than 1.0.0-rc1. That release cannot drop a database
+// that contains unknown files.
 func (s *Session) isClusterUpgraded() bool {
 	return s.replica != nil && (s.replica.log.HasResults() || s.schemaChange().notedSteps() != nil && s.replica.log.SendsResults())
 }
 
-// applySteps makes the changes of one statement. Dropping what is gone succeeds, because a crash may have interrupted them.
+// applySteps makes the changes of one statement. Dropping a missing object succeeds, because the steps may be repeated
+// after a crash.
 func (f *follower) applySteps(steps []definitionStep, work *sharedWork) error {
 	f.variables.ForeignKeyChecks = false
 	ps := &f.replica.preparations
 	ps.refuse(func(w *alterWork) bool { return work.hasEnded(w) || slices.ContainsFunc(steps, w.concerns) })
 	defer ps.refuse(nil)
 	ps.discard(work.hasEnded)
-	var failure error // with its causes, which the statement reduces to a code
+	var failure error // the full error; the statement keeps only its code
 	err := f.runAsStatement(definitionText, func() error {
 		defer f.dropUnusedBuild()
 		if f.prepared, failure = f.takePrepared(steps); failure == nil {
@@ -198,8 +200,8 @@ func (f *follower) dropUnusedBuild() {
 
 var definitionText = []byte("applying DDL")
 
-// lockNames takes all locks before the first change, so that a wait which fails leaves nothing half done. ALTER TABLE
-// admits readers until its work is done, and so takes its own.
+// lockNames takes all locks before the first change, so that a failed wait leaves nothing half done. ALTER TABLE takes
+// its own locks instead, because it admits readers until its work is done.
 func (f *follower) lockNames(steps []definitionStep) (err error) {
 	if slices.ContainsFunc(steps, func(s definitionStep) bool { return s.Action == stepCopy || s.Action == stepRedefine }) {
 		return nil
@@ -265,7 +267,8 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-// dropEmptiedSchema removes a database. Files that only this replica has there move to the top of the directory.
+// dropEmptiedSchema removes a database. Stray files that only this replica has in its folder are moved to the top of
+// the data directory.
 func (f *follower) dropEmptiedSchema(schema string) error {
 	if exists, err := f.server.hasSchema(schema); err != nil || !exists {
 		return err
@@ -391,8 +394,8 @@ func (f *follower) copyStored(step *definitionStep) error {
 	return f.schemaChange().replaceTable(old, made, old.Name, false, nil)
 }
 
-// copyAsLeader copies the rows of a table with the settings of the leader's session, and returns their sum. That is nil
-// if only the leader has rows.
+// copyAsLeader copies the rows of a table with the settings of the leader's session, and returns their checksum. The
+// checksum is nil if only the leader has the table's rows.
 func (f *follower) copyAsLeader(old, made *planner.Source, c *copySettings) (sum *rowSum, err error) {
 	if old.View != nil || c == nil || len(c.Origin) != len(made.Table.Columns) || slices.Max(c.Origin) >= len(old.Table.Columns) {
 		return nil, errOtherDefinition

@@ -29,7 +29,7 @@ const sumLockWait = 2 * time.Minute
 // SumUnreadable is the sum of a table whose files are damaged.
 const SumUnreadable = "unreadable"
 
-// A sumRequest has each replica sum a table as of the request's entry.
+// A sumRequest asks each replica for the checksum of a table as of the request's entry.
 type sumRequest struct {
 	ID            uint64
 	Schema, Table string
@@ -60,11 +60,11 @@ func (r *Replica) ComparedTables() (names []datadir.Name, err error) {
 	return names, err
 }
 
-// isCompared is false for the table in which replicas may differ: in when an event last ran.
+// isCompared returns false for mysql.event, in which the last execution times may differ between replicas.
 func isCompared(schema, table string) bool { return schema != mysqlSchema || table != "event" }
 
-// SumTable has all replicas sum a table's definition and rows at one index. It returns the leader's sum, and the ID for
-// the followers' AwaitSum.
+// SumTable makes all replicas compute a checksum of a table's definition and rows at the same log index. It returns the
+// leader's checksum, and the ID to pass to AwaitSum on the followers.
 func (r *Replica) SumTable(ctx context.Context, schema, table string) (id uint64, sum string, err error) {
 	q := &sumRequest{ID: newMarkID(), Schema: schema, Table: table}
 	ctx, cancel := context.WithCancel(ctx)
@@ -116,8 +116,8 @@ func (r *Replica) AwaitSum(ctx context.Context, id uint64) (string, error) {
 	return "", errors.New("the replica has not summed the table")
 }
 
-// sumTable locks a table, and has atIndex call its argument at the moment of the sum. It calls fixed as soon as the table
-// may be changed again.
+// sumTable locks a table and computes its checksum. atIndex must call takeView at the point in the log that the
+// checksum is to reflect. sumTable calls fixed as soon as the table may be changed again.
 func (r *Replica) sumTable(ctx context.Context, c *Client, hangUp func(), q *sumRequest, atIndex func(takeView func()) error, fixed func()) (sum string, err error) {
 	s, err := r.server.Connect(c, hangUp)
 	if err != nil {
@@ -171,7 +171,7 @@ func IsDamage(err error) bool {
 	return disk.IOErrno(err) == 0 && (tablecache.IsDamage(err) || ok && e.Code == errno.UnknownError)
 }
 
-// lockForSum keeps a table's definition as it is, and also its rows if it has no read views. It returns nil if there is
+// lockForSum locks a table's definition, and also its rows if the engine has no read views. It returns nil if there is
 // no such table.
 func (s *Session) lockForSum(q *sumRequest, held *[]string) (*planner.Source, error) {
 	if q.Schema == mysqlSchema && s.replica != nil { // a leader changes the catalogs before it proposes that
@@ -194,7 +194,7 @@ func (s *Session) lockForSum(q *sumRequest, held *[]string) (*planner.Source, er
 	return source, err
 }
 
-// A rowSum is a number of rows, and a sum of them that does not depend on their order.
+// A rowSum is a row count and an order-independent checksum of the rows.
 type rowSum struct {
 	count, total uint64
 	hash         hash.Hash

@@ -45,7 +45,7 @@ type replicator struct {
 	beforeIrreversible func() error // replaces Applier.BeforeWrite in a Receiver
 	forwardedGrants    []string
 
-	// What the last statement's context became, so that an equal one is not set again.
+	// The values derived from the last statement's context, cached to avoid setting the same context again.
 	zoneName              string
 	zone                  *time.Location
 	clientAsked, clientID uint16
@@ -136,7 +136,7 @@ func (r *replicator) RunQuery(q *applier.Statement) error {
 	return r.runStatement(statement, q.Text, nil, results.Discard{})
 }
 
-// admit reports whether this server runs a statement. One that belongs in another shard runs there.
+// admit reports whether this server must run a statement. It forwards a statement that belongs in another shard.
 func (r *replicator) admit(q *applier.Statement, statement ast.Statement) (bool, error) {
 	run, err := q.Admit(statement)
 	if f := r.forwarder.Load(); f != nil && run && err == nil {
@@ -148,7 +148,8 @@ func (r *replicator) admit(q *applier.Statement, statement ast.Statement) (bool,
 	return run, err
 }
 
-// shareAccountsUnless passes on changed accounts at once, because the next statement may need them as a definer.
+// shareAccountsUnless sends the accounts to the other shards if they differ from before. It does so at once, because
+// the next statement may name a new account as its definer.
 func (r *replicator) shareAccountsUnless(before *accounts.Accounts) {
 	if r.server.accounts.Load() != before {
 		r.server.cluster.ShareAccounts()
@@ -381,7 +382,8 @@ func (r *replicator) switchTemporaryTables(key connectionKey) {
 	}
 }
 
-// keepTemporaryTables takes a connection's temporary tables back from the session. before is how many it had earlier.
+// keepTemporaryTables takes a connection's temporary tables back from the session. The parameter before is their
+// previous number.
 func (r *replicator) keepTemporaryTables(key connectionKey, before int) {
 	c, now := r.connections, len(r.tempTables)
 	if before == 0 && now == 0 {

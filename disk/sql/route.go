@@ -14,11 +14,11 @@ import (
 // HomeShard is the shard that has the accounts and every database that is not spread.
 const HomeShard = 0
 
-// A Router connects a session to the cluster whose shard its server is. The session's goroutine calls it.
+// A Router connects a session on a shard's server to the rest of the cluster. Only the session's goroutine calls it.
 type Router interface {
 	// Spreads reports whether any database can be outside the home shard.
 	Spreads() bool
-	// Locate returns the shard of a database, which need not exist. With fresh, it first catches up with the topology.
+	// Locate returns the shard of a database, which need not exist. If fresh is set, it first updates the topology.
 	Locate(database string, fresh bool) Location
 
 	// AnnounceWrite is called before a statement does anything that must not be repeated. An error aborts the statement.
@@ -191,7 +191,7 @@ func (r *Route) place(statement ast.Statement, parameters []values.Value, runs b
 		if err := s.authorize(statement); err != nil {
 			return err
 		}
-	case !u.Born: // then the database does not exist, as this shard can tell
+	case !u.Born: // so the database does not exist, and this shard can report that
 		return nil
 	}
 	if u.Shard != r.shard {
@@ -246,7 +246,7 @@ func (r *Route) unitOf(names *statementNames, parameters []values.Value) (u unit
 	return u, err
 }
 
-// locate returns the unit of a database, which is unknown for those that every server has.
+// locate returns the unit of a database. The unit is unknown for databases that exist on every server.
 func (r *Route) locate(database string) unit {
 	if database == "" || r.session.server.isVirtual(database) {
 		return unit{}
@@ -264,7 +264,7 @@ func (r *Route) locate(database string) unit {
 	return unit{database, l}
 }
 
-// databaseIn returns the database with which a condition on a catalog table compares.
+// databaseIn returns the database name that a condition on a catalog table compares against.
 func (r *Route) databaseIn(e ast.Expr, parameters []values.Value) string {
 	s := r.session
 	switch e := e.(type) {
@@ -453,8 +453,8 @@ func (s *Server) Databases() (all []infoschema.Database, err error) {
 	return all, nil
 }
 
-// owns reports whether a database of the directory is visible. Every shard has a mysql database, but only that of the
-// home shard counts, and two shards have a database while it moves.
+// owns reports whether a database in the directory is visible to clients. Some are not: every shard has a mysql
+// database, but only the home shard's counts, and a moving database exists in two shards.
 func (r *Route) owns(database string) bool {
 	return r.router.Locate(database, false).Shard == r.shard
 }

@@ -12,10 +12,10 @@ import (
 // statementNames is what the AST of a statement says about its shard.
 type statementNames struct {
 	databases  []string   // of its tables, routines and so on; "" is the current one
-	conditions []ast.Expr // with which it compares the database column of a catalog table
+	conditions []ast.Expr // the values that it compares with the database column of a catalog table
 	needsHome  bool       // it changes what all shards share, or concerns the slave threads
 	writes     bool       // it may change or lock rows
-	affinity   affinity   // counts if it names nothing
+	affinity   affinity   // used only if it names no database
 	hints      []ast.Expr // like conditions, for a catalog that any shard can answer for
 }
 
@@ -51,8 +51,8 @@ func (r *Route) namesOf(statement ast.Statement) *statementNames {
 type nameCollector struct {
 	statementNames
 	current       string // the session's database
-	qualifiedOnly int    // above 0, a table without a database is not one of the current database
-	programDepth  int    // above 0, it walks the body of a stored program
+	qualifiedOnly int    // if above 0, unqualified tables do not belong to the current database
+	programDepth  int    // if above 0, the walk is inside a stored program
 	tables        int
 	readsCatalog  bool
 }
@@ -125,7 +125,7 @@ func (c *nameCollector) node(node any) bool {
 	return true
 }
 
-// definition is node for statements that name a database without a table.
+// definition is like the method node, for statements that name a database but no table.
 func (c *nameCollector) definition(node any) bool {
 	switch n := node.(type) {
 	case *ast.CallProcedure:
@@ -181,7 +181,7 @@ func (c *nameCollector) definition(node any) bool {
 		}
 	case *ast.Savepoint, *ast.XA:
 		c.affinity = max(c.affinity, prefersDefault)
-	case *ast.Handler: // only OPEN names a table; the others name the alias of one that pins the session
+	case *ast.Handler: // only OPEN names a table; the others use an alias, whose open HANDLER pins the session
 		return n.Open
 	}
 	return true

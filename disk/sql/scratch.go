@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// tempStorage holds the rows of a server's temporary tables. Those of InnoDB and MyISAM are in a datadir.Scratch, which
-// the first of them opens. The others are in memory.
+// tempStorage holds the rows of a server's temporary tables. InnoDB and MyISAM tables are in a datadir.Scratch, which
+// is opened on first use. Other tables are in memory.
 type tempStorage struct {
 	mu      sync.Mutex
 	scratch *datadir.Scratch

@@ -120,8 +120,8 @@ func setsTransaction(a ast.Assignment) bool {
 	return a.Kind == ast.AssignIsolation || a.Kind == ast.AssignSystem && slices.Contains(names, strings.ToLower(a.Name))
 }
 
-// endOneShot gives the variables for which SET ONE_SHOT is meant their global values, unless the statement that has
-// ended is another SET.
+// endOneShot resets the variables that SET ONE_SHOT applies to, restoring their global values. It does nothing after
+// another SET statement.
 func (s *Session) endOneShot(ended ast.Statement) (err error) {
 	if _, set := ended.(*ast.SetStatement); set {
 		return nil

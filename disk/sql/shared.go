@@ -12,9 +12,9 @@ import (
 	"github.com/pandabeardb/panda/internal/varbin"
 )
 
-// A sharedPart is what all servers of a cluster have in common: the values of SET GLOBAL, and the accounts. The home
-// shard decides both. Each shard replicates an encoded copy, which in the home shard lacks the accounts, because its
-// grant tables have them.
+// A sharedPart is the state that all servers of a cluster share: the values of SET GLOBAL, and the accounts. The home
+// shard is the source of both. Each shard replicates an encoded copy. The home shard's copy omits the accounts, which
+// are in its grant tables.
 type sharedPart struct {
 	mu           sync.Mutex
 	encoded      []byte
@@ -147,7 +147,7 @@ func (s *Server) copiesGrants() bool {
 	return s.shared.copiesGrants
 }
 
-// checkOwnAccounts refuses a statement on accounts that has reached another shard than home, as an event's can.
+// checkOwnAccounts refuses an account statement outside the home shard. An event can run such a statement there.
 func (s accountChange) checkOwnAccounts() error {
 	if s.server.copiesGrants() {
 		return errno.New(errno.NotSupportedYet, "changing accounts from a spread database")
@@ -155,8 +155,8 @@ func (s accountChange) checkOwnAccounts() error {
 	return nil
 }
 
-// forwardGrants has the home shard make the changes that CREATE or DROP of a routine causes in another shard. They
-// are made after the statement. A replica that repeats the statement has nothing to do.
+// forwardGrants forwards to the home shard the privilege changes that result from creating or dropping a routine in
+// another shard. They are applied after the statement. It does nothing on a replica that repeats the statement.
 func (s accountChange) forwardGrants(changes []accounts.Change) {
 	for i := range changes {
 		if r := s.client.replicator; r != nil && r.servesHome {

@@ -73,7 +73,7 @@ func (s showStatement) showFromInfoSchema(q *ast.Show, found infoschema.ShowQuer
 	return s.asQuery(q, found, func(query *ast.Query) error { return s.execSelect(query, parameters, out) })
 }
 
-// showColumns are those of a SHOW that is a query of information_schema; otherwise nil.
+// showColumns returns the columns of a SHOW that is answered from information_schema, and otherwise nil.
 func (s showStatement) showColumns(q *ast.Show) (columns []Column, err error) {
 	found, ok := infoschema.LookupShow(q)
 	if !ok {

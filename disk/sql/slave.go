@@ -17,8 +17,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
-// OpenSlave lets the server be a slave, and reads the state of one from the data directory. It must be called before
-// the first client connects. The caller starts the Slave, and closes it before the server.
+// OpenSlave enables the server to act as a slave, and reads the slave's state from the data directory. It must be
+// called before the first client connects. The caller starts the Slave, and closes it before the server.
 func (s *Server) OpenSlave(o slave.Options) *slave.Slave {
 	if o.Commits = s.tables.Dir.Commits(); o.Commits == nil {
 		return nil

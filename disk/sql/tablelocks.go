@@ -77,7 +77,7 @@ func (l *tableLocks) releaseGlobalRead()        { l.manager.Release(&l.owner, &l
 func (l *tableLocks) releaseGates()             { l.manager.Release(&l.owner, &l.gates) }
 func (l *tableLocks) holdsGlobalReadLock() bool { return len(l.globalRead) > 0 }
 
-// releaseSince releases the locks that were added after the transaction had count of them, except upgrades.
+// releaseSince releases all but the first count locks of the transaction. It does not undo upgrades.
 func (l *tableLocks) releaseSince(count int) {
 	all := l.owner.TransactionLocks
 	if len(all) <= count {

@@ -5,14 +5,14 @@ import (
 )
 
 // Temporary tables belong to a value of pseudo_thread_id. The output of mysqlbinlog runs the statements of many
-// connections in one session, and tables of the same name must not meet there.
+// connections in one session, and their tables must not collide by name.
 
 // switchThread makes the temporary tables of pseudo_thread_id the visible ones.
 func (s *Session) switchThread() {
 	from, to := s.evalSession.PseudoThreadID, s.variables.ThreadID
 	s.evalSession.PseudoThreadID = to
 	next := s.parkedTempTables[to]
-	if len(s.tempTables) == 0 && next == nil || s.client.replicator != nil { // a slave keeps them itself, by master too
+	if len(s.tempTables) == 0 && next == nil || s.client.replicator != nil { // a slave tracks them itself, by master and thread
 		return
 	}
 	if s.parkedTempTables == nil {

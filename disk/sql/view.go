@@ -54,7 +54,7 @@ func (s schemaChange) createView(q *ast.CreateView) error {
 		return err
 	}
 	s.plans.openedTables = s.plans.openedTables[:0]
-	q = ast.Clone(q) // planning expands * and qualifies names, and a routine or a prepared statement runs again
+	q = ast.Clone(q) // planning modifies the AST, which a routine or a prepared statement reuses
 	p := s.newPlanner(nil)
 	p.QualifyNames = true
 	plan, err := p.PlanQuery(q.Query)

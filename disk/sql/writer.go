@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// openWriter locks a table for writing and returns its Writer for the current statement, which calls the table
-// alias.
+// openWriter locks a table for writing, and returns its Writer for the current statement. alias is the statement's name
+// for the table.
 func (s *Session) openWriter(f *eval.Context, source *planner.Source, alias string, mode mdl.Mode, ignore bool) (*dml.Writer, error) {
 	if s.server.isVirtual(source.Schema) {
 		return nil, s.schemaAccessDenied(source.Schema)

@@ -22,8 +22,9 @@ var early struct {
 	cycles    atomic.Uint64 // the number of automatic collections at checkedMS
 }
 
-// collectEarly collects a small heap if the keyspace has a limit. It also returns the free memory that a burst of
-// requests has left to the system, unless requests are still causing collections and would reuse it.
+// collectEarly runs the garbage collector early if the heap is small and the keyspace has a limit. After a burst of
+// requests it also releases free memory to the OS, unless requests are still causing collections and would reuse that
+// memory.
 func collectEarly(nowMS int64) {
 	if nowMS-early.checkedMS.Load() < earlyEveryMS || keyspaceLimit.Load() == 0 {
 		return

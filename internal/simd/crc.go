@@ -20,8 +20,8 @@ var crcTables = func() (t [8][256]uint16) {
 	return t
 }()
 
-// crcConstants are for carry-less multiplication: x^64 and x^96 modulo the polynomial fold a word into the next one,
-// and the quotient of x^80 and the polynomial itself make a Barrett reduction.
+// crcConstants are the constants for carry-less multiplication, where P is the polynomial. The first two, x^64 mod P
+// and x^96 mod P, fold a word into the next one. The last two, x^80 / P and P, are for the Barrett reduction.
 var crcConstants = func() [4]uint64 {
 	fold64, _ := dividePower(64)
 	fold96, _ := dividePower(96)

@@ -149,7 +149,7 @@ func (q *Queue) Wait(events []Event) (n int) {
 	return q.take(events, 1)
 }
 
-// take fetches events from the kernel, and waits until it has at least least of them.
+// take fetches events from the kernel. The parameter least is the minimum number to wait for.
 func (q *Queue) take(events []Event, least int) (n int) {
 	for n < len(events) && q.count > 0 {
 		room := min(len(events)-n, eventsMax)

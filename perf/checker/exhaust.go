@@ -24,8 +24,7 @@ func (e *Exhausted) String() string {
 	return e.Report.String() + fmt.Sprintf("in the end: %d acknowledged values read back, %d stored where others were deleted\n", e.Kept, e.Replaced)
 }
 
-// refusalsMin is how many refusals of each client are enough to call memory
-// exhausted.
+// refusalsMin is the number of refused stores after which a client considers the server's memory exhausted.
 const refusalsMin = 20
 
 // Exhaust checks a server that must not evict (-M). It fills the server until stores fail, and then runs the mixed load

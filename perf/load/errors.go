@@ -26,5 +26,5 @@ func wrongReply(want string, got []byte) error {
 	return fmt.Errorf("%w: want %s, got %q", ErrReply, want, got)
 }
 
-// errStopped ends a worker whose run was cancelled or failed in another one.
+// errStopped ends a worker when the run was cancelled or another worker failed.
 var errStopped = errors.New("load: stopped")

@@ -230,7 +230,8 @@ func (s *Server) clean() {
 	}
 }
 
-// tail keeps the end of a server's output. A goroutine of os/exec writes it while an error may read it.
+// tail keeps the end of a server's output. It needs a mutex, because a goroutine of os/exec may write to it while it is
+// read for an error message.
 type tail struct {
 	mu sync.Mutex
 	b  []byte

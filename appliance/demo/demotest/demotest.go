@@ -18,7 +18,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// Patience only catches hangs.
+// Patience is a timeout that is long enough to catch only hangs.
 const Patience = 2 * time.Minute
 
 // A Demo is a running `panda demo`.

@@ -60,7 +60,7 @@ func (s *Set) CreateNamed(name string, head []byte) error {
 	return s.create(name, head)
 }
 
-// IsRead reports whether a Reader is in a file.
+// IsRead reports whether any Reader is currently reading the named file.
 func (s *Set) IsRead(name string) bool {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -127,7 +127,7 @@ func (s *Set) create(name string, head []byte) error {
 		return err
 	}
 	paths := s.index()
-	if edited, err := s.readList(s.options.Index); err == nil && len(edited) > 0 { // by an operator who has moved files
+	if edited, err := s.readList(s.options.Index); err == nil && len(edited) > 0 { // an operator may have edited the index after moving files
 		paths = edited
 	}
 	paths = append(slices.Clip(paths), dir+name)
@@ -280,7 +280,7 @@ func (s *Set) List() []FileInfo {
 
 func compareName(f fs.FileInfo, name string) int { return strings.Compare(f.Name(), name) }
 
-// Purge removes files from the oldest on, until keep returns true or a file is in use. It returns what it removed.
+// Purge removes files, oldest first, until keep returns true or a file is in use. It returns the removed files.
 func (s *Set) Purge(keep func(FileInfo) bool) ([]FileInfo, error) {
 	s.indexMu.Lock()
 	defer s.indexMu.Unlock()
@@ -296,7 +296,7 @@ func (s *Set) Purge(keep func(FileInfo) bool) ([]FileInfo, error) {
 			n = min(n, i)
 		}
 	}
-	s.paths = old[n:] // no new Reader finds the others
+	s.paths = old[n:] // new Readers no longer find the purged files
 	s.mu.Unlock()
 	if n == 0 {
 		return nil, nil
@@ -310,7 +310,8 @@ func (s *Set) Purge(keep func(FileInfo) bool) ([]FileInfo, error) {
 	return files[:n], s.finishRemoval(old[:n])
 }
 
-// startRemoval takes files out of the index. A full disk must not prevent a purge, so in that case the files go first.
+// startRemoval removes files from the index. If the disk is full, it deletes the files first, so that a purge is still
+// possible.
 func (s *Set) startRemoval(doomed, kept []string) error {
 	err := s.writeList(s.options.Index+removalSuffix, doomed)
 	if err == nil {

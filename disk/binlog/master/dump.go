@@ -25,8 +25,9 @@ type Request struct {
 
 // A Stream is the connection of a dump.
 type Stream interface {
-	// Start is called once, before Send. With acknowledged, events get the header of semi-synchronous replication, and
-	// the function receives the slave's acknowledgements on any goroutine. The channel is closed when the slave hangs up.
+	// Start is called once, before Send. If acknowledged is not nil, events get the semi-synchronous header, and
+	// acknowledged is called with the slave's acknowledgements, on any goroutine. The channel is closed when the slave
+	// disconnects.
 	Start(acknowledged func(disk.LogPosition)) (closed <-chan struct{})
 	// Send may buffer the event.
 	Send(event []byte, requestAck bool) error
@@ -177,7 +178,7 @@ func (d *dump) startFile() error {
 	if h, _ := binlog.ParseHeader(format); h.Type == binlog.FormatEvent {
 		binlog.SetFlags(format, h.Flags&^binlog.FlagInUse)
 		binlog.SetEnd(format, 0)    // so that the slave does not count it
-		binlog.ClearCreated(format) // or drop its temporary tables
+		binlog.ClearCreated(format) // so that the slave keeps its temporary tables
 		if err = d.stream.Send(format, false); err != nil {
 			return err
 		}
@@ -200,8 +201,9 @@ func (d *dump) send(event []byte) error {
 	return d.stream.Send(event, d.wantsAck(h.Type, end))
 }
 
-// wantsAck reports whether the slave is to acknowledge an event. That is the last one that the log had at some moment,
-// and each statement and commit in a file that is no longer the active one, since a session may wait for any of them.
+// wantsAck reports whether the slave should acknowledge an event. In the active file, that is an event which was the
+// last in the log when the dump checked. In older files it is every statement and commit, since a session may be
+// waiting for any of them.
 func (d *dump) wantsAck(t binlog.EventType, end disk.LogPosition) bool {
 	if d.semiSync == nil || t != binlog.XIDEvent && t != binlog.QueryEvent || !d.semiSync.Enabled() {
 		return false

@@ -13,8 +13,8 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 )
 
-// proposeControl proposes and applies the control that build returns, unless that is nil. then is called before the next
-// commit, and may be nil.
+// proposeControl proposes and applies the control that build returns, unless that is nil. The callback `then`, which
+// may be nil, runs before the next commit.
 func (l *Log) proposeControl(build func() (*control, error), then func()) error {
 	return l.options.Commits.Pause(func(store func(disk.LogPosition) error) error {
 		if l.failed != nil {
@@ -100,7 +100,8 @@ func (l *Log) rotateFiles(next *nextFile) error {
 	return l.binlog.MarkClosed(previous)
 }
 
-// purgeFiles removes the files before one, as far as no slave reads them. The file of the checkpoint must stay.
+// purgeFiles removes the files before the named one, stopping at any that a slave is reading. The file of the
+// checkpoint must stay.
 func (l *Log) purgeFiles(to string) error {
 	if !slices.ContainsFunc(l.files.List(), func(f logfiles.FileInfo) bool { return f.Name == to }) {
 		return nil
@@ -182,7 +183,7 @@ func (l *Log) Purge(keep func(logfiles.FileInfo) bool) (purged []logfiles.FileIn
 	return purged, err
 }
 
-// WriteShared replaces a shared file on all replicas. term is the one in which the caller has decided to.
+// WriteShared replaces a shared file on all replicas. term is the term in which the caller made the decision.
 func (l *Log) WriteShared(term uint64, name string, content []byte) error {
 	return l.proposeControl(func() (*control, error) {
 		if l.term.Load() != term {
@@ -192,7 +193,7 @@ func (l *Log) WriteShared(term uint64, name string, content []byte) error {
 	}, nil)
 }
 
-// Announce proposes a note, and calls then while the tables are exactly as of its entry.
+// Announce proposes a note, and runs the callback `then` while the tables are exactly as of the note's entry.
 func (l *Log) Announce(note []byte, then func()) error {
 	return l.proposeControl(func() (*control, error) { return &control{Note: note}, nil }, then)
 }

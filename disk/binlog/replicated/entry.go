@@ -62,7 +62,7 @@ func (e *Entry) SharedFile() (name string, content []byte) {
 	return e.control.File, e.control.Content
 }
 
-// appendHeader appends all of an entry of events that precedes its cascades and events.
+// appendHeader appends the header of an event entry, which is everything before its cascades and events.
 func (e *Entry) appendHeader(dst []byte) []byte {
 	source := disk.SourcePosition{LogPosition: disk.LogPosition{File: noSource}}
 	if e.Source != nil {

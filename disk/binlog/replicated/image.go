@@ -26,7 +26,8 @@ type ImageFile struct {
 	*io.SectionReader
 }
 
-// TakeImage returns an Image, and calls during while the tables are durable at its index. The caller closes the Image.
+// TakeImage returns an Image. It runs the callback `during` while the tables are durable at the Image's index. The
+// caller closes the Image.
 func (l *Log) TakeImage(during func() error) (*Image, error) {
 	im := &Image{}
 	err := l.pause(func() error {

@@ -148,8 +148,8 @@ func (l *Log) HasRows(index uint64) bool { return index <= l.stored }
 // Broken reports whether the directory must be opened again before it can go on.
 func (l *Log) Broken() bool { return l.broken.Load() }
 
-// SendsResults reports whether new entries have results. Once true it stays so, also for the next leader, which may not
-// know the releases of absent nodes.
+// SendsResults reports whether new entries have results. Once true, it stays true even for later leaders, which may not
+// know the releases of unreachable nodes.
 func (l *Log) SendsResults() bool {
 	if !l.results.Load() && l.options.AllReadResults() {
 		l.results.Store(true)
@@ -160,7 +160,7 @@ func (l *Log) SendsResults() bool {
 // HasResults reports whether this replica knows that the log has changed to entries with results.
 func (l *Log) HasResults() bool { return l.results.Load() }
 
-// SetTerm lets the Log propose in a term, or with 0 no longer.
+// SetTerm allows the Log to propose in the given term. Term 0 stops all proposals.
 func (l *Log) SetTerm(term uint64) {
 	if term != 0 {
 		l.binlog.BeginTerm(term)
@@ -303,8 +303,8 @@ func (l *Log) proposeEntry(groups []*binlog.Group, source *disk.SourcePosition) 
 	return nil
 }
 
-// Observe has a function called with each entry of events that this leader commits, until stop is called. The function
-// runs in the pipeline, before the entry is visible, and borrows it. There is one observer at a time.
+// Observe calls observe with each event entry that this leader commits, until stop is called. The function runs in the
+// pipeline, before the entry is visible, and must not retain the entry. There is one observer at a time.
 func (l *Log) Observe(observe func(*Entry)) (stop func()) {
 	l.observer.Store(&observe)
 	return func() { l.observer.Store(nil) }

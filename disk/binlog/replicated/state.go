@@ -20,12 +20,12 @@ const (
 	// sharedPrefix begins the names of the shared files, which entries replace whole.
 	sharedPrefix = datadir.ReplicaFile + "."
 	newSuffix    = "-new"
-	// RepairFile holds a Repair. It is not part of the State, because a directory may lack that or have it damaged.
+	// RepairFile holds a Repair. It is separate from the State, which may be missing or damaged.
 	RepairFile = datadir.ReplicaFile + "-repair"
 )
 
 var (
-	// ErrNoState means that a directory is no replica.
+	// ErrNoState means that a directory is not a replica.
 	ErrNoState = errors.New("the directory has no file " + datadir.ReplicaFile)
 	// ErrDiverged means that a directory does not match the log, and must be replaced by a copy of another replica.
 	ErrDiverged = errors.New("the replica does not match the cluster's log")
@@ -82,13 +82,14 @@ func ReadState(folder dio.FS) (s State, err error) {
 	return s, err
 }
 
-// A Repair says what must happen before a directory is an ordinary replica again. The zero value says nothing.
+// A Repair says what must happen before a directory is an ordinary replica again. The zero value means that no repair
+// is needed.
 type Repair struct {
 	Reason   string   `json:"reason,omitempty"`   // why it is unusable
 	Sources  []uint64 `json:"sources,omitempty"`  // the only nodes whose copy may replace it
-	Disputes uint64   `json:"disputes,omitempty"` // the entry that does not fit its rows; it can still be opened
-	Merges   bool     `json:"merges,omitempty"`   // it is usable, and applies such entries
-	Merged   uint64   `json:"merged,omitempty"`   // it is an ordinary replica, and has applied such entries up to this index
+	Disputes uint64   `json:"disputes,omitempty"` // the entry that conflicts with its rows; the directory can still be opened
+	Merges   bool     `json:"merges,omitempty"`   // it is usable, and merges conflicting entries
+	Merged   uint64   `json:"merged,omitempty"`   // it is an ordinary replica, and has merged conflicting entries up to this index
 }
 
 // ReadRepair returns a directory's Repair.
@@ -105,7 +106,7 @@ func ReadRepair(folder dio.FS) (r Repair, err error) {
 
 // Write replaces a directory's Repair durably.
 func (r Repair) Write(folder dio.FS) error {
-	text, _ := json.Marshal(r) // it has no value that could fail
+	text, _ := json.Marshal(r) // this type always encodes
 	return replaceFile(folder, RepairFile, append(text, '\n'))
 }
 
@@ -119,10 +120,10 @@ func (s State) Write(folder dio.FS) error {
 	return replaceFile(folder, datadir.ReplicaFile, append(text, '\n'))
 }
 
-// Disown makes a closed directory one that Adopt accepts, and removes shared files. If it was a replica, it returns the
-// base name of its binary log.
+// Disown prepares a closed directory for Adopt, and removes the given shared files. If the directory was a replica, it
+// returns the base name of its binary log.
 func Disown(folder dio.FS, shared ...string) (base string, err error) {
-	former, _ := ReadState(folder) // whatever is wrong with it
+	former, _ := ReadState(folder) // the State may be missing or damaged
 	names := []string{datadir.ReplicaFile, RepairFile, datadir.LastWritesFile}
 	for _, name := range shared {
 		names = append(names, sharedPrefix+name)
@@ -196,7 +197,8 @@ func (l *Log) Checkpoint() (index uint64, err error) {
 	return index, err
 }
 
-// syncAhead writes most of the active file back while commits go on. The sync that counts reports a failure.
+// syncAhead flushes most of the active file without pausing commits. It ignores errors, which the checkpoint's own sync
+// reports.
 func (l *Log) syncAhead() {
 	const bytesMin = 1 << 20
 	end := l.files.End()

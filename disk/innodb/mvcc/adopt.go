@@ -1,8 +1,8 @@
 package mvcc
 
-// Adopt takes over the old versions of a table that has got other secondary indexes, so that snapshots stay intact. The
-// table has no uncommitted change. It returns the last commit whose old versions are in undo records, and so have no
-// entries in a new index. The latch is held.
+// Adopt takes over the old versions of a table whose secondary indexes have changed, so that snapshots stay intact. The
+// table must have no uncommitted changes. Adopt returns the last commit whose old versions are in undo records; a new
+// index has no entries for those. The latch is held.
 func (r *TableVersions) Adopt(old *TableVersions) (loggedSeq uint64) {
 	r.changedSeq, r.loggedSeq, r.firstLoggedID = old.changedSeq, old.loggedSeq, old.firstLoggedID
 	r.undoSeq.Store(old.undoSeq.Load())

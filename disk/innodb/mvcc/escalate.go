@@ -9,7 +9,7 @@ import (
 type lockCompaction struct {
 	implied int   // record locks that the pages make redundant
 	left    int64 // the memory of the locks after the last escalation
-	offset  int   // of LockCount from the position in Trx.locks
+	offset  int   // LockCount minus the position in Trx.locks
 	floor   int   // lower values of LockCount are from before a compaction
 }
 
@@ -18,7 +18,7 @@ const (
 	mergedLocksMin  = 16   // range locks are searched one by one, so each must replace many locks
 )
 
-// markImplied notes that the transaction's record in the pages now locks a row.
+// markImplied records that a row is now locked implicitly, by the transaction's record in the pages.
 func (t *Trx) markImplied(rows *Index, key [][]byte) {
 	if p, ok := rows.findRecordLock(key); ok && p.exclusive == t && !p.implied {
 		p.implied = true
@@ -109,7 +109,7 @@ func (t *Trx) escalate() {
 	}
 }
 
-// mergeClass adds the locks of one class to t.locks again, each long run of them as one.
+// mergeClass adds the locks of one class back to t.locks, and merges each long run of them into one lock.
 func (t *Trx) mergeClass(class lockClass, locks []heldLock) {
 	o := class.index
 	slices.SortFunc(locks, func(a, b heldLock) int {

@@ -10,8 +10,9 @@ func (s *Store) MarkInactive(id uint64) {
 	s.ids.active = slices.DeleteFunc(slices.Clone(s.ids.active), func(other uint64) bool { return other == id })
 }
 
-// MarkLoaded notes that the last commit has added records with an active ID and no versions to a table. Earlier snapshots
-// skip them by that ID, like the inserts of a transaction that has spilled. The latch is held.
+// MarkLoaded records that the last commit has bulk-loaded a table. The new records have an active ID, and no versions
+// in memory. Earlier snapshots skip them by that ID, like the inserts of a transaction that has spilled. The latch is
+// held.
 func (s *Store) MarkLoaded(r *TableVersions, id uint64) {
 	r.noteLogged(id)
 	r.noteLoggedCommit(s.seq)

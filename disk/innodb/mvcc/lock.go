@@ -38,15 +38,15 @@ func (s *Store) newRecordLock(key [][]byte) *recordLock {
 	return p
 }
 
-// A RangeLock locks consecutive rows and the gaps between them, like a series of next-key locks. It covers the keys
-// after from, up to to; nil means unbounded.
+// A RangeLock locks consecutive rows and the gaps between them, like a series of next-key locks. It covers the keys in
+// the interval (from, to]. A nil bound means unbounded.
 type RangeLock struct {
 	holder    *Trx
 	exclusive bool
 	from, to  [][]byte
-	open      bool // the row at to is not locked
-	keyOnly   bool // only the key to is locked, whether or not a row has it
-	rowsOnly  bool // merged record locks: the row at from is locked, too, but no gap
+	open      bool // the row at the upper bound is not locked
+	keyOnly   bool // only the upper bound is locked, whether or not a row has that key
+	rowsOnly  bool // merged record locks: the row at the lower bound is locked too, but no gap is
 	merged    bool // a wider lock has replaced it
 }
 
@@ -62,7 +62,7 @@ type heldLock struct {
 // LockCount returns the number of locks on the index.
 func (o *Index) LockCount() int { return o.recordLocks.Len() + len(o.rangeLocks) }
 
-// recentRangeLocks is how many range locks are searched when locking a row twice does no harm.
+// recentRangeLocks is how many of the newest range locks holdsLock searches while a duplicate lock is harmless.
 const recentRangeLocks = 64
 
 // holdsLock reports whether a transaction holds a row lock of at least the given strength. While no transaction
@@ -81,8 +81,8 @@ func (o *Index) holdsLock(of *Trx, key [][]byte, exclusive bool) bool {
 	})
 }
 
-// eachConflict calls each, until it returns false, with every other transaction that holds a conflicting lock on a
-// row or is queued for one earlier.
+// eachConflict visits every other transaction that holds a conflicting lock on a row, or is queued for one earlier. It
+// stops when the callback returns false.
 func (o *Index) eachConflict(of *Trx, key [][]byte, exclusive bool, each func(*Trx) bool) (more bool) {
 	if p, ok := o.findRecordLock(key); ok {
 		if p.exclusive != nil && p.exclusive != of && !each(p.exclusive) {
@@ -105,7 +105,7 @@ func (o *Index) eachConflict(of *Trx, key [][]byte, exclusive bool, each func(*T
 	return true
 }
 
-// foreignRangeLocks returns all range locks, or none if they all belong to of.
+// foreignRangeLocks returns all range locks, or none if they all belong to the given transaction.
 func (o *Index) foreignRangeLocks(of *Trx) []*RangeLock {
 	if o.soleHolder == of {
 		return nil
@@ -129,7 +129,7 @@ func (s *RangeLock) covers(o *Index, key [][]byte) bool {
 	return order < 0 || order == 0 && !s.open
 }
 
-// eachGapHolder calls each with every other transaction that has a gap lock where key would be inserted.
+// eachGapHolder visits every other transaction that has a gap lock where key would be inserted.
 func (o *Index) eachGapHolder(of *Trx, key [][]byte, each func(*Trx) bool) (more bool) {
 	for _, s := range o.foreignRangeLocks(of) {
 		if s.holder != of && !s.rowsOnly && s.covers(o, key) && !each(s.holder) {
@@ -184,7 +184,7 @@ func (t *Trx) LockKey(o *Index, key [][]byte, exclusive bool) {
 	s.to, s.keyOnly = Clone(key), true
 }
 
-// SetEnd sets where the range ends; with open, before the row at to. The latch is held.
+// SetEnd sets the upper bound of the range. If open is set, the row at that bound is excluded. The latch is held.
 func (s *RangeLock) SetEnd(to [][]byte, open bool) {
 	if s.to, s.open = nil, open; to != nil {
 		s.to = Clone(to)
@@ -197,7 +197,7 @@ func (s *RangeLock) Merged() bool { return s.merged }
 // LockCount returns a number that grows with each lock that the transaction takes.
 func (t *Trx) LockCount() int { return t.compaction.offset + len(t.locks) }
 
-// ReleaseLocks releases the locks that were taken while LockCount grew from from to to, unless they have been compacted
+// ReleaseLocks releases the locks that were taken between two values of LockCount, unless they have been compacted
 // since. The latch is held.
 func (t *Trx) ReleaseLocks(from, to int) {
 	if from < t.compaction.floor || from >= to || to > t.LockCount() {

@@ -14,15 +14,15 @@ type lockRequest struct {
 	key             [][]byte
 	exclusive       bool
 	insertIntention bool                                   // blocks no later request
-	eachBlocker     func(each func(*Trx) bool) (more bool) // calls each with the transactions that it waits for
+	eachBlocker     func(each func(*Trx) bool) (more bool) // visits the transactions that it waits for
 	grant           func()                                 // called once when no blocker is left; may be nil
 	ready           chan struct{}
 
-	shown shownLock // for monitors, unless index says it
+	shown shownLock // for monitors; used if index does not identify the lock
 	since time.Time
 }
 
-// eachEarlierWaiter calls each with the transactions queued before of for a conflicting lock on a row.
+// eachEarlierWaiter visits the transactions that are queued ahead of the given one for a conflicting lock on a row.
 func (s *Store) eachEarlierWaiter(of *Trx, o *Index, key [][]byte, exclusive bool, each func(*Trx) bool) (more bool) {
 	for _, r := range s.waiting {
 		if r.trx == of {
@@ -83,7 +83,7 @@ func (t *Trx) WouldBlock(rows *Index, key [][]byte) bool {
 	return !t.eachBlocker(rows, key, key, true, stopAtFirst)
 }
 
-// eachBlocker calls each, until it returns false, with every transaction that prevents locking a row.
+// eachBlocker visits every transaction that prevents locking a row. It stops when the callback returns false.
 func (t *Trx) eachBlocker(o *Index, key, row [][]byte, exclusive bool, each func(*Trx) bool) (more bool) {
 	rows := o.versions.versionIndexes[0]
 	if row == nil && o != rows {
@@ -101,8 +101,8 @@ func (t *Trx) eachBlocker(o *Index, key, row [][]byte, exclusive bool, each func
 	return (o == rows || o.eachExplicitBlocker(t, key, exclusive, each)) && rows.eachExplicitBlocker(t, row, exclusive, each)
 }
 
-// eachExplicitBlocker is eachConflict, unless the transaction has the lock already. It then does not queue behind those
-// that wait for it, which would be a deadlock.
+// eachExplicitBlocker is like eachConflict, but finds nothing if the transaction already holds the lock. Queueing
+// behind the transactions that wait for that lock would be a deadlock.
 func (o *Index) eachExplicitBlocker(of *Trx, key [][]byte, exclusive bool, each func(*Trx) bool) (more bool) {
 	if o.holdsLock(of, key, exclusive) || o.eachConflict(of, key, exclusive, stopAtFirst) || o.lockedImplicitly(of, key) {
 		return true
@@ -126,8 +126,8 @@ type Insertion struct {
 	Keys      [][][]byte    // one per index
 	Old       *VersionChain // the chain that it extends; nil: a new row
 	Replacing bool          // a duplicate row will be changed
-	// FindStored returns the key of a stored row without newer versions whose key in an index begins with prefix, or nil.
-	// A row that another transaction is deleting counts.
+	// FindStored returns the key of a stored row whose key in an index begins with prefix, or nil. It ignores rows that
+	// have newer versions. It does find a row that another transaction is deleting.
 	FindStored func(order int, prefix [][]byte) (key [][]byte, err error)
 	// LockDuplicate locks the duplicate row with key, and possibly the gap before it.
 	LockDuplicate func(order int, key [][]byte) error
@@ -221,7 +221,7 @@ func (t *Trx) checkDuplicate(o *Index, c *Insertion) (key [][]byte, waited bool,
 		return nil, true, t.waitForLock(&lockRequest{index: o, key: prefix, exclusive: c.Replacing, grant: func() { c.LockDuplicate(o.at, prefix) },
 			eachBlocker: func(each func(*Trx) bool) bool {
 				by, _ := o.findDuplicate(t, prefix, c.Old)
-				return (by == nil || each(by)) && o.eachConflict(t, prefix, c.Replacing, each) // a commit ends by before its locks
+				return (by == nil || each(by)) && o.eachConflict(t, prefix, c.Replacing, each) // a committing transaction ends before it releases its locks
 			}})
 	case found != nil:
 		key = found.key
@@ -242,7 +242,8 @@ func (t *Trx) checkDuplicate(o *Index, c *Insertion) (key [][]byte, waited bool,
 	return nil, true, err
 }
 
-// eachGapBlocker calls each, until it returns false, with every transaction whose gap lock blocks the insertion.
+// eachGapBlocker visits every transaction whose gap lock blocks the insertion. It stops when the callback returns
+// false.
 func (t *Trx) eachGapBlocker(r *TableVersions, c *Insertion, each func(*Trx) bool) (more bool) {
 	for i, o := range r.versionIndexes {
 		if (c.Old == nil || !o.hasSameKey(c.Old, c.Keys[i])) && !o.eachGapHolder(t, c.Keys[i], each) {
@@ -325,8 +326,8 @@ func (t *Trx) dequeue() {
 	t.store.wakeWaiters()
 }
 
-// findDeadlockVictim searches the wait-for graph for a cycle through t. The victim is t, unless the transaction that
-// closes the cycle has a lower weight. It returns nil if there is no deadlock. other is that transaction, which waits for t.
+// findDeadlockVictim searches the wait-for graph for a cycle through t. `other` is the transaction that closes the
+// cycle by waiting for t. The victim is t, unless `other` has a lower weight. victim is nil if there is no deadlock.
 func (t *Trx) findDeadlockVictim() (victim, other *Trx) {
 	seen := map[*Trx]bool{}
 	var search func(waits *Trx)

@@ -70,7 +70,7 @@ func lockMode(intention, exclusive bool) string {
 // blockersMax bounds the owners that are listed for one request.
 const blockersMax = 32
 
-// States describes those of some transactions that have not ended.
+// States describes those of the given transactions that have not ended.
 func (s *Store) States(all []*Trx) (states []disk.TransactionState) {
 	s.Latch.Lock()
 	defer s.Latch.Unlock()
@@ -82,7 +82,7 @@ func (s *Store) States(all []*Trx) (states []disk.TransactionState) {
 	return states
 }
 
-// LastDeadlock returns the latest deadlock, or nil. It does not change.
+// LastDeadlock returns the latest deadlock, or nil. The result is immutable.
 func (s *Store) LastDeadlock() *disk.Deadlock {
 	s.Latch.RLock()
 	defer s.Latch.RUnlock()

@@ -12,8 +12,9 @@ type VersionChain struct {
 
 	clears int // TableVersions.clears at creation; the next clear drops the chain
 
-	// The active transaction that has changed the row in the pages, and its first such change. Its own read views need
-	// the pages, however old they are. They are set only if the chain stays for old views.
+	// spiller is the active transaction that has changed the row in the pages, and spillNo is its first such change.
+	// That transaction's read views must use the pages, however old the views are. Both fields are set only if the
+	// chain is kept for old views.
 	spiller *Trx
 	spillNo int
 
@@ -93,8 +94,8 @@ func (r *VersionChain) visible(view *ReadView) (v *Version, blocked bool) {
 	return nil, blocked
 }
 
-// push adds a version at the head of the chain and enters it into the first orders indexes. keys holds its key in
-// each, if known.
+// push adds a version at the head of the chain, and adds it to as many leading indexes as `orders` says. keys holds its
+// key in each index, if known.
 func (r *VersionChain) push(v *Version, orders int, keys [][][]byte) {
 	v.older, r.newest = r.newest, v
 	if v.trx != nil {
@@ -108,7 +109,7 @@ func (r *VersionChain) push(v *Version, orders int, keys [][][]byte) {
 	r.addEntries(v, orders, keys)
 }
 
-// addEntries enters a version into the first orders indexes.
+// addEntries adds a version to as many leading indexes as `orders` says.
 func (r *VersionChain) addEntries(v *Version, orders int, keys [][][]byte) {
 	for i, o := range r.table.versionIndexes[:orders] {
 		if v.entries[i] != nil {
@@ -143,7 +144,7 @@ func (r *VersionChain) entryFor(o *Index, key [][]byte, older *Version) *indexEn
 	return s
 }
 
-// removeEntries removes a version from the indexes, beginning with the one numbered first.
+// removeEntries removes a version from the indexes, starting at position `first`.
 func (r *VersionChain) removeEntries(v *Version, first int) {
 	for i := first; i < len(v.entries); i++ {
 		s := v.entries[i]
@@ -167,8 +168,8 @@ func (r *VersionChain) setStored(values [][]byte) {
 	r.addEntries(r.newest, len(r.table.versionIndexes), nil)
 }
 
-// entryUse reports whether any and whether all of the versions from the newest back to the committed one have an index
-// entry. A rollback to a savepoint can bring back each of them.
+// entryUse reports whether some, and whether all, versions have an index entry. It examines the versions from the
+// newest back to the committed one, because a rollback to a savepoint can restore any of them.
 func (r *VersionChain) entryUse(o *Index, s *indexEntry) (some, all bool) {
 	all = true
 	for v := r.newest; ; v = v.older {
@@ -243,7 +244,7 @@ func (r *VersionChain) moveToPages(v *Version) {
 	r.removeEntries(base, 0)
 }
 
-// purge drops the versions that no read view from commit oldest on can see.
+// purge drops the versions that no read view can see. `oldest` is the commit of the oldest view.
 func (r *VersionChain) purge(oldest uint64) {
 	if r.newest == nil || r.pins > 0 { // unpinning the chain schedules another purge
 		return

@@ -20,11 +20,12 @@ func (s *Snapshot) Sees(id uint64) bool { return id < s.limit && !slices.Contain
 // SetIDLimit announces that the pages have no transaction IDs from limit on. The latch is held.
 func (s *Store) SetIDLimit(limit uint64) { s.ids.limit = limit }
 
-// A Horizon is what all open and future read views see. What was replaced before it is no longer needed.
+// A Horizon is the point up to which all open and future read views see every commit. Versions that were replaced
+// before it are no longer needed.
 type Horizon struct {
 	Snapshot
 	Seq uint64
-	// HistoryFull says that commits must write undo records, because memory has enough old versions.
+	// HistoryFull means that commits must write undo records, because the memory for old versions is full.
 	HistoryFull bool
 }
 
@@ -61,8 +62,8 @@ type storedState struct {
 	epoch         uint64
 }
 
-// Epoch returns a number that changes when the pages change without a version in memory to show for it. A cursor must
-// then read them again. The latch is held, at least shared.
+// Epoch returns a number that changes whenever the pages change without a corresponding version in memory. A cursor
+// must then read them again. The latch is held, at least shared.
 func (r *storedState) Epoch() uint64 { return r.epoch }
 
 // NotePagesChanged starts a new epoch. The latch is held.
@@ -201,14 +202,15 @@ func (t *Trx) MarkUndone(n int) {
 	t.leaveChains(n)
 	for _, r := range t.spilledTo {
 		r.epoch++
-		// The spill may have replaced a version that older views must not see, along with its index entries. As after a
-		// commit, those views can no longer tell from the entries in memory which stored records to skip.
+		// The spill may have replaced a version that older views must not see, along with its index entries. Those
+		// views can then no longer use the entries in memory to decide which stored records to skip, just as after a
+		// logged commit.
 		r.noteLoggedCommit(t.store.seq)
 	}
 	t.store.wakeWaiters()
 }
 
-// leaveChains forgets that the transaction's changes after the first n were spilled over old versions.
+// leaveChains clears the spiller of the chains that the transaction changed after its first n changes.
 func (t *Trx) leaveChains(n int) {
 	for last := len(t.spilledOver) - 1; last >= 0 && t.spilledOver[last].spillNo > n; last-- {
 		t.spilledOver[last].spiller, t.spilledOver = nil, t.spilledOver[:last]
@@ -222,7 +224,7 @@ func (t *Trx) MarkRolledBack() {
 	t.store.wakeWaiters()
 }
 
-// leavePages ends the transaction's part in the pages. seq is its commit, or 0.
+// leavePages removes the transaction from the writers of the pages. seq is its commit, or 0.
 func (t *Trx) leavePages(seq uint64) {
 	if t.ID == 0 {
 		return

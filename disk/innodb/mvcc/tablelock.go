@@ -10,8 +10,8 @@ type tableLock struct {
 	exclusive bool // X or IX, not S or IS
 }
 
-// eachTableConflict calls each, until it returns false, with every transaction whose table lock conflicts with
-// wanted.
+// eachTableConflict visits every transaction whose table lock conflicts with the wanted one. It stops when the callback
+// returns false.
 func (r *TableVersions) eachTableConflict(wanted tableLock, each func(*Trx) bool) (more bool) {
 	for _, u := range r.tableLocks {
 		if u.holder != wanted.holder && (u.whole || wanted.whole) && (u.exclusive || wanted.exclusive) && !each(u.holder) {

@@ -125,7 +125,7 @@ func (t *Trx) push(r *VersionChain, values [][]byte, orders int, keys [][][]byte
 	return t.checkMemory(bytes)
 }
 
-// smallBytes is the memory that a transaction may always use. So small a transaction is not the cause of a
+// smallBytes is the memory that a transaction may always use. Such a small transaction cannot be the cause of a
 // shortage.
 const smallBytes = 256 << 10
 
@@ -159,7 +159,7 @@ func (t *Trx) addBytes(bytes int64) {
 	t.store.activeBytes += bytes
 }
 
-// Undo rolls back all changes after the first to, as far as they are in memory. The latch is held.
+// Undo rolls back the changes in memory, until only the given number of changes remains. The latch is held.
 func (t *Trx) Undo(to int) {
 	for t.Changes() > max(to, t.spilled) {
 		r := t.changes[len(t.changes)-1].Row

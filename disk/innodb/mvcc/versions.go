@@ -106,7 +106,7 @@ func (r *TableVersions) NewChain(key, values [][]byte) *VersionChain {
 	return &both.VersionChain
 }
 
-// Track prepares a row for a change. row is its chain or nil, and stored are its values in the pages, which count
+// Track prepares a row for a change. row is its chain, or nil. stored holds its values in the pages, which are used
 // unless the chain has newer ones.
 func (r *TableVersions) Track(row *VersionChain, key, stored [][]byte) *VersionChain {
 	if row == nil {
@@ -149,9 +149,9 @@ func (r *TableVersions) implicitLockHolder(of *Trx, key [][]byte) *Trx {
 	return r.versionIndexes[0].StoredHolder(of, key)
 }
 
-// NextVisible returns the first changed row at or, if open, after from that a read view sees, up to until if that is
-// not nil. It omits rows that the view reads from the pages. A locking read also gets rows that another transaction has
-// not committed yet; v is then the committed version, or nil.
+// NextVisible returns the first changed row that a read view sees in a key range. The range starts at `from`, exclusive
+// if open is set, and ends at `until` unless that is nil. Rows that the view reads from the pages are omitted. A
+// locking read also gets rows that another transaction has not committed yet; v is then the committed version, or nil.
 func (o *Index) NextVisible(view *ReadView, from [][]byte, open bool, until [][]byte, p *Probe) (key [][]byte, v *Version) {
 	found := false
 	step := func(s *indexEntry) bool {
@@ -183,8 +183,8 @@ func (o *Index) NextVisible(view *ReadView, from [][]byte, open bool, until [][]
 	return key, v
 }
 
-// FirstChanged returns the key of the first changed row at or, if open, after from, regardless of visibility. It
-// returns nil if there is none.
+// FirstChanged returns the key of the first changed row, visible or not, at or after the key `from`. If open is set,
+// that key itself is excluded. It returns nil if there is no such row.
 func (o *Index) FirstChanged(from [][]byte, open bool, p *Probe) (key [][]byte) {
 	edge := edgeBefore
 	if open && len(from) > 0 {
@@ -238,7 +238,7 @@ func (o *Index) implicitEntryHolder(of *Trx, key [][]byte) *Trx {
 }
 
 // findDuplicate finds a changed row, other than old, whose key begins with prefix. If the answer depends on another
-// active transaction, it returns that one as by.
+// active transaction, it returns that transaction too.
 func (o *Index) findDuplicate(of *Trx, prefix [][]byte, old *VersionChain) (by *Trx, found *indexEntry) {
 	if !o.versions.HasVersions() || o.endsBefore(prefix) {
 		return nil, nil

@@ -52,8 +52,8 @@ const (
 	InodeFragSlots = inodeFragSlots
 )
 
-// Descriptor returns the address of the extent descriptor that covers a page. A descriptor page covers as many pages as a
-// page has bytes on disk, which is size.
+// Descriptor returns the address of the extent descriptor that covers a page. size is the page size on disk, which is
+// also the number of pages that one descriptor page covers.
 func Descriptor(no uint32, size int) Address {
 	covered := uint32(size)
 	return Address{no / covered * covered, extentsOffset + int(no%covered/extentPages)*extentSize}

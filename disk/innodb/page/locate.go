@@ -3,8 +3,8 @@ package page
 // LocatedMax is the most records that a Locator handles at once.
 const LocatedMax = 256
 
-// A Locator finds the fields of many COMPACT records of a page, one field at a time. Fields that only fields of a fixed
-// length precede cost nothing per record.
+// A Locator finds the fields of many COMPACT records of a page, one field at a time. A field costs nothing per record
+// if all fields before it have a fixed length.
 type Locator struct {
 	Origins [LocatedMax]int32
 	Count   int
@@ -22,11 +22,11 @@ type FieldLocation struct {
 	Width   int32
 }
 
-// Collect lists the records that follow the one at after, or the first ones if after is 0. It omits delete-marked
-// records.
+// Collect lists the records that follow the one at the offset `after`, or the first records if that is 0. It omits
+// delete-marked records.
 func (s *Locator) Collect(p []byte, after int) error {
 	origin, count := max(after, infimumCompact), 0
-	if after == 0 { // each record leads to the next, so their cache misses would not overlap
+	if after == 0 { // following the list is serial, so its cache misses would not overlap
 		for at, end := 0, min(u16(p, heapTopOffset), Size); at < end; at += lineSize {
 			prefetch(p, at)
 		}

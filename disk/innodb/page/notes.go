@@ -40,19 +40,19 @@ func appendParts(notes []Note, p []byte, at int, parts []part) []Note {
 var (
 	headParts  = []part{{4, "checksum"}, {4, "page"}, {4, "previous page"}, {4, "next page"}, {8, "LSN"}, {2, "type"}, {8, "LSN at the last stop"}, {4, "space"}}
 	indexParts = []part{
-		{2, "directory slots"}, {2, "heap ends at"}, {2, "records with a place (highest bit: compact)"}, {2, "first free record at"}, {2, "bytes of free records"},
+		{2, "directory slots"}, {2, "heap ends at"}, {2, "records in the heap (highest bit: compact)"}, {2, "first free record at"}, {2, "bytes of free records"},
 		{2, "last insert at"}, {2, "direction of inserts"}, {2, "inserts in that direction"}, {2, "records"}, {8, "newest transaction"}, {2, "level"}, {8, "index"},
 		{4, "leaves' segment: space"}, {4, "page"}, {2, "offset"}, {4, "upper pages' segment: space"}, {4, "page"}, {2, "offset"},
 	}
 	spaceParts = []part{
 		{4, "space"}, {4, "unused"}, {4, "pages"}, {4, "pages from here on were never used:"}, {4, "flags"}, {4, "single pages in use"},
-		{16, "list of free extents"}, {16, "list of extents with single pages"}, {16, "list of extents full of them"}, {8, "next segment"},
+		{16, "list of free extents"}, {16, "list of fragment extents with free pages"}, {16, "list of full fragment extents"}, {8, "next segment"},
 		{16, "list of full pages of inodes"}, {16, "list of pages of inodes with room"},
 	}
-	trxParts        = []part{{8, "transactions are below"}, {4, "segment: space"}, {4, "page"}, {2, "offset"}}
+	trxParts        = []part{{8, "upper bound of transaction IDs"}, {4, "segment: space"}, {4, "page"}, {2, "offset"}}
 	dictionaryParts = []part{
 		{8, "highest row number"}, {8, "highest table"}, {8, "highest index"}, {4, "highest space"}, {4, "unused"}, {4, "root of SYS_TABLES"},
-		{4, "root of its numbers"}, {4, "root of SYS_COLUMNS"}, {4, "root of SYS_INDEXES"}, {4, "root of SYS_FIELDS"},
+		{4, "root of the table ID index"}, {4, "root of SYS_COLUMNS"}, {4, "root of SYS_INDEXES"}, {4, "root of SYS_FIELDS"},
 	}
 	undoParts  = []part{{2, "kind of undo log"}, {2, "newest record at"}, {2, "free from"}, {12, "neighbours"}, {2, "state"}, {2, "last log at"}}
 	blobParts  = []part{{4, "bytes here"}, {4, "next page"}}
@@ -107,7 +107,7 @@ func appendRecords(notes []Note, p []byte, fields func(int, bool) []Note) []Note
 	if compact {
 		head, first, last = extraSize, infimumCompact, supremumCompact
 	}
-	notes = append(notes, Note{first - head, head + 8, "the record before all"}, Note{last - head, head + 8, "the record behind all"})
+	notes = append(notes, Note{first - head, head + 8, "infimum record"}, Note{last - head, head + 8, "supremum record"})
 	origin, ok, err := First(p)
 	for n := 1; ok && err == nil && n < recordsMax; n++ {
 		text := fmt.Sprintf("record %d", n)
@@ -115,7 +115,7 @@ func appendRecords(notes []Note, p []byte, fields func(int, bool) []Note) []Note
 			text += ", deleted"
 		}
 		if owned := p[origin-head] & 15; owned > 0 {
-			text += fmt.Sprintf(", the last of %d of a slot", owned)
+			text += fmt.Sprintf(", owns %d records of a directory slot", owned)
 		}
 		notes = append(notes, Note{origin - head, head, text})
 		if fields != nil {
@@ -140,7 +140,7 @@ func Check(p []byte) error {
 		head, bound, end = extraSize, infimumCompact, supremumCompact
 	}
 	if h.Slots < 2 || h.Slots > (Size-heapCompact)/2 || Slot(p, 0) != bound || Slot(p, h.Slots-1) != end {
-		return fmt.Errorf("%w: its directory has not the list's ends", ErrList)
+		return fmt.Errorf("%w: its directory does not begin with the infimum and end with the supremum", ErrList)
 	}
 	n, owned, slot := 0, 1, 1
 	origin, ok, err := First(p)

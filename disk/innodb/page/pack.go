@@ -27,7 +27,8 @@ func NeedsRebuild(p []byte) bool {
 	return u16(p, garbageOffset) > 0 || u16(p, freeOffset) > 0 || u16(p, heapOffset)&^compactBit != u16(p, recordsOffset)+2
 }
 
-// SameRecords reports whether two images of an index page differ at most in their headers. Their packed forms then do too.
+// SameRecords reports whether two images of an index page differ at most in their headers. The same is then true of
+// their compressed forms.
 func SameRecords(a, b []byte) bool {
 	return TypeOf(a) == TypeIndex && IndexID(a) == IndexID(b) && Level(a) == Level(b) && bytes.Equal(a[slotsOffset:lastInsertOffset], b[slotsOffset:lastInsertOffset]) &&
 		bytes.Equal(a[indexData:Size-TrailerSize], b[indexData:Size-TrailerSize])
@@ -36,9 +37,9 @@ func SameRecords(a, b []byte) bool {
 // CopyIndexHeader gives a packed page the header of an uncompressed one.
 func CopyIndexHeader(z, p []byte) { copy(z, p[:indexData]) }
 
-// Pack compresses the COMPACT index page p into z, and returns how many bytes that needs. If they are more than z has, z is
-// undefined. l has the fields of the page's records, except for a child pointer. trx is the position of DB_TRX_ID among
-// them, or 0.
+// Pack compresses the COMPACT index page p into z, and returns the number of bytes needed. If that exceeds len(z), the
+// contents of z are undefined. l has the fields of the page's records, except for a child pointer. trx is the position
+// of DB_TRX_ID among them, or 0.
 func (k *Packer) Pack(z, p []byte, l *Layout, trx int) (need int, err error) {
 	u := &k.walker
 	u.p, u.node, u.places = p, Level(p) > 0, u.places[:0]

@@ -403,7 +403,8 @@ func Rebuild(p []byte, records []Record) bool {
 	return true
 }
 
-// NewNodePointer builds the node pointer to a child from the child's first key. least sets the minimum record flag.
+// NewNodePointer builds the node pointer to a child from the child's first key. The parameter `least` sets the minimum
+// record flag.
 func (l *Layout) NewNodePointer(key [][]byte, child uint32, least, compact bool) Record {
 	to := binary.BigEndian.AppendUint32(nil, child)
 	if !compact {
@@ -486,7 +487,7 @@ type BitmapEntry struct {
 	bits byte
 }
 
-// BitmapEntryOf returns the entry of a page that has a size on disk.
+// BitmapEntryOf returns the bitmap entry of a page. size is the page size on disk.
 func BitmapEntryOf(no uint32, size int) BitmapEntry {
 	covered := uint32(size)
 	return BitmapEntry{no/covered*covered + 1, DataOffset + 56 + int(no%covered)/2, 3 << (no % 2 * 4)}

@@ -19,7 +19,8 @@ func writeHeader(f dio.File, heads []byte) error {
 	return err
 }
 
-// Fenced reports whether a log has no checkpoint, as after the crash of an earlier version in a large commit.
+// Fenced reports whether a log has no checkpoint. Earlier versions left it that way if they crashed during a large
+// commit.
 func Fenced(folder dio.FS) (bool, error) {
 	f, err := folder.Open("ib_logfile0", 0)
 	if err != nil {

@@ -129,7 +129,7 @@ func (l *Log) offset(lsn uint64) int64 {
 			return int64(i)*l.fileBytes + at + int64(lsn%page.LogBlock)
 		}
 	}
-	panic("BUG: redo: a place in no file")
+	panic("BUG: redo: the position is outside the log files")
 }
 
 // Usable returns how much redo may follow the checkpoint. Like MySQL, the log keeps a margin.

@@ -88,9 +88,9 @@ func (l *Log) Replay(do func(*Record) error) error {
 	return l.clearStaleBlocks(end/page.LogBlock*page.LogBlock+page.LogBlock, write || end > l.synced)
 }
 
-// continuesAfter reports whether an invalid block is damaged, and not the end of the log. A power failure leaves each
-// block with its old or its new content, and the old one is valid or zero. A torn block is accepted all the same, unless
-// the next block was written too.
+// continuesAfter reports whether an invalid block is damage, as opposed to the end of the log. A power failure leaves
+// each block with its old or its new content, and the old content is valid or zero. Even so, a torn block is accepted
+// as the end, unless the next block was written too.
 func (l *Log) continuesAfter(start uint64, invalid []byte) bool {
 	var next [page.LogBlock]byte
 	if bytes.Equal(invalid, next[:]) {

@@ -119,7 +119,7 @@ func (a *Allocation) walkList(name string, base []byte, visit func(node page.Add
 			return
 		}
 		if parseAddress(links) != previous { // this ends a cycle, too
-			a.fail(node.Page, "the list of %s does not lead back", name)
+			a.fail(node.Page, "the list of %s has a wrong backward link", name)
 			return
 		}
 		visit(node)
@@ -130,7 +130,8 @@ func (a *Allocation) walkList(name string, base []byte, visit func(node page.Add
 	}
 }
 
-// checkExtents verifies a list of extents that each have least to most pages in use, and returns the sum of those.
+// checkExtents verifies a list of extents, and returns their total number of used pages. Each extent's number must be
+// in the range [least, most].
 func (a *Allocation) checkExtents(name string, base []byte, state uint32, segment uint64, least, most uint32) (total uint32) {
 	a.walkList(name, base, func(node page.Address) {
 		first := page.FirstPage(node.OfNode())
@@ -179,7 +180,7 @@ func (a *Allocation) checkInodes(node page.Address) {
 				continue
 			}
 			if !a.IsUsed(no) || a.Owner(no) != 0 {
-				a.fail(no, "segment %d has the page, which is free or another segment's", inode.ID)
+				a.fail(no, "the page is listed in segment %d, but is free or belongs to another segment", inode.ID)
 			}
 			a.fragments[no] = inode.ID
 		}

@@ -69,7 +69,8 @@ func (j *Files) bytesFor(pages uint32) int64 {
 	return size
 }
 
-// useFlags makes the file of a table follow the flags in its first page. It reopens one with small pages for writing them.
+// useFlags configures a table's file from the flags in its first page. It reopens the file if its pages are too small
+// for direct I/O.
 func (j *Files) useFlags(disk dio.FS, name string, mode dio.Mode, flags uint32) error {
 	if j.compressed = page.CompressedSize(flags); j.openMode() == dio.Direct {
 		return nil

@@ -18,10 +18,11 @@ type PageID struct {
 // A Writer holds a mini-transaction's modified copies of pages.
 type Writer struct {
 	Copies map[PageID]*PageCopy
-	// DiffPagesMax is for how many pages the before-image stays pinned in the buffer pool, so that only differences are logged.
-	// Further pages are logged whole, which lets a transaction change more than the pool holds.
+	// DiffPagesMax is the number of pages whose before-image stays pinned in the buffer pool, so that only their
+	// differences are logged. Further pages are logged whole, which lets a transaction change more than the pool holds.
 	DiffPagesMax int
-	// Freed says that a page has been freed, so that a new page may be one whose old contents still count.
+	// Freed means that a page has been freed. A newly allocated page may then have old contents that are needed until
+	// the commit.
 	Freed bool
 	// ExtentsMax is how many full extents may be freed before the rest is Postponed. 0 means no limit.
 	ExtentsMax int

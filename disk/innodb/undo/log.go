@@ -56,15 +56,15 @@ func get16(p []byte, at int) int    { return int(binary.BigEndian.Uint16(p[at:])
 func put16(p []byte, at, n int)     { binary.BigEndian.PutUint16(p[at:], uint16(n)) }
 func get64(p []byte, at int) uint64 { return binary.BigEndian.Uint64(p[at:]) }
 
-// A Log describes an undo log. The zero value is no log. A mini-transaction works on a copy, which counts only if it
-// commits.
+// A Log describes an undo log. The zero value means no log. A mini-transaction works on a copy, which takes effect only
+// if it commits.
 type Log struct {
 	first, last uint32
 	slot        int // in the rollback segment; -1: the log is on the history list
 	insert      bool
 
 	Pages      int
-	NeedsPurge bool // one of its records does
+	NeedsPurge bool // one of its records needs purge
 }
 
 // Exists reports whether the log has been created.
@@ -271,8 +271,9 @@ func (w *Writer) Free(l Log) error {
 // Start returns the position before a log's first record, for Seek.
 func (l *Log) Start() Pointer { return newPointer(false, l.first, 0) }
 
-// Seek returns the position of the record at or after a position, whose page is p. That may be another position to seek
-// from, in the next page; found is false then. At the end of the log it returns 0.
+// Seek returns the position of the first record at or after the position `from`, whose page is p. If that page has no
+// further record, it returns a position in the next page to seek from, and found is false. At the end of the log it
+// returns 0.
 func Seek(p []byte, from Pointer) (at Pointer, found bool) {
 	offset := from.offset()
 	if offset == 0 {

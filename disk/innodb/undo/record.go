@@ -58,7 +58,7 @@ type Field struct {
 type Record struct {
 	Type      Type
 	KeepsKeys bool   // an Update that changed no indexed column
-	OffPage   bool   // one of Changed is; set by Parse
+	OffPage   bool   // a field in Changed is off-page; set by Parse
 	Number    uint64 // its position among the transaction's changes, from 0
 	TableID   uint64
 

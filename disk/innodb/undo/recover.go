@@ -13,7 +13,7 @@ type Logs struct {
 	Insert, Update Log
 }
 
-// Found is what a system tablespace holds of this package's logs.
+// Found lists the undo logs of this package that Recover finds in a system tablespace.
 type Found struct {
 	Rollback uint32 // the rollback segment's page
 	Active   []Logs // of transactions that must be rolled back

@@ -160,7 +160,7 @@ func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 		return
 	}
 	value, problem, err := values.Store(nil, &l.Value, &l.typ, c.Definition, disk.FormRow, values.StoreOptions{Zone: s.Zone, DateMode: values.AllowInvalid}) // 20240231 ends a month
-	cut := problem.Code == errno.WarnDataTruncated && c.Definition.Type.IsInteger() || // 12x is 12
+	cut := problem.Code == errno.WarnDataTruncated && c.Definition.Type.IsInteger() ||                                                                       // 12x is 12
 		problem.Code == errno.TruncatedWrongValueForField && c.Definition.Type == disk.TypeLongLong && rounds // x is 0
 	if problem.Code != 0 && !cut || err != nil {
 		if c.typ.IsTemporal() && s.Warn != nil {

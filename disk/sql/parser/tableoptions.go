@@ -80,7 +80,7 @@ func (p *parser) parseTableOption(o *ast.TableOptions) {
 		o.RowFormat = lexer.Upper(p.ExpectPhrase("default|fixed|dynamic|compressed|redundant|compact"))
 	case lexer.Union:
 		p.AcceptEqual()
-		o.Union = []*ast.TableName{} // an empty list is given, too
+		o.Union = []*ast.TableName{} // non-nil, because UNION=() differs from no UNION option
 		p.ParseParenListOrEmpty(func() { o.Union = append(o.Union, p.parseTableName()) })
 	case lexer.InsertMethod:
 		p.AcceptEqual()

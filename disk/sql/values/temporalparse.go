@@ -47,7 +47,7 @@ type dateParts struct {
 	count          int
 	compact        bool // digits without delimiters
 	yearWidth      int
-	split, blank   bool // there were marks between the parts; blanks
+	split, blank   bool // split: the parts had separators; blank: a separator was white space
 	end            int
 	nonzero        bool
 }

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A Range is a section of an index, with the meaning of the same fields of disk.Scan.
+// A Range is a section of an index. Its fields mean the same as those of disk.Scan.
 type Range struct {
 	Low, High         [][]byte
 	LowOpen, HighOpen bool
@@ -15,7 +15,8 @@ type Range struct {
 }
 
 const (
-	// rangesMax bounds the ranges that lists on several key parts multiply to. Beyond it fewer parts are used.
+	// rangesMax limits the number of ranges in the cross product of value lists on several key parts. Above the limit,
+	// fewer parts are used.
 	rangesMax = 1 << 16
 	// subqueryValuesMax bounds the values of an IN subquery that become ranges. With more, the column is unrestricted.
 	subqueryValuesMax = 1 << 17
@@ -80,7 +81,8 @@ func (b *Builder) Build(f *eval.Context, k *Key) []Range {
 	return b.checkPoints()
 }
 
-// checkPoints returns the ranges, or the whole index if it cannot read them.
+// checkPoints returns the ranges if each is an equality on at least the first Key.Points parts, as an unordered index
+// requires. Otherwise it returns one range for the whole index.
 func (b *Builder) checkPoints() []Range {
 	for i := 0; b.key.Points > 0 && i < len(b.ranges); i++ {
 		if r := &b.ranges[i]; !r.Point || len(r.Low) < b.key.Points {
@@ -173,7 +175,7 @@ func (b *Builder) comparisonSet(part int, c *Condition) set {
 	return b.finish(mark)
 }
 
-// pushComparison pushes the intervals of "column op v". It returns false if they could be any.
+// pushComparison pushes the intervals of "column op v". It returns false if it cannot tell which values match.
 func (b *Builder) pushComparison(p *Part, op Op, v *values.Value, t *values.Type) bool {
 	if v.IsNull() {
 		if op == NullSafeEqual && p.Definition.Nullable() {
@@ -242,7 +244,7 @@ func (b *Builder) countRanges(part, depth int, s set) (n int) {
 	return n
 }
 
-// addRanges adds the ranges of a set of the part that follows b.prefix, using at most depth parts.
+// addRanges adds the ranges for s, a set of values of the key part after b.prefix. It uses at most depth key parts.
 func (b *Builder) addRanges(depth int, s set) {
 	part := len(b.prefix)
 	if s == nil || part == depth {
