@@ -328,6 +328,10 @@ func fillStatistics(w *filler) error {
 		if x.Unique {
 			unique = 0
 		}
+		state := ""
+		if s.IsDisabled(x) {
+			state = "disabled"
+		}
 		kind, order := "BTREE", any("A")
 		switch {
 		case x.Flags&disk.IndexFulltext != 0:
@@ -351,7 +355,7 @@ func fillStatistics(w *filler) error {
 				nullable = "YES"
 			}
 			err := w.addRow(catalogName, s.Schema, s.Name, unique, s.Schema, x.Name, n+1, c.Name, order, cardinality(s, x, n+1), part, null,
-				nullable, kind, "", x.Comment)
+				nullable, kind, state, x.Comment)
 			if err != nil {
 				return err
 			}

@@ -185,6 +185,7 @@ func TestDisabledKeys(t *testing.T) {
 	}
 	for _, table := range []string{"dynamic", "parts"} {
 		s.want("update "+table+" set n = 1 where v = 'needle'; check table "+table, "status OK")
+		s.want("show index from "+table, "BTREE disabled")
 		s.want("explain select id from "+table+" force index (v) where v = 'x'", " ALL ")
 		s.want("alter table "+table+" enable keys; explain select id from "+table+" force index (v) where v = 'x'", " ref ")
 	}
