@@ -32,7 +32,11 @@ func TestMySQLWritesNoFilesOfOthers(t *testing.T) {
 	if code, printed := ask("SELECT 1 INTO OUTFILE './rows.txt'"); code != 0 {
 		t.Errorf("in its own directory: %s", printed)
 	}
+	ask("SET GLOBAL general_log_file = '" + root + "/redis.conf'; SET GLOBAL general_log = 1; DO 1; SET GLOBAL general_log = 0")
 	endProcess(t, pid)
+	if text, _ := os.ReadFile(root + "/redis.conf"); string(text) != "requirepass secret\n" {
+		t.Errorf("an open MySQL has logged into the configuration: %s", text)
+	}
 
 	if err := exec.Command("cp", "-a", root+"/original", root+"/copy").Run(); err != nil {
 		t.Fatal(err)

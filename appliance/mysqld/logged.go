@@ -29,9 +29,16 @@ func (e *Engine) openLogs(dir string) error {
 	program, _ := os.Executable()
 	e.logs.Head = fmt.Sprintf("%s, Version: %s. started with:\nTcp port: %s  Unix socket: %s\nTime                 Id Command    Argument\n",
 		program, sql.Version, v.Text("port"), v.Text("socket"))
+	configured := []string{v.Text("general_log_file"), v.Text("slow_query_log_file")}
 	e.logs.Open = func(name string) (io.WriteCloser, error) {
+		isClients := !slices.Contains(configured, name)
 		if !filepath.IsAbs(name) {
 			name = filepath.Join(dir, name)
+		}
+		if whole, _ := filepath.Abs(name); isClients {
+			if err := e.CheckFileWrite(whole); err != nil {
+				return nil, fmt.Errorf("%s: %w", name, err)
+			}
 		}
 		return OpenLog(name, "")
 	}

@@ -52,6 +52,15 @@ func (s fileTransfer) resolveFilePath(name string) (string, error) {
 	return name, nil
 }
 
+// CheckFileWrite asks MayWriteAnywhere, unless a file is in the data directory or in that of secure_file_priv.
+func (s *Server) CheckFileWrite(path string) error {
+	allowed := s.variables.Text("secure_file_priv")
+	if s.MayWriteAnywhere == nil || rowfile.IsInsideDir(path, s.variables.Text("datadir")) || allowed != "" && rowfile.IsInsideDir(path, allowed) {
+		return nil
+	}
+	return s.MayWriteAnywhere()
+}
+
 // loadFile implements LOAD_FILE(). It returns nil if the session may not read the file, or if the file is not
 // world-readable.
 func (s fileTransfer) loadFile(name string) []byte {
@@ -77,8 +86,8 @@ func (s fileTransfer) loadFile(name string) []byte {
 func (s fileTransfer) selectIntoFile(into *ast.Into, plan *planner.Query, f *eval.Context, out Output) error {
 	name := into.Outfile + into.Dumpfile
 	at, err := s.resolveFilePath(name)
-	if v := s.server.variables; err == nil && s.server.MayWriteAnywhere != nil && v.Text("secure_file_priv") == "" && !rowfile.IsInsideDir(at, v.Text("datadir")) {
-		err = s.server.MayWriteAnywhere()
+	if err == nil {
+		err = s.server.CheckFileWrite(at)
 	}
 	if err != nil {
 		return err
