@@ -53,6 +53,7 @@ type Node struct {
 	redis       redisPart
 	mysql       *mysqld.Service // nil: MySQL is not served
 	backups     backups
+	removed     removedFiles
 	clusterPart
 	tier      *tier.Tier // nil: none
 	tierMark  string     // the tier's mark at close, for the next process

@@ -45,6 +45,10 @@ func (p *Report) findProblems(before, now *Reading) {
 	if len(p.Protocols) > 0 && !p.SinceStart && now.MemoryRefusals() > before.MemoryRefusals() {
 		p.problem("memory", critical, "Raise memory.limit (--memory), allow evictions, or delete keys.", "Writes are refused because memory is full")
 	}
+	if now.RemovedFiles > 0 {
+		p.problem("removed_files", critical, "The log names them. Before the node stops, dump those tables with mysqldump, and save the keys with panda backup --only keys.",
+			"Data files were removed while they are in use")
+	}
 	p.persistProblems()
 	p.archiveProblems()
 	p.redisProblems()

@@ -38,6 +38,8 @@ type Reading struct {
 	Cluster   *Cluster   `json:"cluster,omitempty"`
 	Unhealthy string     `json:"unhealthy,omitempty"`  // why /healthz fails
 	OpenDoors []Problem  `json:"open_doors,omitempty"` // security warnings, such as ports without a login or without TLS
+
+	RemovedFiles int `json:"removed_files,omitempty"` // data files that were removed while they are in use
 }
 
 // Server identifies the server.
