@@ -136,7 +136,7 @@ func (c *core) halt(cause error) {
 
 // needsRestart reports whether the driver should call reopen and then restart.
 func (c *core) needsRestart() bool {
-	return c.halted != nil && c.halted != ErrClosed && c.halted != errForked && !c.removed && c.writing == nil &&
+	return c.halted != nil && c.halted != ErrClosed && c.halted != ErrForked && !c.removed && c.writing == nil &&
 		(c.halted == errRecovering || c.awake-c.haltedAt >= retryInterval)
 }
 
@@ -275,7 +275,7 @@ func (c *core) step(m *message) {
 			panic(fault{fmt.Errorf("%w: it lacks entries that this replica has acknowledged", raftlog.ErrDamaged)})
 		}
 		if r.GetType() == pb.MsgApp && c.contradictsCommitted(r) {
-			panic(fault{errForked})
+			panic(fault{ErrForked})
 		}
 		c.state.unneeded = m.unneeded
 		c.hearLeader()

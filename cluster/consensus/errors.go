@@ -9,6 +9,8 @@ var (
 	ErrUnknown = errors.New("leadership was lost; the outcome of the commit is unknown")
 	// ErrUnusable means that the replica has no usable data, and waits for a copy.
 	ErrUnusable = errors.New("this replica has no usable copy of the data")
+	// ErrForked means that the leader contradicts entries that the replica knows as committed.
+	ErrForked = errors.New("it has commits that the leader lacks, as after a node was started from an old copy; save its rows, and delete its folder")
 	// ErrClosed means that the group was closed.
 	ErrClosed = errors.New("this replica is closed")
 
@@ -16,6 +18,5 @@ var (
 	errTransferring = errors.New("a transfer of leadership is in progress")
 	errNoSource     = errors.New("no other replica can supply a copy")
 	errBadMessage   = errors.New("malformed Raft message")
-	errForked       = errors.New("it has commits that the leader lacks, as after a node was started from an old copy; save its rows, and delete its folder")
 	errRecovering   = errors.New("a forced recovery is in progress")
 )

@@ -91,7 +91,7 @@ func (c *core) floor() uint64 {
 // hasData reports whether the state machine and the log together hold the group's whole history.
 func (c *core) hasData() bool {
 	m := &c.machine
-	return m.usable && c.state.seeded && m.running != taskCopy && (m.ledTerm != 0 || m.index >= c.floor())
+	return m.usable && c.halted != ErrForked && c.state.seeded && m.running != taskCopy && (m.ledTerm != 0 || m.index >= c.floor())
 }
 
 // fit reports whether the state machine could lead.

@@ -4,6 +4,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/pandabeardb/panda/disk/dio/diotest"
 )
 
 // A node that starts from an old copy forgets a commit, and elects a leader that never had it.
@@ -27,6 +29,19 @@ func TestReplicaWithForgottenCommitsHalts(t *testing.T) {
 		elapse(10 * time.Second)
 		if s := right.Group().Status(); s.Err == nil || !strings.Contains(s.Err.Error(), "commits that the leader lacks") {
 			t.Fatalf("the replica has not halted: %+v", s)
+		}
+		c.stop(right)
+		c.start(right)
+		if elapse(10 * time.Second); right.Group().Status().Usable || right.replaced != nil {
+			t.Fatal("after a restart it is usable, or replaced")
+		}
+		wiped := c.leader()
+		c.stop(wiped)
+		wiped.data = diotest.New()
+		c.start(wiped)
+		c.await("a copy arrives", func() bool { return wiped.Group().Status().Usable })
+		if got := c.read(wiped, "SELECT MIN(v) FROM d.t"); got != "9" {
+			t.Errorf("the copy has %s", got)
 		}
 		c.stop(right)
 		if got := c.salvage(right.data, "SELECT MIN(v) FROM d.t"); got != "72" {

@@ -62,12 +62,31 @@ func (s *Shard) outvoteOthers(ctx context.Context) error {
 // outvote makes the directory unusable until a copy from one of the sources replaces it. If sources is empty, any node
 // may supply the copy. This also applies to a directory that is already unusable.
 func (s *Shard) outvote(what string, sources []route.NodeID) error {
-	s.opening.Lock()
-	defer s.opening.Unlock()
 	repair := replicated.Repair{Reason: "it has a damaged or wrong " + what}
 	for _, node := range sources {
 		repair.Sources = append(repair.Sources, uint64(node))
 	}
+	return s.order(repair)
+}
+
+// markFork keeps the directory of a replica that has halted with consensus.ErrForked from being used or replaced, also after a
+// restart. It may be the only one with some commits.
+func (s *Shard) markFork() {
+	if <-s.opened; s.group == nil || s.group.Status().Err != consensus.ErrForked {
+		return
+	}
+	if repair, _ := s.readRepair(); repair.Forked { // one that cannot be read is replaced
+		return
+	}
+	if err := s.order(replicated.Repair{Reason: consensus.ErrForked.Error(), Forked: true}); err != nil {
+		s.options.Log.Warn("[mysql] the replica cannot be marked as unusable", "error", err)
+	}
+}
+
+// order makes the directory unusable, and stores what must happen to it.
+func (s *Shard) order(repair replicated.Repair) error {
+	s.opening.Lock()
+	defer s.opening.Unlock()
 	s.ordered.Store(&repair)
 	err := repair.Write(s.options.Storage.Data())
 	s.merges.Store(false)
@@ -95,6 +114,8 @@ func (m *machine) ChooseSources(ctx context.Context, proposed []route.NodeID) (n
 	switch {
 	case err != nil:
 		return nil, err
+	case repair.Forked:
+		return nil, consensus.ErrForked
 	case repair.Merges:
 		return nil, errCannotMerge
 	case repair.Disputes != 0:
@@ -111,7 +132,7 @@ func (m *machine) ChooseSources(ctx context.Context, proposed []route.NodeID) (n
 // checkSource refuses a copy that began before a repair named its sources. The caller holds opening.
 func (m *machine) checkSource(node route.NodeID) error {
 	repair, err := m.readRepair()
-	if repair.Merges || repair.Sources != nil && !slices.Contains(repair.Sources, uint64(node)) {
+	if repair.Merges || repair.Forked || repair.Sources != nil && !slices.Contains(repair.Sources, uint64(node)) {
 		return errWrongSource
 	}
 	return err

@@ -126,7 +126,11 @@ func Open(o Options) (s *Shard, err error) {
 	if err != nil && (founds || !errors.Is(err, replicated.ErrDiverged)) {
 		return nil, err
 	}
-	s.group, err = o.Host.Open(consensus.Config{Group: o.Group, FS: o.LogFS, First: o.First, Machine: &s.machine, Hints: o.Hints, Changed: o.Changed, Log: o.Log})
+	changed := func() {
+		o.Changed()
+		go s.markFork()
+	}
+	s.group, err = o.Host.Open(consensus.Config{Group: o.Group, FS: o.LogFS, First: o.First, Machine: &s.machine, Hints: o.Hints, Changed: changed, Log: o.Log})
 	if close(s.opened); err != nil {
 		return nil, errors.Join(err, s.closeDirectory())
 	}

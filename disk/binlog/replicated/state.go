@@ -90,6 +90,7 @@ type Repair struct {
 	Disputes uint64   `json:"disputes,omitempty"` // the entry that conflicts with its rows; the directory can still be opened
 	Merges   bool     `json:"merges,omitempty"`   // it is usable, and merges conflicting entries
 	Merged   uint64   `json:"merged,omitempty"`   // it is an ordinary replica, and has merged conflicting entries up to this index
+	Forked   bool     `json:"forked,omitempty"`   // it has commits that the leader lacks, so no copy may replace it
 }
 
 // ReadRepair returns a directory's Repair.
