@@ -123,7 +123,7 @@ func (c *Config) claimBinaryLog(lockFile string) error {
 		if c.isDataDir(owner) {
 			return nil
 		} else if _, err := os.Stat(filepath.Join(owner, "mysql")); err == nil {
-			return fmt.Errorf("the binary log belongs to the data directory %s; %s. If this directory replaces that one, remove %s", owner, trialAdvice, lockFile)
+			return fmt.Errorf("the binary log belongs to the data directory %s. If you have moved that directory here, remove %s. For a trial, %s", owner, lockFile, trialAdvice)
 		}
 	}
 	own, err := filepath.Abs(c.DataDir)

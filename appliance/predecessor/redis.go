@@ -25,7 +25,7 @@ func (a RedisAccess) logins() [][]string {
 		logins = append(logins, []string{a.Password})
 	}
 	for _, words := range a.Users {
-		for _, word := range words[min(1, len(words)):] {
+		for _, word := range slices.Backward(words[min(1, len(words)):]) { // resetpass revokes earlier ones
 			if password, ok := strings.CutPrefix(word, ">"); (ok || word == "nopass") && slices.Contains(words, "on") && !slices.Contains(words, "off") {
 				logins = append(logins, []string{words[0], password})
 				break
