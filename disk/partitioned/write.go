@@ -33,7 +33,7 @@ func (t *Table) Update(tx disk.Transaction, row *disk.Row, values [][]byte) erro
 	}
 	to, err := t.partFor(values)
 	if err == nil {
-		err = t.checkMisplaced(tx, to, values, from, own.ID)
+		err = t.checkMisplaced(tx, to, values, from, own)
 	}
 	if err != nil {
 		return err
@@ -48,18 +48,19 @@ func (t *Table) Update(tx disk.Transaction, row *disk.Row, values [][]byte) erro
 }
 
 // checkMisplaced looks for a duplicate of a row outside the part that it belongs in, if another server may have stored one
-// there. It ignores the row with ownID in the part own.
-func (t *Table) checkMisplaced(tx disk.Transaction, target disk.OpenTable, values [][]byte, own disk.OpenTable, ownID []byte) error {
+// there. For an update, old is the row's present version, in the part own.
+func (t *Table) checkMisplaced(tx disk.Transaction, target disk.OpenTable, values [][]byte, own disk.OpenTable, old *disk.Row) error {
 	if t.routeFinds == nil || t.routeFinds(values) {
 		return nil
 	}
 	for i := range t.table.Indexes {
 		x := &t.table.Indexes[i]
-		key := make([][]byte, len(x.Parts))
+		key, changed := make([][]byte, len(x.Parts)), old == nil
 		for j, p := range x.Parts {
 			key[j] = values[p.Column]
+			changed = changed || old.Values[p.Column] == nil || !bytes.Equal(key[j], old.Values[p.Column])
 		}
-		if !x.Unique || slices.ContainsFunc(key, func(value []byte) bool { return value == nil }) {
+		if !x.Unique || !changed || slices.ContainsFunc(key, func(value []byte) bool { return value == nil }) {
 			continue
 		}
 		for _, part := range t.parts {
@@ -74,7 +75,7 @@ func (t *Table) checkMisplaced(tx disk.Transaction, target disk.OpenTable, value
 			if err != nil {
 				return err
 			}
-			if id != nil && (part != own || !bytes.Equal(id, ownID)) {
+			if id != nil && (part != own || !bytes.Equal(id, old.ID)) {
 				return &disk.DuplicateError{Index: i}
 			}
 		}
