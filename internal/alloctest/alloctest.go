@@ -21,7 +21,7 @@ func Zero(t testing.TB, name string, f func()) {
 	AtMost(t, name, 0, f)
 }
 
-// AtMost fails t if f makes more than most allocations per call.
+// AtMost fails t if f exceeds the given number of allocations per call.
 func AtMost(t testing.TB, name string, most int, f func()) {
 	t.Helper()
 	SkipUnderRace(t)

@@ -87,9 +87,8 @@ func (t *Tree) Unsafe() (findings []string) {
 	return findings
 }
 
-// SleepingTests finds tests that wait for time to pass: time.Sleep, and a bare
-// receive from time.After that gives no reason on its line. As a case of a
-// select time.After is a deadline.
+// SleepingTests finds tests that wait for time to pass: time.Sleep, and a bare receive from time.After that gives no
+// reason on its line. time.After in a select case is a deadline, and is allowed.
 func (t *Tree) SleepingTests() (findings []string) {
 	for _, f := range t.files {
 		if !f.test {

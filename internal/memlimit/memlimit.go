@@ -50,7 +50,7 @@ func Fits(n int64) bool {
 	}
 	collecting.Lock()
 	defer collecting.Unlock()
-	// A sync.Pool keeps what it holds for one more collection, so it takes two to be sure.
+	// A sync.Pool retains its objects for one more collection, so two collections are needed.
 	for {
 		state := readHeap()
 		if collections := state.forced - before.forced; collections > 0 {
@@ -80,7 +80,7 @@ func (m *Meter) Add(n int) bool {
 // heapState holds the runtime's figures, in bytes.
 type heapState struct {
 	live      int64 // heap objects and stacks at the last collection
-	allocated int64 // the same now, garbage included
+	allocated int64 // heap objects and stacks now, including garbage
 	mapped    int64 // everything that the runtime has mapped
 	released  int64 // the part of mapped that is not resident
 	forced    int64 // number of calls of runtime.GC

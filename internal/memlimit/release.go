@@ -56,12 +56,13 @@ func isReleaseDue(nowMS int64) bool {
 	return false
 }
 
-// Before announced bytes arrive, a buffer may grow to trustedBytes, or to trustFactor times its present length.
+// A buffer for a message of announced size may grow ahead of the data: to trustedBytes, or to trustFactor times its
+// present length.
 const trustedBytes, trustFactor = 1 << 20, 16
 
-// NextCapacity returns the next capacity for a buffer that holds have bytes and is announced to reach want. The steps
-// end exactly at want, and leave a fifteenth of it as garbage. A sender that stops early costs at most 16 times what it
-// sent.
+// NextCapacity returns the next capacity for a buffer. `have` is its current length, and `want` is the announced final
+// length. The last step is exactly the final length, and the discarded buffers total a fifteenth of it. A sender that
+// stops early costs at most 16 times what it sent.
 func NextCapacity(have, want int) int {
 	for want > trustedBytes && want/trustFactor > have {
 		want /= trustFactor

@@ -86,7 +86,8 @@ func Span(b []byte, x byte) (n int) {
 }
 
 // HyperLogLog packs four registers of 6 bits into three bytes, the lowest bits first. The vector routines work on
-// blocks of 64 registers, and may touch up to 16 packed bytes after their last block, so that is left to Go.
+// blocks of 64 registers, and may touch up to 16 packed bytes after their last block. The Go code therefore handles the
+// end of the input.
 const blockRegisters = 64
 
 func vectorRegisters(n int) int {

@@ -43,7 +43,7 @@ func BenchOnly(t testing.TB) {
 	}
 }
 
-// Scale returns the size of a test: gate in the gate, long in the other tiers.
+// Scale returns the size of a test: the first argument in the gate, and the second in the other tiers.
 func Scale(gate, long int) int {
 	n := long
 	if tier() == "" {

@@ -93,7 +93,7 @@ func (r *Reader) Bytes() []byte {
 	return text
 }
 
-// Text reads a string into to. It does not allocate if to has that value already.
+// Text reads a string into *to. It does not allocate if *to already has that value.
 func (r *Reader) Text(to *string) {
 	if text := r.Bytes(); *to != string(text) {
 		*to = string(text)

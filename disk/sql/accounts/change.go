@@ -113,7 +113,7 @@ func (g *Grantor) authColumns(u *ast.User) (map[string]string, error) {
 			return nil, errno.New(errno.PluginIsNotLoaded, u.Plugin)
 		}
 		set["plugin"], set["authentication_string"] = u.Plugin, string(u.Auth)
-		if len(u.Auth) == nativeHashLength { // MySQL 5.7 logs and dumps passwords so; 5.5 would leave the account open
+		if len(u.Auth) == nativeHashLength { // MySQL 5.7 logs and dumps passwords in this form; 5.5 would leave the account without a password
 			set["Password"] = string(u.Auth)
 		}
 	case u.Hashed:

@@ -2,10 +2,10 @@ package accounts
 
 import "github.com/pandabeardb/panda/internal/varbin"
 
-// A coder passes each field of a snapshot to the encoding or takes it from there, so one list of fields serves both.
+// A coder encodes or decodes the fields of a snapshot, so that one list of fields serves both directions.
 type coder struct {
 	out []byte
-	in  *varbin.Reader // nil: it encodes
+	in  *varbin.Reader // nil when encoding
 }
 
 // AppendEncoded appends the snapshot for Decode. The shards of a cluster get their accounts this way.

@@ -104,7 +104,7 @@ func requestedPrivileges(s *ast.Grant, all Privileges) (p Privileges) {
 func (a *Accounts) checkGrantor(by *Grantor, s *ast.Grant, all Privileges, schema string) error {
 	want := requestedPrivileges(s, all) | GrantOption
 	r := by.Context
-	if schema != "" { // it is a pattern, and the grantor needs the privileges on all that it matches
+	if schema != "" { // the name is a pattern, and the grantor needs the privileges on every matching database
 		if r.lookupMatching(schema, coversPattern)&want != want {
 			return r.DeniedSchema(schema)
 		}

@@ -2,8 +2,8 @@ package accounts
 
 import "slices"
 
-// administrative are the global privileges with which an account can stop the server, read the grant tables or change
-// them, directly or through files and the programs of other definers.
+// administrative holds the global privileges that let an account stop the server, or read or change the grant tables.
+// That includes indirect access through files and through other definers' programs.
 const administrative = Select | Insert | Update | Delete | Drop | Alter | Trigger | Shutdown | File | GrantOption | Super | CreateUser | ReplicationSlave
 
 // NeedsCredentials reports whether a client must prove something to use the account.
@@ -12,8 +12,9 @@ func (l *Login) NeedsCredentials() bool {
 	return l.Password != "" || !byPassword || l.TLS.Type == "X509" || l.TLS.Type == "SPECIFIED"
 }
 
-// Logins reports whether some account needs credentials, and whether one that needs none has an administrative
-// privilege, or any privilege within one of the schemas. The caller checks the clients of the user guarded, if there is one.
+// Logins reports whether some account needs credentials (login), and whether a privileged account needs none (open).
+// Privileged means having an administrative privilege, or any privilege within one of the schemas. The parameter
+// `guarded` may name a user whose clients the caller authenticates itself.
 func (a *Accounts) Logins(schemas []string, guarded string) (login, open bool) {
 	for i := range a.users {
 		u := &a.users[i]

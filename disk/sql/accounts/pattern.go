@@ -8,11 +8,12 @@ import (
 // matchWildcard reports whether a string matches a pattern with % and _, which a backslash escapes.
 func matchWildcard(text, pattern string) bool { return matchElements(text, pattern, false) }
 
-// coversPattern reports whether pattern matches every name that the pattern narrower matches. A wildcard of narrower is
-// matched only by a wildcard that is at least as wide.
+// coversPattern reports whether pattern matches every name that the second pattern, `narrower`, matches. A wildcard in
+// the latter is matched only by a wildcard that is at least as wide.
 func coversPattern(narrower, pattern string) bool { return matchElements(narrower, pattern, true) }
 
-// matchElements implements both. After a mismatch it retries only the last %, so the time is at most quadratic.
+// matchElements implements matchWildcard and coversPattern. After a mismatch it retries only the last %, so the time is
+// at most quadratic.
 func matchElements(text, pattern string, textIsPattern bool) bool {
 	var retryText, retryPattern string
 	mayRetry := false

@@ -13,8 +13,8 @@ type SecurityContext struct {
 	currentSchema       string // the current database
 	currentSchemaAccess Privileges
 	accountsAtUse       *Accounts
-	name, host          string // with host, the account: CURRENT_USER()
-	clientHost, ip      string // with ip, where the client connects from
+	name, host          string // the account, as in CURRENT_USER()
+	clientHost, ip      string // where the client connects from
 	loginName           string // may differ from name, because an anonymous account matches any user
 	unrestricted        bool
 	hasPassword         bool // of the account
@@ -85,12 +85,12 @@ func (r *SecurityContext) DeniedShowCreateSchema(schema string) error {
 	return errno.New(errno.DbaccessDeniedError, r.name, r.clientHost, schema)
 }
 
-// DeniedTable returns the access error for the operation what on a table.
+// DeniedTable returns the access error for an operation on a table.
 func (r *SecurityContext) DeniedTable(what, table string) error {
 	return errno.New(errno.TableaccessDeniedError, what, r.name, r.clientHost, table)
 }
 
-// DeniedColumn returns the access error for the operation what on a column.
+// DeniedColumn returns the access error for an operation on a column.
 func (r *SecurityContext) DeniedColumn(what, table, column string) error {
 	return errno.New(errno.ColumnaccessDeniedError, what, r.name, r.clientHost, column, table)
 }
@@ -130,7 +130,7 @@ func (r *SecurityContext) lookupMatching(schema string, matches func(schema, pat
 		if s.host != "" {
 			return r.Global | s.access
 		}
-		for j := range a.hosts { // db leaves the host to another table
+		for j := range a.hosts { // an empty host in mysql.db defers to mysql.host
 			if h := &a.hosts[j]; matchHost(r.clientHost, r.ip, h.host) && matches(schema, h.schema) {
 				return r.Global | s.access&h.access
 			}

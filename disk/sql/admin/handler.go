@@ -59,7 +59,7 @@ func (h *Handler) Read(s Session, q *ast.Handler, parameters []values.Value, out
 	if err != nil {
 		return err
 	}
-	if source != h.source { // FLUSH TABLES has closed it, or it is another one now
+	if source != h.source { // FLUSH TABLES has closed the table, or it has been replaced
 		h.source = source
 		h.ResetPosition()
 	}

@@ -35,12 +35,13 @@ func newIndexWalk(s Session, source *planner.Source, index, step int, zone *time
 	return w
 }
 
-// after calls each for the rows that follow last, or for all if that is nil. each may keep them.
+// after calls the callback for each row that follows last, or for every row if last is nil. The callback may keep the
+// rows.
 func (w *indexWalk) after(last *disk.Row, each func(*disk.Row) error) error {
 	if w.index < 0 {
 		return w.inStorageOrder(last, each)
 	}
-	var group []*disk.Row // rows whose order the scan does not give
+	var group []*disk.Row // rows that the scan returns in no defined order
 	flush := func() (err error) {
 		slices.SortFunc(group, func(a, b *disk.Row) int { return w.compare(a, b) * w.step })
 		for i := 0; i < len(group) && err == nil; i++ {
@@ -86,7 +87,8 @@ func (w *indexWalk) scanFrom(row *disk.Row) *disk.Scan {
 	return scan
 }
 
-// inStorageOrder is after for a table without a clustered key. Where IDs do not ascend, it counts the rows instead.
+// inStorageOrder implements the method `after` for a table without a clustered key. If row IDs do not ascend, it counts
+// the rows instead.
 func (w *indexWalk) inStorageOrder(last *disk.Row, each func(*disk.Row) error) error {
 	t, scan := w.source.Table, &disk.Scan{Index: -1, WithIDs: true}
 	ascending := slices.Contains([]disk.EngineKind{disk.InnoDB, disk.MyISAM, disk.Memory}, t.Kind())
@@ -132,7 +134,7 @@ func (w *indexWalk) keyValue(c *disk.Column, part *disk.KeyPart, row *disk.Row) 
 		stored = collation.CharsetOf(max(c.Collation, 1)).Prefix(stored, part.Length)
 	}
 	v := values.FromColumn(c, row.Form, stored, w.zone)
-	if !v.IsNull() && (c.Type == disk.TypeEnum || c.Type == disk.TypeSet) { // an index has their numbers
+	if !v.IsNull() && (c.Type == disk.TypeEnum || c.Type == disk.TypeSet) { // an index orders ENUM and SET values by number
 		return v.AsInteger()
 	}
 	return v

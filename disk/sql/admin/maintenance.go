@@ -130,7 +130,7 @@ func maintainTable(s Session, action ast.AdminAction, source *planner.Source, re
 			return []string{"status: Table is already up to date"}
 		}
 	}
-	if action == ast.AdminCheck || action == ast.AdminRepair && engine == disk.CSV { // only an editor can repair that
+	if action == ast.AdminCheck || action == ast.AdminRepair && engine == disk.CSV { // a damaged CSV file must be repaired by hand
 		zero, err := scanAllIndexes(s, source)
 		if err == nil {
 			err = s.Protect(source)

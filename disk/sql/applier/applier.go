@@ -34,7 +34,7 @@ type Options struct {
 	OrderDependent func(*Statement)
 }
 
-// States of the current group, which Interrupt races with.
+// States of the current group. Interrupt changes the state concurrently.
 const (
 	groupReversible   = iota // a rollback undoes all that it has done
 	groupIrreversible        // it has changed something that no rollback restores
@@ -59,7 +59,7 @@ type Applier struct {
 	inTransaction bool // between BEGIN and its end
 	inStatement   bool // after events that belong to a statement which has not ended
 	started       bool // the current group has work in the session's transaction
-	forwarded     bool // and in those of other shards
+	forwarded     bool // the current group has work in other shards
 	groupStart    disk.Savepoint
 	state         atomic.Int32
 	marked        bool // the mark of the current group is stored
@@ -303,7 +303,7 @@ func (a *Applier) endGroup() {
 // BeforeWrite is called before a change that a rollback does not undo. durable is false if the change does not
 // outlast the process either.
 func (a *Applier) BeforeWrite(durable bool) error {
-	if a.options.Logged && a.merged > 0 { // it could reach our binary log before the waiting groups; the caller repeats them singly
+	if a.options.Logged && a.merged > 0 { // the change could reach our binary log before the waiting groups; the caller retries them one by one
 		return disk.ErrDeadlock
 	}
 	if !a.state.CompareAndSwap(groupReversible, groupIrreversible) && a.interrupted() {
@@ -355,7 +355,7 @@ func (a *Applier) commit(mark uint64) error {
 		p := storable(a.applied, mark)
 		stored = &p
 	}
-	err := a.host.Commit(stored, !a.ranDDL) // a lost commit takes its position with it, and is fetched again
+	err := a.host.Commit(stored, !a.ranDDL) // if a crash loses the commit, it loses the position too, so the events are fetched again
 	a.merged, a.mustCommit, a.ranDDL, a.started = 0, false, false, false
 	if err != nil {
 		a.applied = a.committed
@@ -371,8 +371,8 @@ func (a *Applier) commit(mark uint64) error {
 	return nil
 }
 
-// Abort rolls back the current group, which cause ended, and commits the complete groups if they have survived. The
-// applier then expects the event at Position, which is the committed one.
+// Abort rolls back the current group, which failed with the error `cause`. It commits the complete groups, unless they
+// were rolled back too. The applier then expects the event at Position, which is the committed position.
 func (a *Applier) Abort(cause error) (err error) {
 	var e *errno.Error
 	if errors.As(cause, &e) && mayEndTransaction(e.Code) || errors.Is(cause, ErrInterrupted) || a.interrupted() || a.forwarded {
@@ -382,7 +382,7 @@ func (a *Applier) Abort(cause error) (err error) {
 	a.forgetGroup()
 	if a.merged > 0 {
 		err = a.Commit()
-	} else if a.options.StoresPosition { // it removes the mark of a group that has failed in the open
+	} else if a.options.StoresPosition { // remove the group's mark, because its failure was observed and it is not in doubt
 		err = a.host.StorePosition(storable(a.committed, a.doubt), false)
 	}
 	a.next, a.marked, a.ranDDL, a.mustCommit = a.applied, false, false, false
@@ -390,8 +390,8 @@ func (a *Applier) Abort(cause error) (err error) {
 	return err
 }
 
-// skips reports whether slave_skip_errors covers an error. One that may have rolled back other groups is not skipped;
-// the caller repeats those without merging.
+// skips reports whether slave_skip_errors covers an error. An error that may have rolled back other groups is not
+// skipped; the caller retries those groups without merging.
 func (a *Applier) skips(c errno.Code) bool {
 	return a.options.SkipErrors.Has(c) && !a.interrupted() && c != errno.SlaveFatalError && !(a.merged > 0 && mayEndTransaction(c))
 }

@@ -7,8 +7,8 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 )
 
-// ApplyAll applies the row events among whole events. It applies each record of cascades after the row that caused it,
-// so the host must not follow foreign keys itself if there are any.
+// ApplyAll applies the row events in a sequence of complete events. It applies each cascade record after the row that
+// caused it. If there are such records, the host must not run the cascades itself.
 func (r *RowApplier) ApplyAll(events, cascades []byte) error {
 	for end := 0; len(events) > 0; {
 		event, rest, err := binlog.CutEvent(events)
@@ -32,8 +32,8 @@ func (r *RowApplier) ApplyAll(events, cascades []byte) error {
 	return r.Flush()
 }
 
-// addWithCascades adds a rows event that ends at an offset, in as many parts as cascades divide it. It returns the
-// cascades of later events.
+// addWithCascades adds a rows event that ends at the offset `end`, splitting it after each row that caused a cascade.
+// It returns the cascades of later events.
 func (r *RowApplier) addWithCascades(event []byte, end int, cascades []byte) (later []byte, err error) {
 	e, err := r.parseRows(event)
 	for err == nil && len(cascades) > 0 {
@@ -64,8 +64,8 @@ func (r *RowApplier) addWithCascades(event []byte, end int, cascades []byte) (la
 	return cascades, err
 }
 
-// addCascade adds the rows of a cascade to the statement of their cause. A table keeps one map for the whole statement,
-// because the search for its rows remembers what the statement has done to them.
+// addCascade adds the rows of a cascade to the statement that caused it. A table keeps one table map for the whole
+// statement, because the row search tracks the statement's changes to that table.
 func (r *RowApplier) addCascade(c *binlog.Cascade, cause *rowEvent) error {
 	e := rowEvent{header: cause.header}
 	if err := e.Parse(c.Rows); err != nil {
@@ -84,5 +84,5 @@ func (r *RowApplier) addCascade(c *binlog.Cascade, cause *rowEvent) error {
 	return err
 }
 
-// noTableID exceeds the six bytes of a table's ID, so that no event of the log finds the map of a cascade.
+// noTableID does not fit in a six-byte table ID, so no event of the log can refer to a cascade's table map.
 const noTableID = 1 << 48

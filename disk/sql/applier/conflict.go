@@ -12,7 +12,8 @@ import (
 type Conflict struct {
 	Table *disk.Table
 	Form  disk.Form
-	// Own differs from Before, or has a key of After. It is nil if the table lacks the row.
+	// Own is the table's conflicting row: it differs from Before, or shares a key with After. It is nil if the row is
+	// missing.
 	Own [][]byte
 	// An insert has no Before, and a delete no After.
 	Before, After [][]byte
@@ -61,7 +62,8 @@ func (w *rowWriter) applyChecked(events []rowEvent, images []byte) error {
 
 func isSameValue(a, b []byte) bool { return (a == nil) == (b == nil) && slices.Equal(a, b) }
 
-// displacing calls write, which stores a row, until no other row has one of its keys.
+// displacing calls write to store a row. While that fails with a duplicate key, it reports the conflict, deletes the
+// other row and retries.
 func (w *rowWriter) displacing(c Conflict, row [][]byte, write func() error) error {
 	for {
 		err := write()

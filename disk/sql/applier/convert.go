@@ -29,8 +29,8 @@ func sameType(a, b binlog.ColumnType) bool {
 	return a.Type == b.Type && a.Length == b.Length && a.Scale == b.Scale
 }
 
-// checkColumns checks that the columns which a table shares with its map can take the master's values, and reports
-// whether any needs a conversion.
+// checkColumns checks that a table's columns can store the master's values, for the columns that are also in the table
+// map. It reports whether any needs a conversion.
 func checkColumns(m *mappedTable, t *disk.Table, allowed uint64) (converts bool, err error) {
 	for i, from := range m.Columns[:min(len(m.Columns), len(t.Columns))] {
 		to := binlog.TypeOf(&t.Columns[i])
@@ -58,7 +58,7 @@ func isConvertible(from, to binlog.ColumnType, allowed uint64) bool {
 	return allowed&allowNonLossy != 0
 }
 
-// familyOf returns one type for all that convert into each other, or 0.
+// familyOf returns the representative of a family of mutually convertible types, or 0.
 func familyOf(t disk.Type) disk.Type {
 	switch t {
 	case disk.TypeTiny, disk.TypeShort, disk.TypeInt24, disk.TypeLong, disk.TypeLongLong:
@@ -112,7 +112,7 @@ func appendConverted(dst []byte, from binlog.ColumnType, value []byte, c *disk.C
 		}
 		return binlog.AppendStored(dst, c, form, value), nil
 	}
-	if !from.Type.IsInteger() || !c.Unsigned() { // nor has it signs; ours is the best guess
+	if !from.Type.IsInteger() || !c.Unsigned() { // the log does not record signedness either, so our column's is the best guess
 		source.Flags |= disk.FlagSigned
 		if from.Type == disk.TypeDecimal {
 			source.Length++

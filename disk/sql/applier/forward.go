@@ -42,7 +42,7 @@ func (a *Applier) BeforeForward() { a.forwarded = true }
 // errRepeatSingly makes the caller repeat the waiting groups, with a commit for each.
 var errRepeatSingly = errno.New(errno.LockDeadlock)
 
-// mayUndoAlone fails unless the current group can be rolled back without the complete ones.
+// mayUndoAlone returns an error if rolling back the current group would also roll back the complete groups.
 func (a *Applier) mayUndoAlone() error {
 	if a.forwarded && a.merged > 0 {
 		return errRepeatSingly
@@ -54,10 +54,11 @@ func (a *Applier) mayUndoAlone() error {
 type outgoingRows struct {
 	shard  int
 	events []byte
-	mapped []*mappedTable // whose maps are among them
+	mapped []*mappedTable // tables whose maps are among the events
 }
 
-// locate finds the shard of a table that has passed the filters, and keeps its event if that is another one.
+// locate finds the shard of a table that has passed the filters. If the table is in another shard, it keeps the table
+// map event for forwarding.
 func (r *RowApplier) locate(m *mappedTable, event []byte) (err error) {
 	if m.elsewhere = false; r.forwarder == nil || m.filtered {
 		return nil

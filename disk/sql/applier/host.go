@@ -38,7 +38,7 @@ type Host interface {
 	Rollback()
 	// StorePosition stores p outside the transaction.
 	StorePosition(p disk.SourcePosition, delayedSync bool) error
-	// DropTemporaryTables drops those of all replicated connections.
+	// DropTemporaryTables drops the temporary tables of all replicated connections.
 	DropTemporaryTables()
 }
 
@@ -54,7 +54,7 @@ type Statement struct {
 	HasSeeds        bool
 	UserVars        []binlog.UserVar
 	LoadFile        io.Reader            // the input of LOAD DATA
-	End             *disk.SourcePosition // after the statement, if Admit has found that the host must store it
+	End             *disk.SourcePosition // the position after the statement; set if Admit decides that the host must store it
 
 	// Admit is called with the parsed statement, which runs only if it returns true.
 	Admit func(ast.Statement) (bool, error)

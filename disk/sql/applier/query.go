@@ -177,7 +177,8 @@ func dependsOnRowOrder(statement ast.Statement, generates bool) bool {
 	})
 }
 
-// beforeTemporaryDDL prepares for CREATE or DROP TEMPORARY TABLE, which stays outside a transaction if it was on the master.
+// beforeTemporaryDDL prepares for CREATE or DROP TEMPORARY TABLE. If the master ran the statement outside a
+// transaction, so does the applier.
 func (a *Applier) beforeTemporaryDDL() error {
 	if !a.inTransaction {
 		if err := a.commit(a.doubt); err != nil {

@@ -26,11 +26,12 @@ type RowOptions struct {
 	Filter     Filter
 	SkipErrors ErrorSet
 	FoldNames  bool // lower_case_table_names=1
-	// Differs is called for a row that has the key of a before image, and other values. It is changed anyway. It may be nil.
+	// Differs is called for a row that matches a before image in its key but not in its other values. The change is
+	// applied anyway. Differs may be nil.
 	Differs func(*disk.Table)
-	// Checks, unless nil, reports whether a table's changes must fit its rows. If one does not, Conflict is called. Unless that
-	// fails, the change is merged: an update sets only the columns that it changed, a missing row stays missing, and a row
-	// with the same key is deleted.
+	// Checks, if not nil, reports whether a table's changes are checked for conflicts with its rows. Conflict is called
+	// for each conflict. If it returns no error, the change is merged: an update sets only the columns that it changed,
+	// a missing row stays missing, and a row with the same key is deleted.
 	Checks   func(*disk.Table) bool
 	Conflict func(Conflict) error
 }
@@ -180,7 +181,7 @@ func (r *RowApplier) Flush() error {
 		return err
 	}
 	defer r.dropPending()
-	var described error // the session reduces it to its cause
+	var described error // kept here, because the session returns only the underlying cause
 	err := r.host.RunRows(r.pending[0].header, r.pending[0].Flags, func() (cause error) {
 		described, cause = r.applyPending()
 		return cause

@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 )
 
-// wastedReadsMin is how many rows a statement may read in vain through a non-unique index of a small table, before one
-// scan is the cheaper way.
+// wastedReadsMin is the number of non-matching rows that a statement may read through a non-unique index of a small
+// table before it switches to one scan.
 const wastedReadsMin = 1000
 
 var keySeed = maphash.MakeSeed()
@@ -119,8 +119,8 @@ func (w *rowWriter) chooseIndex(present binlog.Bitmap) (index int, unique bool) 
 	return w.chooseSelective(candidates), false
 }
 
-// chooseSelective returns the index in which the fewest rows have the key of the before image. The master may have found
-// the row through any of them, and the first may be on a flag.
+// chooseSelective returns the index in which the fewest rows have the key of the before image. The master may have used
+// any of the indexes, and the first may be on a low-cardinality column.
 func (w *rowWriter) chooseSelective(indexes []int) int {
 	engine, ok := w.source.Rows.(disk.RangeEstimator)
 	if !ok || len(indexes) == 1 {
@@ -143,8 +143,8 @@ func (w *rowWriter) setKey(index int, image [][]byte) {
 	}
 }
 
-// lookUp returns the first row that has the key of image in an index, and that equals it in the columns of compared. It
-// also returns the number of rows that it read.
+// lookUp searches an index for the key of a row image. It returns the first row that also matches the image in the
+// columns marked in `compared`, and the number of rows read.
 func (w *rowWriter) lookUp(index int, image [][]byte, compared binlog.Bitmap) (_ *disk.Row, read int64, err error) {
 	w.setKey(index, image)
 	c, err := w.txn.Scan(w.source.Rows, &disk.Scan{Index: index, Low: w.key, High: w.key}, disk.LockExclusive)
@@ -182,7 +182,7 @@ func (w *rowWriter) encode(buffer *[]byte, row [][]byte, present binlog.Bitmap) 
 	return b
 }
 
-// collectWanted hashes the table's remaining before images in the statement, from the beginning of images on, and scans
+// collectWanted hashes the statement's remaining before images for the table, starting at the slice `images`, and scans
 // the table for them.
 func (w *rowWriter) collectWanted(events []rowEvent, images []byte) error {
 	w.wanted, w.present = map[string]*matches{}, events[0].Before
@@ -236,8 +236,8 @@ func (w *rowWriter) scanForWanted() error {
 	return nil
 }
 
-// noteWritten records that a row which the scan has not seen may match a later before image, as when a trigger
-// changes one row repeatedly.
+// noteWritten records a row written after the scan, because it may match a later before image. That happens when a
+// trigger changes one row repeatedly.
 func (w *rowWriter) noteWritten(row [][]byte) {
 	if w.wanted == nil {
 		return

@@ -22,7 +22,7 @@ type rowWriter struct {
 	targets    []target
 	*target    // of the current event
 
-	raw, before, after, changed [][]byte // one value per column of the master; the others per column of ours
+	raw, before, after, changed [][]byte // raw has one value per master column; the others have one per local column
 	memory                      []byte   // of before and after
 	key                         [][]byte
 	encoded, other              []byte
@@ -158,7 +158,7 @@ func (w *rowWriter) appendDefault(dst []byte, c *disk.Column) []byte {
 	return binlog.AppendStored(dst, c, w.form, c.FromRow(w.table.Defaults, scratch[:0]))
 }
 
-// has reports whether images with the columns in present hold one of our columns.
+// has reports whether a local column is included in images with the column bitmap `present`.
 func (w *rowWriter) has(present binlog.Bitmap, column int) bool {
 	return column < w.shared && present.Has(column)
 }
@@ -257,8 +257,8 @@ func (w *rowWriter) applyAutoIncrement(column int, logged bool) error {
 	return nil
 }
 
-// replace inserts a row, or overwrites the rows that have one of its keys. Columns that are not in logged keep their
-// values then.
+// replace inserts a row, or overwrites the rows that have one of its keys. When it overwrites, columns missing from the
+// bitmap `logged` keep their values.
 func (w *rowWriter) replace(row [][]byte, logged binlog.Bitmap) error {
 	for {
 		var duplicate *disk.DuplicateError

@@ -74,7 +74,7 @@ type ColumnDefinition struct {
 	Name                              string
 	QualifiedName                     *Column // the name as written, possibly with its table; or nil
 	Type                              DataType
-	NotNull, Null                     bool // both false: not said
+	NotNull, Null                     bool // both false: not specified
 	Default                           Expr // nil: none; a Call of now for CURRENT_TIMESTAMP
 	OnUpdateNow                       bool
 	DefaultFraction, OnUpdateFraction int // the n of CURRENT_TIMESTAMP(n)
@@ -82,7 +82,7 @@ type ColumnDefinition struct {
 	Primary                           bool
 	Unique                            bool
 	Comment                           []byte
-	References                        *ForeignKey // which 5.5 reads and ignores
+	References                        *ForeignKey // 5.5 parses and ignores it
 }
 
 // Key is an index definition in CREATE TABLE.

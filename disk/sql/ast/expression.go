@@ -124,8 +124,8 @@ type (
 		Else    Expr // may be nil
 	}
 	When struct{ When, Then Expr }
-	// A Call is a function. Functions with a syntax of their own have their arguments in the
-	// order of the one with commas: POSITION(a IN b) is locate(a, b).
+	// A Call is a function call. Calls with a special syntax store their arguments in the order of the equivalent
+	// ordinary call: POSITION(a IN b) is locate(a, b).
 	Call struct {
 		Schema        string // of a stored function, if it was given
 		Name          string // in lower case
@@ -176,7 +176,7 @@ type (
 	Row      struct{ Items []Expr }
 	Subquery struct{ Query *Query }
 	Exists   struct{ Query *Query }
-	// A DefaultOf is DEFAULT(column), a ValuesOf VALUES(column).
+	// A DefaultOf is DEFAULT(column), and a ValuesOf is VALUES(column).
 	DefaultOf struct{ Column *Column }
 	ValuesOf  struct{ Column *Column }
 )
@@ -209,7 +209,7 @@ func (*Exists) expr()         {}
 func (*DefaultOf) expr()      {}
 func (*ValuesOf) expr()       {}
 
-// A Unit is that of an interval.
+// A Unit is the unit of an interval.
 type Unit uint8
 
 const (

@@ -7,7 +7,7 @@ type Statement interface{ properties() *Properties }
 type Query struct {
 	Selects []*Select
 	All     []bool // whether UNION ALL precedes Selects[i]; All[0] is unused
-	// Order and Limit are those of the whole, when there are several.
+	// Order and Limit apply to the whole UNION, if there are several SELECTs.
 	Order []OrderItem
 	Limit *Limit
 }
@@ -145,7 +145,7 @@ type (
 		Fields                                               []Expr
 		Set                                                  []Set
 	}
-	// A Do computes and returns nothing.
+	// A Do is DO, which evaluates expressions and returns no result.
 	Do struct{ Exprs []Expr }
 	// A Handler is HANDLER t OPEN, READ or CLOSE.
 	Handler struct {

@@ -4,7 +4,7 @@ package ast
 type Scope uint8
 
 const (
-	ScopeDefault Scope = iota // not said
+	ScopeDefault Scope = iota // not specified
 	ScopeSession
 	ScopeGlobal
 	ScopeLocal // a stored program's, or the session's
@@ -16,7 +16,7 @@ type (
 		Items   []Assignment
 		OneShot bool // SET ONE_SHOT
 	}
-	// An Assignment is one of SET. Kind says which fields count.
+	// An Assignment is one item of a SET statement. Kind says which fields apply.
 	Assignment struct {
 		Kind               AssignmentKind
 		Scope              Scope
@@ -40,7 +40,7 @@ type (
 		Rollback           bool
 		Chain, Release     bool
 		To                 string // ROLLBACK TO SAVEPOINT
-		NoChain, NoRelease bool   // whatever completion_type says
+		NoChain, NoRelease bool   // these override completion_type
 	}
 	Savepoint struct {
 		Name    string
@@ -50,15 +50,15 @@ type (
 		Action                          XAAction
 		Global, Branch                  []byte
 		Format                          uint64
-		Join, Resume, Suspend, OnePhase bool // On: ONE PHASE
+		Join, Resume, Suspend, OnePhase bool // OnePhase is ONE PHASE
 		Migrate                         bool
 	}
 
 	LockTables struct{ Tables []LockedTable }
-	// LockedTable is one of LOCK TABLES.
+	// LockedTable is one table of a LOCK TABLES statement.
 	LockedTable struct {
 		Table                         *TableName
-		Write, LowPriority, ReadLocal bool // Locals: READ LOCAL
+		Write, LowPriority, ReadLocal bool // ReadLocal is READ LOCAL
 	}
 	UnlockTables struct{}
 
@@ -121,7 +121,7 @@ type (
 		Using []string
 	}
 	Deallocate struct{ Name string }
-	Comment    struct{} // and nothing else
+	Comment    struct{} // a statement that consists only of a comment
 
 	// An Account is 'user'@'host'. Current is CURRENT_USER.
 	Account struct {
@@ -143,7 +143,7 @@ type (
 		Proxy      *Account
 	}
 	Privilege struct {
-		Name    string // in small letters
+		Name    string // in lower case
 		Columns []string
 	}
 	User struct {

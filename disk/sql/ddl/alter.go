@@ -228,7 +228,7 @@ func (d *Builder) dropColumn(c *ast.AlterSpec) error {
 		return errno.New(errno.CantDropFieldOrKey, c.Name)
 	}
 	d.removeColumn(at)
-	for i := len(d.Table.Indexes) - 1; i >= 0; i-- { // the column goes out of its keys, empty ones go
+	for i := len(d.Table.Indexes) - 1; i >= 0; i-- { // remove the column from its keys, and drop keys that become empty
 		x := &d.Table.Indexes[i]
 		x.Parts = slices.DeleteFunc(x.Parts, func(p disk.KeyPart) bool { return p.Column == at })
 		if len(x.Parts) == 0 {

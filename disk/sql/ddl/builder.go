@@ -44,7 +44,7 @@ type Builder struct {
 	droppedUnknownForeignKey bool   // DROP FOREIGN KEY named a key that does not exist
 	longKeyParts             bool   // see chooseKeyLimit
 	hadLaterFeatures         bool   // MySQL 5.5 cannot open the table that the definition started from
-	warnsOfLaterFeatures     bool   // ALTER TABLE is applied to one that it can
+	warnsOfLaterFeatures     bool   // ALTER TABLE is changing a table that MySQL 5.5 can open
 	context                  *Defaults
 
 	redefined []string // the columns that ALTER TABLE drops or defines again
@@ -311,8 +311,8 @@ func (d *Builder) convertCharset(id uint16) error {
 	return nil
 }
 
-// convertMembers converts the members of an ENUM or SET; MySQL keeps their bytes, and so loses every value that is not
-// ASCII. It fails if a member would be lost, or become equal to another.
+// convertMembers converts the members of an ENUM or SET to another character set. It fails if a member would be lost,
+// or become equal to another. MySQL instead keeps their bytes, and so loses every non-ASCII value.
 func convertMembers(c *disk.Column, id uint16) error {
 	wasRepeated := repeatedLater(c.Values, collation.Comparer(c.Collation))
 	members, longest, total := make([][]byte, len(c.Values)), 0, 0

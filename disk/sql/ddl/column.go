@@ -106,9 +106,9 @@ func (d *Builder) remapKeyColumns(to func(int) int) {
 	}
 }
 
-// AddQueryColumn appends a column of CREATE TABLE … SELECT. A declared column of the same name moves to that
-// position instead; given is the number of query columns added so far. A column that comes from a table inherits its
-// comment and, with plain, its default.
+// AddQueryColumn appends a column of CREATE TABLE … SELECT. If a declared column has the same name, that column moves
+// to the position instead. The parameter `given` is the number of query columns added so far. A column that comes from
+// a table inherits its comment, and also its default if `plain` is set.
 func (d *Builder) AddQueryColumn(c disk.Column, given int, from *disk.Table, column int, plain bool) error {
 	var value []byte
 	if from != nil {
@@ -223,7 +223,7 @@ func (d *Builder) setDefault(c *disk.Column, def *ast.ColumnDefinition) ([]byte,
 	}
 	switch {
 	case def.Default == nil && c.Type.IsTimestamp() && !c.Nullable() && !d.context.ExplicitTimestamps:
-		if !def.OnUpdateNow && !d.hasTimestamp() { // the first one sets itself
+		if !def.OnUpdateNow && !d.hasTimestamp() { // the first TIMESTAMP is initialized and updated automatically
 			c.Check = disk.CheckTimestampAlways
 		}
 		return nil, nil

@@ -28,7 +28,7 @@ type ForeignKeyValidator struct {
 	ChecksEnabled bool                                           // foreign_key_checks
 }
 
-// Numbers in errors.
+// Handler error numbers, which appear in error messages.
 const (
 	errDuplicateKey      = 121 // HA_ERR_FOUND_DUPP_KEY
 	CannotAddConstraint  = 150 // HA_ERR_CANNOT_ADD_FOREIGN
@@ -49,7 +49,7 @@ func (r *ForeignKeyValidator) ValidateNew(d *Builder, name string) error {
 		switch {
 		case err != nil:
 			return err
-		case parent == nil && !r.ChecksEnabled: // it may come later
+		case parent == nil && !r.ChecksEnabled: // the parent may be created later
 		case parent == nil || !r.CanReference(&d.Table, parent, key):
 			return CannotAddForeignKey(d.Table.Schema, name)
 		}
@@ -66,8 +66,9 @@ func (r *ForeignKeyValidator) ValidateNew(d *Builder, name string) error {
 	return nil
 }
 
-// ValidateAsParent checks a table that is about to get its name against the foreign keys that already refer to that name,
-// as they may after foreign_key_checks = 0. It returns refusal if one of them could not be enforced.
+// ValidateAsParent checks a table that is being created or renamed against the foreign keys that already refer to its
+// new name. Such keys can exist after foreign_key_checks = 0. If one of them could not be enforced, it returns the
+// error `refusal`.
 func (r *ForeignKeyValidator) ValidateAsParent(t *disk.Table, refusal error) error {
 	all, err := r.ReferencedBy(t)
 	for _, by := range all {

@@ -34,8 +34,8 @@ func (d *Builder) keyLengthLimits() (key, part int) {
 }
 
 // chooseKeyLimit decides whether an InnoDB table may have key parts of more than 767 bytes, which need
-// ROW_FORMAT=DYNAMIC or COMPRESSED. A table without a declared format becomes DYNAMIC if MySQL 5.5 would refuse it.
-// Otherwise its other long keys are cut to a prefix, as there.
+// ROW_FORMAT=DYNAMIC or COMPRESSED. A table without a declared format becomes DYNAMIC if MySQL 5.5 would reject it.
+// Otherwise long keys are cut to a prefix, as in 5.5.
 func (d *Builder) chooseKeyLimit() {
 	t := &d.Table
 	if !d.context.LargePrefix || t.Kind() != disk.InnoDB {
@@ -183,7 +183,7 @@ func (d *Builder) finishKeys() error {
 		}
 	}
 	rank := func(x *disk.Index) int {
-		partly := 0 // of columns of which they hold the beginning, after others
+		partly := 0 // keys on column prefixes sort after the others
 		if slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return p.Prefix }) {
 			partly = 1
 		}
@@ -305,7 +305,7 @@ func (d *Builder) AddForeignKey(f *ast.ForeignKey) error {
 	if len(f.References) != len(f.Columns) && (innodb || len(f.References) > 0) {
 		return errno.New(errno.WrongFkDef, f.Name, "Key reference and table reference don't match")
 	}
-	if innodb { // others only make the index
+	if innodb { // other engines only create the index
 		for _, name := range append([]string{f.Name}, f.References...) {
 			if len(name) > foreignKeyNameBytesMax {
 				return errno.New(errno.TooLongIdent, name)

@@ -55,7 +55,7 @@ func (d *Builder) KeepsColumnOrder() bool {
 	return true
 }
 
-// WithoutRenames applies the new names of columns to old, and returns the changes as if it had had them before.
+// WithoutRenames renames the columns in the old definition, and returns the changes that remain after those renames.
 func WithoutRenames(changes []ast.AlterSpec, old, now *disk.Table) []ast.AlterSpec {
 	changes = slices.Clone(changes)
 	for i := range changes {

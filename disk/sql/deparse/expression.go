@@ -13,7 +13,7 @@ type Options struct {
 	ReadsJSON bool   // the query reads a JSON column
 }
 
-// operators are as the server writes them between their operands.
+// operators holds the spelling of each infix operator in MySQL's output.
 var operators = map[ast.Op]string{
 	ast.OpOr: "or", ast.OpXor: "xor", ast.OpAnd: "and", ast.OpEqual: "=", ast.OpNullSafeEqual: "<=>",
 	ast.OpNotEqual: "<>", ast.OpLess: "<", ast.OpLessOrEqual: "<=", ast.OpGreater: ">", ast.OpGreaterOrEqual: ">=",
@@ -27,7 +27,7 @@ type deparser struct {
 	f           *Options
 	inCondition bool // in a condition, where NOT NOT x is x
 	usesJSON    bool // the query has JSON values, for which TRUE is not 1
-	depth       int  // of queries within each other
+	depth       int  // query nesting depth
 }
 
 func (w *deparser) write(texts ...string) {

@@ -30,7 +30,7 @@ func (w *deparser) writeSubquery(q *ast.Query) {
 }
 
 func (w *deparser) writeQuery(q *ast.Query) {
-	distinct := 0 // the last UNION without ALL: all before it are written without, too
+	distinct := 0 // the last UNION without ALL; earlier ones are also written without ALL
 	for i := range q.Selects {
 		if i > 0 && !q.All[i] {
 			distinct = i
@@ -101,7 +101,7 @@ func ColumnNames(items []ast.SelectItem) []string {
 		if item.HasAlias {
 			names[i] = item.Alias
 		}
-		if _, column := item.Expr.(*ast.Column); column || item.HasAlias { // two of one name are an error, which the caller finds
+		if _, column := item.Expr.(*ast.Column); column || item.HasAlias { // the caller reports duplicate names
 			seen[strings.ToLower(names[i])] = true
 		}
 	}

@@ -13,7 +13,7 @@ type Style struct {
 	DoubleQuotes                                 bool // around names
 	OmitQuotes                                   bool // quote only the identifiers that need it
 	NoTableOptions, NoKeyOptions, NoFieldOptions bool
-	MySQL40, HeapName                            bool // as MySQL 4.0 had it: TYPE, and no character sets; and the engine MEMORY by its old name
+	MySQL40, HeapName                            bool // MySQL40: TYPE, and no character sets; HeapName: MEMORY is written as HEAP
 }
 
 var (

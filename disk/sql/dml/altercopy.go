@@ -193,7 +193,7 @@ func copiesAsText(from, to disk.Type) bool {
 // A foundCursor is a disk.Cursor over rows of one table that were collected earlier.
 type foundCursor struct{ *executor.FoundRows }
 
-// NewFoundCursor returns a cursor that closes the rows with itself.
+// NewFoundCursor returns a cursor over found. Closing the cursor closes found.
 func NewFoundCursor(found *executor.FoundRows) disk.Cursor { return foundCursor{found} }
 
 func (foundCursor) Bytes() int64 { return 0 }

@@ -45,7 +45,7 @@ func (w *Writer) assignAutoIncrement(row [][]byte) error {
 		return errno.New(errno.AutoincReadFailed)
 	}
 	n := uint64(0)
-	null := row[w.autoColumn] == nil && c.Nullable() && w.AssignsAutoIncrement // which was asked for, and stays so
+	null := row[w.autoColumn] == nil && c.Nullable() && w.AssignsAutoIncrement // an explicit NULL in a nullable column stays NULL
 	if value := row[w.autoColumn]; value != nil {
 		v := values.FromColumn(c, w.form, value, w.EvalSession.Zone)
 		n = v.Uint()
@@ -76,11 +76,11 @@ func (w *Writer) assignAutoIncrement(row [][]byte) error {
 	if err != nil {
 		return err
 	}
-	if problem.Code != 0 { // the series ends below; another row may have its last number
+	if problem.Code != 0 { // out of range: use the last value of the series that fits, which may be a duplicate
 		highest := values.FromColumn(c, w.form, value, w.EvalSession.Zone)
 		n = highest.Uint()
 		offset, step := w.Variables.AutoIncrementOffset, w.Variables.AutoIncrementStep
-		if !w.transactional || disk.NextAutoIncrement(n-1, offset, step) > n { // else InnoDB gives the highest number without a word
+		if !w.transactional || disk.NextAutoIncrement(n-1, offset, step) > n { // otherwise InnoDB silently uses the maximum value
 			if w.isStrict() {
 				return errno.New(errno.WarnDataOutOfRange, c.Name, w.rowNumber())
 			}
@@ -97,7 +97,7 @@ func (w *Writer) assignAutoIncrement(row [][]byte) error {
 	if null {
 		counter.AdvancePast(n)
 	} else {
-		row[w.autoColumn] = value // what does not fit became the highest number, which another row may have
+		row[w.autoColumn] = value // an out-of-range value was clamped to the maximum, which may be a duplicate
 	}
 	if w.generatedID = n; w.firstGeneratedID == 0 {
 		w.firstGeneratedID = n
@@ -105,8 +105,8 @@ func (w *Writer) assignAutoIncrement(row [][]byte) error {
 	return nil
 }
 
-// passExplicitID moves the counter past the value that a row has supplied, after the attempt to write the row has
-// resulted in err. A rejected row moves it only in a partitioned table, or if it is a duplicate and duplicates count.
+// passExplicitID advances the counter past a row's explicit value. err is the result of writing the row. A rejected row
+// advances the counter only in a partitioned table, or if it is a duplicate and duplicatesCount is set.
 func (w *Writer) passExplicitID(err error, duplicatesCount bool) error {
 	if w.explicitID == 0 {
 		return err
@@ -186,7 +186,7 @@ func (w *Writer) reserveAutoIncrement(counter disk.AutoIncrementer, row [][]byte
 		case w.announcedRows > 0:
 		case w.intervals == 0 && w.expectedRows > 0:
 			w.announcedRows = w.expectedRows
-		case len(w.table.Partitions) > 0: // they leave no gap
+		case len(w.table.Partitions) > 0: // partitioned tables leave no gaps
 			w.announcedRows = 1
 		default:
 			w.announcedRows = min(1<<min(w.intervals, 16), autoIncrementBatchMax)
@@ -195,11 +195,11 @@ func (w *Writer) reserveAutoIncrement(counter disk.AutoIncrementer, row [][]byte
 		w.intervals++
 	}
 	w.reserved.next, err = w.Transaction.ReserveAutoIncrement(w.Source.Rows, int(w.reserved.left), offset, step)
-	if err == nil && w.reserved.next == math.MaxUint64 { // which says that there is none
+	if err == nil && w.reserved.next == math.MaxUint64 { // MaxUint64 means that no value is left
 		const outOfRange = 167 // HA_ERR_AUTOINC_ERANGE
 		w.reserved.left = 0
 		err = errno.New(errno.AutoincReadFailed)
-		if !w.transactional && (math.MaxUint64-offset)%step != 0 { // the series has gone past the end
+		if !w.transactional && (math.MaxUint64-offset)%step != 0 { // the series has overflowed
 			err = errno.New(errno.WarnDataOutOfRange, w.Source.Name, outOfRange)
 		}
 	}

@@ -25,8 +25,8 @@ func (w *Writer) AllowBulkLoad() {
 	w.bulk.allowed = w.transactional && !w.HasTriggers && (!w.ignore || w.canSkipDuplicatesLate())
 }
 
-// canSkipDuplicatesLate reports whether a skipped row affects nothing but the counts. It would be in the binary log, and
-// would have used an AUTO_INCREMENT value that belongs to the next row.
+// canSkipDuplicatesLate reports whether skipping a duplicate after the last row would affect only the row counts.
+// Otherwise the row could already be in the binary log, or have used the next row's AUTO_INCREMENT value.
 func (w *Writer) canSkipDuplicatesLate() bool {
 	if w.Log != nil && !w.copying && !w.Log.LogsText() {
 		return false
@@ -34,7 +34,7 @@ func (w *Writer) canSkipDuplicatesLate() bool {
 	return w.autoColumn < 0 || !slices.ContainsFunc(w.table.Indexes, func(x disk.Index) bool { return x.Unique && x.Parts[0].Column != w.autoColumn })
 }
 
-// AllowBulkLoad is Writer.AllowBulkLoad, unless the statement changes the rows that have the same keys.
+// AllowBulkLoad calls Writer.AllowBulkLoad, unless the statement replaces or updates duplicates.
 func (i *Insert) AllowBulkLoad() {
 	if !i.statement.Replace && len(i.updates) == 0 && len(i.rows) == 0 {
 		i.Writer.AllowBulkLoad()
@@ -86,7 +86,7 @@ func (b *bulkLoad) close() {
 	}
 }
 
-// endBulkLoad follows a statement's last row, or its error.
+// endBulkLoad is called after a statement's last row, or after its error.
 func (i *Insert) endBulkLoad(err error) error {
 	defer i.bulk.close()
 	if err != nil || i.StrictError != nil {

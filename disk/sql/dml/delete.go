@@ -23,8 +23,8 @@ type Delete struct {
 
 	Deleted uint64 // the row count
 
-	seen              *spill.Set // of a join, which may find a row several times and under several aliases
-	vanished, refused bool       // a row that was found was gone already; IGNORE has kept one
+	seen              *spill.Set // rows already seen; a join may find a row several times and under several aliases
+	vanished, refused bool       // vanished: a found row was already deleted; refused: IGNORE has skipped a row
 }
 
 // Run deletes the rows that match. A row that a cascade has removed since it was found does not count towards LIMIT, so
@@ -64,8 +64,8 @@ func (d *Delete) findAndDelete() error {
 	return cmp.Or(d.deleteFound(rows), searchErr) // without transactions, the rows before the one that failed stay deleted
 }
 
-// deleteFound deletes the rows of one table after those of another, as MySQL does. All children are then gone before
-// their parent. Where no order of the tables achieves that, the rows that a foreign key refuses get further tries.
+// deleteFound deletes the found rows table by table, as MySQL does, so that children are deleted before their parent.
+// If no table order achieves that, it retries the rows that a foreign key has refused.
 func (d *Delete) deleteFound(rows *executor.FoundRows) error {
 	if len(d.Plan.Select.Tables) > 1 {
 		d.seen = spill.NewSet(expressions.SpillSpace(d.Context))
@@ -91,7 +91,8 @@ func (d *Delete) deleteFound(rows *executor.FoundRows) error {
 	return d.retry(refused, len(d.Tables)-1)
 }
 
-// deleteFrom deletes the found rows of one table, and copies the others to again unless that is nil.
+// deleteFrom deletes the found rows of one table. If the parameter `again` is not nil, it receives the rows for the
+// other tables.
 func (d *Delete) deleteFrom(table int, rows, again, refused *executor.FoundRows) error {
 	firstAlias := slices.IndexFunc(d.Tables, func(t *planner.Table) bool { return t.Source == d.Tables[table].Source })
 	for {

@@ -130,7 +130,7 @@ func (i *Insert) Run() (err error) {
 	}
 	if err = i.insertValues(); err == nil && i.isDelayed() { // the rows of a delayed insert are not counted yet
 		i.Copied, i.Records, i.Duplicates = i.Records, 0, 0
-		if i.firstGeneratedID > 0 { // numbers are made later
+		if i.firstGeneratedID > 0 { // a delayed insert generates its values later
 			i.firstGeneratedID, i.LastExplicitID = 0, 0
 		}
 	}
@@ -171,8 +171,8 @@ func (i *Insert) InsertID() (n uint64, made bool) {
 	return i.LastExplicitID, false
 }
 
-// Info returns the info string of the OK packet. A single-row insert has one only if ofOne is set and it raised
-// warnings.
+// Info returns the info string of the OK packet. A single-row insert has one only if it raised warnings and the
+// parameter ofOne is set.
 func (i *Insert) Info(ofOne bool) string {
 	if len(i.rows) <= 1 && i.query == nil && !(ofOne && i.WarningCount > 0) {
 		return ""
@@ -261,7 +261,7 @@ func compileAssignments(target *planner.InsertTarget, sets []ast.Set) (made []as
 }
 
 func (i *Insert) insertValues() error {
-	i.f.RowNumber = max(i.EvalSession.LastRowNumber, 1) // a subquery among the values counts on
+	i.f.RowNumber = max(i.EvalSession.LastRowNumber, 1) // a subquery in VALUES continues the row numbering
 	for _, row := range i.rows {
 		mark := i.f.Mark()
 		var err error
@@ -363,7 +363,7 @@ func (i *Insert) storeQueryValue(query *planner.Query, item int, v values.Value)
 			v = i.f.NewDecimal(d.Round(int(t.Decimals)))
 		}
 	}
-	if v.Kind == values.Date && t.IsTemporal() && query.Columns[item].Table == nil { // named values are read as columns are, by their text
+	if v.Kind == values.Date && t.IsTemporal() && query.Columns[item].Table == nil { // a named value is converted through its text, like a column
 		computed := *t
 		if computed.Name = ""; i.readsTarget {
 			computed.Name = query.Columns[item].Name
@@ -438,7 +438,7 @@ func (i *Insert) writeRow(row [][]byte) error {
 		case i.isDelayed() && !i.statement.Replace:
 			i.restoreAutoIncrement()
 			return nil
-		case i.generatedID > 0 && !i.ignore && len(i.updates) == 0 && i.table.Indexes[duplicate.Index].Parts[0].Column == i.autoColumn: // numbers are used up
+		case i.generatedID > 0 && !i.ignore && len(i.updates) == 0 && i.table.Indexes[duplicate.Index].Parts[0].Column == i.autoColumn: // the AUTO_INCREMENT range is exhausted
 			return i.duplicateKeyError(duplicate, row)
 		case i.statement.Replace:
 			other, err := i.findDuplicate(duplicate.Index, row)
@@ -480,8 +480,8 @@ func (i *Insert) writeRow(row [][]byte) error {
 	}
 }
 
-// showsRowPlaces reports whether clients can tell an overwritten row from a new one: by the order of a scan, or by the old row
-// that a snapshot still has. A primary key gives an InnoDB row the same place either way.
+// showsRowPlaces reports whether clients can distinguish an update in place from a delete and an insert, through the
+// scan order or an old snapshot. An InnoDB row with a primary key has the same position either way.
 func (i *Insert) showsRowPlaces() bool {
 	return i.table.Kind() == disk.MyISAM || i.transactional && i.table.KeyIndex() < 0 && !i.IsReferenced(i.Source)
 }
@@ -548,7 +548,7 @@ func (i *Insert) updateDuplicate(index int, row [][]byte) error {
 		}
 		return i.duplicateKeyError(duplicate, changed)
 	}
-	if !i.ignore { // then only those count that were left out
+	if !i.ignore { // with IGNORE, only skipped rows count as duplicates
 		i.Duplicates++
 	}
 	if err != nil {

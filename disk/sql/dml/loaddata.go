@@ -30,8 +30,8 @@ type fieldTarget struct {
 	name   string // as the statement has it
 }
 
-// AsInsert is the INSERT that names the same columns as a LOAD DATA: those of its fields, then those of SET.
-// shown are the columns of the table or view.
+// AsInsert returns an INSERT that names the same columns as a LOAD DATA: those of its fields, then those of SET. shown
+// lists the columns of the table or view.
 func AsInsert(q *ast.LoadData, shown []disk.Column) *ast.Insert {
 	insert := &ast.Insert{Table: q.Table, Replace: q.Replace, Ignore: q.Ignore || q.Local && !q.Replace}
 	for _, f := range fieldsOf(q, shown) {
@@ -173,7 +173,7 @@ func (l *LoadData) readXML(r io.Reader) error {
 	}
 }
 
-// widths are those of the fields in a file without terminators: the columns' display widths.
+// widths returns the field widths of a file without terminators, which are the columns' display widths.
 func (l *LoadData) widths() (widths []int) {
 	for _, p := range l.fields {
 		t := values.TypeOf(&l.table.Columns[p.column])
@@ -187,7 +187,7 @@ func (l *LoadData) fieldType() values.Type {
 	return values.Type{Column: disk.TypeVarString, Collation: l.format.Charset, Coercibility: values.CoercibilityImplicit}
 }
 
-// insertRow inserts a row of the fields of a line.
+// insertRow builds a row from the fields of a line, and inserts it.
 func (l *LoadData) insertRow(fields []rowfile.Field, surplus bool) (err error) {
 	mark := l.f.Mark()
 	defer l.f.Release(mark)

@@ -19,7 +19,7 @@ import (
 // No row is written before the join has ended, so the statement's changes do not affect which rows match.
 type joinedUpdate struct {
 	*Update
-	seen *spill.Set // the rows that have their values
+	seen *spill.Set // rows whose new values have been computed
 
 	first   *updateTarget // the table that is written first, or nil
 	visible bool          // later assignments see its new values
@@ -67,7 +67,7 @@ func (j *joinedUpdate) assignAfterJoin() error {
 	found, rows := &executor.FoundRows{}, make([]*disk.Row, len(j.plan.Select.Tables))
 	defer found.Close()
 	searchErr := j.scan(func() error {
-		if len(j.targets) == 1 { // only the first joined row of each counts
+		if len(j.targets) == 1 { // only the first joined row for each target row counts
 			if added, err := j.seen.Add(len(j.targets), j.f.Rows[j.first.table.Number].ID); !added {
 				return err
 			}
@@ -105,8 +105,8 @@ func (j *joinedUpdate) scan(each func() error) error {
 	})
 }
 
-// writesFirstAfter reports whether the first table is written after a join that has ended with err. Without transactions,
-// the rows before the one that failed stay changed.
+// writesFirstAfter reports whether the first table is still written after the join has ended with err. In a
+// non-transactional table, the rows before the failing one stay changed.
 func (j *joinedUpdate) writesFirstAfter(err error) bool {
 	if j.first == nil || err != nil && (j.first.writer.transactional || !failsAtRow(err)) {
 		return false

@@ -24,7 +24,7 @@ type updateQueue struct {
 	single   [1]pendingUpdate
 }
 
-// add appends an update whose columns sets has assigned.
+// add appends an update. sets lists the assignments that produced it.
 func (q *updateQueue) add(f *eval.Context, one pendingUpdate, sets []assignment) error {
 	const rowBytes, valueBytes = 256, 48
 	if q.bytes < executor.FoundRowsInMemory(f) {
@@ -49,7 +49,7 @@ func (q *updateQueue) add(f *eval.Context, one pendingUpdate, sets []assignment)
 	return q.rest.Add(0, append([]*disk.Row{one.row, &q.assigned}, one.joined...)...)
 }
 
-// next returns the oldest update, or one without a row at the end. It is valid until the next call.
+// next returns the oldest update, which is valid until the next call. At the end of the queue, the update has no row.
 func (q *updateQueue) next(sets []assignment) (one pendingUpdate, err error) {
 	if len(q.first) > 0 {
 		one, q.first = q.first[0], q.first[1:]

@@ -80,7 +80,7 @@ func (u *Update) movesToOtherPartition(t *planner.Table) bool {
 	})
 }
 
-// failsAtRow reports whether an error comes from the values of a row, so that a slave meets it at the same row.
+// failsAtRow reports whether an error is caused by the values of a row, so that a slave fails at the same row.
 func failsAtRow(err error) bool {
 	var e *errno.Error
 	return errors.As(err, &e) && e.Code != errno.QueryInterrupted

@@ -17,8 +17,8 @@ type Host interface {
 	// IsReferenced reports whether a foreign key, possibly the table's own, refers to a table, so that deletes may
 	// cascade.
 	IsReferenced(source *planner.Source) bool
-	// TriggerUses reports whether a table's UPDATE triggers name a column, and whether they may assign it. MySQL assumes
-	// that of each column of NEW that a BEFORE trigger names.
+	// TriggerUses reports whether a table's UPDATE triggers name a column, and whether they may assign it. MySQL
+	// assumes that a BEFORE trigger may assign every column of NEW that it names.
 	TriggerUses(source *planner.Source, column string) (named, assignable bool)
 	// HasDeleteTrigger reports whether a table has a trigger for DELETE.
 	HasDeleteTrigger(source *planner.Source) bool

@@ -67,8 +67,8 @@ func NewUpdate(f *eval.Context, plan *planner.ModifyPlan, tables []*planner.Tabl
 	return u
 }
 
-// Run changes the rows that match. It finds all of them first, unless a stored program could tell the difference from
-// MySQL, which changes each row before it reads the next one if that leaves the order of the scan alone.
+// Run updates the matching rows. It finds all of them first, unless a stored program could observe that. MySQL updates
+// each row before it reads the next, provided that the update does not affect the scan order.
 func (u *Update) Run() (err error) {
 	defer u.applyStrictError(&err)
 	if len(u.plan.Select.Tables) > 1 {
@@ -101,7 +101,7 @@ func (u *Update) Run() (err error) {
 		if err = u.updateRow(t, found[0]); err != nil {
 			return err
 		}
-		u.f.RowNumber++ // a subquery among the values counts on
+		u.f.RowNumber++ // a subquery among the values continues the row numbering
 	}
 }
 
@@ -180,8 +180,9 @@ func (w *Writer) assign(row [][]byte, sets []assignment) (refused error) {
 	return refused
 }
 
-// mergeEarlierChanges returns the current version of a row that a cascade, or the update under another alias, may have
-// changed since it was found. Its values replace those of changed that the statement does not assign.
+// mergeEarlierChanges returns the current version of a row. A cascade, or the update under another alias, may have
+// modified the row since it was found. In the row `changed`, the columns that the statement does not assign receive
+// their current values.
 func (u *Update) mergeEarlierChanges(w *Writer, row, changed *disk.Row, sets []assignment) (*disk.Row, error) {
 	now := row
 	if known := u.updatedRows[rowIdentity{w.Source, string(row.ID)}]; known != nil {
@@ -271,8 +272,8 @@ func (u *Update) checkViewOptions(t *planner.Table) *errno.Error {
 	return nil
 }
 
-// beforeUpdate fires the BEFORE UPDATE triggers, and then sets the automatic timestamp, whatever they have assigned to it.
-// done reports that the row is unchanged.
+// beforeUpdate fires the BEFORE UPDATE triggers, and then sets the automatic timestamp, overriding any value that they
+// assigned. done reports that the row is unchanged.
 func (w *Writer) beforeUpdate(old, changed [][]byte, sets []assignment) (done bool, err error) {
 	if w.HasTriggers {
 		if err := w.fireBefore("UPDATE", old, changed); err != nil {

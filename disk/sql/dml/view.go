@@ -34,7 +34,7 @@ func (c *ViewCondition) shows(column string) bool {
 // ResolveViewInsert rewrites an INSERT into a view as one into its base table, which it looks up with find.
 // Afterwards the planner checks the privileges of the view's definer.
 func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), p *planner.Planner, source *planner.Source, q *ast.Insert) (*planner.Source, *ast.Insert, []ViewCondition, error) {
-	top := source // whose option counts
+	top := source // only this view's CHECK OPTION applies
 	checks := []ViewCondition{{view: top}}
 	var above []disk.Column // the columns of source that the view above it shows
 	for source.View != nil {
@@ -48,7 +48,7 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 		var order []*ast.Column
 		var shown, below []disk.Column
 		items := v.Query.Selects[0].Items
-		isHidden := func(item int) bool { return source != top && !hasColumn(above, viewColumnName(v, item)) } // by the view above
+		isHidden := func(item int) bool { return source != top && !hasColumn(above, viewColumnName(v, item)) } // hidden by the view above
 		for i, item := range items {
 			c, ok := selectedColumn(item)
 			if isHidden(i) && (!ok || countSelections(items, c) > 1) {
@@ -91,14 +91,15 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 			return nil, nil, nil, p.WrapViewError(view, err)
 		}
 		where := v.Query.Selects[0].Where
-		if !single { // the other tables have no row of it
+		if !single { // the join's other tables have no row that matches the new one
 			where = &ast.Literal{Kind: ast.LiteralFalse}
 		}
 		checked := where != nil && planner.CheckOptionApplies(top, view)
 		if checked {
 			checks = append(checks, ViewCondition{top, where, []planner.ViewLevel{level}})
 		}
-		// An insert that reads no column needs no SELECT of a definer who may insert into the whole table, as in MySQL 5.7.
+		// As in MySQL 5.7, the definer needs no SELECT privilege if the insert reads no column and the definer may
+		// insert into the whole table.
 		if checked || readsTarget(q) || p.Privileges != nil && planner.InsertPrivileges(q)&^p.Privileges.TablePrivileges(source) != 0 {
 			if err := planner.CheckColumnPrivileges(p.Privileges, source, below, nil, planner.Read); err != nil {
 				return nil, nil, nil, err
@@ -140,7 +141,7 @@ func hasColumn(columns []disk.Column, name string) bool {
 	return slices.ContainsFunc(columns, func(c disk.Column) bool { return strings.EqualFold(c.Name, name) })
 }
 
-// countSelections returns how many items of a view are a column.
+// countSelections returns how many items of a view select the column c.
 func countSelections(items []ast.SelectItem, c *ast.Column) (n int) {
 	for _, item := range items {
 		if other, ok := selectedColumn(item); ok && other.Table == c.Table && strings.EqualFold(other.Name, c.Name) {
@@ -158,7 +159,7 @@ type viewCheck struct {
 
 func compileChecks(target *planner.InsertTarget, all []ViewCondition) (made []viewCheck, err error) {
 	for _, c := range all {
-		if c.where == nil { // it says only which view the statement names
+		if c.where == nil { // this entry only identifies the view that the statement names
 			target.SetView(c.levels)
 			continue
 		}

@@ -51,7 +51,7 @@ func insertBaseTable(source *planner.Source, q *ast.Insert) (*ast.TableName, err
 		}
 	}
 	if found == nil {
-		found = tables[0] // which has no such column
+		found = tables[0] // the insert then fails with an unknown column
 	}
 	return found, nil
 }

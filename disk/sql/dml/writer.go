@@ -171,7 +171,7 @@ func (w *Writer) convertValue(column int, v *values.Value, t *values.Type) ([]by
 	}
 	w.warnTruncated(level, sqlErr)
 	if v.Kind == values.DecimalKind && (c.Type.IsInteger() && c.Type != disk.TypeLongLong || c.Type == disk.TypeBit) {
-		if d := v.Decimal(); overflowsInt64(&d) { // for it becomes a whole number first
+		if d := v.Decimal(); overflowsInt64(&d) { // the decimal is first converted to an integer, which overflows too
 			w.warnTruncated(level, sqlErr)
 		}
 	}
@@ -328,7 +328,7 @@ func (w *Writer) appendDefaultRow(row [][]byte, given []bool) [][]byte {
 		switch {
 		case i == w.autoColumn:
 			row[i] = nil
-		case given[i]: // until its value comes, an expression sees the default
+		case given[i]: // until the column is assigned, expressions see its default
 		case c.Check == disk.CheckTimestampInsert || c.Check == disk.CheckTimestampAlways:
 			row[i] = w.currentTimestamp(c)
 		}
@@ -366,8 +366,8 @@ func (w *Writer) reread(row *disk.Row) (*disk.Row, error) {
 	return w.Transaction.Reread(w.Source.Rows, row)
 }
 
-// rereadAfterProgram is reread for an update whose BEFORE trigger or stored function may have caused a cascade. The columns
-// that the update leaves alone get their current values in changed.
+// rereadAfterProgram is reread for an update whose BEFORE trigger or stored function may have caused a cascade. In the
+// row `changed`, the columns that the update does not modify receive their current values.
 func (w *Writer) rereadAfterProgram(row *disk.Row, changed [][]byte) (*disk.Row, error) {
 	now, err := w.reread(row)
 	if now == nil {
@@ -395,8 +395,8 @@ func (w *Writer) rowsEqual(a, b [][]byte) bool {
 	return true
 }
 
-// insert, update and remove are the only functions that change rows; they also update the status counters. over means
-// that a conflicting row, if any, will be modified.
+// insert, update and remove are the only functions that change rows; they also update the status counters. The
+// parameter `over` means that the caller will modify a conflicting row, if there is one.
 func (w *Writer) insert(values [][]byte, over bool) error {
 	var err error
 	switch {

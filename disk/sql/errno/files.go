@@ -6,7 +6,7 @@ import (
 	"syscall"
 )
 
-// Codes of errors with files, which are not among the server's own.
+// Codes of file errors, which are outside the server's range of error codes.
 const (
 	CantWriteFile    Code = 1
 	CantStatFile     Code = 13

@@ -58,7 +58,7 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 	if left > 1 {
 		return newRowComparator(s, name, x, y)
 	}
-	if name != "IN" && ((*x).Type().Column == disk.TypeJSON || (*y).Type().Column == disk.TypeJSON) { // a list compares texts, as in 5.7
+	if name != "IN" && ((*x).Type().Column == disk.TypeJSON || (*y).Type().Column == disk.TypeJSON) { // IN compares JSON as text, as in 5.7
 		return Comparator{Mode: AsJSON}, nil
 	}
 	if a, b := (*x).Type(), (*y).Type(); a.Column == disk.TypeYear && b.Column == disk.TypeYear && min(a.Length, b.Length) == 2 {
@@ -147,7 +147,7 @@ func NewBetweenComparators(s *Session, name string, x, low, high *Expression) (b
 		numbers := [...]bool{(*low).Type().Class() != values.ClassString, (*high).Type().Class() != values.ClassString}
 		convertBetweenBound(s, x, low)
 		convertBetweenBound(s, x, high)
-		for i, end := range [...]Expression{*low, *high} { // a number that became a date, and an end that is no constant: all are numbers
+		for i, end := range [...]Expression{*low, *high} { // if one bound was a number converted to a date and the other is not constant, all are compared as numbers
 			if other := [...]Expression{*high, *low}[i]; (*x).Type().HasDate() && numbers[i] && end.Type().Class() == values.ClassString && other.Type().HasDate() && !IsConstant(other) {
 				how := Comparator{Mode: AsDoubles}
 				return how, how, nil
@@ -213,7 +213,7 @@ func newRowComparator(s *Session, name string, x, y *Expression) (c Comparator, 
 			b.Items[i] = NewCharsetConversion(b.Items[i], t.Collation) // in rows the left side decides
 		}
 		inner, err := newElementComparator(s, name, &a.Items[i], &b.Items[i])
-		_, query := b.Items[i].(*Cell) // of which each column is compared alone
+		_, query := b.Items[i].(*Cell) // a subquery's columns are compared one by one
 		if e, ok := err.(*errno.Error); ok && e.Code == errno.CantAggregate2collations && !query && b.Items[i].Type().Coercibility != values.CoercibilityNumeric {
 			err = errno.New(errno.CantAggregateNcollations, name)
 		}
@@ -278,7 +278,7 @@ func (c *Comparator) Compare(f *Context, x, y Expression) (order int, null bool)
 		return 0, true
 	}
 	given := a
-	if c.Mode == AsDates { // the first is one before the second is looked at
+	if c.Mode == AsDates { // the first operand is converted to a date before the second is evaluated
 		beside := y.Type()
 		if d, ok := y.(*constantDateTime); ok && f.State(d) == nil {
 			beside = d.Expression.Type()
@@ -474,7 +474,7 @@ func (c *Comparator) NullSafeEqual(f *Context, x, y Expression) bool {
 		return true
 	}
 	a, b := c.evalOperand(f, x), c.evalOperand(f, y)
-	if c.Mode == AsDoubles { // both are numbers before NULL is looked for
+	if c.Mode == AsDoubles { // both operands are converted to numbers before the NULL test
 		for _, v := range [...]*values.Value{&a, &b} {
 			if v.Kind == values.String {
 				*v = values.OfDouble(f.ToDouble(v))

@@ -62,7 +62,7 @@ func (k *Cached) Eval(f *Context) values.Value {
 	}
 	v := k.X.Eval(f)
 	v = v.Clone()
-	if _, literal := k.X.(*Literal); !literal && v.Kind == values.String { // what it keeps is a text of its own
+	if _, literal := k.X.(*Literal); !literal && v.Kind == values.String { // a cached string converts to a number without a warning
 		v = v.WithoutWarning()
 	}
 	f.SetState(k, &v)
@@ -115,7 +115,7 @@ func foldForColumn(s *Session, e Expression, column *Column, rounds bool) *Liter
 		return l
 	}
 	c, temporal := column.Definition.Type, column.typ.IsTemporal()
-	converted := temporal || c == disk.TypeYear || c == disk.TypeLongLong && rounds // it is, when the comparison is compiled
+	converted := temporal || c == disk.TypeYear || c == disk.TypeLongLong && rounds // the constant is converted when the comparison is compiled
 	switch {
 	case !converted && (!s.CachesConstants || !c.IsInteger() && c != disk.TypeBit),
 		!converted && e.Type().Class() == values.ClassInt && c.IsInteger(),
@@ -128,7 +128,7 @@ func foldForColumn(s *Session, e Expression, column *Column, rounds bool) *Liter
 	}
 	f := Context{Session: s}
 	v := e.Eval(&f)
-	if converted && !e.Type().IsTemporal() { // 5.5 looks first whether it is NULL
+	if converted && !e.Type().IsTemporal() { // 5.5 evaluates it twice, first to test for NULL
 		v = e.Eval(&f)
 	}
 	return &Literal{Value: v.Clone(), typ: *e.Type()}
@@ -160,8 +160,8 @@ func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 		return
 	}
 	value, problem, err := values.Store(nil, &l.Value, &l.typ, c.Definition, disk.FormRow, values.StoreOptions{Zone: s.Zone, DateMode: values.AllowInvalid}) // 20240231 ends a month
-	cut := problem.Code == errno.WarnDataTruncated && c.Definition.Type.IsInteger() ||                                                                       // 12x is 12
-		problem.Code == errno.TruncatedWrongValueForField && c.Definition.Type == disk.TypeLongLong && rounds // x is 0
+	cut := problem.Code == errno.WarnDataTruncated && c.Definition.Type.IsInteger() ||                                                                       // '12x' converts to 12
+		problem.Code == errno.TruncatedWrongValueForField && c.Definition.Type == disk.TypeLongLong && rounds // 'x' converts to 0
 	if problem.Code != 0 && !cut || err != nil {
 		if c.typ.IsTemporal() && s.Warn != nil {
 			s.Warn("Warning", problem.Error(c.Definition.Name, max(s.LastRowNumber, 1), true))

@@ -145,7 +145,7 @@ func canCompareAsDate(s *Session, e, date Expression) bool {
 	if k, ok := e.(*Cached); ok {
 		e = k.X
 	}
-	if IsDynamic(e) { // a user variable beside a date is always read as one
+	if IsDynamic(e) { // a user variable that is compared with a date is always read as a date
 		return true
 	}
 	v, known := ConstantValue(s, e)
@@ -186,8 +186,8 @@ func timeAsString(s *Session, e, date *Expression) {
 	}
 }
 
-// dateForComparison converts a value of type own to a DATETIME, for comparison with type other. An invalid string
-// counts as zero and raises a warning.
+// dateForComparison converts a value to a DATETIME for a comparison. `own` is the value's type, and `other` is that of
+// the other operand. An invalid string counts as zero and raises a warning.
 func (f *Context) dateForComparison(v *values.Value, own, other *values.Type) values.Value {
 	if v.Fraction()|own.Fraction|other.Fraction != 0 {
 		return f.fractionalForComparison(v, other)
@@ -197,8 +197,8 @@ func (f *Context) dateForComparison(v *values.Value, own, other *values.Type) va
 			return plain
 		}
 		m := v.AsTemporal()
-		m.Micros = 0             // which are not compared
-		m.Hour = min(m.Hour, 23) // of a time that was made a date
+		m.Micros = 0             // microseconds are not compared
+		m.Hour = min(m.Hour, 23) // a date converted from a TIME may have a larger hour
 		return values.OfDateTime(&m)
 	}
 	if v.Kind == values.Time && own.Column == disk.TypeTime && !own.Textual { // its digits count as those of a date
@@ -215,7 +215,7 @@ func (f *Context) dateForComparison(v *values.Value, own, other *values.Type) va
 	m, kind, flaw := v.ToDateTime(values.AllowZeroParts | values.AllowInvalid)
 	if kind != values.Date && kind != values.DateTime {
 		m, flaw = values.Temporal{}, values.TimeTruncated
-	} else if !m.Valid(values.AllowZeroParts | values.AllowInvalid | f.Session.dateMode()) { // a table may have it all the same
+	} else if !m.Valid(values.AllowZeroParts | values.AllowInvalid | f.Session.dateMode()) { // a table may still contain such a date
 		flaw = values.TimeTruncated
 	}
 	m.Micros = 0
@@ -225,7 +225,7 @@ func (f *Context) dateForComparison(v *values.Value, own, other *values.Type) va
 	return values.OfDateTime(&m)
 }
 
-// AsDate converts a value of type own for comparison with dates of type beside.
+// AsDate converts a value for comparison with dates. `own` is the value's type, and `beside` is that of the dates.
 func (f *Context) AsDate(v values.Value, own, beside *values.Type) values.Value {
 	return f.dateForComparison(&v, own, beside)
 }

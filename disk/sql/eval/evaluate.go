@@ -50,7 +50,7 @@ func (f *Context) WarnTruncatedInteger(v *values.Value) {
 	f.Warn(errno.TruncatedWrongValue, "INTEGER", values.Printable(text))
 }
 
-// The following compute an operand and convert it as MySQL does; ok is false for NULL.
+// The following methods evaluate an operand and convert it as MySQL does; ok is false for NULL.
 
 func (f *Context) EvalInt(e Expression) (n int64, ok bool) {
 	bits, _, ok := f.EvalInteger(e)
@@ -198,7 +198,7 @@ func (f *Context) ToInteger(v *values.Value, e Expression) (n uint64, unsigned b
 				return 1 << 63, false
 			}
 			f.WarnTruncatedInteger(v)
-		default: // the server leaves it to the processor
+		default: // MySQL returns the processor's result for an out-of-range conversion
 			return 1 << 63, false
 		}
 	}
@@ -395,7 +395,7 @@ func (f *Context) EvalDateKind(e Expression, rules values.DateMode) (m values.Te
 	v := f.EvalForParsing(e)
 	d, made := e.(DateProducer)
 	switch {
-	case made && d.SkipsDateCheck() && v.Kind == values.Date: // it is not looked at again
+	case made && d.SkipsDateCheck() && v.Kind == values.Date: // the date is not validated again
 		return v.AsTemporal(), values.Date, true
 	case v.IsNull():
 		return m, values.Null, false
@@ -547,7 +547,7 @@ func ConstantIsNull(s *Session, e Expression) (null, known bool) {
 	if s.CachesConstants {
 		times = 3
 	}
-	s.PlanTimeValues++ // it warns of it each time
+	s.PlanTimeValues++ // each execution must raise the warnings again
 	f := Context{Session: s}
 	for range times {
 		null = f.EvalIsNull(e)

@@ -47,14 +47,14 @@ type Holder interface{ Release() }
 // HandlerStats counts the reads and sorts of a statement, for SHOW STATUS (Handler_read_…).
 type HandlerStats struct {
 	First, Last, Key, Next, Prev, RndNext uint32
-	InnodbRows, OtherRows                 uint32 // that the reads have found
+	InnodbRows, OtherRows                 uint32 // rows found by the reads
 	SortRows, Sorts                       uint32
 	SortFiles, TableFiles                 uint32 // temporary files, of sorts and of everything else
 	Point                                 bool   // the statement was a point select that found its row, and nothing else
 	Plans                                 PlanUsage
 }
 
-// PlanUsage counts runs of SELECTs by how they read, for Select_scan and its like.
+// PlanUsage counts SELECT executions by access method, for Select_scan and similar status variables.
 type PlanUsage struct{ Scans, Ranges, FullJoins, TempTables uint32 }
 
 // Add adds another count.

@@ -16,7 +16,7 @@ import (
 // plan, each with its own Context.
 type Expression interface {
 	Type() *values.Type
-	// Eval returns the value. After an error, which f.Fail takes, it returns NULL.
+	// Eval returns the value. On an error, it calls f.Fail and returns NULL.
 	Eval(f *Context) values.Value
 }
 
@@ -68,7 +68,8 @@ type Scope interface {
 type Subquery interface {
 	// Types are those of its columns.
 	Types() []*values.Type
-	// Correlated reports whether it must run again each time: it reads rows around it, or is volatile.
+	// Correlated reports whether the subquery must run again for each evaluation, because it reads outer rows or is
+	// volatile.
 	Correlated() bool
 	// Volatile reports whether it has a volatile expression or assigns a user variable.
 	Volatile() bool
@@ -98,19 +99,19 @@ type Session struct {
 	ChangedVariables      map[string]struct{} // SetVariable adds the name, unless this is nil
 	Random                cipher.Random       // of RAND()
 	Limits                Limits
-	Memory                memlimit.Meter     // see Frame.Reserve
+	Memory                memlimit.Meter     // see Context.Reserve
 	TempDir               string             // for rows that spill to disk
 	PlanTimeValues        int                // counts values built into the plan, which then cannot be cached
 	OnWait                func(what string)  // called when a function starts to wait, and with "" when it resumes; may be nil
 	BooleanSyntax         func() string      // ft_boolean_syntax; nil: the default
 	Fulltext              *fulltext.Settings // nil: the defaults
 	ExceededPacket        bool               // a function has returned NULL because of max_allowed_packet; the binary log clears it
-	RoundsQuotients       bool               // DIV rounds, as in MySQL 5.5.9; stored rows were assigned to their partitions in that way
+	RoundsQuotients       bool               // DIV rounds, as in MySQL 5.5.9, because existing rows were partitioned that way
 	ExplicitTimestamps    bool               // explicit_defaults_for_timestamp
 	FoldNames             bool               // lower_case_table_names=1
 	Killed                <-chan struct{}
 	UserLocks             NamedLocks               // of GET_LOCK
-	LoadFile              func(name string) []byte // LOAD_FILE(); nil: it may not, or there is none
+	LoadFile              func(name string) []byte // implements LOAD_FILE(); returns nil if the file is missing or may not be read
 	// MasterWait is MASTER_POS_WAIT(); ok is false when no replication runs.
 	MasterWait       func(file string, position, seconds int64) (events int64, ok bool)
 	DeferredWarnings []*errno.Error // raised after the whole condition is compiled
@@ -142,7 +143,7 @@ type Limits struct {
 // Mode is sql_mode.
 type Mode uint64
 
-// The bits are MySQL's own, as @@sql_mode and files of stored programs have them.
+// The bits have MySQL's values, which appear in @@sql_mode and in the files of stored programs.
 const (
 	ModeRealAsFloat Mode = 1 << iota
 	ModePipesAsConcat

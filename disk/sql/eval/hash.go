@@ -16,8 +16,8 @@ type Hasher struct {
 	date    *values.Type // the operand type with the most fractional digits
 }
 
-// Hasher returns the Hasher for the comparator's operands. ok is false if equality has no hash: it allows a
-// tolerance, depends on the values, or uses a collation without a hash.
+// Hasher returns the Hasher for the comparator's operands. ok is false if the comparison cannot be hashed: it allows a
+// tolerance, its mode depends on the values, or its collation has no hash function.
 func (c *Comparator) Hasher(x, y Expression) (h Hasher, ok bool) {
 	if c.tolerance > 0 || c.subqueryConstant != nil || c.dateFallback != nil {
 		return h, false

@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A Column reads Frame.Rows[Row].Values[Column].
+// A Column reads Context.Rows[Row].Values[Column].
 type Column struct {
 	Row, Column   int
 	Name          string // as printed in errors; "": built from Schema and Table
@@ -16,7 +16,7 @@ type Column struct {
 	OfView        bool   // it is a column of a merged view
 	Definition    *disk.Column
 	form          disk.Form
-	charset       uint16 // of texts that are not in UTF-8; 0: they are, or are none
+	charset       uint16 // 0 for UTF-8 strings and for values that are not strings
 	isInteger     bool   // an integer type other than YEAR
 	ignoredSuffix uint8  // see values.Value.WithIgnoredSuffix
 	typ           values.Type
@@ -151,7 +151,7 @@ type Variable struct {
 	typ    values.Type
 }
 
-// NewVariable reads Frame.Variables[number].
+// NewVariable returns an expression that reads Context.Variables[number].
 func NewVariable(number int, name string, t values.Type) *Variable {
 	return &Variable{number, name, t}
 }
@@ -168,7 +168,8 @@ type AggregateRef struct {
 	of          Printer
 }
 
-// NewAggregateRef returns an expression that reads Context.Aggregates[number]. Errors print it as of.
+// NewAggregateRef returns an expression that reads Context.Aggregates[number]. The Printer formats it in error
+// messages.
 func NewAggregateRef(number int, t *values.Type, of Printer) Expression {
 	return &AggregateRef{Number: number, typ: t, of: of}
 }

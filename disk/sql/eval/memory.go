@@ -7,7 +7,7 @@ import "github.com/pandabeardb/panda/disk/sql/values"
 type arena struct {
 	bytes    []byte
 	decimals []values.Decimal
-	chunk    int // how many there were before
+	chunk    int // the number of earlier chunks
 }
 
 const (
@@ -40,7 +40,7 @@ func (f *Context) Mark() Mark {
 // Release frees everything that was allocated after the mark.
 func (f *Context) Release(to Mark) {
 	m := &f.memory
-	if m.chunk != to.chunk { // the chunk began later: all of it is free
+	if m.chunk != to.chunk { // the chunk was allocated after the mark, so all of it is free
 		to.bytes = 0
 	}
 	m.bytes, m.decimals = m.bytes[:to.bytes], m.decimals[:min(to.decimals, len(m.decimals))]

@@ -14,7 +14,8 @@ type Parameter struct {
 	asInteger bool          // a string that is read as the integer that it spells
 }
 
-// NewParameter reads Frame.Parameters[index]. value is what it is now, if it is known.
+// NewParameter returns an expression that reads Context.Parameters[index]. value is the current value, or nil if it is
+// unknown.
 func NewParameter(index int, t values.Type, value *values.Value) *Parameter {
 	return &Parameter{Index: index, typ: t, value: value}
 }
@@ -49,7 +50,7 @@ func bindParameter(s *Session, beside, constant *Expression) {
 		return
 	}
 	if c, column := (*beside).(*Column); column && c.Definition.Type.IsInteger() && c.Definition.Type != disk.TypeYear {
-		if _, whole := values.ParseCanonicalInteger(p.value); whole { // programs put all values in quotes
+		if _, whole := values.ParseCanonicalInteger(p.value); whole { // many applications quote all values
 			*constant = &Parameter{Index: p.Index, typ: c.typ, value: p.value, asInteger: true}
 			return
 		}
@@ -80,7 +81,7 @@ func InlineParameter(s *Session, constant *Expression) {
 // modeIgnoresValue reports whether all constants of a type are compared with an expression in the same mode.
 func modeIgnoresValue(e Expression, constant *values.Type) bool {
 	t := e.Type()
-	if IsConstant(e) || t.IsTemporal() || constant.IsTemporal() { // whether rows are looked at may depend on a constant
+	if IsConstant(e) || t.IsTemporal() || constant.IsTemporal() { // a constant's value may decide whether any rows are read
 		return false
 	}
 	class, other := constant.Class(), t.Class()

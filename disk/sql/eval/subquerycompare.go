@@ -16,7 +16,7 @@ type subqueryComparison struct {
 	value      Expression
 	sign       int // -1: the column is the right operand
 	comparator Comparator
-	isMinMax   bool // value is that of a row: first NULL if the subquery has one, then the minimum or maximum
+	isMinMax   bool // the value comes from a subquery row: first a NULL, if there is one, then the minimum or maximum
 }
 
 // WithoutConversion returns a comparator for comparing a column with many values, none of which is converted to the
@@ -110,7 +110,7 @@ func (l *subqueryComparison) compare(f *Context) (order int, null, fits bool) {
 	if v.IsNull() || kept.IsNull() {
 		return 0, true, true
 	}
-	if kept.Kind == values.String { // a time beside a date
+	if kept.Kind == values.String { // a time compared with a date
 		return bytes.Compare(f.ToString(&v, &l.column.typ), kept.Bytes()) * l.sign, false, true
 	}
 	return l.comparator.CompareValues(f, &v, &kept.Value, &l.column.typ, &l.column.typ) * l.sign, false, true
@@ -128,7 +128,7 @@ func (l *subqueryComparison) convert(f *Context) *convertedValue {
 	t := l.value.Type()
 	span := v.Kind == values.Time && c.typ.HasDate()
 	definition := c.Definition
-	if definition.Type == disk.TypeTimestamp && span { // it is read as any date
+	if definition.Type == disk.TypeTimestamp && span { // convert it as a DATETIME
 		dated := *definition
 		dated.Type, definition = disk.TypeDateTime, &dated
 	}

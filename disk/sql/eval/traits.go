@@ -8,11 +8,12 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A trait is an optional interface of an Expression. Each type that has one asserts so beside its methods.
+// A trait is an optional interface of an Expression. Each type that implements one has a compile-time assertion next to
+// its methods.
 //
-// A Wrapper represents one other expression, whose value it caches or converts. It passes on the traits of the tree,
-// because Walk finds them in its operand, and hides the traits of a node. A Wrapper must therefore embed the interface
-// Expression or nothing: embedding a concrete type would give it that type's traits.
+// A Wrapper represents one other expression, whose value it caches or converts. Tree traits remain visible, because
+// Walk finds them in the operand; node traits are hidden. A Wrapper must therefore embed the interface Expression or
+// nothing: embedding a concrete type would give it that type's traits.
 type Wrapper interface {
 	Expression
 	Parent
@@ -46,12 +47,13 @@ type (
 		EvalNumber(f *Context, in values.Class) (v values.Value, ok bool)
 	}
 
-	// A StringEvaluator is computed differently in string context. ok is false for NULL; is, if Eval is to be used after all.
+	// A StringEvaluator is computed differently in string context. ok is false for NULL. The result `is` is false if
+	// the caller should use Eval instead.
 	StringEvaluator interface {
 		EvalAsString(f *Context) (text []byte, ok, is bool)
 	}
 
-	// A DocumentEvaluator computes a JSON document without its text. ok and is are as for StringEvaluator.
+	// A DocumentEvaluator computes a JSON document without its text. Its boolean results are those of StringEvaluator.
 	DocumentEvaluator interface {
 		EvalDocument(f *Context) (doc jsondoc.Value, ok, is bool)
 	}
@@ -89,7 +91,8 @@ type (
 	// A MultiColumn expression is a row. It is never wrapped; its columns are.
 	MultiColumn interface{ Columns() []Expression }
 
-	// A SubqueryValue is the result of a subquery. What must know of any subquery in a tree, such as IsFoldable, uses Walk.
+	// A SubqueryValue is the result of a subquery. Code that must find every subquery in a tree, such as IsFoldable,
+	// uses Walk.
 	SubqueryValue interface {
 		TableReader
 		IsSubquery()
@@ -97,8 +100,9 @@ type (
 		Unread() bool
 	}
 
-	// A NullPropagator tells the planner when it is NULL: one of from is its value or is compared with it, and each of
-	// others makes it NULL. Without the trait an outer join merely stays one.
+	// A NullPropagator tells the planner when an expression is NULL. One of the operands in `from` becomes the result
+	// or is compared with it. A NULL in any operand in `others` makes the result NULL. Without this trait, an outer
+	// join is just not simplified.
 	NullPropagator interface {
 		NullDependencies() (from, others []Expression)
 	}

@@ -5,16 +5,16 @@ import (
 	"time"
 )
 
-// NamedLocks are the locks of GET_LOCK, as one session reaches them.
+// NamedLocks is one session's interface to the locks of GET_LOCK.
 type NamedLocks interface {
-	// TryAcquire tries to acquire a lock for a connection. If it is held, wait is closed when it may help to try again.
-	// While the locks cannot be reached, it keeps trying until the deadline.
+	// TryAcquire tries to acquire a lock for a connection. If the lock is held, the channel `wait` is closed when a
+	// retry may succeed. While the locks are unreachable, it keeps trying until the deadline.
 	TryAcquire(name string, connection uint64, deadline time.Time) (ok bool, wait <-chan struct{})
 	// Release releases the lock of a connection.
 	Release(connection uint64)
 	// Holder returns the connection that holds a lock.
 	Holder(name string) (connection uint64, held bool)
-	// Failure returns why the results of the statement's calls are void, or nil.
+	// Failure returns the error that invalidates the statement's lock calls, or nil.
 	Failure() error
 }
 

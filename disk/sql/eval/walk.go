@@ -61,7 +61,8 @@ func convertsConstants(all []Expression) bool {
 	return slices.ContainsFunc(constants, func(charset string) bool { return len(columns) > 0 && charset != columns[0] && columns[0] != "binary" })
 }
 
-// rowsRead returns the table of each column in an expression. The columns of a view print alike under all its aliases.
+// rowsRead returns the table of each column in an expression. It is needed because a view's columns print the same
+// under all its aliases.
 func rowsRead(e Expression) (rows []int) {
 	Walk(e, func(e Expression) bool {
 		if c, ok := e.(*Column); ok {

@@ -13,11 +13,11 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/vector"
 )
 
-// batchPlan says what a scanner may leave to package vector, once a range has proved to be long.
+// batchPlan describes the work that a scanner may delegate to package vector once a range turns out to be long.
 type batchPlan struct {
 	allowed    bool
 	anyOrder   bool       // the rows are only aggregated, in whatever order
-	groupsFor  *selectRun // the run whose aggregator consumes the rows directly; nil: none does
+	groupsFor  *selectRun // the run whose aggregator consumes the rows directly, or nil
 	keyFilters []vector.KeyFilter
 }
 
@@ -58,7 +58,7 @@ func (p *pipeline) scannerOf(op planner.Operator) *scanner {
 	return nil
 }
 
-// pushKeyFilters lets the scan that probes a hash join reject the rows whose integer key the other side does not have.
+// pushKeyFilters lets the probe-side scan of a hash join skip rows whose integer key is absent from the build side.
 func (p *pipeline) pushKeyFilters(join *planner.NestedLoop) {
 	at := slices.IndexFunc(p.holders, func(h eval.Holder) bool {
 		lookup, ok := h.(*hashLookup)
@@ -87,8 +87,8 @@ func integerColumn(e eval.Expression) *eval.Column {
 	return nil
 }
 
-// silentSource returns the scan that drives op, if it reads a given table and if leaving out one of its rows has no effect
-// but the loss of the joined rows. It returns nil otherwise.
+// silentSource returns the scan that drives op, provided that it reads the given table and that skipping one of its
+// rows has no side effects. It returns nil otherwise.
 func silentSource(op planner.Operator, table int) planner.Operator {
 	switch op := withoutGuards(op).(type) {
 	case *planner.Scan:
@@ -145,7 +145,8 @@ func (k *keyCollector) publish() {
 	k.keys = nil
 }
 
-// newBatchScan returns a vector.Scan for the rest of a cursor whose last row had a form, or nil.
+// newBatchScan returns a vector.Scan for the remaining rows of a cursor, or nil. form is the format of the last row
+// read.
 func (sc *scanner) newBatchScan(c disk.Cursor, s *disk.Scan, form disk.Form) *vector.Scan {
 	if !sc.batch.allowed || sc.f.Session.Limits.Unoptimized {
 		return nil
@@ -208,6 +209,6 @@ func (g *aggregator) accumulate(into *group) {
 	}
 }
 
-// maySpill reports whether rows may go to disk now. A partial group cannot, so memory may be exceeded by the few that are
-// under way.
+// maySpill reports whether rows may be spilled now. Partial groups cannot be spilled, so the few in flight may exceed
+// the memory limit.
 func (g *aggregator) maySpill() bool { return g.batches == nil || g.batches.StopGrouping() }

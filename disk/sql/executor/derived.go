@@ -20,7 +20,7 @@ type derivedTable struct {
 func Materialize(f *eval.Context, q *planner.Query, t *disk.Table) (disk.OpenTable, error) {
 	defer ReleaseDerivedTables(f)
 	d := materializeRows(f, q, t)
-	if f.Session.LastRowNumber = f.RowNumber; q.Union != nil || q.Selects[0].UsesTempTable || q.Selects[0].Distinct { // those that were given out count
+	if f.Session.LastRowNumber = f.RowNumber; q.Union != nil || q.Selects[0].UsesTempTable || q.Selects[0].Distinct { // count the rows returned, not the rows read
 		f.Session.LastRowNumber = d.rows.Len() + 1
 	}
 	return d, f.Err

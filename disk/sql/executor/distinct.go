@@ -21,7 +21,7 @@ type distinctSet struct {
 	rowArena         []values.Value // backing memory for rows
 	bytes            int
 	spilled          *spill.Buffer // each row is followed by the caller's extra values
-	lastWasDuplicate bool          // so the next row is looked up before it is copied
+	lastWasDuplicate bool          // if set, the next row is looked up before it is copied
 }
 
 func newDistinctSet(types []*values.Type) *distinctSet {
@@ -29,7 +29,7 @@ func newDistinctSet(types []*values.Type) *distinctSet {
 	for _, t := range types {
 		s.key.collations = append(s.key.collations, collation.Comparer(t.Collation))
 		s.key.descending = append(s.key.descending, false)
-		if t.Column == disk.TypeTimestamp { // which is compared by its instant
+		if t.Column == disk.TypeTimestamp { // a TIMESTAMP is compared as a point in time
 			s.key.types = types
 		}
 	}
@@ -46,8 +46,8 @@ func (s *distinctSet) useBlock() *spill.Block {
 
 func (s *distinctSet) releaseBlock(b *spill.Block) { b.Release(0, (s.rows.Len()+1)*len(s.types)) }
 
-// add reports whether a row is new. It returns false for a spilled row, which eachSpilled returns later with the
-// values from more.
+// add reports whether a row is new. It returns false for a spilled row. eachSpilled returns that row later, with the
+// extra values that the callback `more` supplied.
 func (s *distinctSet) add(f *eval.Context, row []values.Value, more func() []values.Value) bool {
 	whole := row
 	space := spillSpace(f)

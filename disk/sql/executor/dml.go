@@ -146,7 +146,8 @@ func ScanForUpdate(f *eval.Context, s *planner.Select, each func() bool) (looked
 	return true, f.Err
 }
 
-// ScanForDelete calls each for every row that a single-table DELETE matches. It has already used up some of its LIMIT.
+// ScanForDelete calls each for every row that a single-table DELETE matches. used is the part of the LIMIT that the
+// statement has already consumed.
 func ScanForDelete(f *eval.Context, s *planner.Select, used uint64, each func() bool) error {
 	defer ReleaseDerivedTables(f)
 	l := newLimiter(f, s.Limit, false)
@@ -156,7 +157,7 @@ func ScanForDelete(f *eval.Context, s *planner.Select, used uint64, each func() 
 	return f.Err
 }
 
-// RestoreCarriedRows makes the table rows current that a result row of a query carries. own is memory for them.
+// RestoreCarriedRows makes the table rows carried in a result row current. own provides the memory for them.
 func RestoreCarriedRows(f *eval.Context, q *planner.Query, row []values.Value, own []disk.Row) {
 	unpackRows(row[len(q.Columns):], f, q.Selects[0].Carried, own)
 }

@@ -222,7 +222,7 @@ func (e *explainer) explainOperators(s *planner.Select, kind string) {
 			note(usingWhere)
 		}
 	})
-	if l := &e.rows[first]; l.accessType != "system" || len(e.rows) > first+1 { // one row is in order
+	if l := &e.rows[first]; l.accessType != "system" || len(e.rows) > first+1 { // a single row needs no sort
 		if temporary {
 			l.extra = append(l.extra, "Using temporary")
 		}

@@ -64,7 +64,7 @@ func (k *rowComparator) compare(a, b []values.Value) int {
 	return 0
 }
 
-// isJSON reports whether a key is sorted by JSON's rules. One that is a document only in some rows is a string.
+// isJSON reports whether a key is sorted by JSON's rules. A key that is JSON in only some rows sorts as a string.
 func (k *rowComparator) isJSON(i int) bool {
 	return i < len(k.types) && k.types[i].Column == disk.TypeJSON
 }

@@ -34,9 +34,9 @@ type aggregator struct {
 	implicit      *group         // the single group without GROUP BY; nil before the first row
 	streaming     *group         // the open group when rows arrive in group order
 	current       *group         // the group loaded into the context
-	lastRegular   *group         // the last group that was not a super-aggregate; those show the other columns of its first row
+	lastRegular   *group         // the last regular group; super-aggregate rows take their other columns from its first row
 	nulledKeys    []nulledKey    // the original key values of lastRegular
-	batches       *vector.Scan   // the source of the current row, which may stand for several; nil: it does not
+	batches       *vector.Scan   // set if the current row comes from a batch, and so may represent several rows
 	spilled       *spilledGroups // nil while all groups fit in memory
 	rowsReturned  int            // input rows of the groups already returned
 	rowNumber     int            // of the first row of current
@@ -272,7 +272,7 @@ func (g *aggregator) addStreaming(result func() bool) bool {
 	mark := g.f.Mark()
 	g.evalKeys()
 	if g.streaming != nil && g.key.compare(g.streaming.keys, g.probe.keys) != 0 {
-		g.f.Release(mark) // before the result: an expression may keep what it takes of it
+		g.f.Release(mark) // release first, because the result's expressions may keep memory that they allocate
 		var few [4]*disk.Row
 		now := savedRows(few[:0])
 		for _, t := range g.s.Tables {

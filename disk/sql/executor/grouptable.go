@@ -12,8 +12,8 @@ import (
 )
 
 // A groupTable finds the groups of an aggregator by their keys. If all keys are columns, it hashes them so that equal
-// values collide, and sorts the groups once at the end. The values of other expressions can be equal across kinds, so
-// only a comparison tells; those groups are kept in a B-tree, with a hash index on the bytes of their keys.
+// values collide, and sorts the groups once at the end. Other expressions can yield equal values of different kinds,
+// which only a comparison detects. Their groups are kept in a B-tree, with a hash index on the bytes of their keys.
 type groupTable struct {
 	compare func(a, b *group) int
 	all     []*group // in order of creation
@@ -119,7 +119,7 @@ func (t *groupTable) insert(g *group) {
 	t.indexRawKey(g)
 }
 
-// sort puts all into the order of the keys.
+// sort sorts t.all by key.
 func (t *groupTable) sort() {
 	if t.hashers != nil {
 		slices.SortFunc(t.all, t.compare)
@@ -138,7 +138,7 @@ type slab[T any] struct {
 	given int
 }
 
-// slabElementsMax bounds an allocation, all of which stays alive while any part of it does.
+// slabElementsMax limits the size of an allocation, because one live slice keeps the whole allocation alive.
 const slabElementsMax = 1024
 
 func (s *slab[T]) take(n int) []T {

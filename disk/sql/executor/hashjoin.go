@@ -20,7 +20,7 @@ type hashLookup struct {
 	table    *spill.HashTable // nil until it is built
 	building bool
 	scanned  float64 // rows read before the table was built
-	columns  []int   // those that are stored
+	columns  []int   // the columns stored in the hash table
 	entry    []byte
 	row      disk.Row
 	keys     []*keyCollector // for the scans that filter by them

@@ -8,10 +8,10 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A lastResult is the row that a correlated aggregate subquery has returned last. In a join, the tables that it reads often
-// stay on one row while later tables go through many.
+// A lastResult caches the last result row of a correlated aggregate subquery. In a join, the outer rows that the
+// subquery reads often stay the same while later tables advance.
 type lastResult struct {
-	outer, current []byte         // the values of the outer rows: for row, and now
+	outer, current []byte         // encoded outer rows: those of the cached result, and the current ones
 	row            []values.Value // nil: none is known
 }
 
@@ -24,7 +24,7 @@ func (s *subquery) repeatsResult() bool {
 	return q.Union == nil && first.Grouped && len(first.Group) == 0 && !first.ExistsOnly && !q.Volatile && !q.HasOuterAggregates
 }
 
-// runRepeating is Run for a subquery that repeatsResult.
+// runRepeating is Run for a subquery for which repeatsResult is true.
 func (s *subquery) runRepeating(f *eval.Context, each func([]values.Value) bool) {
 	slot := &f.SubqueryRows[s.query.SubqueryIndex]
 	last, ok := (*slot).(*lastResult)

@@ -65,7 +65,8 @@ func (l *looseScanner) readGroups(rest disk.Scan) bool {
 	return l.more && l.f.Err == nil
 }
 
-// findFirst returns the first matching row of a range. It reports whether there was one and more are needed.
+// findFirst passes on the first matching row of a range. It reports whether it found one and the consumer wants more
+// rows.
 func (l *looseScanner) findFirst(s *disk.Scan, needsValue bool) bool {
 	l.group, l.needsValue = nil, needsValue
 	l.readRange(s)

@@ -70,8 +70,8 @@ func streamsItems(q *planner.Query) bool {
 	return q.Union == nil && !s.Grouped && !s.Distinct && !s.UsesTempTable && (len(s.Order) == 0 || s.OrderedByIndex || s.SortsDrivingTable)
 }
 
-// Send is Run for a client. The columns listed in otherwise are converted to their output form, each before the next
-// column is evaluated, unless stops says that send may end the query early.
+// Send is Run for a client. The parameter `otherwise` lists the columns to convert to their output form. Each is
+// converted before the next column is evaluated, unless `stops` is set, which means that send may end the query early.
 func Send(f *eval.Context, q *planner.Query, otherwise []int, stops bool, send func([]values.Value) bool) {
 	if len(otherwise) == 0 || stops {
 		Run(f, q, func(row []values.Value) bool {
@@ -111,7 +111,7 @@ type selectRun struct {
 type execution struct {
 	each        func([]values.Value) bool
 	store       func(item int, v values.Value) // see RunInto; nil if rows are returned whole
-	late        []int                          // items that each evaluates; see RunAssigning
+	late        []int                          // items that the row callback evaluates; see RunAssigning
 	onRow       func() bool                    // receives the joined rows of an UPDATE or DELETE
 	limit       limiter
 	distinct    *distinctSet
@@ -144,7 +144,8 @@ func (r *selectRun) finish() {
 	r.end()
 }
 
-// compileOutput takes the operators above the joined rows, and compiles the rest with next as their consumer.
+// compileOutput records the operators above the joined rows, and compiles the remaining ones with next as their
+// consumer.
 func (r *selectRun) compileOutput(op planner.Operator, next func() bool) {
 	switch op := op.(type) {
 	case *planner.LimitRows:
@@ -198,7 +199,7 @@ func (r *selectRun) execute(inner bool, store func(int, values.Value), each func
 			f.Reads.Plans.Add(&s.Usage)
 		}
 		r.run()
-	case !inner: // what needs no row is computed all the same
+	case !inner: // conditions that read no table are still evaluated
 		allTrue(f, s.Conditions)
 	}
 	f.SkippedRows = min(r.limit.seen, r.limit.offset)
@@ -549,7 +550,7 @@ func newLimiter(f *eval.Context, l *planner.Limit, all bool) limiter {
 
 func evalLimit(f *eval.Context, e eval.Expression) int64 {
 	v := e.Eval(f)
-	if v.Kind == values.Int && v.Int() < 0 { // of a parameter; the parser refuses others
+	if v.Kind == values.Int && v.Int() < 0 { // only a parameter can be negative; the parser rejects negative literals
 		f.Fail(errno.New(errno.WrongArguments, "EXECUTE"))
 	}
 	return v.Int()

@@ -17,7 +17,7 @@ type scanner struct {
 	next    func() bool
 	builder keyrange.Builder
 	scan    disk.Scan   // the current range
-	cursor  disk.Cursor // kept open for the next range; nil: none is
+	cursor  disk.Cursor // kept open for the next range; may be nil
 	opened  int         // ranges read since the last Release
 	matched bool        // a row has satisfied the filter in this run
 	innodb  bool
@@ -180,7 +180,7 @@ func (sc *scanner) deliver(row *disk.Row, unlocker disk.RowUnlocker) (more bool)
 	return sc.deliverFiltered(row, sc.op.Filter, unlocker)
 }
 
-// deliverFiltered is deliver for a row of which only a part of the filter is still to be tested.
+// deliverFiltered is like deliver, but tests only the given part of the filter.
 func (sc *scanner) deliverFiltered(row *disk.Row, filter []eval.Expression, unlocker disk.RowUnlocker) (more bool) {
 	f := sc.f
 	if f.Rows[sc.op.Table.Number] = row; !sc.countRow() {
@@ -235,7 +235,7 @@ func (sc *scanner) open(s *disk.Scan) (disk.Cursor, error) {
 	return sc.f.Reader.Scan(source, s, lock)
 }
 
-// A positionScanner is a table that can read the rows which a FULLTEXT index has found.
+// A positionScanner is a table that can fetch the rows found by a FULLTEXT index.
 type positionScanner interface {
 	ScanPositions(columns []bool, find func() (positions []int64, ok bool)) (disk.Cursor, error)
 }

@@ -23,7 +23,7 @@ func NewSubquery(q *planner.Query) eval.Subquery {
 		t := q.Columns[i].Type
 		if _, result := q.Selects[0].Items[i].Expr.(*eval.AggregateRef); result && q.Union == nil && t.Column == disk.TypeString && t.Coercibility == values.CoercibilityNumeric {
 			text := *t
-			text.Column, t = disk.TypeVarString, &text // the highest or lowest date of a text
+			text.Column, t = disk.TypeVarString, &text // the MIN or MAX of dates computed from strings
 		}
 		s.types = append(s.types, t)
 	}
@@ -86,7 +86,7 @@ func (s *subquery) Blind() {
 	}
 }
 
-// Evaluated records that it is a scalar subquery or that of EXISTS.
+// Evaluated records that the subquery is scalar or belongs to EXISTS.
 func (s *subquery) Evaluated() { s.once = s.query.Volatile && s.query.RunsOnce() }
 
 // A cachedResult holds the rows of an uncorrelated subquery for the rest of the statement.

@@ -22,7 +22,7 @@ func EncodeTempRow(f *eval.Context, t *disk.Table, row []values.Value, from []pl
 			continue
 		}
 		switch to := t.Columns[i].Type; {
-		case from[i].Type.Column == disk.TypeBit && to != disk.TypeBit && !to.IsBlob(), // it is a number to all others
+		case from[i].Type.Column == disk.TypeBit && to != disk.TypeBit && !to.IsBlob(), // other column types store a BIT as a number
 			from[i].Type.Zerofill && (t.Columns[i].IsText() || to == disk.TypeVarChar) && !to.IsBlob() && from[i].Type.Class() == values.ClassInt:
 			v = v.AsInteger()
 			plain := *from[i].Type
@@ -35,7 +35,7 @@ func EncodeTempRow(f *eval.Context, t *disk.Table, row []values.Value, from []pl
 			v = f.ToFractional(&v, values.DateTime, 0)
 		case (v.Kind == values.Date || v.Kind == values.Time) && from[i].Type.HasDate() && from[i].Type.Merged && to.IsString(): // it keeps its own form
 			v = values.OfString(v.Text(nil))
-		case from[i].Type.Column == disk.TypeDateTime && t.Columns[i].Type.IsString(): // as a column of its own would have it
+		case from[i].Type.Column == disk.TypeDateTime && t.Columns[i].Type.IsString(): // formatted as a DATETIME column would return it
 			v = truncateToSeconds(v)
 		}
 		value, err := f.EncodeTempValue(&v, from[i].Type, &t.Columns[i])

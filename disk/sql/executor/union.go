@@ -96,7 +96,7 @@ func convertUnionRow(f *eval.Context, q *planner.Query, row []values.Value, colu
 			continue
 		}
 		common[n] = values.FromColumn(&q.Union.Columns[n], disk.FormIndex, stored[n], f.Session.Zone)
-		if c := &q.Union.Columns[n]; c.Type == disk.TypeString && c.Collation == collation.Binary { // shorter ones end with zeros
+		if c := &q.Union.Columns[n]; c.Type == disk.TypeString && c.Collation == collation.Binary { // shorter values are padded with zero bytes
 			common[n] = values.OfString(append(slices.Clone(stored[n]), make([]byte, max(c.Length-len(stored[n]), 0))...))
 		}
 	}
@@ -143,7 +143,7 @@ func unionBranchColumns(s *planner.Select) []planner.Column {
 	columns := make([]planner.Column, len(s.Items))
 	for i := range s.Items {
 		columns[i].Type = s.Items[i].Expr.Type()
-		if s.Distinct && columns[i].Type.Merged { // it went through a column of its own
+		if s.Distinct && columns[i].Type.Merged { // DISTINCT has already stored it in a temporary column
 			t := *columns[i].Type
 			t.Merged, t.Textual, columns[i].Type = false, false, &t
 		} else if (s.Distinct || s.UsesTempTable) && columns[i].Type.Column == disk.TypeTime {

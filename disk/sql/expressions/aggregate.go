@@ -110,7 +110,7 @@ func NewAggregate(s *eval.Session, tree *ast.Aggregate, args []eval.Expression) 
 		args = []eval.Expression{text}
 	}
 	a := &aggregate{args: args, extraScale: s.Limits.DivPrecisionIncrement, typ: eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, false)}
-	a.typ.Coercibility = values.CoercibilityCoercible // as a text it is bytes
+	a.typ.Coercibility = values.CoercibilityCoercible // in string context it is a binary string
 	switch tree.Name {
 	case "count":
 		a.countsAll = len(args) == 0 || len(args) == 1 && !tree.Distinct && !args[0].Type().Nullable
@@ -295,7 +295,7 @@ func (a *aggregate) prepareMinMax(s *eval.Session, sign int) {
 		}
 	}
 	how := eval.ComparatorFor(&a.typ)
-	dated := t.Column == disk.TypeString && t.Coercibility == values.CoercibilityNumeric // a date of a text stays one
+	dated := t.Column == disk.TypeString && t.Coercibility == values.CoercibilityNumeric // a date computed from a string keeps its type
 	if _, column := a.args[0].(*eval.Column); !column && !dated {
 		a.typ.Column, a.typ.WholeSeconds = eval.ClassType(t.Class(), a.typ.ByteLength()), t.IsTemporal() || t.WholeSeconds
 	}
@@ -330,14 +330,14 @@ func (b *minMaxAccumulator) Add(f *eval.Context) {
 	if b.comparator.Mode == eval.AsInts && v.Kind == values.String { // BIT
 		v = v.AsInteger()
 	}
-	if b.comparator.Mode == eval.AsTimes && v.Kind == values.String { // as some functions give them
+	if b.comparator.Mode == eval.AsTimes && v.Kind == values.String { // some functions return times as strings
 		if m, kind, _ := v.ToTime(); kind == values.Time {
 			v = values.OfTime(&m)
 		}
 	}
 	if t := b.arg.Type(); b.best.IsNull() || b.comparator.CompareValues(f, &v, &b.best, t, t)*b.sign > 0 {
 		b.best = v.Clone()
-		if m := v.AsTemporal(); v.Kind == values.DateTime && m.Micros != 0 && v.Fraction() == 0 && b.arg.Type().IsTemporal() { // which no column holds
+		if m := v.AsTemporal(); v.Kind == values.DateTime && m.Micros != 0 && v.Fraction() == 0 && b.arg.Type().IsTemporal() { // such a column cannot hold microseconds
 			m.Micros = 0
 			b.best = values.OfDateTime(&m)
 		}
@@ -370,7 +370,7 @@ func (a *aggregate) prepareVariance(name string) {
 	a.newAccumulator = func(a *aggregate) Accumulator { return &variance{arg: a.args[0], sample: sample, root: root} }
 }
 
-// variance keeps the mean and the sum of squares around it, so that nothing large is subtracted.
+// variance keeps the running mean and the sum of squared deviations, which avoids catastrophic cancellation.
 type variance struct {
 	arg          eval.Expression
 	sample, root bool

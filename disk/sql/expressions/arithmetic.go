@@ -210,7 +210,7 @@ func (a *Arithmetic) evalDecimal(f *eval.Context) values.Value {
 
 func (a *Arithmetic) evalIntDiv(f *eval.Context) values.Value {
 	x, ok := f.EvalDecimal(a.X)
-	y, also := f.EvalDecimal(a.Y) // is computed beside NULL, too
+	y, also := f.EvalDecimal(a.Y) // evaluated even if X is NULL
 	if !ok || !also {
 		return values.Value{}
 	}
@@ -337,7 +337,7 @@ func (b *BitOperation) Type() *values.Type { return &b.typ }
 
 func (b *BitOperation) Eval(f *eval.Context) values.Value {
 	x, _, ok := f.EvalInteger(b.X)
-	if !ok && (b.Y == nil || b.Op == ast.OpBitAnd || b.Op == ast.OpBitOr) { // the others compute both operands
+	if !ok && (b.Y == nil || b.Op == ast.OpBitAnd || b.Op == ast.OpBitOr) { // the other operators evaluate both operands
 		return values.Value{}
 	}
 	if b.Y == nil {

@@ -15,7 +15,8 @@ func (c *Comparison) Comparator() *eval.Comparator { return &c.comparator }
 // Comparators returns how X is compared with each bound.
 func (b *Between) Comparators() (low, high *eval.Comparator) { return &b.low, &b.high }
 
-// CommonComparator returns how X is compared with every element, or nil if there is no single plain way.
+// CommonComparator returns the comparator that compares X with every element. It returns nil unless all elements use
+// the same plain comparison.
 func (in *In) CommonComparator() *eval.Comparator {
 	if len(in.comparators) != len(in.List) || slices.ContainsFunc(in.comparators, func(c eval.Comparator) bool {
 		return !c.IsPlain() || c.Mode != in.comparators[0].Mode || c.Tolerance() != 0

@@ -199,7 +199,7 @@ func (b *Between) Eval(f *eval.Context) values.Value {
 		return x
 	}
 	below, above := false, false
-	if b.low.Mode == eval.AsDoubles && x.Kind == values.String { // once for both
+	if b.low.Mode == eval.AsDoubles && x.Kind == values.String { // convert once for both bounds
 		x = values.OfDouble(f.ToDouble(&x))
 	}
 	low := b.low.EvalOperand(f, b.Low)

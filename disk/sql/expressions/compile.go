@@ -359,7 +359,7 @@ func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
 			return nil, err
 		}
 	}
-	if e.Name == "datediff" && c.session.CachesConstants && len(args) == 2 && eval.IsConstant(args[0]) != eval.IsConstant(args[1]) { // each is a number of days by itself
+	if e.Name == "datediff" && c.session.CachesConstants && len(args) == 2 && eval.IsConstant(args[0]) != eval.IsConstant(args[1]) { // each argument is converted to days separately
 		for i := range args {
 			if eval.IsConstant(args[i]) {
 				if args[i], err = functions.NewByName(c.session, "date", args[i]); err != nil {
@@ -567,7 +567,7 @@ func integerLiteral(text []byte) eval.Expression {
 func decimalLiteral(text []byte) eval.Expression {
 	d, _, _ := values.ParseDecimal(text)
 	t := eval.NumberType(disk.TypeDecimal, 0, 0, false)
-	written := bytes.IndexByte(text, '.') // zeros count, too
+	written := bytes.IndexByte(text, '.') // leading zeros count too
 	if written < 0 {
 		written = len(text)
 	}
@@ -610,7 +610,7 @@ func (c *compiler) checkCaseCollation(e *ast.Case) error {
 	for _, w := range e.Whens {
 		trees = append(trees, w.When)
 	}
-	twice := true // they may be compiled once more for this
+	twice := true // whether the operands can safely be compiled again for this check
 	for _, tree := range trees {
 		ast.Walk(tree, func(e ast.Expr) bool {
 			switch e := e.(type) {
@@ -680,7 +680,7 @@ func (c *compiler) compileCase(e *ast.Case) (eval.Expression, error) {
 	return functions.NewCase(c.session, args, whens.selector())
 }
 
-// inserting is a scope that knows the row which ON DUPLICATE KEY UPDATE could not insert.
+// inserting is a scope that provides the rejected row for ON DUPLICATE KEY UPDATE.
 type inserting interface {
 	Values(c *ast.Column) (eval.Expression, error)
 }

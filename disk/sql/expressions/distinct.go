@@ -48,7 +48,7 @@ func (d *distinctAccumulator) Add(f *eval.Context) {
 
 func (d *distinctAccumulator) Result(f *eval.Context) values.Value {
 	var order rowOrder
-	if d.addsStrings || d.of.sign == 0 && d.args[0].Type().Column == disk.TypeDouble { // rounding depends on the order: MySQL adds in that of the stored bytes
+	if d.addsStrings || d.of.sign == 0 && d.args[0].Type().Column == disk.TypeDouble { // rounding depends on the order, and MySQL adds in the order of the stored bytes
 		stored := func(row []values.Value) uint64 { return bits.ReverseBytes64(math.Float64bits(row[0].Double())) }
 		order = func(a, b []values.Value) int { return cmp.Compare(stored(a), stored(b)) }
 	}
@@ -107,7 +107,7 @@ func newGroupConcat(s *eval.Session, tree *ast.Aggregate, args []eval.Expression
 	for i, o := range tree.Order {
 		g.descending = append(g.descending, o.Descending)
 		written, ok := o.Expr.(*ast.Literal)
-		if l, _ := args[g.valueCount+i].(*eval.Literal); ok && written.Kind == ast.LiteralInteger && l != nil { // ORDER BY 1: the first text
+		if l, _ := args[g.valueCount+i].(*eval.Literal); ok && written.Kind == ast.LiteralInteger && l != nil { // ORDER BY 1 means the first argument
 			n := l.Value.Int()
 			if n < 1 || n > int64(g.valueCount) {
 				return nil, errno.New(errno.BadFieldError, eval.Format(l), "order clause")

@@ -63,7 +63,7 @@ func (c *compiler) compileMatch(e *ast.Match) (eval.Expression, error) {
 	m := &Match{Against: args[0], Boolean: e.Boolean, Expands: e.Expansion, typ: eval.NumberType(disk.TypeDouble, matchDigits, values.NotFixedDecimals, true)}
 	for _, arg := range args[1:] {
 		column, ok := arg.(*eval.Column)
-		if !ok || !e.Boolean && column.Row != args[1].(*eval.Column).Row { // a table's index is asked
+		if !ok || !e.Boolean && column.Row != args[1].(*eval.Column).Row { // natural language mode uses one table's index
 			return nil, errno.New(errno.WrongArguments, "MATCH")
 		}
 		m.Columns = append(m.Columns, column)
@@ -164,7 +164,7 @@ func (m *Match) prepareSearch(f *eval.Context) *matchState {
 	if !m.Expands || f.Err != nil {
 		return a
 	}
-	best := &topRows{limit: f.Session.Fulltext.OrDefault().ExpansionRows} // their words are asked for, too
+	best := &topRows{limit: f.Session.Fulltext.OrDefault().ExpansionRows} // their words are added to the query
 	m.forEachRow(f, func(texts [][]byte) { best.add(a.Relevance(texts), texts) }, a)
 	return m.collectStatistics(f, fulltext.NewNaturalQuery(splitter, append(best.texts(), text)...))
 }

@@ -20,7 +20,7 @@ type In struct {
 	Not             bool
 	comparators     []eval.Comparator
 	typ             *values.Type
-	date            *values.Type      // all are compared as dates, of this type; nil: each in its own way
+	date            *values.Type      // if not nil, all elements are compared as dates of this type
 	sameMode        bool              // all are compared in one way
 	compareStrings  collation.Compare // for all strings; nil if there is at most one
 	useBinarySearch bool              // the constants are sorted once per statement
@@ -57,7 +57,7 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 		return in, nil
 	}
 	if !once && allNumericConstants(list) && x.Type().HasDate() {
-		for _, item := range list { // they stay as they are, but are looked at
+		for _, item := range list { // the items are checked, but not converted
 			column := x
 			if _, err := eval.NewUnroundedComparator(s, "IN", &column, &item); err != nil {
 				return nil, err
@@ -89,7 +89,7 @@ func newIn(s *eval.Session, x eval.Expression, list []eval.Expression, not bool)
 // newWhen compiles a WHEN clause of CASE x, which compares dates as strings.
 func newWhen(s *eval.Session, x, y eval.Expression) (*In, error) {
 	if l, ok := y.(*eval.Literal); ok && l.Value.Kind == values.String && x.Type().Class() != values.ClassString {
-		y = &eval.Cached{X: y} // it is made a number for each row
+		y = &eval.Cached{X: y} // it is converted to a number for each row
 	}
 	in := &In{X: x, List: []eval.Expression{y}, typ: eval.ConditionType(x, y), sameMode: true}
 	if err := in.aggregateCollations(s, "case"); err != nil {
@@ -138,17 +138,17 @@ func (in *In) addComparator(s *eval.Session, i int, bits bool) error {
 		return err
 	}
 	c.IgnoreSign = bits
-	if c.Mode == eval.AsTimes && left != in.X && item.Type().Fraction == 0 { // the text stays one for the others
+	if c.Mode == eval.AsTimes && left != in.X && item.Type().Fraction == 0 { // the left operand must stay a string for the other elements
 		c.Mode, c.CompareStrings = eval.AsStrings, collation.Comparer(s.Collation)
 	}
 	switch {
-	case c.Mode == eval.AsInts && in.X.Type().Class() == values.ClassString: // it stays a text, too
+	case c.Mode == eval.AsInts && in.X.Type().Class() == values.ClassString: // the left operand stays a string here too
 		c.Mode = eval.AsDoubles
 	case c.Mode == eval.AsDates && in.X.Type().Fraction > 0:
 	case c.Mode == eval.AsDates && in.X.Type().Class() != values.ClassString: // a number among dates
 		c.Mode = eval.AsDoubles
 	case c.Mode == eval.AsDates:
-		if c.Mode = eval.AsStrings; item.Type().Class() == values.ClassString { // it counts as it is
+		if c.Mode = eval.AsStrings; item.Type().Class() == values.ClassString { // use the unconverted element
 			in.List[i] = item
 		}
 		c.CompareStrings = collation.Comparer(s.Collation)
@@ -217,7 +217,7 @@ func (in *In) leftValue(f *eval.Context, i int, r *leftOperandCache) values.Valu
 		return r.values[how]
 	}
 	warn := f.Session.Warn
-	if r.ready[how] { // the same value as another text
+	if r.ready[how] { // the value has already raised its warnings
 		f.Session.Warn = nil
 	}
 	x := in.comparators[i].EvalOperand(f, in.X)
@@ -426,7 +426,7 @@ func (in *rowIn) evalItem(f *eval.Context, row, column int) values.Value {
 type rowInState struct {
 	left, list       []values.Value
 	item             values.Value
-	sorted, withNull []int // the rows of a long constant list without NULL, in order, and the others
+	sorted, withNull []int // row numbers of a long constant list: those without NULL, sorted, and those with NULL
 }
 
 // state returns the cached values, creating them on first use.

@@ -120,8 +120,8 @@ func (l *Like) Eval(f *eval.Context) values.Value {
 	return values.OfBool(matches != l.Not)
 }
 
-// retriedMax bounds the bytes of the pattern that one match compares again, beyond a few for each byte
-// of the text. Only a long pattern on a text that repeats itself comes near it.
+// retriedMax limits the pattern bytes that one match may compare again after backtracking, on top of a few per byte of
+// the text. Only a long pattern on a repetitive text comes near it.
 const retriedMax = 50_000_000
 
 // matchLike reports whether a string matches a LIKE pattern. decided is false if the step limit was reached.

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// An And is true when all its items are; they are at least two, and no item is an And itself.
+// An And is true when all its items are. It has at least two items, none of which is an And.
 type And struct {
 	Items    []eval.Expression
 	topLevel bool // NULL counts as false, so the first NULL decides
@@ -120,7 +120,7 @@ func (o *Or) Eval(f *eval.Context) values.Value {
 	return values.OfBool(false)
 }
 
-// A Xor is true when one of two is.
+// A Xor is true when exactly one of its two operands is.
 type Xor struct {
 	X, Y eval.Expression
 	typ  *values.Type
@@ -259,7 +259,7 @@ func SimplifyOr(s *eval.Session, e eval.Expression) eval.Expression {
 		if v, _ := eval.ConstantNonNull(s, whole); eval.IsTrue(&v) {
 			return whole
 		}
-		if whole != item { // there may be something to warn of
+		if whole != item { // keep it, because it may raise a warning
 			open = append(open, item)
 		}
 	}

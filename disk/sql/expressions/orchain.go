@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// compileChain compiles a AND b AND …, or the same with OR, as one list. The parser builds such a chain as a tree
-// that leans to the left.
+// compileChain compiles a AND b AND …, or the same with OR, as one list. The parser builds such a chain as a left-deep
+// tree.
 func (c *compiler) compileChain(e *ast.Binary) (eval.Expression, error) {
 	trees := []ast.Expr{e.Y}
 	for inner, ok := e.X.(*ast.Binary); ok && inner.Op == e.Op; inner, ok = e.X.(*ast.Binary) {
@@ -96,7 +96,8 @@ func newOrIndex(f *eval.Context, o *Or) (best *orIndex) {
 	return best
 }
 
-// hashBranch hashes the constant that a branch compares the column with, in the same way as model does.
+// hashBranch hashes the constant that a branch compares the column with. It uses the hash function of the comparison
+// `model`.
 func (x *orIndex) hashBranch(f *eval.Context, model *Comparison, branch eval.Expression) (hash uint64, ok bool) {
 	for _, e := range Conjuncts(branch) {
 		c, ok := e.(*Comparison)

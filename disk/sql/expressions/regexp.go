@@ -78,7 +78,7 @@ func (r *Regexp) Eval(f *eval.Context) values.Value {
 		}
 		compiled = kept.compiled
 	}
-	text, _, _ = bytes.Cut(values.Narrow(text, r.X.Type()), []byte{0}) // it ends as a string of C does
+	text, _, _ = bytes.Cut(values.Narrow(text, r.X.Type()), []byte{0}) // like a C string, it ends at the first NUL
 	return values.OfBool(compiled.match(f, text))
 }
 
@@ -98,7 +98,7 @@ func bytesAsRunes(f *eval.Context, text []byte) []byte {
 	return runes
 }
 
-// Errors of patterns, in the words of the server's library.
+// Pattern errors, with the messages of MySQL's regex library.
 var (
 	errRegexpBrackets   = errors.New("brackets ([ ]) not balanced")
 	errRegexpParens     = errors.New("parentheses not balanced")

@@ -14,8 +14,8 @@ const (
 	regexpDepthMax = 1000    // parentheses, as in Go's parser
 	regexpSizeMax  = 256_000 // characters of a pattern, with its repetitions written out
 
-	// A match takes at most as many steps as the product of the sizes of pattern and text. Above
-	// regexpStepsFree it can be killed, and it may run for regexpTimeMax and a little for each byte.
+	// A match takes at most pattern size times text size steps. If that exceeds regexpStepsFree, the match can be
+	// killed, and its time is limited to regexpTimeMax plus an allowance per byte.
 	regexpStepsFree   = 50_000_000
 	regexpTimeMax     = 2 * time.Second
 	regexpTimePerByte = 100 * time.Nanosecond
@@ -35,7 +35,8 @@ func (r *compiledRegexp) match(f *eval.Context, text []byte) bool {
 	return r.MatchReader(&interruptibleReader{f: f, text: text, words: r.words, deadline: time.Now().Add(regexpTimeMax + time.Duration(len(text))*regexpTimePerByte)})
 }
 
-// A interruptibleReader gives the matcher each byte as a character, until the statement is killed or the deadline passes.
+// An interruptibleReader gives the matcher each byte as a character, until the statement is killed or the deadline
+// passes.
 type interruptibleReader struct {
 	f        *eval.Context
 	text     []byte

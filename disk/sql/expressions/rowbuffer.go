@@ -51,7 +51,7 @@ func newRowBuffer(args []eval.Expression, distinct int) *rowBuffer {
 const (
 	compactMin         = 64
 	bufferedValueBytes = 64   // a value with its share of the row
-	smallBufferBytes   = 1024 // is not worth a write
+	smallBufferBytes   = 1024 // a smaller buffer is not worth spilling
 )
 
 func rowBytes(row []values.Value) (n int) {
@@ -99,10 +99,11 @@ func (k *rowBuffer) add(f *eval.Context, row []values.Value) {
 	}
 }
 
-// searchedRowsMax is up to how many distinct rows a new one is first looked for. With few of them, most rows are duplicates.
+// searchedRowsMax is the number of distinct rows up to which a new row is looked up before it is added. With few
+// distinct rows, most new rows are duplicates.
 const searchedRowsMax = 4096
 
-// count adds the buffer's growth to the statement's total, and moves its rows to the file if that is too large.
+// count adds the buffer's growth to the statement's total, and spills the buffer if the total is too large.
 func (k *rowBuffer) count(f *eval.Context) {
 	if k.file == nil {
 		k.file = aggregateFile(f)

@@ -9,10 +9,10 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// Sums and products of money columns rarely leave 64 bits. They are computed as scaled integers, and only otherwise as
-// values.Decimal. The attempt has no side effects.
+// Sums and products of money columns rarely overflow 64 bits. They are first tried as scaled integers, with
+// values.Decimal as the fallback. The attempt has no side effects.
 
-// scaledDepthMax bounds the operators of an attempt, since each of them repeats it after a failure.
+// scaledDepthMax limits the nesting of operators in an attempt, because each level retries after a failure.
 const scaledDepthMax = 6
 
 // scaledDepth returns how deeply operators are nested in an expression that evalScaled can compute, or more than

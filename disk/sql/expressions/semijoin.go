@@ -12,8 +12,9 @@ import (
 type indexedSubquery interface {
 	// PlanProbe plans the search for rows that equal values of these types.
 	PlanProbe(left []*values.Type)
-	// Probe passes at least the rows that equal key to each; a NULL in key finds NULL. count is the number of earlier
-	// probes. It returns false, and does nothing, if there is no index or if reading all rows once is cheaper by now.
+	// Probe calls the callback for every row that equals key, and possibly for others; a NULL in key matches NULL.
+	// count is the number of earlier probes. Probe returns false, and does nothing, if there is no index or if reading
+	// all rows once has become cheaper.
 	Probe(f *eval.Context, key []values.Value, count int, each func(row []values.Value) bool) bool
 	// NewHashTable returns a table that is closed with the statement.
 	NewHashTable(f *eval.Context) *spill.HashTable

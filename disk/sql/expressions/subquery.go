@@ -71,7 +71,7 @@ func newQuantified(s *eval.Session, op ast.Op, all, not bool, x eval.Expression,
 	}
 	cells := make([]eval.Expression, len(types))
 	for i, t := range types {
-		if name := computedColumnName(q, i); name != "" && !query.isMembershipTest() && t.Class() == values.ClassString && !t.IsTemporal() { // the highest or lowest one is known, and can be translated
+		if name := computedColumnName(q, i); name != "" && !query.isMembershipTest() && t.Class() == values.ClassString && !t.IsTemporal() { // the minimum or maximum is a known value, which can be converted to any character set
 			plain := *t
 			plain.ASCII, t = true, &plain
 		}
@@ -352,7 +352,7 @@ func (q *SubqueryExpr) evalQuantified(f *eval.Context) values.Value {
 		order, null := comparer.Compare(f, q.x, q.cells)
 		f.SetCells(before)
 		if null {
-			if unknown = true; leftIsNull { // so is every other comparison
+			if unknown = true; leftIsNull { // all other comparisons are unknown too
 				return false
 			}
 		} else if satisfies(q.op, order) != all {

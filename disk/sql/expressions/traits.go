@@ -26,8 +26,8 @@ type QueryScope interface {
 	NoteFraction(c *ast.Call)
 }
 
-// A SimpleAggregate is any Aggregate but GROUP_CONCAT. The wrapper for DISTINCT passes this interface on, so CountsAll alone
-// does not mean that it counts rows; see IgnoresDuplicates.
+// A SimpleAggregate is any Aggregate except GROUP_CONCAT. The DISTINCT wrapper also implements it, so CountsAll alone
+// does not prove that an aggregate counts rows; see IgnoresDuplicates.
 type SimpleAggregate interface {
 	Aggregate
 	CountsAll() bool

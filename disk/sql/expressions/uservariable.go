@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A UserVariable is @name. Its type is that of the value it has when the statement is compiled;
-// a value of another type that the statement assigns later is converted when it is read.
+// A UserVariable is @name. Its type is that of its value when the statement is compiled. If the statement later assigns
+// a value of another type, that value is converted when it is read.
 type UserVariable struct {
 	Name     string // in lower case
 	typ      values.Type

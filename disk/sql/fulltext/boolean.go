@@ -79,7 +79,7 @@ func ParseBooleanQuery(s *Tokenizer, question []byte, signs string) *BooleanQuer
 		r.parseOperator(question[0])
 		question = question[size:]
 	}
-	slices.SortStableFunc(b.terms, func(t, u *term) int { // inner ones first: they are added up in this order
+	slices.SortStableFunc(b.terms, func(t, u *term) int { // innermost terms first, because weights are summed in this order
 		return cmp.Or(s.compare(u.text, t.text), cmp.Compare(u.depth, t.depth))
 	})
 	return b

@@ -147,7 +147,7 @@ func (b *BooleanQuery) Candidates(x *Index) (rows []int64, ok bool) {
 	return sortedSet(rows), true
 }
 
-// requires reports whether no row without a term can match.
+// requires reports whether every matching row must contain a term.
 func (b *BooleanQuery) requires(t *term) bool {
 	g := t.parent
 	return t.presence == required && (g == b.root || g.parent == b.root && g.presence == required && g.isPhrase)

@@ -105,8 +105,8 @@ func (s *Tokenizer) matches(word, sought []byte, prefix bool) bool {
 	return s.compare(word[:end], sought) == 0 || s.sortsWithin(word, sought)
 }
 
-// sortsWithin reports whether a word sorts among those that begin with a prefix. That finds a letter which equals two,
-// as ß equals ss.
+// sortsWithin reports whether a word sorts among the words that begin with a prefix. That also matches expansions, such
+// as ß for ss.
 func (s *Tokenizer) sortsWithin(word, prefix []byte) bool {
 	if s.last == nil || s.compare(word, prefix) < 0 || isASCII(word) && isASCII(prefix) {
 		return false

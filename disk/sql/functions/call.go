@@ -128,8 +128,8 @@ func NewByName(s *eval.Session, name string, args ...eval.Expression) (eval.Expr
 	return New(s, &ast.Call{Name: name, Text: name}, args)
 }
 
-// NullDependencies returns the arguments one of which becomes the result, and those that make the result NULL if
-// they are NULL.
+// NullDependencies returns two lists of arguments. One of the first list becomes the result. A NULL in the second list
+// makes the result NULL.
 func (c *Call) NullDependencies() (from, others []eval.Expression) {
 	switch c.name {
 	case "if":
@@ -139,7 +139,7 @@ func (c *Call) NullDependencies() (from, others []eval.Expression) {
 	case "case", "charset", "coalesce", "coercibility", "collation", "concat_ws", "ifnull", "isnull", "nullif":
 		return nil, nil
 	}
-	if c.flags&flagLater != 0 { // most take NULL as a value
+	if c.flags&flagLater != 0 { // most of these do not propagate NULL
 		return nil, nil
 	}
 	return nil, c.Args
@@ -277,7 +277,7 @@ func (c *Call) mergeArgs(s *eval.Session, compare bool, indexes ...int) error {
 		merged.Column = eval.MergeTypes(merged.Column, t.Column)
 		merged.Decimals = max(merged.Decimals, t.Decimals)
 		unsigned := merged.Unsigned && t.Unsigned
-		if c.name == "coalesce" && class == values.ClassInt { // NULL has no sign to it
+		if c.name == "coalesce" && class == values.ClassInt { // a NULL literal does not affect signedness
 			unsigned = merged.Unsigned && isNullLiteral(t) || t.Unsigned && (merged.Unsigned || isNullLiteral(types[0]))
 		}
 		merged.Unsigned = unsigned

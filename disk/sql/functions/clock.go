@@ -167,7 +167,7 @@ func convertZone(c *Call, f *eval.Context) values.Value {
 		return values.Value{}
 	}
 	if m.Month == 0 {
-		if d, is := c.Args[0].(*Call); is && d.SkipsDateCheck() { // its date is not looked at
+		if d, is := c.Args[0].(*Call); is && d.SkipsDateCheck() { // its date is not validated
 			return values.OfDateTime(&values.Temporal{})
 		}
 		return values.Value{}
@@ -190,7 +190,7 @@ func prepareGetFormat(c *Call, s *eval.Session) error {
 	return nil
 }
 
-// dateFormats are those of GET_FORMAT: dates, times, both.
+// dateFormats holds the formats of GET_FORMAT, for DATE, TIME and DATETIME.
 var dateFormats = map[string][3]string{
 	"USA":      {"%m.%d.%Y", "%h:%i:%s %p", "%Y-%m-%d %H.%i.%s"},
 	"JIS":      {"%Y-%m-%d", "%H:%i:%s", "%Y-%m-%d %H:%i:%s"},

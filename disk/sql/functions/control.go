@@ -92,7 +92,7 @@ func prepareIf(c *Call, s *eval.Session) error {
 		if yes.Column == disk.TypeLongLong && yes.Unsigned && yes.Name != "" { // a signed result could not hold the column's values
 			unsigned = true
 		}
-		if yes.Column == disk.TypeYear { // only its number is left
+		if yes.Column == disk.TypeYear { // a YEAR becomes a plain integer
 			c.typ.Column = disk.TypeShort
 		}
 		if yes.Values != nil { // a table stores it as a string
@@ -122,7 +122,7 @@ func prepareIfNull(c *Call, s *eval.Session) error {
 	c.typ.Nullable = c.argType(1).Nullable
 	x, y := c.argType(0), c.argType(1)
 	err := c.mergeArgs(s, true, 0, 1)
-	if c.typ.Class() == values.ClassString && c.typ.Coercibility == values.CoercibilityNumeric { // dates are texts to it
+	if c.typ.Class() == values.ClassString && c.typ.Coercibility == values.CoercibilityNumeric { // NULLIF treats dates as strings
 		c.typ.Collation, c.typ.Coercibility, c.typ.ASCII = s.Collation, values.CoercibilityCoercible, true
 	}
 	c.setMergedLength(x, y)
@@ -139,7 +139,7 @@ func prepareNullIf(c *Call, s *eval.Session) error {
 		if err != nil {
 			return err
 		}
-		if y.Class() == values.ClassString { // a number stays one
+		if y.Class() == values.ClassString { // a numeric argument is not converted
 			c.Args[1] = other
 		}
 		if mixed.Coercibility < values.CoercibilityNumeric {
@@ -151,14 +151,14 @@ func prepareNullIf(c *Call, s *eval.Session) error {
 	if l, ok := left.(*eval.Literal); ok && isBigintColumn(c.Args[1]) && !l.Value.IsNull() && x.Class() == values.ClassInt {
 		x = eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, true)
 		x.Unsigned = c.argType(1).Unsigned
-	} else if ok && left != c.Args[0] && !x.IsTemporal() && (l.Type().IsTemporal() || l.Type().Column == disk.TypeYear || l.Type().Column == disk.TypeLongLong && x.Class() != values.ClassInt) { // a constant beside a time, a year or a BIGINT is a whole number
+	} else if ok && left != c.Args[0] && !x.IsTemporal() && (l.Type().IsTemporal() || l.Type().Column == disk.TypeYear || l.Type().Column == disk.TypeLongLong && x.Class() != values.ClassInt) { // a constant compared with a time, a YEAR or a BIGINT is converted to an integer
 		x = eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, true)
 		x.Unsigned = l.Type().Column == disk.TypeYear || l.Type().Column == disk.TypeLongLong && l.Type().Unsigned
 		c.Args[0] = eval.NewLiteral(l.Value.AsInteger(), x)
 	}
 	if x.Class() == values.ClassString {
 		bytes := x.ByteLength()
-		if x.IsTemporal() && !x.Merged { // of a query, too
+		if x.IsTemporal() && !x.Merged { // also for a subquery's result
 			bytes = int(x.Length)
 		}
 		if comparison.Mode == eval.AsStrings && y.Class() == values.ClassString && y.Coercibility < values.CoercibilityNumeric && // it is converted to be compared
@@ -263,7 +263,7 @@ func prepareGreatestOrLeast(c *Call, s *eval.Session) error {
 		indexes[i] = i
 		length := t.ByteLength()
 		switch {
-		case t.IsTemporal() && !t.Merged: // of a query, too
+		case t.IsTemporal() && !t.Merged: // also for a subquery's result
 			length = int(t.Length)
 		case t.IsTemporal() && t.Coercibility == values.CoercibilityNumeric:
 			length = int(t.Length) * connectionDerivation(s).Info.CharMax
@@ -302,7 +302,7 @@ func prepareGreatestOrLeast(c *Call, s *eval.Session) error {
 		}
 	case values.ClassDouble:
 		how.Mode, c.typ.Length = eval.AsDoubles, uint32(eval.DoubleWidth(decimals))
-		c.typ.Coercibility = values.CoercibilityCoercible // as a text it is bytes
+		c.typ.Coercibility = values.CoercibilityCoercible // in string context it is a binary string
 	default:
 		how.Mode = eval.AsInts
 		if class == values.ClassDecimal {
@@ -387,7 +387,7 @@ func (c *Call) EvalNumber(f *eval.Context, in values.Class) (v values.Value, ok 
 		return c.greatestOrLeastNumber(f, in), true
 	}
 	at, v, span := greatestOrLeastDate(c, f, c.sign())
-	if !span.IsNull() && in != values.ClassString { // its digits, and as many zeros; 5.5 takes the sign for a large number
+	if !span.IsNull() && in != values.ClassString { // HHMMSS followed by six zeros; 5.5 reads a negative time as a large unsigned number
 		m := span.AsTemporal()
 		n := uint64(m.TimeNumber() * 1e6)
 		if m.Negative {
@@ -437,7 +437,7 @@ func (c *Call) greatestOrLeastNumber(f *eval.Context, in values.Class) (best val
 		if x.IsNull() {
 			return x
 		}
-		if in == values.ClassInt { // all have a sign, whatever they had
+		if in == values.ClassInt { // all arguments are compared as signed
 			x = values.OfInt(x.Int())
 		}
 		if i == 0 || values.Compare(&x, &best, nil)*c.sign() > 0 {
@@ -459,7 +459,7 @@ func greatestOrLeast(c *Call, f *eval.Context) values.Value {
 	case eval.AsDoubles:
 		return c.greatestOrLeastNumber(f, values.ClassDouble)
 	}
-	whole := how.Mode == eval.AsInts && !c.typ.Unsigned // all have a sign then, whatever they were
+	whole := how.Mode == eval.AsInts && !c.typ.Unsigned // all arguments are then compared as signed
 	best, of := values.Value{}, c.argType(0)
 	for i, arg := range c.Args {
 		v, t := f.EvalFor(arg, c.typ.Class()), c.typeAsResult(arg)
@@ -659,7 +659,7 @@ func NewCase(s *eval.Session, args []eval.Expression, chosen func(f *eval.Contex
 		c.setMergedDigits(types...)
 	}
 	for _, t := range types {
-		if c.typ.Class() == values.ClassInt && t.Length > c.typ.Length && digits == values.PrecisionMax { // a text as a number
+		if c.typ.Class() == values.ClassInt && t.Length > c.typ.Length && digits == values.PrecisionMax { // a string used as a number
 			c.typ.Length = t.Length
 		}
 	}
@@ -767,7 +767,7 @@ func (c *Call) evalChosen(f *eval.Context, arg eval.Expression) values.Value {
 	case c.typ.Column == disk.TypeBit:
 		return arg.Eval(f)
 	case c.typ.Column.IsInteger() && c.typ.Class() == values.ClassDecimal && (chosen || t.Class() == values.ClassInt):
-		return arg.Eval(f) // clients are sent its bits
+		return arg.Eval(f) // clients receive the unconverted integer
 	case c.typ.Class() == values.ClassDecimal && t.Zerofill:
 		return f.EvalStringValue(arg)
 	}
@@ -775,7 +775,7 @@ func (c *Call) evalChosen(f *eval.Context, arg eval.Expression) values.Value {
 }
 
 // typeAsResult returns the type of an argument that EvalFor has read in the class of the result. A user variable that
-// began as an integer may have got decimals since.
+// was an integer at compile time may now have decimals.
 func (c *Call) typeAsResult(arg eval.Expression) *values.Type {
 	if eval.IsDynamic(arg) && c.typ.Class() == values.ClassDecimal {
 		return &anyDecimal

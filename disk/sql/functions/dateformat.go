@@ -177,7 +177,7 @@ func ordinal(day int) string {
 	return "th"
 }
 
-// formatLengths are how long the parts of a format may become; others have one character.
+// formatLengths holds the maximum output length of each format specifier. Unlisted ones produce one character.
 var formatLengths = map[byte]int{'M': 64, 'W': 64, 'a': 32, 'b': 32, 'D': 4, 'Y': 4, 'x': 4, 'X': 4, 'j': 3, 'k': 7, 'H': 7, 'r': 11, 'T': 8, 'f': 6,
 	'U': 2, 'u': 2, 'V': 2, 'v': 2, 'y': 2, 'm': 2, 'd': 2, 'h': 2, 'I': 2, 'i': 2, 'l': 2, 'p': 2, 'S': 2, 's': 2, 'c': 2, 'e': 2}
 

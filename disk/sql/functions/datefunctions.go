@@ -11,7 +11,7 @@ import (
 	"unicode/utf8"
 )
 
-// What a date must have for a function; some take dates with zeros in them.
+// The validity rules that date functions apply. Some accept dates with zero parts.
 const (
 	anyDate  = values.AllowZeroParts
 	realDate = values.NoZeroDate
@@ -228,7 +228,7 @@ func prepareName(length int) func(*Call, *eval.Session) error {
 	}
 }
 
-// namesOf are the months and days of lc_time_names.
+// namesOf returns the month and day names for lc_time_names.
 func namesOf(f *eval.Context) *locale.Names {
 	names, _ := locale.LookupNames(f.Session.TimeNames)
 	return names
@@ -462,7 +462,7 @@ func prepareAddTime(c *Call, s *eval.Session) error {
 	return nil
 }
 
-// addTime adds a span to a date or another span. TIMESTAMP(x, y) takes x as a date.
+// addTime adds a duration to a date or to another duration. TIMESTAMP(x, y) takes x as a date.
 func addTime(c *Call, f *eval.Context, sign int64) values.Value {
 	var a values.Temporal
 	var ok bool
@@ -565,7 +565,7 @@ func monthsBetween(a, b *values.Temporal, micros int64) int64 {
 	return sign * months
 }
 
-// prepareTimestampAdd has the amount before the date.
+// prepareTimestampAdd prepares TIMESTAMPADD, whose amount precedes the date.
 func prepareTimestampAdd(c *Call, s *eval.Session) error {
 	x, err := Interval(s, c.Args[1], c.Args[0], c.Unit, false)
 	c.typ = *x.Type()
@@ -577,14 +577,14 @@ func timestampAdd(c *Call, f *eval.Context) values.Value {
 	return c.state.(eval.Expression).Eval(f)
 }
 
-// prepareDays is ADDDATE(x, days).
+// prepareDays prepares ADDDATE(x, days).
 func prepareDays(c *Call, s *eval.Session) error {
 	x, err := Interval(s, c.Args[0], c.Args[1], ast.UnitDay, c.name == "subdate")
 	c.typ, c.state, c.Unit = *x.Type(), c.name == "subdate", ast.UnitDay
 	return err
 }
 
-// periodMonths are those of a period YYMM or YYYYMM; the server counts without signs.
+// periodMonths converts a period YYMM or YYYYMM to months. Like MySQL, it uses unsigned arithmetic.
 func periodMonths(period uint64) uint64 {
 	if period == 0 {
 		return 0

@@ -14,11 +14,11 @@ import (
 type dateParser struct {
 	text             []byte
 	m                values.Temporal
-	twelveHour       bool // hours are those of half a day
+	twelveHour       bool // the 12-hour clock is used
 	afternoon        int
 	weekday, yearDay int
 	week, weekYear   int  // -1: not given
-	sunday, strict   bool // the week's first day; it belongs to a year of weeks
+	sunday, strict   bool // sunday: weeks begin on Sunday; strict: the week number needs a week-based year
 	sundayYear       bool
 }
 
@@ -238,7 +238,7 @@ func prepareStrToDate(c *Call, s *eval.Session) error {
 	if err := prepareTemporal(column, true)(c, s); err != nil {
 		return err
 	}
-	c.typ.Decimals, c.typ.Coercibility = 0, values.CoercibilityCoercible // as a text it is bytes
+	c.typ.Decimals, c.typ.Coercibility = 0, values.CoercibilityCoercible // in string context it is a binary string
 	return nil
 }
 

@@ -134,7 +134,7 @@ func resultColumn(hasDate bool) disk.Type {
 // fractionOf returns the fractional digits that an argument has when it is read as a time.
 func fractionOf(s *eval.Session, e eval.Expression) uint8 {
 	t := e.Type()
-	if t.IsTemporal() || t.WholeSeconds || t.Merged && t.Class() == values.ClassString && t.Coercibility == values.CoercibilityNumeric { // or chosen dates
+	if t.IsTemporal() || t.WholeSeconds || t.Merged && t.Class() == values.ClassString && t.Coercibility == values.CoercibilityNumeric { // the last case is a choice among dates, as by IF
 		return t.Fraction
 	}
 	if t.Class() == values.ClassString {
@@ -146,7 +146,8 @@ func fractionOf(s *eval.Session, e eval.Expression) uint8 {
 	return min(t.Decimals, disk.FractionMax)
 }
 
-// mergeFractions makes the result a fractional time if it is one of several times of which any is.
+// mergeFractions makes the result a fractional time if all candidate types are temporal and at least one has a
+// fraction.
 func (c *Call) mergeFractions(types []*values.Type) bool {
 	digits, hasDate, instants := uint8(0), false, true
 	for _, t := range types {
@@ -247,7 +248,8 @@ func (c *Call) inheritIntervalFraction() {
 	}
 }
 
-// evalAmount evaluates the amount of an INTERVAL. Seconds keep their fraction only beside a fractional time.
+// evalAmount evaluates the amount of an INTERVAL. Seconds keep their fraction only if they are added to a fractional
+// time.
 func (c *Call) evalAmount(f *eval.Context) (s intervalValue, ok bool) {
 	if c.typ.Fraction == 0 || c.Unit != ast.UnitSecond {
 		return evalInterval(f, c.Args[1], c.Unit)
@@ -278,7 +280,7 @@ func addIntervalToTime(c *Call, f *eval.Context) values.Value {
 	return timeFromMicros(f, n)
 }
 
-// evalAsMicros evaluates an argument as a date or as a span, whichever it is.
+// evalAsMicros evaluates a date or duration argument as microseconds.
 func (c *Call) evalAsMicros(f *eval.Context, i int) (micros int64, hasDate, ok bool) {
 	v, kind := c.Args[i].Eval(f), values.Time
 	if _, found, _ := v.ToTime(); v.Kind == values.Date || found == values.DateTime {

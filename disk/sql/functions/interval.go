@@ -12,7 +12,7 @@ import (
 type intervalValue struct {
 	months, days, micros int64
 	hasTime              bool // the unit is smaller than a day, or has such parts
-	inMonths             bool // the unit is of months, even if there are none of them
+	inMonths             bool // the unit counts months, even if the amount is zero
 	inYears              bool // the months are whole years
 }
 
@@ -154,7 +154,7 @@ func (s *intervalValue) addTo(m *values.Temporal, sign int64) (ok bool) {
 	if s.hasTime {
 		days = int64(values.DayNumber(m.Year, m.Month, 1)+m.Day-1) + sign*s.days
 		micros := m.TimeMicros() + sign*s.micros
-		if m.Day == 0 { // 5.5 has no sign for the hours of the day before the first
+		if m.Day == 0 { // on day 0, 5.5 computes the hours as unsigned
 			if days++; m.Year == 0 && m.Month == 0 {
 				days -= daysOfNoMonth
 			}
@@ -180,7 +180,7 @@ func Interval(s *eval.Session, x, amount eval.Expression, unit ast.Unit, subtrac
 	switch x.Type().Column {
 	case disk.TypeDateTime, disk.TypeTimestamp:
 	case disk.TypeDate:
-		if x.Type().Merged { // which is no date to it
+		if x.Type().Merged { // a merged date is treated as a string
 			c.typ.Column = disk.TypeString
 		} else if unitParts[unit] == nil && unitMicros[unit] == 0 || unit == ast.UnitYearMonth {
 			c.typ.Column = disk.TypeDate

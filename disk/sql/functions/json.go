@@ -47,7 +47,7 @@ var jsonFunctions = []builtin{
 type documentFunc func(c *Call, f *eval.Context) (doc jsondoc.Value, ok bool)
 
 type jsonState struct {
-	compute documentFunc         // nil: the result is no document
+	compute documentFunc         // nil if the result is not a document
 	paths   map[int]jsondoc.Path // the literal arguments that are valid paths
 }
 
@@ -107,7 +107,7 @@ func prepareJSONText(c *Call, _ *eval.Session) error {
 	return nil
 }
 
-// EvalDocument computes the result of a JSON function without its text, for a caller that needs none.
+// EvalDocument computes the result of a JSON function without formatting it as text.
 func (c *Call) EvalDocument(f *eval.Context) (doc jsondoc.Value, ok, is bool) {
 	state, is := c.state.(*jsonState)
 	if !is || state.compute == nil {
@@ -462,7 +462,7 @@ func jsonMergePatch(c *Call, f *eval.Context) (jsondoc.Value, bool) {
 		if !c.hasRoom(f, doc.Size()+patch.Size()) {
 			return doc, false
 		}
-		doc, ok = jsondoc.Patch(doc, patch), found && (ok || patch.Kind() != jsondoc.Object) // any other patch replaces even NULL
+		doc, ok = jsondoc.Patch(doc, patch), found && (ok || patch.Kind() != jsondoc.Object) // a patch that is not an object replaces even NULL
 	}
 	return doc, ok
 }

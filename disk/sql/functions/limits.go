@@ -19,8 +19,8 @@ const (
 	// convertExpansion is the memory that converting one byte to another character set takes.
 	convertExpansion = 6
 
-	// searchStepsMax bounds the characters that one call compares in vain, beyond a few for each
-	// character of its text. Only texts that repeat themselves come near it.
+	// searchStepsMax limits the failed character comparisons of one call, on top of a few per character of its text.
+	// Only repetitive texts come near it.
 	searchStepsMax = 100_000_000
 )
 

@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// mathFunctions compute.
+// mathFunctions lists the numeric functions.
 var mathFunctions = []builtin{
 	{"abs", 1, 1, prepareNumber, abs, 0},
 	{"sign", 1, 1, returnsInt(21), sign, 0},
@@ -150,7 +150,7 @@ func ceilOrFloor(c *Call, f *eval.Context, up bool) values.Value {
 	return f.ConvertValue(f.NewDecimal(e), &c.typ, &c.typ)
 }
 
-// prepareRound is ROUND's and TRUNCATE's.
+// prepareRound prepares ROUND and TRUNCATE.
 func prepareRound(c *Call, s *eval.Session) error {
 	c.Args[0] = eval.Narrowed(c.Args[0])
 	t := c.argType(0)
@@ -228,7 +228,7 @@ func round(c *Call, f *eval.Context, truncate bool) values.Value {
 	return f.ConvertValue(v, &c.typ, &c.typ)
 }
 
-// roundDouble rounds as the server does: by multiplying, and halves to the even digit.
+// roundDouble rounds as MySQL does: it scales by a power of ten, and rounds half to even.
 func roundDouble(x float64, decimals int, truncate bool) float64 {
 	cut := math.RoundToEven
 	if truncate {

@@ -108,7 +108,7 @@ const (
 // uuidNode holds the random node ID and clock sequence of UUID().
 var uuidNode = func() (node [8]byte) {
 	rand.Read(node[:])
-	node[2] |= 1 // a number that no network card has
+	node[2] |= 1 // the multicast bit, which no real MAC address has
 	return node
 }()
 

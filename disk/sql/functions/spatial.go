@@ -81,7 +81,7 @@ var spatialFunctions = append(append([]builtin{
 	{"geometrycollection", 0, variadic, prepareGeometry, geometryConstructor(geometry.KindCollection), 0},
 }, geometryReaders()...), geometryRelations()...)
 
-// geometryReaders are GEOMFROMTEXT and GEOMFROMWKB, and their names for each kind, which mean the same.
+// geometryReaders returns GEOMFROMTEXT, GEOMFROMWKB, and their synonyms for each kind of geometry.
 func geometryReaders() (list []builtin) {
 	const kinds = "geom geometry point line linestring poly polygon mpoint multipoint mline multilinestring mpoly multipolygon geomcoll geometrycollection"
 	for _, kind := range strings.Fields(kinds) {
@@ -101,7 +101,7 @@ func geometryRelations() (list []builtin) {
 	add("equals mbrequal", func(a, b geometry.MBR) bool { return a == b })
 	add("disjoint mbrdisjoint", func(a, b geometry.MBR) bool { return !a.Intersects(b) })
 	add("intersects mbrintersects", geometry.MBR.Intersects)
-	add("crosses", func(geometry.MBR, geometry.MBR) bool { return false }) // 5.5 never says yes
+	add("crosses", func(geometry.MBR, geometry.MBR) bool { return false }) // always false in 5.5
 	add("touches mbrtouches", geometry.MBR.Touches)
 	add("overlaps mbroverlaps", geometry.MBR.Overlaps)
 	return list

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// stringFunctions give texts.
+// stringFunctions lists the functions that return strings.
 var stringFunctions = []builtin{
 	{"concat", 1, variadic, prepareConcat, concat, 0},
 	{"concat_ws", 2, variadic, prepareConcatWS, concatWS, 0},
@@ -253,7 +253,7 @@ func right(c *Call, f *eval.Context) values.Value {
 }
 
 func prepareSubstring(c *Call, s *eval.Session) error {
-	length := c.argType(0).ByteLength() // the server takes bytes for characters here
+	length := c.argType(0).ByteLength() // MySQL uses the byte length as the character length here
 	if start, ok := constantInt(s, c.Args[1]); ok {
 		if start < 0 {
 			if length = min(-start, length+1); length > c.argType(0).ByteLength() {
@@ -328,7 +328,7 @@ func substringIndex(c *Call, f *eval.Context) values.Value {
 		return values.OfString(text[at+len(delimiter):])
 	}
 	m := eval.NewMatcher(info)
-	// nth returns the place of the n-th delimiter, or -1 and the number of all.
+	// nth returns the position of the n-th delimiter. If there are fewer, it returns -1 and their count.
 	nth := func(n int64) (at int, seen int64) {
 		for from := 0; ; from = at + len(delimiter) {
 			next := indexAligned(&m, text[from:], delimiter)
@@ -554,7 +554,7 @@ func replace(c *Call, f *eval.Context) values.Value {
 	return values.OfString(append(replaced, text...))
 }
 
-// indexAligned returns the first occurrence of what that starts at a character boundary, or -1.
+// indexAligned returns the first occurrence of a substring that starts at a character boundary, or -1.
 func indexAligned(m *eval.Matcher, text, what []byte) int {
 	for at := 0; ; {
 		found := bytes.Index(text[at:], what)
@@ -715,7 +715,7 @@ func prepareSoundex(c *Call, s *eval.Session) error {
 	return err
 }
 
-// soundexCodes are those of A to Z; 0 is left out.
+// soundexCodes holds the codes of A to Z. Letters with code 0 are skipped.
 const soundexCodes = "01230120022455012623010202"
 
 func soundex(c *Call, f *eval.Context) values.Value {

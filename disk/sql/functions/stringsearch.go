@@ -100,7 +100,7 @@ func prepareLocate(c *Call, s *eval.Session) error {
 	return err
 }
 
-// locate is LOCATE(what, text), with the first character to look at.
+// locate implements LOCATE(substring, text), with an optional start position.
 func locate(c *Call, f *eval.Context) values.Value {
 	text, also := c.evalString(f, 1)
 	what, ok := c.evalString(f, 0)
@@ -399,7 +399,7 @@ func char(c *Call, f *eval.Context) values.Value {
 	return values.OfString(text)
 }
 
-// wellFormedPart is the result for bytes of which only the first are characters. Strict mode makes it NULL.
+// wellFormedPart returns the valid prefix of a malformed string, or NULL in strict mode.
 func wellFormedPart(f *eval.Context, text []byte, valid int) values.Value {
 	if refusesMalformed(f.Session) {
 		return values.Value{}

@@ -15,7 +15,7 @@ func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 		longest := uint32(0) // of the dates and times so far
 		for i := 0; i < len(types) && err == nil; i++ {
 			if i >= 2 {
-				if united.Column == disk.TypeDate { // there is room for more, if texts follow
+				if united.Column == disk.TypeDate { // keep the longer length, in case strings follow
 					united.Length = max(united.Length, longest)
 				}
 				united, err = UnionType(s, []*values.Type{united, types[i]})
@@ -59,7 +59,7 @@ func UnionType(s *eval.Session, types []*values.Type) (*values.Type, error) {
 			c.typ.Length = max(c.typ.Length, t.Length)
 		}
 	case values.ClassInt:
-		c.typ.Unsigned = types[0].Unsigned // whatever comes later
+		c.typ.Unsigned = types[0].Unsigned // the first member decides
 		for i, t := range types {
 			if i == 0 || t.Length > c.typ.Length {
 				c.typ.Length = t.Length
@@ -103,9 +103,9 @@ func (c *Call) mergeUnionStrings(types []*values.Type) {
 		}
 	}
 	switch {
-	case c.typ.Collation == collation.Binary && c.typ.Coercibility == values.CoercibilityNumeric: // bits among numbers are bytes
+	case c.typ.Collation == collation.Binary && c.typ.Coercibility == values.CoercibilityNumeric: // BIT merged with numbers becomes a binary string
 		c.typ.Coercibility = values.CoercibilityImplicit
-	case numbers: // they stay some for the query that follows
+	case numbers: // they keep numeric coercibility for the next member
 		c.typ.Coercibility = values.CoercibilityNumeric
 	}
 	if members && !fixed && c.typ.Column == disk.TypeString {

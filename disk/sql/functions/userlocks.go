@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// lockFunctions are GET_LOCK and its like.
+// lockFunctions lists GET_LOCK and the related functions.
 var lockFunctions = []builtin{
 	{"get_lock", 2, 2, returnsNullableInt(1), getLock, flagVolatile},
 	{"release_lock", 1, 1, returnsNullableInt(1), releaseLock, flagVolatile},

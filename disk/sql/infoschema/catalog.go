@@ -91,7 +91,7 @@ func fillTables(w *filler) error {
 	return w.eachTable(func(s *planner.Source) error {
 		if s.View != nil {
 			comment := "VIEW"
-			if s.Table == nil && w.server.InShow() { // other queries do not look into it
+			if s.Table == nil && w.server.InShow() { // only SHOW checks that the view is valid
 				comment = w.server.WarnInvalidView(s)
 			}
 			return w.addRow(catalogName, s.Schema, s.Name, "VIEW", null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, null, comment)

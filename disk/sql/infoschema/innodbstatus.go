@@ -20,7 +20,7 @@ type InnoDB struct {
 	Started      time.Time // of the server
 }
 
-// A Transaction is an open one, with what its session adds.
+// A Transaction describes an open transaction and its session.
 type Transaction struct {
 	disk.TransactionState
 	ChecksForeignKey bool
@@ -45,7 +45,7 @@ func fillWithInnoDB(fill func(*filler, *InnoDB) error) func(*filler) error {
 
 func transactionID(connection uint64) string { return fmt.Sprintf("%X", connection) }
 
-// lockID names the lock that a transaction requests, or that it has and the waiter wants.
+// lockID returns the ID of a requested lock, or of a granted lock that blocks the waiter.
 func lockID(owner, waiter uint64) string { return transactionID(owner) + ":" + transactionID(waiter) }
 
 var isolationNames = map[disk.Isolation]string{

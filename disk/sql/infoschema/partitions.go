@@ -17,7 +17,7 @@ func fillPartitions(w *filler) error {
 		if of, ok := s.Rows.(disk.Partitioned); ok && len(s.Table.Partitions) > 0 {
 			d, err := partitions.FromTable(s.Table)
 			if err != nil {
-				return nil // as a table that cannot be opened
+				return nil // skip it, like a table that cannot be opened
 			}
 			list, rows = d.Describe(s.Table), of.Parts()
 		}

@@ -53,7 +53,8 @@ func (p *Profiler) EndStage(state string) {
 	}
 }
 
-// End stores the profile, unless the statement disabled profiling, and trims the history to most entries.
+// End stores the profile, unless the statement disabled profiling, and trims the history to the given number of
+// entries.
 func (p *Profiler) End(most int, on bool) {
 	if p.current != nil && on {
 		p.all = append(p.all, *p.current)

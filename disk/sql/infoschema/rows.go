@@ -156,7 +156,7 @@ type filler struct {
 // null is a NULL cell, as is a plain nil.
 var null any
 
-// An uncut is a cell that may be longer than MySQL 5.5 declares its column.
+// An uncut is a cell value that is not truncated to the column length declared by MySQL 5.5.
 type uncut string
 
 // addRow adds a row. Omitted columns get their defaults.

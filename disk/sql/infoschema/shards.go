@@ -14,8 +14,9 @@ type shardServer interface {
 	OtherDatabases() ([]Database, error)
 	// Placement returns a value that changes when a database moves to another shard.
 	Placement() any
-	// Gather passes the rows of each shard that a lookup concerns to add, with a test for the databases that the shard
-	// serves. own generates those of this shard. It reports false, and does nothing, if there are no other shards.
+	// Gather calls add with the rows from each shard that a lookup concerns, and with a predicate for the databases
+	// that the shard serves. The callback `own` generates this shard's rows. Gather returns false, and does nothing, if
+	// there are no other shards.
 	Gather(q Lookup, own func() (Rows, error), add func(rows Rows, serves func(schema string) bool)) (bool, error)
 }
 
@@ -57,7 +58,7 @@ func (r *generatedTable) fillFromAllShards(q Lookup) (rows Rows, err error) {
 	}
 }
 
-// gather returns the rows of all shards in the order of one server.
+// gather returns the rows of all shards, in the order in which a single server would list them.
 func (r *generatedTable) gather(s shardServer, q Lookup) (all Rows, err error) {
 	column, fits := r.table.Indexes[0].Parts[0].Column, true
 	sharded, err := s.Gather(q, func() (Rows, error) { return r.fill(q) }, func(rows Rows, serves func(string) bool) {

@@ -155,7 +155,7 @@ func (s ShowQuery) Build(q *ast.Show, schema string, foldNames bool) (*ast.Query
 	query.Selects[0].Limit = q.Limit
 	if q.Like != nil && s.likeColumn != "" {
 		var by ast.Expr = &ast.Column{Name: s.likeColumn}
-		if !foldNames && (s.likeColumn == "TABLE_NAME" || s.likeColumn == "SCHEMA_NAME") { // names of files
+		if !foldNames && (s.likeColumn == "TABLE_NAME" || s.likeColumn == "SCHEMA_NAME") { // these are file names, so case matters
 			by = &ast.Collate{X: by, Name: "utf8_bin"}
 		}
 		like := &ast.Like{X: by, Pattern: &ast.Literal{Kind: ast.LiteralString, Text: q.Like}}

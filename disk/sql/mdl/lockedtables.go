@@ -19,8 +19,8 @@ func NewTableRef(schema, table, alias string) TableRef {
 // LockedTables maps the tables of LOCK TABLES to whether they are locked for writing.
 type LockedTables map[TableRef]bool
 
-// CheckAccess checks that a table may be used in a mode, and reports whether it is one of the locked tables. Any
-// other table is an error, unless later allows it to be locked separately.
+// CheckAccess checks that a table may be used in a mode, and reports whether it is one of the locked tables. Any other
+// table is an error, unless the parameter `later` allows it to be locked separately.
 func (n LockedTables) CheckAccess(schema, table, alias string, mode Mode, later bool) (known bool, err error) {
 	writes, known := n[NewTableRef(schema, table, alias)]
 	if alias == "" || later {

@@ -48,11 +48,12 @@ type Owner struct {
 	DataLocks        []string // of keys with DataPrefix; released after each statement, even one of a procedure
 	// WaitLimit returns the lock wait timeout and a channel that ends the wait early.
 	WaitLimit func() (atMost time.Duration, killed <-chan struct{})
-	// Yields says that the owner can release its locks of table data and begin again. In a deadlock it is the one to fail.
+	// Yields means that the owner can release its data locks and retry. It is the preferred deadlock victim.
 	Yields bool
 	// Priority orders requests for table data. Normally a waiting writer holds up later readers.
 	Priority Priority
-	// The locks of a Fence owner conflict only with those of Fenced owners. Its waiting request blocks all their new ones.
+	// The locks of a Fence owner conflict only with those of Fenced owners. A waiting Fence request blocks all new
+	// requests of Fenced owners.
 	Fence, Fenced bool
 	// Waited is set whenever a request has to wait. The owner may clear it.
 	Waited bool
@@ -100,7 +101,7 @@ type Manager struct {
 type ticket struct {
 	owner *Owner
 	mode  Mode
-	// awaitedBy is the owner whose WaitForHolders lasts until the ticket is released, or nil.
+	// awaitedBy is the owner that waits for this ticket in WaitForHolders, or nil.
 	awaitedBy *Owner
 }
 
@@ -173,7 +174,7 @@ func (l *Manager) waitUntilGrantable(h *Owner, table string, mode Mode) error {
 			l.requests[h] = request{table, mode, l.requestCount, h.Yields}
 			defer l.endWait(h)
 			if !h.Yields {
-				l.wakeWaiters() // one that yields may now be part of a cycle
+				l.wakeWaiters() // a waiter with Yields may now be part of a cycle
 			}
 		}
 		if l.findDeadlock(h, h, map[*Owner]bool{}) {
@@ -201,8 +202,8 @@ func (l *Manager) waitForChange(timeout <-chan time.Time, stop <-chan struct{}) 
 	}
 }
 
-// WaitForHolders waits until the locks that conflict with a mode now have been released. Unlike Acquire it holds up no
-// other request. The owner has the table locked Upgradable or stronger.
+// WaitForHolders waits for the release of the current locks that conflict with a mode. Unlike Acquire, it blocks no
+// other request. The owner must hold an Upgradable or stronger lock on the table.
 func (l *Manager) WaitForHolders(h *Owner, table string, mode Mode) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -384,8 +385,8 @@ func (l *Manager) queuesBehindFence(h *Owner, table string) bool {
 	return false
 }
 
-// queuesBehindCopy reports whether a new writer must let an ALTER TABLE go first, which overlapping writers would
-// starve. No session can be waiting for a writer that has only read this table, so this cannot deadlock.
+// queuesBehindCopy reports whether a new writer must wait behind an ALTER TABLE, which overlapping writers would
+// otherwise starve. This cannot deadlock: the writer has only read this table so far, so no session is waiting for it.
 func (l *Manager) queuesBehindCopy(h *Owner, table string) bool {
 	for other, want := range l.requests {
 		if other != h && want.table == table && want.mode == SharedNoWrite && want.sequence > 0 {

@@ -26,7 +26,7 @@ func foldNames(s ast.Statement) {
 	})
 }
 
-// foldOwnNames folds the names that a node keeps in fields of other names.
+// foldOwnNames folds the names that a node stores in fields not called Schema or Table.
 func foldOwnNames(node any) {
 	switch n := node.(type) {
 	case *ast.TableName:

@@ -6,7 +6,7 @@ import (
 	"slices"
 )
 
-// This file parses syntax of MySQL 5.6 and 5.7. All of it is an error in 5.5, and its words are no keywords.
+// This file parses syntax of MySQL 5.6 and 5.7. All of it is an error in 5.5, and its words are not keywords.
 
 // acceptWord consumes an identifier that spells a lower-case word.
 func (p *parser) acceptWord(word string) bool {

@@ -41,9 +41,9 @@ const (
 	afterValues
 )
 
-// Normalize appends a SELECT, INSERT, UPDATE or DELETE to shape with its literals replaced by placeholders, and
-// appends the literals to taken; they point into text. The result is the key of the plan cache. Normalize returns
-// false if the statement cannot be normalized. BEGIN and COMMIT normalize to themselves.
+// Normalize replaces the literals of a SELECT, INSERT, UPDATE or DELETE with placeholders. It appends the result, which
+// is the key of the plan cache, to `shape`. It appends the literals, which point into text, to `taken`. Normalize
+// returns false if the statement cannot be normalized. BEGIN and COMMIT normalize to themselves.
 func Normalize(text, shape []byte, taken []values.Value) ([]byte, []values.Value, bool) {
 	text = bytes.TrimRight(text, " \t\r\n")
 	if isKeyword(text, "begin") || isKeyword(text, "commit") {
@@ -122,7 +122,7 @@ func (r *normalizer) step() bool {
 		if next := r.peek(1); c == '-' && next == '-' || c == '/' && next == '*' || r.insert == inValues {
 			return false // a comment, or an expression in a row
 		}
-	default: // other ways to write a text, marks of parameters, the end of a statement
+	default: // other string syntaxes, parameter markers, or a semicolon
 		return false
 	}
 	r.copyBytes(1)
@@ -162,7 +162,7 @@ func (r *normalizer) scanWord() bool {
 		return false
 	case isKeyword(word, "where"):
 		r.inWhere, r.inSet = true, false
-	case r.beforeSet && isKeyword(word, "set"): // and not that of CHARACTER SET
+	case r.beforeSet && isKeyword(word, "set"): // the SET of UPDATE, not of CHARACTER SET
 		r.inWhere, r.inSet, r.beforeSet = true, true, false
 	case isKeyword(word, "between"):
 		r.afterComparison, r.inBetween = true, true
@@ -224,7 +224,7 @@ func (r *normalizer) scanString() bool {
 	end := r.at + 1
 	for ; end < len(r.text) && r.text[end] != '\''; end++ {
 		if c := r.text[end]; c < ' ' || c >= 0x7f || c == '\\' {
-			return false // what it means is for the grammar to say
+			return false // only the parser can interpret it
 		}
 	}
 	if end == len(r.text) || end+1 < len(r.text) && r.text[end+1] == '\'' {

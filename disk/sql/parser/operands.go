@@ -174,7 +174,7 @@ func (p *parser) parseNameOperand() ast.Expr {
 			aliased = true
 		}
 	})
-	if aliased { // only functions that were loaded take names for their arguments
+	if aliased { // only loadable functions accept named arguments
 		p.FailWithCode(errno.WrongParametersToNativeFct, text)
 	}
 	return call

@@ -8,9 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/parser/lexer"
 )
 
-// The levels of operators, from the loosest: OR, XOR, AND, NOT, comparisons and IS, then
-// BETWEEN, IN, LIKE and REGEXP, which do not chain, then those of numbers, then those
-// before an operand, and COLLATE.
+// Operator precedence, from lowest to highest: OR; XOR; AND; NOT; comparisons and IS; BETWEEN, IN, LIKE and REGEXP,
+// which do not chain; arithmetic and bit operators; prefix operators; COLLATE.
 
 // parseExpr reads an expression.
 func (p *parser) parseExpr() ast.Expr {
@@ -20,7 +19,8 @@ func (p *parser) parseExpr() ast.Expr {
 	return x
 }
 
-// parseLogical parses OR (precedence 1), XOR (2) and AND (3) by precedence climbing, down to the precedence lowest.
+// parseLogical parses OR (precedence 1), XOR (2) and AND (3) by precedence climbing. It stops at an operator below the
+// given precedence.
 func (p *parser) parseLogical(lowest int) ast.Expr {
 	start, outer := p.TokenCount(), p.BeginChain()
 	x := p.parseComparison()
@@ -130,7 +130,7 @@ func comparisonOperator(k lexer.Kind) (ast.Op, bool) {
 	return 0, false
 }
 
-// parseIsTest parses the rest of an IS test. Another comparison may follow only IS NULL.
+// parseIsTest parses the rest of an IS test. Only IS NULL may be followed by another comparison.
 func (p *parser) parseIsTest(x ast.Expr) (_ ast.Expr, null bool) {
 	p.Next()
 	is := &ast.Is{X: x, Not: p.AcceptNot()}
@@ -156,7 +156,7 @@ func (p *parser) parseQuantified(op ast.Op, x ast.Expr) ast.Expr {
 	return q
 }
 
-// parseSubqueryWithoutLimit reads a query that may have no LIMIT.
+// parseSubqueryWithoutLimit parses a subquery in which LIMIT is not allowed.
 func (p *parser) parseSubqueryWithoutLimit() *ast.Query {
 	q := p.parseSubquery()
 	if q.Limit != nil || slices.ContainsFunc(q.Selects, func(s *ast.Select) bool { return s.Limit != nil }) {
@@ -263,7 +263,8 @@ func arithmeticOperator(k lexer.Kind) (op ast.Op, level int) {
 	return 0, 0
 }
 
-// parseArithmetic parses arithmetic and bit operators by precedence climbing, down to the precedence lowest.
+// parseArithmetic parses arithmetic and bit operators by precedence climbing. It stops at an operator below the given
+// precedence.
 func (p *parser) parseArithmetic(lowest int) ast.Expr {
 	start, outer := p.TokenCount(), p.BeginChain()
 	for x := p.parseConcat(); ; p.CountChainLink(start) {

@@ -16,7 +16,7 @@ type Options struct {
 	// Charset is the collation of the client's text. Names become UTF-8. In gbk, sjis, big5
 	// and cp932 the second byte of a character may be a backslash.
 	Charset uint16
-	Version int // for version comments: 50509; 0 means that
+	Version int // for version comments; 0 means 50509
 	// Program means that the text is a stored program's body, whose statements are allowed and whose variables may
 	// appear in LIMIT and INTO.
 	Program bool
@@ -25,7 +25,7 @@ type Options struct {
 	// SingleStatement makes input after the semicolon an error, as in PREPARE and for clients without multi-statement
 	// support.
 	SingleStatement bool
-	// FoldNames: names of databases and tables become lower case.
+	// FoldNames converts the names of databases and tables to lower case.
 	FoldNames bool
 	// StoredView keeps the leading spaces of aliases. 1.0.0-rc1 stored them, and other views use those names.
 	StoredView bool
@@ -37,7 +37,7 @@ type Options struct {
 // whitespace yields errno.EmptyQuery, whereas a comment alone is a statement. Strings in the AST may point into
 // text.
 func Parse(text []byte, o *Options) (s ast.Statement, rest []byte, err error) {
-	text = bytes.TrimRight(bytes.TrimLeft(text, lexer.Whitespace), lexer.Whitespace+";") // as the server does, which counts lines from there
+	text = bytes.TrimRight(bytes.TrimLeft(text, lexer.Whitespace), lexer.Whitespace+";") // MySQL also trims before it counts lines
 	p := newParser(text, o)
 	defer p.release(&err)
 	if p.Is(lexer.EOF) {

@@ -217,7 +217,7 @@ func (p *parser) parseSelectOptions(s *ast.Select, at selectContext) {
 		case lexer.SqlCalcFoundRows:
 			s.CalcFoundRows = true
 		case lexer.SqlCache, lexer.SqlNoCache:
-			if at == contextSubquery { // there it is a name
+			if at == contextSubquery { // in a subquery these words are identifiers
 				return
 			}
 			p.parseCacheOption(s, at)
@@ -343,7 +343,7 @@ func (p *parser) resultColumnName(x ast.Expr, start int) string {
 		}
 	case *ast.Parameter:
 		return "?"
-	case *ast.Call: // a binary log writes the variables of a stored program so
+	case *ast.Call: // the binary log writes a stored program's variables in this form
 		if x.Name == "name_const" && x.Schema == "" && len(x.Args) == 2 {
 			if name, ok := x.Args[0].(*ast.Literal); ok && name.Kind != ast.LiteralNull {
 				return p.ColumnLabel(name.Text)

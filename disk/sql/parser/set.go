@@ -65,7 +65,7 @@ func (p *parser) parseSetItem() ast.Assignment {
 		return p.parseSetPassword()
 	case lexer.Char, lexer.Charset:
 		p.AcceptCharset()
-		if p.IsIdentifierOrString() && lexer.Lower(p.TokenString()) == "cp1251_koi8" { // a name of long ago
+		if p.IsIdentifierOrString() && lexer.Lower(p.TokenString()) == "cp1251_koi8" { // an obsolete name
 			p.Next()
 			return ast.Assignment{Kind: ast.AssignCharset, Charset: "cp1251"}
 		}

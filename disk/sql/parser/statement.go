@@ -92,7 +92,7 @@ func (p *parser) parseInsertColumns(s *ast.Insert) {
 	p.ParseParenListOrEmpty(func() { s.Columns = append(s.Columns, p.parseInsertColumn()) })
 }
 
-// parseInsertColumn reads a column; the server also takes t.*, which names none.
+// parseInsertColumn parses a column name. Like MySQL it also accepts t.*, which names no column.
 func (p *parser) parseInsertColumn() *ast.Column {
 	if p.Is('.') || p.Peek() != '.' {
 		return p.parsePlainColumn()
@@ -230,7 +230,7 @@ func (p *parser) parseDeleteFrom(s *ast.Delete) {
 	s.Limit = p.parseLimitWithoutOffset()
 }
 
-// parseDeleteTargets reads t, s.t and t.*; wild: one of them has a star.
+// parseDeleteTargets parses t, s.t and t.*. It reports whether any target has a star.
 func (p *parser) parseDeleteTargets(s *ast.Delete) (wild bool) {
 	p.ParseList(func() {
 		t := &ast.TableName{Name: p.ParseIdentifier()}
@@ -382,7 +382,7 @@ func (p *parser) parseHandlerMove(s *ast.Handler) {
 	p.ParseParenList(func() { s.Key = append(s.Key, p.parseExprOrDefault()) })
 }
 
-// parseDescribe reads DESCRIBE table and EXPLAIN SELECT, whose words mean the same.
+// parseDescribe parses DESCRIBE table and EXPLAIN SELECT. The two keywords are synonyms.
 func (p *parser) parseDescribe() ast.Statement {
 	p.Next()
 	e := &ast.Explain{}

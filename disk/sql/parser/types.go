@@ -40,7 +40,7 @@ const (
 	shapeFraction              // (digits of a second)
 )
 
-// parseDataType reads a type. SERIAL is also a column's attributes, which the caller adds.
+// parseDataType parses a type. SERIAL also implies column attributes, which the caller adds.
 func (p *parser) parseDataType() ast.DataType {
 	t := ast.DataType{Length: -1, Decimals: -1}
 	if simple, ok := simpleTypes[p.Tok.Kind]; ok {
@@ -136,7 +136,7 @@ func (p *parser) parseLength(t *ast.DataType, must bool) {
 	p.Expect(')')
 }
 
-// parsePrecision reads (n,d), and (n) unless both must be there.
+// parsePrecision parses (n,d). It also accepts (n), unless the parameter `both` is set.
 func (p *parser) parsePrecision(t *ast.DataType, both bool) {
 	if both || p.Peek() == lexer.IntegerLiteral {
 		p.Next()

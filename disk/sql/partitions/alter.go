@@ -131,7 +131,7 @@ func (d *Definition) nameSubpartitions() {
 		subs = max(subs, len(d.Partitions[i].Sub))
 	}
 	if subs > 0 {
-		d.Sub.Count = 0 // they say it
+		d.Sub.Count = 0 // the listed subpartitions determine the count
 	}
 	for i := range d.Partitions {
 		for j := len(d.Partitions[i].Sub); j < subs; j++ {
@@ -165,7 +165,7 @@ func (d *Definition) coalesce(c *ast.AlterSpec, listed bool) error {
 
 // reorganize replaces adjacent partitions with new ones.
 func (d *Definition) reorganize(c *ast.AlterSpec) error {
-	if len(c.Names) == 0 || c.Partition == nil { // only the rows are spread again
+	if len(c.Names) == 0 || c.Partition == nil { // the rows are only redistributed
 		return nil
 	}
 	if err := d.checkNewPartitions(c.Partition.Partitions, errno.PartitionWrongNoSubpartError); err != nil {

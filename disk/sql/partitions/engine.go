@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// ChooseEngine returns the engine of a table whose statement names one for the table, for its partitions, for both
-// or, with "", for neither. All names must be the same, and without one for the table no partition may lack it.
+// ChooseEngine returns the engine of a partitioned table. The statement may name an engine for the table (ofTable, or
+// "" if none) and for each partition. All names must agree. If only partitions name an engine, all of them must.
 func ChooseEngine(by *ast.Partitioning, ofTable string) (string, error) {
 	engine, unnamed := ddl.CanonicalEngineName(ofTable), false
 	for i := range by.Partitions {

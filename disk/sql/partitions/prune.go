@@ -26,7 +26,8 @@ var oldKeyHash = regexp.MustCompile(`(?i)ALGORITHM\s*=\s*1\b`)
 // newKeyHashVersion is the first release of MySQL whose KEY function is the Router's.
 const newKeyHashVersion = 50503
 
-// newPruner returns nil if the Router may not find the partition in which an existing row was stored.
+// newPruner returns a table's pruner. It returns nil if existing rows may be in other partitions than those that the
+// Router computes.
 func newPruner(d *Definition, r *Router) *pruner {
 	if d.sessionDependent {
 		return nil
@@ -93,9 +94,9 @@ func (p *pruner) subpartitions() int {
 // A box is the rows within a keyrange.Range: some columns have one value each, and the next is between two bounds.
 type box struct {
 	row               [][]byte // a row of the table with those values
-	fixed             []int    // the columns that have one
-	column            int      // the next one; -1: none is restricted
-	low, high         [][]byte // its bounds, each with one element or, if there is no bound, none
+	fixed             []int    // the columns that have a single value
+	column            int      // the column with the bounds, or -1
+	low, high         [][]byte // bounds of that column; each has one element, or is empty if unbounded
 	lowOpen, highOpen bool
 }
 
@@ -154,7 +155,7 @@ func (p *pruner) matching(f *eval.Context, s *scheme, b *box, mode eval.Mode) []
 	return found
 }
 
-// mayMisplace reports whether a level computes a function that is not monotonic from a date column. For a date with a
+// mayMisplace reports whether a partitioning level applies a non-monotonic function to a date column. For a date with a
 // zero month or day, MySQL may have computed another value.
 func (p *pruner) mayMisplace(s *scheme, column int) bool {
 	c := &p.table.Columns[column]
@@ -215,7 +216,7 @@ func (p *pruner) valueOf(column int, stored []byte) values.Value {
 	return values.FromColumn(&p.table.Columns[column], p.form, stored, p.session.Zone)
 }
 
-// An end is a bound on the leading values that RANGE or LIST compares. One without values is no bound.
+// An end is a bound on the leading values that RANGE or LIST compares. An end without values means unbounded.
 type end struct {
 	values []values.Value
 	open   bool
@@ -292,9 +293,9 @@ func resolutionOf(function ast.Expr, c *disk.Column) resolution {
 	return notMonotonic
 }
 
-// markByFunction marks the partitions of RANGE or LIST by a monotonic function of the bounded column. Like MySQL, it takes
-// a year to begin on January 1, and a month to end on its last day. A session that allows invalid dates also finds those
-// between, such as February 30.
+// markByFunction marks the partitions of RANGE or LIST by a monotonic function of the bounded column. Like MySQL, it
+// assumes that a year begins on January 1 and that a month ends on its last day. If the session allows invalid dates,
+// it also covers dates such as February 30.
 func (p *pruner) markByFunction(f *eval.Context, s *scheme, b *box, mode eval.Mode, found []bool) bool {
 	if s.function == nil || s.Kind == ast.ByHash {
 		return false
@@ -341,7 +342,8 @@ func (p *pruner) mapBound(f *eval.Context, s *scheme, column int, bound [][]byte
 	return end{[]values.Value{v}, open}
 }
 
-// isEdge reports whether a value is the first of its second, day or year that a column can hold, or else the last.
+// isEdge reports whether a value is the first, or optionally the last, that a column can hold within its second, day or
+// year.
 func isEdge(m *values.Temporal, column disk.Type, unit resolution, first bool) bool {
 	if first {
 		return m.Micros == 0 && (unit < days || !m.HasTime()) && (unit < years || m.Month == 1 && m.Day == 1)

@@ -18,9 +18,9 @@ type AccessPath struct {
 	UniqueLookup bool               // Equal identifies at most one row
 	IndexMerge   []MergeBranch      // branches that together find all rows; Index is then -1
 	Search       *expressions.Match // a FULLTEXT search finds the rows; Index is then -1
-	UsedParts    int                // of the index, by the longest range
+	UsedParts    int                // number of index parts that the longest range uses
 	PossibleKeys []int              // indexes that the conditions could use
-	Rows         float64            // that are read in one run
+	Rows         float64            // estimated rows read in one run
 	cost         float64            // of one run
 }
 
@@ -58,7 +58,7 @@ func (a *AccessPath) dependencies() (tables TableSet) {
 // A relation is a table together with what the optimizer knows about it within one nest.
 type relation struct {
 	*Table
-	predicates []*predicate // those that read the table
+	predicates []*predicate // the predicates that read the table
 	neighbors  TableSet     // the other tables that they read
 	paths      map[TableSet][]AccessPath
 	filtered   float64 // cached by filteredRows
@@ -176,7 +176,7 @@ func (t *Table) appendIndexPaths(paths []AccessPath, conditions []keyrange.Condi
 	}
 	unique := slices.ContainsFunc(paths[from:], func(a AccessPath) bool { return a.UniqueLookup })
 	for i := range paths[from:] {
-		if a := &paths[from+i]; unique && !a.UniqueLookup { // it cannot win, so the engine is not asked
+		if a := &paths[from+i]; unique && !a.UniqueLookup { // this path cannot beat the unique lookup, so skip the engine's estimate
 			a.Rows, a.cost = t.estimatedRows(), forcedScanCost
 		} else {
 			t.costPath(a)
@@ -210,7 +210,7 @@ func (t *Table) indexPath(index int, conditions []keyrange.Condition) (a AccessP
 		a.UniqueLookup = a.UniqueLookup && p.Prefix == 0 && c.Op == keyrange.Equal
 	}
 	a.UniqueLookup = a.UniqueLookup && len(a.Equal) == len(x.Parts)
-	if t.isVirtual() { // it may return rows outside a range, so that only lists of whole first parts are safe
+	if t.isVirtual() { // a virtual table may return rows outside a range, so only lists of complete first-part values are safe
 		a.Parts, a.Points = a.Parts[:max(len(a.Equal), 1)], 1
 	} else if t.isHashIndex(x) {
 		a.Points = len(x.Parts)
@@ -266,8 +266,8 @@ func fixesParts(c *keyrange.Condition, parts []keyrange.Part) bool {
 	return fixes
 }
 
-// guarantees reports whether every row that the path returns satisfies a condition: an equality of integers that it
-// looks up.
+// guarantees reports whether every row that the path returns satisfies e. That is the case if e is an integer equality
+// that the path looks up.
 func (a *AccessPath) guarantees(t *Table, e eval.Expression) bool {
 	c, ok := e.(*expressions.Comparison)
 	if !ok || c.Op != ast.OpEqual || a.Points > 0 {
@@ -275,7 +275,7 @@ func (a *AccessPath) guarantees(t *Table, e eval.Expression) bool {
 	}
 	for i := range a.Equal {
 		k := &a.Equal[i]
-		if !isIntegerColumn(a.Parts[i].Definition) { // the lookup may have to stop before it
+		if !isIntegerColumn(a.Parts[i].Definition) { // the lookup may not be able to use this part or later ones
 			return false
 		}
 		for _, sides := range [...][2]eval.Expression{{c.X, c.Y}, {c.Y, c.X}} {

@@ -27,14 +27,14 @@ const (
 	lockRowCost = 20.0
 	// forcedScanCost makes FORCE INDEX win over a table scan.
 	forcedScanCost = 1e12
-	// indexShareMax is the share of a large table up to which its index ranges are always preferred to a table scan, whose
-	// cost grows with the table and not with the result.
+	// indexShareMax is the fraction of a large table below which index ranges always beat a table scan. The cost of a
+	// scan grows with the table, not with the result.
 	indexShareMax = 0.35
 	// blockRows is the assumed capacity of a join buffer.
 	blockRows = 2000
 )
 
-// Guesses for what neither an index nor a sample can tell.
+// Default estimates, used when neither an index nor a sample provides one.
 const (
 	defaultRowCount     = 10000
 	assumedRowBytes     = 100
@@ -45,7 +45,7 @@ const (
 	subqueryRuns = 100
 )
 
-// sortCost returns the cost of sorting rows, of which only top are needed unless it is 0.
+// sortCost returns the cost of sorting rows. If top is not 0, only the first top rows are needed.
 func sortCost(rows, top float64) float64 {
 	if top > 0 && top < rows {
 		return rows*2*compareCost + sortCost(top, 0)

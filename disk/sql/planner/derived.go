@@ -75,9 +75,9 @@ func (p *Planner) materializeAll(q *ast.Query) error {
 	return nil
 }
 
-// declaredVariables returns a function that shows the user variables as they are now, until its result
-// is called. 5.5 resolves all derived tables before it fills the first, so within them a variable has
-// the type that it had before the statement. That decides whether a running sum is 4.5 or 4.50.
+// declaredVariables takes a snapshot of the user variables. declare makes the snapshot visible until restore is called.
+// MySQL 5.5 resolves all derived tables before it fills the first, so within them a variable has the type that it had
+// before the statement. That decides whether a running sum is 4.5 or 4.50.
 func (p *Planner) declaredVariables() (declare func() (restore func())) {
 	s := p.Session
 	variables, types := maps.Clone(s.Variables), maps.Clone(s.VariableTypes)

@@ -26,7 +26,7 @@ type derivedColumn struct {
 	column int
 }
 
-// allowMerges records the derived tables of a query that may be merged by their position: they are not on the inner
+// allowMerges records the derived tables whose position in a query allows merging. Such a table is not on the inner
 // side of an outer join, not read with locks, and not grouped by ROLLUP, which sets only columns to NULL.
 func (p *Planner) allowMerges(q *ast.Query) {
 	if p.Lock != disk.LockNone || p.QualifyNames || p.Session.Limits.Unoptimized || p.assigned.changesVariables() {
@@ -91,7 +91,8 @@ func aggregatesInSubquery(s *ast.Select) (found bool) {
 	return found
 }
 
-// canMerge reports whether the rows of a derived table are just those of its join, and worth not materializing.
+// canMerge reports whether a derived table returns exactly the rows of its join, and is expensive enough to be worth
+// merging.
 func (t *Table) canMerge() bool {
 	q, s := t.Derived, t.Derived.Selects[0]
 	if q.Union != nil || s.join == nil || s.Grouped || s.Distinct || s.straight || s.Limit != nil || len(s.Order)+len(s.Having) > 0 || q.cost() < mergeCostMin ||

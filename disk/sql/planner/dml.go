@@ -44,7 +44,7 @@ func (t *InsertTarget) CompileValue(e ast.Expr) (eval.Expression, error) {
 	return made, t.scope.planner.DeniedOr(err)
 }
 
-// CheckQualifier refuses a column that ON DUPLICATE KEY UPDATE names as one of the query's tables.
+// CheckQualifier rejects a target column of ON DUPLICATE KEY UPDATE that is qualified with one of the query's tables.
 func (t *InsertTarget) CheckQualifier(c *ast.Column) error { return t.scope.checkTargetQualifier(c) }
 
 func (s *scope) checkTargetQualifier(c *ast.Column) error {
@@ -107,7 +107,7 @@ type ModifyPlan struct {
 	Select      *Select
 	Assignments []Assignment
 	Checks      []ViewCheck
-	starts      []joinStart // of a multi-table UPDATE, the most likely first
+	starts      []joinStart // candidate first tables of a multi-table UPDATE, the most likely first
 }
 
 // A ViewCheck is a view's WITH CHECK OPTION condition, which modified rows must satisfy.
@@ -165,7 +165,7 @@ func (p *Planner) planModify(from ast.TableRef, where ast.Expr, sets []ast.Set, 
 	if err != nil {
 		return nil, err
 	}
-	c.Checks = slices.DeleteFunc(p.checks, func(check ViewCheck) bool { // of a view that is only read
+	c.Checks = slices.DeleteFunc(p.checks, func(check ViewCheck) bool { // drop the checks of views that are only read
 		return !slices.ContainsFunc(c.Assignments, func(a Assignment) bool { return check.AppliesTo(a.Table) })
 	})
 	s.clause = clauseFields
@@ -270,7 +270,7 @@ func (c *ModifyPlan) UpdatesDuringScan() bool {
 func (c *ModifyPlan) FindDeleteTarget(n *ast.TableName) (*Table, error) {
 	var found *Table
 	for _, t := range c.Select.namedTables {
-		own := t.HasAlias || t.Source == nil // a name of the statement's, which no database has
+		own := t.HasAlias || t.Source == nil // the name is local to the statement and belongs to no database
 		schema := n.Schema
 		if schema == "" && !own {
 			schema = t.planner.Schema

@@ -85,7 +85,7 @@ func (p *Planner) readsOnlySample(e eval.Expression, t *Table) bool {
 	return ok
 }
 
-// estimationContext returns a context that evaluates without warnings. Its errors mean nothing.
+// estimationContext returns a context that evaluates without warnings. Callers must not report its errors.
 func (p *Planner) estimationContext() *eval.Context {
 	if p.estimation == nil {
 		p.estimation = &eval.Context{Session: p.Session.WithoutWarnings(), Parameters: p.Parameters, Variables: p.VariableValues}
@@ -197,7 +197,7 @@ func (t *Table) rowsPerKey(index, parts int) float64 {
 	return max(rows, 1)
 }
 
-// divesMax bounds the ranges of one access path that the engine is asked about. The others are assumed to be alike.
+// divesMax limits the index dives for one access path. The remaining ranges are assumed to be of similar size.
 const divesMax = 16
 
 // estimateKey sets the rows that an access path reads and the key parts that it uses, and returns its number of ranges.
@@ -234,8 +234,8 @@ func (t *Table) isUnknownBound(c keyrange.Condition) bool {
 	return c.Op == keyrange.InSubquery || c.Value != nil && !t.planner.isKnown(c.Value)
 }
 
-// guessRange estimates the rows and ranges of the comparisons that rowsInRanges could not use. With all, it could use
-// none.
+// guessRange estimates the rows and ranges of the comparisons that rowsInRanges could not use. The parameter all is
+// true if it could use none of them.
 func (t *Table) guessRange(a *AccessPath, c *keyrange.Condition, all bool) (rows, ranges float64) {
 	equal, total := len(a.Equal), max(a.Rows, 1)
 	switch {
@@ -256,7 +256,7 @@ func (t *Table) guessRange(a *AccessPath, c *keyrange.Condition, all bool) (rows
 		some, count := t.guessRange(a, &c.Items[i], all)
 		if c.Op == keyrange.Or {
 			rows, ranges = rows+some, ranges+count
-		} else if some < total && rows < total { // two bounds usually enclose little
+		} else if some < total && rows < total { // a range with two bounds is usually narrow
 			rows, ranges = min(rows, some)*equalitySelectivity, max(ranges, count)
 		} else if some < rows {
 			rows, ranges = some, count

@@ -19,7 +19,7 @@ type joinNest struct {
 	conditions         []conjunct
 	predicates         []*predicate // set by analyze
 	planner            *Planner     // set by analyze
-	lastPlan           *joinPlan    // of an outer join's inner side, for lastRuns outer rows
+	lastPlan           *joinPlan    // the last plan of an outer join's inner side, made for lastRuns outer rows
 	lastRuns           float64
 	keepConditionOrder bool // conditions are evaluated in the order written
 	isOuterJoined      bool
@@ -32,7 +32,7 @@ type joinElement struct {
 	outerJoined *joinNest
 	tables      TableSet // the tables that it contains
 	dependsOn   TableSet // tables that must be read first
-	fromDerived bool     // a merged derived table has brought it
+	fromDerived bool     // it comes from a merged derived table
 }
 
 // A conjunct is one operand of a top-level AND, with the tables that it reads.
@@ -93,7 +93,7 @@ func resolveIndexHints(t *disk.Table, alias string, hints []ast.IndexHint) (whol
 	for _, h := range hints {
 		names := h.Names
 		h.Names = nil
-		for _, name := range slices.Backward(names) { // which the error names first
+		for _, name := range slices.Backward(names) { // the error reports the last unknown name
 			at := t.IndexByPrefix(name)
 			if at < 0 {
 				return nil, errno.New(errno.KeyDoesNotExists, name, alias)
@@ -413,9 +413,9 @@ func withoutColumns(all []visibleColumn, without []int) (rest []visibleColumn) {
 // compileCondition compiles each conjunct of a condition and adds it to a nest.
 func (s *scope) compileCondition(e ast.Expr, c clause, in *joinNest) error {
 	s.clause = c
-	s.Session().DeferredWarnings = nil // of one that had an error
+	s.Session().DeferredWarnings = nil // discard those left by a condition that failed to compile
 	compile := expressions.CompileDMLCondition
-	_, isTest := e.(*ast.Is) // whose column rewriteAutoIsNull must still find
+	_, isTest := e.(*ast.Is) // rewriteAutoIsNull must still be able to find the tested column
 	if !s.writes || len(s.baseTables) != 1 || isTest && s.planner.AutoIsNull != nil {
 		compile = func(e ast.Expr, s eval.Scope) (eval.Expression, error) {
 			return expressions.CompileCondition(e, s, false)

@@ -99,7 +99,7 @@ func indexWords(rows watchedTable, t *disk.Table, x *disk.Index, settings *fullt
 	return words
 }
 
-// appendSearch appends the path of a condition that only rows found by a FULLTEXT index satisfy.
+// appendSearch appends a FULLTEXT access path, if a condition can be true only for rows that the index finds.
 func (r *relation) appendSearch(paths []AccessPath) []AccessPath {
 	for _, c := range r.predicates {
 		m := searchOf(c.expr)

@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner/keyrange"
 )
 
-// searchStepsMax bounds how many placements of a table the join order search costs. After that it completes the order
-// greedily.
+// searchStepsMax limits the number of table placements that the join order search evaluates. After that it completes
+// the order greedily.
 const searchStepsMax = 5000
 
 // nestedSearchesMax bounds the searches within the outer joins of one statement.
@@ -43,8 +43,8 @@ type joinStep struct {
 	access *AccessPath
 	loose  *LooseScan
 	inner  *joinPlan // of an outer join
-	fanout float64   // rows for each row before it
-	cost   float64   // for all rows before it
+	fanout float64   // output rows per input row
+	cost   float64   // total for all input rows
 }
 
 // A joinSearch finds the cheapest join order by branch and bound.

@@ -46,7 +46,7 @@ func (x *keyExtractor) appendLike(found []keyrange.Condition, e *expressions.Lik
 		return eval.NewLiteral(values.OfString(text), values.TypeOf(c.Definition))
 	}
 	var first, last []byte
-	if id != collation.Binary { // the end of a text counts as blanks, before which others sort
+	if id != collation.Binary { // a string is compared as if padded with spaces, and some characters sort before a space
 		first = collation.First(id)
 	}
 	found = x.appendLeaf(found, c, keyrange.GreaterOrEqual, filled(first))

@@ -15,7 +15,7 @@ const (
 	groupPairsMax    = 1 << 19 // columns times keys of GROUP BY
 	aggregatesMax    = 8192
 
-	// lookupsMax bounds the names that are compared to resolve those of one statement.
+	// lookupsMax limits the name comparisons made during name resolution of one statement.
 	lookupsMax = 200_000_000
 	// expandedMax bounds the nodes that the columns of merged views add to one statement. Each view
 	// can multiply those of the view below it.

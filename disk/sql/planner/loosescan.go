@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 )
 
-// looseColumns returns the columns of which the SELECT needs each combination only once, apart from MIN and MAX. It
-// returns nil if it needs other rows too.
+// looseColumns returns the columns for a loose index scan: apart from MIN and MAX, the SELECT needs only one row for
+// each combination of their values. It returns nil if the SELECT needs other rows too.
 func (s *Select) looseColumns() (columns []*eval.Column) {
 	if len(s.Tables) != 1 || s.Tables[0].Lock != disk.LockNone || s.Rollup || !s.Grouped && !s.Distinct || s.anyExpression(volatileOrAssigns) {
 		return nil

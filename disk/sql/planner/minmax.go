@@ -167,8 +167,8 @@ func (s *scope) roundBoundsOf(column *eval.Column, highest bool) {
 	}
 }
 
-// boundsEndOfIndex reports whether the conditions on a table do nothing but fix the parts of an index before a column, and bound
-// that column.
+// boundsEndOfIndex reports whether the conditions on a table consist only of bounds on a column and equalities on the
+// index parts before it.
 func (s *Select) boundsEndOfIndex(x *disk.Index, column *eval.Column) bool {
 	at := slices.IndexFunc(x.Parts, func(p disk.KeyPart) bool { return p.Column == column.Column })
 	fixed := map[int]bool{}

@@ -46,8 +46,8 @@ type Scan struct {
 	// NULL.
 	Extreme *eval.Column
 	Loose   *LooseScan
-	// Kept are the const tables, if this scan reads the last of them. Beside an aggregate without GROUP BY their columns
-	// keep their values even if the rest of the join finds no row.
+	// Kept lists the const tables, if this scan reads the last of them. In an aggregate query without GROUP BY, their
+	// columns keep their values even if the rest of the join finds no row.
 	Kept []*Table
 }
 
@@ -58,11 +58,11 @@ func (*Scan) Inputs() []Operator { return nil }
 type LooseScan struct {
 	Parts       int // the leading key parts that form a group
 	First, Last bool
-	Argument    *eval.Column // of MIN and MAX, which need a row in which it is not NULL; nil: any row will do
+	Argument    *eval.Column // the argument of MIN and MAX; rows in which it is NULL are skipped. nil: any row will do
 }
 
-// A Filter returns the rows that satisfy Conditions. With Before they read no row of the input, which runs only if
-// they hold.
+// A Filter returns the rows that satisfy Conditions. If Before is set, the conditions do not depend on the input, and
+// the input runs only if they hold.
 type Filter struct {
 	unary
 	Conditions []eval.Expression
@@ -98,7 +98,8 @@ type HashLookup struct {
 	Build      *Scan
 	Keys       []HashKey
 	Conditions []eval.Expression // they include the equalities of Keys
-	// Patience is how many rows are read by plain runs of Build before the table is built. A subquery may run only once.
+	// Patience is the number of rows to read by rerunning Build before the hash table is built. It avoids the build for
+	// a subquery that runs only once.
 	Patience float64
 }
 

@@ -48,7 +48,7 @@ func (p *Planner) adopt(j *joinPlan, n *joinNest, available TableSet) {
 			t.Access = *step.access
 			t.notConst = t.exactRows() >= 0 && i >= j.constCount && (len(j.steps) > 1 || n.isOuterJoined)
 			if t.Access.IndexMerge != nil {
-				for _, c := range t.PrimaryKeyColumns() { // by which the rows are sorted
+				for _, c := range t.PrimaryKeyColumns() { // the rows are sorted by these columns
 					t.Used[c] = true
 				}
 			}

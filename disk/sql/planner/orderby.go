@@ -7,17 +7,17 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/eval"
 )
 
-// skewShare is the part of the rows that do not match which a scan under LIMIT is assumed to read before its first
-// match. Matching rows are rarely spread evenly.
+// skewShare is the fraction of non-matching rows that a scan under LIMIT is assumed to read before its first match.
+// Matching rows are rarely spread evenly.
 const skewShare = 0.005
 
-// An orderSearch looks for a join that begins with the right table, so that it needs no sort, no hash table for its
-// groups, or only the first rows of that table.
+// An orderSearch looks for a first table that lets the join avoid a sort, avoid hashing its groups, or stop after that
+// table's first rows.
 type orderSearch struct {
 	*joinSearch
 	sel        *Select
 	keys       []SortKey // the order that is useful, without the keys that are constant
-	anyOrder   bool      // every order of the rows is the wanted one
+	anyOrder   bool      // any row order satisfies the query
 	sorts      bool      // rows in that order need no further sort
 	top        float64   // rows or groups that LIMIT needs; 0: all
 	total      float64   // joined rows of one run; 0: not computed yet
@@ -94,8 +94,9 @@ func (s *joinSearch) isFixed(e eval.Expression) bool {
 	})
 }
 
-// pinnedTable returns the table that must come first because the result depends on it, or nil. That is a sorted derived
-// table, whose order the query keeps, or the table that ORDER BY sorts before a volatile select list is evaluated.
+// pinnedTable returns the table that must come first because the result depends on it, or nil. There are two cases: a
+// sorted derived table whose order the query keeps, and the table that ORDER BY sorts before a volatile select list is
+// evaluated.
 func (o *orderSearch) pinnedTable() *joinElement {
 	s := o.sel
 	for _, e := range o.candidates {
@@ -242,7 +243,7 @@ func (o *orderSearch) tryPath(step joinStep, a *AccessPath, ordered, mayReadAll 
 	if a.IndexMerge != nil && len(o.keys) > 0 {
 		read = a.Rows
 	}
-	filter := max(step.cost/o.runs-step.access.cost, 0) * share // its subqueries
+	filter := max(step.cost/o.runs-step.access.cost, 0) * share // the cost of its subqueries
 	step.method, step.access = nestedLoop, a
 	step.fanout, step.cost = max(min(step.fanout, a.Rows)*share, 1), o.runs*(a.cost-(a.Rows-read)*perRow+filter)
 	o.consider(&step, ordered, 0)
@@ -278,8 +279,8 @@ func (o *orderSearch) consider(first *joinStep, ordered bool, extra float64) {
 	}
 }
 
-// keyColumns returns the columns of an element that the keys are, or are equal to. It returns nil if some key is
-// anything else, or if their directions differ.
+// keyColumns maps each sort key to a column of e: the key itself, or a column that equals it. It returns nil if a key
+// has no such column, or if the keys' directions differ.
 func (o *orderSearch) keyColumns(e *joinElement) (columns []int, descending bool) {
 	for i, k := range o.keys {
 		c, ok := k.Expr.(*eval.Column)

@@ -19,7 +19,7 @@ func nullRejectedTables(e eval.Expression) (tables TableSet) {
 	case *expressions.TruthTest:
 		return nullPropagatingTables(e.X)
 	case *expressions.Comparison:
-		if e.Op == ast.OpEqual { // also of rows
+		if e.Op == ast.OpEqual { // including row comparisons
 			return nullPropagatingTables(e.X).Union(nullPropagatingTables(e.Y))
 		}
 	case *expressions.Between:
@@ -59,7 +59,7 @@ func nullPropagatingTables(e eval.Expression) (tables TableSet) {
 	case *eval.Column:
 		tables.Add(e.Row)
 	case *expressions.Comparison:
-		if e.Op == ast.OpNullSafeEqual || eval.ColumnCount(e.X) > 1 { // one unequal pair decides for rows
+		if e.Op == ast.OpNullSafeEqual || eval.ColumnCount(e.X) > 1 { // one unequal pair decides a row comparison, even if another pair has a NULL
 			return tables
 		}
 	case *nullExtended:
@@ -114,7 +114,7 @@ func certainlyRejectedTables(e eval.Expression) (tables TableSet) {
 	return tables
 }
 
-// intersectTables returns the tables that of reports for every expression.
+// intersectTables calls the function `of` for each expression, and returns the intersection of the results.
 func intersectTables(all []eval.Expression, of func(eval.Expression) TableSet) (tables TableSet) {
 	for i, x := range all {
 		if found := of(x); i == 0 {

@@ -88,7 +88,7 @@ type Select struct {
 	Compiled any // the executor's reusable form of Root
 
 	Tables        []*Table
-	Conditions    []eval.Expression // those that read no table
+	Conditions    []eval.Expression // conditions that read no table
 	Items         []Item
 	Carried       []*Table // their rows follow the items in each result row; see Query.CarryRowsFor
 	Distinct      bool
@@ -106,7 +106,7 @@ type Select struct {
 	modifies         bool            // the search of an UPDATE or DELETE
 	keepsOuterOrder  bool            // the join must not reorder the rows of its first table
 	rowGoal          float64         // rows that the consumer needs without a LIMIT; 0: all
-	namedTables      []*Table        // those of FROM, with merged views in place of their tables
+	namedTables      []*Table        // the tables of FROM, with merged views in place of their base tables
 	coalescedColumns []visibleColumn // the visible columns if USING or NATURAL merges columns
 }
 
@@ -193,7 +193,7 @@ type Table struct {
 	planner         *Planner
 	sampled         *statistics.Sample
 	rowEstimate     float64           // cached by estimatedRows
-	partitions      []int             // those that remain after pruning by known values; nil: all
+	partitions      []int             // partitions left after pruning by known values; nil: all
 	scansRows       bool              // a full scan reads the rows even if an index covers them
 	notConst        bool              // it has an exact row count but is not read as a const table
 	mergedView      *mergedView       // set for a view whose tables are read in its place

@@ -131,9 +131,9 @@ func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error)
 		last = sc
 	}
 	plan.Columns = resultColumns(plan.Selects[0])
-	if len(plan.Selects) > 1 || len(q.Order) > 0 && plan.Selects[0].Limit != nil { // the second: (SELECT … LIMIT n) ORDER BY …
+	if len(plan.Selects) > 1 || len(q.Order) > 0 && plan.Selects[0].Limit != nil { // the second case is (SELECT … LIMIT n) ORDER BY …
 		for _, s := range plan.Selects {
-			if s.Limit == nil { // the whole has an order, if any
+			if s.Limit == nil { // without LIMIT, only the outer ORDER BY matters
 				s.Order = nil
 			}
 			if err := p.optimizeSelect(s, plan); err != nil {
@@ -146,7 +146,7 @@ func (p *Planner) planQuery(q *ast.Query, outer *scope) (plan *Query, err error)
 		}
 		return plan, err
 	}
-	if len(q.Order) > 0 || q.Limit != nil { // (SELECT …) ORDER BY …: those of the whole
+	if len(q.Order) > 0 || q.Limit != nil { // (SELECT …) ORDER BY …: the outer clauses apply to the SELECT
 		sel := plan.Selects[0]
 		if len(q.Order) > 0 {
 			if sel.Order, err = last.resolveSortKeys(q.Order, clauseOrder); err != nil {
@@ -323,7 +323,7 @@ func (s *scope) resolveTrailingClauses(q *ast.Select) (err error) {
 			return err
 		}
 	}
-	if !s.sel.Rollup { // constants order nothing
+	if !s.sel.Rollup { // constants do not affect the order
 		s.sel.Order = slices.DeleteFunc(s.sel.Order, func(o SortKey) bool { return eval.IsConstant(o.Expr) })
 	}
 	if q.Limit != nil {
@@ -500,7 +500,7 @@ func (s *scope) resolveSortKeys(keys []ast.OrderItem, c clause) (orders []SortKe
 			return nil, err
 		} else if eval.ColumnCount(o.Expr) != 1 {
 			return nil, errno.New(errno.OperandColumns, 1)
-		} else if eval.IsVolatile(o.Expr) { // the key and an item that is written alike are one value
+		} else if eval.IsVolatile(o.Expr) { // the key and a select item with the same text share one value
 			if o.Item = slices.IndexFunc(s.items, func(i Item) bool { return eval.MatchesGroupKey(i.Expr, o.Expr) }); o.Item >= 0 {
 				o.Expr = s.items[o.Item].Expr
 			}

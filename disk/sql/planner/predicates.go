@@ -14,7 +14,7 @@ import (
 type predicate struct {
 	conjunct
 	volatile bool    // it is evaluated once for each joined row, after all other conditions
-	stable   bool    // the rows of reads determine it throughout the statement
+	stable   bool    // its value depends only on the rows of the tables in reads, throughout the statement
 	keyOnly  bool    // it only selects an index range, and is not evaluated
 	cost     float64 // of its subqueries, per row
 }
@@ -32,7 +32,7 @@ func newPredicate(e eval.Expression, reads TableSet) *predicate {
 	return c
 }
 
-// derivedPredicate returns the predicate of a condition that others imply.
+// derivedPredicate returns the predicate for a condition that is implied by other conditions.
 func derivedPredicate(e eval.Expression) *predicate {
 	reads, _ := tablesRead(e)
 	return newPredicate(e, reads)
@@ -253,8 +253,8 @@ func constantOf(class []*eval.Column, predicates []*predicate) (column *eval.Col
 	return nil, nil
 }
 
-// equatedValue returns what a condition equates a column with, if only one value of the column's order can be equal to
-// it. Otherwise it returns nil.
+// equatedValue returns the value that a condition equates a column with. It returns nil unless at most one position in
+// the column's sort order can equal that value.
 func equatedValue(e eval.Expression, column *eval.Column) eval.Expression {
 	c, ok := e.(*expressions.Comparison)
 	if !ok || c.Op != ast.OpEqual {

@@ -63,7 +63,7 @@ func (q *Query) PlanProbe(left []*values.Type) {
 	if !usesKey || plan.cost > s.join.cost {
 		return
 	}
-	if !slices.ContainsFunc(s.Tables, func(t *Table) bool { return t.Lock != disk.LockNone }) { // else probes lock less
+	if !slices.ContainsFunc(s.Tables, func(t *Table) bool { return t.Lock != disk.LockNone }) { // in a locking read, probes take fewer locks
 		if q.OuterTables.Empty() {
 			probe.Limit = int(min(s.join.cost, math.MaxInt32))
 		}

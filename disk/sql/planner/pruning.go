@@ -52,13 +52,14 @@ func (s *PartitionSelector) Select(f *eval.Context, p *Pruning) []int {
 	return s.parts
 }
 
-// pruning returns the Pruning for a scan with an access path, once the tables in available have been read. Without any,
-// it uses only values that stay the same for the whole statement. It returns nil if no condition restricts the partitions.
+// pruning returns the Pruning for a scan with an access path, once the tables in available have been read. If available
+// is empty, it uses only values that are constant for the whole statement. It returns nil if no condition restricts the
+// partitions.
 func (r *relation) pruning(a *AccessPath, available TableSet) *Pruning {
 	if !r.isStored() || r.Source.Partitioner == nil || r.planner.Session.Limits.Unoptimized {
 		return nil
 	}
-	conditions := a.Equal // of a unique key: they decide the partition, and the executor caches the row by them alone
+	conditions := a.Equal // a unique key's equalities decide the partition, and the executor caches the row by them alone
 	if !a.UniqueLookup {
 		x := keyExtractor{table: r.Table, available: available, forPruning: true}
 		conditions = nil
@@ -88,7 +89,7 @@ func (t *Table) prunesBy(column int) bool {
 	return slices.ContainsFunc(t.Source.Partitioner.PruningKeys(), func(columns []int) bool { return slices.Contains(columns, column) })
 }
 
-// knownPartitions returns the partitions that remain by the values which the planner knows, or nil for all.
+// knownPartitions returns the partitions left after pruning by the values known at plan time, or nil for all.
 func (t *Table) knownPartitions(p *Pruning) []int {
 	if p == nil {
 		return nil

@@ -46,7 +46,7 @@ type scope struct {
 	list                 []ast.SelectItem // the select list as written
 	readsVolatileItem    bool             // it refers to a volatile item of an outer query
 	hiddenFromSubqueries bool             // subqueries do not see its tables
-	rollup               bool             // the SELECT has WITH ROLLUP, or is a view that is merged into such a one
+	rollup               bool             // the SELECT has WITH ROLLUP, or is a view merged into a SELECT that has
 	rollupColumns        []string         // see rollupColumnsOf
 	mergedIntoSubquery   bool             // it belongs to a view that is merged into a subquery
 	aggregatesOuterAlias bool             // the aggregate being compiled names an outer select item, and so stays in this SELECT
@@ -97,7 +97,7 @@ func (s *scope) Column(c *ast.Column) (eval.Expression, error) {
 			s.noteOuterReference(at, e)
 			return e, nil
 		}
-		if at.clause == clauseOn && at == s { // it sees nothing around its query
+		if at.clause == clauseOn && at == s { // an ON clause cannot refer to enclosing queries
 			break
 		}
 	}
@@ -368,7 +368,7 @@ func (s *scope) aggregateScope(args []eval.Expression) *scope {
 		r, _ := tablesRead(arg)
 		reads = reads.Union(r)
 	}
-	if reads.Empty() && (s.clause == clauseWhere || s.clause == clauseOn) && s.outer != nil { // COUNT(*) of the query around it
+	if reads.Empty() && (s.clause == clauseWhere || s.clause == clauseOn) && s.outer != nil { // this COUNT(*) belongs to the enclosing query
 		return s.outer.aggregateScope(args)
 	}
 	for at := s; at != nil && !reads.Empty(); at = at.outer {
@@ -401,7 +401,7 @@ func (s *scope) HasFunction(name string) bool {
 // Function finds a stored function.
 func (s *scope) Function(c *ast.Call, args []eval.Expression) (eval.Expression, error) {
 
-	if s.planner.QualifyNames { // the text of a view names it as one
+	if s.planner.QualifyNames { // the view's text must mark it as a stored function
 		c.Stored = true
 	}
 	if s.planner.Function == nil {

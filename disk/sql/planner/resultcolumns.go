@@ -22,7 +22,7 @@ func resultColumns(s *Select) []Column {
 		}
 		if c, ok := item.Expr.(*eval.Column); ok {
 			columns[i].Table, columns[i].Column = s.tableByNumber(c.Row), c.Column
-			if of := columns[i].Table; of != nil && of.Derived != nil && of.Derived.Union == nil && c.Type().Column.IsBlob() { // functions take it for longer
+			if of := columns[i].Table; of != nil && of.Derived != nil && of.Derived.Union == nil && c.Type().Column.IsBlob() { // report the derived column's length; functions assume a longer one
 				t := *c.Type()
 				t.InheritLength(of.Derived.Columns[c.Column].Type)
 				columns[i].Type = &t
@@ -122,7 +122,7 @@ func ColumnForType(name string, t *values.Type) disk.Column {
 		c.Collation = collation.Binary
 		if t.Column == disk.TypeDecimal && t.Decimals > values.ScaleMax { // a literal or a product has more digits than a column
 			whole, fitted := min(max(t.Precision()-int(t.Decimals), 0), values.PrecisionMax), *t
-			if t.Precision() >= values.PrecisionMax { // it was cut, and with it the whole part
+			if t.Precision() >= values.PrecisionMax { // the precision was capped, which also shortened the integer part
 				whole = max(whole, values.PrecisionMax-values.ScaleMax)
 			}
 			scale := min(values.ScaleMax, values.PrecisionMax-whole)
@@ -174,7 +174,7 @@ func (q *Query) TempColumnDefinition(i int) disk.Column {
 		t.Zerofill = false
 		keepMemberText(&t)
 	case *expressions.SubqueryExpr:
-		if t.Column.IsString() && t.Values == nil && e.Type().Coercibility == values.CoercibilityNumeric { // the text of a date
+		if t.Column.IsString() && t.Values == nil && e.Type().Coercibility == values.CoercibilityNumeric { // a date formatted as a string
 			t.Length, t.Collation, t.LengthInBytes = uint32(t.CharLength()), latin1, false
 		}
 		keepMemberText(&t)
@@ -184,7 +184,7 @@ func (q *Query) TempColumnDefinition(i int) disk.Column {
 		if t.Column = disk.TypeLongLong; t.Length < intDigits-1 {
 			t.Column = disk.TypeLong
 		}
-	case class == values.ClassString && t.Column == disk.TypeString && t.Coercibility == values.CoercibilityNumeric: // a date of a text
+	case class == values.ClassString && t.Column == disk.TypeString && t.Coercibility == values.CoercibilityNumeric: // a date computed from a string
 		t.Column, t.Collation, t.LengthInBytes = disk.TypeVarChar, latin1, false
 	case class == values.ClassString && t.Column == disk.TypeString && t.Length > 0:
 		t.Column = disk.TypeVarChar
@@ -254,8 +254,8 @@ func (q *Query) OriginColumn(i int) (t *disk.Table, column int, plain bool) {
 // FromMergedView reports whether the column is read through a merged view.
 func (c *Column) FromMergedView() bool { return c.Table != nil && c.Table.inMergedView }
 
-// CreateTableColumn returns the column that CREATE TABLE … SELECT creates: a copy of a table column, or one for a
-// function's result, which stays INT for one digit more than in a temporary table.
+// CreateTableColumn returns the column that CREATE TABLE … SELECT creates: a copy of a table column, or a column for a
+// function's result. For such a result, INT holds one more digit than it does in a temporary table.
 func (q *Query) CreateTableColumn(i int) disk.Column {
 	c := q.TempColumnDefinition(i)
 	if t := *q.Columns[i].Type; q.Union == nil && q.Columns[i].Table == nil && eval.KeepsDeclaredType(q.Selects[0].Items[i].Expr) {
@@ -293,11 +293,11 @@ func (q *Query) CreateTableColumn(i int) disk.Column {
 			c.Type, c.Length = smallestBlobType(t.ByteLength())
 		case q.aggregate(i) != nil && expressions.MinMaxArgument(q.aggregate(i)) != nil:
 			c.Type, c.Length = smallestBlobType(t.ByteLength())
-		case t.ByteLength() >= 1<<16, t.Merged && t.Column.IsBlob(): // there is no MEDIUMTEXT
+		case t.ByteLength() >= 1<<16, t.Merged && t.Column.IsBlob(): // MySQL skips MEDIUMTEXT here
 			c.Type, c.Length = smallestBlobType(1 << 24)
 		}
 	}
-	if t := q.Columns[i].Type; q.Union == nil && c.Type == disk.TypeVarChar && t.LengthInBytes { // what is left of a character counts
+	if t := q.Columns[i].Type; q.Union == nil && c.Type == disk.TypeVarChar && t.LengthInBytes { // round up to whole characters
 		info, _ := collation.Lookup(c.Collation)
 		c.Length = (t.ByteLength() + info.CharMax - 1) / info.CharMax * info.CharMax
 	}
@@ -331,7 +331,7 @@ func (p *Planner) planUnion(plan *Query, q *ast.Query, outer *scope) (err error)
 		for n, s := range plan.Selects {
 			types[n] = s.Items[i].Expr.Type()
 			if t, ok := s.minMaxStorageType(i); ok && t.IsTemporal() {
-				if types[n] = t; t.Name == "" { // as long as it was computed
+				if types[n] = t; t.Name == "" { // keep the length of the computed expression
 					of := s.Items[i].Expr.Type()
 					t.Length, t.LengthInBytes, t.Collation, t.Coercibility = of.Length, of.LengthInBytes, of.Collation, of.Coercibility
 				}

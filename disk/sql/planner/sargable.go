@@ -98,8 +98,8 @@ func (x *keyExtractor) appendOr(found []keyrange.Condition, branches []eval.Expr
 	})
 }
 
-// contextFor returns a context that evaluates a known value which becomes part of the plan. Unless it is a literal, the plan
-// is valid for one execution only.
+// contextFor returns a context for evaluating a value that will be built into the plan. Unless the value is a literal,
+// the plan is then valid for one execution only.
 func (p *Planner) contextFor(known eval.Expression) *eval.Context {
 	if _, literal := known.(*eval.Literal); !literal {
 		p.Session.PlanTimeValues++
@@ -125,8 +125,8 @@ func (x *keyExtractor) appendSubquery(found []keyrange.Condition, column eval.Ex
 	return append(found, keyrange.Condition{Op: keyrange.InSubquery, Column: c.Column, Subquery: q})
 }
 
-// appendAnyOf appends the OR of n branches, each the AND of what branch appends. It appends nothing if a branch is
-// empty.
+// appendAnyOf appends the OR of n branches. Each branch is the AND of the conditions that the callback appends for it.
+// If any branch is empty, nothing is appended.
 func appendAnyOf(found []keyrange.Condition, n int, branch func(to []keyrange.Condition, i int) []keyrange.Condition) []keyrange.Condition {
 	var items, scratch []keyrange.Condition
 	for i := range n {
@@ -191,7 +191,7 @@ func (x *keyExtractor) appendComparison(found []keyrange.Condition, op ast.Op, l
 	case op == ast.OpNotEqual:
 		return found
 	}
-	const elementsMax = 16 // as many as an index has
+	const elementsMax = 16 // the maximum number of parts in an index
 	strict, loose := ast.OpLess, ast.OpLessOrEqual
 	if op == ast.OpGreater || op == ast.OpGreaterOrEqual {
 		strict, loose = ast.OpGreater, ast.OpGreaterOrEqual
@@ -212,7 +212,7 @@ func (x *keyExtractor) appendComparison(found []keyrange.Condition, op ast.Op, l
 }
 
 func (x *keyExtractor) appendBetween(found []keyrange.Condition, e *expressions.Between) []keyrange.Condition {
-	for _, operand := range e.Operands() { // all three are compared in one way
+	for _, operand := range e.Operands() { // all three operands are compared as one type
 		if c, ok := operand.(*eval.Column); ok && c.Row == x.table.Number && slices.ContainsFunc(e.Operands(), func(other eval.Expression) bool {
 			return !comparesInIndexOrder(c.Definition, other.Type(), false)
 		}) {

@@ -22,11 +22,11 @@ func (s *Select) NeedsTempTable() bool {
 	case s.Grouped && len(s.Group) == 0:
 		return len(s.Order) > 0 && s.extremes == nil && s.sortsAfterJoin(s.Order)
 	case s.Rollup && s.joinsNonConstTables() && (s.hasOuterJoin() || s.sortsAfterJoin(s.Group) && slices.ContainsFunc(s.Group, func(o SortKey) bool { return eval.IsConstant(o.Expr) })):
-		return true // a constant may be NULL: it is kept
+		return true // a constant key may become NULL, so it is stored
 	case len(s.Group) > 0 && !(s.Rollup && s.Distinct) && !slices.ContainsFunc(s.Group, func(o SortKey) bool { return !s.Tables[0].planner.isConstValue(o.Expr) }):
 		return false // one group
 	case s.Rollup || slices.ContainsFunc(s.Aggregates, func(a Aggregate) bool { return expressions.BuffersRows(a.Aggregate) }):
-		return len(s.Group) > 0 && (s.Distinct && (s.Rollup || !s.selectsAllGroupKeys()) || s.sortsAfterJoin(s.Group) || len(s.Order) > 0 && !s.orderIsGroupPrefix()) // else groups are sorted, and counted one by one
+		return len(s.Group) > 0 && (s.Distinct && (s.Rollup || !s.selectsAllGroupKeys()) || s.sortsAfterJoin(s.Group) || len(s.Order) > 0 && !s.orderIsGroupPrefix()) // otherwise the rows are sorted and aggregated group by group
 	case len(s.Group) > 0:
 		return (len(s.Aggregates) > 0 || !s.coversUniqueKey(groupColumns(s.Group))) && !s.groupsByIndex()
 	case s.Distinct:
@@ -166,7 +166,7 @@ func (s *Select) keysHaveIndexOrder(keys []SortKey) (found, whole bool) {
 	columns, ok := t.keyColumns(keys)
 	ordered, also := t.keyColumns(s.Order)
 	if whole = also && len(ordered) <= len(columns) && slices.Equal(ordered, columns[:len(ordered)]); whole {
-		keys = slices.Concat(s.Order, keys[min(len(s.Order), len(keys)):]) // whose directions count
+		keys = slices.Concat(s.Order, keys[min(len(s.Order), len(keys)):]) // use the directions of ORDER BY
 	}
 	down := slices.ContainsFunc(keys, func(o SortKey) bool { return o.Descending })
 	if !ok || down && slices.ContainsFunc(keys, func(o SortKey) bool { return !o.Descending }) {
@@ -315,7 +315,7 @@ func (s *Select) hasOuterJoin() bool {
 
 // sortsAfterJoin reports whether rows can be sorted by keys only after all tables have been joined.
 func (s *Select) sortsAfterJoin(keys []SortKey) bool {
-	first, found := TableSet{}, false // tables of one row are read before
+	first, found := TableSet{}, false // single-row tables are read first
 	for _, step := range s.join.steps {
 		if step.needsTempTableToSort() && len(keys) > 0 {
 			return true
@@ -405,7 +405,7 @@ func (q *Query) InTempTableKey(i int) bool {
 	if c, ok := s.Items[i].Expr.(*eval.Column); ok && slices.ContainsFunc(s.Items[:i], func(before Item) bool { return sameColumn(before.Expr, c) }) {
 		named := func(o SortKey) bool { return o.Item == i }
 		if !slices.ContainsFunc(s.Group, named) && !(s.distinctAsGroupBy() && slices.ContainsFunc(s.Order, named)) {
-			return false // the first one of a column is it
+			return false // only the first item that selects a column is in the key
 		}
 	}
 	if found, _ := s.keysHaveIndexOrder(s.groupKeys()); found {

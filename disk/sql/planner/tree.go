@@ -199,8 +199,8 @@ func (b *treeBuilder) buildTable(j *joinPlan, at int, now []*predicate, availabl
 	return scan
 }
 
-// splitScan returns the scan of a step that is read once for many outer rows, and the conditions that must wait for
-// those.
+// splitScan splits a step whose table is read once for many outer rows. It returns the scan, and the conditions that
+// also need the outer rows.
 func (step *joinStep) splitScan(now []*predicate) (scan *Scan, conditions []eval.Expression) {
 	var local []*predicate
 	for _, c := range now {
@@ -228,7 +228,7 @@ func newScan(r *relation, a *AccessPath, available TableSet, filter []*predicate
 	return scan
 }
 
-// smallTableRows is the size up to which a covering index saves nothing worth another order of the rows.
+// smallTableRows is the table size up to which a covering index saves too little to justify changing the row order.
 const smallTableRows = 1000
 
 // keepTableOrder makes the full scan of a small table return its rows in the order in which they are stored.

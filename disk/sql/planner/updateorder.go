@@ -47,7 +47,7 @@ func (c *ModifyPlan) planJoinStarts() {
 	if len(c.starts) == 0 || c.starts[0].lookup != prefixLookup || !c.passesValuesOn(c.starts[0].table) {
 		return
 	}
-	first := c.starts[0].table // the joined rows of each of its rows must be adjacent
+	first := c.starts[0].table // all joined rows that come from one of its rows must be adjacent
 	for i := range n.elements {
 		if e := &n.elements[i]; e.table != first {
 			e.dependsOn.Add(first.Number)
@@ -210,7 +210,8 @@ func (c *ModifyPlan) ReadsColumn(t *Table, column int) bool {
 	return c.valuesRead(t, column) || c.Select.nest.anyCondition(func(e eval.Expression) bool { return namesColumn(e, t, column) })
 }
 
-// IndexCoversSearch reports whether some index of an InnoDB table has all its columns that the conditions and ORDER BY name.
+// IndexCoversSearch reports whether one index of an InnoDB table covers all of the table's columns in the conditions
+// and ORDER BY.
 func (c *ModifyPlan) IndexCoversSearch(t *Table) bool {
 	searched := *t
 	searched.Used = make([]bool, len(t.Used))

@@ -23,7 +23,7 @@ type mergedView struct {
 	reads   []TableSet
 	denied  []error  // per column, the privilege error of the view's definer
 	tables  TableSet // its base tables
-	first   int      // the number of the leftmost one, which has a row in each row of the view
+	first   int      // the number of the leftmost base table, which contributes to every row of the view
 }
 
 // insideView runs do with the default database, the character sets and the privileges of a view.
@@ -87,8 +87,8 @@ func (p *Planner) WrapViewError(source *Source, err error) error {
 
 const checkCascaded = 2 // WITH CASCADED CHECK OPTION, as stored in a view's .frm file
 
-// CheckOptionApplies reports whether rows modified through the view named must satisfy the condition of view, which
-// is named itself or a view under it. MySQL 5.5 considers only the CHECK OPTION of the named view.
+// CheckOptionApplies reports whether a view's condition applies to modified rows. named is the view that the statement
+// names; view is that view or one under it. MySQL 5.5 considers only the CHECK OPTION of the named view.
 func CheckOptionApplies(named, view *Source) bool {
 	check := named.View.Definition.Check
 	return check == checkCascaded || check > 0 && named == view
@@ -202,7 +202,7 @@ func (s *scope) compileViewColumns(t *Table, items []ast.SelectItem) error {
 	definition := &disk.Table{Schema: t.Source.Schema, Name: t.Source.Name}
 	s.clause = clauseFields
 	refused := s.planner.denied
-	defer func() { s.planner.denied = refused }() // that of a column counts when it is read
+	defer func() { s.planner.denied = refused }() // a column's privilege error is reported only if the column is read
 	for i := range items {
 		s.reads, s.planner.denied = TableSet{}, nil
 		e, err := expressions.Compile(items[i].Expr, s)

@@ -84,8 +84,8 @@ func viewColumnFor(names map[string]string, column string) (string, bool) {
 	return "", false
 }
 
-// CompileViewCondition compiles the WHERE clause of the first of levels, for its CHECK OPTION. A condition that reads
-// another table of a join below is false, since that table has no row for the new one.
+// CompileViewCondition compiles the WHERE clause of the view levels[0], for its CHECK OPTION. If an underlying view is
+// a join, a condition that reads one of its other tables is false, because that table has no row matching the new one.
 func (t *InsertTarget) CompileViewCondition(where ast.Expr, levels []ViewLevel) (made eval.Expression, err error) {
 	err = t.insideLevel(levels, func(s *scope) error {
 		made, err = expressions.Compile(where, s)
@@ -97,7 +97,7 @@ func (t *InsertTarget) CompileViewCondition(where ast.Expr, levels []ViewLevel) 
 	return made, err
 }
 
-// insideLevel runs do in the scope of the first of levels, where the new row is the only one of what that view reads.
+// insideLevel calls do in the scope of the view levels[0]. There, the view's source consists of the new row only.
 func (t *InsertTarget) insideLevel(levels []ViewLevel, do func(*scope) error) error {
 	p, below := t.scope.planner, levels[1:]
 	return p.insideView(levels[0].View, func() error {

@@ -34,7 +34,7 @@ type keyPart struct {
 	memory    [8]byte
 }
 
-// Compile returns the Select for a planned query of one table, or nil if the query is no point select.
+// Compile returns the Select for a planned query of one table, or nil if the query is not a point select.
 func Compile(q *ast.Query, plan *planner.Query, source *planner.Source, session *eval.Session) *Select {
 	tree, table := q.Selects[0], source.Table
 	if len(q.Selects) > 1 || q.Limit != nil || q.Order != nil || !hasOnlyWhere(tree) || source.View != nil || table == nil || len(results.ConvertedColumns(plan)) > 0 {
@@ -73,7 +73,7 @@ func hasOnlyWhere(s *ast.Select) bool {
 		})
 }
 
-// bindKey reports whether a condition gives one parameter for each column of the primary key, and says nothing else.
+// bindKey reports whether a condition consists only of one equality with a parameter for each primary key column.
 func (s *Select) bindKey(table *disk.Table, where ast.Expr) bool {
 	at := table.Index("PRIMARY")
 	if at < 0 {
@@ -104,7 +104,7 @@ func (s *Select) bindKey(table *disk.Table, where ast.Expr) bool {
 
 func isInteger(c *disk.Column) bool { return c.Type.IsInteger() && c.Type != disk.TypeYear }
 
-// extendsASCII reports whether a column holds strings that compare with an ASCII parameter as they are stored.
+// extendsASCII reports whether a column's stored strings can be compared with an ASCII parameter without conversion.
 func extendsASCII(c *disk.Column) bool {
 	info, _ := collation.Lookup(c.Collation)
 	return (c.Type == disk.TypeVarChar || c.Type == disk.TypeString) && info != nil &&
@@ -147,7 +147,7 @@ func (s *Select) Run(t disk.Transaction, parameters []values.Value) (row []value
 	return s.row, true
 }
 
-// encode returns the stored form of a parameter, or nil if it has none without a conversion.
+// encode returns the stored form of a parameter, or nil if that would need a conversion.
 func (p *keyPart) encode(v *values.Value, session *eval.Session) []byte {
 	if !isInteger(p.column) {
 		if info, _ := collation.Lookup(session.Collation); !v.IsASCII() || v.IsBinary() || info.CharMin != 1 || info.ID == collation.Binary || info.Charset == "swe7" {

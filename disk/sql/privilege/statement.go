@@ -298,7 +298,7 @@ func (g *Checker) CheckMergeMembers(members []*ast.TableName) error {
 	return g.requireOnTables(accounts.Select|accounts.Update|accounts.Delete, members...)
 }
 
-// anyDML is the set of privileges of which a view's creator needs at least one on each underlying table.
+// anyDML is a set of privileges. A view's creator needs at least one of them on each underlying table.
 const anyDML = accounts.Select | accounts.Insert | accounts.Update | accounts.Delete
 
 func (g *Checker) checkCreateView(q *ast.CreateView) error {

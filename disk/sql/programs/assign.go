@@ -133,9 +133,9 @@ func (a *assignment) exec(r *frame) flow {
 	return r.finishStep(err)
 }
 
-// refuseNull returns the error for NULL in a NOT NULL column of NEW if the trigger has a handler for it, and leaves the column's
-// zero value, as MySQL 5.5 does. Without a handler, the trigger may still replace the NULL, as in 5.7.
-// A TIMESTAMP takes the current time instead.
+// refuseNull handles NULL in a NOT NULL column of NEW. If the trigger has a handler for the error, it returns the error
+// and stores the column's zero value, as MySQL 5.5 does. Without a handler, the trigger may still replace the NULL, as
+// in 5.7. A TIMESTAMP takes the current time instead.
 func (r *frame) refuseNull(v *variable) error {
 	c := &v.column
 	if !r.values[v.slot].IsNull() || c.Nullable() || c.Check == disk.CheckAutoIncrement {
@@ -281,7 +281,7 @@ func (s *selectInto) exec(r *frame) flow {
 		return err
 	}
 	var err error
-	if s.query.Selects[0].From == nil && s.targets[0].local != nil { // all that it computes goes into variables
+	if s.query.Selects[0].From == nil && s.targets[0].local != nil { // all its results go into variables
 		err = r.withStrictMode(open)
 	} else {
 		err = open()

@@ -83,7 +83,7 @@ func (p *Program) CallFunction(h Host, caller eval.Mode, args []values.Value, ty
 	}
 	r, s := p.newFrame(h), h.Session()
 	own := s.Mode
-	s.Mode = caller // in which the arguments are given
+	s.Mode = caller // the arguments are converted in the caller's mode
 	for i, param := range p.Parameters {
 		x, err := param.convert(s, &args[i], types[i])
 		if err != nil {

@@ -27,7 +27,7 @@ func (a *DiagnosticsArea) ClearEarlier() {
 	}
 }
 
-// Add appends a condition. If the area already holds the maximum, most, the condition is only counted.
+// Add appends a condition. If the area already holds `most` conditions, the new one is only counted.
 func (a *DiagnosticsArea) Add(level string, e *errno.Error, most int) {
 	a.add(Condition{Level: level, Error: e, pending: level != "Error"}, most)
 }

@@ -131,8 +131,8 @@ func (e *EventQueue) Begin(schema string) (end func()) {
 	return func() { add(-1) }
 }
 
-// IsRunning reports whether an event of a database is being started, or runs. While Holds is true of the database, a
-// result of false is final.
+// IsRunning reports whether an event of a database is starting or running. Once it returns false, that stays so as long
+// as Holds returns true for the database.
 func (e *EventQueue) IsRunning(schema string) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -145,8 +145,8 @@ const heldSleep = 100 * time.Millisecond
 // idleSleep is how long the scheduler sleeps when no event is scheduled.
 const idleSleep = 24 * time.Hour
 
-// Serve calls turn for each event that becomes due, until stop is closed. turn receives the updated definition to
-// store; last means that the event must be dropped after this execution. turn must return quickly.
+// Serve calls the callback `turn` for each event that becomes due, until stop is closed. The callback receives the
+// updated definition to store, and must return quickly. last means that the event must be dropped after this execution.
 func (e *EventQueue) Serve(stop <-chan struct{}, turn func(d *EventDefinition, last bool)) {
 	e.mu.Lock()
 	e.changed = make(chan struct{}, 1)
@@ -176,7 +176,7 @@ func (e *EventQueue) Serve(stop <-chan struct{}, turn func(d *EventDefinition, l
 }
 
 func (e *EventQueue) start(next *queuedEvent, turn func(d *EventDefinition, last bool)) {
-	defer e.Begin(next.Schema)() // before Holds is asked, for IsRunning
+	defer e.Begin(next.Schema)() // count the execution before calling Holds, so that IsRunning cannot miss it
 	if e.holds(next.Schema) {
 		return
 	}

@@ -208,8 +208,8 @@ func (c *conditional) exec(r *frame) flow {
 	return c.otherwise.exec(r)
 }
 
-// test evaluates the condition of a branch or loop. If a handler catches an error or even a warning of it, the whole
-// statement is abandoned, and the program continues as out says.
+// test evaluates the condition of a branch or loop. If a handler catches an error or a warning from the condition, the
+// whole statement is abandoned, and the result `out` says where the program continues.
 func (v *expression) test(r *frame) (yes bool, out flow, caught bool) {
 	x, _, err := v.eval(r)
 	yes = err == nil && !x.IsNull() && x.Double() != 0

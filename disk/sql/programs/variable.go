@@ -95,7 +95,7 @@ func (v *variable) decode(form disk.Form, bytes []byte, s *eval.Session) values.
 // A scope holds the names declared in a block.
 type scope struct {
 	outer      *scope
-	variables  map[string]*variable // by their names in small letters
+	variables  map[string]*variable // by lower-case name
 	conditions map[string]ast.Condition
 	cursors    map[string]int
 	label      string // of the block or loop

@@ -17,7 +17,7 @@ type Definition struct {
 	UsesZone                 bool
 	UsesMicroseconds         bool
 	UsesTemporary            bool
-	Create                   *ast.CreateTable // the statement, if it is one
+	Create                   *ast.CreateTable // set if the statement is CREATE TABLE
 	Began                    time.Time
 	Failure                  error // the statement has failed after a part of its work
 }
@@ -30,7 +30,7 @@ func (r *Recorder) Admits(d *Definition) bool {
 	return r.Enabled() && r.server.Filter.Admits(r.session.Schema)
 }
 
-// Event returns the event of a definition, after that of its settings if it needs one.
+// Event returns the event of a definition, preceded by a settings event if one is needed.
 func (r *Recorder) Event(d *Definition) []byte {
 	h, q := r.header(), r.query(d.Text)
 	q.InvokerUser, q.InvokerHost = d.InvokerUser, d.InvokerHost
@@ -62,8 +62,8 @@ func (r *Recorder) Event(d *Definition) []byte {
 	return binlog.AppendQuery(appendSettings(nil, r.header(), r.unusualSettings(uses, d.Create)), h, &q)
 }
 
-// WriteDefinition logs a statement that has done its work. One that has an intent is synced, and is committed with
-// InnoDB, so that recovery knows whether it is whole.
+// WriteDefinition logs a statement that has done its work. If the statement has an intent, its event is synced and
+// committed with InnoDB, so that recovery knows whether the event is complete.
 func (r *Recorder) WriteDefinition(d *Definition, hasIntent bool) error {
 	err := r.write(r.annotated(&binlog.Group{Head: r.Event(d), WithEngine: hasIntent, Durable: hasIntent}, GroupDefinition))
 	if err != nil {

@@ -76,7 +76,7 @@ func (f *TableFinder) Inspect(tree ast.Statement, schema string, sysdateIsNow bo
 	return t&unrepeatable == 0 && (sysdateIsNow || t&usesSysdate == 0), t&usesThread != 0, nil
 }
 
-// Changes reports whether a statement of a program's body changes a table that it calls by this name or alias.
+// Changes reports whether a program's body changes a table under the given name or alias.
 func (f *TableFinder) Changes(body ast.Statement, name, alias string) bool {
 	return slices.ContainsFunc(f.summaries.of(body, false).tables, func(use tableUse) bool {
 		return use.changes != 0 && strings.EqualFold(use.name.Name, name) && isCalled(use.name, alias)

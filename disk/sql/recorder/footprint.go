@@ -203,7 +203,7 @@ func (f *footprint) resolveTable(use tableUse, in *pendingSummary) error {
 	return nil
 }
 
-// addView treats each table in a view's FROM clause as the view itself is used.
+// addView adds the tables in a view's FROM clause, with the same use as the view.
 func (f *footprint) addView(v *planner.View, use tableUse, inProgram bool) {
 	if use.ifColumns != nil && v.Definition.Updatable {
 		use.changes = updates
@@ -275,8 +275,8 @@ type transactionState struct {
 	weakerLevel bool // below REPEATABLE READ
 }
 
-// mixesEngines reports whether a statement of a multi-statement transaction has no right place in the log: its
-// non-transactional part takes effect now, and the rest at the commit.
+// mixesEngines reports whether a statement of a multi-statement transaction has no correct position in the log, because
+// its non-transactional part takes effect now and the rest at the commit.
 func (a access) mixesEngines(t transactionState) bool {
 	both := func(x, y access) bool { return a&x != 0 && a&y != 0 }
 	const (

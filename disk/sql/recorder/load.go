@@ -42,7 +42,7 @@ func (r *Recorder) LogFile(file io.Reader) io.Reader {
 	return l
 }
 
-// Read hands out only what is logged, so that slaves get at least the rows that were loaded.
+// Read returns only bytes that have been logged, so that slaves get at least the rows that were loaded.
 func (l *load) Read(p []byte) (int, error) {
 	if len(l.unread) == 0 && l.err == nil {
 		l.readBlock()
@@ -79,8 +79,8 @@ func (l *load) readBlock() {
 
 func (l *load) discard() { l.stream.cache.Truncate(l.start) }
 
-// beginLoad composes the statement, since a slave must find the part that it replaces with the name of its own copy of
-// the file.
+// beginLoad builds the statement's text, because a slave must know which part to replace with the name of its own copy
+// of the file.
 func (r *Recorder) beginLoad(q *ast.LoadData, written []byte) error {
 	u := &r.unit
 	u.stream = r.unitStream()

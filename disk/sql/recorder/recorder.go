@@ -22,8 +22,8 @@ type Server struct {
 	Engine        string            // default_storage_engine when the server started
 	RowEventBytes int               // binlog-row-event-max-size
 	Warn          func(text string) // writes to the error log; may be nil
-	// Replicated says that the log is the one of a cluster. It has only rows and permanent DDL, and no group that
-	// ends with ROLLBACK.
+	// Replicated is set for a cluster's log. That log has only rows and permanent DDL, and no group that ends with
+	// ROLLBACK.
 	Replicated bool
 	Unlogged   Unlogged
 
@@ -44,7 +44,7 @@ type Host interface {
 	ClientError(err error) *errno.Error
 	// DefinitionOf returns CREATE TABLE for the new table of CREATE TABLE … SELECT, in the client's character set.
 	DefinitionOf(source *planner.Source) []byte
-	// Annotate gives a group of a replicated log what the other replicas need to know about it.
+	// Annotate adds the metadata that other replicas need to a group of a replicated log.
 	Annotate(g *binlog.Group, kind GroupKind)
 	// TakeCascades returns the rows that foreign keys have changed for the last row, for a replicated log.
 	TakeCascades() ([]disk.CascadedChange, error)
@@ -67,8 +67,8 @@ const ReplicatedBytesMax = 256 << 20
 type Recorder struct {
 	// Origin is the server ID of the events; 0: this server's. A slave's applier sets it.
 	Origin uint32
-	// Proposed is set when a group has, or may have, entered the log, and Lost when a change that cannot be rolled back
-	// has not. The Host clears them.
+	// Proposed is set when a group has, or may have, entered the log. Lost is set when a change that cannot be rolled
+	// back was not logged. The Host clears both.
 	Proposed, Lost bool
 
 	server    *Server
@@ -79,7 +79,7 @@ type Recorder struct {
 
 	transaction, statement stream
 	pending                pendingTransaction
-	lost                   error // why a change of this statement that cannot be rolled back was not recorded
+	lost                   error // the error that kept an irreversible change of this statement out of the log
 	unit                   unit
 	footprint              footprint
 	summary                summary // of a statement that runs once
@@ -96,9 +96,9 @@ type Recorder struct {
 // A pendingTransaction describes the content of the transaction cache.
 type pendingTransaction struct {
 	changedInnoDB           bool  // so the group ends with an XID
-	changedNonTransactional bool  // whichever cache has the change
+	changedNonTransactional bool  // regardless of which cache has the change
 	definedTemporary        bool  // likewise
-	keep                    int64 // the events up to here include what cannot be rolled back
+	keep                    int64 // the events up to this offset include irreversible changes
 	unframed                bool  // the cache has one statement that needs no BEGIN
 	createsTable            bool
 	unlogged                *planner.Source // a table of InnoDB that was written with sql_log_bin = 0

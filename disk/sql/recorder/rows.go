@@ -147,8 +147,8 @@ func (r *Recorder) rowsFlags() (flags uint16) {
 	return flags
 }
 
-// mapTables appends the table maps that a slave needs before the statement's first row. If a table turns up that the
-// footprint lacks, the rows so far become a statement of their own, and all tables are mapped again.
+// mapTables appends the table maps that a slave needs before the statement's first row. If a table is missing from the
+// footprint, the rows so far become a separate statement, and all tables are mapped again.
 func (r *Recorder) mapTables(s *stream, source *planner.Source) error {
 	if err := s.closeRows(binlog.RowsStatementEnd); err != nil {
 		return err

@@ -14,7 +14,7 @@ import (
 // restore applies it. To slaves and other readers it is a variable that the statement does not use.
 const settingsVariable = "panda_settings"
 
-// The values that a statement without such a list has used.
+// The values to assume for a statement that has no such list.
 const (
 	usualGroupConcatMaxLen     = 1024
 	usualDivPrecisionIncrement = 4

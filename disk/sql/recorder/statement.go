@@ -88,8 +88,8 @@ func (r *Recorder) Begin(s *Statement) error {
 	return err
 }
 
-// CallFunction runs a stored function that no logged statement has called. If the function can write, the call is
-// logged.
+// CallFunction runs a stored function that is called outside any logged statement. If the function can write, the call
+// is logged.
 func (r *Recorder) CallFunction(schema, name string, args []values.Value, types []*values.Type, call func() error) error {
 	use := routineUse{schema, name, true}
 	if r.readOnlyFunctions[use] {
@@ -248,7 +248,7 @@ func (r *Recorder) Generated(id uint64) {
 	}
 }
 
-// RowChanged records an inserted, updated or deleted row. The image that it lacks is nil.
+// RowChanged records an inserted, updated or deleted row. before is nil for an insert, and after is nil for a delete.
 func (r *Recorder) RowChanged(source *planner.Source, before, after [][]byte) (err error) {
 	var caused []disk.CascadedChange
 	if r.server.Replicated && before != nil {
@@ -259,7 +259,7 @@ func (r *Recorder) RowChanged(source *planner.Source, before, after [][]byte) (e
 	u := &r.unit
 	transactional, temporary := source.Table.Transactional(), r.host.IsTemporary(source)
 	r.pending.changedInnoDB = r.pending.changedInnoDB || transactional && !temporary
-	if u.active && !r.Enabled() { // the rows of BINLOG, whose tables Opened does not see
+	if u.active && !r.Enabled() { // the BINLOG statement does not call Opened for its tables
 		r.noteUnlogged(source)
 	}
 	switch {
@@ -286,8 +286,8 @@ func IsLogTable(schema, name string) bool {
 	return schema == "mysql" && (name == "general_log" || name == "slow_log")
 }
 
-// Run calls do as the part of a statement that the transaction undoes after an error, and logs the statement before it
-// commits. nested is set within a function or trigger.
+// Run calls do, which is the part of a statement that is undone after an error. It then logs the statement before the
+// commit. nested is set within a function or trigger.
 func (r *Recorder) Run(nested bool, do func() error) error {
 	mark := r.transaction.mark()
 	err := do()
@@ -416,7 +416,7 @@ func (r *Recorder) logUnsafe(why traits) {
 		return
 	}
 	now, last := time.Now().Unix(), r.server.unsafeLogged.Load()
-	if now == last || !r.server.unsafeLogged.CompareAndSwap(last, now) { // one a second cannot fill the disk
+	if now == last || !r.server.unsafeLogged.CompareAndSwap(last, now) { // at most one message per second, so that they cannot fill the disk
 		return
 	}
 	reason := errno.Text(unsafeReasons[bits.TrailingZeros64(uint64(why))])
@@ -433,7 +433,7 @@ func (r *Recorder) WarnUnsafe() {
 	r.unreported = 0
 }
 
-// textEvents returns the statement's event after those of its context.
+// textEvents returns the statement's context events, followed by its own event.
 func (r *Recorder) textEvents() []byte {
 	u, traits, events := &r.unit, r.footprint.traits, r.scratch[:0]
 	if traits&usesLastInsertID != 0 || u.query.Flags2&binlog.OptionAutoIsNull != 0 && u.lastInsertID != 0 {

@@ -317,7 +317,7 @@ func (s *summary) addFrom(from ast.TableRef, use func(*ast.TableName) tableUse) 
 
 func (s *summary) addQuery(q *ast.Query) { s.addQueryWith(q, readUse) }
 
-// addQueryWith adds a query whose own FROM clauses are used as the function says.
+// addQueryWith adds a query. The callback `use` decides how the tables of its own FROM clauses are used.
 func (s *summary) addQueryWith(q *ast.Query, use func(*ast.TableName) tableUse) {
 	if q == nil {
 		return
@@ -336,7 +336,7 @@ func (s *summary) addQueryWith(q *ast.Query, use func(*ast.TableName) tableUse) 
 	s.addClauses(nil, q.Order, q.Limit)
 }
 
-// selectsUngroupedColumn reports whether a query with GROUP BY takes a value from any row of a group.
+// selectsUngroupedColumn reports whether a query with GROUP BY takes a value from an arbitrary row of a group.
 func selectsUngroupedColumn(q *ast.Select) bool {
 	for i := 0; i < len(q.Items) && len(q.Group) > 0; i++ {
 		if _, all := q.Items[i].Expr.(*ast.Star); all || readsColumn(q.Items[i].Expr, func(c *ast.Column) bool {
@@ -397,7 +397,7 @@ func (s *summary) addNode(e ast.Expr) bool {
 		}
 	case *ast.UserVariable:
 		s.variables = append(s.variables, strings.ToLower(e.Name))
-	case *ast.Assign, *ast.Match: // the order of rows, or the server's settings for full-text search
+	case *ast.Assign, *ast.Match: // depends on the row order, or on the server's full-text settings
 		s.traits |= needsRows
 	case *ast.SystemVariable:
 		more, replicated := replicatedVariables[strings.ToLower(e.Name)]
@@ -407,10 +407,10 @@ func (s *summary) addNode(e ast.Expr) bool {
 	case *ast.Call:
 		s.addCall(e)
 	case *ast.Aggregate:
-		if e.Name == "group_concat" { // the order of rows, and group_concat_max_len
+		if e.Name == "group_concat" { // depends on the row order and on group_concat_max_len
 			s.traits |= needsRows | usesGroupConcat
 		}
-		s.traits |= usesDivision // AVG and its like
+		s.traits |= usesDivision // AVG and similar aggregates
 		s.addClauses(nil, e.Order, nil)
 	case *ast.Binary:
 		if e.Op == ast.OpDivide {
@@ -436,7 +436,7 @@ func (s *summary) addCall(c *ast.Call) {
 		return
 	}
 	more := functionTraits[c.Name]
-	if c.Name == "encrypt" && len(c.Args) == 1 { // it draws a salt
+	if c.Name == "encrypt" && len(c.Args) == 1 { // it uses a random salt
 		more |= unrepeatable
 	}
 	if len(c.Args) > 0 {

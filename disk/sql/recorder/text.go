@@ -17,7 +17,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A Statement is a statement with what is needed to write it down.
+// A Statement is a statement with the information needed to log its text.
 type Statement struct {
 	Tree       ast.Statement
 	Reusable   bool   // the AST may run again
@@ -59,9 +59,9 @@ func applyEdits(text []byte, edits []edit) []byte {
 // Text returns a statement as slaves must run it. The result may point into s.Text.
 func (r *Recorder) Text(s *Statement) ([]byte, error) { return r.render(s, &summary{}) }
 
-// render replaces a statement's parameters and local variables with literals. It drops DELAYED, and turns the
-// comments that only another server would run into plain ones. A slave runs statements with all privileges, so it must
-// not find more in them than the master has checked.
+// render replaces a statement's parameters and local variables with literals. It drops DELAYED, and turns versioned
+// comments that this server skipped into plain comments. A slave runs statements with all privileges, so it must not
+// execute any text that the master has not checked.
 func (r *Recorder) render(s *Statement, of *summary) ([]byte, error) {
 	text := bytes.TrimRight(bytes.TrimLeft(s.Text, lexer.Whitespace), lexer.Whitespace+";")
 	var edits []edit
@@ -103,7 +103,7 @@ func (r *Recorder) render(s *Statement, of *summary) ([]byte, error) {
 	return applyEdits(text, edits), err
 }
 
-// The comments that some servers run: MySQL's from a version on, and MariaDB's.
+// The prefixes of executable comments: MySQL's versioned ones, and MariaDB's.
 var versionComment, mariaDBComment = []byte("/*!"), []byte("/*M!")
 
 func blank(at int) edit { return edit{at, at + 1, []byte{' '}} }

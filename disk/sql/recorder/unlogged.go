@@ -8,15 +8,16 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// Unlogged tracks the changes of sessions with sql_log_bin = 0. MySQL logs nothing for them, but a restore must not pass
-// them unawares. The first one after a backup is therefore reported; a server without backups logs what MySQL logs.
+// Unlogged tracks the changes of sessions with sql_log_bin = 0. MySQL logs nothing for them, but a restore must not
+// silently miss them. The first such change after a backup is therefore reported. A server without backups logs only
+// what MySQL logs.
 type Unlogged struct {
 	mu     sync.Mutex
 	report func(what string) // nil: no backup was taken since the last report
 	lastNS atomic.Int64
 }
 
-// ReportNext has report called before the next unlogged change takes effect.
+// ReportNext arranges for report to be called before the next unlogged change takes effect.
 func (u *Unlogged) ReportNext(report func(what string)) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

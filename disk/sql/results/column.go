@@ -29,8 +29,8 @@ func TypedColumn(name string, t *values.Type) Column {
 // ColumnsOf returns the result set metadata of a query.
 func ColumnsOf(plan *planner.Query) []Column { return columnsOf(plan, true) }
 
-// ColumnsAfterRows is ColumnsOf after rows have been evaluated. based reports whether they included a conversion to
-// another base.
+// ColumnsAfterRows is ColumnsOf after rows have been evaluated. The parameter `based` is set if BIN, OCT or CONV has
+// produced a value.
 func ColumnsAfterRows(plan *planner.Query, based bool) []Column { return columnsOf(plan, based) }
 
 // ColumnsOfEmpty returns the metadata of a result without rows.
@@ -46,7 +46,7 @@ func columnsOf(plan *planner.Query, rows bool) []Column {
 			}
 		}
 		if _, result := plan.Selects[0].Items[i].Expr.(*eval.AggregateRef); result && plan.Union == nil && columns[i].Type.Column == disk.TypeString && columns[i].Type.Coercibility == values.CoercibilityNumeric {
-			columns[i].Type.Column = disk.TypeVarString // the highest or lowest date of a text
+			columns[i].Type.Column = disk.TypeVarString // the MIN or MAX of dates computed from strings
 		}
 		if plan.LengthInCharacters(i) {
 			columns[i].Type.LengthInBytes = false
@@ -64,7 +64,7 @@ func columnsOf(plan *planner.Query, rows bool) []Column {
 			}
 		}
 		if t := &columns[i].Type; plan.Union == nil && (t.Float32 || t.Zerofill) && eval.KeepsDeclaredType(plan.Selects[0].Items[i].Expr) {
-			t.Float32, t.Zerofill = false, t.Zerofill && t.Class() == values.ClassDecimal // a stored function's other numbers are sent plain
+			t.Float32, t.Zerofill = false, t.Zerofill && t.Class() == values.ClassDecimal // a stored function's result keeps ZEROFILL only if it is a DECIMAL
 		}
 		if c := plan.TempColumn(i); c != nil {
 			of := plan.MinMaxColumn(i)
@@ -133,7 +133,7 @@ func describeColumn(c *planner.Column) Column {
 	}
 	d.Table = c.Table.Alias
 	switch {
-	case c.Table.Source == nil: // a query in FROM: the table that its column comes from
+	case c.Table.Source == nil: // a derived table: report the column's base table
 		d.TableOrigin = originTable(c.Table.Derived, c.Column)
 	case c.Table.Derived != nil:
 		d.TableOrigin, d.Schema = c.Table.Alias, c.Table.Source.Schema
@@ -144,7 +144,7 @@ func describeColumn(c *planner.Column) Column {
 	d.Origin = def.Name
 	d.Flags |= columnFlags(c.Table.Table, c.Column)
 	if c.Table.Source != nil && c.Table.Source.Rows != nil {
-		if _, virtual := c.Table.Source.Rows.(disk.VirtualTable); virtual { // its indexes are only the planner's
+		if _, virtual := c.Table.Source.Rows.(disk.VirtualTable); virtual { // its indexes exist only for the planner
 			d.Flags &^= ColumnInKey | ColumnPrimary | ColumnUnique | ColumnIndexed
 		}
 		if d.Schema == "information_schema" && d.Type.Column.IsBlob() {
@@ -155,9 +155,9 @@ func describeColumn(c *planner.Column) Column {
 		d.Flags &^= ColumnTimestamp
 	}
 	if isNumber(d.Type.Column) {
-		d.Flags &^= ColumnBinary // which only numbers that were computed have
+		d.Flags &^= ColumnBinary // only computed numbers have this flag
 	} else {
-		d.Type.Decimals = 0 // the same with decimals of texts and dates
+		d.Type.Decimals = 0 // only computed strings and dates report decimals
 	}
 	return d
 }
@@ -168,7 +168,7 @@ func originTable(q *planner.Query, column int) string {
 		return ""
 	}
 	t, at := q.Columns[column].Table, q.Columns[column].Column
-	if of := q.MinMaxColumn(column); of != nil { // the highest or lowest value of one
+	if of := q.MinMaxColumn(column); of != nil { // the MIN or MAX of a column
 		if i := slices.IndexFunc(q.Selects[0].Tables, func(t *planner.Table) bool { return t.Number == of.Row }); i >= 0 {
 			t, at = q.Selects[0].Tables[i], of.Column
 		}
@@ -302,7 +302,7 @@ func ExplainColumns(extended, partitions bool) []Column {
 		if columns[i].Type.Class() == values.ClassInt {
 			columns[i].Flags |= ColumnUnsigned
 		}
-		if i > 1 && i < 9 { // of a query without tables they are NULL
+		if i > 1 && i < 9 { // NULL for a query without tables
 			columns[i].Flags &^= ColumnNotNull
 		}
 	}

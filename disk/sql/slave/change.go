@@ -20,8 +20,8 @@ const (
 	settingBytesMax     = 511
 )
 
-// Settings are the options of CHANGE MASTER or of UNTIL by their lower-case names. Only ignore_server_ids has other than
-// one value.
+// Settings are the options of CHANGE MASTER or of UNTIL, by their lower-case names. Each has exactly one value, except
+// ignore_server_ids.
 type Settings map[string][]values.Value
 
 func (o Settings) text(name string) string {

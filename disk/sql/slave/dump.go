@@ -115,8 +115,8 @@ func (d *dump) queue(event []byte) error {
 	return nil
 }
 
-// advance moves the position past an event. An event that does not end where it says shows that the stream is not at
-// an event's boundary, or that the master's file is damaged.
+// advance moves the position past an event. If the event's recorded end position is wrong, the stream is not at an
+// event boundary or the master's file is damaged.
 func (d *dump) advance(h binlog.Header) error {
 	if h.End == 0 && (h.Type == binlog.FormatEvent || h.Flags&binlog.FlagArtificial != 0) {
 		return nil
@@ -186,7 +186,7 @@ func (d *dump) flush() error {
 	return d.conn.Send(ack)
 }
 
-// makeRoom rotates a full relay log file, and waits while relay_log_space_limit is exceeded. The limit gives way when
+// makeRoom rotates a full relay log file, and waits while relay_log_space_limit is exceeded. The limit is ignored when
 // the SQL thread has nothing left to apply.
 func (d *dump) makeRoom(ctx context.Context) error {
 	rotates := d.relay.room() <= 0

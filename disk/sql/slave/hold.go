@@ -7,8 +7,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/applier"
 )
 
-// Hold keeps the SQL thread from beginning another group until release is called. It waits for the current group, for at
-// most patience. The thread still counts as running, and can be stopped.
+// Hold keeps the SQL thread from beginning another group until release is called. It waits for the current group to
+// end, with patience as the timeout. The thread still counts as running, and can be stopped.
 func (s *Slave) Hold(patience time.Duration) (release func()) {
 	s.held.Store(true)
 	for began := time.Now(); s.applying.Load() && time.Since(began) < patience; {
@@ -21,7 +21,7 @@ func (s *Slave) Hold(patience time.Duration) (release func()) {
 // least one of them sees the other.
 func (t *sqlThread) beginGroup(ctx context.Context) error {
 	for t.applying.Store(true); t.held.Load(); t.applying.Store(true) {
-		if t.applier.Merged() > 0 { // clients must not wait for their locks
+		if t.applier.Merged() > 0 { // commit now, so that clients do not wait for the locks of merged groups
 			if err := t.applier.Commit(); err != nil {
 				return err
 			}

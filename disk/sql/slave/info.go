@@ -58,8 +58,8 @@ func formatLines(lines ...any) string {
 	return b.String()
 }
 
-// parse reads master.info. Its first line is the number of lines, which is lower in older versions. What follows them is
-// left from a longer version of the file.
+// parse reads master.info. Its first line is the number of lines, which is lower in older versions. Any further lines
+// are leftovers from an earlier, longer file.
 func (m *masterInfo) parse(lines []string) error {
 	const oldestLines = 14
 	count, err := strconv.Atoi(lines[0])
@@ -195,8 +195,8 @@ func (s *Slave) storePosition() error {
 	return s.options.Commits.Commit(disk.CommitOptions{Source: &p})
 }
 
-// checkpoint makes the files describe the stopped slave, and then clears the stored position. They have no place for
-// the mark of a group in doubt, so that one stays stored.
+// checkpoint writes the stopped slave's state to the files, and then clears the stored position. The files cannot
+// record that a group is in doubt, so such a position stays stored.
 func (s *Slave) checkpoint() error {
 	if err := errors.Join(s.options.Commits.Sync(), s.relay.sync()); err != nil {
 		return err

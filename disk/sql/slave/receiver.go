@@ -43,7 +43,7 @@ const (
 	stateNoSpace      = "Waiting for the slave SQL thread to free enough relay log space"
 )
 
-// A fatalError ends the receiver, because another connection would meet it again.
+// A fatalError ends the receiver, because it would recur after reconnecting.
 type fatalError struct{ cause *errno.Error }
 
 func (e fatalError) Error() string { return e.cause.Text }

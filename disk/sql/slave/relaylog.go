@@ -28,8 +28,8 @@ type relayLog struct {
 	lastXID atomic.Pointer[disk.LogPosition] // all groups before it are complete
 }
 
-// openRelayLog reads the index. Unless an option names the files, they keep the name that they have in the lines of
-// relay-log.info, since the default depends on the host.
+// openRelayLog reads the index. Unless an option names the files, their name is taken from relay-log.info, because the
+// default name depends on the host.
 func (s *Slave) openRelayLog(relayInfo []string) error {
 	base := s.options.RelayLog
 	if base == "" && len(relayInfo) > 0 {
@@ -146,7 +146,7 @@ func (r *relayLog) reset() error {
 	return r.rotateLocked()
 }
 
-// purgeBefore removes the files before one that has been applied in part.
+// purgeBefore removes the files that precede the named file, which is being applied.
 func (r *relayLog) purgeBefore(name string) error {
 	if r.variables.Number("relay_log_space_limit") == 0 { // MySQL keeps the previous file too
 		files := r.files.List()

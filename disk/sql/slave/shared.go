@@ -8,18 +8,18 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// In a cluster only the leader is a slave. The applied position is in the entries of the cluster's log, and so is a
-// sharedState. The files of the slave are the leader's own, and each term recreates them.
+// In a cluster only the leader is a slave. The cluster's log replicates the applied position and a sharedState. The
+// slave's files are local to the leader, and are recreated in each term.
 
 // sharedState is what a new leader needs to go on.
 type sharedState struct {
-	MasterInfo []byte // the file; nil: the cluster is no slave
+	MasterInfo []byte // contents of master.info; nil if the cluster is not a slave
 	Running    Threads
 	Series     uint64 `json:",omitempty"`
 }
 
-// Resume makes the slave work on a new leader. stored is what save was last called with, on any replica. If it is nil,
-// the directory has just been adopted, and its files count.
+// Resume activates the slave on a new leader. stored is the last state that any replica passed to save. If it is nil,
+// the directory has just been adopted, and the state is read from its files.
 func (s *Slave) Resume(stored []byte, save func(state []byte) error) error {
 	state := sharedState{Running: Threads{IO: !s.options.SkipStart, SQL: !s.options.SkipStart}}
 	if stored != nil {
@@ -91,7 +91,7 @@ func (s *Slave) share(running Threads) error {
 		state.MasterInfo = []byte(s.master.format())
 	}
 	state.Series = s.series
-	state.Running.SQL = running.SQL && s.until == Until{} // another leader would not stop there
+	state.Running.SQL = running.SQL && s.until == Until{} // a new leader would not honor UNTIL
 	s.mu.Unlock()
 	text, err := json.Marshal(state)
 	if err != nil {
@@ -100,7 +100,8 @@ func (s *Slave) share(running Threads) error {
 	return s.save(text)
 }
 
-// clearPosition removes the stored position, since the files now have it. In a cluster the stored one always counts.
+// clearPosition removes the stored position, since the files now have it. In a cluster it stores the position instead,
+// because the stored one is always authoritative.
 func (s *Slave) clearPosition() error {
 	if s.options.Replicated {
 		return s.storePosition()

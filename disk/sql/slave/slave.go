@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
-// Options are the settings of a slave that are no system variables. Relative paths start at the data directory.
+// Options are the slave's settings that are not system variables. Relative paths start at the data directory.
 type Options struct {
 	Folder                func(dir string) (dio.FS, error)
 	MasterInfo, RelayInfo string
@@ -82,11 +82,11 @@ type Slave struct {
 	clockSkew int64  // our clock minus the master's, in seconds
 	eventTime uint32 // of the event that is being applied; 0: the relay log is exhausted
 	starved   bool   // the SQL thread waits for the receiver
-	inGroup   bool   // and does so within a group
+	inGroup   bool   // it waits in the middle of a group
 
 	heartbeats, retries uint64
 
-	held, applying atomic.Bool // see Hold; the SQL thread is within a group
+	held, applying atomic.Bool // held: see Hold; applying: the SQL thread is within a group
 }
 
 // A thread is the receiver or the SQL thread.
@@ -96,7 +96,7 @@ type thread struct {
 	state string
 	err   *errno.Error // Last_IO_Error or Last_SQL_Error
 
-	stopped bool // by STOP SLAVE, since it last started
+	stopped bool // stopped by STOP SLAVE since it last started
 }
 
 // isWanted reports whether it runs, or has failed and would be tried again.
@@ -131,8 +131,8 @@ func (s *Slave) AutoStart() {
 	}
 }
 
-// Wanted returns the arguments of Start for a process that takes over, and whether AutoStart would do otherwise. It
-// retries a thread that has failed.
+// Wanted returns the arguments for Start in a process that takes over, and whether they differ from what AutoStart
+// would do. They include a thread that has failed, so that it is retried.
 func (s *Slave) Wanted() (which Threads, until Until, changed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -250,7 +250,7 @@ func (s *Slave) report(t *thread, err *errno.Error) {
 	s.update(func() { t.err = err })
 }
 
-// update changes the state and wakes those who wait for a change.
+// update changes the state and wakes the waiters.
 func (s *Slave) update(change func()) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

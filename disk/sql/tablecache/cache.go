@@ -54,12 +54,12 @@ func (t *Cache) ResolveName(schema, name string) (datadir.Name, error) {
 	if known != nil {
 		return datadir.Name{Schema: known.Schema, Table: known.Name, Path: path}, nil
 	}
-	if busy != nil { // its files are on their way
+	if busy != nil { // DDL is still changing its files
 		<-busy
 		return t.ResolveName(schema, name)
 	}
 	found, err := t.Dir.Find(schema, name)
-	if err != nil && t.Version.Load() != version { // they may have begun meanwhile
+	if err != nil && t.Version.Load() != version { // DDL may have begun meanwhile
 		return t.ResolveName(schema, name)
 	}
 	if errors.Is(err, datadir.ErrNoTable) || errors.Is(err, datadir.ErrNoTables) {
@@ -87,7 +87,7 @@ func (t *Cache) Open(schema, name string) (*planner.Source, error) {
 	s := &planner.Source{Schema: found.Schema, Name: found.Table}
 	s.Table, err = t.Dir.Definition(found)
 	if err == nil && s.Table.Kind() == disk.Merge {
-		if busy := t.anyBusyTable(); busy != nil { // it may be one of its parts, whose locks the caller takes only later
+		if busy := t.anyBusyTable(); busy != nil { // the busy table may be a child of this MERGE table; the caller locks children only later
 			t.mu.Unlock()
 			defer t.mu.Lock()
 			<-busy
@@ -296,7 +296,7 @@ func (t *Cache) redefine(schema, name, path string, do func() error) error {
 	t.redefining[path] = done
 	recovered := t.recovering[path]
 	t.mu.Unlock()
-	if recovered != nil { // by a reader without a lock, as information_schema
+	if recovered != nil { // a reader without a lock, such as information_schema, is recovering it
 		<-recovered
 	}
 	t.Evict(schema, name)
@@ -428,7 +428,7 @@ func (t *Cache) Names(schema string) ([]string, error) {
 	if errors.Is(err, datadir.ErrNoTables) {
 		err = nil
 	}
-	slices.SortFunc(found, func(a, b datadir.Name) int { return strings.Compare(a.Path, b.Path) }) // as a folder's files are listed
+	slices.SortFunc(found, func(a, b datadir.Name) int { return strings.Compare(a.Path, b.Path) }) // the order of a directory listing
 	names := make([]string, 0, len(found))
 	for _, n := range found {
 		names = append(names, n.Table)

@@ -9,7 +9,8 @@ func (t *Cache) EmptyMemoryTables() {
 	}
 }
 
-// HasMemoryRows reports whether any MEMORY table has rows. That is not known while a table is being opened, for which it does not wait.
+// HasMemoryRows reports whether any MEMORY table has rows. It does not block: known is false while a table is being
+// opened.
 func (t *Cache) HasMemoryRows() (has, known bool) {
 	if !t.mu.TryLock() {
 		return false, false

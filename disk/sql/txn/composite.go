@@ -10,7 +10,7 @@ import (
 
 // A composite spans the transactions of the data directory, of the temporary tables in files, and of the in-memory tables.
 type composite struct {
-	begin        func() (disk.Transaction, error) // starts onDisk when a table of the directory is first used
+	begin        func() (disk.Transaction, error) // starts the onDisk transaction when a table of the directory is first used
 	beforeCommit func() error                     // called before changes on disk are committed
 	beginScratch func() (disk.Transaction, error) // likewise for scratch
 	onDisk       disk.Transaction
@@ -246,7 +246,8 @@ func (t *composite) commit() (err error) {
 	return errors.Join(err, t.memory.Commit(), t.endScratch(disk.Transaction.Commit))
 }
 
-// commitCarried commits the directory's transaction with what it carries, beginning one if there is none.
+// commitCarried commits the directory's transaction with the options in t.carried. It begins a transaction if there is
+// none.
 func (t *composite) commitCarried() error {
 	part, err := t.transactionFor(nil)
 	if err != nil {

@@ -4,7 +4,8 @@ import "github.com/pandabeardb/panda/disk"
 
 // A Journal collects a transaction's events for the binary log.
 type Journal interface {
-	// Record returns what a commit is to carry, or nil. Committed follows, whatever becomes of the commit.
+	// Record returns the record to write with a commit, or nil. Committed is called afterwards, whether or not the
+	// commit succeeds.
 	Record() disk.CommitRecord
 	Committed()
 	// RollBack is called before a rollback releases the locks.

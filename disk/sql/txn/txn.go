@@ -37,7 +37,7 @@ type Txn struct {
 	access             ast.AccessMode // of the current or the next transaction; AccessUnchanged: the session's
 	xa                 xaBranch
 
-	pinned disk.Transaction // takes the reads of onDisk, from Pin to Unpin
+	pinned disk.Transaction // serves reads in place of onDisk, from Pin to Unpin
 	// SkipsShareLocks turns reads in share mode into consistent reads.
 	SkipsShareLocks bool
 }
@@ -58,8 +58,8 @@ func New(host Host, v *variables.Session, counters *variables.SessionStatus, reg
 // Active reports whether a multi-statement transaction is open.
 func (t *Txn) Active() bool { return t.active }
 
-// InProgress is Active, except for an implicit transaction that has used only tables without transactions. MySQL does not
-// count that as one, and so lets the session change the settings of the next.
+// InProgress is like Active, but is false for an implicit transaction that has used only non-transactional tables.
+// MySQL does not count that as a transaction, and so lets the session change the settings of the next one.
 func (t *Txn) InProgress() bool {
 	return t.active && (t.explicit || t.usedInnoDB || len(t.savepoints) > 0)
 }
@@ -219,8 +219,8 @@ func (t *Txn) ForPointRead() (onDisk disk.Transaction, ok bool) {
 	return nil, t.variables.Autocommit && t.onDisk == nil && t.access == ast.AccessUnchanged && t.isolation == 0 && t.Isolation() != disk.ReadUncommitted
 }
 
-// AbortAutocommit ends the transaction that a failed statement began under autocommit before it reached
-// RunStatement, by reading its derived tables.
+// AbortAutocommit ends the autocommit transaction of a statement that failed before RunStatement. Such a statement may
+// have begun a transaction by reading its derived tables.
 func (t *Txn) AbortAutocommit() {
 	if t.autocommits() && t.onDisk != nil {
 		t.Abort()
@@ -340,7 +340,8 @@ func (t *Txn) findSavepoint(name string) (int, error) {
 	return 0, errno.New(errno.SpDoesNotExist, "SAVEPOINT", name)
 }
 
-// WithSavepointLevel runs a stored function or trigger. It cannot see existing savepoints, and its own end with it.
+// WithSavepointLevel runs a stored function or trigger. The program cannot see existing savepoints, and its own
+// savepoints are released when it ends.
 func (t *Txn) WithSavepointLevel(do func() error) error {
 	outer := t.savepoints
 	defer func() {

@@ -235,7 +235,7 @@ func AppendText(dst []byte, v *Value, t *Type) []byte {
 		m, kind := v.AsTemporal(), v.Kind
 		if t != nil && t.Column == disk.TypeDateTime {
 			if kind = DateTime; v.Kind == Time {
-				m, _, _ = (&Value{Kind: String, text: m.AppendText(nil, Time)}).ToDateTime(AllowZeroParts) // as 5.5 reads its text
+				m, _, _ = (&Value{Kind: String, text: m.AppendText(nil, Time)}).ToDateTime(AllowZeroParts) // 5.5 parses the time's text as a date
 			}
 		}
 		return m.AppendText(dst, kind)

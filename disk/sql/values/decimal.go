@@ -41,8 +41,8 @@ func countDigits(word uint32) int {
 	return n
 }
 
-// set builds the number from words, most significant first, of which the first whole form the integer part. Excess
-// fraction digits are dropped. On overflow the number becomes the maximum and lost is true.
+// set builds the number from words, most significant first. The parameter `whole` is the number of words in the integer
+// part. Excess fraction digits are dropped. On overflow the number becomes the maximum and lost is true.
 func (d *Decimal) set(negative bool, words []uint32, whole, scale int) (lost bool) {
 	for whole > 0 && words[0] == 0 {
 		words, whole = words[1:], whole-1

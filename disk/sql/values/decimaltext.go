@@ -70,7 +70,7 @@ func (d *Decimal) rescale(scale int, round bool) Decimal {
 	var words [decimalWords + 1]uint32
 	whole := d.intWords() + 1
 	n := copy(words[1:], d.words[:]) + 1
-	// The digit that decides is the first one that goes: position counts digits from the first word's first.
+	// The first dropped digit decides the rounding. position counts digits from the start of the first word.
 	position := whole*wordDigits + scale
 	at, within := position/wordDigits, position%wordDigits
 	up := round && at < n && words[at]/powers[wordDigits-1-within]%10 >= 5
@@ -116,7 +116,7 @@ func ParseDecimal(text []byte) (d Decimal, n int, lost bool) {
 	for len(whole) > 0 && whole[0] == '0' && exponent <= 0 {
 		whole = whole[1:]
 	}
-	digit := func(i int) uint32 { // the i-th digit, from the first of whole on
+	digit := func(i int) uint32 { // the i-th digit, counted from the start of the integer part
 		switch {
 		case i < 0:
 		case i < len(whole):

@@ -1,6 +1,6 @@
 package values
 
-// Divide returns the quotient with at least more fraction digits beyond those of both operands, extended to a full
+// Divide returns the quotient. Its fraction has the digits of both operands plus at least `more`, extended to a full
 // word so that later rounding can use them. ok is false if e is zero.
 func (d *Decimal) Divide(e *Decimal, more int) (quotient Decimal, ok bool) {
 	if e.IsZero() {
@@ -52,7 +52,7 @@ func (d *Decimal) Modulo(e *Decimal) (rest Decimal, ok bool) {
 		words = numerator[:f]
 	}
 	rest.set(d.Negative, words, len(words)-f, int(max(d.Scale, e.Scale)))
-	rest.Negative = d.Negative // also of zero
+	rest.Negative = d.Negative // even if the remainder is zero
 	return rest, true
 }
 
@@ -72,7 +72,7 @@ func divideWords(a, b []uint32) []uint32 {
 	if len(a) <= len(b) {
 		return []uint32{0}
 	}
-	// The divisor's first word is made large, so that a guess from two words is off by 2 at most.
+	// Normalize the divisor, so that a quotient estimate from two words is off by at most 2.
 	factor := wordBase / (uint64(b[0]) + 1)
 	scaled := make([]uint32, len(b))
 	copy(scaled, b)

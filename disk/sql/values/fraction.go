@@ -114,8 +114,8 @@ func (v *Value) appendFractional(dst []byte) []byte {
 	return appendDigits(append(m.AppendText(dst, v.Kind), '.'), micros/microsPerDigit[v.fraction], int(v.fraction))
 }
 
-// splitFraction separates what MySQL 5.5's conversions cannot read from a string or number: the fraction of a number,
-// and the digits of a string after the sixth, which round. It returns the rest and the microseconds to add to it.
+// splitFraction splits off the digits that MySQL 5.5's conversions cannot read: the fraction of a number, or a string's
+// digits after the sixth, which only affect rounding. It returns the remaining value and the microseconds to add to it.
 func (v *Value) splitFraction() (rest Value, micros int, negative bool) {
 	switch v.Kind {
 	case Double, DecimalKind:

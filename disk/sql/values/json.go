@@ -15,9 +15,9 @@ func JSONType(nullable bool) Type {
 	return Type{Column: disk.TypeJSON, Length: math.MaxUint32, LengthInBytes: true, Decimals: NotFixedDecimals, Nullable: nullable, Collation: collation.UTF8MB4Binary, Coercibility: CoercibilityImplicit}
 }
 
-// OfJSON returns a document as a String that holds its text, which is what all code that knows no JSON needs. The
-// text does not tell a date from a string or a DECIMAL from a DOUBLE, so the binary form follows it in the same
-// buffer, beyond its length; bits is the size of that. buffer may be nil.
+// OfJSON returns a document as a String that holds its text, so that code unaware of JSON can use it. The text does not
+// distinguish a date from a string, or a DECIMAL from a DOUBLE. The binary form therefore follows the text in the same
+// buffer, beyond the slice's length, and Value.bits holds its size. buffer may be nil.
 func OfJSON(buffer []byte, doc jsondoc.Value) Value {
 	if buffer == nil {
 		buffer = make([]byte, 0, 3*doc.Size())
@@ -29,7 +29,7 @@ func OfJSON(buffer []byte, doc jsondoc.Value) Value {
 // IsJSON reports whether the value was made by OfJSON.
 func (v *Value) IsJSON() bool { return v.isJSON }
 
-// JSON returns the document of a value that IsJSON.
+// JSON returns the document of a value for which IsJSON is true.
 func (v *Value) JSON() jsondoc.Value { return jsondoc.Trusted(v.ownedBytes()[len(v.text):]) }
 
 // ownedBytes returns all bytes that a copy of the value needs.

@@ -152,7 +152,7 @@ func integerEnd(text []byte) int {
 	return end
 }
 
-const maxIntDigits = 19 // that always fit
+const maxIntDigits = 19 // the number of digits that always fit in an int64
 
 // CastInteger is ToInteger for CAST, which also treats trailing spaces as truncation.
 func (v *Value) CastInteger() (n uint64, unsigned bool, lost Truncated) {
@@ -209,7 +209,7 @@ func appendFixed(dst []byte, x float64, decimals int) []byte {
 	if x >= 0 {
 		return dst
 	}
-	for _, c := range dst[start+1:] { // the server writes no -0.00
+	for _, c := range dst[start+1:] { // MySQL never writes -0.00
 		if c != '0' && c != '.' {
 			return dst
 		}

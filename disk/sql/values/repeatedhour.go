@@ -27,7 +27,8 @@ func ofInstant(seconds int64, micros int, zone *time.Location) Value {
 	return v
 }
 
-// SecondOccurrence returns the later instant that has the same local time as an instant, or that instant if there is none.
+// SecondOccurrence returns the later instant with the same local time as the given one. If there is none, it returns
+// the given instant.
 func SecondOccurrence(seconds int64, zone *time.Location) int64 {
 	t := time.Unix(seconds, 0).In(zone)
 	_, end := t.ZoneBounds()

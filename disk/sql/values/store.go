@@ -16,9 +16,9 @@ import (
 type StoreOptions struct {
 	Zone     *time.Location
 	DateMode DateMode   // NoZeroDate, NoZeroParts, AllowInvalid, as sql_mode has them
-	Now      *time.Time // the start of the statement, whose date a TIME(n) gets; nil outside of one
+	Now      *time.Time // the statement's start, which supplies the date for a TIME(n); nil outside a statement
 
-	secondPass bool // the value IsSecondOccurrence
+	secondPass bool // the value is from the second pass through a repeated hour
 }
 
 // Store converts a value to a column's type and appends it in the given storage form; NULL gives nil. t is the
@@ -69,12 +69,12 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		converted := v.forOlderColumn(c)
 		v = &converted
 	}
-	if m := v.AsTemporal(); v.IsTemporal() && m.Micros != 0 && !t.Merged && v.fraction == 0 { // which only texts keep
+	if m := v.AsTemporal(); v.IsTemporal() && m.Micros != 0 && !t.Merged && v.fraction == 0 { // only string results keep microseconds
 		m.Micros = 0
 		whole := OfTemporal(v.Kind, &m)
 		v = &whole
 	}
-	if v.IsTemporal() && !c.Type.IsString() && !isTemporalType(c.Type) && c.Type != disk.TypeDecimal { // dates are texts for numbers
+	if v.IsTemporal() && !c.Type.IsString() && !isTemporalType(c.Type) && c.Type != disk.TypeDecimal { // a date is converted to a number through its text
 		text := OfString(AppendText(nil, v, t))
 		v = &text
 	}
@@ -176,7 +176,7 @@ func toInteger(v *Value, t *Type, c *disk.Column) (n uint64, problem StoreWarnin
 		var lost Truncated
 		n, unsigned, lost = v.ToInteger()
 		over = bool(lost)
-		unsigned = unsigned || v.isEnum // 0xffffffffffffffff, too
+		unsigned = unsigned || v.isEnum // so that 0xffffffffffffffff is unsigned too
 	}
 	unsigned = unsigned && n > math.MaxInt64
 	switch {
@@ -335,7 +335,7 @@ func toBit(v *Value, c *disk.Column) (n uint64, problem StoreWarning) {
 
 // toEnum looks a value up among the column's members. A string that matches none may be a member's number.
 func toEnum(v *Value, t *Type, c *disk.Column) (n uint64, problem StoreWarning) {
-	if v.isEnum && v.bits == 0 && t.Column == disk.TypeEnum { // what another one had when it could not keep a value
+	if v.isEnum && v.bits == 0 && t.Column == disk.TypeEnum { // the error value of another ENUM column is copied without a warning
 		return 0, problem
 	}
 	if v.Kind != String {
@@ -457,7 +457,7 @@ func storeString(dst []byte, v *Value, t *Type, c *disk.Column) (value []byte, p
 		value, _ = ConvertCharset(dst, value, latin1, c.Collation)
 		return value, problem
 	}
-	if v.Kind == DecimalKind && !(t != nil && t.Name != "" && c.Type.IsBlob()) { // with all digits that a division has made
+	if v.Kind == DecimalKind && !(t != nil && t.Name != "" && c.Type.IsBlob()) { // keep all digits that a division produced
 		t = nil
 	}
 	text, exact := toColumnCharset(v, t, c)
@@ -477,7 +477,7 @@ func storeString(dst []byte, v *Value, t *Type, c *disk.Column) (value []byte, p
 		if uint64(len(text)) > uint64(most.Length) {
 			kept = text[:most.Length]
 			if valid := WellFormedLen(kept, c.Collation); valid < len(kept) && c.IsText() { // a character would be cut
-				if kept = kept[:valid]; len(text) == len(v.text) { // after a conversion it is only too long
+				if kept = kept[:valid]; len(text) == len(v.text) { // after a character set conversion, it is reported only as too long
 					problem = incorrectValue("string", nil)
 					problem.Text = escapeBytes(text[valid:], badBytesMax)
 				}

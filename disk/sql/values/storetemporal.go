@@ -12,7 +12,7 @@ import (
 
 func storeTemporal(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o StoreOptions) ([]byte, StoreWarning) {
 	width, signs := c.ValueBytes(), form == disk.FormIndex
-	if v.Kind == Time && c.Type != disk.TypeTime && (t.Name != "" || t.Textual || c.Type == disk.TypeTimestamp) { // what a function gives is no date, others' texts may be
+	if v.Kind == Time && c.Type != disk.TypeTime && (t.Name != "" || t.Textual || c.Type == disk.TypeTimestamp) { // a function's TIME is never a date, but the text of other TIMEs may parse as one
 		text := OfString(v.Text(nil))
 		v = &text
 	} else if v.Kind == String && t.Column == disk.TypeTime && t.Name == "" && !t.Textual && (c.Type == disk.TypeDate || c.Type == disk.TypeDateTime) {
@@ -89,7 +89,7 @@ func (v *Value) outOfDateRange() bool {
 
 func toDateTime(v *Value, t *Type, rules DateMode, cut errno.Code) (m Temporal, problem StoreWarning) {
 	m, kind, flaw := v.ToDateTime(rules)
-	if kind == DateTime && m.Hour >= hoursPerDay { // made of a TIME
+	if kind == DateTime && m.Hour >= hoursPerDay { // converted from a TIME
 		return Temporal{}, temporalWarning(errno.WarnDataTruncated, "datetime", v, t)
 	}
 	if kind != Date && kind != DateTime || flaw != TimeOK {
@@ -196,7 +196,7 @@ func (v *Value) ToTime() (m Temporal, kind Kind, flaw TimeWarning) {
 			}
 		}
 		return ParseTime(v.text)
-	case Date: // the server reads its text
+	case Date: // MySQL parses the date's text as a time
 		var text [16]byte
 		m = v.AsTemporal()
 		return ParseTime(m.AppendDate(text[:0]))

@@ -7,7 +7,7 @@ type Temporal struct {
 	Negative                     bool
 }
 
-// Bits of a packed Moment: its order is that of the numbers. A span's hours reach into the day's bits.
+// Bit positions in a packed Temporal. Packed values sort as numbers. A duration's hours extend into the day's bits.
 const (
 	microBits  = 20
 	secondAt   = microBits
@@ -36,7 +36,7 @@ func (m *Temporal) unpack(bits uint64) {
 	m.Year, m.Month = months/monthsYear, months%monthsYear
 	m.Hour = int(n>>hourAt) & 31
 	m.Day = int(n>>dayAt) & 31
-	if months == 0 { // a span, or no date: both read their hours whole
+	if months == 0 { // a duration or a zero date: the day's bits are part of the hours
 		m.Hour, m.Day = m.Hour+m.Day<<5, 0
 	}
 	m.Minute, m.Second, m.Micros = int(n>>minuteAt)&63, int(n>>secondAt)&63, int(n)&(1<<microBits-1)
@@ -110,7 +110,7 @@ func DayNumber(year, month, day int) int {
 		return 0
 	}
 	n := 365*year + 31*(month-1) + day
-	if month > 2 { // what the months before have less than 31 days each
+	if month > 2 { // correct for earlier months that have fewer than 31 days
 		n -= (month*4 + 23) / 10
 	} else {
 		year--
@@ -153,7 +153,7 @@ func (m *Temporal) SetDays(number int) {
 // DayNumberMax is the last day that a date can have.
 const DayNumberMax = dayNumberMax
 
-// Weekday is 0 on Monday; with sundayFirst 0 on Sunday.
+// Weekday returns the day of the week. 0 is Monday, or Sunday if sundayFirst is set.
 func Weekday(dayNumber int, sundayFirst bool) int {
 	if sundayFirst {
 		return (dayNumber + 6) % 7
@@ -161,7 +161,7 @@ func Weekday(dayNumber int, sundayFirst bool) int {
 	return (dayNumber + 5) % 7
 }
 
-// Modes of Week; WEEK()'s own modes have the last bit the other way when weeks begin on Sunday.
+// Mode bits of Week. In the argument of WEEK(), the last bit is inverted when weeks begin on Sunday.
 const (
 	WeekMonday = 1 // the first day of a week
 	WeekYear   = 2 // days before the year's first week belong to the last one of the year before
@@ -181,7 +181,7 @@ func WeekMode(argument int) int {
 func (m *Temporal) Week(mode int) (week, year int) {
 	number, year := m.DayNumber(), m.Year
 	start := firstWeek(year, mode)
-	if number < start && m.Month != 1 { // a date with zeros: 5.5 has no sign for its days
+	if number < start && m.Month != 1 { // a date with zero parts: 5.5 computes its days as unsigned
 		next := Weekday(DayNumber(year+1, 1, 1), mode&WeekMonday == 0)
 		if mode&WeekYear != 0 && (mode&WeekFull == 0 && next < 4 || mode&WeekFull != 0 && next == 0) {
 			return 1, year + 1

@@ -261,7 +261,7 @@ func scanDuration(text []byte, at int) (parts [4]int, end int) {
 	}
 }
 
-// scanMicros reads a fraction of a second; more: it has more than six digits.
+// scanMicros reads a fraction of a second. The result `more` reports that it has more than six digits.
 func scanMicros(text []byte, at int) (micros, end int, more bool) {
 	if len(text)-at < 2 || text[at] != '.' || !isDigit(text[at+1]) {
 		return 0, at, false

@@ -11,7 +11,7 @@ type Type struct {
 	Column           disk.Type // as the protocol and .frm files number types
 	Length           uint32    // maximum display length; see CharLength and ByteLength
 	Decimals         uint8     // NotFixedDecimals: as many as needed
-	Digits           uint8     // of a literal's number, whose Length has no room for a sign; 0: as Length says
+	Digits           uint8     // digits of a numeric literal, whose Length excludes the sign; 0: derived from Length
 	Fraction         uint8     // the fractional digits of DATETIME(n), TIMESTAMP(n) and TIME(n); see SetFraction
 	Boolean          bool      // a condition, which JSON holds as true or false
 	LengthInBytes    bool      // Length counts bytes, as for a BLOB that a function returns
@@ -28,7 +28,7 @@ type Type struct {
 	Collation        uint16 // collation.Binary if the value is not a string
 	Coercibility     Coercibility
 	Values           [][]byte // of ENUM and SET
-	class            uint8    // one more than the Class that values are computed in, where it is not the column's
+	class            uint8    // the Class that values are computed in, plus 1; 0: that of Column
 }
 
 // Coercibility decides which collation applies when two strings are combined. The lower value wins.
@@ -36,7 +36,7 @@ type Coercibility uint8
 
 const (
 	CoercibilityExplicit  Coercibility = iota // COLLATE
-	CoercibilityNone                          // two collations that do not go together
+	CoercibilityNone                          // two incompatible collations
 	CoercibilityImplicit                      // a column, a variable of a program
 	CoercibilitySystem                        // USER(), VERSION()
 	CoercibilityCoercible                     // a literal

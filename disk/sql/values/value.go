@@ -127,7 +127,7 @@ func (v Value) WithCharset(charset uint16) Value {
 	return v
 }
 
-// IsBinary says whether the value is a string that In has marked as binary.
+// IsBinary reports whether the value is a string that WithCharset has marked as binary.
 func (v *Value) IsBinary() bool { return v.Kind == String && v.charset == collation.Binary }
 
 // IsASCII says whether the value is a string of bytes below 128.
@@ -151,7 +151,7 @@ func (v *Value) WarningText() string {
 		return Printable(b)
 	case v.charset != 0:
 		text, _ = ConvertCharset(nil, text, v.charset, warningCollation)
-	default: // it ends where a string of C does
+	default: // like a C string, it ends at the first NUL
 		text, _, _ = bytes.Cut(text, []byte{0})
 	}
 	return Printable(text)

@@ -7,7 +7,7 @@ import (
 	"strings"
 	"sync"
 	"time"
-	_ "time/tzdata" // a machine may have none
+	_ "time/tzdata" // the host may lack a time zone database
 )
 
 // The range of a time zone's offset, in minutes.

@@ -45,7 +45,7 @@ func installHooks() {
 		return 0
 	}
 	connections := indexes["max_user_connections"]
-	getters[connections] = func(s *Session) uint64 { // the account's, or that of all, as it is now
+	getters[connections] = func(s *Session) uint64 { // the account's limit, or else the current global one
 		if s.MaxUserConnections > 0 {
 			return s.MaxUserConnections
 		}
@@ -55,7 +55,7 @@ func installHooks() {
 	getters[indexes["rand_seed1"]], getters[indexes["rand_seed2"]] = never, never
 }
 
-// statementFields are the variables that statements change, as well as SET.
+// statementFields lists the variables that both SET and ordinary statements change.
 var statementFields = map[string]func(s *Session) *uint64{
 	"error_count":      func(s *Session) *uint64 { return &s.ErrorCount },
 	"warning_count":    func(s *Session) *uint64 { return &s.WarningCount },

@@ -53,7 +53,7 @@ func (g *Global) IsInstalled(plugin string) bool {
 	return installed == true
 }
 
-// IsActive reports whether a plugin is installed, or has been enabled without that.
+// IsActive reports whether a plugin is installed, or has been enabled without being installed.
 func (g *Global) IsActive(plugin string) bool {
 	return g.IsInstalled(plugin) || g.Number(plugin+"_enabled") != 0
 }

@@ -51,7 +51,7 @@ type Session struct {
 
 	// Statements also set this field and those below.
 	LastInsertID, InsertID   uint64
-	OneShot                  bool   // SET ONE_SHOT has run, and no other statement than SET since
+	OneShot                  bool   // only SET statements have run since SET ONE_SHOT
 	Timestamp                uint64 // 0: the real time
 	Microseconds             uint32 // of Timestamp
 	ThreadID                 uint64
@@ -165,7 +165,7 @@ func (s *Session) check(i index, isGlobal bool, v *values.Value) (value setting,
 		return defaultSettings[aliasTargets[i]], nil, nil
 	case r.flags&hasGlobal == 0 && getters[i] != nil && r.name != "timestamp" && r.name != "pseudo_thread_id":
 		return value, nil, errno.New(errno.NoDefault, r.name)
-	case r.flags&hasGlobal == 0, r.name == "foreign_key_checks", r.name == "unique_checks": // also the last two are off then
+	case r.flags&hasGlobal == 0, r.name == "foreign_key_checks", r.name == "unique_checks": // DEFAULT also turns the last two off
 		return setting{}, nil, nil
 	case s.schemaCollation != 0 && (r.name == "character_set_database" || r.name == "collation_database"):
 		return setting{number: uint64(s.schemaCollation)}, nil, nil
@@ -182,7 +182,7 @@ const queryCacheSizeMin = 49 << 10
 // isRejected handles the variables that reject some values within their range.
 func (s *Session) isRejected(r *sysVar, isGlobal bool, value setting, v *values.Value) bool {
 	switch r.name {
-	case "innodb_commit_concurrency": // without a limit at the start there is never one
+	case "innodb_commit_concurrency": // a limit can be set only if the server started with one
 		return formatValue(v) != "0"
 	case "event_scheduler": // only an option can disable it
 		return value.number > 1

@@ -13,7 +13,7 @@ import (
 // Status holds the global status variables: sums of the sessions' counters, and values that are computed on demand.
 type Status struct {
 	stripes  [stripeCount]stripe
-	sessions atomic.Uint32 // numbers the sessions, which take the stripes in turn
+	sessions atomic.Uint32 // session counter, for assigning stripes round-robin
 	computed [counterCount]func() string
 	numbers  [pointReads + 1]func() uint64 // of SetFunc
 	plugins  []func(f func(name, value string))
@@ -53,7 +53,7 @@ func (st *Status) SetFunc(c Counter, number func() uint64) {
 	st.numbers[c], st.computed[c] = number, func() string { return strconv.FormatUint(number(), 10) }
 }
 
-// SetTextFunc is SetFunc for a status variable that is no integer.
+// SetTextFunc is SetFunc for a status variable that is not an integer.
 func (st *Status) SetTextFunc(c Counter, text func() string) { st.computed[c] = text }
 
 // Add increments a global counter for an event that belongs to no session.
@@ -178,7 +178,7 @@ func (k *SessionStatus) Each(scope ast.Scope, f func(name, value string)) {
 				each(f)
 			}
 		}
-		if c == Compression && k.compressed { // also where the server's are asked for
+		if c == Compression && k.compressed { // also in SHOW GLOBAL STATUS
 			f(counterNames[c], "ON")
 		} else if scope != ast.ScopeGlobal && sessionCounters[c] {
 			n := k.counts[c]

@@ -13,13 +13,13 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// kernelsMax bounds the kernels of a worker, each of which has about 2 KB of vectors, and so the depth of recursion.
+// kernelsMax limits the kernels of a worker, and thereby the recursion depth. Each kernel has about 2 KB of vectors.
 const kernelsMax = 512
 
 // A compiler turns expressions into kernels. Its methods return nil for an expression that has none.
 type compiler struct {
 	table      *Table
-	f          eval.Context // evaluates constants without a trace in the statement's own context
+	f          eval.Context // evaluates constants without affecting the statement's own context
 	warned     bool
 	kernels    int
 	mayDecline bool // a kernel implements an operation that can raise a warning or an error
@@ -74,8 +74,8 @@ type exact struct {
 	loss  scaleLoss
 }
 
-// A scaleLoss says which values have fewer decimals on the row path than the kernel's scale. It matters to a sum,
-// because the precision of a later division depends on the decimals of its operand.
+// A scaleLoss says which values have fewer decimals in row-by-row evaluation than the kernel's scale. That matters for
+// a sum, because the precision of a later division depends on the decimals of its operand.
 type scaleLoss uint8
 
 const (
@@ -251,7 +251,7 @@ func (c *compiler) choice(e *functions.Call) *exact {
 	return made
 }
 
-// date compiles an operand that is compared as a date with one of the type beside.
+// date compiles an operand that is compared as a date. `beside` is the type of the other operand.
 func (c *compiler) date(e eval.Expression, beside *values.Type) numberKernel {
 	if !c.hasRoom() {
 		return nil

@@ -64,7 +64,7 @@ type state struct {
 
 type extraState struct {
 	best    []byte    // the stored form of the minimum or maximum
-	addends []float64 // of a sum of doubles; or the minimum or maximum of doubles
+	addends []float64 // the terms of a sum of doubles, or the minimum or maximum of doubles
 }
 
 // grouper compiles the keys and aggregates of a Grouping.
@@ -165,7 +165,7 @@ func (g *grouper) evaluate(f *frame, rows selection) {
 	}
 }
 
-// add adds evaluated rows to their groups. It calls created with the first row of each new group.
+// add adds evaluated rows to their groups. The callback `created` receives the first row of each new group.
 func (g *grouper) add(f *frame, rows selection, created func(row uint8)) {
 	for _, i := range rows {
 		if len(g.keys) > 0 {

@@ -14,7 +14,7 @@ type IntegerSet struct {
 	shift  uint     // from a hash to a slot of table
 }
 
-// A bitmap may take bitmapBitsFree bits, and bitsPerElement more for each element, which a table would take as well.
+// A bitmap may take bitmapBitsFree bits, plus bitsPerElement per element, which is what a hash table would need.
 const bitmapBitsFree, bitsPerElement = 1 << 20, 128
 
 // NewIntegerSet returns the set of some integers.

@@ -17,7 +17,7 @@ func idleCores() int {
 	return min(runtime.GOMAXPROCS(0), runtime.NumCPU()) - int(samples[0].Value.Uint64()+samples[1].Value.Uint64())
 }
 
-// startHelpers divides the next pages among the only worker and one helper for each idle core.
+// startHelpers divides the next pages between the current worker and one helper per idle core.
 func (s *Scan) startHelpers(w *worker) error {
 	read := s.before + w.read
 	if s.table.StopsEarly || len(s.queue) > 1 || s.rest != nil || read < s.searchedAt+Tuning.SplitAfter || (s.returned+int64(len(w.store.positions)))*Tuning.SplitSelectivity > read {
@@ -48,7 +48,7 @@ func (s *Scan) startHelpers(w *worker) error {
 	return err
 }
 
-// takeWorker returns an unused worker with the same kernels as like, or nil.
+// takeWorker returns an unused worker with the same kernels as the given one, or nil.
 func (s *Scan) takeWorker(like *worker) *worker {
 	if last := len(s.spare) - 1; last >= 0 {
 		w := s.spare[last]
@@ -69,7 +69,7 @@ func (w *worker) help() {
 	}
 }
 
-// wait waits for a helper. Its panic continues in the statement, whose connection it ends.
+// wait waits for a helper. If the helper panicked, wait panics in the statement's goroutine, which ends the connection.
 func (w *worker) wait() {
 	<-w.finished
 	if w.finished = nil; w.panicked != nil {

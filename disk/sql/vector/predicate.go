@@ -44,7 +44,7 @@ type predicate interface {
 	test(f *frame, rows selection) *truths
 }
 
-// keepTrue stores the rows for which a condition is true in room, which may be the memory of rows.
+// keepTrue stores the rows for which a condition is true in the buffer `room`, which may alias rows.
 func keepTrue(holds *truths, rows selection, room *[disk.BatchRows]uint8) selection {
 	n := 0
 	for _, i := range rows { // without a branch, which would often be mispredicted

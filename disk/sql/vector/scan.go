@@ -41,12 +41,12 @@ type Scan struct {
 	f        *eval.Context
 	table    Table
 	compiled int  // how many conditions have kernels
-	grouping bool // new work groups rows
+	grouping bool // newly started workers group their rows
 
 	queue  []*worker   // the workers with a cursor, in the order of their rows
 	rest   disk.Cursor // the rows after those of the queue; nil: there are none
 	spare  []*worker
-	first  disk.Cursor // the caller's
+	first  disk.Cursor // the caller's cursor
 	before int64       // rows of the workers that have left the queue
 
 	draining   bool // the output of queue[0] is being returned
@@ -234,8 +234,8 @@ func (s *Scan) MergeGroup(into []expressions.Accumulator) {
 	s.queue[0].grouper.merge(s.f, s.group, &s.row, into)
 }
 
-// StopGrouping asks for ordinary rows only. It reports whether that holds already; a bounded number of rows and groups
-// may come first.
+// StopGrouping asks the Scan to return only ordinary rows, and reports whether it already does. Otherwise a bounded
+// number of rows and groups may still come first.
 func (s *Scan) StopGrouping() (stopped bool) {
 	s.grouping = false
 	return !slices.ContainsFunc(s.queue, func(w *worker) bool { return w.grouping })

@@ -17,10 +17,10 @@ const rowSizeMax = 256 << 20
 // ErrRowTooLong is the error for a row of more than rowSizeMax bytes.
 var ErrRowTooLong = fmt.Errorf("a row of the file is longer than %d MB; check its terminators and quotes", rowSizeMax>>20)
 
-// input is a file that is read with lookahead. After an error it seems to be at its end.
+// input is a file that is read with lookahead. After an error it behaves as if at EOF.
 type input struct {
 	file      *bufio.Reader
-	ahead     []byte             // what the file has buffered and is not consumed
+	ahead     []byte             // buffered bytes that have not been consumed
 	multibyte *collation.Charset // nil unless a character's later bytes can look like ASCII
 	text      []byte             // of the current row
 	err       error
@@ -72,7 +72,7 @@ func (in *input) atEnd() bool { return len(in.peek(1)) == 0 }
 
 func (in *input) discard(n int) { in.ahead = in.ahead[len(in.peek(n)):] }
 
-// accept consumes a text if it follows. An empty one never does.
+// accept consumes text if the input continues with it. An empty text never matches.
 func (in *input) accept(text []byte) bool {
 	if len(text) == 0 || len(in.ahead) > 0 && in.ahead[0] != text[0] || !bytes.Equal(in.peek(len(text)), text) {
 		return false
@@ -91,7 +91,7 @@ func (in *input) take(n int) {
 	in.discard(n)
 }
 
-// charLength is how many of the next bytes belong together.
+// charLength returns the length of the next character in bytes.
 func (in *input) charLength() int {
 	const charMax = 3
 	if in.multibyte == nil || in.atEnd() || in.ahead[0] < 0x80 {

@@ -100,7 +100,7 @@ func (r *Reader) readField() Field {
 	quoted := open
 	for open || !r.acceptEnd() {
 		switch {
-		case r.atEnd(): // the quote was never closed, so it was none
+		case r.atEnd(): // an unclosed quote is an ordinary character
 			r.text = append(r.text[:start], append(bytes.Clone(r.quote), r.text[start:]...)...)
 			open = false
 		case r.startsEscape():

@@ -81,7 +81,7 @@ func (w *Writer) writeField(text []byte, null, isText bool) {
 	for _, b := range text {
 		switch {
 		case len(w.escape) == 0 || !w.needsEscape(b, enclosed):
-		case enclosed && b == w.quote[0] && bytes.IndexByte([]byte("0bnrtZN"), b) >= 0: // after the escape it would be another character
+		case enclosed && b == w.quote[0] && bytes.IndexByte([]byte("0bnrtZN"), b) >= 0: // escaping this quote would form a different escape sequence
 			w.w.WriteByte(b)
 		default:
 			w.w.Write(w.escape)

@@ -14,15 +14,15 @@ type XMLReader struct {
 	rowTag  string
 	columns []string
 
-	values   []xmlValue // that are in scope; later ones hide earlier ones
+	values   []xmlValue // the values in scope; later ones hide earlier ones
 	depth    int
 	rowDepth int    // of the row's element; 0: outside of rows
-	element  string // that character data belongs to; "": none
+	element  string // the element that receives character data, or ""
 	size     int    // of the values in bytes
 }
 
 type xmlValue struct {
-	depth      int // of the element with which it goes out of scope
+	depth      int // the value goes out of scope when the element at this depth ends
 	name, text string
 }
 
@@ -67,7 +67,7 @@ var entities = strings.NewReplacer("&lt;", "<", "&gt;", ">", "&amp;", "&", "&quo
 
 const xmlSpace = " \t\r\n"
 
-// before reads up to any of some bytes.
+// before reads up to the first byte that is in stops.
 func (r *XMLReader) before(stops string) string {
 	r.text = r.text[:0]
 	for !r.atEnd() && strings.IndexByte(stops, r.ahead[0]) < 0 {
@@ -76,7 +76,7 @@ func (r *XMLReader) before(stops string) string {
 	return string(r.text)
 }
 
-// until reads up to a text, and consumes that too.
+// until returns the input before the string end, and consumes both.
 func (r *XMLReader) until(end string) string {
 	r.text = r.text[:0]
 	for !r.atEnd() && !r.accept([]byte(end)) {

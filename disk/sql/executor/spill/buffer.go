@@ -113,7 +113,7 @@ func (r *Buffer) Rejects(keys []values.Value) bool {
 	return r.cutoff != nil && r.order(keys, r.cutoff) >= 0
 }
 
-// trimSlackRows is how many rows beyond twice the top are collected before the rest is dropped.
+// trimSlackRows delays trimming: the buffer collects twice the top rows plus this many before it drops the rest.
 const trimSlackRows = 32
 
 // trim drops all but the top rows. They are copied, so that the memory of the others is freed.
@@ -170,7 +170,7 @@ func (s Space) createFile() (*os.File, error) {
 	if s.Files != nil {
 		*s.Files++
 	}
-	os.Remove(file.Name()) // where an open file cannot be removed, the folder's owner does
+	os.Remove(file.Name()) // if the OS cannot remove an open file, the directory's owner removes it later
 	return file, nil
 }
 

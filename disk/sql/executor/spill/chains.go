@@ -11,7 +11,7 @@ import (
 // chain of chunks, each of which points to the one before, so only its last Chunk takes memory.
 type Chains struct {
 	Space Space
-	// InMemory is for the users to count the bytes that they have not appended yet.
+	// InMemory is a counter for callers: the bytes that they have buffered but not yet appended.
 	InMemory int
 
 	file   *os.File
@@ -53,7 +53,7 @@ func (c *Chains) Append(last Chunk, n int, row func(i int) []values.Value) (_ Ch
 func (c *Chains) Read(last Chunk, width int, each func(row []values.Value) error) error {
 	row := make([]values.Value, width)
 	for last.size > 0 {
-		b := c.buffer[:last.size] // it has held the longest chunk
+		b := c.buffer[:last.size] // the buffer is as large as the longest chunk
 		if _, err := c.file.ReadAt(b, last.offset); err != nil {
 			return toMySQLError(c.file.Name(), err)
 		}

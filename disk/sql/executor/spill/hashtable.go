@@ -81,7 +81,7 @@ func (t *HashTable) entry(i int32) []byte {
 	return t.data[from:t.entries[i].end]
 }
 
-// Seal ends the filling.
+// Seal makes the table searchable. No entries may be added afterwards.
 func (t *HashTable) Seal() error {
 	if t.sorted != nil {
 		return t.writeBlocks()
@@ -135,8 +135,8 @@ func (t *HashTable) writeBlocks() (err error) {
 	return nil
 }
 
-// Find passes the entries with a hash to each, and reports whether each accepted them all. An entry is valid until
-// the next one is passed.
+// Find calls the callback for every entry with a hash, and reports whether it always returned true. An entry is valid
+// until the next one is passed.
 func (t *HashTable) Find(hash uint64, each func(entry []byte) bool) (more bool, err error) {
 	if t.file != nil {
 		return t.findInFile(hash, each)

@@ -32,7 +32,7 @@ func NewSet(space Space) *Set {
 	return &Set{space: space, seeds: [2]maphash.Seed{maphash.MakeSeed(), maphash.MakeSeed()}, recent: map[fingerprint]struct{}{}}
 }
 
-// Add adds a member, and reports whether it is new. Members of different kinds never are equal.
+// Add adds a member, and reports whether it is new. Members of different kinds are never equal.
 func (s *Set) Add(kind int, member []byte) (added bool, err error) {
 	p := fingerprint{maphash.Bytes(s.seeds[0], member), (maphash.Bytes(s.seeds[1], member)+uint64(kind))<<1 | 1}
 	if _, known := s.recent[p]; known {

@@ -55,7 +55,7 @@ func DecryptAES(dst, text, password []byte) (_ []byte, ok bool) {
 
 const (
 	desKeyBytes   = 24
-	desOwnKey     = 0xff // the first byte of what was encrypted with a password
+	desOwnKey     = 0xff // the first byte of data that was encrypted with a password
 	desFillerByte = '*'
 )
 

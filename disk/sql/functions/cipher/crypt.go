@@ -39,7 +39,7 @@ func NewSalt() string {
 	return string(appendDigits(nil, n, 2))
 }
 
-// appendDigits appends the last bits of a number, six a character, the lowest first.
+// appendDigits appends the low bits of a number, six per character, least significant first.
 func appendDigits(dst []byte, n uint32, count int) []byte {
 	for range count {
 		dst = append(dst, cryptDigits[n&63])

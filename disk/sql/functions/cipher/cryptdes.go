@@ -56,7 +56,7 @@ var desSPBoxes = sync.OnceValue(func() *[8][64]uint32 {
 	return made
 })
 
-// cryptDES encrypts zeros with the password, 25 times. The salt exchanges bits on the way.
+// cryptDES encrypts a zero block 25 times with the password. The salt selects bits to swap in each round.
 func cryptDES(password []byte, salt string) string {
 	key := uint64(0)
 	for i := range 8 {

@@ -34,7 +34,7 @@ func (k Kind) partKind() Kind {
 // Point is a position in the plane.
 type Point struct{ X, Y float64 }
 
-// A Geometry has points, or parts: a polygon's rings are lines.
+// A Geometry consists of either points or parts. The parts of a polygon are its rings, stored as lines.
 type Geometry struct {
 	Kind   Kind
 	Points []Point
@@ -60,7 +60,7 @@ func Compose(kind Kind, parts []Geometry) (g *Geometry, ok bool) {
 	return g, len(parts) > 0 && (kind != KindLineString || len(parts) > 1)
 }
 
-// Dimension is 0 of points, 1 of lines, 2 of surfaces.
+// Dimension returns 0 for points, 1 for lines and 2 for surfaces.
 func (g *Geometry) Dimension() int {
 	switch g.Kind {
 	case KindPoint, KindMultiPoint:
@@ -90,7 +90,7 @@ func (g *Geometry) IsClosed() bool {
 	return g.Kind == KindLineString && len(g.Points) > 0 && g.Points[0] == g.Points[len(g.Points)-1]
 }
 
-// Length is that of a line, or of several.
+// Length returns the total length of one or several lines.
 func (g *Geometry) Length() (length float64) {
 	for i := range g.Parts {
 		length += g.Parts[i].Length()
@@ -118,7 +118,7 @@ func (g *Geometry) ringAreaAndCentroid(origin Point) (area float64, centre Point
 	return area, centre
 }
 
-// Area is that of surfaces, without their holes.
+// Area returns the area of one or several surfaces, excluding their holes.
 func (g *Geometry) Area() (area float64) {
 	area, _ = g.areaAndCentroid(Point{})
 	return area
@@ -130,7 +130,7 @@ func (g *Geometry) Centroid() Point {
 	for len(first.Parts) > 0 {
 		first = &first.Parts[0]
 	}
-	var origin Point // on the shape, since the products of distant coordinates cancel and lose their digits
+	var origin Point // a point on the shape, because products of large coordinates lose precision when they cancel
 	if len(first.Points) > 0 {
 		origin = first.Points[0]
 	}

@@ -14,7 +14,7 @@ func ParseWKT(text string) (g *Geometry, ok bool) {
 
 type wktParser struct{ rest string }
 
-// peek is the next character that is no blank; 0: the end.
+// peek returns the next character that is not white space, or 0 at the end.
 func (r *wktParser) peek() byte {
 	r.rest = strings.TrimLeft(r.rest, " \t\r\n")
 	if r.rest == "" {

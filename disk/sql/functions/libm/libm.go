@@ -17,7 +17,7 @@ func reduce(x doubleDouble, k float64, by [3]float64) doubleDouble {
 
 const (
 	expTerms  = 10
-	expHalves = 9 // the argument is halved so often, and the result squared
+	expHalves = 9 // the argument is halved this many times, and the result is squared as often
 	expMax    = 700
 )
 
@@ -27,7 +27,7 @@ func exp(x doubleDouble) doubleDouble {
 	r := reduce(x, k, ln2)
 	scale := math.Ldexp(1, -expHalves)
 	r = doubleDouble{r.hi * scale, r.lo * scale}
-	// The sum without its 1 keeps digits that squaring would lose.
+	// Omitting the leading 1 from the sum preserves digits that squaring would lose.
 	total, term := doubleDouble{}, fromFloat(1)
 	for n := 1; n <= expTerms; n++ {
 		term = term.multiply(r).divide(fromFloat(float64(n)))
@@ -112,7 +112,7 @@ func Pow(x, y float64) float64 {
 
 const (
 	sineTerms = 14
-	angleMax  = 1 << 30 // beyond, π has too few digits here
+	angleMax  = 1 << 30 // for larger angles, the stored π is not precise enough
 )
 
 // sincos returns the sine and cosine of an angle between -π/4 and π/4.

@@ -81,7 +81,7 @@ func ancestors(d *Document, from int) (found []int) {
 	return found
 }
 
-// between returns the nodes of a kind from first on and before end. The root is never among them.
+// between returns the nodes of a kind with an index in [first, end). It never includes the root.
 func (d *Document) between(k nodeKind, first, end int) (found []int) {
 	for n := max(first, 1); n < end && d.spend(1); n++ {
 		if d.nodes[n].kind == k {
@@ -91,7 +91,7 @@ func (d *Document) between(k nodeKind, first, end int) (found []int) {
 	return found
 }
 
-// childrenBetween is between for the children of one node.
+// childrenBetween is like the method `between`, but returns only the children of one node.
 func (d *Document) childrenBetween(parent int, k nodeKind, first, end int) (found []int) {
 	d.children(parent, func(n int) {
 		if d.nodes[n].kind == k && first <= n && n < end {
@@ -145,7 +145,7 @@ func (s *step) apply(c *context, from int) []int {
 		return nil
 	}
 	if s.texts {
-		return []int{from} // a tag's own text is what it is read as
+		return []int{from} // an element already evaluates to its own text
 	}
 	var found []int
 	for _, n := range s.axis(c.Document, from) {
@@ -175,7 +175,7 @@ func filter(c *context, from []int, p expression) (kept []int) {
 	return kept
 }
 
-// path follows steps from where start leads to.
+// path returns an expression that applies steps to the nodes selected by start.
 func path(start expression, steps []step) expression {
 	if len(steps) == 0 {
 		return start

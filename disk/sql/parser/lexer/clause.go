@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// What many statements have.
+// This file parses small clauses that many statements share.
 
 // ExpectEqual consumes = or :=.
 func (r *Scanner) ExpectEqual() {
@@ -86,7 +86,7 @@ func (r *Scanner) CheckLength(text, what string, most int) {
 // Upper converts a string to upper case.
 func Upper(s string) string { return strings.ToUpper(s) }
 
-// Either returns then if yes is true, and otherwise if not.
+// Either returns the first string if the condition is true, and the second otherwise.
 func Either(yes bool, then, otherwise string) string {
 	if yes {
 		return then

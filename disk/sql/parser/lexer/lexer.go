@@ -171,7 +171,7 @@ func (l *lexer) scanWord(t *Token) {
 		}
 	}
 	l.skipIdentifier()
-	if l.at == t.From { // half a character
+	if l.at == t.From { // an incomplete multibyte character
 		l.at++
 		l.emit(t, Illegal)
 		return

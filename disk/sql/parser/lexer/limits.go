@@ -72,7 +72,7 @@ func (r *Scanner) Enter() {
 	}
 }
 
-// Leave is the other end of Enter.
+// Leave undoes Enter.
 func (r *Scanner) Leave() { r.depth-- }
 
 // BeginChain starts to measure a subtree. EndChain takes its result.
@@ -84,7 +84,8 @@ func (r *Scanner) BeginChain() (outer int) {
 // EndChain ends the subtree that BeginChain started.
 func (r *Scanner) EndChain(outer int) { r.chain = max(r.chain, outer) }
 
-// CountChainLink counts a node that a loop has put on top of the tree that began when Size was start.
+// CountChainLink counts an operator that a loop has added above a subtree. start is the TokenCount at which the subtree
+// began.
 func (r *Scanner) CountChainLink(start int) {
 	if r.chain++; r.chain > chainMax {
 		panic(parseAbort{errno.TooDeep("an expression or a join has more than %d operators in a row", chainMax)})

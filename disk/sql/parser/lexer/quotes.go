@@ -34,7 +34,7 @@ func (l *lexer) scanString(t *Token, skip int, k Kind) {
 		}
 		return
 	}
-	l.at++ // no end: the quote is a sign that nothing allows
+	l.at++ // unterminated: the quote becomes a token that no rule accepts
 	l.emit(t, Illegal)
 }
 
@@ -54,7 +54,7 @@ func (l *lexer) unescape(text []byte, quote byte) []byte {
 		}
 		switch {
 		case c == quote:
-			i++ // the second of two
+			i++ // skip the second of two doubled quotes
 		case c == '\\' && !l.dialect.NoBackslashEscapes && i+1 < len(text):
 			i++
 			switch c = text[i]; {
@@ -62,7 +62,7 @@ func (l *lexer) unescape(text []byte, quote byte) []byte {
 				c = 0
 			case escapes[c] != 0:
 				c = escapes[c]
-			case c == '%' || c == '_': // LIKE understands them
+			case c == '%' || c == '_': // keep the backslash for LIKE
 				to = append(to, '\\')
 			}
 		}
@@ -93,7 +93,7 @@ func (l *lexer) scanQuotedIdentifier(t *Token) {
 		at++
 	}
 	at = min(at, len(l.text))
-	l.at = min(at+1, len(l.text)) // without its quote a name goes to the end
+	l.at = min(at+1, len(l.text)) // an unterminated name extends to the end of the input
 	l.emit(t, Identifier)
 	t.at, t.end = start, at
 	if doubled {

@@ -87,7 +87,7 @@ func (r *Scanner) mergeWithKeyword() {
 		r.Tok.Kind = WithRollup
 	case Cube:
 		r.Tok.Kind = WithCube
-	case With: // never allowed, and where the server stops
+	case With: // WITH WITH is never valid, and MySQL reports the error here
 		r.lookahead.Kind = Illegal
 		return
 	default:
@@ -220,7 +220,7 @@ func (r *Scanner) ParseList(item func()) {
 	}
 }
 
-// LongList is List without a limit, for the rows of VALUES and the values of IN.
+// LongList is ParseList without a limit, for the rows of VALUES and the values of IN.
 func (r *Scanner) LongList(item func()) {
 	item()
 	for r.Accept(',') {
@@ -244,7 +244,8 @@ func (r *Scanner) ParseParenListOrEmpty(item func()) {
 	r.Expect(')')
 }
 
-// SkippedComments returns the places of the comments for later versions that the scanner has passed.
+// SkippedComments returns the offsets of the version comments that the scanner has skipped because they are for later
+// versions.
 func (r *Scanner) SkippedComments() (skipped [][2]int) {
 	for _, c := range r.commentRanges {
 		if c[1]-c[0] > len("/*!50000") { // the others are only markers

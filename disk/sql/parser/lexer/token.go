@@ -40,7 +40,7 @@ const (
 type Token struct {
 	Kind     Kind
 	From, To int    // the whole token in the text
-	at, end  int    // what it says, when text is nil
+	at, end  int    // the range of its content, if text is nil
 	text     []byte // the content, if it differs from the source
 	near     int    // where the "near" excerpt of a syntax error begins
 	line     int    // and on which line it is

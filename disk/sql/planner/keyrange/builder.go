@@ -229,7 +229,7 @@ func (b *Builder) subquerySet(part int, q eval.Subquery) set {
 	return b.unite(part, mark)
 }
 
-// countRanges counts the ranges that addRanges would add, but not far beyond rangesMax.
+// countRanges counts the ranges that addRanges would add. It stops soon after the count exceeds rangesMax.
 func (b *Builder) countRanges(part, depth int, s set) (n int) {
 	if s == nil || part == depth {
 		return 1
@@ -271,7 +271,7 @@ func (b *Builder) addRanges(depth int, s set) {
 	}
 }
 
-// addRange adds the range between two cuts of the part that follows b.prefix. A nil cut is no bound.
+// addRange adds the range between two cuts of the key part after b.prefix. A nil cut means unbounded.
 func (b *Builder) addRange(low, high *cut) {
 	r := Range{Low: b.bound(low), LowOpen: low != nil && low.side == after, HighOpen: high != nil && high.side == before}
 	if r.High, r.Point = r.Low, low == nil && high == nil; !r.Point {

@@ -66,9 +66,9 @@ func (c *Condition) Walk(visit func(*Condition)) {
 type Key struct {
 	Parts []Part
 	Equal []Condition // one Equal or NullSafeEqual for each leading part
-	Range *Condition  // restricts the parts after those; nil: nothing does
-	// Points is the number of leading parts that every range must fix, for an index without an order. If a range does
-	// not, the whole index is read.
+	Range *Condition  // restricts the parts after those of Equal; nil if they are unrestricted
+	// Points is the number of leading parts on which an unordered index requires equality. If a range has fewer, the
+	// whole index is read.
 	Points int
 }
 
@@ -76,7 +76,7 @@ type Key struct {
 type Part struct {
 	Column     int
 	Definition *disk.Column
-	Prefix     int // the bytes that the index has of each value; 0: all
+	Prefix     int // indexed prefix length in bytes; 0 for the whole value
 	form       disk.Form
 	compare    func(a, b []byte) int
 }
@@ -133,7 +133,7 @@ func (p *Part) encode(dst []byte, v *values.Value, t *values.Type, zone *time.Lo
 	if v.IsTemporal() && c.Type.IsInteger() {
 		*v = v.AsInteger()
 	}
-	if c.Type == disk.TypeBit && v.Kind == values.Int && v.Int() < 0 { // it would be stored as the highest
+	if c.Type == disk.TypeBit && v.Kind == values.Int && v.Int() < 0 { // it would be stored as the maximum value
 		return nil, unequal
 	}
 	stored, problem, err := values.Store(dst, v, t, c, p.form, values.StoreOptions{Zone: zone, DateMode: values.AllowInvalid})
@@ -141,7 +141,7 @@ func (p *Part) encode(dst []byte, v *values.Value, t *values.Type, zone *time.Lo
 	case err != nil || stored == nil:
 		return nil, unknown
 	case (dated || c.Type.WholeSeconds() == disk.TypeTime || c.Type == disk.TypeYear) && problem.Code != 0 && !problem.Note:
-		return stored, unordered // a string that is no date can equal the zero date
+		return stored, unordered // a string that is not a date can equal the zero date
 	case problem.Code == errno.WarnDataOutOfRange && c.Type.IsInteger():
 		return stored, outOfRange
 	case p.Prefix > 0:

@@ -175,7 +175,7 @@ func (b *Builder) split(part, mark int, overlapping set, end cut) {
 	}
 }
 
-// uniteNext returns the union of what the intervals that contain piece allow for the following part.
+// uniteNext returns the union of the next-part sets of all intervals that contain piece.
 func (b *Builder) uniteNext(part int, intervals set, piece *interval) set {
 	p, mark := &b.key.Parts[part], len(b.stack)
 	for i := range intervals {

@@ -16,7 +16,7 @@ import (
 
 const (
 	fileMagic = "panda statistics 1\n" // ends with the format's version
-	// fileBytesMax holds the samples of about a hundred tables with rows of 150 bytes.
+	// fileBytesMax is enough for the samples of about a hundred tables with rows of 150 bytes.
 	fileBytesMax  = 16 << 20
 	checksumBytes = 4
 )

@@ -14,7 +14,7 @@ const (
 	// valueBytesMax cuts long strings, which bounds a sample's memory together with sampleBytesMax.
 	valueBytesMax  = 96
 	sampleBytesMax = 1 << 20
-	// staleFraction of the rows may change before the sample is taken again.
+	// staleFraction is the fraction of rows that may change before the table is sampled again.
 	staleFraction = 0.1
 	// scannedRowsMax bounds the rows that are read to sample a table whose engine is not a disk.Sampler.
 	scannedRowsMax = 32 * sampleRows
@@ -29,7 +29,7 @@ type Table struct {
 // A Sample is a selection of a table's rows, without their BLOB and TEXT columns. It is immutable.
 type Sample struct {
 	Rows      []disk.Row
-	Columns   []bool // those that Rows contain
+	Columns   []bool // marks the columns that Rows contain
 	tableRows float64
 	distinct  []func() float64
 	perKey    sync.Map // by [2]int{index, parts}
@@ -102,7 +102,7 @@ func (s *Sample) addByScan(table disk.OpenTable, n int) error {
 		if row == nil {
 			return err
 		}
-		if _, position := math.Modf(float64(i) * math.Phi); position < share { // no period of the data matches this one
+		if _, position := math.Modf(float64(i) * math.Phi); position < share { // the golden ratio avoids aliasing with periodic data
 			s.add(row)
 		}
 	}
