@@ -27,18 +27,24 @@ func (s *Server) LogDamage(log func(cause string)) {
 }
 
 // note takes a statement's error, and what the client receives for it.
-func (d *damageLog) note(err error, told *errno.Error) {
+func (d *damageLog) note(err error, sent *errno.Error) {
 	if !tablecache.IsDamage(err) {
 		return
 	}
-	isMissing := told.Code == errno.DataFileNotFound || told.Code == errno.CantStatFile
-	if isMissing && !strings.Contains(told.Text, ".MYD'") && !strings.Contains(told.Text, ".CSV'") { // it is the file of LOAD DATA
-		return
+	switch sent.Code {
+	case errno.DataFileNotFound, errno.CantStatFile:
+		if !strings.Contains(sent.Text, ".MYD'") { // it may be the file of LOAD DATA
+			return
+		}
+	case errno.FileNotFound:
+		if strings.Contains(sent.Text, ".frm'") { // the table does not exist
+			return
+		}
 	}
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if d.log != nil && time.Since(d.last) >= damageLogInterval {
 		d.last = time.Now()
-		d.log(told.Text)
+		d.log(sent.Text)
 	}
 }
