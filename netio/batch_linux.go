@@ -15,15 +15,15 @@ import (
 //
 // It keeps the contract of Host, so the Cores do not know about it:
 //
-//  1. Bytes are read in order. Input that was read ahead and that no turn took is kept, and a
-//     socket with such input is not read ahead again. So it is at most one slot.
-//  2. A read returns less than it could only if the socket had no more, or a new event is coming.
-//  3. Bytes are written in order. A socket has at most one queued send. If the kernel does not take
-//     all of it, the rest is kept as unsent, and the next write returns Again until that has gone.
-//     So a client that does not read stalls its connection at most sendCopyMax bytes later.
-//  4. A Core calls Flush before it closes a connection in order, and waits for unsent output as it
-//     does for its own.
-//  5. Nothing stays queued while the loop waits, or while a long turn breathes.
+//  1. Bytes are read in order. Input that was read ahead but not consumed is kept, and a socket
+//     with such input is not read ahead again. So at most one slot of input is kept per socket.
+//  2. A read is short only if the socket had no more input, or if another event will follow.
+//  3. Bytes are written in order. A socket has at most one queued send. If the kernel accepts only
+//     part of it, the rest is kept as unsent, and writes return Again until it has been sent.
+//     So if a client stops reading, the batcher buffers at most sendCopyMax extra bytes for it.
+//  4. A Core calls Flush before it closes a connection gracefully, and waits for the batcher's
+//     unsent output as it does for its own.
+//  5. No send stays queued while the loop waits, or while a long turn calls Breathe.
 const (
 	windowMax   = uring.Entries // events whose reads and writes are batched; more would delay the first reply for little gain
 	batchMin    = 3             // fewer operations are cheaper as plain calls
@@ -44,7 +44,7 @@ const (
 	outputUnsent                         // in batcher.unsent
 	hostWaits                            // WantWrite is on
 	flushed                              // Flush was called
-	socketBroken                         // a call failed whose result no Core has seen
+	socketBroken                         // a system call failed, and no Core has seen the error
 )
 
 type socketState struct {

@@ -142,8 +142,8 @@ func (s *Store) takeRun(class, domain uint8, q queue, owner ref, kept bool) uint
 const (
 	// 1/fixedRest of memory is reserved for evictable items, so that eviction always has something to free.
 	fixedRest = 8
-	// Within 1/fixedNear of the limit from the end of the fixed share, free chunks are not cached and compaction runs
-	// first.
+	// When the fixed runs are within limit/fixedNear of their maximum, free fixed chunks are not cached, and compaction
+	// runs first.
 	fixedNear = 32
 )
 

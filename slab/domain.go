@@ -196,7 +196,7 @@ func (s *Store) addRun(d *domain, class uint8, kept bool) bool {
 	}
 	r := &s.arena.runs[id]
 	r.free, r.fresh, r.head = s.classes.Cap[class], 0, 0
-	if d.id != domainMain { // takeRun has cleaned those
+	if d.id != domainMain { // takeRun has already cleaned the runs of domainMain
 		s.cleanRun(id, class)
 	}
 	l := &d.classes[class]

@@ -34,7 +34,8 @@ func (s *Store) SetShield(to Shield) {
 
 func (s *Store) shield() Shield { return Shield(s.cache.shield.Load()) }
 
-// queues reports whether keys with an expiry, or without one, share the queues with the cache's items.
+// queues reports whether keys are stored in the same eviction queues as the cache's items. expires selects keys with or
+// without an expiry.
 func (s *Store) queues(expires bool) bool { return s.covers(expires) && s.shield() == NoShield }
 
 // isSampled reports whether a sample may include an item. Tier stubs are included under ShieldKeys, because they can

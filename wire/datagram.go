@@ -15,8 +15,8 @@ type Datagrams interface {
 	Datagram(in []byte, from netip.AddrPort)
 
 	// Reply builds the next datagram of the reply in dst, which has DatagramMax bytes, and returns its length, or 0 if
-	// there is none. next is Full to be called again at once, Yield to be called again after the loop's other sockets,
-	// or More after the last datagram. Memory pinned for the reply has been released when Reply returns More.
+	// there is none. If next is Full, the loop calls Reply again at once. If it is Yield, the loop serves its other
+	// sockets first. More means that the reply is complete, and that the memory pinned for it has been released.
 	Reply(dst []byte, nowMS int64) (n int, next Next)
 
 	// Drop discards the rest of the request and of its reply.

@@ -17,7 +17,8 @@ import (
 )
 
 const (
-	// queueBytes of changes may wait for the client: two seconds of a node's fastest writes.
+	// queueBytes limits the changes that are queued for the client. It holds two seconds of writes at a node's peak
+	// rate.
 	queueBytes = 256 << 20
 	drainEvery = 10 * time.Millisecond
 	// groupWaitMax limits how long the tables stay locked while the current group of effects closes.
@@ -143,7 +144,7 @@ func (s *sender) sendRecords(frame byte, records []byte) error {
 	return writeFrame(s.out, frame, records)
 }
 
-// filter returns the records that concern the slots, in the memory of records.
+// filter returns the records that concern the slots. It filters in place, overwriting records.
 func (set *slotSet) filter(records []byte) []byte {
 	kept := 0
 	for at := 0; at < len(records); {
@@ -251,7 +252,7 @@ func (s *sender) flush() {
 	}
 }
 
-// awaitGroup returns when the queue has a group and those before it.
+// awaitGroup waits until the given group and all earlier ones have reached the queue.
 func (s *sender) awaitGroup(ctx context.Context, group record.Group) error {
 	for began := time.Now(); s.service.Keys.Stream.Given() < group; time.Sleep(time.Millisecond) {
 		if ctx.Err() != nil || time.Since(began) > deliveryWaitMax {

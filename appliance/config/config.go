@@ -9,10 +9,10 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
-// Defaults and limits, memcached's where it has one.
+// Defaults and limits. They are the same as in memcached, if memcached has them.
 const (
 	defaultPort    = 11211
-	defaultThreads = 4         // of memcached; ours without -t: one loop per processor
+	defaultThreads = 4         // memcached's default; without -t, panda runs one loop per processor
 	itemSizeMin    = 1 << 10   // -I
 	itemSizeMax    = 1 << 30   // -I
 	itemSizePlain  = 1 << 20   // -I not given

@@ -10,8 +10,9 @@ import (
 	"time"
 )
 
-// Imports find each other in the target's CLIENT LIST. The name of their connections is clientPrefix, a random word, the
-// source's run ID, and its replication ID, which a Redis master shares with its replicas but renews for the first one.
+// Imports find each other in the target's CLIENT LIST. An import's connection name consists of clientPrefix, a random
+// word, and the source's run ID and replication ID. A Redis master shares its replication ID with its replicas, but
+// generates a new one when its first replica connects.
 
 const (
 	clientPrefix = "panda-import-"
@@ -65,7 +66,8 @@ func (c *Config) checkOnlyImport(server Endpoint, source infoFields) error {
 	}
 }
 
-// importLags returns, for each of a source's replicas without a port, as an import is, how many bytes it has not acknowledged.
+// importLags returns the number of unacknowledged bytes for each replica of the source that announces port 0, as
+// imports do.
 func (f infoFields) importLags() (lags []int64) {
 	for i := range f.number("connected_slaves") {
 		if name := fmt.Sprint("slave", i); strings.Contains(f[name], ",port=0,") {

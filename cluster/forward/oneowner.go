@@ -62,7 +62,7 @@ type wholeState struct {
 	remote      bool         // the client came through a tunnel
 	remoteID    uint64       // its link.ClientID there; 0 if its node is of an older release
 	client      *socketWatch // of a client whose pops are tracked, unless it has a remoteID
-	tunnel      *tunnel      // to the owner; it is open once redisSession.current is this
+	tunnel      *tunnel      // tunnel to the owner; redisSession.current points to it once it is open
 	waitUntilMS int64        // nonzero while input waits for an owner
 	dialAtMS    int64
 
@@ -82,7 +82,8 @@ func (c *Cluster) OpenRedisTunnel(env *RedisEnv, loop int, peer wire.Peer, tunne
 	return s
 }
 
-// isWhole reports whether the session follows the rules of this file.
+// isWhole reports whether the session is in one-owner mode, in which all its requests run on the node that owns all
+// slots.
 func (s *redisSession) isWhole() bool {
 	return s.whole.remote || s.whole.tunnel != nil || s.proxy && s.env.OneOwner() && s.relay.turn == nil && len(s.localInput) == 0 && !s.input.Partial()
 }
@@ -117,7 +118,7 @@ func (s *redisSession) trackDeliveries(out *wire.Out) {
 		s.localSession.TrackDeliveries(s.env.Deliveries, w.remoteID)
 	case w.client == nil:
 		w.client = s.cluster.receipts.watch(s.cluster.env.Self(), s.peer, out.Len())
-		w.client.passedBytes.Store(math.MaxUint64) // the loop writes each reply as soon as the replicas have its pop
+		w.client.passedBytes.Store(math.MaxUint64) // the loop writes each reply as soon as the pop has been replicated
 		s.localSession.TrackDeliveries(s.env.Deliveries, w.client.id)
 	case s.localSession.HasOpenDeliveries():
 		w.client.receipt() // a failed write would hide that the client had closed before its replies came

@@ -294,7 +294,7 @@ func nextVoters(s *topology.State, self route.NodeID, silence func(route.NodeID)
 		candidates = slices.DeleteFunc(candidates, func(m topology.Member) bool { return m.ID == id })
 		kept, add = append(kept, id), append(add, id)
 	}
-	if len(kept)%2 == 0 || len(kept) < want && len(add) == 0 { // not yet: a dead voter does less harm than an even number
+	if len(kept)%2 == 0 || len(kept) < want && len(add) == 0 { // postpone the change: keeping a dead voter is safer than an even number of voters
 		return nil, nil
 	}
 	return add, remove

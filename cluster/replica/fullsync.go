@@ -16,7 +16,7 @@ import (
 
 const (
 	walkBuckets  = 64                     // per step: about 400 items, 50 µs
-	walkFor      = 500 * time.Microsecond // then pending changes are sent
+	walkFor      = 500 * time.Microsecond // how long a scan runs before pending changes are sent
 	reportRetry  = time.Second
 	resetTimeout = 10 * time.Minute
 	partBytesMax = 4 << 20 // of a container in one record; a list is not split

@@ -67,7 +67,7 @@ type ReplicaStatus struct {
 	Commit    uint64       `json:"commit"`
 	Applied   uint64       `json:"applied"`
 	Intact    bool         `json:"intact"` // it has a directory that can be opened, usable or not
-	Stored    uint64       `json:"stored"` // the index of that directory
+	Stored    uint64       `json:"stored"` // the log index that the replica's directory has reached
 	Damaged   bool         `json:"damaged,omitempty"`
 	Disputes  bool         `json:"disputes,omitempty"` // it has halted at an entry that conflicts with its rows
 	// HoldsMemoryRows says that it leads, and has rows of MEMORY tables that a change of leader would lose.

@@ -71,7 +71,8 @@ func (n *Node) beginTenure(s *topology.State, self route.NodeID) (*tenure, error
 	return t, nil
 }
 
-// hasResults reports whether one of the node's replicas has entries with results.
+// hasResults reports whether any of the node's replicas is known to have log entries in the format that includes
+// results, which release 1.0.0-rc1 cannot apply.
 func (t *tenure) hasResults() bool {
 	for shard := range t.keepers {
 		if r := t.replica(shard); r != nil && r.HasResults() {

@@ -62,7 +62,7 @@ type Birth struct {
 // A Shard is a MySQL data directory with its own Raft group.
 type Shard struct {
 	Number int    `json:"number"`
-	Group  uint64 `json:"group"` // random, and new at each birth
+	Group  uint64 `json:"group"` // random ID of the Raft group; each bootstrap generates a new one
 	Birth  Birth  `json:"birth"`
 	Ready  bool   `json:"ready"` // clients may use it
 
@@ -112,7 +112,8 @@ func (m *MySQL) NeedsNode(id route.NodeID) bool {
 	return m != nil && slices.ContainsFunc(m.Shards, func(s Shard) bool { return slices.Contains(s.holders(), id) })
 }
 
-// holders returns the nodes whose majority the shard needs.
+// holders returns the shard's voters or, before it has any, the node that supplies its initial data. The shard needs a
+// majority of these nodes.
 func (s *Shard) holders() []route.NodeID {
 	if len(s.Voters) == 0 && s.Birth.Node != 0 && s.Birth.Origin != Empty {
 		return []route.NodeID{s.Birth.Node}

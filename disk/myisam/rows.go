@@ -35,7 +35,7 @@ type Options struct {
 	Write bool
 	// ForceRepair lets the repair after a crash drop any number of unreadable rows.
 	ForceRepair bool
-	// Unchecked keeps no checksums, for tables that end with the process.
+	// Unchecked disables checksums. It is for tables that do not outlive the process.
 	Unchecked bool
 }
 

@@ -66,8 +66,9 @@ func (c *collector) adjust() {
 // differs reports whether a new setting is worth stopping the world for.
 func differs(wanted, current int64) bool { return max(wanted-current, current-wanted) > current/32 }
 
-// gcPercent returns the GC percentage that allows as much garbage as there is live request memory. A cache counts for
-// an eighth of its size, because the collector does not scan its pages.
+// gcPercent returns the GC percentage that lets garbage grow to the size of the live heap, excluding the cache. The
+// allowance is at least an eighth of the whole live heap; the cache needs no more, because the collector does not scan
+// its pages.
 func gcPercent(live, cache int64) int {
 	least := int64(garbageMin)
 	if cache > 0 {

@@ -11,8 +11,9 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A seccomp filter may end the process for a call instead of refusing it, as systemd's does by default. A process cannot
-// read its filter, so a copy of the program, started with probeVariable, makes the calls and exits before main.
+// A seccomp filter may kill the process on a forbidden system call instead of returning an error; systemd's filter does
+// so by default. A process cannot read its own filter, so it starts a copy of the program with probeVariable set. The
+// copy makes the io_uring calls and exits before main.
 const probeVariable = "PANDA_URING_PROBE"
 
 func init() {

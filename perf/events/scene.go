@@ -28,7 +28,7 @@ type stage struct {
 	server  *peer.Server
 	quick   bool
 	expires time.Time     // when the items expire together
-	took    time.Duration // a snapshot, or all of them
+	took    time.Duration // total duration of the snapshots
 	before  int64         // peak RSS during the baseline
 	within  int64         // peak RSS during the event
 }
@@ -51,7 +51,7 @@ const (
 
 	keptItems = 5_000_000
 	keptQuick = 200_000
-	// memoryBar is by how much RSS may grow because of a snapshot.
+	// memoryBar is the factor by which RSS may grow during a snapshot.
 	memoryBar = 1.05
 )
 

@@ -15,7 +15,7 @@ type Calcification struct {
 	Phases []Phase
 }
 
-// Phase is some minutes of values of one size.
+// A Phase is a period of several minutes in which all values have the same size.
 type Phase struct {
 	Minutes   int
 	ValueSize int
@@ -28,9 +28,8 @@ const (
 	minuteFootprint = 2
 )
 
-// DefaultCalcification takes seven minutes: 100 bytes for two, 4 KB for three,
-// and 100 bytes for two. At its rate a minute asks for six times as many keys as
-// fit in memory.
+// DefaultCalcification returns a seven-minute workload: 100-byte values for two minutes, 4 KB values for three, and
+// 100-byte values for two more. Each minute has about six times as many requests as there are keys that fit in memory.
 func DefaultCalcification() *Calcification {
 	return &Calcification{Minute: time.Minute, Rate: 20_000, Phases: []Phase{{2, 100, 0}, {3, 4096, largeKeys}, {2, 100, 0}}}
 }
@@ -113,7 +112,7 @@ func (o *Options) drivePhases(ctx context.Context, c *client, done func(minute i
 	return err
 }
 
-// pacedSource yields each key at its planned time, to a batch.
+// pacedSource yields keys at a fixed rate. It waits for the scheduled time once per batch, not for each key.
 type pacedSource struct {
 	ctx   context.Context
 	draws trace.Source

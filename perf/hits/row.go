@@ -10,7 +10,7 @@ import (
 // MemoryMB is -m of both servers: memcached's default.
 const MemoryMB = 64
 
-// sizes are the values of the table: 50 bytes to 2 KB, 529 on the average.
+// sizes is the distribution of value sizes for all rows: 50 bytes to 2 KB, with a mean of 529 bytes.
 var sizes = trace.LogUniform{Min: 50, Max: 2000}
 
 // Row is a trace at one footprint.
@@ -22,7 +22,7 @@ type Row struct {
 // Name is what the table calls the row.
 func (r Row) Name() string { return fmt.Sprintf("%s/%gx", r.Trace.Name, r.Footprint) }
 
-// keys is the number of keys of the footprint.
+// keys returns the number of keys whose total size equals the row's footprint.
 func (r Row) keys() uint32 {
 	return uint32(r.Footprint * (MemoryMB << 20) / (float64(keySize) + sizes.Mean()))
 }

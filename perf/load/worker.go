@@ -10,8 +10,8 @@ import (
 	"github.com/HdrHistogram/hdrhistogram-go"
 )
 
-// readSize is the read buffer of a worker: a whole reply of depth 64, and half
-// of the largest values.
+// readSize is the size of a worker's read buffer. It holds the replies to a pipeline of 64 requests, or half of a 512
+// KB value.
 const readSize = 256 << 10
 
 // tick bounds one wait, so that a worker notices a cancelled run.
@@ -24,7 +24,7 @@ type worker struct {
 	conns    []*conn
 	plan     schedule // open loop
 	buf      []byte
-	records  []byte // TLS: what a read brought
+	records  []byte // TLS records from the last read, still encrypted
 	latency  *hdrhistogram.Histogram
 	start    time.Time
 	deadline int64 // when no further request may start
@@ -108,7 +108,7 @@ func (w *worker) openLoop() error {
 		if w.plan.done() && w.outstanding() == 0 {
 			return nil
 		}
-		// A plan that is behind schedule waits only for replies.
+		// If the plan is behind schedule, set no timer and wait only for replies.
 		if wait := w.plan.due() - w.now(); wait > 0 && !w.plan.done() && !w.c.Saturate {
 			if err := w.poll.wake(time.Duration(wait)); err != nil {
 				return err
@@ -202,8 +202,8 @@ func (w *worker) nextBatch(c *conn, now int64) error {
 	return c.flush()
 }
 
-// read takes all that the socket has. A read that did not fill the buffer
-// emptied the socket: whatever comes later is a new edge.
+// read reads all available input. A read that does not fill the buffer has drained the socket, so later input triggers
+// a new edge-triggered event.
 func (w *worker) read(c *conn) (now int64, err error) {
 	for {
 		have := copy(w.buf, c.carry)

@@ -29,7 +29,7 @@ func (s *Space) existsIn(db uint16, name []byte) bool {
 	return !it.IsNil()
 }
 
-// closedIn is closed for a name in another internal database.
+// closedIn is like Space.closed, but looks the name up in the internal database db.
 func (s *Space) closedIn(db uint16, name []byte) *slab.Key {
 	here := s.db
 	s.db = db

@@ -23,7 +23,7 @@ func (s *Space) Peek(key int, nowMS int64, p *Peeked) (found, ok bool) {
 	return lookup == slab.Hit, ok
 }
 
-// foreseen returns a key that Expect has numbered, or nil if its database has changed since.
+// foreseen returns the key that Expect registered under this number, or nil if its database has changed since.
 func (s *Space) foreseen(key int) *slab.Key {
 	if k := &s.ahead[key]; k.DB == s.db && s.shared.databases.Load() == s.mapping {
 		s.next = key

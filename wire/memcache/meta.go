@@ -80,7 +80,7 @@ func (w *worker) appendTTL(dst []byte, expiresAtMS int64) []byte {
 	return ascii.AppendFlag(dst, 't', uint64(uint32(ttlSeconds(expiresAtMS, w.NowMS))))
 }
 
-// metaMarks holds the flags that ms returns, until its data has arrived.
+// metaMarks saves the flags that an ms reply must echo, while the command waits for its data block.
 type metaMarks struct {
 	letters   [4]byte // O, k, c and s, in the order of the request
 	count     uint8

@@ -7,7 +7,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// configuring lists the commands whose effects an upgrade hands to the next process when it begins.
+// configuring lists the commands that change the configuration. At the start of an upgrade, that configuration is
+// passed to the next process.
 var configuring = []string{"acl|deluser", "acl|load", "acl|setuser", "config|set", "failover", "replicaof", "slaveof"}
 
 // freeze is locked for reading while a configuring command runs.
@@ -24,7 +25,8 @@ func (srv *Server) FreezeConfiguration(frozen bool) {
 	srv.freeze.frozen = frozen
 }
 
-// freezable returns rows whose configuring commands obey FreezeConfiguration.
+// freezable returns a copy of the command table in which the configuring commands fail while the configuration is
+// frozen.
 func freezable(rows []command.Spec) []command.Spec {
 	rows = slices.Clone(rows)
 	for i, row := range rows {

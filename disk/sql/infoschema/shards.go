@@ -20,7 +20,8 @@ type shardServer interface {
 	Gather(q Lookup, own func() (Rows, error), add func(rows Rows, serves func(schema string) bool)) (bool, error)
 }
 
-// A Lookup asks for the rows of a table about one database and one object in it. Empty names mean all.
+// A Lookup requests rows of an information_schema table, filtered by database and object name. An empty Schema or Name
+// matches all.
 type Lookup struct{ Table, Schema, Name string }
 
 // tablesOfObjects describe what databases contain. The first column of their index names the database.

@@ -80,7 +80,7 @@ func (s *State) copyArg() []byte {
 func stringLower(s *State) int { return s.changeCase('A') }
 func stringUpper(s *State) int { return s.changeCase('a') }
 
-// changeCase changes the case of the 26 letters that begin with first.
+// changeCase flips the case of the letters in the range first to first+25, where first is 'a' or 'A'.
 func (s *State) changeCase(first byte) int {
 	text := s.copyArg()
 	for i, c := range text {
