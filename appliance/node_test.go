@@ -69,6 +69,7 @@ func dial(t *testing.T, a net.Addr) net.Conn {
 // exchange sends text and reads as many bytes as want has.
 func exchange(t *testing.T, c net.Conn, text, want string) {
 	t.Helper()
+	c.SetDeadline(time.Now().Add(patience))
 	if _, err := io.WriteString(c, text); err != nil {
 		t.Fatal(err)
 	}
