@@ -90,7 +90,7 @@ var doorSources = map[string]int{
 	"appliance/mysqlhealth.go":       1,
 	"appliance/backups.go":           1,
 	"appliance/control.go":           1,
-	"appliance/upgradeloss.go":       1, // panda upgrade holds a socket's name, and accepts no connection
+	"appliance/upgradeloss.go":       1, // in panda upgrade, for the successor; it answers only the node's user
 	"appliance/demo/node.go":         1, // it only looks for a free port
 	"appliance/admin/routes.go":      1, // see admin.Server.Patterns
 	"appliance/dashboard/console.go": 11,
