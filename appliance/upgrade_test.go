@@ -500,7 +500,9 @@ func TestSuccessorPutsTheMemoryBack(t *testing.T) {
 		if line == sayReady {
 			break
 		}
-		s.child.say(sayGo)
+		if line != sayChanges { // which awaits no answer
+			s.child.say(sayGo)
+		}
 	}
 	if err := s.giveUp(errSuccessor); !errors.Is(err, syscall.EBADF) {
 		t.Errorf("restarting: %v", err)
