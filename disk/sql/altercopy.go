@@ -68,7 +68,7 @@ func (c *copyAlter) fill(order []ast.OrderItem) (err error) {
 	if c.copied, err = s.copyRows(source, c.made, d, order, c.lost, ignore); err != nil {
 		return err
 	}
-	if s.dmlState.Dropped > 0 && s.variables.ForeignKeyChecks && (dmlHost{s.Session}).IsReferenced(source) { // the duplicates that IGNORE drops may have children
+	if s.dmlState.Dropped > 0 && s.variables.ForeignKeyChecks && dmlHost(s).IsReferenced(source) { // the duplicates that IGNORE drops may have children
 		return errno.New(errno.RowIsReferenced)
 	}
 	return c.noted.finish()

@@ -221,7 +221,7 @@ func (s accountChange) columnNames(schema, table string) (names []string, exists
 	if names, exists, elsewhere := s.showStatement().describeElsewhere(Object{Database: schema, Name: table}); elsewhere {
 		return names, exists
 	}
-	source, err := infoSchemaHost{s.Session}.Table(schema, table)
+	source, err := infoSchemaHost(s).Table(schema, table)
 	if err != nil {
 		return nil, false
 	}

@@ -235,7 +235,7 @@ func (s showStatement) showCreateView(source *planner.Source, out Output) error 
 	created = deparse.Restyle(created, deparse.Style{DoubleQuotes: s.showCreateStyle().DoubleQuotes})
 	columns := []Column{results.StringColumn("View", 64), results.StringColumn("Create View", 1024), results.StringColumn("character_set_client", 32), results.StringColumn("collation_connection", 32)}
 	if _, err := s.describeView(source); err != nil {
-		infoSchemaHost{s.Session}.WarnInvalidView(source)
+		infoSchemaHost(s).WarnInvalidView(source)
 	}
 	return s.sendRows(out, columns, []values.Value{stringValue(source.Name), values.OfString(created), stringValue(v.ClientCharset), stringValue(v.ConnectionCollation)})
 }
@@ -279,7 +279,7 @@ func (s showStatement) showEngine(q *ast.Show, out Output) error {
 	case q.What != ast.ShowEngineStatus || known != "" && known != "InnoDB":
 		return s.sendRows(out, columns)
 	}
-	state, err := infoSchemaHost{s.Session}.InnoDB()
+	state, err := infoSchemaHost(s).InnoDB()
 	if err != nil {
 		return err
 	}
