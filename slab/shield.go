@@ -17,7 +17,8 @@ const (
 	ShieldCache
 )
 
-// shieldedRunsMax bounds a search under ShieldKeys, which may meet only keys that were stored before the shield.
+// shieldedRunsMax limits the runs that an eviction search scans under ShieldKeys. The queues may hold nothing but keys
+// that were stored before the shield was set, and the search must not evict those.
 const shieldedRunsMax = 4 * reclaimPatience
 
 // SetShield changes the shield.

@@ -72,8 +72,8 @@ func (r *restorer) restoreSeries(s *series) error {
 	}
 	for _, number := range slices.Sorted(maps.Keys(logs)) {
 		if logs[number].seen = seen; !slices.ContainsFunc(b.allShards(), func(t ShardTables) bool { return t.Shard == number }) {
-			born := mysqld.SnapshotState{Binlog: &logs[number].from, Settings: b.Tables.Settings}
-			b.Shards = append(b.Shards, ShardTables{number, Tables{SnapshotState: born}})
+			initial := mysqld.SnapshotState{Binlog: &logs[number].from, Settings: b.Tables.Settings}
+			b.Shards = append(b.Shards, ShardTables{number, Tables{SnapshotState: initial}})
 		}
 	}
 	for _, shard := range b.allShards() {

@@ -131,7 +131,7 @@ func withGroup(t *testing.T, hints HintLimits, test func(r *rig)) {
 		if r.first, err = Identify(r.nodes[1].fs, 1); err != nil {
 			t.Fatal(err)
 		}
-		r.nodes[1].machine = &listMachine{usable: true, data: listData{Proposals: [][]byte{[]byte("from before the birth")}}}
+		r.nodes[1].machine = &listMachine{usable: true, data: listData{Proposals: [][]byte{[]byte("from before the bootstrap")}}}
 		r.start(1, 2, 3)
 		r.awaitSettled()
 		test(r)
@@ -309,7 +309,7 @@ func TestProposalWithoutMajorityHasUnknownOutcome(t *testing.T) {
 		}
 		r.start(2)
 		r.commit([]byte("next"))
-		if got := fmt.Sprintf("%s", r.nodes[1].machine.snapshot().Proposals); got != "[from before the birth late next]" {
+		if got := fmt.Sprintf("%s", r.nodes[1].machine.snapshot().Proposals); got != "[from before the bootstrap late next]" {
 			r.Errorf("the data is %s", got)
 		}
 		if _, err := r.nodes[1].Propose(term, []byte("stale")); !errors.Is(err, ErrNotLeader) {
@@ -471,7 +471,7 @@ func TestForcedRecoveryFencesTheFormerMajority(t *testing.T) {
 		r.leader()
 		r.start(3, 4)
 		r.await("the removal of the former members", func() bool { return r.nodes[1].Status().Removed && r.nodes[2].Status().Removed })
-		if got := fmt.Sprintf("%s", r.nodes[4].machine.snapshot().Proposals); got != "[from before the birth kept new]" {
+		if got := fmt.Sprintf("%s", r.nodes[4].machine.snapshot().Proposals); got != "[from before the bootstrap kept new]" {
 			r.Errorf("the data is %s", got)
 		}
 	})

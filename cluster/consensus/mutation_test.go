@@ -26,7 +26,7 @@ var mutations = []struct{ name, file, source, mutant, test string }{
 	{"empty disk keeps its id", "id.go", "random>>(64-nodeShift+1)", "1", "TestSimulation"},
 	{"data trusted without its log", "task.go", " && c.state.seeded", "", "TestSimulation"},
 	{"leader without data keeps leading", "leader.go", "_ = c.transfer(0) // without", "// without", "TestReplicaThatCannotApplyVotesAndHandsOver"},
-	{"second birth", "core.go", "ID(log.Owner()) == first", "e.node == first.Node()", "TestSimulation"},
+	{"second bootstrap", "core.go", "ID(log.Owner()) == first", "e.node == first.Node()", "TestSimulation"},
 	{"trim ahead of the synced index", "task.go", "min(t.to, synced)", "max(t.to, min(t.to, synced))", "TestSimulation"},
 	{"member ordered to delete itself", "membership.go", "l == nil || slices.Contains(c.members, m.from)", "l == nil", "TestSimulation"},
 	{"acknowledgement before the write", "storage.go", "w.responses = append(w.responses, m.GetResponses()...)",

@@ -20,8 +20,8 @@ import (
 // ownerWaitMS is how long a client waits for an owner: longer than the failover of a silent host.
 const ownerWaitMS = 10_000
 
-// receiptWaitMS limits how long a connection stays open for its receipt after it was killed or its node lost ownership.
-// A handover ends sooner.
+// receiptWaitMS limits how long awaitReceipt keeps a connection open after the client was killed or this node lost
+// ownership. A slot handover takes less time than this.
 const receiptWaitMS = 800
 
 const redisNoOwner = "-CLUSTERDOWN The node that owns all keys cannot be reached\r\n"
@@ -121,7 +121,7 @@ func (s *redisSession) trackDeliveries(out *wire.Out) {
 		w.client.passedBytes.Store(math.MaxUint64) // the loop writes each reply as soon as the pop has been replicated
 		s.localSession.TrackDeliveries(s.env.Deliveries, w.client.id)
 	case s.localSession.HasOpenDeliveries():
-		w.client.receipt() // a failed write would hide that the client had closed before its replies came
+		w.client.receipt() // check before writing: after a failed write, we could not tell that the client had closed before its replies arrived
 	}
 }
 

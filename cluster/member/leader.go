@@ -179,8 +179,9 @@ func reconcileMember(s *topology.State, m topology.Member, alive bool, generatio
 	}
 }
 
-// hasDrained reports whether a leaving node has no slots and no shards left. Until then it keeps its vote: voters learn of new
-// owners first, and requests for those slots wait for this node.
+// hasDrained reports whether a leaving node has no slots and no shards left. Until then the node remains a voter,
+// because voters learn of new slot owners first, and requests for a moving slot wait until this node has handed it
+// over.
 func hasDrained(s *topology.State, m *topology.Member) bool {
 	if m.Phase != topology.Leaving {
 		return false

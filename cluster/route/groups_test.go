@@ -16,7 +16,7 @@ func inRacks(racks string) (list []Candidate) {
 	return list
 }
 
-// placeOneByOne adds groups as shards are born.
+// placeOneByOne adds groups as shards are created.
 func placeOneByOne(groups int, nodes []Candidate) (rows [][]NodeID) {
 	for range groups {
 		rows = placeFrom(append(rows, nil), nodes, 3)

@@ -14,7 +14,7 @@ import (
 // Holders returns the cluster's layout, and for each shard the nearest live voter, or 0. The layout is nil unless this
 // node serves the cluster's tables.
 func (n *Node) Holders(ctx context.Context) (layout *topology.Layout, nodes map[int]route.NodeID, err error) {
-	t := n.tenure.Load()
+	t := n.membership.Load()
 	if t == nil {
 		return nil, nil, nil
 	}
@@ -35,7 +35,7 @@ func (n *Node) Holders(ctx context.Context) (layout *topology.Layout, nodes map[
 }
 
 // Serves reports whether this node serves the cluster's tables.
-func (n *Node) Serves() bool { return n.tenure.Load() != nil }
+func (n *Node) Serves() bool { return n.membership.Load() != nil }
 
 // restoredLayout returns the layout of the spread shards that a restore has put beside the node's own data directory,
 // or nil.

@@ -26,7 +26,7 @@ type Comparison struct {
 // Compare compares the replicas of the shards that this node leads. A damaged or outvoted replica is replaced by a new
 // copy.
 func (n *Node) Compare(ctx context.Context) (list []Comparison) {
-	t := n.tenure.Load()
+	t := n.membership.Load()
 	if t == nil {
 		return nil
 	}

@@ -12,7 +12,7 @@ import (
 )
 
 // directory implements sqlproxy.Directory.
-type directory struct{ *tenure }
+type directory struct{ *membership }
 
 func (d directory) Spreads() bool         { return len(d.view.Load().state.MySQL.Patterns) > 0 }
 func (d directory) Shards() []int         { return slices.Clone(d.view.Load().ready) }
@@ -26,7 +26,7 @@ func (d directory) ShardOf(database string) (shard int, spread bool) {
 }
 
 // readyReplica returns the local replica of a shard that clients may use, or nil.
-func (t *tenure) readyReplica(shard int) *replica {
+func (t *membership) readyReplica(shard int) *replica {
 	if s, r := t.view.Load().readyShard(shard), t.replica(shard); s != nil && r != nil && r.group == s.Group {
 		return r
 	}
@@ -98,7 +98,7 @@ func (d directory) Refresh(ctx context.Context) error {
 	return d.await(ctx, func(v *view) bool { return v.state.Epoch >= epoch })
 }
 
-func (d directory) Birth(ctx context.Context, shard int) error {
+func (d directory) Bootstrap(ctx context.Context, shard int) error {
 	if d.view.Load().state.MySQL.Shard(shard) == nil {
 		if err := d.member.ChangeMySQL(ctx, &topology.MySQLChange{Create: shard}); err != nil {
 			return err
@@ -108,7 +108,7 @@ func (d directory) Birth(ctx context.Context, shard int) error {
 }
 
 // await waits for a view that satisfies a condition.
-func (t *tenure) await(ctx context.Context, holds func(*view) bool) error {
+func (t *membership) await(ctx context.Context, holds func(*view) bool) error {
 	for v := t.view.Load(); !holds(v); v = t.view.Load() {
 		select {
 		case <-v.outdated:

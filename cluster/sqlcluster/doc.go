@@ -23,7 +23,7 @@
 //
 // # The path of a move
 //
-//  1. panda cluster spread records the database as waiting in the home shard's sql.Moves. sqlcluster.tenure.makeMoves
+//  1. panda cluster spread records the database as waiting in the home shard's sql.Moves. sqlcluster.membership.makeMoves
 //     runs on whichever node leads that shard.
 //  2. sql.Mover.Move sends the definitions and a snapshot to a sql.Receiver on the target's leader. Later entries of
 //     the log collect in a sql.spool, and follow.
@@ -33,7 +33,7 @@
 // # Invariants
 //
 //  1. The node's own tables are only read; lost.go marks their directory as outdated. The home shard starts as a copy of it.
-//  2. A Raft group is bootstrapped once: by the node and disk that its Birth names. They record this beforehand (birth.go).
+//  2. A Raft group is bootstrapped once: by the node and disk that its Bootstrap names. They record this beforehand (bootstrap.go).
 //  3. A replica is deleted only if a committed configuration lacks it, it never joined its group, or no client can have
 //     used that group. Any other folder is left alone and reported.
 //  4. Clients reach a shard only once the topology calls it ready.

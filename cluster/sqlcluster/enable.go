@@ -223,13 +223,13 @@ func (n *Node) enlist(ctx context.Context, s *topology.State, o *Order) (note st
 
 // awaitFirstReplicas waits until the shards that start from this node's tables are ready, or one of them has failed.
 func (n *Node) awaitFirstReplicas(ctx context.Context) (failure error) {
-	t := n.tenure.Load()
+	t := n.membership.Load()
 	if t == nil {
 		return member.ErrAlone
 	}
 	isReady := func(v *view) bool {
 		return !slices.ContainsFunc(v.state.MySQL.Shards, func(s topology.Shard) bool {
-			return !s.Ready && s.Birth.Node == t.self && s.Birth.Origin != topology.Empty
+			return !s.Ready && s.Bootstrap.Node == t.self && s.Bootstrap.Origin != topology.Empty
 		})
 	}
 	for {

@@ -70,14 +70,14 @@ func writeJSON(path string, v any) error {
 type disk struct {
 	path string
 
-	mu     sync.Mutex
-	ID     string                  `json:"id"`
-	Births map[uint64]consensus.ID `json:"births"` // by group: the replica that bootstraps it
+	mu         sync.Mutex
+	ID         string                  `json:"id"`
+	Bootstraps map[uint64]consensus.ID `json:"births"` // by group: the replica that bootstraps it
 }
 
 // openDisk creates the folder, with a new identity, if it is missing.
 func openDisk(path string) (*disk, error) {
-	d := &disk{path: path, Births: map[uint64]consensus.ID{}}
+	d := &disk{path: path, Bootstraps: map[uint64]consensus.ID{}}
 	if err := errors.Join(durable.MkdirAll(path, folderMode), readJSON(filepath.Join(path, diskFile), d)); err != nil {
 		return nil, err
 	}
@@ -98,16 +98,16 @@ func openDisk(path string) (*disk, error) {
 func (d *disk) firstReplica(group uint64) consensus.ID {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	return d.Births[group]
+	return d.Bootstraps[group]
 }
 
-func (d *disk) recordBirth(group uint64, first consensus.ID) error {
+func (d *disk) recordBootstrap(group uint64, first consensus.ID) error {
 	d.mu.Lock()
 	defer d.mu.Unlock()
-	d.Births[group] = first
+	d.Bootstraps[group] = first
 	err := writeJSON(filepath.Join(d.path, diskFile), d)
 	if err != nil {
-		delete(d.Births, group)
+		delete(d.Bootstraps, group)
 	}
 	return err
 }

@@ -88,7 +88,7 @@ var errOutside = errors.New("this node does not serve the cluster's tables")
 
 // Health returns why clients should go to another node, or nil. It does not block.
 func (n *Node) Health() error {
-	t := n.tenure.Load()
+	t := n.membership.Load()
 	switch {
 	case t == nil:
 		return errOutside

@@ -29,7 +29,7 @@ const (
 // A keeper keeps the local replica of one shard in line with the topology. It has its own goroutine, because opening a
 // replica may take long.
 type keeper struct {
-	*tenure
+	*membership
 	number int
 	wake   chan struct{}
 
@@ -46,8 +46,8 @@ type keeper struct {
 	transferAt time.Time
 }
 
-func newKeeper(t *tenure, number int) *keeper {
-	return &keeper{tenure: t, number: number, wake: make(chan struct{}, 1)}
+func newKeeper(t *membership, number int) *keeper {
+	return &keeper{membership: t, number: number, wake: make(chan struct{}, 1)}
 }
 
 func (k *keeper) run() {
@@ -148,7 +148,7 @@ func (k *keeper) open(shard *topology.Shard, folder string) (opened bool, err er
 	return true, nil
 }
 
-func (t *tenure) countSeeding() (n int) {
+func (t *membership) countSeeding() (n int) {
 	for _, r := range t.replicas() {
 		if s := r.Group().Status(); s.Copying || !s.Usable && time.Since(r.opened) < seedingWait {
 			n++

@@ -62,7 +62,7 @@ func (m *mover) begin(interrupt context.CancelFunc) (cancelled map[string]bool) 
 	return maps.Clone(m.cancelled)
 }
 
-func (t *tenure) runMoves() {
+func (t *membership) runMoves() {
 	t.mover.failures = map[string]int{}
 	ticker := time.NewTicker(reconcileEvery)
 	defer ticker.Stop()
@@ -82,11 +82,11 @@ func (t *tenure) runMoves() {
 	}
 }
 
-func (t *tenure) noteMove(format string, args ...any) {
+func (t *membership) noteMove(format string, args ...any) {
 	t.mover.activity.Store(new(fmt.Sprintf(format, args...)))
 }
 
-func (t *tenure) hasMovesToMake(home *replica) bool {
+func (t *membership) hasMovesToMake(home *replica) bool {
 	server := home.Server()
 	if leader, _ := home.Group().Leader(); server == nil || leader != t.self {
 		return false
@@ -101,7 +101,7 @@ func (t *tenure) hasMovesToMake(home *replica) bool {
 }
 
 // makeMoves makes one attempt for each database that waits.
-func (t *tenure) makeMoves(ctx context.Context, home *sql.Server, m *sql.Mover) error {
+func (t *membership) makeMoves(ctx context.Context, home *sql.Server, m *sql.Mover) error {
 	ctx, interrupt := context.WithCancel(ctx)
 	defer interrupt()
 	waiting := home.Moves().In(sql.MoveWaiting)
@@ -147,7 +147,7 @@ func (t *tenure) makeMoves(ctx context.Context, home *sql.Server, m *sql.Mover) 
 
 // forgetVoidMoves removes the move records that contradict the topology. A recovery may have rolled back either the
 // records or the topology, and the directory may come from another cluster.
-func (t *tenure) forgetVoidMoves(ctx context.Context, home *sql.Server, m *sql.Mover) error {
+func (t *membership) forgetVoidMoves(ctx context.Context, home *sql.Server, m *sql.Mover) error {
 	stored := home.Moves() // first, since a move is stored only after the topology has its database
 	if err := (directory{t}).Refresh(ctx); err != nil {
 		return err
@@ -167,7 +167,7 @@ func (t *tenure) forgetVoidMoves(ctx context.Context, home *sql.Server, m *sql.M
 }
 
 // attemptMove tries once to move a database. It returns an error only if the failure also prevents all other moves.
-func (t *tenure) attemptMove(ctx context.Context, m *sql.Mover, name string) error {
+func (t *membership) attemptMove(ctx context.Context, m *sql.Mover, name string) error {
 	err := m.Move(ctx, name)
 	switch {
 	case err == nil:
@@ -187,7 +187,7 @@ func (t *tenure) attemptMove(ctx context.Context, m *sql.Mover, name string) err
 	return t.giveUp(ctx, m, name, err.Error())
 }
 
-func (t *tenure) giveUp(ctx context.Context, m *sql.Mover, name, reason string) error {
+func (t *membership) giveUp(ctx context.Context, m *sql.Mover, name, reason string) error {
 	if t.view.Load().readyShard(t.view.Load().state.MySQL.Destination(name)) != nil {
 		if err := m.DiscardCopy(ctx, name); err != nil { // no client sees it, and the next move drops it
 			t.node.config.Log.Warn("[mysql] a shard may keep the partial copy of a database", "database", name, "error", err)
@@ -203,7 +203,7 @@ func (t *tenure) giveUp(ctx context.Context, m *sql.Mover, name, reason string) 
 }
 
 // finishMoves records in the topology which databases have left the home shard, and then drops their originals.
-func (t *tenure) finishMoves(ctx context.Context, home *sql.Server, m *sql.Mover) error {
+func (t *membership) finishMoves(ctx context.Context, home *sql.Server, m *sql.Mover) error {
 	stored := home.Moves()
 	untold := slices.DeleteFunc(slices.Clone(t.view.Load().state.MySQL.AtHome), func(name string) bool { return !stored.States[name].HasLeft() })
 	if len(untold) > 0 {

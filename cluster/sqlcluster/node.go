@@ -66,13 +66,13 @@ type Node struct {
 	member atomic.Pointer[member.Node]
 	server Server // set before started is closed
 
-	consent   atomic.Pointer[consent]
-	lostState bool                   // see serveOwn; set before the start
-	tenure    atomic.Pointer[tenure] // nil: the node does not serve the cluster's tables
-	failure   atomic.Pointer[error]  // why tenure is nil although the node should serve them
+	consent    atomic.Pointer[consent]
+	lostState  bool                       // see serveOwn; set before the start
+	membership atomic.Pointer[membership] // nil: the node does not serve the cluster's tables
+	failure    atomic.Pointer[error]      // why membership is nil although the node should serve them
 
 	commands sync.Mutex // held by the operator's command that runs
-	changing sync.Mutex // held while the consent or the tenure changes
+	changing sync.Mutex // held while the consent or the membership changes
 	refuses  bool       // the Server turns clients away; guarded by changing
 
 	comparisons atomic.Int32 // the running calls of Compare, which a change of leader would end
@@ -150,11 +150,11 @@ func (n *Node) run() {
 	}
 }
 
-// reconcile begins or ends the node's tenure as consent and membership demand, and passes changes on to it.
+// reconcile begins or ends the node's membership as consent and membership demand, and passes changes on to it.
 func (n *Node) reconcile() error {
 	n.changing.Lock()
 	defer n.changing.Unlock()
-	m, c, t := n.member.Load(), n.consent.Load(), n.tenure.Load()
+	m, c, t := n.member.Load(), n.consent.Load(), n.membership.Load()
 	s, self := m.State(), m.Self()
 	if c.Cluster == "" || n.ctx.Err() != nil {
 		return nil
@@ -171,7 +171,7 @@ func (n *Node) reconcile() error {
 	}
 	if t == nil {
 		var err error
-		if t, err = n.beginTenure(s, self); err != nil {
+		if t, err = n.beginMembership(s, self); err != nil {
 			return err
 		}
 		n.refuses = false
@@ -181,21 +181,21 @@ func (n *Node) reconcile() error {
 	return n.remember(s.MySQL)
 }
 
-// refuseClients ends the tenure of a node that has left its cluster. Its replicas, if any, stay on disk.
+// refuseClients ends the membership of a node that has left its cluster. Its replicas, if any, stay on disk.
 func (n *Node) refuseClients() error {
 	n.config.Log.Warn("[mysql] this node has left its cluster and refuses MySQL's clients; "+
 		"to serve its own data directory again, remove the file and restart", "file", n.consentPath())
 	n.markSuperseded(hasLeft)
 	err := n.server.Refuse("this node has left its cluster")
 	n.refuses = err == nil
-	return errors.Join(err, n.tenure.Swap(nil).close())
+	return errors.Join(err, n.membership.Swap(nil).close())
 }
 
 // remember stores what a later cluster needs to take over this cluster's shards. The caller holds n.changing.
 func (n *Node) remember(m *topology.MySQL) error {
 	known := &topology.MySQL{SpreadShards: m.SpreadShards, FoldNames: m.FoldNames, Patterns: m.Patterns, AtHome: m.AtHome}
 	for _, s := range m.Shards {
-		known.Shards = append(known.Shards, topology.Shard{Number: s.Number, Group: s.Group, Former: s.Former, Ready: s.Ready, Birth: s.Birth})
+		known.Shards = append(known.Shards, topology.Shard{Number: s.Number, Group: s.Group, Former: s.Former, Ready: s.Ready, Bootstrap: s.Bootstrap})
 	}
 	next := *n.consent.Load()
 	if reflect.DeepEqual(next.Known, known) {
@@ -221,7 +221,7 @@ func (n *Node) NeedsOwner() bool {
 
 // LedShards returns the shards that this node leads, for gossip.
 func (n *Node) LedShards() string {
-	if t := n.tenure.Load(); t != nil {
+	if t := n.membership.Load(); t != nil {
 		return t.ledShards()
 	}
 	return ""
@@ -229,7 +229,7 @@ func (n *Node) LedShards() string {
 
 // Released reports whether no shard's group counts on this node.
 func (n *Node) Released() bool {
-	t := n.tenure.Load()
+	t := n.membership.Load()
 	if t == nil {
 		return n.consent.Load().Cluster == "" || n.isStarted()
 	}
@@ -247,7 +247,7 @@ func (n *Node) isStarted() bool {
 
 // Resign hands over the shards that this node leads, before it stops.
 func (n *Node) Resign(ctx context.Context) {
-	if t := n.tenure.Load(); t != nil {
+	if t := n.membership.Load(); t != nil {
 		t.resign(ctx)
 	}
 }
@@ -267,5 +267,5 @@ func (n *Node) Halt() {
 // Close closes the replicas. The Server's listeners must be closed.
 func (n *Node) Close() error {
 	n.Halt()
-	return n.tenure.Swap(nil).close()
+	return n.membership.Swap(nil).close()
 }

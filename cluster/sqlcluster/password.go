@@ -10,7 +10,7 @@ import (
 // operator no new access, because the operator can already read the replicas' files. Only the password's hash is
 // logged.
 func (n *Node) resetRoot() (note string, err error) {
-	t := n.tenure.Load()
+	t := n.membership.Load()
 	if t == nil {
 		return "", errOutside
 	}

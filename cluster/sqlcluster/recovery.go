@@ -63,7 +63,7 @@ func (n *Node) recoverShards(ctx context.Context, o *Order) (note string, err er
 // the home shard, while the topology still names its target shard. The result is a note for the operator.
 func (n *Node) undoLostMoves(ctx context.Context) (note string) {
 	const advice = "Before clients return, repeat `panda cluster spread` for each pattern once all shards are ok. Databases whose moves were lost are missing until then"
-	t := n.tenure.Load()
+	t := n.membership.Load()
 	if t == nil || !t.awaitRecoveredShards(ctx) {
 		return advice
 	}
@@ -86,7 +86,7 @@ func (n *Node) undoLostMoves(ctx context.Context) (note string) {
 
 // describePartialCopies names the incomplete databases of shards that a recovery has rolled back to the middle of a
 // move.
-func (t *tenure) describePartialCopies(ctx context.Context) (note string) {
+func (t *membership) describePartialCopies(ctx context.Context) (note string) {
 	m := t.member.State().MySQL
 	for _, shard := range m.Shards {
 		if !shard.Ready || shard.Number == topology.HomeShard || !t.member.AllReadResults() { // older releases make no moves
@@ -102,8 +102,8 @@ func (t *tenure) describePartialCopies(ctx context.Context) (note string) {
 }
 
 // awaitRecoveredShards reports whether the shards that continue from a directory are all ready in time.
-func (t *tenure) awaitRecoveredShards(ctx context.Context) bool {
-	isComing := func(s topology.Shard) bool { return !s.Ready && s.Birth.Origin != topology.Empty }
+func (t *membership) awaitRecoveredShards(ctx context.Context) bool {
+	isComing := func(s topology.Shard) bool { return !s.Ready && s.Bootstrap.Origin != topology.Empty }
 	for deadline := time.Now().Add(recoveryWaitMax); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(homeRetryEvery) {
 		if t.member.Refresh(ctx) == nil && !slices.ContainsFunc(t.member.State().MySQL.Shards, isComing) {
 			return true
@@ -137,7 +137,7 @@ func planRecovery(s *topology.State, reports map[route.NodeID]*NodeReport, gone 
 	for _, shard := range s.MySQL.Shards {
 		survivor := topology.Survivor{Shard: shard.Number, Group: shard.Group}
 		if !shard.Ready {
-			if first := s.MySQL.Node(shard.Birth.Node); shard.Birth.Origin == topology.Empty || first != nil && stays(first.ID) && first.Disk == shard.Birth.Disk {
+			if first := s.MySQL.Node(shard.Bootstrap.Node); shard.Bootstrap.Origin == topology.Empty || first != nil && stays(first.ID) && first.Disk == shard.Bootstrap.Disk {
 				continue
 			}
 			for id, r := range reports {

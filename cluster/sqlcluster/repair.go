@@ -9,7 +9,7 @@ import (
 // describes what it would do.
 func (n *Node) repairShard(ctx context.Context, o *Order) (note string, err error) {
 	var r *replica
-	t := n.tenure.Load()
+	t := n.membership.Load()
 	if t != nil {
 		r = t.readyReplica(o.Shard)
 	}

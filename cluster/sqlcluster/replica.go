@@ -33,8 +33,8 @@ func (r *replica) Engine() sqlproxy.Engine {
 // ReadBarrier fails while an entry blocks the replica, so that the proxy asks another one.
 func (r *replica) ReadBarrier(ctx context.Context) error { return r.CatchUp(ctx) }
 
-// openReplica opens a replica in a folder that exists. host and self differ from the tenure's only in a recovery.
-func (t *tenure) openReplica(number int, group uint64, host *consensus.Host, self route.NodeID, changed func()) (r *replica, err error) {
+// openReplica opens a replica in a folder that exists. host and self differ from the membership's only in a recovery.
+func (t *membership) openReplica(number int, group uint64, host *consensus.Host, self route.NodeID, changed func()) (r *replica, err error) {
 	r = &replica{number: number, group: group, opened: time.Now()}
 	options := t.node.server.Options()
 	r.Shard, err = sqlshard.Open(sqlshard.Options{
@@ -58,7 +58,7 @@ func (t *tenure) openReplica(number int, group uint64, host *consensus.Host, sel
 }
 
 // hintLimits gives each local replica an equal share of the node's limit.
-func (t *tenure) hintLimits() consensus.HintLimits {
+func (t *membership) hintLimits() consensus.HintLimits {
 	c := &t.node.config
 	return consensus.HintLimits{Window: c.HintWindow, Bytes: c.HintLimit / int64(max(1, len(t.replicas())))}
 }

@@ -36,7 +36,7 @@ var (
 
 // spread adds a pattern, and moves the databases of the home shard that match it. It returns when they have moved.
 func (n *Node) spread(ctx context.Context, o *Order) (note string, err error) {
-	t := n.tenure.Load()
+	t := n.membership.Load()
 	if err := topology.CheckPattern(o.Pattern); err != nil {
 		return "", err
 	} else if n.member.Load().State().MySQL == nil {
@@ -74,7 +74,7 @@ func describeHidden(names []string) string {
 }
 
 // addPattern adds a pattern if all matching databases can be moved. They stay in the home shard until their move.
-func (t *tenure) addPattern(ctx context.Context, o *Order) error {
+func (t *membership) addPattern(ctx context.Context, o *Order) error {
 	if err := t.member.Refresh(ctx); err != nil {
 		return err
 	}
@@ -101,7 +101,7 @@ func (t *tenure) addPattern(ctx context.Context, o *Order) error {
 	return nil
 }
 
-func (t *tenure) checkMovable(ctx context.Context, names []string, despiteSlaves bool) error {
+func (t *membership) checkMovable(ctx context.Context, names []string, despiteSlaves bool) error {
 	switch {
 	case len(names) > movesMax:
 		return fmt.Errorf("the pattern matches %d databases, and one command moves at most %d", len(names), movesMax)
@@ -128,7 +128,7 @@ func slavesError(slaves int, names []string) error {
 // keepLatecomers handles databases that were created in the home shard while their pattern was being added, so that
 // they stay reachable. If the target shard also has a complete database of that name, the target's is served, because
 // the home shard's is the original of a move. keepLatecomers returns the names of these hidden originals.
-func (t *tenure) keepLatecomers(ctx context.Context, pattern string) (hidden []string, err error) {
+func (t *membership) keepLatecomers(ctx context.Context, pattern string) (hidden []string, err error) {
 	names, err := t.listDatabases(ctx, topology.HomeShard)
 	if err == nil {
 		err = t.member.Refresh(ctx)
@@ -144,7 +144,7 @@ func (t *tenure) keepLatecomers(ctx context.Context, pattern string) (hidden []s
 		}
 		var there []string
 		switch shard := m.Shard(m.ShardOf(name)); {
-		case shard == nil || !shard.Ready && shard.Birth.Origin == topology.Empty:
+		case shard == nil || !shard.Ready && shard.Bootstrap.Origin == topology.Empty:
 		case !shard.Ready: // the shard may have a newer version
 			return nil, errNoLeader
 		case !t.member.AllReadResults():
@@ -168,7 +168,7 @@ func (t *tenure) keepLatecomers(ctx context.Context, pattern string) (hidden []s
 }
 
 // moveAll asks the home shard to move databases, and waits until each has moved or failed.
-func (t *tenure) moveAll(ctx context.Context, names []string, despiteSlaves bool) (note string, err error) {
+func (t *membership) moveAll(ctx context.Context, names []string, despiteSlaves bool) (note string, err error) {
 	var reply movesReply
 	for q := (databasesRequest{Start: names, DespiteSlaves: despiteSlaves}); ; q = (databasesRequest{Watch: names}) {
 		reply = movesReply{}
@@ -196,7 +196,7 @@ func (t *tenure) moveAll(ctx context.Context, names []string, despiteSlaves bool
 
 // cancelMoves ends the moves of the databases that match a pattern and have not been switched, and waits for that.
 func (n *Node) cancelMoves(ctx context.Context, pattern string) (note string, err error) {
-	t := n.tenure.Load()
+	t := n.membership.Load()
 	if t == nil {
 		return "", errNotServing
 	}
@@ -248,13 +248,13 @@ func listReasons(reasons map[string]string) (text string) {
 }
 
 // listDatabases returns the databases in a shard's directory. Release 1.0.0-rc1 lists the home shard's for any shard.
-func (t *tenure) listDatabases(ctx context.Context, shard int) (names []string, err error) {
+func (t *membership) listDatabases(ctx context.Context, shard int) (names []string, err error) {
 	err = t.askLeader(ctx, homeWaitMax, databasesRequest{Shard: shard}, &names)
 	return names, err
 }
 
 // askLeader sends a request to the nodes of its shard, until one answers it. A shard gets homeWaitMax to elect a leader.
-func (t *tenure) askLeader(ctx context.Context, atMost time.Duration, request databasesRequest, reply any) error {
+func (t *membership) askLeader(ctx context.Context, atMost time.Duration, request databasesRequest, reply any) error {
 	body, err := json.Marshal(request)
 	if err != nil {
 		return err
@@ -277,8 +277,8 @@ func (t *tenure) askLeader(ctx context.Context, atMost time.Duration, request da
 }
 
 // asLeader calls do if this node leads a shard.
-func (n *Node) asLeader(shard int, do func(*tenure, *sql.Server, *sql.Mover) error) error {
-	t := n.tenure.Load()
+func (n *Node) asLeader(shard int, do func(*membership, *sql.Server, *sql.Mover) error) error {
+	t := n.membership.Load()
 	if t == nil {
 		return errNotServing
 	}
@@ -319,7 +319,7 @@ func (n *Node) AnswerDatabases(request []byte) ([]byte, error) {
 		}
 	}
 	var reply any
-	err := n.asLeader(q.Shard, func(t *tenure, server *sql.Server, m *sql.Mover) (err error) {
+	err := n.asLeader(q.Shard, func(t *membership, server *sql.Server, m *sql.Mover) (err error) {
 		switch {
 		case q.Partial:
 			reply = server.Moves().In(sql.MoveArriving)
@@ -346,7 +346,7 @@ func databasesOf(server *sql.Server) (names []string, err error) {
 	return names, err
 }
 
-func (t *tenure) answerMoves(q *databasesRequest, home *sql.Server, m *sql.Mover) (reply movesReply, err error) {
+func (t *membership) answerMoves(q *databasesRequest, home *sql.Server, m *sql.Mover) (reply movesReply, err error) {
 	if q.Check != nil {
 		reply.Slaves = home.Slaves()
 		reply.Obstacles, err = home.Obstacles(q.Check)

@@ -35,9 +35,9 @@ func TestGroupIsBootstrappedOnce(t *testing.T) {
 		return d
 	}
 	d := open(path)
-	shard := &topology.Shard{Number: 1, Group: 9, Birth: topology.Birth{Node: 2, Disk: d.ID, Origin: topology.Empty}}
+	shard := &topology.Shard{Number: 1, Group: 9, Bootstrap: topology.Bootstrap{Node: 2, Disk: d.ID, Origin: topology.Empty}}
 	if !open(path).mayBootstrap(shard, 2) {
-		t.Fatal("the disk that the birth names may not bootstrap after a restart")
+		t.Fatal("the disk that the bootstrap names may not bootstrap after a restart")
 	}
 	if d.mayBootstrap(shard, 3) {
 		t.Error("another node may bootstrap")
@@ -45,7 +45,7 @@ func TestGroupIsBootstrappedOnce(t *testing.T) {
 	if open(t.TempDir()).mayBootstrap(shard, 2) {
 		t.Error("the node may bootstrap again after losing its disk")
 	}
-	if err := d.recordBirth(shard.Group, 77); err != nil {
+	if err := d.recordBootstrap(shard.Group, 77); err != nil {
 		t.Fatal(err)
 	}
 	if open(path).mayBootstrap(shard, 2) {

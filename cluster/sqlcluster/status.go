@@ -120,7 +120,7 @@ func (n *Node) serves() string {
 	switch {
 	case !n.config.HasMySQL:
 		return ServesNoMySQL
-	case n.tenure.Load() != nil:
+	case n.membership.Load() != nil:
 		return ServesCluster
 	case n.consent.Load().Cluster == "":
 		return ServesOwn
@@ -134,7 +134,7 @@ func (n *Node) Report() *NodeReport {
 	if err := n.failure.Load(); err != nil && *err != nil {
 		r.Error = (*err).Error()
 	}
-	if t := n.tenure.Load(); t != nil {
+	if t := n.membership.Load(); t != nil {
 		if activity := t.mover.activity.Load(); activity != nil {
 			r.Spreading = *activity
 		}
@@ -154,7 +154,7 @@ func (n *Node) Report() *NodeReport {
 }
 
 // timeZone returns the global time_zone. In place of SYSTEM it returns this year's offsets in January and July.
-func (t *tenure) timeZone() string {
+func (t *membership) timeZone() string {
 	for _, r := range t.replicas() {
 		server := r.Server()
 		if server == nil {
@@ -172,7 +172,7 @@ func (t *tenure) timeZone() string {
 }
 
 // localStatus describes the replicas that are open, or that cannot be opened.
-func (t *tenure) localStatus() (list []ReplicaStatus) {
+func (t *membership) localStatus() (list []ReplicaStatus) {
 	for _, shard := range t.view.Load().state.MySQL.Shards {
 		k := t.keepers[shard.Number%len(t.keepers)].Load()
 		if k == nil {
@@ -295,7 +295,7 @@ func (n *Node) Status(ctx context.Context) *Status {
 
 func describeShard(shard *topology.Shard, reports map[route.NodeID]*NodeReport) ShardStatus {
 	s := ShardStatus{
-		Shard: shard.Number, Ready: shard.Ready, Orphaned: shard.Birth.Node == 0 && shard.Birth.Origin == topology.FormerGroup,
+		Shard: shard.Number, Ready: shard.Ready, Orphaned: shard.Bootstrap.Node == 0 && shard.Bootstrap.Origin == topology.FormerGroup,
 		Voters: append([]route.NodeID{}, shard.Voters...), Target: shard.Target, Replicas: replicasOf(shard, reports),
 	}
 	term := uint64(0)
@@ -389,13 +389,13 @@ type Summary struct {
 
 // Summary returns nil unless the node serves the cluster's tables.
 func (n *Node) Summary() *Summary {
-	t := n.tenure.Load()
+	t := n.membership.Load()
 	if t == nil {
 		return nil
 	}
 	s := &Summary{Replicas: t.localStatus(), Stalled: t.stalled.Load()}
 	for _, shard := range t.view.Load().state.MySQL.Shards {
-		if !shard.Ready && shard.Birth.Origin == topology.Empty {
+		if !shard.Ready && shard.Bootstrap.Origin == topology.Empty {
 			continue
 		}
 		if s.Shards++; len(shard.Voters) < len(shard.Target) {
@@ -411,5 +411,5 @@ func (n *Node) Summary() *Summary {
 // IsOutside reports whether MySQL is enabled both on the node and in its cluster, but the node does not serve the
 // cluster's tables. An interrupted join leaves a node in that state.
 func (n *Node) IsOutside() bool {
-	return n.config.HasMySQL && n.isStarted() && n.member.Load().State().MySQL != nil && n.tenure.Load() == nil
+	return n.config.HasMySQL && n.isStarted() && n.member.Load().State().MySQL != nil && n.membership.Load() == nil
 }

@@ -61,7 +61,7 @@ func watchDisk(stop <-chan struct{}, probe func(), report func(stalled bool)) {
 
 // noteStall makes the node's replicas give up their leaderships while its disk hangs. It logs last, because the log may be
 // on that disk.
-func (t *tenure) noteStall(stalled bool) {
+func (t *membership) noteStall(stalled bool) {
 	changed := t.stalled.Swap(stalled) != stalled
 	var cause error
 	if stalled {

@@ -31,8 +31,8 @@ func (f shards) Shards(database string) []int {
 		return d.Shards()
 	}
 	shard, _ := d.ShardOf(database)
-	if !f.isBorn(shard) {
-		if f.refresh(); !f.isBorn(shard) {
+	if !f.hasShard(shard) {
+		if f.refresh(); !f.hasShard(shard) {
 			return nil
 		}
 	}
@@ -87,9 +87,9 @@ func (f shards) Ask(shard int, q *sql.Question, killed <-chan struct{}) (*sql.An
 }
 
 func (f shards) OpenLink(ctx context.Context, shard int, purpose sql.Purpose) (link sql.Link, err error) {
-	birth, cancel := context.WithTimeout(ctx, birthTimeout)
+	bootstrap, cancel := context.WithTimeout(ctx, bootstrapTimeout)
 	defer cancel()
-	if err := f.config.Directory.Birth(birth, shard); err != nil {
+	if err := f.config.Directory.Bootstrap(bootstrap, shard); err != nil {
 		return nil, errors.Join(sql.ErrLinkLost, err)
 	}
 	var stop atomic.Bool

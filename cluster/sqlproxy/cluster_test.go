@@ -58,7 +58,7 @@ func startCluster(t *testing.T, leaderWait time.Duration) *testCluster {
 			s.dir.Close()
 		}
 	})
-	if err := c.birth(folder, sql.HomeShard); err != nil {
+	if err := c.bootstrap(folder, sql.HomeShard); err != nil {
 		t.Fatal(err)
 	}
 	var servers []*mysql.Server
@@ -93,7 +93,7 @@ func startCluster(t *testing.T, leaderWait time.Duration) *testCluster {
 	return c
 }
 
-func (c *testCluster) birth(folder string, shard int) error {
+func (c *testCluster) bootstrap(folder string, shard int) error {
 	folder = fmt.Sprint(folder, "/", shard)
 	if err := os.Mkdir(folder, 0o700); err != nil {
 		return err
@@ -166,11 +166,11 @@ func (d *testDirectory) Replicas(int) []route.NodeID   { return nodes }
 func (d *testDirectory) Missing(int) []string          { return []string{"n9"} }
 func (d *testDirectory) Refresh(context.Context) error { return nil }
 
-func (d *testDirectory) Birth(_ context.Context, shard int) error {
+func (d *testDirectory) Bootstrap(_ context.Context, shard int) error {
 	if slices.Contains(d.Shards(), shard) {
 		return nil
 	}
-	if err := d.birth(d.folder, shard); err != nil {
+	if err := d.bootstrap(d.folder, shard); err != nil {
 		return err
 	}
 	d.join(shard)

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql"
 )
 
-// A Directory knows the shards of the cluster and the replicas on this node. Only Refresh and Birth may block.
+// A Directory knows the shards of the cluster and the replicas on this node. Only Refresh and Bootstrap may block.
 type Directory interface {
 	// Spreads reports whether there is a pattern of spread databases.
 	Spreads() bool
@@ -30,8 +30,8 @@ type Directory interface {
 	Local(shard int) Replica
 	// Refresh catches up with the newest topology.
 	Refresh(ctx context.Context) error
-	// Birth creates a shard, unless it exists.
-	Birth(ctx context.Context, shard int) error
+	// Bootstrap creates a shard, unless it exists.
+	Bootstrap(ctx context.Context, shard int) error
 }
 
 // A Replica is a copy of a shard on this node.

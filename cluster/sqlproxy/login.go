@@ -116,19 +116,19 @@ func findAccount(e Engine, c *sql.Client) *accounts.Login {
 // splitUser reads a user name such as repl#7, which selects a shard.
 func (f *Front) splitUser(user string) (name string, shard int) {
 	if at := strings.LastIndexByte(user, '#'); at >= 0 {
-		if n, err := strconv.ParseUint(user[at+1:], 10, 16); err == nil && f.isBorn(int(n)) {
+		if n, err := strconv.ParseUint(user[at+1:], 10, 16); err == nil && f.hasShard(int(n)) {
 			return user[:at], int(n)
 		}
 	}
 	return user, sql.HomeShard
 }
 
-func (f *Front) isBorn(shard int) bool { return slices.Contains(f.config.Directory.Shards(), shard) }
+func (f *Front) hasShard(shard int) bool { return slices.Contains(f.config.Directory.Shards(), shard) }
 
 // shardOf returns the shard of a database. It returns the fallback `otherwise` if the name is empty or the shard does
 // not exist.
 func (f *Front) shardOf(database string, otherwise int) int {
-	if shard, _ := f.config.Directory.ShardOf(database); database != "" && f.isBorn(shard) {
+	if shard, _ := f.config.Directory.ShardOf(database); database != "" && f.hasShard(shard) {
 		return shard
 	}
 	return otherwise

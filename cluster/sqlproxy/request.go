@@ -139,13 +139,13 @@ func decodeRequest(r *varbin.Reader, q *request) {
 
 func appendReply(dst []byte, a *reply) []byte {
 	dst = varbin.AppendUints(dst, uint64(a.outcome), uint64(a.move.Shard), uint64(a.parameters))
-	dst = appendProgress(appendError(appendError(varbin.AppendFlags(dst, a.move.Birth), a.err), a.noCursor), &a.progress)
+	dst = appendProgress(appendError(appendError(varbin.AppendFlags(dst, a.move.Bootstrap), a.err), a.noCursor), &a.progress)
 	return appendColumns(varbin.AppendBytes(dst, a.text), a.columns)
 }
 
 func decodeReply(r *varbin.Reader, a *reply) {
 	a.outcome, a.move.Shard, a.parameters = outcome(r.Uint()), int(r.Uint()), int(r.Uint())
-	r.Flags(&a.move.Birth)
+	r.Flags(&a.move.Bootstrap)
 	a.err, a.noCursor = decodeError(r), decodeError(r)
 	decodeProgress(r, &a.progress)
 	a.text, a.columns = r.Bytes(), decodeColumns(r, nil)

@@ -24,7 +24,7 @@ func (h *hosted) Locate(database string, fresh bool) (l sql.Location) {
 		h.front.refresh()
 	}
 	l.Shard, l.Spread = h.front.config.Directory.ShardOf(database)
-	l.Born = l.Shard == sql.HomeShard || l.Shard == h.key.shard || h.front.isBorn(l.Shard)
+	l.Exists = l.Shard == sql.HomeShard || l.Shard == h.key.shard || h.front.hasShard(l.Shard)
 	return l
 }
 

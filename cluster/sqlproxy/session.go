@@ -19,8 +19,8 @@ var (
 	errPinnedLost     = errors.New("the leader was lost with the session's locks or temporary tables")
 )
 
-// birthTimeout is how long CREATE DATABASE waits for a new shard.
-const birthTimeout = time.Minute
+// bootstrapTimeout is how long CREATE DATABASE waits for a new shard.
+const bootstrapTimeout = time.Minute
 
 // detourTime is how long a session of the read port stays away from a replica that could not serve it.
 const detourTime = 5 * time.Second
@@ -175,10 +175,10 @@ func (s *session) advance(p *progress) error {
 func (s *session) move(r *reply) error {
 	s.state.Transaction, s.settings.Status = r.state.Transaction, r.settings.Status // it may have committed implicitly
 	target := r.move
-	if target.Birth {
-		ctx, cancel := context.WithTimeout(s.front.ctx, birthTimeout)
+	if target.Bootstrap {
+		ctx, cancel := context.WithTimeout(s.front.ctx, bootstrapTimeout)
 		defer cancel()
-		if err := s.front.config.Directory.Birth(ctx, target.Shard); err != nil {
+		if err := s.front.config.Directory.Bootstrap(ctx, target.Shard); err != nil {
 			return temporaryError("The shard for this database could not be created: " + err.Error())
 		}
 	}

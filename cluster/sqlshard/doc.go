@@ -5,7 +5,7 @@
 //
 //	cluster/consensus        agrees on the log, elects, and asks for copies
 //	sqlshard                 opens and replaces the directory, copies files, compares replicas
-//	sql.Replica              tenures, the lease in statements, DDL's marks, applying entries
+//	sql.Replica              leader terms, the lease in statements, DDL's marks, applying entries
 //	disk/binlog/replicated   entries, the binary log's files, checkpoints
 //
 // # A commit

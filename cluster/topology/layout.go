@@ -20,7 +20,7 @@ type Layout struct {
 func (m *MySQL) Layout() *Layout {
 	l := &Layout{SpreadShards: m.SpreadShards, FoldNames: m.FoldNames, Patterns: m.Patterns, AtHome: m.AtHome}
 	for _, s := range m.Shards {
-		if s.Number != HomeShard && (s.Ready || s.Birth.Origin != Empty) {
+		if s.Number != HomeShard && (s.Ready || s.Bootstrap.Origin != Empty) {
 			l.Shards = append(l.Shards, s.Number)
 		}
 	}
@@ -28,7 +28,7 @@ func (m *MySQL) Layout() *Layout {
 }
 
 // restore applies a layout to a new configuration. Every shard is initialized from a directory on the same node.
-func (m *MySQL) restore(l *Layout, first Birth) error {
+func (m *MySQL) restore(l *Layout, first Bootstrap) error {
 	m.FoldNames, m.AtHome = l.FoldNames, l.AtHome
 	for _, pattern := range l.Patterns {
 		if err := m.addPattern(&Spreading{Pattern: pattern, Shards: l.SpreadShards}); err != nil {
@@ -39,7 +39,7 @@ func (m *MySQL) restore(l *Layout, first Birth) error {
 		if err := m.createShard(number); err != nil {
 			return err
 		}
-		m.Shard(number).Birth = first
+		m.Shard(number).Bootstrap = first
 	}
 	return nil
 }

@@ -147,19 +147,19 @@ func (s *State) enableMySQL(e *Enabling) error {
 		for _, shard := range f.Shards {
 			switch {
 			case shard.Ready:
-				m.Shards = append(m.Shards, Shard{Number: shard.Number, Group: newGroup(), Former: shard.Group, Birth: Birth{Origin: FormerGroup}})
-			case shard.Birth.Origin == FormerGroup: // an earlier recovery did not finish
-				m.Shards = append(m.Shards, Shard{Number: shard.Number, Group: newGroup(), Former: shard.Former, Birth: Birth{Origin: FormerGroup}})
+				m.Shards = append(m.Shards, Shard{Number: shard.Number, Group: newGroup(), Former: shard.Group, Bootstrap: Bootstrap{Origin: FormerGroup}})
+			case shard.Bootstrap.Origin == FormerGroup: // an earlier recovery did not finish
+				m.Shards = append(m.Shards, Shard{Number: shard.Number, Group: newGroup(), Former: shard.Former, Bootstrap: Bootstrap{Origin: FormerGroup}})
 			}
 		}
 	}
 	if e.Restored != nil {
-		if err := s.MySQL.restore(e.Restored, Birth{e.Node.ID, e.Node.Disk, OwnDirectory}); err != nil {
+		if err := s.MySQL.restore(e.Restored, Bootstrap{e.Node.ID, e.Node.Disk, OwnDirectory}); err != nil {
 			return err
 		}
 	}
 	if s.MySQL.Shard(HomeShard) == nil {
-		home := Shard{Number: HomeShard, Group: newGroup(), Birth: Birth{e.Node.ID, e.Node.Disk, OwnDirectory}}
+		home := Shard{Number: HomeShard, Group: newGroup(), Bootstrap: Bootstrap{e.Node.ID, e.Node.Disk, OwnDirectory}}
 		s.MySQL.Shards = slices.Insert(s.MySQL.Shards, 0, home)
 	}
 	return s.enlist(&e.Enlisting)
@@ -203,8 +203,8 @@ func (s *State) enlist(e *Enlisting) error {
 		m.Nodes = append(m.Nodes, e.Node)
 	}
 	for i := range m.Shards {
-		if shard := &m.Shards[i]; shard.Birth.Node == 0 && shard.Birth.Origin == FormerGroup && slices.Contains(e.Groups, shard.Former) {
-			shard.Birth = Birth{e.Node.ID, e.Node.Disk, FormerGroup}
+		if shard := &m.Shards[i]; shard.Bootstrap.Node == 0 && shard.Bootstrap.Origin == FormerGroup && slices.Contains(e.Groups, shard.Former) {
+			shard.Bootstrap = Bootstrap{e.Node.ID, e.Node.Disk, FormerGroup}
 		}
 	}
 	return nil
@@ -244,13 +244,13 @@ func (m *MySQL) addPattern(s *Spreading) error {
 	return nil
 }
 
-// createShard adds a shard without a Birth, which PlanShards then chooses.
+// createShard adds a shard without a Bootstrap, which PlanShards then chooses.
 func (m *MySQL) createShard(number int) error {
 	if number < 1 || number > m.SpreadShards {
 		return fmt.Errorf("there is no shard %d", number)
 	}
 	if i, found := m.findShard(number); !found {
-		m.Shards = slices.Insert(m.Shards, i, Shard{Number: number, Group: newGroup(), Birth: Birth{Origin: Empty}})
+		m.Shards = slices.Insert(m.Shards, i, Shard{Number: number, Group: newGroup(), Bootstrap: Bootstrap{Origin: Empty}})
 	}
 	return nil
 }
@@ -267,7 +267,7 @@ func (s *State) recordVoters(v ShardVoters) {
 		shard.Target = slices.Clone(shard.Target)
 		shard.Target[0], shard.Target[i] = shard.Target[i], shard.Target[0]
 	}
-	shard.Ready = shard.Ready || shard.Birth.Origin != Empty || s.HasItsVoters(shard, v.Voters)
+	shard.Ready = shard.Ready || shard.Bootstrap.Origin != Empty || s.HasItsVoters(shard, v.Voters)
 }
 
 // HasItsVoters reports whether voters include all live targets of a shard, and a majority of the targets.
@@ -294,7 +294,7 @@ func (s *State) recoverShards(r *Recovering) error {
 		if shard == nil || shard.Group != survivor.Group {
 			continue
 		}
-		next := Shard{Number: shard.Number, Group: newGroup(), Former: shard.Group, Birth: Birth{Origin: Empty}, Target: shard.Target}
+		next := Shard{Number: shard.Number, Group: newGroup(), Former: shard.Group, Bootstrap: Bootstrap{Origin: Empty}, Target: shard.Target}
 		if !shard.Ready { // an earlier recovery did not finish
 			next.Former = shard.Former
 		}
@@ -303,7 +303,7 @@ func (s *State) recoverShards(r *Recovering) error {
 			if node == nil {
 				return fmt.Errorf("node %d holds no replicas", survivor.Node)
 			}
-			next.Birth = Birth{node.ID, node.Disk, FormerGroup}
+			next.Bootstrap = Bootstrap{node.ID, node.Disk, FormerGroup}
 		}
 		*shard = next
 	}
@@ -332,7 +332,7 @@ func (s *State) CheckDeparture(id route.NodeID, dead bool) error {
 				staying++
 			}
 		}
-		if slices.Contains(holders, id) && 2*staying <= len(holders) && (m.Shards[i].Ready || m.Shards[i].Birth.Origin != Empty) {
+		if slices.Contains(holders, id) && 2*staying <= len(holders) && (m.Shards[i].Ready || m.Shards[i].Bootstrap.Origin != Empty) {
 			return fmt.Errorf("without node %d, MySQL's shard %d would never have a majority again; start the node, "+
 				"or if it is gone for good, see `panda cluster recover-mysql %[1]d`", id, m.Shards[i].Number)
 		}

@@ -17,8 +17,8 @@ func (s *State) PlanShards() {
 	rows := make([][]route.NodeID, len(m.Shards))
 	for i := range m.Shards {
 		shard := &m.Shards[i]
-		if rows[i] = shard.Target; len(rows[i]) == 0 && shard.Birth.Node != 0 {
-			rows[i] = []route.NodeID{shard.Birth.Node}
+		if rows[i] = shard.Target; len(rows[i]) == 0 && shard.Bootstrap.Node != 0 {
+			rows[i] = []route.NodeID{shard.Bootstrap.Node}
 		}
 	}
 	votes := func(i int, id route.NodeID) bool { return slices.Contains(m.Shards[i].Voters, id) }
@@ -26,7 +26,7 @@ func (s *State) PlanShards() {
 		if len(row) > 0 {
 			m.Shards[i].Target = row
 		}
-		s.planBirth(&m.Shards[i])
+		s.planBootstrap(&m.Shards[i])
 	}
 }
 
@@ -58,21 +58,21 @@ func (s *State) shardCandidates() (list []route.Candidate) {
 	return list
 }
 
-// planBirth chooses the first voter of an empty shard. If that node fails before the shard is ready, no client has
+// planBootstrap chooses the first voter of an empty shard. If that node fails before the shard is ready, no client has
 // used the shard, and it is created again under another group ID.
-func (s *State) planBirth(shard *Shard) {
-	if shard.Ready || shard.Birth.Origin != Empty || len(shard.Target) == 0 || !s.isUp(shard.Target[0]) {
+func (s *State) planBootstrap(shard *Shard) {
+	if shard.Ready || shard.Bootstrap.Origin != Empty || len(shard.Target) == 0 || !s.isUp(shard.Target[0]) {
 		return
 	}
-	if first := s.MySQL.Node(shard.Birth.Node); first != nil && first.Disk == shard.Birth.Disk && s.isUp(first.ID) {
+	if first := s.MySQL.Node(shard.Bootstrap.Node); first != nil && first.Disk == shard.Bootstrap.Disk && s.isUp(first.ID) {
 		return
 	}
 	node := s.MySQL.Node(shard.Target[0])
 	if node == nil {
 		return
 	}
-	if shard.Birth.Node != 0 {
+	if shard.Bootstrap.Node != 0 {
 		shard.Abandoned, shard.Group, shard.Voters = append(slices.Clip(shard.Abandoned), shard.Group), newGroup(), nil
 	}
-	shard.Birth = Birth{node.ID, node.Disk, Empty}
+	shard.Bootstrap = Bootstrap{node.ID, node.Disk, Empty}
 }

@@ -52,8 +52,8 @@ const (
 	FormerGroup  Origin = "replica"   // the node's replica of Shard.Former
 )
 
-// A Birth names the only node, and the only disk on that node, that may bootstrap a shard's Raft group.
-type Birth struct {
+// A Bootstrap names the only node, and the only disk on that node, that may bootstrap a shard's Raft group.
+type Bootstrap struct {
 	Node   route.NodeID `json:"node"` // 0: the shard waits for a node that has a replica of Shard.Former
 	Disk   string       `json:"disk"`
 	Origin Origin       `json:"origin"`
@@ -61,10 +61,10 @@ type Birth struct {
 
 // A Shard is a MySQL data directory with its own Raft group.
 type Shard struct {
-	Number int    `json:"number"`
-	Group  uint64 `json:"group"` // random ID of the Raft group; each bootstrap generates a new one
-	Birth  Birth  `json:"birth"`
-	Ready  bool   `json:"ready"` // clients may use it
+	Number    int       `json:"number"`
+	Group     uint64    `json:"group"` // random ID of the Raft group; each bootstrap generates a new one
+	Bootstrap Bootstrap `json:"birth"`
+	Ready     bool      `json:"ready"` // clients may use it
 
 	Former    uint64   `json:"former,omitempty"`    // the group that lost its majority
 	Abandoned []uint64 `json:"abandoned,omitempty"` // groups that never became ready, and so have no data
@@ -115,8 +115,8 @@ func (m *MySQL) NeedsNode(id route.NodeID) bool {
 // holders returns the shard's voters or, before it has any, the node that supplies its initial data. The shard needs a
 // majority of these nodes.
 func (s *Shard) holders() []route.NodeID {
-	if len(s.Voters) == 0 && s.Birth.Node != 0 && s.Birth.Origin != Empty {
-		return []route.NodeID{s.Birth.Node}
+	if len(s.Voters) == 0 && s.Bootstrap.Node != 0 && s.Bootstrap.Origin != Empty {
+		return []route.NodeID{s.Bootstrap.Node}
 	}
 	return s.Voters
 }

@@ -60,7 +60,7 @@ func TestEnablingNeedsTrustAndEndsTokens(t *testing.T) {
 	change(t, s, MySQLChange{Enable: enable})
 	second := &Enabling{Enlisting: *enlisting(2), Replicas: 3, Trusted: []route.NodeID{1, 3}}
 	if err := s.ChangeMySQL(&MySQLChange{Enable: second}); err == nil || s.MySQL.Shard(HomeShard).Group != group {
-		t.Errorf("the home shard is born twice: %v", err)
+		t.Errorf("the home shard is bootstrapped twice: %v", err)
 	}
 }
 
@@ -69,24 +69,24 @@ func TestShardIsBornOnce(t *testing.T) {
 	change(t, s, MySQLChange{Create: 7})
 	first := *s.MySQL.Shard(7)
 	change(t, s, MySQLChange{Create: 7})
-	change(t, s, MySQLChange{Voters: []ShardVoters{{Shard: 7, Group: first.Group, Voters: []route.NodeID{first.Birth.Node}}}})
-	if now := s.MySQL.Shard(7); now.Group != first.Group || now.Birth != first.Birth || now.Ready {
+	change(t, s, MySQLChange{Voters: []ShardVoters{{Shard: 7, Group: first.Group, Voters: []route.NodeID{first.Bootstrap.Node}}}})
+	if now := s.MySQL.Shard(7); now.Group != first.Group || now.Bootstrap != first.Bootstrap || now.Ready {
 		t.Fatalf("%+v has become %+v", first, now)
 	}
 
-	s.Member(first.Birth.Node).Down = true
+	s.Member(first.Bootstrap.Node).Down = true
 	s.PlanShards()
 	change(t, s, MySQLChange{Voters: []ShardVoters{{Shard: 7, Group: first.Group, Voters: first.Target}}})
 	second := *s.MySQL.Shard(7)
-	if second.Group == first.Group || second.Birth.Node == first.Birth.Node || second.Ready || !slices.Equal(second.Abandoned, []uint64{first.Group}) {
+	if second.Group == first.Group || second.Bootstrap.Node == first.Bootstrap.Node || second.Ready || !slices.Equal(second.Abandoned, []uint64{first.Group}) {
 		t.Fatalf("after its first node has failed, %+v has become %+v", first, second)
 	}
 
 	reportTarget(t, s, 7)
-	wiped := enlisting(second.Birth.Node)
+	wiped := enlisting(second.Bootstrap.Node)
 	wiped.Node.Disk = "another"
 	change(t, s, MySQLChange{Enlist: wiped})
-	if now := s.MySQL.Shard(7); now.Group != second.Group || now.Birth != second.Birth || !now.Ready {
+	if now := s.MySQL.Shard(7); now.Group != second.Group || now.Bootstrap != second.Bootstrap || !now.Ready {
 		t.Errorf("a shard that clients may have used has become %+v", now)
 	}
 }

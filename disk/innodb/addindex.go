@@ -79,16 +79,16 @@ func BeginIndexBuild(opened disk.OpenTable, now *disk.Table, o disk.TransactionO
 
 // noteChange logs, for a running IndexBuild, a row that a transaction has changed and locked. old is nil for an insert,
 // and now is nil for a delete. id is the row's DB_ROW_ID, if it has one.
-func (l *tableState) noteChange(old, now [][]byte, id []byte) {
-	if b := l.build.Load(); b != nil {
+func (ts *tableState) noteChange(old, now [][]byte, id []byte) {
+	if b := ts.build.Load(); b != nil {
 		b.logChange(old, now, id)
 	}
 }
 
 // noteRowChange is noteChange for a row that a locking read has returned.
-func (l *tableState) noteRowChange(row *disk.Row, now [][]byte) {
+func (ts *tableState) noteRowChange(row *disk.Row, now [][]byte) {
 	const idLength = 2 // precedes the first field of disk.Row.ID
-	l.noteChange(row.Values, now, row.ID[idLength:])
+	ts.noteChange(row.Values, now, row.ID[idLength:])
 }
 
 func (b *IndexBuild) logChange(old, now [][]byte, id []byte) {
@@ -188,12 +188,12 @@ func (b *IndexBuild) createTree(x *index) error {
 	s := b.state.space
 	return b.state.engine.store.changeCatalog(func(c *catalog) (err error) {
 		c.IndexID++
-		a := tablespace.Allocator{W: c.w.Writer, Space: s}
+		a := tablespace.Allocator{W: c.m.Writer, Space: s}
 		if x.root, err = a.CreateTree(c.IndexID, x.compact); err != nil {
 			return err
 		}
 		x.id = c.IndexID
-		c.w.noteTree(&btree{x, s})
+		c.m.noteTree(&btree{x, s})
 		return c.addUnfinished(unfinishedIndex, s.ID, x)
 	})
 }
@@ -286,11 +286,11 @@ func (b *IndexBuild) committedEntry(x *newIndex, logged [][]byte) ([][]byte, err
 // last round, because the other entry may be about to be deleted.
 func (b *IndexBuild) applyFixes(x *newIndex, fixes []fix) error {
 	r := b.state.openTable
-	err := r.engine.store.changePages(func(w *mtr) (err error) {
+	err := r.engine.store.changePages(func(m *mtr) (err error) {
 		for i := 0; i < len(fixes) && err == nil; i++ {
 			if f := &fixes[i]; f.current != nil {
-				err = w.insertRecord(r, x.index, f.current) // replaces an equal one
-			} else if err = w.deleteRecord(&btree{x.index, r.space}, f.key); errors.Is(err, disk.ErrNoRow) {
+				err = m.insertRecord(r, x.index, f.current) // replaces an equal one
+			} else if err = m.deleteRecord(&btree{x.index, r.space}, f.key); errors.Is(err, disk.ErrNoRow) {
 				err = nil
 			}
 		}

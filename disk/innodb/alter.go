@@ -111,19 +111,19 @@ func (e *Engine) copyCompleteFrom(path string, original *tableEntry) uint64 {
 	if original == nil {
 		return e.store.Seq()
 	}
-	if l := e.states[path]; l != nil {
-		return max(original.completeFrom, l.ChangedSeq())
+	if ts := e.states[path]; ts != nil {
+		return max(original.completeFrom, ts.ChangedSeq())
 	}
 	return original.completeFrom
 }
 
 // inheritState creates the state of r from an evicted one, so that open snapshots stay valid. The latch and mu are held.
 func (e *Engine) inheritState(old *tableState, r *openTable) {
-	l := e.stateOfLocked(r)
-	l.counter = old.counter
-	l.loadedSeq.Store(old.loadedSeq.Load())
-	loggedSeq := l.Adopt(&old.TableVersions)
-	for _, o := range l.indexStates {
+	ts := e.stateOfLocked(r)
+	ts.counter = old.counter
+	ts.loadedSeq.Store(old.loadedSeq.Load())
+	loggedSeq := ts.Adopt(&old.TableVersions)
+	for _, o := range ts.indexStates {
 		o.completeFrom = max(o.completeFrom, loggedSeq)
 		if at := slices.IndexFunc(old.indexStates, func(was *indexState) bool { return was.id == o.id }); at >= 0 {
 			o.completeFrom = old.indexStates[at].completeFrom

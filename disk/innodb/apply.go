@@ -11,42 +11,42 @@ import (
 )
 
 // applyRow writes the newest version of a row to the pages, which hold its last committed version.
-func (w *mtr) applyRow(c *mvcc.VersionChain) error {
-	l := c.EngineTable().(*tableState)
-	if l.dropped {
+func (m *mtr) applyRow(c *mvcc.VersionChain) error {
+	ts := c.EngineTable().(*tableState)
+	if ts.dropped {
 		return nil
 	}
 	var err error
-	if c.Logged, err = w.needsUndo(l, c); c.Logged {
-		return w.applyLogged(&loggedChange{table: l, key: c.Key, old: c.Committed().Values, now: c.Newest().Values})
+	if c.Logged, err = m.needsUndo(ts, c); c.Logged {
+		return m.applyLogged(&loggedChange{table: ts, key: c.Key, old: c.Committed().Values, now: c.Newest().Values})
 	} else if err != nil {
 		return err
 	}
-	r := l.openTable
-	w.padding = w.padding[:0]
+	r := ts.openTable
+	m.padding = m.padding[:0]
 	var old, now *rowImage
 	if values := c.Committed().Values; values != nil {
-		old = l.makeRow(values, c.Key)
+		old = ts.makeRow(values, c.Key)
 	}
 	if values := c.Newest().Values; values != nil {
-		now = l.makeRow(values, c.Key)
-		now.trx, now.rollPointer = w.trx, w.rollPointer
+		now = ts.makeRow(values, c.Key)
+		now.trx, now.rollPointer = m.trx, m.rollPointer
 		if now.id != nil {
-			if err := w.persistRowID(c.Key[0]); err != nil {
+			if err := m.persistRowID(c.Key[0]); err != nil {
 				return err
 			}
 		}
 	}
-	for _, o := range l.indexStates {
+	for _, o := range ts.indexStates {
 		x := o.index
 		switch {
 		case old == nil && now == nil:
 		case old == nil:
-			err = w.insertRecord(r, x, w.fieldsOf(r.table, x, now))
+			err = m.insertRecord(r, x, m.fieldsOf(r.table, x, now))
 		case now == nil:
-			err = w.deleteRecord(&btree{x, r.space}, w.oldFieldsOf(r.table, x, old, x.keyFieldCount))
+			err = m.deleteRecord(&btree{x, r.space}, m.oldFieldsOf(r.table, x, old, x.keyFieldCount))
 		default:
-			err = w.updateRecord(r, x, old, now)
+			err = m.updateRecord(r, x, old, now)
 		}
 		if err != nil {
 			return err
@@ -57,76 +57,76 @@ func (w *mtr) applyRow(c *mvcc.VersionChain) error {
 
 // needsUndo reports whether the commit of a row must write an undo record, instead of leaving the old version in memory.
 // It must if memory is short, or if a reader reaches older versions through the stored record.
-func (w *mtr) needsUndo(l *tableState, c *mvcc.VersionChain) (bool, error) {
-	if w.horizon.HistoryFull || !c.Committed().InPages() || !l.HasUndoAfter(w.horizon.Seq) {
-		return w.horizon.HistoryFull, nil
+func (m *mtr) needsUndo(ts *tableState, c *mvcc.VersionChain) (bool, error) {
+	if m.horizon.HistoryFull || !c.Committed().InPages() || !ts.HasUndoAfter(m.horizon.Seq) {
+		return m.horizon.HistoryFull, nil
 	}
-	v := w.probe.bind(l, w.Writer)
+	v := m.probe.bind(ts, m.Writer)
 	found, err := v.find(c.Key)
-	return found && !w.isSeenByAll(v.trxID()), err
+	return found && !m.isSeenByAll(v.trxID()), err
 }
 
 // persistRowID keeps the dictionary's DB_ROW_ID counter within rowMargin of id.
-func (w *mtr) persistRowID(id []byte) error {
+func (m *mtr) persistRowID(id []byte) error {
 	n := disk.FormIndex.Uint(id)
-	if n < w.store.rowIDLimit {
+	if n < m.store.rowIDLimit {
 		return nil
 	}
-	d, err := w.Modify(w.store.engine.system, dictionaryPage)
+	d, err := m.Modify(m.store.engine.system, dictionaryPage)
 	if err == nil {
-		w.store.rowIDLimit = n + rowMargin
+		m.store.rowIDLimit = n + rowMargin
 		page.SetNextRow(d.Data, n)
 	}
 	return err
 }
 
 // insertRecord inserts a row's record into an index, or replaces the one with the same key. It may change values.
-func (w *mtr) insertRecord(r *openTable, x *index, values [][]byte) error {
-	apart, err := w.storeOffPage(r, x, values, nil)
+func (m *mtr) insertRecord(r *openTable, x *index, values [][]byte) error {
+	apart, err := m.storeOffPage(r, x, values, nil)
 	if err != nil {
 		return err
 	}
-	return w.insertTuple(&indexTuple{tree: btree{x, r.space}, layout: x.fieldLayout, record: w.encodeRecord(x, values, apart), key: values[:x.keyFieldCount]})
+	return m.insertTuple(&indexTuple{tree: btree{x, r.space}, layout: x.fieldLayout, record: m.encodeRecord(x, values, apart), key: values[:x.keyFieldCount]})
 }
 
 // storeOffPage moves the values that do not fit in a record off-page, replaces them with references, and marks them in
 // apart. kept marks the values that are references already, and may be nil.
-func (w *mtr) storeOffPage(r *openTable, x *index, values [][]byte, kept []bool) (apart []bool, err error) {
+func (m *mtr) storeOffPage(r *openTable, x *index, values [][]byte, kept []bool) (apart []bool, err error) {
 	apart, err = x.chooseMoreOffPage(r, values, slices.Clone(kept))
 	for i := 0; i < len(apart) && err == nil; i++ {
 		if apart[i] && (kept == nil || !kept[i]) {
-			values[i], err = w.storeBlob(&btree{x, r.space}, values[i])
+			values[i], err = m.storeBlob(&btree{x, r.space}, values[i])
 		}
 	}
 	return apart, err
 }
 
 // encodeRecord builds a leaf record, which is valid until the next call.
-func (w *mtr) encodeRecord(x *index, values [][]byte, apart []bool) (record page.Record) {
-	w.record, record.Extra = x.fieldLayout.AppendRecord(w.record[:0], values, apart, x.compact)
-	record.Bytes = w.record
+func (m *mtr) encodeRecord(x *index, values [][]byte, apart []bool) (record page.Record) {
+	m.record, record.Extra = x.fieldLayout.AppendRecord(m.record[:0], values, apart, x.compact)
+	record.Bytes = m.record
 	return record
 }
 
 // updateRecord replaces a row's old record with the new one.
-func (w *mtr) updateRecord(r *openTable, x *index, old, now *rowImage) error {
-	before, after := w.oldFieldsOf(r.table, x, old, x.keyFieldCount), w.fieldsOf(r.table, x, now)
+func (m *mtr) updateRecord(r *openTable, x *index, old, now *rowImage) error {
+	before, after := m.oldFieldsOf(r.table, x, old, x.keyFieldCount), m.fieldsOf(r.table, x, now)
 	if !x.clustered {
 		if slices.EqualFunc(before, after, equalValues) {
 			return nil
 		}
-		if err := w.deleteRecord(&btree{x, r.space}, before); err != nil {
+		if err := m.deleteRecord(&btree{x, r.space}, before); err != nil {
 			return err
 		}
 	}
-	return w.insertRecord(r, x, after)
+	return m.insertRecord(r, x, after)
 }
 
 func equalValues(a, b []byte) bool { return (a == nil) == (b == nil) && bytes.Equal(a, b) }
 
 // findRecord returns the place of a record that must exist and not be delete-marked.
-func (w *mtr) findRecord(t *btree, key [][]byte) (place, error) {
-	at, err := w.locate(t, key)
+func (m *mtr) findRecord(t *btree, key [][]byte) (place, error) {
+	at, err := m.locate(t, key)
 	if err == nil && (!at.found || page.Deleted(at.page.Data, at.origin, t.compact)) {
 		err = t.pageError(at.no, disk.ErrNoRow)
 	}
@@ -134,20 +134,20 @@ func (w *mtr) findRecord(t *btree, key [][]byte) (place, error) {
 }
 
 // deleteRecord removes the record with a key from an index.
-func (w *mtr) deleteRecord(t *btree, key [][]byte) error {
-	at, err := w.findRecord(t, key)
+func (m *mtr) deleteRecord(t *btree, key [][]byte) error {
+	at, err := m.findRecord(t, key)
 	if err != nil {
 		return err
 	}
-	return w.remove(t, at)
+	return m.remove(t, at)
 }
 
 // remove removes a record and frees its off-page columns. A leaf's last record is freed with the leaf or only
 // delete-marked, because a B-tree has no empty pages.
-func (w *mtr) remove(t *btree, at place) error {
+func (m *mtr) remove(t *btree, at place) error {
 	p := at.page.Data
 	if t.clustered {
-		if err := w.freeBlobs(t, p, at.origin); err != nil {
+		if err := m.freeBlobs(t, p, at.origin); err != nil {
 			return t.pageError(at.no, err)
 		}
 	}
@@ -155,13 +155,13 @@ func (w *mtr) remove(t *btree, at place) error {
 		if err := t.fieldLayout.Delete(p, at.previous, at.origin); err != nil {
 			return t.pageError(at.no, err)
 		}
-		return w.noteLeafChange(t, at.no, at.page)
+		return m.noteLeafChange(t, at.no, at.page)
 	}
-	if done, err := w.freeLeaf(t, at.path); done || err != nil {
+	if done, err := m.freeLeaf(t, at.path); done || err != nil {
 		return err
 	}
 	if page.MarkDeleted(p, at.origin); t.clustered { // no reader may look for an older version
-		return w.setSystemFields(t, at, 0, undo.NoHistory)
+		return m.setSystemFields(t, at, 0, undo.NoHistory)
 	}
-	return w.noteLeafChange(t, at.no, at.page)
+	return m.noteLeafChange(t, at.no, at.page)
 }

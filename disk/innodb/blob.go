@@ -12,19 +12,19 @@ const blobBytes = page.Size - page.DataOffset - page.BlobHead - page.TrailerSize
 
 // storeBlob writes all but the prefix of a value to BLOB pages and returns the prefix followed by a reference to
 // them.
-func (w *mtr) storeBlob(t *btree, value []byte) ([]byte, error) {
+func (m *mtr) storeBlob(t *btree, value []byte) ([]byte, error) {
 	keep := blobPrefixBytes
 	if t.space.Flags&tableDynamic == tableDynamic {
 		keep = 0
 	}
-	root, err := w.Modify(t.space, t.root)
+	root, err := m.Modify(t.space, t.root)
 	if err != nil {
 		return nil, err
 	}
 	leaves, _ := page.Segments(root.Data)
-	a := tablespace.Allocator{W: w.Writer, Space: t.space}
+	a := tablespace.Allocator{W: m.Writer, Space: t.space}
 	if t.space.Compressed > 0 {
-		return w.storeDeflated(t, &a, leaves, value)
+		return m.storeDeflated(t, &a, leaves, value)
 	}
 	rest := value[keep:]
 	reference := page.Reference{Space: t.space.ID, Offset: page.DataOffset, Length: int64(len(rest))}
@@ -40,8 +40,8 @@ func (w *mtr) storeBlob(t *btree, value []byte) ([]byte, error) {
 			page.SetNextBlob(last.Data, no)
 		}
 		n := min(len(rest), blobBytes)
-		last = w.InitPage(t.space, no, page.TypeBlob)
-		last.Unlinked = !w.Freed
+		last = m.InitPage(t.space, no, page.TypeBlob)
+		last.Unlinked = !m.Freed
 		page.PutBlob(last.Data, rest[:n])
 		rest = rest[n:]
 	}
@@ -49,19 +49,19 @@ func (w *mtr) storeBlob(t *btree, value []byte) ([]byte, error) {
 }
 
 // freeBlobs frees the pages of a record's off-page columns.
-func (w *mtr) freeBlobs(t *btree, p []byte, origin int) error {
+func (m *mtr) freeBlobs(t *btree, p []byte, origin int) error {
 	var few [16][]byte
 	values := slices.Grow(few[:0], len(t.fields))[:len(t.fields)]
 	apart, _, err := t.fieldLayout.Parse(p, origin, t.compact, values, nil)
 	for i := 0; i < len(apart) && err == nil; i++ {
-		err = w.freeBlob(t, values[apart[i]])
+		err = m.freeBlob(t, values[apart[i]])
 	}
 	return err
 }
 
 // freeBlob frees the pages of an off-page value. It clears the reference, which may remain in a delete-marked record or
 // an undo record, so that they are not freed again.
-func (w *mtr) freeBlob(t *btree, value []byte) error {
+func (m *mtr) freeBlob(t *btree, value []byte) error {
 	if len(value) < page.ReferenceLen {
 		return ErrCorruptBlob
 	}
@@ -69,19 +69,19 @@ func (w *mtr) freeBlob(t *btree, value []byte) error {
 	if !page.OwnsBlob(reference) {
 		return nil
 	}
-	root, p, err := w.readPage(t, t.root)
+	root, p, err := m.readPage(t, t.root)
 	if err != nil {
 		return err
 	}
 	leaves, _ := page.Segments(root)
 	releaseIfPinned(p)
-	a, r := tablespace.Allocator{W: w.Writer, Space: t.space}, page.ParseReference(reference)
+	a, r := tablespace.Allocator{W: m.Writer, Space: t.space}, page.ParseReference(reference)
 	if t.space.Compressed > 0 && r.Length > 0 {
 		page.ClearReference(reference)
-		return w.freeDeflated(&a, leaves, r.Page)
+		return m.freeDeflated(&a, leaves, r.Page)
 	}
 	for no, left := r.Page, r.Length; left > 0; {
-		n, next, err := w.blobPart(t.space, no)
+		n, next, err := m.blobPart(t.space, no)
 		if err != nil {
 			return err
 		}
@@ -94,9 +94,9 @@ func (w *mtr) freeBlob(t *btree, value []byte) error {
 
 // blobPart returns how many bytes of a value a BLOB page holds, and the next page. It does not copy the page into
 // the mini-transaction.
-func (w *mtr) blobPart(s *tablespace.Space, no uint32) (n int, next uint32, err error) {
+func (m *mtr) blobPart(s *tablespace.Space, no uint32) (n int, next uint32, err error) {
 	var data []byte
-	if d := w.Copies[tablespace.PageID{Space: s, No: no}]; d != nil {
+	if d := m.Copies[tablespace.PageID{Space: s, No: no}]; d != nil {
 		data = d.Data
 	} else {
 		p, err := s.Get(no)

@@ -42,12 +42,12 @@ func Bootstrap(folder dio.FS, log LogSize) error {
 	if err != nil {
 		return err
 	}
-	w := &mtr{store: &store{engine: &Engine{system: s}}, Writer: tablespace.NewWriter()}
-	w.DiffPagesMax = buffer.PagesMin / 8
-	if err = w.createSystemSpace(s); err == nil {
-		err = writeNew(s, w.Copies)
+	m := &mtr{store: &store{engine: &Engine{system: s}}, Writer: tablespace.NewWriter()}
+	m.DiffPagesMax = buffer.PagesMin / 8
+	if err = m.createSystemSpace(s); err == nil {
+		err = writeNew(s, m.Copies)
 	}
-	w.Drop()
+	m.Drop()
 	if err = errors.Join(err, s.Close()); err != nil {
 		return err
 	}
@@ -74,19 +74,19 @@ func writeNew(s *tablespace.Space, drafts map[tablespace.PageID]*tablespace.Page
 }
 
 // createSystemSpace builds the pages of a new system tablespace. Their numbers follow from the order of allocation.
-func (w *mtr) createSystemSpace(s *tablespace.Space) error {
-	if err := w.NewSpace(s, systemPages, 0); err != nil {
+func (m *mtr) createSystemSpace(s *tablespace.Space) error {
+	if err := m.NewSpace(s, systemPages, 0); err != nil {
 		return err
 	}
-	a := tablespace.Allocator{W: w.Writer, Space: s}
+	a := tablespace.Allocator{W: m.Writer, Space: s}
 	first := func() (page.Segment, *tablespace.PageCopy, uint32) {
 		segment := a.CreateSegment()
 		no, _ := a.AllocPage(segment)
-		return segment, w.InitPage(s, no, page.TypeSystem), no
+		return segment, m.InitPage(s, no, page.TypeSystem), no
 	}
 	changes, head, _ := first()
 	root, _ := a.AllocPage(changes)
-	page.NewChangeBuffer(head.Data, w.InitPage(s, root, page.TypeIndex).Data, changes)
+	page.NewChangeBuffer(head.Data, m.InitPage(s, root, page.TypeIndex).Data, changes)
 	trxSegment, trx, trxPage := first()
 	page.InitHeader(trx.Data, 0, trxPage, page.TypeTrxSystem)
 	segment, rollback, no := first()
@@ -101,18 +101,18 @@ func (w *mtr) createSystemSpace(s *tablespace.Space) error {
 		*t.root, _ = a.CreateTree(t.id, false)
 	}
 	page.NewDictionary(dictionary.Data, segment, d)
-	w.createDoublewrite(&a, trx.Data)
+	m.createDoublewrite(&a, trx.Data)
 	if a.Err() == nil && (root != changeBufferRoot || trxPage != tablespace.TrxSystemPage || no != dictionaryPage) {
 		return errBootstrapLayout
 	}
 	if a.Err() != nil {
 		return a.Err()
 	}
-	return w.createForeignTables(s)
+	return m.createForeignTables(s)
 }
 
 // createDoublewrite allocates the doublewrite buffer: two extents of a segment, after its fragment pages.
-func (w *mtr) createDoublewrite(a *tablespace.Allocator, trx []byte) {
+func (m *mtr) createDoublewrite(a *tablespace.Allocator, trx []byte) {
 	segment := a.CreateSegment()
 	for range page.InodeFragSlots {
 		a.AllocPage(segment)
@@ -129,8 +129,8 @@ func (w *mtr) createDoublewrite(a *tablespace.Allocator, trx []byte) {
 }
 
 // createForeignTables creates SYS_FOREIGN and SYS_FOREIGN_COLS, which are stored like user tables.
-func (w *mtr) createForeignTables(s *tablespace.Space) error {
-	c, err := w.catalog()
+func (m *mtr) createForeignTables(s *tablespace.Space) error {
+	c, err := m.catalog()
 	if err != nil {
 		return err
 	}

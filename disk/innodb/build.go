@@ -26,13 +26,13 @@ const (
 
 // changePages runs a mini-transaction on pages that no reader can reach. It does not wait for the disk, because the commit
 // that makes them reachable comes later in the redo log.
-func (s *store) changePages(change func(w *mtr) error) error {
+func (s *store) changePages(change func(m *mtr) error) error {
 	if err := s.throttle(); err != nil {
 		return err
 	}
 	s.writing.Lock()
 	defer s.writing.Unlock()
-	return s.trySlice(func(w *mtr) (func(), error) { return nil, change(w) }, sliceSteps)
+	return s.trySlice(func(m *mtr) (func(), error) { return nil, change(m) }, sliceSteps)
 }
 
 var sortFiles atomic.Uint64
@@ -121,7 +121,7 @@ func (b *treeBuilder) add(fields [][]byte) error {
 	if leaves.add(page.Record{Bytes: record, Extra: extra}); len(leaves.ends) < b.pagesPerStep() {
 		return nil
 	}
-	return b.store.changePages(func(w *mtr) error { return b.writeLevels(w, false) })
+	return b.store.changePages(func(m *mtr) error { return b.writeLevels(m, false) })
 }
 
 // pagesPerStep returns how many pages' worth of records are written at once. In a compressed table the same records
@@ -138,8 +138,8 @@ func (b *treeBuilder) storeBlobs(fields [][]byte, apart []bool) (stored [][]byte
 	stored = slices.Clone(fields)
 	for i := 0; i < len(stored) && err == nil; i++ {
 		if apart[i] {
-			err = b.store.changePages(func(w *mtr) (err error) {
-				stored[i], err = w.storeBlob(&b.tree, stored[i])
+			err = b.store.changePages(func(m *mtr) (err error) {
+				stored[i], err = m.storeBlob(&b.tree, stored[i])
 				return err
 			})
 		}
@@ -152,18 +152,18 @@ func (b *treeBuilder) finish() error {
 	if leaves := b.levels[0]; len(leaves.ends) == 0 && leaves.previous == page.None {
 		return nil
 	}
-	return b.store.changePages(func(w *mtr) error { return b.writeLevels(w, true) })
+	return b.store.changePages(func(m *mtr) error { return b.writeLevels(m, true) })
 }
 
 // writeLevels writes the full pages of each level. With last it also writes the partial ones, except for the root.
-func (b *treeBuilder) writeLevels(w *mtr, last bool) error {
+func (b *treeBuilder) writeLevels(m *mtr, last bool) error {
 	for level := 0; level < len(b.levels); level++ {
 		l := b.levels[level]
 		if last && (len(l.ends) > 0 || l.previous != page.None) {
 			l.endPage()
 		}
 		if len(l.ends) > 0 {
-			if err := b.writeFullPages(w, level); err != nil {
+			if err := b.writeFullPages(m, level); err != nil {
 				return err
 			}
 			l.dropFullPages()
@@ -172,7 +172,7 @@ func (b *treeBuilder) writeLevels(w *mtr, last bool) error {
 	return nil
 }
 
-func (b *treeBuilder) writeFullPages(w *mtr, level int) (err error) {
+func (b *treeBuilder) writeFullPages(m *mtr, level int) (err error) {
 	l := b.levels[level]
 	last := l.ends[len(l.ends)-1]
 	for i, from, n := 0, 0, 0; from < last && err == nil; i, from = i+1, from+n {
@@ -181,19 +181,19 @@ func (b *treeBuilder) writeFullPages(w *mtr, level int) (err error) {
 		} else if n, err = b.countFitting(level, l.records[from:last]); err != nil {
 			return err
 		}
-		err = b.writePage(w, level, l.records[from:from+n])
+		err = b.writePage(m, level, l.records[from:from+n])
 	}
 	return err
 }
 
 // writePage appends a page to a level, and its node pointer to the level above.
-func (b *treeBuilder) writePage(w *mtr, level int, records []page.Record) error {
+func (b *treeBuilder) writePage(m *mtr, level int, records []page.Record) error {
 	t, l := &b.tree, b.levels[level]
-	root, err := w.Modify(t.space, t.root)
+	root, err := m.Modify(t.space, t.root)
 	if err != nil {
 		return err
 	}
-	d, no, err := w.newPage(t, root.Data, level)
+	d, no, err := m.newPage(t, root.Data, level)
 	if err != nil {
 		return err
 	}
@@ -204,7 +204,7 @@ func (b *treeBuilder) writePage(w *mtr, level int, records []page.Record) error 
 	if l.previous == page.None {
 		b.levels = append(b.levels, &builtLevel{previous: page.None})
 	} else {
-		left, err := w.Modify(t.space, l.previous)
+		left, err := m.Modify(t.space, l.previous)
 		if err != nil {
 			return err
 		}
@@ -216,14 +216,14 @@ func (b *treeBuilder) writePage(w *mtr, level int, records []page.Record) error 
 	}
 	b.levels[level+1].add(t.keyLayout.NewNodePointer(key, no, l.previous == page.None, t.compact))
 	l.previous = no
-	return w.noteLeafChange(t, no, d)
+	return m.noteLeafChange(t, no, d)
 }
 
 // writeRoot makes the records reachable. It follows finish, and may be repeated if its mini-transaction fails.
-func (b *treeBuilder) writeRoot(w *mtr) error {
+func (b *treeBuilder) writeRoot(m *mtr) error {
 	t, top := &b.tree, len(b.levels)-1
-	w.noteTree(t)
-	root, err := w.Modify(t.space, t.root)
+	m.noteTree(t)
+	root, err := m.Modify(t.space, t.root)
 	if err != nil {
 		return err
 	}
@@ -231,7 +231,7 @@ func (b *treeBuilder) writeRoot(w *mtr) error {
 	if !page.Rebuild(root.Data, b.levels[top].records) {
 		return t.pageError(t.root, ErrCorruptIndex)
 	}
-	return w.noteLeafChange(t, t.root, root)
+	return m.noteLeafChange(t, t.root, root)
 }
 
 // A DuplicateRowError is a disk.DuplicateError that was detected only after the row had been accepted.

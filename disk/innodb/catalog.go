@@ -19,24 +19,24 @@ var (
 
 // A catalog changes the data dictionary within a mini-transaction.
 type catalog struct {
-	w      *mtr
+	m      *mtr
 	system *tablespace.Space
 	page.Dictionary
 }
 
-func (w *mtr) catalog() (*catalog, error) {
-	w.isDDL = true
-	s := w.store.engine.system
-	d, err := w.Modify(s, dictionaryPage)
+func (m *mtr) catalog() (*catalog, error) {
+	m.isDDL = true
+	s := m.store.engine.system
+	d, err := m.Modify(s, dictionaryPage)
 	if err != nil {
 		return nil, err
 	}
-	return &catalog{w, s, page.ParseDictionary(d.Data)}, nil
+	return &catalog{m, s, page.ParseDictionary(d.Data)}, nil
 }
 
 // saveHeader stores the highest IDs in the dictionary header.
 func (c *catalog) saveHeader() error {
-	d, err := c.w.Modify(c.system, dictionaryPage)
+	d, err := c.m.Modify(c.system, dictionaryPage)
 	if err == nil {
 		c.RowID = page.ParseDictionary(d.Data).RowID
 		page.PutDictionary(d.Data, c.Dictionary)
@@ -71,10 +71,10 @@ func (t systemTable) isTextField(field int) bool {
 func (c *catalog) insert(t systemTable, root uint32, values ...[]byte) error {
 	tree := t.tree(c.system, root)
 	if tree.clustered {
-		values = slices.Insert(values, t.unique, encodeUint(c.w.trxID, 6), encodeUint(noHistory, 7))
+		values = slices.Insert(values, t.unique, encodeUint(c.m.trxID, 6), encodeUint(noHistory, 7))
 	}
 	record, extra := tree.columnLayout.AppendRedundant(nil, values, nil)
-	return c.w.insertTuple(&indexTuple{tree: *tree, layout: tree.columnLayout, record: page.Record{Bytes: record, Extra: extra}, key: values[:t.unique]})
+	return c.m.insertTuple(&indexTuple{tree: *tree, layout: tree.columnLayout, record: page.Record{Bytes: record, Extra: extra}, key: values[:t.unique]})
 }
 
 // remove deletes all records that begin with a key, and returns copies of their values.
@@ -84,7 +84,7 @@ func (c *catalog) remove(t systemTable, root uint32, key ...[]byte) (removed [][
 		return nil, err
 	}
 	for _, values := range removed {
-		if err = c.w.deleteRecord(tree, values[:t.unique]); err != nil {
+		if err = c.m.deleteRecord(tree, values[:t.unique]); err != nil {
 			return nil, err
 		}
 	}
@@ -93,13 +93,13 @@ func (c *catalog) remove(t systemTable, root uint32, key ...[]byte) (removed [][
 
 // find copies the records that begin with a key, as the transaction sees them.
 func (c *catalog) find(t *btree, key [][]byte) (found [][][]byte, err error) {
-	path, err := c.w.descend(t, key, false)
+	path, err := c.m.descend(t, key, false)
 	if err != nil {
 		return nil, err
 	}
 	scratch := make([][]byte, t.keyFieldCount)
 	for no, more := path[len(path)-1], true; more && no != page.None; {
-		data, p, err := c.w.readPage(t, no)
+		data, p, err := c.m.readPage(t, no)
 		if err != nil {
 			return nil, err
 		}

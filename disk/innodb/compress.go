@@ -58,9 +58,9 @@ func (x *index) checkPackedKey(r *openTable, values [][]byte) error {
 }
 
 // noteTree remembers a compressed tree whose pages the mini-transaction may change.
-func (w *mtr) noteTree(t *btree) {
-	if t.space.Compressed > 0 && !slices.Contains(w.compressedTrees, *t) {
-		w.compressedTrees = append(w.compressedTrees, *t)
+func (m *mtr) noteTree(t *btree) {
+	if t.space.Compressed > 0 && !slices.Contains(m.compressedTrees, *t) {
+		m.compressedTrees = append(m.compressedTrees, *t)
 	}
 }
 
@@ -91,15 +91,15 @@ func (t *btree) pack(p []byte) (packed []byte, need int, err error) {
 
 // packPages computes the compressed image of each changed index page of a compressed table. A split changes further
 // pages, and Writer.Modify clears their images.
-func (w *mtr) packPages() error {
-	for again := len(w.compressedTrees) > 0; again; {
+func (m *mtr) packPages() error {
+	for again := len(m.compressedTrees) > 0; again; {
 		again = false
-		for _, at := range slices.SortedFunc(maps.Keys(w.Copies), tablespace.ComparePageIDs) {
-			d := w.Copies[at]
+		for _, at := range slices.SortedFunc(maps.Keys(m.Copies), tablespace.ComparePageIDs) {
+			d := m.Copies[at]
 			if at.Space.Compressed == 0 || d.Packed != nil || page.TypeOf(d.Data) != page.TypeIndex || d.IsUnchanged() {
 				continue
 			}
-			if err := w.packPage(at, d); err != nil {
+			if err := m.packPage(at, d); err != nil {
 				return err
 			}
 			again = again || d.Packed == nil
@@ -111,20 +111,20 @@ func (w *mtr) packPages() error {
 // packPage compresses a page or splits it. A page whose records are unchanged keeps its compressed stream. Otherwise a
 // page that MySQL has filled might not fit when it is recompressed, and splitting it would change its neighbour in
 // turn.
-func (w *mtr) packPage(at tablespace.PageID, d *tablespace.PageCopy) (err error) {
+func (m *mtr) packPage(at tablespace.PageID, d *tablespace.PageCopy) (err error) {
 	if d.Before != nil && page.SameRecords(d.Before.Data, d.Data) {
 		if d.Packed, err = at.Space.ReadPacked(at.No); err == nil {
 			page.CopyIndexHeader(d.Packed, d.Data)
 		}
 		return err
 	}
-	known := slices.IndexFunc(w.compressedTrees, func(t btree) bool { return t.space == at.Space && t.id == page.IndexID(d.Data) })
+	known := slices.IndexFunc(m.compressedTrees, func(t btree) bool { return t.space == at.Space && t.id == page.IndexID(d.Data) })
 	if known < 0 {
 		return fmt.Errorf("%s: page %d: %w: it belongs to no open index", at.Space.Name(), at.No, ErrCorruptIndex)
 	}
-	t, need := w.compressedTrees[known], 0
+	t, need := m.compressedTrees[known], 0
 	if d.Packed, need, err = t.pack(d.Data); err == nil && d.Packed == nil {
-		err = w.splitToFit(&t, at.No, d.Data, need)
+		err = m.splitToFit(&t, at.No, d.Data, need)
 	}
 	if err != nil {
 		err = t.pageError(at.No, err)
@@ -136,7 +136,7 @@ func (w *mtr) packPage(at tablespace.PageID, d *tablespace.PageCopy) (err error)
 func packedFill(s *tablespace.Space) int { return s.Compressed * 15 / 16 }
 
 // splitToFit splits a page that does not fit when compressed. need is its compressed size.
-func (w *mtr) splitToFit(t *btree, no uint32, p []byte, need int) error {
+func (m *mtr) splitToFit(t *btree, no uint32, p []byte, need int) error {
 	layout, level, least := t.fieldLayout, page.Level(p), 1
 	if level > 0 {
 		layout, least = t.keyLayout, 2
@@ -149,7 +149,7 @@ func (w *mtr) splitToFit(t *btree, no uint32, p []byte, need int) error {
 	if err != nil {
 		return err
 	}
-	path, err := w.descend(t, key, true)
+	path, err := m.descend(t, key, true)
 	if err != nil || len(path) <= level || path[len(path)-1-level] != no {
 		return errors.Join(ErrCorruptIndex, err)
 	}
@@ -157,7 +157,7 @@ func (w *mtr) splitToFit(t *btree, no uint32, p []byte, need int) error {
 	if page.Next(p) != page.None { // rows will come to both halves
 		keep = min(keep, len(records)/2)
 	}
-	return w.splitPageAt(t, path[:len(path)-level], records, 0, min(max(keep, least), len(records)-1))
+	return m.splitPageAt(t, path[:len(path)-level], records, 0, min(max(keep, least), len(records)-1))
 }
 
 // countFitting returns how many of the first records a build puts into a compressed page of a level.
@@ -188,7 +188,7 @@ func (b *treeBuilder) countFitting(level int, records []page.Record) (n int, err
 }
 
 // storeDeflated is storeBlob for a compressed table: the whole value is one zlib stream, in a chain of pages.
-func (w *mtr) storeDeflated(t *btree, a *tablespace.Allocator, leaves page.Segment, value []byte) ([]byte, error) {
+func (m *mtr) storeDeflated(t *btree, a *tablespace.Allocator, leaves page.Segment, value []byte) ([]byte, error) {
 	var stream bytes.Buffer
 	z := deflaters.Get().(*zlib.Writer)
 	z.Reset(&stream)
@@ -208,8 +208,8 @@ func (w *mtr) storeDeflated(t *btree, a *tablespace.Allocator, leaves page.Segme
 		} else {
 			page.SetNeighbours(last.Data, page.None, no)
 		}
-		last = w.InitPage(t.space, no, kind)
-		last.Unlinked = !w.Freed
+		last = m.InitPage(t.space, no, kind)
+		last.Unlinked = !m.Freed
 		page.SetNeighbours(last.Data, page.None, page.None)
 		copy(last.Data[page.DataOffset:], stream.Next(t.space.Compressed-page.DataOffset))
 	}
@@ -219,9 +219,9 @@ func (w *mtr) storeDeflated(t *btree, a *tablespace.Allocator, leaves page.Segme
 var deflaters = sync.Pool{New: func() any { return zlib.NewWriter(nil) }}
 
 // freeDeflated frees the chain of pages that begins with no.
-func (w *mtr) freeDeflated(a *tablespace.Allocator, leaves page.Segment, no uint32) error {
+func (m *mtr) freeDeflated(a *tablespace.Allocator, leaves page.Segment, no uint32) error {
 	for left := a.Space.Pages(); no != page.None; left-- {
-		data, p, err := w.Read(a.Space, no)
+		data, p, err := m.Read(a.Space, no)
 		if err != nil {
 			return err
 		}

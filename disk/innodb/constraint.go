@@ -24,7 +24,7 @@ type constraint struct {
 
 // foreignRoot returns the root page of an index of a foreign key system table.
 func (c *catalog) foreignRoot(table, index string) (uint32, error) {
-	if entry := c.w.store.engine.dictionaryEntry(table); entry != nil {
+	if entry := c.m.store.engine.dictionaryEntry(table); entry != nil {
 		for _, x := range entry.indexes {
 			if x.name == index {
 				return x.root, nil
@@ -55,7 +55,7 @@ func (c *catalog) addConstraint(k *constraint) error {
 	if len(there) > 0 {
 		return fmt.Errorf("foreign key %s: %w", k.id, disk.ErrDuplicateForeignKey)
 	}
-	e := c.w.store.engine
+	e := c.m.store.engine
 	e.mu.Lock()
 	e.foreignKeysCreated++
 	k.created = cmp.Or(k.created, e.foreignKeysCreated)
@@ -99,7 +99,7 @@ func (c *catalog) removeConstraints(path string, to bool) (taken []*constraint, 
 		if err != nil || len(found) != 1 {
 			return nil, fmt.Errorf("foreign key %s: %w (%w)", id, ErrCorruptIndex, err)
 		}
-		k := &constraint{id: id, child: found[0][3], parent: found[0][4], kind: found[0][5], created: c.w.store.engine.foreignKeyOrder[string(id)]}
+		k := &constraint{id: id, child: found[0][3], parent: found[0][4], kind: found[0][5], created: c.m.store.engine.foreignKeyOrder[string(id)]}
 		if _, err = c.remove(systemForeignOf, roots[1], k.child, id); err == nil {
 			_, err = c.remove(systemForeignTo, roots[2], k.parent, id)
 		}

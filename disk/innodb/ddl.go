@@ -65,7 +65,7 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 		}
 	}
 	made := false
-	err := e.runDDL(func(w *mtr, c *catalog) (func(), error) {
+	err := e.runDDL(func(m *mtr, c *catalog) (func(), error) {
 		if e.dictionaryEntry(t.Path) != nil { // checked under the DDL lock: the file belongs to the existing table
 			return nil, fmt.Errorf("%s: %w", t, errTableExists)
 		}
@@ -99,29 +99,29 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 
 // runDDL changes the dictionary in one mini-transaction. do returns a function that publishes the change once it is
 // durable. The functions in `files` run after that, while all other writers are still excluded.
-func (e *Engine) runDDL(do func(w *mtr, c *catalog) (func(), error), files ...func() error) error {
+func (e *Engine) runDDL(do func(m *mtr, c *catalog) (func(), error), files ...func() error) error {
 	if e.store == nil {
 		return fmt.Errorf("the directory: %w", disk.ErrReadOnly)
 	}
 	e.store.writing.Lock()
 	defer e.store.writing.Unlock()
-	w, err := e.store.startMtr()
+	mt, err := e.store.startMtr()
 	if err != nil {
 		return err
 	}
-	defer w.Drop()
-	c, err := w.catalog()
+	defer mt.Drop()
+	c, err := mt.catalog()
 	if err != nil {
 		return err
 	}
-	done, err := do(w, c)
+	done, err := do(mt, c)
 	if err == nil {
 		err = c.saveHeader()
 	}
 	if err != nil {
 		return err
 	}
-	err = w.commit(func() {
+	err = mt.commit(func() {
 		e.foreignKeyCache.Store(nil)
 		e.mu.Lock()
 		done()
@@ -186,7 +186,7 @@ func (e *Engine) dropFile(name string) error {
 
 // createTable enters a table into the dictionary and creates its indexes in a new tablespace.
 func (c *catalog) createTable(t *disk.Table, entry *tableEntry, s *tablespace.Space) error {
-	if err := c.w.NewSpace(s, s.Pages(), spaceFlags(entry.flags)); err != nil {
+	if err := c.m.NewSpace(s, s.Pages(), spaceFlags(entry.flags)); err != nil {
 		return err
 	}
 	if err := c.addTable(t, entry); err != nil {
@@ -262,7 +262,7 @@ func (c *catalog) addIndexes(t *disk.Table, entry *tableEntry, s *tablespace.Spa
 				x = secondaryIndex(t, t.Index(made.name), rows)
 			}
 			x.id, x.root, x.compact = made.id, made.root, true
-			c.w.noteTree(&btree{x, s})
+			c.m.noteTree(&btree{x, s})
 		}
 	}
 	return nil
@@ -300,7 +300,7 @@ func describeKey(t *disk.Table, key int) (kind uint32, fields [][2][]byte) {
 
 func (c *catalog) addIndex(entry *tableEntry, s *tablespace.Space, name string, kind uint32, fields [][2][]byte) error {
 	c.IndexID++
-	a := tablespace.Allocator{W: c.w.Writer, Space: s}
+	a := tablespace.Allocator{W: c.m.Writer, Space: s}
 	root, err := a.CreateTree(c.IndexID, entry.flags&tableCompact != 0)
 	if err != nil {
 		return err
@@ -368,7 +368,7 @@ func (c *catalog) dropAll(path string, entry *tableEntry) error {
 	}
 	for _, x := range entry.indexes {
 		if entry.space == 0 && err == nil {
-			a := tablespace.Allocator{W: c.w.Writer, Space: c.system}
+			a := tablespace.Allocator{W: c.m.Writer, Space: c.system}
 			err = a.DropTree(x.root)
 		}
 	}
@@ -377,8 +377,8 @@ func (c *catalog) dropAll(path string, entry *tableEntry) error {
 
 // evictTable drops a table's state from memory. mu is held.
 func (e *Engine) evictTable(path string) {
-	if l := e.states[path]; l != nil {
-		l.evicted.Store(true)
+	if ts := e.states[path]; ts != nil {
+		ts.evicted.Store(true)
 	}
 	delete(e.tables, path)
 	delete(e.states, path)
@@ -387,8 +387,8 @@ func (e *Engine) evictTable(path string) {
 // evictDroppedTable is evictTable for a table whose rows are gone. Uncommitted changes that reached it through a
 // foreign key are discarded, too. store.writing and mu are held.
 func (e *Engine) evictDroppedTable(path string) {
-	if l := e.states[path]; l != nil {
-		l.dropped = true
+	if ts := e.states[path]; ts != nil {
+		ts.dropped = true
 	}
 	e.evictTable(path)
 }
@@ -419,8 +419,8 @@ func (e *Engine) LockForDDL(tables ...*disk.Table) (release func(), err error) {
 		var reached *tableState
 		e.mu.Lock()
 		for _, t := range tables {
-			if l := e.states[t.Path]; reached == nil && l != nil && !kept[l] {
-				reached = l
+			if ts := e.states[t.Path]; reached == nil && ts != nil && !kept[ts] {
+				reached = ts
 			}
 		}
 		e.mu.Unlock()
@@ -498,7 +498,7 @@ func (e *Engine) rename(t, to *disk.Table, gone *tableEntry) error {
 	if err != nil {
 		return err
 	}
-	return e.runDDL(func(w *mtr, c *catalog) (func(), error) {
+	return e.runDDL(func(m *mtr, c *catalog) (func(), error) {
 		var err error
 		if gone != nil {
 			err = c.dropAll(to.Path, gone)
@@ -594,7 +594,7 @@ func (e *Engine) Truncate(t *disk.Table) error {
 	fresh := *entry
 	fresh.indexes, fresh.autoIncrement = nil, 0
 	pages := uint32(len(t.Indexes) + firstRootPage + 1)
-	return e.runDDL(func(w *mtr, c *catalog) (func(), error) {
+	return e.runDDL(func(m *mtr, c *catalog) (func(), error) {
 		c.TableID++ // undo records of the old rows must not apply to the new ones
 		fresh.id = c.TableID
 		err := c.drop(t.Path, entry)
@@ -602,11 +602,11 @@ func (e *Engine) Truncate(t *disk.Table) error {
 			err = c.addTable(t, &fresh)
 		}
 		if entry.space != 0 && err == nil {
-			err = w.NewSpace(s, pages, spaceFlags(entry.flags))
+			err = m.NewSpace(s, pages, spaceFlags(entry.flags))
 		}
 		for _, x := range entry.indexes {
 			if entry.space == 0 && err == nil {
-				a := tablespace.Allocator{W: w.Writer, Space: s}
+				a := tablespace.Allocator{W: m.Writer, Space: s}
 				err = a.DropTree(x.root)
 			}
 		}

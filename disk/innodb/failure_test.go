@@ -65,14 +65,14 @@ func TestNumbersOfAFailedCommit(t *testing.T) {
 	s := g.e.store
 	s.nextTrxID, s.nextRowID = s.trxIDLimit, s.rowIDLimit+rowMargin
 	trx, rows := s.trxIDLimit, s.rowIDLimit
-	w, err := s.startMtr()
+	m, err := s.startMtr()
 	if err == nil {
-		err = w.persistRowID(encodeUint(s.nextRowID, 6))
+		err = m.persistRowID(encodeUint(s.nextRowID, 6))
 	}
 	if err != nil || s.trxIDLimit == trx || s.rowIDLimit == rows {
 		t.Fatalf("no number was to be stored (%v)", err)
 	}
-	w.Drop()
+	m.Drop()
 	if s.trxIDLimit != trx || s.rowIDLimit != rows {
 		t.Error("the store takes for stored what is not")
 	}

@@ -93,10 +93,10 @@ func pathOf(schema, table string) string {
 // relatedTable returns the state of a table that a foreign key names.
 func (e *Engine) relatedTable(path string) (*tableState, error) {
 	e.mu.Lock()
-	l := e.states[path]
+	ts := e.states[path]
 	e.mu.Unlock()
-	if l != nil {
-		return l, nil
+	if ts != nil {
+		return ts, nil
 	}
 	e.ddlMu.RLock()
 	defer e.ddlMu.RUnlock()
@@ -119,9 +119,9 @@ func (e *Engine) relatedTable(path string) (*tableState, error) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
 	if e.tables[path] != entry { // the table was redefined meanwhile
-		l = newTableState(r)
-		l.evicted.Store(true)
-		return l, nil
+		ts = newTableState(r)
+		ts.evicted.Store(true)
+		return ts, nil
 	}
 	return e.stateOfLocked(r), nil
 }
@@ -161,19 +161,19 @@ func (t *Transaction) openRelated(all *foreignKeyMap, path string, change bool) 
 	return l.openTable, nil
 }
 
-func (t *Transaction) acquireTableLock(l *tableState, whole, exclusive bool) (waited bool, err error) {
+func (t *Transaction) acquireTableLock(ts *tableState, whole, exclusive bool) (waited bool, err error) {
 	t.store.Latch.Lock()
 	defer t.store.Latch.Unlock()
 	defer t.EndWait()
-	return t.AcquireTable(&l.TableVersions, whole, exclusive)
+	return t.AcquireTable(&ts.TableVersions, whole, exclusive)
 }
 
 // LockTable prevents other transactions from changing a table's rows through foreign keys, until this transaction ends.
 // If exclusive is set, it also prevents them from reading the rows that way.
 func (t *Transaction) LockTable(opened disk.OpenTable, exclusive bool) error {
-	l, err := t.writableState(opened)
+	ts, err := t.writableState(opened)
 	if err == nil {
-		_, err = t.acquireTableLock(l, true, exclusive)
+		_, err = t.acquireTableLock(ts, true, exclusive)
 	}
 	return err
 }
@@ -200,21 +200,21 @@ func (t *Transaction) scanMatching(r *openTable, columns []int, values [][]byte,
 
 // checkReferences verifies that the parent rows of a new or changed row exist. old holds its previous values, or is
 // nil for an insert.
-func (t *Transaction) checkReferences(l *tableState, old, now [][]byte) error {
-	return t.followKeys(func(all *foreignKeyMap) error { return t.checkParents(all, l, old, now) })
+func (t *Transaction) checkReferences(ts *tableState, old, now [][]byte) error {
+	return t.followKeys(func(all *foreignKeyMap) error { return t.checkParents(all, ts, old, now) })
 }
 
-func (t *Transaction) checkParents(all *foreignKeyMap, l *tableState, old, now [][]byte) error {
-	for _, key := range all.byChild[l.table.Path] {
+func (t *Transaction) checkParents(all *foreignKeyMap, ts *tableState, old, now [][]byte) error {
+	for _, key := range all.byChild[ts.table.Path] {
 		if key.Unchanged {
 			continue
 		}
-		columns := ColumnPositions(l.table, key.Columns)
+		columns := ColumnPositions(ts.table, key.Columns)
 		values := columnsOf(now, columns)
 		if hasNull(values) || old != nil && slices.EqualFunc(columnsOf(old, columns), values, equalValues) {
 			continue
 		}
-		refused := &disk.ForeignKeyError{Schema: l.table.Schema, Table: l.table.Name, Key: key}
+		refused := &disk.ForeignKeyError{Schema: ts.table.Schema, Table: ts.table.Name, Key: key}
 		parent, err := t.openRelated(all, pathOf(key.Schema, key.Table), false)
 		if err != nil {
 			return err
@@ -244,13 +244,13 @@ func (t *Transaction) existsMatching(r *openTable, columns []int, values [][]byt
 }
 
 // cascade applies the ON UPDATE or ON DELETE actions to the children of a changed row. now is nil for a delete.
-func (t *Transaction) cascade(l *tableState, old, now [][]byte) error {
-	return t.followKeys(func(all *foreignKeyMap) error { return t.cascadeToChildren(all, l, old, now) })
+func (t *Transaction) cascade(ts *tableState, old, now [][]byte) error {
+	return t.followKeys(func(all *foreignKeyMap) error { return t.cascadeToChildren(all, ts, old, now) })
 }
 
-func (t *Transaction) cascadeToChildren(all *foreignKeyMap, l *tableState, old, now [][]byte) error {
-	for _, by := range all.byParent[l.table.Path] {
-		columns := ColumnPositions(l.table, by.key.References)
+func (t *Transaction) cascadeToChildren(all *foreignKeyMap, ts *tableState, old, now [][]byte) error {
+	for _, by := range all.byParent[ts.table.Path] {
+		columns := ColumnPositions(ts.table, by.key.References)
 		values := columnsOf(old, columns)
 		if columns == nil || hasNull(values) || now != nil && slices.EqualFunc(columnsOf(now, columns), values, equalValues) {
 			continue
@@ -259,8 +259,8 @@ func (t *Transaction) cascadeToChildren(all *foreignKeyMap, l *tableState, old, 
 		if now != nil {
 			action = by.key.OnUpdate
 		}
-		if now == nil && by.table == l.table.Path && !modifiesChildren(action) && slices.EqualFunc(columnsOf(old, ColumnPositions(l.table, by.key.Columns)), values, equalValues) {
-			return &disk.ForeignKeyError{Schema: l.table.Schema, Table: l.table.Name, Key: by.key, Parent: true} // the row is its own child
+		if now == nil && by.table == ts.table.Path && !modifiesChildren(action) && slices.EqualFunc(columnsOf(old, ColumnPositions(ts.table, by.key.Columns)), values, equalValues) {
+			return &disk.ForeignKeyError{Schema: ts.table.Schema, Table: ts.table.Name, Key: by.key, Parent: true} // the row is its own child
 		}
 		child, err := t.openRelated(all, by.table, modifiesChildren(action))
 		if child != nil {
@@ -270,7 +270,7 @@ func (t *Transaction) cascadeToChildren(all *foreignKeyMap, l *tableState, old, 
 			return err
 		}
 	}
-	return t.engine.checkNoNewChild(all, l.table.Path)
+	return t.engine.checkNoNewChild(all, ts.table.Path)
 }
 
 // checkNoNewChild returns errRedefined if a parent has gained a child table since the map `followed` was read. ALTER
@@ -314,8 +314,8 @@ func (t *Transaction) applyAction(child *openTable, key *disk.ForeignKey, action
 	if err != nil {
 		return err
 	}
-	if l := t.engine.stateOf(child); len(found) > 0 && !slices.Contains(t.cascadedTo, l) {
-		t.cascadedTo = append(t.cascadedTo, l)
+	if ts := t.engine.stateOf(child); len(found) > 0 && !slices.Contains(t.cascadedTo, ts) {
+		t.cascadedTo = append(t.cascadedTo, ts)
 	}
 	for i := 0; i < len(found) && err == nil; i++ {
 		var row *disk.Row
@@ -394,21 +394,21 @@ func (t *Transaction) Reread(opened disk.OpenTable, row *disk.Row) (*disk.Row, e
 	if !ok || len(t.cascadedTo) == 0 || r.engine != t.engine {
 		return row, nil
 	}
-	l := t.engine.stateOf(r)
-	if !slices.Contains(t.cascadedTo, l) {
+	ts := t.engine.stateOf(r)
+	if !slices.Contains(t.cascadedTo, ts) {
 		return row, nil
 	}
-	key, err := l.parseRowID(row.ID)
+	key, err := ts.parseRowID(row.ID)
 	if err != nil {
 		return nil, err
 	}
 	t.store.Latch.Lock()
 	defer t.store.Latch.Unlock()
 	var values [][]byte
-	if c := l.Chain(key); c != nil && !c.Newest().InPages() {
+	if c := ts.Chain(key); c != nil && !c.Newest().InPages() {
 		values = c.Newest().Values
 	} else {
-		values, err = l.storedValues(key)
+		values, err = ts.storedValues(key)
 	}
 	if values == nil || err != nil {
 		return nil, err

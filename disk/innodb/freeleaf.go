@@ -10,12 +10,12 @@ import (
 
 // freeLeaf unlinks a leaf that is losing its last record and frees the page. path leads to the leaf. A parent's
 // first child is kept, because the parent's own key is that child's; done is false then.
-func (w *mtr) freeLeaf(t *btree, path []uint32) (done bool, err error) {
-	if len(path) < 2 || w.isDDL {
+func (m *mtr) freeLeaf(t *btree, path []uint32) (done bool, err error) {
+	if len(path) < 2 || m.isDDL {
 		return false, nil
 	}
 	above, no := path[len(path)-2], path[len(path)-1]
-	data, p, err := w.readPage(t, above)
+	data, p, err := m.readPage(t, above)
 	if err != nil {
 		return false, err
 	}
@@ -24,14 +24,14 @@ func (w *mtr) freeLeaf(t *btree, path []uint32) (done bool, err error) {
 	if err != nil || at == 0 {
 		return false, err
 	}
-	parent, err := w.Modify(t.space, above)
+	parent, err := m.Modify(t.space, above)
 	if err != nil {
 		return false, err
 	}
 	if !page.Rebuild(parent.Data, slices.Delete(records, at, at+1)) {
 		return false, t.pageError(above, ErrCorruptIndex)
 	}
-	leaf, err := w.Modify(t.space, no)
+	leaf, err := m.Modify(t.space, no)
 	if err != nil {
 		return false, err
 	}
@@ -40,7 +40,7 @@ func (w *mtr) freeLeaf(t *btree, path []uint32) (done bool, err error) {
 		if beside == page.None {
 			continue
 		}
-		d, err := w.Modify(t.space, beside)
+		d, err := m.Modify(t.space, beside)
 		if err != nil {
 			return false, err
 		}
@@ -50,14 +50,14 @@ func (w *mtr) freeLeaf(t *btree, path []uint32) (done bool, err error) {
 			page.SetNeighbours(d.Data, previous, page.Next(d.Data))
 		}
 	}
-	root, err := w.Modify(t.space, t.root)
+	root, err := m.Modify(t.space, t.root)
 	if err != nil {
 		return false, err
 	}
 	leaves, _ := page.Segments(root.Data)
-	a := tablespace.Allocator{W: w.Writer, Space: t.space}
+	a := tablespace.Allocator{W: m.Writer, Space: t.space}
 	a.FreePage(leaves, no)
-	w.freedIn = append(w.freedIn, t.space)
+	m.freedIn = append(m.freedIn, t.space)
 	return true, a.Err()
 }
 

@@ -161,33 +161,33 @@ func (s *store) commitBatch(batch []*commitRequest) error {
 	if !slices.ContainsFunc(batch, (*commitRequest).changesPages) {
 		return s.withRecordsLogged(batch, func(disk.LogPosition) error { return nil })
 	}
-	w, err := s.startMtr()
+	m, err := s.startMtr()
 	if err != nil {
 		return err
 	}
-	defer w.Drop()
-	w.delayedSync = !slices.ContainsFunc(batch, (*commitRequest).needsSync)
-	w.unsynced = !w.delayedSync && !slices.ContainsFunc(batch, func(c *commitRequest) bool { return c.record != nil })
-	if err = w.applyBatch(batch); err != nil {
+	defer m.Drop()
+	m.delayedSync = !slices.ContainsFunc(batch, (*commitRequest).needsSync)
+	m.unsynced = !m.delayedSync && !slices.ContainsFunc(batch, func(c *commitRequest) bool { return c.record != nil })
+	if err = m.applyBatch(batch); err != nil {
 		return err
 	}
-	return s.withRecordsLogged(batch, func(end disk.LogPosition) error { return w.commitBatch(batch, end) })
+	return s.withRecordsLogged(batch, func(end disk.LogPosition) error { return m.commitBatch(batch, end) })
 }
 
 // commitBatch commits the pages of a batch together with the end of the commit log, unless that is zero.
-func (w *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
+func (m *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 	if end.File != "" {
-		if err := w.storePosition(page.BinlogPosition, end, 0); err != nil {
+		if err := m.storePosition(page.BinlogPosition, end, 0); err != nil {
 			return err
 		}
 	}
-	err := w.commit(func() {
+	err := m.commit(func() {
 		seq := uint64(0)
 		for _, c := range batch {
-			seq = w.store.MarkCommitted(&c.t.Trx, w.trxID)
+			seq = m.store.MarkCommitted(&c.t.Trx, m.trxID)
 			c.t.load.publish()
 		}
-		w.store.addToHistory(&w.batchUndo, seq)
+		m.store.addToHistory(&m.batchUndo, seq)
 	})
 	if errors.Is(err, redo.ErrGroupTooLarge) {
 		return errBatchTooLarge
@@ -196,52 +196,52 @@ func (w *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 }
 
 // applyBatch writes the rows of several transactions, and a slave's position, to copies of the pages.
-func (w *mtr) applyBatch(batch []*commitRequest) error {
-	w.horizon = w.store.Horizon()
+func (m *mtr) applyBatch(batch []*commitRequest) error {
+	m.horizon = m.store.Horizon()
 	for _, c := range batch {
-		if err := c.t.load.writeRoots(w); err != nil {
+		if err := c.t.load.writeRoots(m); err != nil {
 			return err
 		}
 		for _, row := range c.rows {
 			if c.t.load.covers(row.EngineTable()) {
 				continue
 			}
-			if err := w.applyRow(row); err != nil {
+			if err := m.applyRow(row); err != nil {
 				return row.EngineTable().(*tableState).nameIfFull(err)
 			}
-			if len(w.Copies) > w.store.diffPagesMax {
+			if len(m.Copies) > m.store.diffPagesMax {
 				return errBatchTooLarge
 			}
 		}
 		if c.t.ID != 0 {
-			if err := w.commitLogs(c.t.logs); err != nil {
+			if err := m.commitLogs(c.t.logs); err != nil {
 				return err
 			}
 		}
 		if c.source != nil {
-			if err := w.storePosition(page.MasterPosition, c.source.LogPosition, c.source.Mark); err != nil {
+			if err := m.storePosition(page.MasterPosition, c.source.LogPosition, c.source.Mark); err != nil {
 				return err
 			}
 		}
 	}
-	if err := w.packPages(); err != nil {
+	if err := m.packPages(); err != nil {
 		return err
 	}
-	if w.store.commitLog != nil && !w.fitsInGroup() { // this must be known before the log gets the batch
+	if m.store.commitLog != nil && !m.fitsInGroup() { // this must be known before the log gets the batch
 		return errBatchTooLarge
 	}
 	return nil
 }
 
 // fitsInGroup reports whether the mini-transaction can be committed, even with a log position added.
-func (w *mtr) fitsInGroup() bool {
+func (m *mtr) fitsInGroup() bool {
 	const pageRedoMax, positionRedoMax = 2 * page.Size, 2048
-	room := w.store.groupMax - positionRedoMax
-	if len(w.Copies)*pageRedoMax < room {
+	room := m.store.groupMax - positionRedoMax
+	if len(m.Copies)*pageRedoMax < room {
 		return true
 	}
-	_, fits := w.encode(false)
-	return fits && w.store.group.Len() < room
+	_, fits := m.encode(false)
+	return fits && m.store.group.Len() < room
 }
 
 // withRecordsLogged appends a batch's records to the commit log, calls commit with the log's end, and reports the

@@ -103,16 +103,16 @@ func (x *index) recordSize(values [][]byte) int {
 }
 
 // insertTuple inserts a record into the leaf to which it belongs, or replaces the one with the same key.
-func (w *mtr) insertTuple(e *indexTuple) error {
+func (m *mtr) insertTuple(e *indexTuple) error {
 	t := &e.tree
-	at, err := w.locate(t, e.key)
+	at, err := m.locate(t, e.key)
 	if err == nil && at.found && t.clustered {
-		err = w.freeBlobs(t, at.page.Data, at.origin)
+		err = m.freeBlobs(t, at.page.Data, at.origin)
 	}
 	if err != nil {
 		return err
 	}
-	return w.put(t, at, e.layout, e.record)
+	return m.put(t, at, e.layout, e.record)
 }
 
 // A place is where a key is or belongs in a page that is being modified.
@@ -125,21 +125,21 @@ type place struct {
 }
 
 // locate returns the place of a key among the leaves.
-func (w *mtr) locate(t *btree, key [][]byte) (place, error) {
-	path, err := w.descend(t, key, true)
+func (m *mtr) locate(t *btree, key [][]byte) (place, error) {
+	path, err := m.descend(t, key, true)
 	if err != nil {
 		return place{}, err
 	}
-	return w.locateIn(t, path, key)
+	return m.locateIn(t, path, key)
 }
 
 // locateIn returns the place of a key in the last page of a path.
-func (w *mtr) locateIn(t *btree, path []uint32, key [][]byte) (at place, err error) {
+func (m *mtr) locateIn(t *btree, path []uint32, key [][]byte) (at place, err error) {
 	at.path, at.no = path, path[len(path)-1]
-	if at.page, err = w.Modify(t.space, at.no); err != nil {
+	if at.page, err = m.Modify(t.space, at.no); err != nil {
 		return at, err
 	}
-	if at.previous, at.origin, at.found, err = t.searchExact(at.page.Data, key, w.keyBuffer(t)); err != nil {
+	if at.previous, at.origin, at.found, err = t.searchExact(at.page.Data, key, m.keyBuffer(t)); err != nil {
 		err = t.pageError(at.no, err)
 	}
 	return at, err
@@ -159,20 +159,20 @@ func (t *btree) searchExact(p []byte, key, scratch [][]byte) (previous, origin i
 
 // descend returns the path from the root to a leaf. If exact is set, that is the leaf to which key belongs; otherwise
 // it is the leaf with the records that follow key. The next call reuses the slice.
-func (w *mtr) descend(t *btree, key [][]byte, exact bool) (path []uint32, err error) {
-	w.noteTree(t)
-	scratch := w.keyBuffer(t)
-	path = w.pathBuf[:0]
+func (m *mtr) descend(t *btree, key [][]byte, exact bool) (path []uint32, err error) {
+	m.noteTree(t)
+	scratch := m.keyBuffer(t)
+	path = m.pathBuf[:0]
 	no := t.root
 	for range levelMax {
 		path = append(path, no)
-		data, p, err := w.readPage(t, no)
+		data, p, err := m.readPage(t, no)
 		if err != nil {
 			return nil, err
 		}
 		if page.Level(data) == 0 {
 			releaseIfPinned(p)
-			w.pathBuf = path
+			m.pathBuf = path
 			return path, nil
 		}
 		child, err := t.childFor(data, key, scratch, exact)
@@ -203,35 +203,35 @@ func (t *btree) childFor(p []byte, key, scratch [][]byte, exact bool) (uint32, e
 }
 
 // insertAt inserts a record into the last page of a path, splitting the page if it is full.
-func (w *mtr) insertAt(t *btree, path []uint32, layout *page.Layout, record page.Record, key [][]byte) error {
-	at, err := w.locateIn(t, path, key)
+func (m *mtr) insertAt(t *btree, path []uint32, layout *page.Layout, record page.Record, key [][]byte) error {
+	at, err := m.locateIn(t, path, key)
 	if err != nil {
 		return err
 	}
-	return w.put(t, at, layout, record)
+	return m.put(t, at, layout, record)
 }
 
 // put stores a record at its place, replacing any record with the same key.
-func (w *mtr) put(t *btree, at place, layout *page.Layout, record page.Record) error {
+func (m *mtr) put(t *btree, at place, layout *page.Layout, record page.Record) error {
 	records, position, err := t.insert(at, layout, record)
 	if err != nil {
 		return t.pageError(at.no, err)
 	}
 	if records != nil {
-		return w.splitPage(t, at.path, records, position)
+		return m.splitPage(t, at.path, records, position)
 	}
-	return w.noteLeafChange(t, at.no, at.page)
+	return m.noteLeafChange(t, at.no, at.page)
 }
 
 // noteLeafChange updates PAGE_MAX_TRX_ID and the change buffer bitmap for a modified secondary index leaf.
-func (w *mtr) noteLeafChange(t *btree, no uint32, d *tablespace.PageCopy) error {
+func (m *mtr) noteLeafChange(t *btree, no uint32, d *tablespace.PageCopy) error {
 	if t.clustered || page.Level(d.Data) > 0 {
 		return nil
 	}
-	page.SetMaxTransaction(d.Data, w.trxID)
+	page.SetMaxTransaction(d.Data, m.trxID)
 	entry := page.BitmapEntryOf(no, t.space.Files.PageSize())
 	at := tablespace.PageID{Space: t.space, No: entry.Page}
-	if w.Copies[at] == nil { // usually the bitmap is already right and needs no change
+	if m.Copies[at] == nil { // usually the bitmap is already right and needs no change
 		bitmap, err := t.space.Get(at.No)
 		if err != nil {
 			return err
@@ -241,7 +241,7 @@ func (w *mtr) noteLeafChange(t *btree, no uint32, d *tablespace.PageCopy) error 
 			return nil
 		}
 	}
-	bitmap, err := w.Modify(t.space, at.No)
+	bitmap, err := m.Modify(t.space, at.No)
 	if err == nil {
 		entry.SetNoRoom(bitmap.Data)
 	}

@@ -48,33 +48,33 @@ var inserted, notInserted = []byte{1}, []byte{}
 //
 // With skipDuplicates, the first row with each primary key is kept. The table must then have no other unique key.
 func (t *Transaction) BeginLoad(opened disk.OpenTable, skipDuplicates bool) (*Load, error) {
-	l, err := t.writableState(opened)
+	ts, err := t.writableState(opened)
 	if err != nil {
 		return nil, err
 	}
 	keys, err := t.engine.foreignKeys()
-	if err != nil || slices.ContainsFunc(keys.byParent[l.table.Path], func(r reference) bool { return r.table == l.table.Path }) {
+	if err != nil || slices.ContainsFunc(keys.byParent[ts.table.Path], func(r reference) bool { return r.table == ts.table.Path }) {
 		return nil, err
 	}
-	if skipDuplicates && slices.ContainsFunc(l.indexStates[1:], func(o *indexState) bool { return o.UniqueFields > 0 }) {
+	if skipDuplicates && slices.ContainsFunc(ts.indexStates[1:], func(o *indexState) bool { return o.UniqueFields > 0 }) {
 		return nil, nil
 	}
 	t.store.Latch.RLock()
-	rows, empty := t.ChangedRows(), l.hasNoRecords()
+	rows, empty := t.ChangedRows(), ts.hasNoRecords()
 	var first []*rowImage
 	for _, row := range rows {
-		if values := row.Newest().Values; row.EngineTable() == l && values != nil {
-			first = append(first, l.makeRow(values, row.Key))
+		if values := row.Newest().Values; row.EngineTable() == ts && values != nil {
+			first = append(first, ts.makeRow(values, row.Key))
 		}
 	}
 	t.store.Latch.RUnlock()
 	if !empty || len(first) != t.Changes() {
 		return nil, nil
 	}
-	d := &Load{t: t, state: l, skipDuplicates: skipDuplicates, sorted: t.engine.newSorter(l.table, l.clustered, sortBytes), fields: make([][]byte, len(l.clustered.fields))}
+	d := &Load{t: t, state: ts, skipDuplicates: skipDuplicates, sorted: t.engine.newSorter(ts.table, ts.clustered, sortBytes), fields: make([][]byte, len(ts.clustered.fields))}
 	for _, row := range first {
 		if row.trx = inserted; err == nil {
-			err = d.sorted.Add(l.clustered.fillFields(d.fields, l.table, row, nil))
+			err = d.sorted.Add(ts.clustered.fillFields(d.fields, ts.table, row, nil))
 		}
 	}
 	if err != nil {
@@ -85,9 +85,9 @@ func (t *Transaction) BeginLoad(opened disk.OpenTable, skipDuplicates bool) (*Lo
 }
 
 // hasNoRecords reports whether all roots are empty. The latch is held.
-func (l *tableState) hasNoRecords() bool {
-	return !slices.ContainsFunc(l.indexStates, func(o *indexState) bool {
-		p, err := l.space.Get(o.root)
+func (ts *tableState) hasNoRecords() bool {
+	return !slices.ContainsFunc(ts.indexStates, func(o *indexState) bool {
+		p, err := ts.space.Get(o.root)
 		if err != nil {
 			return true // an ordinary insert reports it
 		}
@@ -98,19 +98,19 @@ func (l *tableState) hasNoRecords() bool {
 
 // Add is Transaction.Insert, but leaves duplicate keys to Finish.
 func (d *Load) Add(values [][]byte) error {
-	l, x := d.state, d.state.clustered
+	ts, x := d.state, d.state.clustered
 	row := rowImage{values: values, trx: notInserted}
-	if err := l.checkRow(&row); err != nil {
+	if err := ts.checkRow(&row); err != nil {
 		return err
 	}
-	if err := d.t.checkReferences(l, nil, values); err != nil {
+	if err := d.t.checkReferences(ts, nil, values); err != nil {
 		return err
 	}
 	if x.fields[0].column == columnRowID {
 		row.id = d.newRowID()
 	}
 	d.padding = d.padding[:0]
-	return d.sorted.Add(x.fillFields(d.fields, l.table, &row, &d.padding))
+	return d.sorted.Add(x.fillFields(d.fields, ts.table, &row, &d.padding))
 }
 
 func (d *Load) newRowID() []byte {
@@ -153,8 +153,8 @@ func (d *Load) Close() { d.sorted.Close() }
 
 // eachRow calls do with each row in key order, and with its record.
 func (d *Load) eachRow(do func(row *rowImage, fields [][]byte) error) (skipped uint64, err error) {
-	l := d.state
-	x, row := keyedIndex{l.clustered, l.table, l.indexStates[0].number}, rowImage{values: make([][]byte, len(l.table.Columns))}
+	ts := d.state
+	x, row := keyedIndex{ts.clustered, ts.table, ts.indexStates[0].number}, rowImage{values: make([][]byte, len(ts.table.Columns))}
 	err = x.eachSorted(d.sorted, &d.t.Options, func(fields [][]byte, duplicate bool) error {
 		switch {
 		case duplicate && d.skipDuplicates:
@@ -199,19 +199,19 @@ func (d *Load) insertSingly() (skipped uint64, err error) {
 
 // buildTrees builds the clustered index while it sorts the entries of the secondary indexes, and then builds those.
 func (d *Load) buildTrees() (skipped uint64, err error) {
-	l, rows := d.state, newTreeBuilder(d.state.openTable, d.state.clustered)
+	ts, rows := d.state, newTreeBuilder(d.state.openTable, d.state.clustered)
 	trx, err := d.beginBuild()
 	if err != nil {
 		return 0, err
 	}
 	d.trees = append(d.trees, rows)
 	var sorters []*entrySorter
-	for _, o := range l.indexStates[1:] {
-		s := l.engine.newEntrySorter(keyedIndex{o.index, l.table, o.number}, sortBytes/(len(l.indexStates)-1))
+	for _, o := range ts.indexStates[1:] {
+		s := ts.engine.newEntrySorter(keyedIndex{o.index, ts.table, o.number}, sortBytes/(len(ts.indexStates)-1))
 		defer s.Close()
 		sorters = append(sorters, s)
 	}
-	at, rollPointer := l.clustered.keyFieldCount, encodeUint(noHistory, 7)
+	at, rollPointer := ts.clustered.keyFieldCount, encodeUint(noHistory, 7)
 	skipped, err = d.eachRow(func(row *rowImage, fields [][]byte) (err error) {
 		fields[at], fields[at+1] = trx, rollPointer
 		err = rows.add(fields)
@@ -225,7 +225,7 @@ func (d *Load) buildTrees() (skipped uint64, err error) {
 	}
 	for i := 0; i < len(sorters) && err == nil; i++ {
 		var tree *treeBuilder
-		tree, err = sorters[i].buildSecondary(l.openTable, sorters[i].Sorter, &d.t.Options)
+		tree, err = sorters[i].buildSecondary(ts.openTable, sorters[i].Sorter, &d.t.Options)
 		d.trees = append(d.trees, tree)
 	}
 	return skipped, err
@@ -234,7 +234,7 @@ func (d *Load) buildTrees() (skipped uint64, err error) {
 // beginBuild records the trees as unfinished, and returns DB_TRX_ID for the rows.
 func (d *Load) beginBuild() (trx []byte, err error) {
 	err = d.t.store.changeCatalog(func(c *catalog) error {
-		trx, d.trxID = slices.Clone(c.w.trx), c.w.trxID
+		trx, d.trxID = slices.Clone(c.m.trx), c.m.trxID
 		d.t.store.Latch.Lock()
 		d.t.store.MarkActive(d.trxID)
 		d.t.store.Latch.Unlock()
@@ -265,24 +265,24 @@ func (d *Load) covers(table any) bool { return d != nil && table == any(d.state)
 var errLoadFailed = errors.New("BUG: innodb: attempt to commit a failed load")
 
 // writeRoots adds the roots to the mini-transaction of the commit. d may be nil.
-func (d *Load) writeRoots(w *mtr) error {
+func (d *Load) writeRoots(m *mtr) error {
 	if d == nil {
 		return nil
 	}
 	if !d.built {
 		return errLoadFailed
 	}
-	c, err := w.catalog()
+	c, err := m.catalog()
 	for _, tree := range d.trees {
 		if err == nil {
-			err = tree.writeRoot(w)
+			err = tree.writeRoot(m)
 		}
 		if err == nil {
 			_, err = c.removeUnfinished(tree.tree.id)
 		}
 	}
-	if w.isDDL = false; err == nil && d.state.clustered.fields[0].column == columnRowID {
-		err = w.persistRowID(encodeUint(d.rowIDBound(), 6))
+	if m.isDDL = false; err == nil && d.state.clustered.fields[0].column == columnRowID {
+		err = m.persistRowID(encodeUint(d.rowIDBound(), 6))
 	}
 	return err
 }
@@ -321,22 +321,22 @@ func (t *Transaction) discardLoad() {
 }
 
 // awaitLoad makes a locking read wait for the rows that a Load is about to commit.
-func (t *Transaction) awaitLoad(l *tableState, lock disk.LockMode) (err error) {
-	if lock != disk.LockNone && l.loading.Load() {
-		_, err = t.acquireTableLock(l, false, lock != disk.LockShared)
+func (t *Transaction) awaitLoad(ts *tableState, lock disk.LockMode) (err error) {
+	if lock != disk.LockNone && ts.loading.Load() {
+		_, err = t.acquireTableLock(ts, false, lock != disk.LockShared)
 	}
 	return err
 }
 
 // predatesLoad reports whether the transaction's consistent reads must find a table empty, because a Load filled it after
 // their snapshot. That saves checking each row's transaction ID, until the transaction changes the table itself.
-func (t *Transaction) predatesLoad(l *tableState) bool {
-	return t.SnapshotPredates(l.loadedSeq.Load()) && !slices.Contains(t.adoptedLoads, l)
+func (t *Transaction) predatesLoad(ts *tableState) bool {
+	return t.SnapshotPredates(ts.loadedSeq.Load()) && !slices.Contains(t.adoptedLoads, ts)
 }
 
 // adoptLoad is called before the transaction changes a table.
-func (t *Transaction) adoptLoad(l *tableState) {
-	if t.predatesLoad(l) {
-		t.adoptedLoads = append(t.adoptedLoads, l)
+func (t *Transaction) adoptLoad(ts *tableState) {
+	if t.predatesLoad(ts) {
+		t.adoptedLoads = append(t.adoptedLoads, ts)
 	}
 }

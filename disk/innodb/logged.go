@@ -20,32 +20,32 @@ type loggedChange struct {
 }
 
 // applyLogged writes a change to the pages.
-func (w *mtr) applyLogged(c *loggedChange) error {
+func (m *mtr) applyLogged(c *loggedChange) error {
 	l := c.table
 	if l.dropped || c.old == nil && c.now == nil {
 		return nil
 	}
-	w.padding = w.padding[:0]
+	m.padding = m.padding[:0]
 	old, now := rowImage{values: c.old}, rowImage{values: c.now}
 	if l.clustered.fields[0].column == columnRowID {
 		old.id, now.id = c.key[0], c.key[0]
-		if err := w.persistRowID(c.key[0]); err != nil {
+		if err := m.persistRowID(c.key[0]); err != nil {
 			return err
 		}
 	}
 	keepsKeys := c.old != nil && c.now != nil && l.hasSameKeys(c.old, c.now)
-	if err := w.changeClustered(c, &now, keepsKeys); err != nil || keepsKeys {
+	if err := m.changeClustered(c, &now, keepsKeys); err != nil || keepsKeys {
 		return err
 	}
 	for _, o := range l.indexStates[1:] {
 		var before, after [][]byte
 		if c.old != nil {
-			before = w.oldFieldsOf(l.table, o.index, &old, o.keyFieldCount)
+			before = m.oldFieldsOf(l.table, o.index, &old, o.keyFieldCount)
 		}
 		if c.now != nil {
-			after = w.fieldsOf(l.table, o.index, &now)
+			after = m.fieldsOf(l.table, o.index, &now)
 		}
-		if err := w.moveEntry(o, before, after); err != nil {
+		if err := m.moveEntry(o, before, after); err != nil {
 			return err
 		}
 	}
@@ -53,33 +53,33 @@ func (w *mtr) applyLogged(c *loggedChange) error {
 }
 
 // moveEntry delete-marks a row's entry in a secondary index and adds another. Either may be nil.
-func (w *mtr) moveEntry(o *indexState, from, to [][]byte) error {
+func (m *mtr) moveEntry(o *indexState, from, to [][]byte) error {
 	if slices.EqualFunc(from, to, equalValues) {
 		return nil
 	}
 	if from != nil {
 		t := &btree{o.index, o.state.space}
-		at, err := w.findRecord(t, from)
+		at, err := m.findRecord(t, from)
 		if err != nil {
 			return err
 		}
 		page.MarkDeleted(at.page.Data, at.origin)
-		if err = w.noteLeafChange(t, at.no, at.page); err != nil {
+		if err = m.noteLeafChange(t, at.no, at.page); err != nil {
 			return err
 		}
 	}
 	if to == nil {
 		return nil
 	}
-	return w.insertRecord(o.state.openTable, o.index, to)
+	return m.insertRecord(o.state.openTable, o.index, to)
 }
 
 // changeClustered writes the undo record and the clustered record of a change.
-func (w *mtr) changeClustered(c *loggedChange, now *rowImage, keepsKeys bool) error {
+func (m *mtr) changeClustered(c *loggedChange, now *rowImage, keepsKeys bool) error {
 	l := c.table
 	t := &btree{l.clustered, l.space}
-	at, err := w.locate(t, c.key)
-	stored := w.stored.bind(l, w.Writer)
+	at, err := m.locate(t, c.key)
+	stored := m.stored.bind(l, m.Writer)
 	if err == nil && at.found {
 		err = stored.load(at.page.Data, at.origin)
 	}
@@ -89,9 +89,9 @@ func (w *mtr) changeClustered(c *loggedChange, now *rowImage, keepsKeys bool) er
 	if exists := at.found && !stored.deleted; exists != (c.old != nil) {
 		return t.pageError(at.no, fmt.Errorf("%w: a row is not as it was read", ErrCorruptIndex))
 	}
-	r := &w.undoRecord
+	r := &m.undoRecord
 	*r = undo.Record{Type: undo.Insert, TableID: l.id, Key: c.key, Changed: r.Changed[:0], Indexed: r.Indexed[:0]}
-	if c.old != nil || at.found && !w.isSeenByAll(stored.trxID()) { // otherwise no transaction needs the delete-marked record
+	if c.old != nil || at.found && !m.isSeenByAll(stored.trxID()) { // otherwise no transaction needs the delete-marked record
 		r.Type, r.KeepsKeys, r.Deleted, r.TrxID, r.Previous = undo.Reinsert, keepsKeys, stored.deleted, stored.trxID(), stored.pointer()
 		r.Key = stored.fields[:len(c.key)]
 	}
@@ -102,22 +102,22 @@ func (w *mtr) changeClustered(c *loggedChange, now *rowImage, keepsKeys bool) er
 	}
 	if c.now == nil {
 		r.Type = undo.DeleteMark
-		id, pointer, err := w.appendUndo(c, r)
+		id, pointer, err := m.appendUndo(c, r)
 		if err != nil {
 			return err
 		}
 		page.MarkDeleted(at.page.Data, at.origin)
-		return w.setSystemFields(t, at, id, pointer)
+		return m.setSystemFields(t, at, id, pointer)
 	}
-	return w.writeClustered(c, now, at)
+	return m.writeClustered(c, now, at)
 }
 
-// writeClustered completes w.undoRecord for an insert or update, and writes it and the new record.
-func (w *mtr) writeClustered(c *loggedChange, now *rowImage, at place) error {
-	l, r, stored := c.table, &w.undoRecord, &w.stored
+// writeClustered completes m.undoRecord for an insert or update, and writes it and the new record.
+func (m *mtr) writeClustered(c *loggedChange, now *rowImage, at place) error {
+	l, r, stored := c.table, &m.undoRecord, &m.stored
 	t := &btree{l.clustered, l.space}
-	now.trx, now.rollPointer = w.systemFields[:trxIDBytes], w.systemFields[trxIDBytes:]
-	fields := w.fieldsOf(l.table, t.index, now)
+	now.trx, now.rollPointer = m.systemFields[:trxIDBytes], m.systemFields[trxIDBytes:]
+	fields := m.fieldsOf(l.table, t.index, now)
 	var kept []bool
 	if r.Type == undo.Update && len(stored.extern) > 0 { // both versions share an unchanged off-page value
 		kept = make([]bool, len(fields))
@@ -127,7 +127,7 @@ func (w *mtr) writeClustered(c *loggedChange, now *rowImage, at place) error {
 			}
 		}
 	}
-	apart, err := w.storeOffPage(l.openTable, t.index, fields, kept)
+	apart, err := m.storeOffPage(l.openTable, t.index, fields, kept)
 	if err != nil {
 		return err
 	}
@@ -136,26 +136,26 @@ func (w *mtr) writeClustered(c *loggedChange, now *rowImage, at place) error {
 			r.Changed = append(r.Changed, undo.Field{Position: i, Value: stored.fields[i], OffPage: stored.offPage[i]})
 		}
 	}
-	id, pointer, err := w.appendUndo(c, r)
+	id, pointer, err := m.appendUndo(c, r)
 	if err == nil && r.Type == undo.Insert && at.found {
-		err = w.freeBlobs(t, at.page.Data, at.origin)
+		err = m.freeBlobs(t, at.page.Data, at.origin)
 	}
 	if err != nil {
 		return err
 	}
 	putSystemFields(now.trx, now.rollPointer, id, pointer)
-	return w.put(t, at, t.fieldLayout, w.encodeRecord(t.index, fields, apart))
+	return m.put(t, at, t.fieldLayout, m.encodeRecord(t.index, fields, apart))
 }
 
 // indexedBytesMax is the longest part of a column that an index can have.
 const indexedBytesMax = 3072
 
 // appendIndexed appends a row's indexed columns.
-func (l *tableState) appendIndexed(dst []undo.Field, stored *storedVersion, values [][]byte) []undo.Field {
-	for _, i := range l.indexedFields {
+func (ts *tableState) appendIndexed(dst []undo.Field, stored *storedVersion, values [][]byte) []undo.Field {
+	for _, i := range ts.indexedFields {
 		value := stored.fields[i]
 		if stored.offPage[i] {
-			value = values[l.clustered.fields[i].column]
+			value = values[ts.clustered.fields[i].column]
 		}
 		dst = append(dst, undo.Field{Position: i, Value: value[:min(len(value), indexedBytesMax)]})
 	}
@@ -163,30 +163,30 @@ func (l *tableState) appendIndexed(dst []undo.Field, stored *storedVersion, valu
 }
 
 // appendUndo adds the undo record of a change to the right log, and returns the system fields of the row's new version.
-func (w *mtr) appendUndo(c *loggedChange, r *undo.Record) (trxID uint64, pointer undo.Pointer, err error) {
+func (m *mtr) appendUndo(c *loggedChange, r *undo.Record) (trxID uint64, pointer undo.Pointer, err error) {
 	if c.logs == nil {
 		if r.Type == undo.Insert { // a committed insert is never rolled back, and readers need only its ID
-			return w.trxID, undo.NoHistory, nil
+			return m.trxID, undo.NoHistory, nil
 		}
-		pointer, err = w.appendShared(r)
-		return w.trxID, pointer, err
+		pointer, err = m.appendShared(r)
+		return m.trxID, pointer, err
 	}
 	log := &c.logs.Update
 	if r.Number = uint64(c.number); r.Type == undo.Insert {
 		log = &c.logs.Insert
 	}
 	if !log.Exists() {
-		*log, err = w.undo.Create(c.logs.TrxID, r.Type == undo.Insert)
+		*log, err = m.undo.Create(c.logs.TrxID, r.Type == undo.Insert)
 	}
 	if err == nil {
-		pointer, err = w.undo.Append(log, r)
+		pointer, err = m.undo.Append(log, r)
 	}
 	return c.logs.TrxID, pointer, err
 }
 
 // setSystemFields overwrites DB_TRX_ID and DB_ROLL_PTR of a clustered record.
-func (w *mtr) setSystemFields(t *btree, at place, id uint64, pointer undo.Pointer) error {
-	fields, err := t.systemFields(at.page.Data, at.origin, w.keyBuffer(t))
+func (m *mtr) setSystemFields(t *btree, at place, id uint64, pointer undo.Pointer) error {
+	fields, err := t.systemFields(at.page.Data, at.origin, m.keyBuffer(t))
 	if err == nil {
 		putSystemFields(fields, fields[trxIDBytes:], id, pointer)
 	}
@@ -212,6 +212,6 @@ func (t *btree) writerOf(p []byte, origin int, key [][]byte) (uint64, error) {
 }
 
 // isSeenByAll reports whether every read view sees a transaction's changes, so that none needs what they replaced.
-func (w *mtr) isSeenByAll(trxID uint64) bool {
-	return w.horizon.Sees(trxID) && (trxID != w.rollsBack || trxID == 0)
+func (m *mtr) isSeenByAll(trxID uint64) bool {
+	return m.horizon.Sees(trxID) && (trxID != m.rollsBack || trxID == 0)
 }

@@ -463,11 +463,11 @@ func (m *model) checkPurged() {
 		m.Errorf("%+v", stats)
 	}
 	for _, opened := range m.tables {
-		l := m.e.stateOf(opened.(*openTable))
-		if l.HasVersions() {
-			m.Errorf("%s has versions", l.table)
+		ts := m.e.stateOf(opened.(*openTable))
+		if ts.HasVersions() {
+			m.Errorf("%s has versions", ts.table)
 		}
-		for _, o := range l.indexStates {
+		for _, o := range ts.indexStates {
 			m.checkLeaves(o)
 		}
 	}

@@ -58,25 +58,25 @@ const keyBytesShown = 256
 
 // DescribeLock implements mvcc.Describer. It names the table and, unless order is -1, one of its indexes and a key in
 // that index.
-func (l *tableState) DescribeLock(order int, key [][]byte) (lock disk.AwaitedLock) {
-	if lock.Schema, lock.Table = l.table.Schema, l.table.Name; order < 0 {
+func (ts *tableState) DescribeLock(order int, key [][]byte) (lock disk.AwaitedLock) {
+	if lock.Schema, lock.Table = ts.table.Schema, ts.table.Name; order < 0 {
 		return lock
 	}
-	x := l.indexStates[order]
+	x := ts.indexStates[order]
 	texts := make([]string, min(len(key), len(x.fields)))
 	for i := range texts {
 		v, at := key[i][:min(len(key[i]), keyBytesShown)], x.fields[i].column
 		switch {
 		case key[i] == nil:
 			texts[i] = "NULL"
-		case at < 0 || at >= len(l.table.Columns):
+		case at < 0 || at >= len(ts.table.Columns):
 			texts[i] = fmt.Sprintf("0x%X", v)
-		case l.table.Columns[at].Type.IsInteger() && l.table.Columns[at].Unsigned():
+		case ts.table.Columns[at].Type.IsInteger() && ts.table.Columns[at].Unsigned():
 			texts[i] = strconv.FormatUint(disk.FormIndex.Uint(v), 10)
-		case l.table.Columns[at].Type.IsInteger():
+		case ts.table.Columns[at].Type.IsInteger():
 			texts[i] = strconv.FormatInt(disk.FormIndex.Int(v), 10)
-		case l.table.Columns[at].IsText():
-			texts[i] = "'" + strings.ReplaceAll(string(collation.CharsetOf(l.table.Columns[at].Collation).AppendUTF8(nil, v)), "'", "''") + "'"
+		case ts.table.Columns[at].IsText():
+			texts[i] = "'" + strings.ReplaceAll(string(collation.CharsetOf(ts.table.Columns[at].Collation).AppendUTF8(nil, v)), "'", "''") + "'"
 		default:
 			texts[i] = fmt.Sprintf("0x%X", v)
 		}

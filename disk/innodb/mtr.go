@@ -53,18 +53,18 @@ type mtr struct {
 }
 
 // commit makes the changes durable. For the callback `shown`, see store.commitPages.
-func (w *mtr) commit(shown func()) error {
-	err := w.store.commitPages(w, func() {
-		for _, l := range w.purged {
+func (m *mtr) commit(shown func()) error {
+	err := m.store.commitPages(m, func() {
+		for _, l := range m.purged {
 			l.NotePagesChanged()
 		}
-		for _, s := range w.freedIn {
+		for _, s := range m.freedIn {
 			s.FreedLeaves.Add(1)
 		}
 		shown()
 	})
-	if w.committed = err == nil; w.committed {
-		w.store.freePostponed(w.Postponed)
+	if m.committed = err == nil; m.committed {
+		m.store.freePostponed(m.Postponed)
 	}
 	return err
 }
@@ -72,23 +72,23 @@ func (w *mtr) commit(shown func()) error {
 // freePostponed frees the rest of large segments. A failure only leaves their pages allocated.
 func (s *store) freePostponed(all []tablespace.Postponed) {
 	for _, p := range all {
-		s.trySlice(func(w *mtr) (func(), error) { return nil, p.Run(w.Writer) }, 1)
+		s.trySlice(func(m *mtr) (func(), error) { return nil, p.Run(m.Writer) }, 1)
 	}
 }
 
 // Drop releases all pages. Without a commit it also restores the ID limits, which never reached the disk.
-func (w *mtr) Drop() {
-	if !w.committed {
-		w.store.trxIDLimit, w.store.rowIDLimit = w.oldTrxIDLimit, w.oldRowIDLimit
+func (m *mtr) Drop() {
+	if !m.committed {
+		m.store.trxIDLimit, m.store.rowIDLimit = m.oldTrxIDLimit, m.oldRowIDLimit
 	}
-	w.Writer.Drop()
-	w.compressedTrees = nil
-	clear(w.values)
-	clear(w.old)
-	w.batchUndo, w.purged, w.undoRecord.Key = batchUndo{}, nil, nil
-	clear(w.stored.blobs)
-	clear(w.probe.blobs)
-	w.store.spareMtr = w
+	m.Writer.Drop()
+	m.compressedTrees = nil
+	clear(m.values)
+	clear(m.old)
+	m.batchUndo, m.purged, m.undoRecord.Key = batchUndo{}, nil, nil
+	clear(m.stored.blobs)
+	clear(m.probe.blobs)
+	m.store.spareMtr = m
 }
 
 var errNoID = errors.New("BUG: innodb: attempt to change a row without an ID")
@@ -101,30 +101,30 @@ func (s *store) startMtr() (*mtr, error) {
 	if err := s.cleanWhile(s.hasTooManyDirtyPages); err != nil {
 		return nil, err
 	}
-	w := s.spareMtr
-	if s.spareMtr = nil; w == nil {
-		w = &mtr{store: s, Writer: tablespace.NewWriter(), rollPointer: encodeUint(noHistory, rollPointerBytes)}
-		w.undo = undo.Writer{Pages: w.Writer, System: s.engine.system, Rollback: s.rollbackSegment}
+	m := s.spareMtr
+	if s.spareMtr = nil; m == nil {
+		m = &mtr{store: s, Writer: tablespace.NewWriter(), rollPointer: encodeUint(noHistory, rollPointerBytes)}
+		m.undo = undo.Writer{Pages: m.Writer, System: s.engine.system, Rollback: s.rollbackSegment}
 	}
-	w.DiffPagesMax, w.ExtentsMax, w.oldTrxIDLimit, w.oldRowIDLimit = s.diffPagesMax, s.extentsMax, s.trxIDLimit, s.rowIDLimit
-	w.committed, w.delayedSync, w.unsynced, w.isDDL, w.freedIn, w.rollsBack = false, false, false, false, nil, 0
+	m.DiffPagesMax, m.ExtentsMax, m.oldTrxIDLimit, m.oldRowIDLimit = s.diffPagesMax, s.extentsMax, s.trxIDLimit, s.rowIDLimit
+	m.committed, m.delayedSync, m.unsynced, m.isDDL, m.freedIn, m.rollsBack = false, false, false, false, nil, 0
 	var err error
-	if w.trxID, err = w.newTrxID(); err != nil {
-		w.Drop()
+	if m.trxID, err = m.newTrxID(); err != nil {
+		m.Drop()
 		return nil, err
 	}
-	w.trx = disk.FormIndex.AppendInt(w.trx[:0], int64(w.trxID), trxIDBytes, false)
-	return w, nil
+	m.trx = disk.FormIndex.AppendInt(m.trx[:0], int64(m.trxID), trxIDBytes, false)
+	return m, nil
 }
 
 // newTrxID assigns a transaction ID.
-func (w *mtr) newTrxID() (uint64, error) {
-	s := w.store
+func (m *mtr) newTrxID() (uint64, error) {
+	s := m.store
 	id := s.nextTrxID
 	if s.nextTrxID++; id < s.trxIDLimit {
 		return id, nil
 	}
-	d, err := w.Modify(s.engine.system, tablespace.TrxSystemPage)
+	d, err := m.Modify(s.engine.system, tablespace.TrxSystemPage)
 	if err == nil { // after a restart, IDs continue transactionMargin above the stored one
 		page.AdvanceNextTransaction(d.Data, id)
 		s.trxIDLimit = id + transactionMargin
@@ -133,33 +133,33 @@ func (w *mtr) newTrxID() (uint64, error) {
 }
 
 // fieldsOf returns all of a row's fields in an index. They are valid until the next call.
-func (w *mtr) fieldsOf(t *disk.Table, x *index, row *rowImage) [][]byte {
-	if len(w.values) < len(x.fields) {
-		w.values = make([][]byte, len(x.fields))
+func (m *mtr) fieldsOf(t *disk.Table, x *index, row *rowImage) [][]byte {
+	if len(m.values) < len(x.fields) {
+		m.values = make([][]byte, len(x.fields))
 	}
-	return x.fillFields(w.values[:len(x.fields)], t, row, &w.padding)
+	return x.fillFields(m.values[:len(x.fields)], t, row, &m.padding)
 }
 
 // oldFieldsOf is like fieldsOf, for the first n fields of a record that is removed or replaced. It uses a separate
 // buffer.
-func (w *mtr) oldFieldsOf(t *disk.Table, x *index, row *rowImage, n int) [][]byte {
-	if len(w.old) < len(x.fields) {
-		w.old = make([][]byte, len(x.fields))
+func (m *mtr) oldFieldsOf(t *disk.Table, x *index, row *rowImage, n int) [][]byte {
+	if len(m.old) < len(x.fields) {
+		m.old = make([][]byte, len(x.fields))
 	}
-	return x.fillFields(w.old[:n], t, row, &w.padding)
+	return x.fillFields(m.old[:n], t, row, &m.padding)
 }
 
 // keyBuffer returns scratch space for a key of t, valid until the next call.
-func (w *mtr) keyBuffer(t *btree) [][]byte {
-	if len(w.scratch) < t.keyFieldCount {
-		w.scratch = make([][]byte, t.keyFieldCount)
+func (m *mtr) keyBuffer(t *btree) [][]byte {
+	if len(m.scratch) < t.keyFieldCount {
+		m.scratch = make([][]byte, t.keyFieldCount)
 	}
-	return w.scratch[:t.keyFieldCount]
+	return m.scratch[:t.keyFieldCount]
 }
 
 // readPage returns a page as the mini-transaction sees it. The caller must release p if it is not nil.
-func (w *mtr) readPage(t *btree, no uint32) (data []byte, p *buffer.Page, err error) {
-	if d := w.Copies[tablespace.PageID{Space: t.space, No: no}]; d != nil {
+func (m *mtr) readPage(t *btree, no uint32) (data []byte, p *buffer.Page, err error) {
+	if d := m.Copies[tablespace.PageID{Space: t.space, No: no}]; d != nil {
 		return d.Data, nil, nil
 	}
 	if p, err = t.page(no, -1, false); err != nil {

@@ -55,33 +55,33 @@ func (p pipeline) Pause(do func(store func(disk.LogPosition) error) error) error
 		return err
 	}
 	return do(func(end disk.LogPosition) error {
-		w, err := p.startMtr()
+		m, err := p.startMtr()
 		if err != nil {
 			return err
 		}
-		defer w.Drop()
-		if err = w.storePosition(page.BinlogPosition, end, 0); err != nil {
+		defer m.Drop()
+		if err = m.storePosition(page.BinlogPosition, end, 0); err != nil {
 			return err
 		}
-		return w.commit(func() {})
+		return m.commit(func() {})
 	})
 }
 
 var errLogNameTooLong = errors.New("the name of the binary log file is too long")
 
 // storePosition writes a position into the transaction system page. mark belongs to page.MasterPosition.
-func (w *mtr) storePosition(field page.PositionField, at disk.LogPosition, mark uint64) error {
+func (m *mtr) storePosition(field page.PositionField, at disk.LogPosition, mark uint64) error {
 	if len(at.File) > page.PositionNameMax {
 		return errLogNameTooLong
 	}
-	d, err := w.Modify(w.store.engine.system, tablespace.TrxSystemPage)
+	d, err := m.Modify(m.store.engine.system, tablespace.TrxSystemPage)
 	if err != nil {
 		return err
 	}
 	page.SetPosition(d.Data, field, at.File, at.Offset)
 	if field == page.MasterPosition {
 		page.SetApplierMark(d.Data, mark)
-	} else if log := w.store.replicatedLog; log != nil {
+	} else if log := m.store.replicatedLog; log != nil {
 		page.SetReplicaIndex(d.Data, log.Index())
 	}
 	return nil

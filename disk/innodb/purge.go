@@ -37,15 +37,15 @@ type batchUndo struct {
 }
 
 // appendShared appends an undo record to the log that small commits share.
-func (w *mtr) appendShared(r *undo.Record) (undo.Pointer, error) {
-	h, b := &w.store.history, &w.batchUndo
+func (m *mtr) appendShared(r *undo.Record) (undo.Pointer, error) {
+	h, b := &m.store.history, &m.batchUndo
 	if !b.shared.Exists() {
 		if b.continues = h.sharing && h.logs[len(h.logs)-1].Pages < sharedLogPages; b.continues {
 			b.shared = h.logs[len(h.logs)-1].Log
 		} else {
-			id, err := w.newTrxID()
+			id, err := m.newTrxID()
 			if err == nil {
-				b.shared, err = w.undo.CreateShared(id)
+				b.shared, err = m.undo.CreateShared(id)
 			}
 			if err != nil {
 				return 0, err
@@ -54,19 +54,19 @@ func (w *mtr) appendShared(r *undo.Record) (undo.Pointer, error) {
 	}
 	r.Number = h.number
 	h.number++
-	return w.undo.Append(&b.shared, r)
+	return m.undo.Append(&b.shared, r)
 }
 
 // commitLogs commits a transaction whose changes are all in the pages. Only a rollback needs its insert log.
-func (w *mtr) commitLogs(logs undo.Logs) error {
-	if err := w.undo.Free(logs.Insert); err != nil || !logs.Update.Exists() {
+func (m *mtr) commitLogs(logs undo.Logs) error {
+	if err := m.undo.Free(logs.Insert); err != nil || !logs.Update.Exists() {
 		return err
 	}
-	number, err := w.newTrxID()
+	number, err := m.newTrxID()
 	if err == nil {
-		err = w.undo.Commit(&logs.Update, number)
+		err = m.undo.Commit(&logs.Update, number)
 	}
-	w.batchUndo.committed = append(w.batchUndo.committed, logs.Update)
+	m.batchUndo.committed = append(m.batchUndo.committed, logs.Update)
 	return err
 }
 
@@ -129,17 +129,17 @@ func (s *store) purge(stops func() bool) error {
 	return nil
 }
 
-func (p *purge) slice(w *mtr) (publish func(), err error) {
+func (p *purge) slice(m *mtr) (publish func(), err error) {
 	h := &p.history
-	if p.done = len(h.logs) == 0 || h.logs[0].seq > w.horizon.Seq; p.done {
+	if p.done = len(h.logs) == 0 || h.logs[0].seq > m.horizon.Seq; p.done {
 		return nil, nil
 	}
 	log, at := h.logs[0].Log, h.position
 	if h.sharing = h.sharing && len(h.logs) > 1; at == 0 && log.NeedsPurge {
 		at = log.Start()
 	}
-	for full := false; at != 0 && p.wanted == 0 && !full; full = w.isFull() {
-		if at, err = p.step(w, at); err != nil {
+	for full := false; at != 0 && p.wanted == 0 && !full; full = m.isFull() {
+		if at, err = p.step(m, at); err != nil {
 			return nil, err
 		}
 	}
@@ -149,12 +149,12 @@ func (p *purge) slice(w *mtr) (publish func(), err error) {
 	return func() {
 		h.logs, h.position = h.logs[1:], 0
 		p.schedulePurge()
-	}, w.undo.Free(log)
+	}, m.undo.Free(log)
 }
 
 // step purges the record at a position of a log, and returns the next position, or 0 at the end.
-func (p *purge) step(w *mtr, from undo.Pointer) (next undo.Pointer, err error) {
-	data, pinned, err := w.Read(p.engine.system, from.Page())
+func (p *purge) step(m *mtr, from undo.Pointer) (next undo.Pointer, err error) {
+	data, pinned, err := m.Read(p.engine.system, from.Page())
 	if err != nil {
 		return 0, err
 	}
@@ -163,7 +163,7 @@ func (p *purge) step(w *mtr, from undo.Pointer) (next undo.Pointer, err error) {
 	if !found {
 		return at, nil
 	}
-	r := &w.undoRecord
+	r := &m.undoRecord
 	if err = r.ParseHead(data, at); err != nil {
 		return 0, err
 	}
@@ -174,9 +174,9 @@ func (p *purge) step(w *mtr, from undo.Pointer) (next undo.Pointer, err error) {
 			return at, nil
 		}
 		if l != nil {
-			err = w.purgeRecord(l, data, at)
-			if !slices.Contains(w.purged, l) {
-				w.purged = append(w.purged, l)
+			err = m.purgeRecord(l, data, at)
+			if !slices.Contains(m.purged, l) {
+				m.purged = append(m.purged, l)
 			}
 		}
 	}
@@ -184,10 +184,10 @@ func (p *purge) step(w *mtr, from undo.Pointer) (next undo.Pointer, err error) {
 }
 
 // purgeRecord removes the obsolete data of the change that an undo record describes. p is the record's page.
-func (w *mtr) purgeRecord(l *tableState, p []byte, pointer undo.Pointer) error {
-	t, r := &btree{l.clustered, l.space}, &w.undoRecord
+func (m *mtr) purgeRecord(ts *tableState, p []byte, pointer undo.Pointer) error {
+	t, r := &btree{ts.clustered, ts.space}, &m.undoRecord
 	if r.OffPage { // freeing a value clears its reference in the undo record
-		d, err := w.Modify(l.engine.system, pointer.Page())
+		d, err := m.Modify(ts.engine.system, pointer.Page())
 		if err != nil {
 			return err
 		}
@@ -195,50 +195,50 @@ func (w *mtr) purgeRecord(l *tableState, p []byte, pointer undo.Pointer) error {
 	}
 	err := r.Parse(p, pointer, t.keyFieldCount, len(t.fields))
 	if err == nil && len(r.Indexed) > 0 {
-		err = w.purgeEntries(l, r)
+		err = m.purgeEntries(ts, r)
 	}
 	for _, f := range r.Changed {
 		if f.OffPage && err == nil {
-			err = w.freeBlob(t, f.Value)
+			err = m.freeBlob(t, f.Value)
 		}
 	}
 	if err != nil || r.Type != undo.DeleteMark {
 		return err
 	}
-	at, err := w.locate(t, r.Key)
+	at, err := m.locate(t, r.Key)
 	if err != nil || !at.found || !page.Deleted(at.page.Data, at.origin, t.compact) {
 		return err
 	}
-	id, err := t.writerOf(at.page.Data, at.origin, w.keyBuffer(t))
-	if err != nil || id == 0 || !w.isSeenByAll(id) { // the row was inserted and deleted again
+	id, err := t.writerOf(at.page.Data, at.origin, m.keyBuffer(t))
+	if err != nil || id == 0 || !m.isSeenByAll(id) { // the row was inserted and deleted again
 		return err
 	}
-	return w.remove(t, at)
+	return m.remove(t, at)
 }
 
 // purgeEntries removes the secondary index entries of a row's old version, unless a newer version has them.
-func (w *mtr) purgeEntries(l *tableState, r *undo.Record) error {
-	row, known := rowImage{values: make([][]byte, len(l.table.Columns)), id: r.Key[0]}, make([]bool, len(l.table.Columns))
+func (m *mtr) purgeEntries(ts *tableState, r *undo.Record) error {
+	row, known := rowImage{values: make([][]byte, len(ts.table.Columns)), id: r.Key[0]}, make([]bool, len(ts.table.Columns))
 	for _, f := range r.Indexed {
-		if column := l.clustered.fields[f.Position].column; column >= 0 {
+		if column := ts.clustered.fields[f.Position].column; column >= 0 {
 			row.values[column], known[column] = f.Value, true
 		}
 	}
-	for _, o := range l.indexStates[1:] {
+	for _, o := range ts.indexStates[1:] {
 		if slices.ContainsFunc(o.fields, func(f field) bool { return f.column >= 0 && !known[f.column] }) {
 			continue // the index is newer than the change
 		}
-		t, key := &btree{o.index, l.space}, o.keyOf(l.table, &row)
-		at, err := w.locate(t, key)
+		t, key := &btree{o.index, ts.space}, o.keyOf(ts.table, &row)
+		at, err := m.locate(t, key)
 		if err != nil {
 			return err
 		}
 		if !at.found || !page.Deleted(at.page.Data, at.origin, t.compact) {
 			continue
 		}
-		needed, err := w.isEntryNeeded(o, r.Key, key)
+		needed, err := m.isEntryNeeded(o, r.Key, key)
 		if err == nil && !needed {
-			err = w.remove(t, at)
+			err = m.remove(t, at)
 		}
 		if err != nil {
 			return err
@@ -249,11 +249,11 @@ func (w *mtr) purgeEntries(l *tableState, r *undo.Record) error {
 
 // isEntryNeeded reports whether a secondary index entry belongs to any version of a row that a reader or a rollback can
 // still reach.
-func (w *mtr) isEntryNeeded(o *indexState, row, key [][]byte) (needed bool, err error) {
-	v := w.probe.bind(o.state, w.Writer)
+func (m *mtr) isEntryNeeded(o *indexState, row, key [][]byte) (needed bool, err error) {
+	v := m.probe.bind(o.state, m.Writer)
 	exists, err := v.find(row)
 	for ; exists && err == nil; exists, err = v.toPrevious() {
-		if needed, err = v.hasEntry(o, key); needed || err != nil || w.isSeenByAll(v.trxID()) {
+		if needed, err = v.hasEntry(o, key); needed || err != nil || m.isSeenByAll(v.trxID()) {
 			break
 		}
 	}

@@ -30,25 +30,25 @@ func (s *store) commitReplicated(batch []*commitRequest) error {
 			source = c.source
 		}
 	}
-	w, err := s.startMtr()
+	m, err := s.startMtr()
 	if err != nil {
 		return err
 	}
-	defer w.Drop()
-	w.delayedSync = true
-	if err = w.applyBatch(batch); err != nil {
+	defer m.Drop()
+	m.delayedSync = true
+	if err = m.applyBatch(batch); err != nil {
 		return err
 	}
 	if source != nil {
 		log.NoteSource(*source)
 	} else if len(records) == 0 {
-		return w.commitBatch(batch, disk.LogPosition{})
+		return m.commitBatch(batch, disk.LogPosition{})
 	}
 	end, err := log.Append(records)
 	if err != nil {
 		return err
 	}
-	if err = w.commitBatch(batch, end); err != nil {
+	if err = m.commitBatch(batch, end); err != nil {
 		log.Abandon(err)
 		return errors.Join(disk.ErrCommitUnknown, err)
 	}

@@ -61,11 +61,11 @@ func (e *Engine) rollBackRecovered() error {
 func (r *rollback) run() error {
 	for !r.done {
 		if r.wanted != 0 {
-			l, err := r.engine.stateByID(r.wanted)
+			ts, err := r.engine.stateByID(r.wanted)
 			if err != nil && !errors.Is(err, fs.ErrNotExist) { // like MySQL, it skips a table whose file is gone
 				return err
 			}
-			r.tables[r.wanted], r.wanted = l, 0
+			r.tables[r.wanted], r.wanted = ts, 0
 		}
 		if err := r.engine.store.runSlice(r.slice); err != nil {
 			return err
@@ -80,12 +80,12 @@ type rowName struct {
 	key   [][]byte
 }
 
-func (r *rollback) slice(w *mtr) (publish func(), err error) {
+func (r *rollback) slice(m *mtr) (publish func(), err error) {
 	logs, left, done, wanted := *r.logs, -1, false, uint64(0)
 	var relock []rowName
-	w.rollsBack = logs.TrxID
-	for record := &w.undoRecord; ; {
-		log, p, at, err := w.newestUndo(&logs)
+	m.rollsBack = logs.TrxID
+	for record := &m.undoRecord; ; {
+		log, p, at, err := m.newestUndo(&logs)
 		if err != nil {
 			return nil, err
 		}
@@ -99,22 +99,22 @@ func (r *rollback) slice(w *mtr) (publish func(), err error) {
 			break
 		}
 		if left = int(record.Number); l != nil && !l.dropped {
-			if err = w.undoChange(l, p, at); err != nil {
+			if err = m.undoChange(l, p, at); err != nil {
 				return nil, err
 			}
 			if !r.ends && record.Type != undo.Insert {
 				relock = append(relock, rowName{l, mvcc.Clone(record.Key)})
 			}
 		}
-		if err = w.undo.Pop(log, p, at); err != nil {
+		if err = m.undo.Pop(log, p, at); err != nil {
 			return nil, err
 		}
-		if w.isFull() {
+		if m.isFull() {
 			break
 		}
 	}
 	if done && r.ends {
-		err = errors.Join(w.undo.Free(logs.Insert), w.undo.Free(logs.Update))
+		err = errors.Join(m.undo.Free(logs.Insert), m.undo.Free(logs.Update))
 		logs = undo.Logs{}
 	}
 	return func() {
@@ -140,35 +140,35 @@ func (r *rollback) publish(left int, relock []rowName) {
 	}
 }
 
-// newestUndo finds the last record of a transaction, and parses its head into w.undoRecord. log is nil if there is none.
-func (w *mtr) newestUndo(logs *undo.Logs) (log *undo.Log, p []byte, at undo.Pointer, err error) {
+// newestUndo finds the last record of a transaction, and parses its head into m.undoRecord. log is nil if there is none.
+func (m *mtr) newestUndo(logs *undo.Logs) (log *undo.Log, p []byte, at undo.Pointer, err error) {
 	newest := uint64(0)
 	for _, candidate := range [...]*undo.Log{&logs.Insert, &logs.Update} {
-		data, top, err := w.undo.Top(candidate)
+		data, top, err := m.undo.Top(candidate)
 		if err == nil && data != nil {
-			err = w.undoRecord.ParseHead(data, top)
+			err = m.undoRecord.ParseHead(data, top)
 		}
 		if err != nil {
 			return nil, nil, 0, err
 		}
-		if data != nil && (log == nil || w.undoRecord.Number > newest) {
-			log, p, at, newest = candidate, data, top, w.undoRecord.Number
+		if data != nil && (log == nil || m.undoRecord.Number > newest) {
+			log, p, at, newest = candidate, data, top, m.undoRecord.Number
 		}
 	}
 	if log != nil {
-		err = w.undoRecord.ParseHead(p, at)
+		err = m.undoRecord.ParseHead(p, at)
 	}
 	return log, p, at, err
 }
 
-// undoChange applies the undo record at a pointer, whose page is p, and leaves it in w.undoRecord.
-func (w *mtr) undoChange(l *tableState, p []byte, pointer undo.Pointer) error {
-	t, r := &btree{l.clustered, l.space}, &w.undoRecord
+// undoChange applies the undo record at a pointer, whose page is p, and leaves it in m.undoRecord.
+func (m *mtr) undoChange(ts *tableState, p []byte, pointer undo.Pointer) error {
+	t, r := &btree{ts.clustered, ts.space}, &m.undoRecord
 	if err := r.Parse(p, pointer, t.keyFieldCount, len(t.fields)); err != nil {
 		return err
 	}
-	at, err := w.locate(t, r.Key)
-	v := w.stored.bind(l, w.Writer)
+	at, err := m.locate(t, r.Key)
+	v := m.stored.bind(ts, m.Writer)
 	if err == nil && at.found {
 		err = v.load(at.page.Data, at.origin)
 	}
@@ -183,61 +183,61 @@ func (w *mtr) undoChange(l *tableState, p []byte, pointer undo.Pointer) error {
 	case err != nil:
 		return err
 	case r.Type == undo.Insert:
-		err, older = w.remove(t, at), make([][][]byte, len(newer))
+		err, older = m.remove(t, at), make([][][]byte, len(newer))
 	default:
-		if err = w.restoreClustered(t, at); err == nil && !r.KeepsKeys {
+		if err = m.restoreClustered(t, at); err == nil && !r.KeepsKeys {
 			older, err = v.secondaryKeys()
 		}
 	}
 	for i := 1; i < len(newer) && err == nil; i++ {
-		err = w.restoreEntry(l.indexStates[i], r, newer[i], older[i])
+		err = m.restoreEntry(ts.indexStates[i], r, newer[i], older[i])
 	}
 	return err
 }
 
-// restoreClustered applies w.undoRecord to w.stored, and writes the result to its place.
-func (w *mtr) restoreClustered(t *btree, at place) error {
-	r, v := &w.undoRecord, &w.stored
+// restoreClustered applies m.undoRecord to m.stored, and writes the result to its place.
+func (m *mtr) restoreClustered(t *btree, at place) error {
+	r, v := &m.undoRecord, &m.stored
 	for _, f := range r.Changed {
 		if v.offPage[f.Position] {
-			if err := w.freeBlob(t, v.fields[f.Position]); err != nil {
+			if err := m.freeBlob(t, v.fields[f.Position]); err != nil {
 				return err
 			}
 		}
 	}
 	v.undo(r)
-	record := w.encodeRecord(t.index, v.fields, v.offPage)
+	record := m.encodeRecord(t.index, v.fields, v.offPage)
 	if v.deleted {
 		record.MarkDeleted(t.compact)
 	}
-	err := w.put(t, at, t.fieldLayout, record)
-	if err == nil && v.deleted && w.isSeenByAll(v.trxID()) { // purge may already have skipped it
-		if at, err = w.locate(t, r.Key); err == nil {
-			err = w.remove(t, at)
+	err := m.put(t, at, t.fieldLayout, record)
+	if err == nil && v.deleted && m.isSeenByAll(v.trxID()) { // purge may already have skipped it
+		if at, err = m.locate(t, r.Key); err == nil {
+			err = m.remove(t, at)
 		}
 	}
 	return err
 }
 
 // restoreEntry replaces a row's entry in a secondary index with the one that it had before. Either may be nil.
-func (w *mtr) restoreEntry(o *indexState, r *undo.Record, newer, older [][]byte) error {
+func (m *mtr) restoreEntry(o *indexState, r *undo.Record, newer, older [][]byte) error {
 	if slices.EqualFunc(newer, older, equalValues) {
 		return nil
 	}
 	if newer != nil {
 		t := &btree{o.index, o.state.space}
-		at, err := w.findRecord(t, newer)
+		at, err := m.findRecord(t, newer)
 		needed := false
 		if err == nil && r.Type != undo.Insert {
-			needed, err = w.isEntryNeeded(o, r.Key, newer)
+			needed, err = m.isEntryNeeded(o, r.Key, newer)
 		}
 		switch {
 		case err != nil:
 		case needed:
 			page.MarkDeleted(at.page.Data, at.origin)
-			err = w.noteLeafChange(t, at.no, at.page)
+			err = m.noteLeafChange(t, at.no, at.page)
 		default:
-			err = w.remove(t, at)
+			err = m.remove(t, at)
 		}
 		if err != nil {
 			return err
@@ -246,5 +246,5 @@ func (w *mtr) restoreEntry(o *indexState, r *undo.Record, newer, older [][]byte)
 	if older == nil {
 		return nil
 	}
-	return w.insertRecord(o.state.openTable, o.index, older)
+	return m.insertRecord(o.state.openTable, o.index, older)
 }

@@ -62,18 +62,18 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 	if s.Reverse {
 		return t.scanInReverse(r, s, lock), nil
 	}
-	l := t.engine.stateOf(r)
+	ts := t.engine.stateOf(r)
 	if lock == disk.LockNone && t.Options.Isolation == disk.Serializable && !t.Options.ReadOnly {
 		lock = disk.LockShared
 	}
-	if err := t.awaitLoad(l, lock); err != nil {
+	if err := t.awaitLoad(ts, lock); err != nil {
 		return nil, err
 	}
-	c := &mvccScan{t: t, index: l.indexStates[0], lock: lock, low: s.Low, lowOpen: s.LowOpen, high: s.High, highOpen: s.HighOpen}
+	c := &mvccScan{t: t, index: ts.indexStates[0], lock: lock, low: s.Low, lowOpen: s.LowOpen, high: s.High, highOpen: s.HighOpen}
 	c.id, c.withIDs = c.shortID[:0], s.WithIDs
 	if s.Index >= 0 {
 		x := r.indexes[s.Index]
-		for _, o := range l.indexStates {
+		for _, o := range ts.indexStates {
 			if o.name == x.name {
 				c.index = o
 			}
@@ -82,10 +82,10 @@ func (t *Transaction) Scan(opened disk.OpenTable, s *disk.Scan, lock disk.LockMo
 	if lock == disk.LockNone && t.SnapshotPredates(c.index.completeFrom) {
 		return nil, ErrIndexTooNew
 	}
-	c.low, c.high = c.index.truncateBound(l.table, c.low), c.index.truncateBound(l.table, c.high)
+	c.low, c.high = c.index.truncateBound(ts.table, c.low), c.index.truncateBound(ts.table, c.high)
 	pages := *s
 	if s.FromID != nil && s.Index < 0 {
-		from, err := l.parseRowID(s.FromID)
+		from, err := ts.parseRowID(s.FromID)
 		if err != nil {
 			return nil, err
 		}

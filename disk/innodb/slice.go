@@ -16,7 +16,7 @@ const (
 // runSlice runs one slice of a spill, a rollback, a purge or a build. It does not sync the redo log. do may be retried,
 // so it must defer all other side effects to the publish function that it returns. That function, which may be nil,
 // runs under the latch when the pages are published.
-func (s *store) runSlice(do func(w *mtr) (publish func(), err error)) error {
+func (s *store) runSlice(do func(m *mtr) (publish func(), err error)) error {
 	if err := s.throttle(); err != nil {
 		return err
 	}
@@ -40,25 +40,25 @@ func (s *store) throttle() error {
 	return s.cleanWhile(func() bool { return s.isDirtierThan(6) })
 }
 
-func (s *store) trySlice(do func(w *mtr) (func(), error), steps int) error {
-	w, err := s.startMtr()
+func (s *store) trySlice(do func(m *mtr) (func(), error), steps int) error {
+	mt, err := s.startMtr()
 	if err != nil {
 		return err
 	}
-	defer w.Drop()
-	w.unsynced, w.stepsLeft, w.horizon = true, steps, s.Horizon()
-	publish, err := do(w)
+	defer mt.Drop()
+	mt.unsynced, mt.stepsLeft, mt.horizon = true, steps, s.Horizon()
+	publish, err := do(mt)
 	if err != nil {
 		return err
 	}
 	if publish == nil {
 		publish = func() {}
 	}
-	return w.commit(publish)
+	return mt.commit(publish)
 }
 
 // isFull counts one step of a slice, and reports whether it must be the last.
-func (w *mtr) isFull() bool {
-	w.stepsLeft--
-	return w.stepsLeft <= 0 || len(w.Copies) >= min(slicePages, w.store.groupMax/(2*page.Size))
+func (m *mtr) isFull() bool {
+	m.stepsLeft--
+	return m.stepsLeft <= 0 || len(m.Copies) >= min(slicePages, m.store.groupMax/(2*page.Size))
 }

@@ -7,10 +7,10 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// spillIfLarge moves the transaction's changes to the pages if they take too much memory. l is the table that it has
+// spillIfLarge moves the transaction's changes to the pages if they take too much memory. ts is the table that it has
 // just changed. A replicated engine keeps them until the commit, except for the copy that ALTER TABLE fills.
-func (t *Transaction) spillIfLarge(l *tableState) error {
-	if !t.ShouldSpill() || t.load != nil || t.store.keepsChangesInMemory.Load() && !disk.IsAlterCopy(l.table.Name) {
+func (t *Transaction) spillIfLarge(ts *tableState) error {
+	if !t.ShouldSpill() || t.load != nil || t.store.keepsChangesInMemory.Load() && !disk.IsAlterCopy(ts.table.Name) {
 		return nil
 	}
 	return t.spill()
@@ -27,24 +27,24 @@ func (t *Transaction) spill() error {
 	return nil
 }
 
-func (t *Transaction) spillSlice(w *mtr) (publish func(), err error) {
+func (t *Transaction) spillSlice(m *mtr) (publish func(), err error) {
 	logs, n := t.logs, 0
 	if t.ID == 0 {
-		logs.TrxID = w.trxID
+		logs.TrxID = m.trxID
 	}
 	if t.spilledTo == nil {
 		t.spilledTo = map[uint64]*tableState{}
 	}
-	var l *tableState
+	var ts *tableState
 	for _, c := range t.Unspilled() {
-		if next := c.Row.EngineTable().(*tableState); next != l {
-			l, t.spilledTo[next.id] = next, next
+		if next := c.Row.EngineTable().(*tableState); next != ts {
+			ts, t.spilledTo[next.id] = next, next
 		}
-		change := loggedChange{table: l, key: c.Row.Key, old: c.Version.Older().Values, now: c.Version.Values, logs: &logs, number: t.Spilled() + n}
-		if err = w.applyLogged(&change); err != nil {
-			return nil, l.nameIfFull(err)
+		change := loggedChange{table: ts, key: c.Row.Key, old: c.Version.Older().Values, now: c.Version.Values, logs: &logs, number: t.Spilled() + n}
+		if err = m.applyLogged(&change); err != nil {
+			return nil, ts.nameIfFull(err)
 		}
-		if n++; w.isFull() || w.Freed { // a long value must not get pages that this slice has freed
+		if n++; m.isFull() || m.Freed { // a long value must not get pages that this slice has freed
 			break
 		}
 	}
@@ -55,9 +55,9 @@ func (t *Transaction) spillSlice(w *mtr) (publish func(), err error) {
 }
 
 // nameIfFull adds the table's name to the error of a full disk.
-func (l *tableState) nameIfFull(err error) error {
+func (ts *tableState) nameIfFull(err error) error {
 	if errors.Is(err, syscall.ENOSPC) {
-		return &disk.FullError{Table: l.table.Name, Err: err}
+		return &disk.FullError{Table: ts.table.Name, Err: err}
 	}
 	return err
 }

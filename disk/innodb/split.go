@@ -7,25 +7,25 @@ import (
 
 // splitPage moves some of a page's records to a new right sibling and inserts a node pointer into the parent.
 // records is the page's full contents, with the new record at position at.
-func (w *mtr) splitPage(t *btree, path []uint32, records []page.Record, at int) error {
-	return w.splitPageAt(t, path, records, at, splitPoint(records, at))
+func (m *mtr) splitPage(t *btree, path []uint32, records []page.Record, at int) error {
+	return m.splitPageAt(t, path, records, at, splitPoint(records, at))
 }
 
 // splitPageAt is splitPage for a caller that chooses the first record to move.
-func (w *mtr) splitPageAt(t *btree, path []uint32, records []page.Record, at, first int) error {
+func (m *mtr) splitPageAt(t *btree, path []uint32, records []page.Record, at, first int) error {
 	if len(path) == 1 {
-		child, err := w.raiseRoot(t)
+		child, err := m.raiseRoot(t)
 		if err != nil {
 			return err
 		}
 		path = append(path, child)
 	}
 	no := path[len(path)-1]
-	left, err := w.Modify(t.space, no)
+	left, err := m.Modify(t.space, no)
 	if err != nil {
 		return err
 	}
-	right, rightNo, err := w.newPage(t, left.Data, page.Level(left.Data))
+	right, rightNo, err := m.newPage(t, left.Data, page.Level(left.Data))
 	if err != nil {
 		return err
 	}
@@ -33,7 +33,7 @@ func (w *mtr) splitPageAt(t *btree, path []uint32, records []page.Record, at, fi
 	page.SetNeighbours(right.Data, no, next)
 	page.SetNeighbours(left.Data, page.Prev(left.Data), rightNo)
 	if next != page.None {
-		d, err := w.Modify(t.space, next)
+		d, err := m.Modify(t.space, next)
 		if err != nil {
 			return err
 		}
@@ -48,8 +48,8 @@ func (w *mtr) splitPageAt(t *btree, path []uint32, records []page.Record, at, fi
 	if !done {
 		return t.pageError(no, ErrCorruptIndex)
 	}
-	if err = w.noteLeafChange(t, no, left); err == nil {
-		err = w.noteLeafChange(t, rightNo, right)
+	if err = m.noteLeafChange(t, no, left); err == nil {
+		err = m.noteLeafChange(t, rightNo, right)
 	}
 	if err != nil {
 		return err
@@ -58,7 +58,7 @@ func (w *mtr) splitPageAt(t *btree, path []uint32, records []page.Record, at, fi
 	if err != nil {
 		return t.pageError(rightNo, err)
 	}
-	return w.insertAt(t, path[:len(path)-1], t.keyLayout, t.keyLayout.NewNodePointer(key, rightNo, false, t.compact), key)
+	return m.insertAt(t, path[:len(path)-1], t.keyLayout, t.keyLayout.NewNodePointer(key, rightNo, false, t.compact), key)
 }
 
 // splitPoint returns the first record that moves. For ascending inserts only the new record moves, so that pages
@@ -81,14 +81,14 @@ func splitPoint(records []page.Record, at int) int {
 }
 
 // newPage allocates an empty page for an index.
-func (w *mtr) newPage(t *btree, like []byte, level int) (d *tablespace.PageCopy, no uint32, err error) {
-	w.noteTree(t)
-	root, err := w.Modify(t.space, t.root)
+func (m *mtr) newPage(t *btree, like []byte, level int) (d *tablespace.PageCopy, no uint32, err error) {
+	m.noteTree(t)
+	root, err := m.Modify(t.space, t.root)
 	if err != nil {
 		return nil, 0, err
 	}
 	leaves, upper := page.Segments(root.Data)
-	a := tablespace.Allocator{W: w.Writer, Space: t.space}
+	a := tablespace.Allocator{W: m.Writer, Space: t.space}
 	if level == 0 {
 		no, err = a.AllocPage(leaves)
 	} else {
@@ -97,7 +97,7 @@ func (w *mtr) newPage(t *btree, like []byte, level int) (d *tablespace.PageCopy,
 	if err != nil {
 		return nil, 0, err
 	}
-	d = w.InitPage(t.space, no, page.TypeIndex)
+	d = m.InitPage(t.space, no, page.TypeIndex)
 	page.NewIndex(d.Data, t.space.ID, no, page.IndexID(like), level, t.compact)
 	page.SetMaxTransaction(d.Data, page.ParseIndex(like).MaxTrx)
 	return d, no, nil
@@ -105,13 +105,13 @@ func (w *mtr) newPage(t *btree, like []byte, level int) (d *tablespace.PageCopy,
 
 // raiseRoot adds a level to the B-tree by inserting a page below the root, whose page number never changes. The
 // caller writes the child's records.
-func (w *mtr) raiseRoot(t *btree) (child uint32, err error) {
-	root, err := w.Modify(t.space, t.root)
+func (m *mtr) raiseRoot(t *btree) (child uint32, err error) {
+	root, err := m.Modify(t.space, t.root)
 	if err != nil {
 		return 0, err
 	}
 	level := page.Level(root.Data)
-	_, child, err = w.newPage(t, root.Data, level)
+	_, child, err = m.newPage(t, root.Data, level)
 	if err != nil {
 		return 0, err
 	}

@@ -111,7 +111,7 @@ var errNoDoublewrite = errors.New("the system tablespace has no doublewrite buff
 
 // commitPages logs a mini-transaction's pages and publishes them. It runs the callback `shown` before any reader can
 // see them.
-func (s *store) commitPages(w *mtr, shown func()) (err error) {
+func (s *store) commitPages(m *mtr, shown func()) (err error) {
 	if s.fatal != nil {
 		return s.fatal
 	}
@@ -123,22 +123,22 @@ func (s *store) commitPages(w *mtr, shown func()) (err error) {
 			s.reportFailure()
 		}
 	}()
-	if err = w.packPages(); err != nil {
+	if err = m.packPages(); err != nil {
 		return err
 	}
-	places, fits := w.encode(true)
+	places, fits := m.encode(true)
 	if !fits {
-		if places, fits = w.encode(false); !fits {
+		if places, fits = m.encode(false); !fits {
 			return redo.ErrGroupTooLarge
 		}
-		if err = s.logAhead(w); err != nil {
+		if err = s.logAhead(m); err != nil {
 			return err
 		}
 	}
 	end, err := s.appendRedo(&s.group)
 	switch {
-	case err != nil || w.unsynced:
-	case w.delayedSync:
+	case err != nil || m.unsynced:
+	case m.delayedSync:
 		s.log.SyncSoon()
 	default:
 		err = s.log.SyncTo(end)
@@ -153,7 +153,7 @@ func (s *store) commitPages(w *mtr, shown func()) (err error) {
 	defer s.Latch.Unlock()
 	s.publishing.Add(1)
 	defer s.publishing.Add(1)
-	if err = s.publishPages(places, w.Copies, end); err == nil {
+	if err = s.publishPages(places, m.Copies, end); err == nil {
 		s.SetIDLimit(s.nextTrxID)
 		shown()
 	}
@@ -162,11 +162,11 @@ func (s *store) commitPages(w *mtr, shown func()) (err error) {
 
 // encode fills store.group with the changes of the pages, with or without the unlinked ones, and lists those pages.
 // fits is false if the group would be too large.
-func (w *mtr) encode(unlinked bool) (places []tablespace.PageID, fits bool) {
-	g := &w.store.group
+func (m *mtr) encode(unlinked bool) (places []tablespace.PageID, fits bool) {
+	g := &m.store.group
 	g.Reset()
-	places = w.places[:0]
-	for at, d := range w.Copies {
+	places = m.places[:0]
+	for at, d := range m.Copies {
 		if unlinked || !d.Unlinked {
 			places = append(places, at)
 		}
@@ -175,30 +175,30 @@ func (w *mtr) encode(unlinked bool) (places []tablespace.PageID, fits bool) {
 	changed := places[:0]
 	for _, at := range places {
 		before := g.Len()
-		if logPage(g, at, w.Copies[at]); g.Len() >= w.store.groupMax {
+		if logPage(g, at, m.Copies[at]); g.Len() >= m.store.groupMax {
 			return nil, false
 		}
 		if g.Len() > before {
 			changed = append(changed, at)
 		}
 	}
-	w.places = changed
+	m.places = changed
 	return changed, true
 }
 
 // logAhead logs the pages of long values, each in a separate group, when they do not fit in the mini-transaction's
 // group. They remain free pages until that group is logged, so a crash in between changes nothing.
-func (s *store) logAhead(w *mtr) error {
+func (s *store) logAhead(m *mtr) error {
 	var g redo.Group
-	for _, at := range slices.SortedFunc(maps.Keys(w.Copies), tablespace.ComparePageIDs) {
-		if !w.Copies[at].Unlinked {
+	for _, at := range slices.SortedFunc(maps.Keys(m.Copies), tablespace.ComparePageIDs) {
+		if !m.Copies[at].Unlinked {
 			continue
 		}
 		g.Reset()
-		logPage(&g, at, w.Copies[at])
+		logPage(&g, at, m.Copies[at])
 		end, err := s.appendRedo(&g)
 		if err == nil {
-			err = s.publishPages([]tablespace.PageID{at}, w.Copies, end)
+			err = s.publishPages([]tablespace.PageID{at}, m.Copies, end)
 		}
 		if err == nil {
 			err = s.cleanWhile(s.hasTooManyDirtyPages)

@@ -34,11 +34,11 @@ type storedVersion struct {
 }
 
 // bind prepares the version for rows of a table.
-func (v *storedVersion) bind(l *tableState, pages *tablespace.Writer) *storedVersion {
-	if v.pages = pages; v.table != l {
-		n := len(l.clustered.fields)
-		v.table, v.fields, v.offPage, v.memory, v.blobs = l, make([][]byte, n), make([]bool, n), make([][]byte, n), make([][]byte, n)
-		v.key, v.image.values = make([][]byte, l.clustered.keyFieldCount), make([][]byte, len(l.table.Columns))
+func (v *storedVersion) bind(ts *tableState, pages *tablespace.Writer) *storedVersion {
+	if v.pages = pages; v.table != ts {
+		n := len(ts.clustered.fields)
+		v.table, v.fields, v.offPage, v.memory, v.blobs = ts, make([][]byte, n), make([]bool, n), make([][]byte, n), make([][]byte, n)
+		v.key, v.image.values = make([][]byte, ts.clustered.keyFieldCount), make([][]byte, len(ts.table.Columns))
 	}
 	return v
 }
@@ -222,15 +222,15 @@ func (v *storedVersion) secondaryKeys() ([][][]byte, error) {
 
 // storedWriter implements mvcc's StoredWriter. A page that cannot be read locks nothing, since any access to the row
 // fails on the same page.
-func (l *tableState) storedWriter(order int, key [][]byte) uint64 {
-	o, v, row := l.indexStates[order], l.probe.bind(l, nil), key
+func (ts *tableState) storedWriter(order int, key [][]byte) uint64 {
+	o, v, row := ts.indexStates[order], ts.probe.bind(ts, nil), key
 	if order > 0 {
 		if len(key) < o.keyFieldCount {
 			return 0
 		}
 		row = o.rowKey(key, nil)
 	}
-	if found, err := v.find(row); !found || err != nil || !l.IsActive(v.trxID()) {
+	if found, err := v.find(row); !found || err != nil || !ts.IsActive(v.trxID()) {
 		return 0
 	}
 	id := v.trxID()
@@ -251,12 +251,12 @@ func (l *tableState) storedWriter(order int, key [][]byte) uint64 {
 }
 
 // storedValues returns the values of a row in the pages, or nil if it does not exist. The latch is held exclusively.
-func (l *tableState) storedValues(key [][]byte) ([][]byte, error) {
-	v := l.probe.bind(l, nil)
+func (ts *tableState) storedValues(key [][]byte) ([][]byte, error) {
+	v := ts.probe.bind(ts, nil)
 	if found, err := v.find(key); !found || v.deleted {
 		return nil, err
 	}
-	err := v.read(l.clustered.columnLayout, v.image.values)
+	err := v.read(ts.clustered.columnLayout, v.image.values)
 	values := mvcc.Clone(v.image.values)
 	clear(v.blobs) // they may be long
 	clear(v.image.values)

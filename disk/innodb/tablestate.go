@@ -38,37 +38,37 @@ type indexState struct {
 }
 
 func newTableState(r *openTable) *tableState {
-	l := &tableState{openTable: r}
-	l.EngineTable = l
-	l.addIndex(r.clustered, ClusteredKey(r.table))
+	ts := &tableState{openTable: r}
+	ts.EngineTable = ts
+	ts.addIndex(r.clustered, ClusteredKey(r.table))
 	for i, x := range r.indexes {
 		if x != r.clustered {
-			l.addIndex(x, i)
+			ts.addIndex(x, i)
 		}
 	}
-	l.StoredWriter, l.fieldOf = l.storedWriter, make([]int, len(r.table.Columns))
+	ts.StoredWriter, ts.fieldOf = ts.storedWriter, make([]int, len(r.table.Columns))
 	for i, f := range r.clustered.fields {
 		if f.prefix == 0 && f.column >= 0 {
-			l.fieldOf[f.column] = i
+			ts.fieldOf[f.column] = i
 		}
-		if f.prefix == 0 && slices.ContainsFunc(l.indexStates, func(o *indexState) bool { return o.hasKeyColumn(f.column) }) {
-			l.indexedFields = append(l.indexedFields, i)
+		if f.prefix == 0 && slices.ContainsFunc(ts.indexStates, func(o *indexState) bool { return o.hasKeyColumn(f.column) }) {
+			ts.indexedFields = append(ts.indexedFields, i)
 		}
 	}
-	return l
+	return ts
 }
 
-func (l *tableState) addIndex(x *index, number int) {
-	o := &indexState{index: x, state: l, position: len(l.indexStates), number: number, clusteredFields: x.clusteredPositions(l.clustered)}
+func (ts *tableState) addIndex(x *index, number int) {
+	o := &indexState{index: x, state: ts, position: len(ts.indexStates), number: number, clusteredFields: x.clusteredPositions(ts.clustered)}
 	distinct := 0
 	switch {
 	case x.clustered && number < 0:
 		distinct = 1
-	case x.clustered || l.table.Indexes[number].Unique:
-		distinct = len(l.table.Indexes[number].Parts)
+	case x.clustered || ts.table.Indexes[number].Unique:
+		distinct = len(ts.table.Indexes[number].Parts)
 	}
-	o.Index = l.TableVersions.AddIndex(distinct, x.compareKeys, func(values, row [][]byte) [][]byte { return x.keyOf(l.table, l.makeRow(values, row)) })
-	l.indexStates = append(l.indexStates, o)
+	o.Index = ts.TableVersions.AddIndex(distinct, x.compareKeys, func(values, row [][]byte) [][]byte { return x.keyOf(ts.table, ts.makeRow(values, row)) })
+	ts.indexStates = append(ts.indexStates, o)
 }
 
 // hasKeyColumn reports whether the index's key has a column or a prefix of it.
@@ -112,8 +112,8 @@ func (x *index) keyOf(t *disk.Table, row *rowImage) [][]byte {
 }
 
 // hasSameKeys reports whether two versions of a row have the same bytes in every indexed column.
-func (l *tableState) hasSameKeys(a, b [][]byte) bool {
-	for _, o := range l.indexStates {
+func (ts *tableState) hasSameKeys(a, b [][]byte) bool {
+	for _, o := range ts.indexStates {
 		for i := range o.keyFieldCount {
 			if column := o.fields[i].column; column >= 0 && !equalValues(a[column], b[column]) {
 				return false
@@ -124,9 +124,9 @@ func (l *tableState) hasSameKeys(a, b [][]byte) bool {
 }
 
 // makeRow wraps a version's values for building index records. key is the row's clustered key.
-func (l *tableState) makeRow(values, key [][]byte) *rowImage {
+func (ts *tableState) makeRow(values, key [][]byte) *rowImage {
 	row := &rowImage{values: values}
-	if l.clustered.fields[0].column == columnRowID {
+	if ts.clustered.fields[0].column == columnRowID {
 		row.id = key[0]
 	}
 	return row
@@ -145,9 +145,9 @@ func appendRowID(dst []byte, key [][]byte) []byte {
 }
 
 // parseRowID decodes what appendRowID wrote.
-func (l *tableState) parseRowID(id []byte) ([][]byte, error) {
+func (ts *tableState) parseRowID(id []byte) ([][]byte, error) {
 	id = bytes.Clone(id)
-	key := make([][]byte, 0, l.clustered.keyFieldCount)
+	key := make([][]byte, 0, ts.clustered.keyFieldCount)
 	for len(id) >= 2 {
 		n := int(id[0])<<8 | int(id[1])
 		if id = id[2:]; n == 0 {
@@ -159,8 +159,8 @@ func (l *tableState) parseRowID(id []byte) ([][]byte, error) {
 		}
 		key, id = append(key, id[:n:n]), id[n:]
 	}
-	if len(key) != l.clustered.keyFieldCount || len(id) > 0 {
-		return nil, fmt.Errorf("%s: %w", l.table, errNoID)
+	if len(key) != ts.clustered.keyFieldCount || len(id) > 0 {
+		return nil, fmt.Errorf("%s: %w", ts.table, errNoID)
 	}
 	return key, nil
 }

@@ -65,17 +65,17 @@ func (t *Transaction) writableState(opened disk.OpenTable) (*tableState, error) 
 	if err := r.canWrite(); err != nil {
 		return nil, err
 	}
-	l := t.engine.stateOf(r)
-	t.adoptLoad(l)
-	return l, nil
+	ts := t.engine.stateOf(r)
+	t.adoptLoad(ts)
+	return ts, nil
 }
 
 // stateOf returns a table's in-memory state. A transaction that reached a table through a foreign key keeps the old
 // state if the table is dropped. r.canWrite must have succeeded, because it determines the record format, and the state
 // outlives r.
 func (e *Engine) stateOf(r *openTable) *tableState {
-	if l := r.cachedState.Load(); l != nil {
-		return l
+	if ts := r.cachedState.Load(); ts != nil {
+		return ts
 	}
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -83,35 +83,35 @@ func (e *Engine) stateOf(r *openTable) *tableState {
 }
 
 func (e *Engine) stateOfLocked(r *openTable) *tableState {
-	l := e.states[r.table.Path]
-	if l == nil {
-		l = newTableState(r)
+	ts := e.states[r.table.Path]
+	if ts == nil {
+		ts = newTableState(r)
 		if entry := e.tables[r.table.Path]; entry != nil {
-			l.counter.least = entry.autoIncrement
-			for _, o := range l.indexStates {
+			ts.counter.least = entry.autoIncrement
+			for _, o := range ts.indexStates {
 				o.completeFrom = entry.completeFrom
 			}
 		}
-		e.states[r.table.Path] = l
+		e.states[r.table.Path] = ts
 	}
-	r.cachedState.Store(l)
-	return l
+	r.cachedState.Store(ts)
+	return ts
 }
 
 // Insert adds a row.
 func (t *Transaction) Insert(opened disk.OpenTable, values [][]byte) error {
-	l, err := t.writableState(opened)
+	ts, err := t.writableState(opened)
 	if err != nil {
 		return err
 	}
 	row := &rowImage{values: mvcc.Clone(values)}
-	if err = l.checkRow(row); err != nil {
+	if err = ts.checkRow(row); err != nil {
 		return err
 	}
 	at := t.Savepoint()
-	if err = t.insert(l, row); err == nil {
-		l.noteChange(nil, row.values, row.id)
-		err = t.finishChange(l, at, t.checkReferences(l, nil, row.values))
+	if err = t.insert(ts, row); err == nil {
+		ts.noteChange(nil, row.values, row.id)
+		err = t.finishChange(ts, at, t.checkReferences(ts, nil, row.values))
 	}
 	return err
 }
@@ -123,21 +123,21 @@ func (t *Transaction) InsertForReplace(opened disk.OpenTable, values [][]byte) e
 	return t.Insert(opened, values)
 }
 
-func (t *Transaction) insert(l *tableState, row *rowImage) error {
+func (t *Transaction) insert(ts *tableState, row *rowImage) error {
 	t.store.Latch.Lock()
 	defer t.store.Latch.Unlock()
-	if l.clustered.fields[0].column == columnRowID {
+	if ts.clustered.fields[0].column == columnRowID {
 		row.id = encodeUint(t.store.nextRowID, 6)
 		t.store.nextRowID++
 	}
-	return t.addVersion(l, row, nil)
+	return t.addVersion(ts, row, nil)
 }
 
 // finishChange completes the change of a row. began is the savepoint before the change, and err is its result. The
 // change is rolled back if it failed, or if the spill after it fails.
-func (t *Transaction) finishChange(l *tableState, began disk.Savepoint, err error) error {
+func (t *Transaction) finishChange(ts *tableState, began disk.Savepoint, err error) error {
 	if err == nil {
-		err = t.spillIfLarge(l)
+		err = t.spillIfLarge(ts)
 	}
 	if err != nil {
 		t.cascades.dropFrom(began)
@@ -150,41 +150,41 @@ func (t *Transaction) finishChange(l *tableState, began disk.Savepoint, err erro
 var paddings = sync.Pool{New: func() any { return new([]byte) }}
 
 // checkRow returns an error if a row cannot be stored.
-func (l *tableState) checkRow(row *rowImage) error {
+func (ts *tableState) checkRow(row *rowImage) error {
 	padding := paddings.Get().(*[]byte)
 	defer paddings.Put(padding)
 	*padding = (*padding)[:0]
-	for i := range l.table.Columns {
-		if row.values[i] == nil && !l.table.Columns[i].Nullable() {
-			return fmt.Errorf("%s: column %s cannot be NULL", l.table, l.table.Columns[i].Name)
+	for i := range ts.table.Columns {
+		if row.values[i] == nil && !ts.table.Columns[i].Nullable() {
+			return fmt.Errorf("%s: column %s cannot be NULL", ts.table, ts.table.Columns[i].Name)
 		}
 	}
-	x := l.clustered
+	x := ts.clustered
 	var some [16][]byte // most tables have no more fields
 	values := some[:]
 	if len(x.fields) > len(some) {
 		values = make([][]byte, len(x.fields))
 	}
-	_, err := x.chooseOffPage(l.openTable, x.fillFields(values[:len(x.fields)], l.table, row, padding))
+	_, err := x.chooseOffPage(ts.openTable, x.fillFields(values[:len(x.fields)], ts.table, row, padding))
 	return err
 }
 
 // addVersion inserts a new row version, waiting for conflicting locks. old is the row's version chain if its
 // clustered key is unchanged.
-func (t *Transaction) addVersion(l *tableState, row *rowImage, old *mvcc.VersionChain) error {
+func (t *Transaction) addVersion(ts *tableState, row *rowImage, old *mvcc.VersionChain) error {
 	defer t.EndWait()
-	keys := make([][][]byte, len(l.indexStates))
-	for i, o := range l.indexStates {
-		keys[i] = o.keyOf(l.table, row)
+	keys := make([][][]byte, len(ts.indexStates))
+	for i, o := range ts.indexStates {
+		keys[i] = o.keyOf(ts.table, row)
 	}
-	order, taken, err := t.InsertVersion(&l.TableVersions, &mvcc.Insertion{Values: row.values, Keys: keys, Old: old, Replacing: t.replacing,
+	order, taken, err := t.InsertVersion(&ts.TableVersions, &mvcc.Insertion{Values: row.values, Keys: keys, Old: old, Replacing: t.replacing,
 		FindStored: func(order int, prefix [][]byte) ([][]byte, error) {
-			return l.indexStates[order].findStored(&t.Trx, prefix)
+			return ts.indexStates[order].findStored(&t.Trx, prefix)
 		},
-		LockDuplicate: func(order int, key [][]byte) error { return t.lockDuplicate(l.indexStates[order], key) }})
+		LockDuplicate: func(order int, key [][]byte) error { return t.lockDuplicate(ts.indexStates[order], key) }})
 	if taken {
 		t.CompactLocks()
-		err = &disk.DuplicateError{Index: l.indexStates[order].number}
+		err = &disk.DuplicateError{Index: ts.indexStates[order].number}
 	}
 	return err
 }
@@ -208,25 +208,25 @@ func hasNull(key [][]byte) bool {
 
 // Update changes a row that a scan returned.
 func (t *Transaction) Update(opened disk.OpenTable, row *disk.Row, values [][]byte) error {
-	l, err := t.writableState(opened)
+	ts, err := t.writableState(opened)
 	if err != nil {
 		return err
 	}
 	now := &rowImage{values: mvcc.Clone(values)}
-	if err = l.checkRow(now); err != nil {
+	if err = ts.checkRow(now); err != nil {
 		return err
 	}
 	at, old := t.Savepoint(), row.Values
-	if err = t.update(l, row, now); err == nil {
-		l.noteRowChange(row, now.values)
+	if err = t.update(ts, row, now); err == nil {
+		ts.noteRowChange(row, now.values)
 		checked := old
-		if l.changesPrimaryKey(old, now.values) { // InnoDB inserts the row again, and so checks all its parents
+		if ts.changesPrimaryKey(old, now.values) { // InnoDB inserts the row again, and so checks all its parents
 			checked = nil
 		}
-		if err = t.checkReferences(l, checked, now.values); err == nil {
-			err = t.cascade(l, old, now.values)
+		if err = t.checkReferences(ts, checked, now.values); err == nil {
+			err = t.cascade(ts, old, now.values)
 		}
-		err = t.finishChange(l, at, err)
+		err = t.finishChange(ts, at, err)
 	}
 	return err
 }
@@ -242,24 +242,24 @@ func (t *Transaction) Rewriting(update func() error) error {
 	return err
 }
 
-func (l *tableState) changesPrimaryKey(old, now [][]byte) bool {
-	return slices.ContainsFunc(l.clustered.fields[:l.clustered.keyFieldCount], func(f field) bool {
+func (ts *tableState) changesPrimaryKey(old, now [][]byte) bool {
+	return slices.ContainsFunc(ts.clustered.fields[:ts.clustered.keyFieldCount], func(f field) bool {
 		return f.column >= 0 && !equalValues(old[f.column], now[f.column])
 	})
 }
 
-func (t *Transaction) update(l *tableState, row *disk.Row, now *rowImage) error {
+func (t *Transaction) update(ts *tableState, row *disk.Row, now *rowImage) error {
 	t.store.Latch.Lock()
 	defer t.store.Latch.Unlock()
 	defer t.EndWait()
-	c, err := t.lockForWrite(l, row)
+	c, err := t.lockForWrite(ts, row)
 	if err != nil {
 		return err
 	}
-	if l.clustered.fields[0].column == columnRowID {
+	if ts.clustered.fields[0].column == columnRowID {
 		now.id = c.Key[0]
 	}
-	if l.hasSameKeys(c.Newest().Values, now.values) {
+	if ts.hasSameKeys(c.Newest().Values, now.values) {
 		return t.PushWithSameKeys(c, now.values)
 	}
 	t.PinRow(c)
@@ -267,13 +267,13 @@ func (t *Transaction) update(l *tableState, row *disk.Row, now *rowImage) error 
 	if err = t.WaitForOldKeys(c, now.values); err != nil {
 		return err
 	}
-	if l.clustered.compareKeys(l.clustered.keyOf(l.table, now), c.Key) == 0 {
-		return t.addVersion(l, now, c)
+	if ts.clustered.compareKeys(ts.clustered.keyOf(ts.table, now), c.Key) == 0 {
+		return t.addVersion(ts, now, c)
 	}
 	if err = t.PushVersion(c, nil); err != nil {
 		return err
 	}
-	if err = t.addVersion(l, now, nil); err != nil && t.Ended == nil {
+	if err = t.addVersion(ts, now, nil); err != nil && t.Ended == nil {
 		t.Trx.Undo(t.Changes() - 1)
 	}
 	return err
@@ -281,23 +281,23 @@ func (t *Transaction) update(l *tableState, row *disk.Row, now *rowImage) error 
 
 // Delete removes a row that a scan returned.
 func (t *Transaction) Delete(opened disk.OpenTable, row *disk.Row) error {
-	l, err := t.writableState(opened)
+	ts, err := t.writableState(opened)
 	if err != nil {
 		return err
 	}
 	at := t.Savepoint()
-	if err = t.remove(l, row); err == nil {
-		l.noteRowChange(row, nil)
-		err = t.finishChange(l, at, t.cascade(l, row.Values, nil))
+	if err = t.remove(ts, row); err == nil {
+		ts.noteRowChange(row, nil)
+		err = t.finishChange(ts, at, t.cascade(ts, row.Values, nil))
 	}
 	return err
 }
 
-func (t *Transaction) remove(l *tableState, row *disk.Row) error {
+func (t *Transaction) remove(ts *tableState, row *disk.Row) error {
 	t.store.Latch.Lock()
 	defer t.store.Latch.Unlock()
 	defer t.EndWait()
-	c, err := t.lockForWrite(l, row)
+	c, err := t.lockForWrite(ts, row)
 	if err != nil {
 		return err
 	}
@@ -310,37 +310,37 @@ func (t *Transaction) remove(l *tableState, row *disk.Row) error {
 }
 
 // lockForWrite locks a row exclusively and returns its version chain.
-func (t *Transaction) lockForWrite(l *tableState, row *disk.Row) (*mvcc.VersionChain, error) {
+func (t *Transaction) lockForWrite(ts *tableState, row *disk.Row) (*mvcc.VersionChain, error) {
 	defer t.EndWait()
-	if err := l.initAutoIncrement(); err != nil { // initialize first, or the value of a deleted row could be reused
+	if err := ts.initAutoIncrement(); err != nil { // initialize first, or the value of a deleted row could be reused
 		return nil, err
 	}
-	key, err := l.parseRowID(row.ID)
+	key, err := ts.parseRowID(row.ID)
 	if err != nil {
 		return nil, err
 	}
-	rows := l.indexStates[0].Index
+	rows := ts.indexStates[0].Index
 	for now := false; !now; {
 		if now, err = t.WaitForRow(rows, key, key, true); err != nil {
 			return nil, err
 		}
 	}
 	t.LockRecord(rows, key, true)
-	c, values := l.Chain(key), [][]byte(nil)
+	c, values := ts.Chain(key), [][]byte(nil)
 	switch {
 	case c != nil && !c.Newest().InPages():
 		values = c.Newest().Values
-	case t.store.MayNeedUndo(&l.TableVersions): // the row may have changed since it was read, and no version shows it
-		if values, err = l.storedValues(key); err != nil {
+	case t.store.MayNeedUndo(&ts.TableVersions): // the row may have changed since it was read, and no version shows it
+		if values, err = ts.storedValues(key); err != nil {
 			return nil, err
 		}
 	default:
 		values = mvcc.Clone(row.Values)
 	}
 	if values == nil {
-		return nil, fmt.Errorf("%s: %w", l.table, disk.ErrNoRow)
+		return nil, fmt.Errorf("%s: %w", ts.table, disk.ErrNoRow)
 	}
-	return l.Track(c, key, values), nil
+	return ts.Track(c, key, values), nil
 }
 
 // Savepoint returns the transaction's current position.

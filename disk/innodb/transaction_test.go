@@ -173,8 +173,8 @@ func TestIsolation(t *testing.T) {
 		last := g.begin(c.level)
 		last.sees(0, 0, 99, now)
 		last.commit()
-		if l := g.e.stateOf(g.r.(*openTable)); l.HasVersions() || g.e.store.HistoryLength() != 0 {
-			t.Errorf("rows (%v) and %d changes are still remembered", l.HasVersions(), g.e.store.HistoryLength())
+		if ts := g.e.stateOf(g.r.(*openTable)); ts.HasVersions() || g.e.store.HistoryLength() != 0 {
+			t.Errorf("rows (%v) and %d changes are still remembered", ts.HasVersions(), g.e.store.HistoryLength())
 		}
 	}
 }
@@ -452,8 +452,8 @@ func TestTransfers(t *testing.T) {
 			t.Errorf("at last, by index %d: %d (%v), want %d", index, total, err, want)
 		}
 	}
-	if l := g.e.stateOf(g.r.(*openTable)); l.HasVersions() || l.indexStates[0].LockCount() != 0 {
-		t.Errorf("rows (%v) and %d locks are left", l.HasVersions(), l.indexStates[0].LockCount())
+	if ts := g.e.stateOf(g.r.(*openTable)); ts.HasVersions() || ts.indexStates[0].LockCount() != 0 {
+		t.Errorf("rows (%v) and %d locks are left", ts.HasVersions(), ts.indexStates[0].LockCount())
 	}
 }
 

@@ -59,7 +59,7 @@ func (c *catalog) discardUnfinished(name string, s *tablespace.Space, id uint64,
 	if found, err := c.removeUnfinished(id); err != nil || !found || s == nil || root >= s.Pages() {
 		return err
 	}
-	d, err := c.w.Modify(s, root)
+	d, err := c.m.Modify(s, root)
 	switch {
 	case err != nil || !page.Root(d.Data) || page.IndexID(d.Data) != id:
 		return err
@@ -68,24 +68,24 @@ func (c *catalog) discardUnfinished(name string, s *tablespace.Space, id uint64,
 	case page.ParseIndex(d.Data).Records > 0: // MySQL has used the table since
 		return nil
 	}
-	a := tablespace.Allocator{W: c.w.Writer, Space: s}
+	a := tablespace.Allocator{W: c.m.Writer, Space: s}
 	return a.FreeBelowRoot(root)
 }
 
 // freeTree frees a secondary index, and erases its root, which a search without the dictionary would find.
 func (c *catalog) freeTree(s *tablespace.Space, root uint32) error {
-	a := tablespace.Allocator{W: c.w.Writer, Space: s}
+	a := tablespace.Allocator{W: c.m.Writer, Space: s}
 	if err := a.DropTree(root); err != nil {
 		return err
 	}
-	c.w.InitPage(s, root, page.TypeAllocated)
+	c.m.InitPage(s, root, page.TypeAllocated)
 	return nil
 }
 
 // changeCatalog is changePages for the records of builds.
 func (s *store) changeCatalog(change func(c *catalog) error) error {
-	return s.changePages(func(w *mtr) error {
-		c, err := w.catalog()
+	return s.changePages(func(m *mtr) error {
+		c, err := m.catalog()
 		if err == nil {
 			err = change(c)
 		}

@@ -195,9 +195,9 @@ func (s schemaChange) scanForCopy(from *planner.Source, ordered []ast.OrderItem)
 	if err != nil {
 		return nil, err
 	}
-	f := s.newEvalContext(p, nil)
-	found := executor.CollectRows(f, plan.Select, plan.Select.Tables)
-	err = f.Err
+	ctx := s.newEvalContext(p, nil)
+	found := executor.CollectRows(ctx, plan.Select, plan.Select.Tables)
+	err = ctx.Err
 	if err != nil {
 		found.Close()
 		return nil, err

@@ -117,17 +117,17 @@ func (s *Session) materializeQuery(q *ast.Query) (rows *executor.Cursor, err err
 		return nil, err
 	}
 	err = s.inTransaction(func() error {
-		f := s.newEvalContext(p, nil)
-		defer executor.ReleaseDerivedTables(f)
+		ctx := s.newEvalContext(p, nil)
+		defer executor.ReleaseDerivedTables(ctx)
 		var assign executor.Assigner
 		if s.calls.locals != nil {
 			assign = s.calls.locals.Assign
 		}
-		rows = executor.OpenCursor(f, plan, assign)
+		rows = executor.OpenCursor(ctx, plan, assign)
 		if !plan.Selects[0].CalcFoundRows {
 			s.evalSession.FoundRows = int64(rows.Len())
 		}
-		return f.Err
+		return ctx.Err
 	})
 	if err != nil && rows != nil {
 		rows.Close()

@@ -532,9 +532,9 @@ func (s schemaChange) createFromDefinition(d *ddl.Builder, temporary bool) (*pla
 
 // insertSelected inserts the query's rows into the new table of CREATE TABLE … SELECT.
 func (s schemaChange) insertSelected(q *ast.CreateTable, source *planner.Source, query *planner.Query, p *planner.Planner, parameters []values.Value) (*dml.Insert, error) {
-	f := s.newEvalContext(p, parameters)
-	defer executor.ReleaseDerivedTables(f)
-	w, err := s.openWriter(f, source, source.Name, mdl.SharedWrite, q.Ignore)
+	ctx := s.newEvalContext(p, parameters)
+	defer executor.ReleaseDerivedTables(ctx)
+	w, err := s.openWriter(ctx, source, source.Name, mdl.SharedWrite, q.Ignore)
 	if err != nil {
 		return nil, err
 	}

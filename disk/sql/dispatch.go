@@ -194,11 +194,11 @@ func (s *Session) evalExpr(e ast.Expr, parameters []values.Value) (values.Value,
 	}
 	var v values.Value
 	err = s.inTransaction(func() error { // it may read tables, and functions may change some
-		f := s.newEvalContext(p, parameters)
-		if v = compiled.Eval(f); f.Reserve(len(v.Bytes()), "a variable") {
+		ctx := s.newEvalContext(p, parameters)
+		if v = compiled.Eval(ctx); ctx.Reserve(len(v.Bytes()), "a variable") {
 			v = v.Clone()
 		}
-		return f.Err
+		return ctx.Err
 	})
 	return v, compiled.Type(), err
 }

@@ -36,9 +36,9 @@ func (s showStatement) execExplain(q *ast.Explain, parameters []values.Value, ou
 			return err
 		}
 	}
-	f := s.newEvalContext(p, parameters)
-	defer executor.ReleaseDerivedTables(f)
-	reader := f
+	ctx := s.newEvalContext(p, parameters)
+	defer executor.ReleaseDerivedTables(ctx)
+	reader := ctx
 	if s.client.GuardsExplain {
 		reader = nil
 	}
@@ -57,9 +57,9 @@ func (s showStatement) explainAnalyze(q *ast.Query, parameters []values.Value, o
 		p := s.newPlanner(parameters)
 		defer p.Close()
 		measured := func() *eval.Context {
-			f := s.newEvalContext(p, parameters)
-			f.Profile = &profile
-			return f
+			ctx := s.newEvalContext(p, parameters)
+			ctx.Profile = &profile
+			return ctx
 		}
 		p.Analyze, p.Materialize = true, func(q *planner.Query, t *disk.Table) (disk.OpenTable, error) {
 			return executor.Materialize(measured(), q, t)

@@ -68,7 +68,7 @@ func (r *replicator) Forwarder() applier.Forwarder {
 		return nil
 	}
 	f := &forwarder{session: r, shards: map[int]*forwardedShard{}}
-	f.ctx, f.cancel = context.WithCancel(r.replica.tenure.ctx)
+	f.ctx, f.cancel = context.WithCancel(r.replica.leaderTerm.ctx)
 	r.forwarder.Store(f)
 	return f
 }
@@ -296,7 +296,7 @@ func (f *forwarder) open(number int) (*forwardedShard, error) {
 	f.series = s.server.slave.Series()
 	var r *Receipt
 	if err = s.replica.confirm(); err == nil { // a deposed leader may just have ended its successor's link, but sends nothing
-		r, err = link.Send(&Delivery{Action: deliverResume, Position: inSeries(f.series, disk.LogPosition{}), Term: s.replica.tenure.term, Connection: s.client.ID})
+		r, err = link.Send(&Delivery{Action: deliverResume, Position: inSeries(f.series, disk.LogPosition{}), Term: s.replica.leaderTerm.term, Connection: s.client.ID})
 	}
 	if err != nil {
 		link.Close()

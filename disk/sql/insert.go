@@ -72,9 +72,9 @@ func (s insertStatement) execInsert(q *ast.Insert, parameters []values.Value, ou
 		return err
 	}
 	defer p.Close()
-	f := s.newEvalContext(p, parameters)
-	defer executor.ReleaseDerivedTables(f)
-	w, err := s.openWriter(f, source, source.Name, writeLockMode(q), q.Ignore)
+	ctx := s.newEvalContext(p, parameters)
+	defer executor.ReleaseDerivedTables(ctx)
+	w, err := s.openWriter(ctx, source, source.Name, writeLockMode(q), q.Ignore)
 	if err != nil {
 		return err
 	}

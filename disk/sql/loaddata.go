@@ -83,7 +83,7 @@ func (s fileTransfer) loadFile(name string) []byte {
 }
 
 // selectIntoFile executes SELECT … INTO OUTFILE and INTO DUMPFILE. The file must not exist.
-func (s fileTransfer) selectIntoFile(into *ast.Into, plan *planner.Query, f *eval.Context, out Output) error {
+func (s fileTransfer) selectIntoFile(into *ast.Into, plan *planner.Query, ctx *eval.Context, out Output) error {
 	name := into.Outfile + into.Dumpfile
 	at, err := s.resolveFilePath(name)
 	if err == nil {
@@ -114,15 +114,15 @@ func (s fileTransfer) selectIntoFile(into *ast.Into, plan *planner.Query, f *eva
 		types[i] = plan.Columns[i].Type
 	}
 	rows := uint64(0)
-	executor.Run(f, plan, func(row []values.Value) bool {
+	executor.Run(ctx, plan, func(row []values.Value) bool {
 		if rows++; plain && rows > 1 {
-			f.Fail(errno.New(errno.TooManyRows))
+			ctx.Fail(errno.New(errno.TooManyRows))
 			return false
 		}
 		w.WriteRow(row, types)
 		return true
 	})
-	err = errors.Join(f.Err, w.Flush(), file.Close())
+	err = errors.Join(ctx.Err, w.Flush(), file.Close())
 	if err != nil {
 		return err
 	}
@@ -139,9 +139,9 @@ func (s fileTransfer) execLoadData(q *ast.LoadData, parameters []values.Value, o
 	if err != nil {
 		return err
 	}
-	f := s.newEvalContext(p, parameters)
-	defer executor.ReleaseDerivedTables(f)
-	w, err := s.openWriter(f, source, source.Name, mdl.SharedWrite, q.Ignore || q.Local && !q.Replace)
+	ctx := s.newEvalContext(p, parameters)
+	defer executor.ReleaseDerivedTables(ctx)
+	w, err := s.openWriter(ctx, source, source.Name, mdl.SharedWrite, q.Ignore || q.Local && !q.Replace)
 	if err != nil {
 		return err
 	}

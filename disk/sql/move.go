@@ -138,8 +138,8 @@ func (s *Session) dropPartialCopy(database string, out Output) error {
 }
 
 func (s *Session) setArriving(database string, arriving bool) error {
-	m := &Mover{s.server.replica, s.replica.tenure}
-	if m.tenure == nil {
+	m := &Mover{s.server.replica, s.replica.leaderTerm}
+	if m.leaderTerm == nil {
 		return ErrNotLeader
 	}
 	return m.Update(func(all *Moves) {
@@ -179,21 +179,21 @@ func (s *Server) holdsEvents(database string) bool {
 
 // A Mover moves databases out of the home shard, for one term of its leader.
 type Mover struct {
-	replica *Replica
-	tenure  *tenure
+	replica    *Replica
+	leaderTerm *leaderTerm
 }
 
 // Mover returns a Mover, or ErrNotLeader unless the replica is the leader and holds the lease.
 func (r *Replica) Mover(ctx context.Context) (*Mover, error) {
-	m := &Mover{r, r.tenure.Load()}
-	if m.tenure == nil {
+	m := &Mover{r, r.leaderTerm.Load()}
+	if m.leaderTerm == nil {
 		return nil, ErrNotLeader
 	}
 	return m, m.confirm(ctx)
 }
 
 func (m *Mover) confirm(ctx context.Context) error {
-	if m.tenure.over.Load() || m.replica.consensus.Confirm(ctx, m.tenure.term) != nil {
+	if m.leaderTerm.over.Load() || m.replica.consensus.Confirm(ctx, m.leaderTerm.term) != nil {
 		return ErrNotLeader
 	}
 	return nil
@@ -210,14 +210,14 @@ func (m *Mover) Update(change func(*Moves)) error {
 	change(next)
 	maps.DeleteFunc(next.Reasons, func(name, _ string) bool { return next.States[name] != MoveFailed })
 	content, _ := json.Marshal(next) // these types always encode
-	if err := m.replica.log.WriteShared(m.tenure.term, sharedMovesFile, content); err != nil {
+	if err := m.replica.log.WriteShared(m.leaderTerm.term, sharedMovesFile, content); err != nil {
 		return errors.Join(ErrNotLeader, err)
 	}
 	all.stored.Store(next)
 	return nil
 }
 
-// connectMover opens a session that may use any database in the directory. hangUp is called to end it when the tenure
+// connectMover opens a session that may use any database in the directory. hangUp is called to end it when the leader term
 // ends.
 func (r *Replica) connectMover(hangUp func()) (*replicator, error) {
 	s, err := r.server.connectReplicator(&replicator{connections: &replicatedConnections{}, servesHome: true}, false, hangUp)
@@ -231,7 +231,7 @@ func (r *Replica) connectMover(hangUp func()) (*replicator, error) {
 	return s, nil
 }
 
-// withSession calls do with a session and a context, both of which end with the Mover's tenure.
+// withSession calls do with a session and a context, both of which end with the Mover's leader term.
 func (m *Mover) withSession(ctx context.Context, do func(context.Context, *replicator) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -240,7 +240,7 @@ func (m *Mover) withSession(ctx context.Context, do func(context.Context, *repli
 		return err
 	}
 	defer s.Close()
-	if s.replica.tenure != m.tenure {
+	if s.replica.leaderTerm != m.leaderTerm {
 		return ErrNotLeader
 	}
 	defer interruptWhenDone(ctx, s.Session)()

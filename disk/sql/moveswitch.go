@@ -187,7 +187,7 @@ func (d *departure) lockAll(deadline time.Time, held *[]string) error {
 func (d *departure) describeRest(began time.Time) (*Delivery, error) {
 	s := d.session.server
 	last := &Delivery{Action: deliverRest, Counters: map[string]uint64{}, MemoryLimits: map[string]uint64{}, Events: s.eventRows(d.database), EventsHeld: began,
-		Term: d.tenure.term}
+		Term: d.leaderTerm.term}
 	var inMemory memoryUse
 	for _, name := range slices.Concat(d.tables, d.memoryTables) {
 		source, err := s.tables.Open(d.database, name)

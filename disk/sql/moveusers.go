@@ -66,7 +66,7 @@ func (s *Session) endUse(free bool) {
 
 // findSession returns the ID of a session on this server whose usage matches, or 0.
 func (m *Mover) findSession(matches func(*Session, *usage) bool) uint64 {
-	for _, s := range slices.Concat(m.replica.sessionsOf(m.tenure), m.replica.sessionsOf(nil)) {
+	for _, s := range slices.Concat(m.replica.sessionsOf(m.leaderTerm), m.replica.sessionsOf(nil)) {
 		u := &s.replica.usage
 		u.mu.Lock()
 		found := matches(s, u)
@@ -85,7 +85,7 @@ func (m *Mover) AwaitDefinitions(ctx context.Context) error {
 		select {
 		case <-ctx.Done():
 			return ctx.Err()
-		case <-m.tenure.ctx.Done():
+		case <-m.leaderTerm.ctx.Done():
 			return ErrNotLeader
 		case <-time.After(10 * sessionPollInterval):
 		}

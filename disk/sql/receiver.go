@@ -108,10 +108,10 @@ type receivers struct {
 	mu     sync.Mutex
 	newest [ForLocks]atomic.Pointer[Receiver] // changed under mu
 
-	// These outlast the slave's Receiver, until the tenure ends.
+	// These outlast the slave's Receiver, until the leader term ends.
 	connections *replicatedConnections
 	kept        keptDeliveries
-	tenure      *tenure
+	leaderTerm  *leaderTerm
 
 	committing sync.Mutex // held during deliverCommit, which may outlast its link
 }

@@ -11,11 +11,11 @@ import (
 )
 
 // connectForSlave opens the session that applies what the home shard's slave thread forwards. The temporary tables of
-// the master's connections outlast it, until the tenure ends. The caller holds receivers.mu.
+// the master's connections outlast it, until the leader term ends. The caller holds receivers.mu.
 func (r *Replica) connectForSlave(hangUp func()) (*replicator, error) {
 	all := &r.receivers
-	if t := r.tenure.Load(); all.tenure != t || all.connections == nil {
-		all.connections, all.kept, all.tenure = &replicatedConnections{}, keptDeliveries{}, t
+	if t := r.leaderTerm.Load(); all.leaderTerm != t || all.connections == nil {
+		all.connections, all.kept, all.leaderTerm = &replicatedConnections{}, keptDeliveries{}, t
 	}
 	state := func() string { return "Waiting for the slave SQL thread of the home shard" }
 	s, err := r.server.connectReplicator(&replicator{connections: all.connections, state: state, servesHome: true}, false, hangUp)
@@ -31,7 +31,7 @@ func (r *Replica) connectForSlave(hangUp func()) (*replicator, error) {
 
 // keptDeliveries holds the deliveries since the last commit that changed MEMORY tables, and that a rollback therefore
 // cannot undo. The slave thread sends them again after a failure. Like the rows of those tables, they are discarded
-// when the tenure ends.
+// when the leader term ends.
 type keptDeliveries map[deliveryKey]keptDelivery
 
 type deliveryKey struct {

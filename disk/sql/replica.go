@@ -85,10 +85,10 @@ type Replica struct {
 	closing   context.Context
 	close     context.CancelFunc
 
-	tenure   atomic.Pointer[tenure] // nil: it does not lead
-	doubtful atomic.Bool            // the directory may have changes that the log lacks
-	readers  atomic.Int64           // read-only sessions that are not closed yet
-	follower *follower              // nil until the first entry after a start or a tenure
+	leaderTerm atomic.Pointer[leaderTerm] // nil: it does not lead
+	doubtful   atomic.Bool                // the directory may have changes that the log lacks
+	readers    atomic.Int64               // read-only sessions that are not closed yet
+	follower   *follower                  // nil until the first entry after a start or a leader term
 
 	merges        atomic.Bool // see MergeConflicts
 	disputedTable string      // the table whose rows conflict with the entry being applied
@@ -106,8 +106,8 @@ type Replica struct {
 	copyCascades atomic.Uint64              // counts the statements that have cascaded to the copy of an ALTER TABLE
 }
 
-// A tenure is one term of leadership. Every session that may write belongs to a tenure, and ends with it.
-type tenure struct {
+// A leaderTerm is one term of leadership. Every session that may write belongs to a leader term, and ends with it.
+type leaderTerm struct {
 	term     uint64
 	ctx      context.Context
 	cancel   context.CancelFunc
@@ -193,13 +193,13 @@ func (r *Replica) Broken() bool { return r.log.Broken() || r.dir.Failed() != nil
 
 // Term returns the term in which the replica serves as the leader, or 0.
 func (r *Replica) Term() uint64 {
-	if t := r.tenure.Load(); t != nil && !t.over.Load() {
+	if t := r.leaderTerm.Load(); t != nil && !t.over.Load() {
 		return t.term
 	}
 	return 0
 }
 
-// Lead starts a tenure. All entries of earlier terms have been applied. After an error StepDown must follow.
+// Lead starts a leader term. All entries of earlier terms have been applied. After an error StepDown must follow.
 func (r *Replica) Lead(term uint64) error {
 	r.closeFollower()
 	r.preparations.stop()
@@ -219,9 +219,9 @@ func (r *Replica) Lead(term uint64) error {
 	if err != nil {
 		return err
 	}
-	t := &tenure{term: term}
+	t := &leaderTerm{term: term}
 	t.ctx, t.cancel = context.WithCancel(r.closing)
-	r.tenure.Store(t)
+	r.leaderTerm.Store(t)
 	s.RunEvents(r.warn)
 	if s.slave == nil {
 		return nil
@@ -241,9 +241,9 @@ func (r *Replica) announce(note *replicaNote, then func()) error {
 	return r.log.Announce(text, then)
 }
 
-// resign ends the tenure at once, so that no other statement proceeds when a failed commit releases its locks.
+// resign ends the leader term at once, so that no other statement proceeds when a failed commit releases its locks.
 func (r *Replica) resign() {
-	if t := r.tenure.Load(); t != nil && !t.over.Swap(true) {
+	if t := r.leaderTerm.Load(); t != nil && !t.over.Swap(true) {
 		t.cancel()
 		for _, s := range r.sessionsOf(t) {
 			s.Interrupt()
@@ -252,13 +252,13 @@ func (r *Replica) resign() {
 	r.consensus.Resign()
 }
 
-// sessionsOf returns the sessions of a tenure. If t is nil, it returns the read-only sessions.
-func (r *Replica) sessionsOf(t *tenure) (all []*Session) {
+// sessionsOf returns the sessions of a leader term. If t is nil, it returns the read-only sessions.
+func (r *Replica) sessionsOf(t *leaderTerm) (all []*Session) {
 	s := r.server
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	for _, session := range s.sessions {
-		if session.replica != nil && session.replica.tenure == t {
+		if session.replica != nil && session.replica.leaderTerm == t {
 			all = append(all, session)
 		}
 	}
@@ -267,7 +267,7 @@ func (r *Replica) sessionsOf(t *tenure) (all []*Session) {
 
 // Drain holds back new transactions, and waits a while for the open ones. StepDown must follow.
 func (r *Replica) Drain() {
-	t := r.tenure.Load()
+	t := r.leaderTerm.Load()
 	if t == nil {
 		return
 	}
@@ -287,10 +287,10 @@ func (r *Replica) Drain() {
 	}
 }
 
-// StepDown ends the tenure. When it returns, its sessions are closed, and have left no transaction and no lock.
+// StepDown ends the leader term. When it returns, its sessions are closed, and have left no transaction and no lock.
 func (r *Replica) StepDown() {
 	r.log.SetTerm(0)
-	if t := r.tenure.Load(); t != nil {
+	if t := r.leaderTerm.Load(); t != nil {
 		t.over.Store(true)
 		t.cancel()
 		t.stopping.Go(r.server.events.Close)
@@ -299,15 +299,15 @@ func (r *Replica) StepDown() {
 		}
 		r.endSessions(t, &t.sessions)
 		t.stopping.Wait()
-		r.tenure.Store(nil)
+		r.leaderTerm.Store(nil)
 	}
 	r.server.tables.EmptyMemoryTables()
 	r.preparations.refuse(nil)
 	r.doubtful.Store(len(r.log.Marks()) > 0)
 }
 
-// endSessions disconnects the sessions of a tenure, or the read-only sessions if t is nil, and waits until count is 0.
-func (r *Replica) endSessions(t *tenure, count *atomic.Int64) {
+// endSessions disconnects the sessions of a leader term, or the read-only sessions if t is nil, and waits until count is 0.
+func (r *Replica) endSessions(t *leaderTerm, count *atomic.Int64) {
 	for disconnected := map[*Session]bool{}; count.Load() > 0; time.Sleep(sessionPollInterval) {
 		for _, s := range r.sessionsOf(t) {
 			if s.Interrupt(); !disconnected[s] && s.disconnect != nil {

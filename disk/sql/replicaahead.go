@@ -133,7 +133,7 @@ func (s schemaChange) shareWork(source *planner.Source, create, step *definition
 	rs := s.replica
 	rs.changeSharedWork(func(shared *sharedWork) {
 		const termShift = 32
-		shared.Last = max(shared.Last, rs.tenure.term<<termShift) + 1
+		shared.Last = max(shared.Last, rs.leaderTerm.term<<termShift) + 1
 		rs.work, shared.Running = shared.Last, append(shared.Running, shared.Last)
 	})
 	step.Prepared = rs.work

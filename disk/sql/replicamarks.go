@@ -56,7 +56,7 @@ func (rs *replicaSession) beforeWrite(source *planner.Source) error {
 	if !isReplicatedTable(source) {
 		return checkReplicatedRows(source)
 	}
-	if rs.tenure == nil {
+	if rs.leaderTerm == nil {
 		return s.checkWritable()
 	}
 	if rs.rowsMark != 0 {
@@ -182,7 +182,7 @@ func (rs *replicaSession) settleMarks() {
 	rs.checkProposed()
 }
 
-// checkProposed ends the tenure if the directory is ahead of the log.
+// checkProposed ends the leader term if the directory is ahead of the log.
 func (rs *replicaSession) checkProposed() {
 	if slices.ContainsFunc(rs.proposed, func(id uint64) bool { return rs.log.FindMark(id) != nil }) {
 		rs.leftChanges = true
@@ -294,9 +294,9 @@ func (r *Replica) imposeMarks() error {
 	return nil
 }
 
-// afterPanic ends the tenure if a statement that has panicked may have changed the directory.
+// afterPanic ends the leader term if a statement that has panicked may have changed the directory.
 func (rs *replicaSession) afterPanic() {
-	if rs.depth = 0; rs.tenure == nil {
+	if rs.depth = 0; rs.leaderTerm == nil {
 		return
 	}
 	if rs.note.Catalog {

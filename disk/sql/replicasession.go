@@ -45,10 +45,10 @@ func clusterError(code errno.Code, text string) *errno.Error {
 // A replicaSession is the additional state of a client's session on a replica.
 type replicaSession struct {
 	*Replica
-	session *Session
-	tenure  *tenure     // nil: the session only reads
-	busy    atomic.Bool // it runs a statement, or has a transaction or locked tables
-	usage   usage
+	session    *Session
+	leaderTerm *leaderTerm // nil: the session only reads
+	busy       atomic.Bool // it runs a statement, or has a transaction or locked tables
+	usage      usage
 
 	// For read-only sessions.
 	locks    leaderLocks
@@ -62,7 +62,7 @@ type replicaSession struct {
 	leaderAhead
 }
 
-// joinReplica binds a new session to the current tenure, unless it only reads.
+// joinReplica binds a new session to the current leader term, unless it only reads.
 func (s *Session) joinReplica() error {
 	r, c := s.server.replica, s.client
 	if r == nil || c.internal || c.follower {
@@ -70,7 +70,7 @@ func (s *Session) joinReplica() error {
 	}
 	rs := &replicaSession{Replica: r, session: s}
 	if !c.ReadOnly {
-		if rs.tenure = r.tenure.Load(); rs.tenure == nil {
+		if rs.leaderTerm = r.leaderTerm.Load(); rs.leaderTerm == nil {
 			return ErrNotLeader
 		}
 	} else {
@@ -95,17 +95,17 @@ func (s *Session) leaveReplica() {
 }
 
 func (rs *replicaSession) count() *atomic.Int64 {
-	if rs.tenure == nil {
+	if rs.leaderTerm == nil {
 		return &rs.readers
 	}
-	return &rs.tenure.sessions
+	return &rs.leaderTerm.sessions
 }
 
 func (rs *replicaSession) isOver() bool {
-	if rs.tenure == nil {
+	if rs.leaderTerm == nil {
 		return rs.closing.Err() != nil
 	}
-	return rs.tenure.over.Load()
+	return rs.leaderTerm.over.Load()
 }
 
 // begin is called before each statement, and with nil before other commands. It confirms the lease or waits for a read
@@ -114,7 +114,7 @@ func (rs *replicaSession) begin(statement ast.Statement) error {
 	if rs.depth++; rs.depth > 1 {
 		return nil
 	}
-	s, t := rs.session, rs.tenure
+	s, t := rs.session, rs.leaderTerm
 	rs.wasTransaction, rs.leftChanges = s.txn.Active(), false
 	if t == nil {
 		if err := rs.catchUp(statement); err != nil {
@@ -130,9 +130,9 @@ func (rs *replicaSession) begin(statement ast.Statement) error {
 	return rs.confirm()
 }
 
-// confirm returns an error unless the session's tenure is still active and holds the lease.
+// confirm returns an error unless the session's leader term is still active and holds the lease.
 func (rs *replicaSession) confirm() error {
-	t := rs.tenure
+	t := rs.leaderTerm
 	if t.over.Load() {
 		return ErrNotLeader
 	}
@@ -143,9 +143,9 @@ func (rs *replicaSession) confirm() error {
 	return nil
 }
 
-// abdicate ends the session's tenure.
+// abdicate ends the session's leader term.
 func (rs *replicaSession) abdicate() {
-	if !rs.tenure.over.Load() { // it is the current one, since StepDown waits for this session
+	if !rs.leaderTerm.over.Load() { // it is the current one, since StepDown waits for this session
 		rs.resign()
 	}
 }
@@ -266,7 +266,7 @@ func readsNothing(statement ast.Statement) bool {
 	})
 }
 
-// end is called when a statement has ended. If the tenure has also ended, it replaces err with an error that describes
+// end is called when a statement has ended. If the leader term has also ended, it replaces err with an error that describes
 // the outcome to the client.
 func (rs *replicaSession) end(err error) error {
 	if rs.depth--; rs.depth > 0 {
@@ -275,7 +275,7 @@ func (rs *replicaSession) end(err error) error {
 	if err != nil && rs.dir.OwnsWrongChecksum(err) {
 		rs.consensus.ReportDamage(err)
 	}
-	if rs.tenure == nil {
+	if rs.leaderTerm == nil {
 		rs.locks.endStatement()
 		return err
 	}
@@ -290,7 +290,7 @@ func (rs *replicaSession) end(err error) error {
 		rs.consensus.HandOver()
 	}
 	switch {
-	case !rs.tenure.over.Load() || err == nil && !rs.leftChanges:
+	case !rs.leaderTerm.over.Load() || err == nil && !rs.leftChanges:
 		return err
 	case rs.leftChanges || s.binlog.Proposed || errors.Is(err, disk.ErrCommitUnknown):
 		return ErrOutcomeUnknown
@@ -327,7 +327,7 @@ func (rs *replicaSession) pinTables() error {
 }
 
 // onlyReads reports whether the session may change nothing but its temporary tables.
-func (s *Session) onlyReads() bool { return s.replica != nil && s.replica.tenure == nil }
+func (s *Session) onlyReads() bool { return s.replica != nil && s.replica.leaderTerm == nil }
 
 // HasMemoryRows reports whether a change of leader would lose rows of MEMORY tables.
 func (s *Server) HasMemoryRows() (has, known bool) { return s.tables.HasMemoryRows() }

@@ -38,13 +38,13 @@ type Router interface {
 type Location struct {
 	Shard  int
 	Spread bool // its name matches a pattern, so it is independent of all other databases
-	Born   bool // the shard exists
+	Exists bool // the shard exists
 }
 
 // A Move says that a statement has done nothing, and must be repeated in another shard.
 type Move struct {
-	Shard int
-	Birth bool // the shard must be created first
+	Shard     int
+	Bootstrap bool // the shard must be created first
 }
 
 // A Route is the part of a session that only a cluster needs: it decides in which shard each statement belongs, and
@@ -187,15 +187,15 @@ func (r *Route) place(statement ast.Statement, parameters []values.Value, runs b
 	switch {
 	case u.database == "":
 		u.Shard = r.shardWithoutNames(names, parameters)
-	case creates && !u.Born:
+	case creates && !u.Exists:
 		if err := s.authorize(statement); err != nil {
 			return err
 		}
-	case !u.Born: // so the database does not exist, and this shard can report that
+	case !u.Exists: // so the database does not exist, and this shard can report that
 		return nil
 	}
 	if u.Shard != r.shard {
-		return r.moveTo(Move{Shard: u.Shard, Birth: creates && !u.Born}, commits)
+		return r.moveTo(Move{Shard: u.Shard, Bootstrap: creates && !u.Exists}, commits)
 	}
 	if err := s.server.checkWhole(u.database, statement); err != nil {
 		return err
@@ -252,14 +252,14 @@ func (r *Route) locate(database string) unit {
 		return unit{}
 	}
 	l := r.router.Locate(database, false)
-	if !l.Born {
+	if !l.Exists {
 		l = r.router.Locate(database, true)
 	}
 	switch server := r.session.server; server.moves.state(database) {
 	case MoveWaiting: // so that nothing comes to depend on it
 		l.Spread = true
 	case MoveSwitched, MoveDone: // the topology may be behind
-		l = Location{Shard: server.placement().Destination(database), Spread: true, Born: true}
+		l = Location{Shard: server.placement().Destination(database), Spread: true, Exists: true}
 	}
 	return unit{database, l}
 }
@@ -315,7 +315,7 @@ func (r *Route) bind(u unit, writes, commits bool) error {
 func (r *Route) shardWithoutNames(names *statementNames, parameters []values.Value) int {
 	s := r.session
 	if len(names.hints) > 0 && !r.inProgram() && r.pinnedBy() == "" && r.transactionState() != InTransaction {
-		if u, err := r.unitOf(&statementNames{conditions: names.hints}, parameters); err == nil && u.Born { // it has the rows
+		if u, err := r.unitOf(&statementNames{conditions: names.hints}, parameters); err == nil && u.Exists { // it has the rows
 			return u.Shard
 		}
 	}
@@ -329,7 +329,7 @@ func (r *Route) shardWithoutNames(names *statementNames, parameters []values.Val
 	case r.defaultShard != HomeShard:
 		return r.defaultShard
 	}
-	if u := r.locate(s.schema); u.Born {
+	if u := r.locate(s.schema); u.Exists {
 		return u.Shard
 	}
 	return HomeShard
@@ -371,7 +371,7 @@ func (r *Route) checkRoutine(database string) error {
 	if r.statementUnit.conflicts(u) {
 		return crossesShards("a statement", r.statementUnit, u)
 	}
-	if u.Born && u.Shard != r.shard {
+	if u.Exists && u.Shard != r.shard {
 		return errno.New(errno.NotSupportedYet, "calling a function of another shard")
 	}
 	return nil

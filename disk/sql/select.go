@@ -72,41 +72,41 @@ func (e *deferredEnd) End(s *Status) error {
 
 // sendResultSet runs a plan and sends its columns and rows.
 func (s *Session) sendResultSet(plan *planner.Query, p *planner.Planner, parameters []values.Value, out Output) error {
-	f := s.newEvalContext(p, parameters)
-	defer executor.ReleaseDerivedTables(f)
+	ctx := s.newEvalContext(p, parameters)
+	defer executor.ReleaseDerivedTables(ctx)
 	var rows int64
 	most := int64(math.MaxInt64) // sql_select_limit applies to queries without LIMIT
 	if n := s.variables.SelectLimit; n < math.MaxInt64 && s.calls.locals == nil && plan.Limit == nil && (len(plan.Selects) > 1 || plan.Selects[0].Limit == nil) {
 		most = int64(n)
 	}
-	executor.Send(f, plan, results.ConvertedColumns(plan), most < math.MaxInt64, func(row []values.Value) bool {
+	executor.Send(ctx, plan, results.ConvertedColumns(plan), most < math.MaxInt64, func(row []values.Value) bool {
 		var err error
 		if rows == most {
 			return false
 		}
 		if rows == 0 { // an error before the first row is sent without a result set
-			err = out.Columns(results.ColumnsAfterRows(plan.ForMetadata(f.ImpossibleWhere, true), f.ConvertedBase))
+			err = out.Columns(results.ColumnsAfterRows(plan.ForMetadata(ctx.ImpossibleWhere, true), ctx.ConvertedBase))
 		}
 		if err == nil {
 			err = out.Row(row)
 		}
 		if err != nil {
-			f.Fail(err)
+			ctx.Fail(err)
 			return false
 		}
 		rows++
 		return true
 	})
-	if f.Err != nil {
-		return f.Err
+	if ctx.Err != nil {
+		return ctx.Err
 	}
 	if rows == 0 {
-		if err := out.Columns(results.ColumnsOfEmpty(plan.ForMetadata(f.ImpossibleWhere, false))); err != nil {
+		if err := out.Columns(results.ColumnsOfEmpty(plan.ForMetadata(ctx.ImpossibleWhere, false))); err != nil {
 			return err
 		}
 	}
 	if !plan.Selects[0].CalcFoundRows {
-		s.evalSession.FoundRows = f.SkippedRows + rows
+		s.evalSession.FoundRows = ctx.SkippedRows + rows
 	}
 	s.evalSession.RowCount = -1
 	st := s.okStatus()
@@ -122,31 +122,31 @@ func (s *Session) selectInto(into *ast.Into, plan *planner.Query, p *planner.Pla
 	if len(into.Variables) != len(plan.Columns) {
 		return errno.New(errno.WrongNumberOfColumnsInSelect)
 	}
-	f := s.newEvalContext(p, parameters)
-	defer executor.ReleaseDerivedTables(f)
+	ctx := s.newEvalContext(p, parameters)
+	defer executor.ReleaseDerivedTables(ctx)
 	rows := 0
 	early := func(item int, v values.Value, t *values.Type) {
 		if u, ok := into.Variables[item].(*ast.UserVariable); ok {
 			s.setUserVariable(u.Name, &v, t)
 		}
 	}
-	executor.RunAssigning(f, plan, early, func(row []values.Value) bool {
+	executor.RunAssigning(ctx, plan, early, func(row []values.Value) bool {
 		if rows++; rows > 1 {
-			f.Fail(errno.New(errno.TooManyRows))
+			ctx.Fail(errno.New(errno.TooManyRows))
 			return false
 		}
 		for i, v := range into.Variables {
 			u, ok := v.(*ast.UserVariable)
 			if !ok {
-				f.Fail(errno.New(errno.SpUndeclaredVar, v.(*ast.Column).Name))
+				ctx.Fail(errno.New(errno.SpUndeclaredVar, v.(*ast.Column).Name))
 				return false
 			}
 			s.setUserVariable(u.Name, &row[i], plan.Columns[i].Type)
 		}
 		return true
 	})
-	if f.Err != nil {
-		return f.Err
+	if ctx.Err != nil {
+		return ctx.Err
 	}
 	if rows == 0 {
 		s.warn("Warning", errno.New(errno.SpFetchNoData))

@@ -317,13 +317,13 @@ func (s *Session) recordError(err error) error {
 
 // newEvalContext returns the context in which the statement's expressions are evaluated.
 func (s *Session) newEvalContext(p *planner.Planner, parameters []values.Value) *eval.Context {
-	f := &eval.Context{Session: &s.evalSession, Parameters: parameters}
-	f.Reader, f.Reads, f.RowNumber = statementReader{s}, &s.stmt.reads, s.evalSession.LastRowNumber
+	ctx := &eval.Context{Session: &s.evalSession, Parameters: parameters}
+	ctx.Reader, ctx.Reads, ctx.RowNumber = statementReader{s}, &s.stmt.reads, s.evalSession.LastRowNumber
 	if s.calls.locals != nil {
-		f.Variables = s.calls.locals.Values
+		ctx.Variables = s.calls.locals.Values
 	}
-	executor.Prepare(f, p)
-	return f
+	executor.Prepare(ctx, p)
+	return ctx
 }
 
 func (s *Session) newPlanner(parameters []values.Value) *planner.Planner {

@@ -25,7 +25,7 @@ func (s *Session) execUpdate(q *ast.Update, parameters []values.Value, out Outpu
 		return err
 	}
 	defer p.Close()
-	f := s.newEvalContext(p, parameters)
+	ctx := s.newEvalContext(p, parameters)
 	changed := make([]*planner.Table, 0, 1)
 	for _, set := range plan.Assignments {
 		set.Table.Lock = disk.LockUpdate
@@ -35,14 +35,14 @@ func (s *Session) execUpdate(q *ast.Update, parameters []values.Value, out Outpu
 	}
 	writers := make([]*dml.Writer, 0, 1)
 	for _, t := range changed {
-		w, err := s.openWriter(f, t.Source, t.Alias, mdl.SharedWrite, q.Ignore)
+		w, err := s.openWriter(ctx, t.Source, t.Alias, mdl.SharedWrite, q.Ignore)
 		if err != nil {
 			return err
 		}
 		w.MultiRow = true
 		writers = append(writers, w)
 	}
-	u := dml.NewUpdate(f, plan, changed, writers)
+	u := dml.NewUpdate(ctx, plan, changed, writers)
 	if err := s.inTransaction(u.Run); err != nil {
 		return err
 	}
@@ -117,15 +117,15 @@ func (s *Session) execDelete(q *ast.Delete, parameters []values.Value, out Outpu
 			return err
 		}
 	}
-	f := s.newEvalContext(p, parameters)
-	f.ZeroOnOverflow = q.Ignore
+	ctx := s.newEvalContext(p, parameters)
+	ctx.ZeroOnOverflow = q.Ignore
 	writers := make([]*dml.Writer, len(tables))
 	for i, t := range tables {
-		if writers[i], err = s.openWriter(f, t.Source, t.Alias, mdl.SharedWrite, q.Ignore); err != nil {
+		if writers[i], err = s.openWriter(ctx, t.Source, t.Alias, mdl.SharedWrite, q.Ignore); err != nil {
 			return err
 		}
 	}
-	d := dml.Delete{Context: f, Plan: plan, Tables: tables, Writers: writers}
+	d := dml.Delete{Context: ctx, Plan: plan, Tables: tables, Writers: writers}
 	if q.Ignore {
 		d.Ignored = func(err error) { s.warn("Error", toMySQLError(err)) }
 	}

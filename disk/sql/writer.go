@@ -10,7 +10,7 @@ import (
 
 // openWriter locks a table for writing, and returns its Writer for the current statement. alias is the statement's name
 // for the table.
-func (s *Session) openWriter(f *eval.Context, source *planner.Source, alias string, mode mdl.Mode, ignore bool) (*dml.Writer, error) {
+func (s *Session) openWriter(ctx *eval.Context, source *planner.Source, alias string, mode mdl.Mode, ignore bool) (*dml.Writer, error) {
 	if s.server.isVirtual(source.Schema) {
 		return nil, s.schemaAccessDenied(source.Schema)
 	}
@@ -50,5 +50,5 @@ func (s *Session) openWriter(f *eval.Context, source *planner.Source, alias stri
 			return nil, err
 		}
 	}
-	return dml.NewWriter(&s.dmlState, f, source, ignore, len(triggers) > 0), nil
+	return dml.NewWriter(&s.dmlState, ctx, source, ignore, len(triggers) > 0), nil
 }

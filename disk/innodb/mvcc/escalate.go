@@ -152,8 +152,8 @@ func (t *Trx) mergeClass(class lockClass, locks []heldLock) {
 
 // endsLater reports whether a range that ends at a covers more than one that ends at b. A shorter key covers all keys
 // that begin with it.
-func (o *Index) endsLater(a [][]byte, aOpen bool, b [][]byte, bOpen bool) bool {
-	if order := o.compare(a, b); order != 0 {
+func (x *Index) endsLater(a [][]byte, aOpen bool, b [][]byte, bOpen bool) bool {
+	if order := x.compare(a, b); order != 0 {
 		return order > 0
 	}
 	return !aOpen && (bOpen || len(a) < len(b))

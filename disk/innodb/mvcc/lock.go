@@ -12,13 +12,13 @@ type recordLock struct {
 }
 
 // findRecordLock returns the lock on a row, if there is one. The latch is held exclusively.
-func (o *Index) findRecordLock(key [][]byte) (*recordLock, bool) {
-	if o.recordLocks.Len() == 0 {
+func (x *Index) findRecordLock(key [][]byte) (*recordLock, bool) {
+	if x.recordLocks.Len() == 0 {
 		return nil, false
 	}
-	o.lockProbe.key = key
-	defer func() { o.lockProbe.key = nil }()
-	return o.recordLocks.Get(&o.lockProbe)
+	x.lockProbe.key = key
+	defer func() { x.lockProbe.key = nil }()
+	return x.recordLocks.Get(&x.lockProbe)
 }
 
 // spareLocksMax is how many released record locks are kept for reuse, and spareKeyBytesMax the longest key of one.
@@ -60,7 +60,7 @@ type heldLock struct {
 }
 
 // LockCount returns the number of locks on the index.
-func (o *Index) LockCount() int { return o.recordLocks.Len() + len(o.rangeLocks) }
+func (x *Index) LockCount() int { return x.recordLocks.Len() + len(x.rangeLocks) }
 
 // recentRangeLocks is how many of the newest range locks holdsLock searches while a duplicate lock is harmless.
 const recentRangeLocks = 64
@@ -68,23 +68,23 @@ const recentRangeLocks = 64
 // holdsLock reports whether a transaction holds a row lock of at least the given strength. While no transaction
 // waits, it searches only the newest range locks, because a transaction that changes many rows has many of them and
 // a duplicate lock is harmless.
-func (o *Index) holdsLock(of *Trx, key [][]byte, exclusive bool) bool {
-	if p, ok := o.findRecordLock(key); ok && (p.exclusive == of || !exclusive && slices.Contains(p.shared, of)) {
+func (x *Index) holdsLock(of *Trx, key [][]byte, exclusive bool) bool {
+	if p, ok := x.findRecordLock(key); ok && (p.exclusive == of || !exclusive && slices.Contains(p.shared, of)) {
 		return true
 	}
-	spans := o.rangeLocks
+	spans := x.rangeLocks
 	if len(of.store.waiting) == 0 {
 		spans = spans[max(len(spans)-recentRangeLocks, 0):]
 	}
 	return slices.ContainsFunc(spans, func(s *RangeLock) bool {
-		return s.holder == of && (s.exclusive || !exclusive) && s.covers(o, key)
+		return s.holder == of && (s.exclusive || !exclusive) && s.covers(x, key)
 	})
 }
 
 // eachConflict visits every other transaction that holds a conflicting lock on a row, or is queued for one earlier. It
 // stops when the callback returns false.
-func (o *Index) eachConflict(of *Trx, key [][]byte, exclusive bool, each func(*Trx) bool) (more bool) {
-	if p, ok := o.findRecordLock(key); ok {
+func (x *Index) eachConflict(of *Trx, key [][]byte, exclusive bool, each func(*Trx) bool) (more bool) {
+	if p, ok := x.findRecordLock(key); ok {
 		if p.exclusive != nil && p.exclusive != of && !each(p.exclusive) {
 			return false
 		}
@@ -94,45 +94,45 @@ func (o *Index) eachConflict(of *Trx, key [][]byte, exclusive bool, each func(*T
 			}
 		}
 	}
-	for _, s := range o.foreignRangeLocks(of) {
-		if s.holder != of && (s.exclusive || exclusive) && s.covers(o, key) && !each(s.holder) {
+	for _, s := range x.foreignRangeLocks(of) {
+		if s.holder != of && (s.exclusive || exclusive) && s.covers(x, key) && !each(s.holder) {
 			return false
 		}
 	}
 	if len(of.store.waiting) > 0 {
-		return of.store.eachEarlierWaiter(of, o, key, exclusive, each)
+		return of.store.eachEarlierWaiter(of, x, key, exclusive, each)
 	}
 	return true
 }
 
 // foreignRangeLocks returns all range locks, or none if they all belong to the given transaction.
-func (o *Index) foreignRangeLocks(of *Trx) []*RangeLock {
-	if o.soleHolder == of {
+func (x *Index) foreignRangeLocks(of *Trx) []*RangeLock {
+	if x.soleHolder == of {
 		return nil
 	}
-	return o.rangeLocks
+	return x.rangeLocks
 }
 
-func (s *RangeLock) covers(o *Index, key [][]byte) bool {
+func (s *RangeLock) covers(x *Index, key [][]byte) bool {
 	if s.keyOnly {
-		return o.compare(key, s.to) == 0
+		return x.compare(key, s.to) == 0
 	}
 	if s.from != nil {
-		if order := o.compare(key, s.from); order < 0 || order == 0 && !s.rowsOnly {
+		if order := x.compare(key, s.from); order < 0 || order == 0 && !s.rowsOnly {
 			return false
 		}
 	}
 	if s.to == nil {
 		return true
 	}
-	order := o.compare(key, s.to)
+	order := x.compare(key, s.to)
 	return order < 0 || order == 0 && !s.open
 }
 
 // eachGapHolder visits every other transaction that has a gap lock where key would be inserted.
-func (o *Index) eachGapHolder(of *Trx, key [][]byte, each func(*Trx) bool) (more bool) {
-	for _, s := range o.foreignRangeLocks(of) {
-		if s.holder != of && !s.rowsOnly && s.covers(o, key) && !each(s.holder) {
+func (x *Index) eachGapHolder(of *Trx, key [][]byte, each func(*Trx) bool) (more bool) {
+	for _, s := range x.foreignRangeLocks(of) {
+		if s.holder != of && !s.rowsOnly && s.covers(x, key) && !each(s.holder) {
 			return false
 		}
 	}
@@ -140,21 +140,21 @@ func (o *Index) eachGapHolder(of *Trx, key [][]byte, each func(*Trx) bool) (more
 }
 
 // LockRecord takes a record lock for which the caller has found no conflict. The latch is held.
-func (t *Trx) LockRecord(o *Index, key [][]byte, exclusive bool) {
-	if o.holdsLock(t, key, exclusive) {
+func (t *Trx) LockRecord(x *Index, key [][]byte, exclusive bool) {
+	if x.holdsLock(t, key, exclusive) {
 		return
 	}
-	p, ok := o.findRecordLock(key)
+	p, ok := x.findRecordLock(key)
 	if !ok {
 		p = t.store.newRecordLock(key)
-		o.recordLocks.ReplaceOrInsert(p)
+		x.recordLocks.ReplaceOrInsert(p)
 	}
 	if exclusive {
 		p.exclusive = t
 	} else {
 		p.shared = append(p.shared, t)
 	}
-	t.addLock(heldLock{index: o, exclusive: exclusive, record: p}, key)
+	t.addLock(heldLock{index: x, exclusive: exclusive, record: p}, key)
 }
 
 // addLock records a lock and counts its memory.
@@ -166,21 +166,21 @@ func (t *Trx) addLock(h heldLock, key [][]byte) {
 }
 
 // LockRange locks everything after a key, until RangeLock.SetEnd limits it. The latch is held.
-func (t *Trx) LockRange(o *Index, from [][]byte, exclusive bool) *RangeLock {
+func (t *Trx) LockRange(x *Index, from [][]byte, exclusive bool) *RangeLock {
 	s := &RangeLock{holder: t, exclusive: exclusive, from: from}
-	if len(o.rangeLocks) == 0 {
-		o.soleHolder = t
-	} else if o.soleHolder != t {
-		o.soleHolder = nil
+	if len(x.rangeLocks) == 0 {
+		x.soleHolder = t
+	} else if x.soleHolder != t {
+		x.soleHolder = nil
 	}
-	o.rangeLocks = append(o.rangeLocks, s)
-	t.addLock(heldLock{index: o, exclusive: exclusive, keyRange: s}, from)
+	x.rangeLocks = append(x.rangeLocks, s)
+	t.addLock(heldLock{index: x, exclusive: exclusive, keyRange: s}, from)
 	return s
 }
 
 // LockKey locks a key whether or not a row has it. The latch is held.
-func (t *Trx) LockKey(o *Index, key [][]byte, exclusive bool) {
-	s := t.LockRange(o, nil, exclusive)
+func (t *Trx) LockKey(x *Index, key [][]byte, exclusive bool) {
+	s := t.LockRange(x, nil, exclusive)
 	s.to, s.keyOnly = Clone(key), true
 }
 

@@ -23,12 +23,12 @@ type lockRequest struct {
 }
 
 // eachEarlierWaiter visits the transactions that are queued ahead of the given one for a conflicting lock on a row.
-func (s *Store) eachEarlierWaiter(of *Trx, o *Index, key [][]byte, exclusive bool, each func(*Trx) bool) (more bool) {
+func (s *Store) eachEarlierWaiter(of *Trx, x *Index, key [][]byte, exclusive bool, each func(*Trx) bool) (more bool) {
 	for _, r := range s.waiting {
 		if r.trx == of {
 			return true
 		}
-		if r.index == o && !r.insertIntention && (r.exclusive || exclusive) && o.compare(r.key, key) == 0 && !each(r.trx) {
+		if r.index == x && !r.insertIntention && (r.exclusive || exclusive) && x.compare(r.key, key) == 0 && !each(r.trx) {
 			return false
 		}
 	}
@@ -63,19 +63,19 @@ func (r *lockRequest) signal() {
 // stopAtFirst is a callback that ends an iteration at the first transaction.
 func stopAtFirst(*Trx) bool { return false }
 
-// WaitForRow waits until a row can be locked, and also its entry in o if o is a secondary index. If row is nil, only
+// WaitForRow waits until a row can be locked, and also its entry in x if x is a secondary index. If row is nil, only
 // that entry counts. It returns false if it waited, because the row may then have changed or gone. The latch is
 // held, except while waiting.
-func (t *Trx) WaitForRow(o *Index, key, row [][]byte, exclusive bool) (now bool, err error) {
-	if t.eachBlocker(o, key, row, exclusive, stopAtFirst) {
+func (t *Trx) WaitForRow(x *Index, key, row [][]byte, exclusive bool) (now bool, err error) {
+	if t.eachBlocker(x, key, row, exclusive, stopAtFirst) {
 		return true, nil
 	}
-	at, place := o, key
-	if row != nil && o.eachConflict(t, key, exclusive, stopAtFirst) { // the conflict is on the row itself, not the gap
-		at, place = o.versions.versionIndexes[0], row
+	at, place := x, key
+	if row != nil && x.eachConflict(t, key, exclusive, stopAtFirst) { // the conflict is on the row itself, not the gap
+		at, place = x.versions.versionIndexes[0], row
 	}
 	return false, t.waitForLock(&lockRequest{index: at, key: Clone(place), exclusive: exclusive,
-		eachBlocker: func(each func(*Trx) bool) bool { return t.eachBlocker(o, key, row, exclusive, each) }})
+		eachBlocker: func(each func(*Trx) bool) bool { return t.eachBlocker(x, key, row, exclusive, each) }})
 }
 
 // WouldBlock reports whether locking a row would have to wait.
@@ -84,40 +84,40 @@ func (t *Trx) WouldBlock(rows *Index, key [][]byte) bool {
 }
 
 // eachBlocker visits every transaction that prevents locking a row. It stops when the callback returns false.
-func (t *Trx) eachBlocker(o *Index, key, row [][]byte, exclusive bool, each func(*Trx) bool) (more bool) {
-	rows := o.versions.versionIndexes[0]
-	if row == nil && o != rows {
-		if by := o.implicitEntryHolder(t, key); by != nil && !each(by) {
+func (t *Trx) eachBlocker(x *Index, key, row [][]byte, exclusive bool, each func(*Trx) bool) (more bool) {
+	rows := x.versions.versionIndexes[0]
+	if row == nil && x != rows {
+		if by := x.implicitEntryHolder(t, key); by != nil && !each(by) {
 			return false
 		}
-		return o.eachExplicitBlocker(t, key, exclusive, each)
+		return x.eachExplicitBlocker(t, key, exclusive, each)
 	}
 	if row == nil {
 		row = key
 	}
-	if by := o.versions.implicitLockHolder(t, row); by != nil && !each(by) {
+	if by := x.versions.implicitLockHolder(t, row); by != nil && !each(by) {
 		return false
 	}
-	return (o == rows || o.eachExplicitBlocker(t, key, exclusive, each)) && rows.eachExplicitBlocker(t, row, exclusive, each)
+	return (x == rows || x.eachExplicitBlocker(t, key, exclusive, each)) && rows.eachExplicitBlocker(t, row, exclusive, each)
 }
 
 // eachExplicitBlocker is like eachConflict, but finds nothing if the transaction already holds the lock. Queueing
 // behind the transactions that wait for that lock would be a deadlock.
-func (o *Index) eachExplicitBlocker(of *Trx, key [][]byte, exclusive bool, each func(*Trx) bool) (more bool) {
-	if o.holdsLock(of, key, exclusive) || o.eachConflict(of, key, exclusive, stopAtFirst) || o.lockedImplicitly(of, key) {
+func (x *Index) eachExplicitBlocker(of *Trx, key [][]byte, exclusive bool, each func(*Trx) bool) (more bool) {
+	if x.holdsLock(of, key, exclusive) || x.eachConflict(of, key, exclusive, stopAtFirst) || x.lockedImplicitly(of, key) {
 		return true
 	}
-	return o.eachConflict(of, key, exclusive, each)
+	return x.eachConflict(of, key, exclusive, each)
 }
 
 // lockedImplicitly reports whether a transaction's own uncommitted change locks a row or a secondary index entry.
-func (o *Index) lockedImplicitly(by *Trx, key [][]byte) bool {
-	if s, ok := o.changed.Get(o.versions.probe.at(key, 0)); ok && s.row.newest.trx == by {
-		if _, all := s.row.entryUse(o, s); o.at == 0 || !all {
+func (x *Index) lockedImplicitly(by *Trx, key [][]byte) bool {
+	if s, ok := x.changed.Get(x.versions.probe.at(key, 0)); ok && s.row.newest.trx == by {
+		if _, all := s.row.entryUse(x, s); x.at == 0 || !all {
 			return true
 		}
 	}
-	return by.ID != 0 && slices.Contains(o.versions.writers, by) && o.versions.StoredWriter(o.at, key) == by.ID
+	return by.ID != 0 && slices.Contains(x.versions.writers, by) && x.versions.StoredWriter(x.at, key) == by.ID
 }
 
 // An Insertion is a row version to be added to a table's indexes.
@@ -207,35 +207,35 @@ func (t *Trx) checkInsert(r *TableVersions, c *Insertion) (order int, taken bool
 }
 
 // checkDuplicate returns the key of a row that duplicates the new one, once that row can be locked.
-func (t *Trx) checkDuplicate(o *Index, c *Insertion) (key [][]byte, waited bool, err error) {
-	prefix := o.uniquePrefix(c.Keys[o.at])
+func (t *Trx) checkDuplicate(x *Index, c *Insertion) (key [][]byte, waited bool, err error) {
+	prefix := x.uniquePrefix(c.Keys[x.at])
 	if prefix == nil {
 		return nil, false, nil
 	}
-	by, found := o.findDuplicate(t, prefix, c.Old)
+	by, found := x.findDuplicate(t, prefix, c.Old)
 	switch {
 	case by != nil:
-		if err = t.publishPartial(o.versions, c, o.at); err != nil {
+		if err = t.publishPartial(x.versions, c, x.at); err != nil {
 			return nil, true, err
 		}
-		return nil, true, t.waitForLock(&lockRequest{index: o, key: prefix, exclusive: c.Replacing, grant: func() { c.LockDuplicate(o.at, prefix) },
+		return nil, true, t.waitForLock(&lockRequest{index: x, key: prefix, exclusive: c.Replacing, grant: func() { c.LockDuplicate(x.at, prefix) },
 			eachBlocker: func(each func(*Trx) bool) bool {
-				by, _ := o.findDuplicate(t, prefix, c.Old)
-				return (by == nil || each(by)) && o.eachConflict(t, prefix, c.Replacing, each) // a committing transaction ends before it releases its locks
+				by, _ := x.findDuplicate(t, prefix, c.Old)
+				return (by == nil || each(by)) && x.eachConflict(t, prefix, c.Replacing, each) // a committing transaction ends before it releases its locks
 			}})
 	case found != nil:
 		key = found.key
 	default:
-		if key, err = c.FindStored(o.at, prefix); key == nil || err != nil {
+		if key, err = c.FindStored(x.at, prefix); key == nil || err != nil {
 			return nil, false, err
 		}
 	}
-	if !t.eachBlocker(o, key, nil, c.Replacing, stopAtFirst) {
-		err = t.publishPartial(o.versions, c, o.at)
+	if !t.eachBlocker(x, key, nil, c.Replacing, stopAtFirst) {
+		err = t.publishPartial(x.versions, c, x.at)
 	}
 	if err == nil {
 		now := false
-		if now, err = t.WaitForRow(o, key, nil, c.Replacing); now {
+		if now, err = t.WaitForRow(x, key, nil, c.Replacing); now {
 			return key, false, nil
 		}
 	}

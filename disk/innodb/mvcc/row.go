@@ -44,7 +44,7 @@ func (v *Version) InPages() bool { return v.inPages }
 func (v *Version) Older() *Version { return v.older }
 
 // has reports whether the row exists in this version and has an index entry.
-func (v *Version) has(o *Index, s *indexEntry) bool { return v.Values != nil && v.entries[o.at] == s }
+func (v *Version) has(x *Index, s *indexEntry) bool { return v.Values != nil && v.entries[x.at] == s }
 
 // An indexEntry is a key that a changed row has or had in an index.
 type indexEntry struct {
@@ -57,8 +57,8 @@ type indexEntry struct {
 const edgeBefore, edgeAfter = -1, 1
 
 // less orders index entries. The tree treats two entries as equal if neither is less.
-func (o *Index) less(a, b *indexEntry) bool {
-	c := o.compare(a.key, b.key)
+func (x *Index) less(a, b *indexEntry) bool {
+	c := x.compare(a.key, b.key)
 	return c < 0 || c == 0 && a.edge < b.edge
 }
 
@@ -132,13 +132,13 @@ func (r *VersionChain) addEntries(v *Version, orders int, keys [][][]byte) {
 }
 
 // entryFor finds or creates the row's entry for a key. Usually it is the older version's entry or a new one.
-func (r *VersionChain) entryFor(o *Index, key [][]byte, older *Version) *indexEntry {
-	if older != nil && older.entries[o.at] != nil && (o.at == 0 || o.compare(older.entries[o.at].key, key) == 0) {
-		return older.entries[o.at]
+func (r *VersionChain) entryFor(x *Index, key [][]byte, older *Version) *indexEntry {
+	if older != nil && older.entries[x.at] != nil && (x.at == 0 || x.compare(older.entries[x.at].key, key) == 0) {
+		return older.entries[x.at]
 	}
 	s := &indexEntry{key: key, row: r}
-	if there, ok := o.changed.ReplaceOrInsert(s); ok {
-		o.changed.ReplaceOrInsert(there)
+	if there, ok := x.changed.ReplaceOrInsert(s); ok {
+		x.changed.ReplaceOrInsert(there)
 		return there
 	}
 	return s
@@ -170,10 +170,10 @@ func (r *VersionChain) setStored(values [][]byte) {
 
 // entryUse reports whether some, and whether all, versions have an index entry. It examines the versions from the
 // newest back to the committed one, because a rollback to a savepoint can restore any of them.
-func (r *VersionChain) entryUse(o *Index, s *indexEntry) (some, all bool) {
+func (r *VersionChain) entryUse(x *Index, s *indexEntry) (some, all bool) {
 	all = true
 	for v := r.newest; ; v = v.older {
-		some, all = some || v.has(o, s), all && v.has(o, s)
+		some, all = some || v.has(x, s), all && v.has(x, s)
 		if v.trx == nil {
 			return some, all
 		}

@@ -124,12 +124,12 @@ func (r *storedState) Sees(v *ReadView, id uint64) bool {
 func (v *ReadView) ChangeLimit() int { return v.changeLimit }
 
 // StoredHolder returns the other transaction whose change in the pages locks a row or a secondary index entry, or nil.
-func (o *Index) StoredHolder(of *Trx, key [][]byte) *Trx {
-	r := o.versions
+func (x *Index) StoredHolder(of *Trx, key [][]byte) *Trx {
+	r := x.versions
 	if len(r.writers) == 0 || len(r.writers) == 1 && r.writers[0] == of {
 		return nil
 	}
-	if by := r.writer(r.StoredWriter(o.at, key)); by != of {
+	if by := r.writer(r.StoredWriter(x.at, key)); by != of {
 		return by
 	}
 	return nil

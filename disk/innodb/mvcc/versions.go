@@ -133,9 +133,9 @@ func (r *TableVersions) purgeAll() bool {
 }
 
 // endsBefore reports whether all changed rows sort before key, as they do for ascending inserts.
-func (o *Index) endsBefore(key [][]byte) bool {
-	last, ok := o.changed.Max()
-	return !ok || o.compare(last.key, key) < 0
+func (x *Index) endsBefore(key [][]byte) bool {
+	last, ok := x.changed.Max()
+	return !ok || x.compare(last.key, key) < 0
 }
 
 // implicitLockHolder returns the other transaction with an uncommitted change of a row, or nil.
@@ -152,19 +152,19 @@ func (r *TableVersions) implicitLockHolder(of *Trx, key [][]byte) *Trx {
 // NextVisible returns the first changed row that a read view sees in a key range. The range starts at `from`, exclusive
 // if open is set, and ends at `until` unless that is nil. Rows that the view reads from the pages are omitted. A
 // locking read also gets rows that another transaction has not committed yet; v is then the committed version, or nil.
-func (o *Index) NextVisible(view *ReadView, from [][]byte, open bool, until [][]byte, p *Probe) (key [][]byte, v *Version) {
+func (x *Index) NextVisible(view *ReadView, from [][]byte, open bool, until [][]byte, p *Probe) (key [][]byte, v *Version) {
 	found := false
 	step := func(s *indexEntry) bool {
-		if until != nil && o.compare(s.key, until) > 0 {
+		if until != nil && x.compare(s.key, until) > 0 {
 			return false
 		}
 		blocked := false
 		v, blocked = s.row.visible(view)
-		if v != nil && v.has(o, s) {
+		if v != nil && v.has(x, s) {
 			found = !v.inPages
 		} else {
 			if v, found = nil, blocked && view.locking; found {
-				found, _ = s.row.entryUse(o, s)
+				found, _ = s.row.entryUse(x, s)
 			}
 		}
 		if found {
@@ -174,23 +174,23 @@ func (o *Index) NextVisible(view *ReadView, from [][]byte, open bool, until [][]
 	}
 	switch {
 	case from == nil:
-		o.changed.Ascend(step)
+		x.changed.Ascend(step)
 	case open:
-		o.changed.AscendGreaterOrEqual(p.at(from, edgeAfter), step)
+		x.changed.AscendGreaterOrEqual(p.at(from, edgeAfter), step)
 	default:
-		o.changed.AscendGreaterOrEqual(p.at(from, edgeBefore), step)
+		x.changed.AscendGreaterOrEqual(p.at(from, edgeBefore), step)
 	}
 	return key, v
 }
 
 // FirstChanged returns the key of the first changed row, visible or not, at or after the key `from`. If open is set,
 // that key itself is excluded. It returns nil if there is no such row.
-func (o *Index) FirstChanged(from [][]byte, open bool, p *Probe) (key [][]byte) {
+func (x *Index) FirstChanged(from [][]byte, open bool, p *Probe) (key [][]byte) {
 	edge := edgeBefore
 	if open && len(from) > 0 {
 		edge = edgeAfter
 	}
-	o.changed.AscendGreaterOrEqual(p.at(from, edge), func(s *indexEntry) bool {
+	x.changed.AscendGreaterOrEqual(p.at(from, edge), func(s *indexEntry) bool {
 		key = s.key
 		return false
 	})
@@ -198,12 +198,12 @@ func (o *Index) FirstChanged(from [][]byte, open bool, p *Probe) (key [][]byte) 
 }
 
 // Preceding returns the key of the last changed row before key, or at key if open. It returns nil if there is none.
-func (o *Index) Preceding(key [][]byte, open bool) (last [][]byte) {
+func (x *Index) Preceding(key [][]byte, open bool) (last [][]byte) {
 	edge := edgeBefore
 	if open {
 		edge = edgeAfter
 	}
-	o.changed.DescendLessOrEqual(&indexEntry{key: key, edge: edge}, func(s *indexEntry) bool {
+	x.changed.DescendLessOrEqual(&indexEntry{key: key, edge: edge}, func(s *indexEntry) bool {
 		last = s.key
 		return false
 	})
@@ -211,15 +211,15 @@ func (o *Index) Preceding(key [][]byte, open bool) (last [][]byte) {
 }
 
 // hasSameKey reports whether a row already has this key in the index.
-func (o *Index) hasSameKey(r *VersionChain, key [][]byte) bool {
-	s := r.newest.entries[o.at]
-	return s != nil && o.compare(s.key, key) == 0
+func (x *Index) hasSameKey(r *VersionChain, key [][]byte) bool {
+	s := r.newest.entries[x.at]
+	return s != nil && x.compare(s.key, key) == 0
 }
 
 // uniquePrefix returns the part of a key that must be unique, or nil if duplicates are allowed.
-func (o *Index) uniquePrefix(key [][]byte) [][]byte {
-	prefix := key[:o.UniqueFields]
-	if o.UniqueFields == 0 || slices.ContainsFunc(prefix, func(v []byte) bool { return v == nil }) {
+func (x *Index) uniquePrefix(key [][]byte) [][]byte {
+	prefix := key[:x.UniqueFields]
+	if x.UniqueFields == 0 || slices.ContainsFunc(prefix, func(v []byte) bool { return v == nil }) {
 		return nil
 	}
 	return prefix
@@ -227,34 +227,34 @@ func (o *Index) uniquePrefix(key [][]byte) [][]byte {
 
 // implicitEntryHolder returns the other transaction whose uncommitted change adds, removes or moves the index entry
 // at key.
-func (o *Index) implicitEntryHolder(of *Trx, key [][]byte) *Trx {
-	s, ok := o.changed.Get(o.versions.probe.at(key, 0))
+func (x *Index) implicitEntryHolder(of *Trx, key [][]byte) *Trx {
+	s, ok := x.changed.Get(x.versions.probe.at(key, 0))
 	if ok && s.row.newest.trx != nil && s.row.newest.trx != of {
-		if _, all := s.row.entryUse(o, s); !all {
+		if _, all := s.row.entryUse(x, s); !all {
 			return s.row.newest.trx
 		}
 	}
-	return o.StoredHolder(of, key)
+	return x.StoredHolder(of, key)
 }
 
 // findDuplicate finds a changed row, other than old, whose key begins with prefix. If the answer depends on another
 // active transaction, it returns that transaction too.
-func (o *Index) findDuplicate(of *Trx, prefix [][]byte, old *VersionChain) (by *Trx, found *indexEntry) {
-	if !o.versions.HasVersions() || o.endsBefore(prefix) {
+func (x *Index) findDuplicate(of *Trx, prefix [][]byte, old *VersionChain) (by *Trx, found *indexEntry) {
+	if !x.versions.HasVersions() || x.endsBefore(prefix) {
 		return nil, nil
 	}
-	o.changed.AscendGreaterOrEqual(o.versions.probe.at(prefix, edgeBefore), func(s *indexEntry) bool {
-		if o.compare(s.key, prefix) != 0 {
+	x.changed.AscendGreaterOrEqual(x.versions.probe.at(prefix, edgeBefore), func(s *indexEntry) bool {
+		if x.compare(s.key, prefix) != 0 {
 			return false
 		}
 		if s.row == old {
 			return true
 		}
 		if now := s.row.newest; now.trx != nil && now.trx != of {
-			if some, _ := s.row.entryUse(o, s); some {
+			if some, _ := s.row.entryUse(x, s); some {
 				by = now.trx
 			}
-		} else if !now.inPages && now.has(o, s) {
+		} else if !now.inPages && now.has(x, s) {
 			found = s
 		}
 		return by == nil && found == nil

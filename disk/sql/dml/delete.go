@@ -39,25 +39,25 @@ func (d *Delete) Run() error {
 }
 
 func (d *Delete) deleteDuringScan() error {
-	f := d.Context
-	return executor.ScanForDelete(f, d.Plan.Select, d.Deleted, func() bool {
-		if err := d.deleteRow(d.Writers[0], f.Rows[d.Tables[0].Number].Clone(nil)); err != nil {
-			f.Fail(err)
+	ctx := d.Context
+	return executor.ScanForDelete(ctx, d.Plan.Select, d.Deleted, func() bool {
+		if err := d.deleteRow(d.Writers[0], ctx.Rows[d.Tables[0].Number].Clone(nil)); err != nil {
+			ctx.Fail(err)
 		}
-		return f.Err == nil
+		return ctx.Err == nil
 	})
 }
 
 // findAndDelete finds all rows first, unless a stored program could tell the difference from MySQL, which deletes each
 // row of a single table before it reads the next one.
 func (d *Delete) findAndDelete() error {
-	f, sel := d.Context, d.Plan.Select
+	ctx, sel := d.Context, d.Plan.Select
 	if len(sel.Tables) == 1 && d.Writers[0].runsPrograms() {
 		return d.deleteDuringScan()
 	}
-	rows := executor.CollectRows(f, sel, d.Tables)
+	rows := executor.CollectRows(ctx, sel, d.Tables)
 	defer rows.Close()
-	searchErr := f.Err
+	searchErr := ctx.Err
 	if searchErr != nil && !failsAtRow(searchErr) {
 		return searchErr
 	}

@@ -111,9 +111,9 @@ func (i *Insert) Begin(w *Writer) {
 	i.MultiRow, i.Inserting, i.expectedRows = len(i.rows) > 1 || i.query != nil || i.ignore, true, len(i.rows)
 	i.AssignsAutoIncrement = w.autoColumn >= 0 && i.assigned[w.autoColumn]
 	i.row, i.valuesRow = &disk.Row{Form: w.form}, &disk.Row{Form: w.form}
-	w.f.ZeroOnOverflow = w.ignore && i.query != nil
+	w.ctx.ZeroOnOverflow = w.ignore && i.query != nil
 	if i.target != nil {
-		w.f.Rows[i.target.Table.Number], w.f.Rows[i.target.Values.Number] = i.row, i.valuesRow
+		w.ctx.Rows[i.target.Table.Number], w.ctx.Rows[i.target.Values.Number] = i.row, i.valuesRow
 	}
 }
 
@@ -261,9 +261,9 @@ func compileAssignments(target *planner.InsertTarget, sets []ast.Set) (made []as
 }
 
 func (i *Insert) insertValues() error {
-	i.f.RowNumber = max(i.EvalSession.LastRowNumber, 1) // a subquery in VALUES continues the row numbering
+	i.ctx.RowNumber = max(i.EvalSession.LastRowNumber, 1) // a subquery in VALUES continues the row numbering
 	for _, row := range i.rows {
-		mark := i.f.Mark()
+		mark := i.ctx.Mark()
 		var err error
 		made := i.startRow()
 		for j, e := range row {
@@ -275,8 +275,8 @@ func (i *Insert) insertValues() error {
 				continue
 			}
 			v := i.evalValue(e, made)
-			if i.f.Err != nil {
-				return i.f.Err
+			if i.ctx.Err != nil {
+				return i.ctx.Err
 			}
 			if made[at], err = i.convertValue(at, &v, e.Type()); err != nil {
 				return err
@@ -285,8 +285,8 @@ func (i *Insert) insertValues() error {
 		if err = i.writeRow(made); err != nil {
 			return err
 		}
-		i.f.RowNumber++
-		i.f.Release(mark)
+		i.ctx.RowNumber++
+		i.ctx.Release(mark)
 	}
 	return nil
 }
@@ -294,11 +294,11 @@ func (i *Insert) insertValues() error {
 // evalValue evaluates an expression of VALUES. It sees 0 in place of an AUTO_INCREMENT value that is still to be generated.
 func (i *Insert) evalValue(e eval.Expression, row [][]byte) values.Value {
 	if !i.valuesReadRow || i.autoColumn < 0 || row[i.autoColumn] != nil || i.table.Columns[i.autoColumn].Nullable() {
-		return e.Eval(i.f)
+		return e.Eval(i.ctx)
 	}
 	row[i.autoColumn] = i.implicitDefault(&i.table.Columns[i.autoColumn])
 	defer func() { row[i.autoColumn] = nil }()
-	return e.Eval(i.f)
+	return e.Eval(i.ctx)
 }
 
 // insertSelect inserts the rows of a query. If the query reads the target table, its rows are buffered first so that
@@ -307,8 +307,8 @@ func (i *Insert) insertSelect(query *planner.Query) error {
 	if i.readsTarget || query.Selects[0].Carried != nil {
 		return i.insertBuffered(query)
 	}
-	executor.RunInto(i.f, query, func(item int, v values.Value) { i.storeQueryValue(query, item, v) }, i.writeQueryRow)
-	return i.f.Err
+	executor.RunInto(i.ctx, query, func(item int, v values.Value) { i.storeQueryValue(query, item, v) }, i.writeQueryRow)
+	return i.ctx.Err
 }
 
 // queryReadsTable reports whether a query reads a table while it returns rows.
@@ -325,12 +325,12 @@ func isMerge(s *planner.Source) bool {
 
 // insertBuffered buffers all rows of a query and then inserts them.
 func (i *Insert) insertBuffered(query *planner.Query) error {
-	rows := executor.BufferRows(i.f, query)
+	rows := executor.BufferRows(i.ctx, query)
 	defer rows.Close()
-	if i.f.Err != nil {
-		return i.f.Err
+	if i.ctx.Err != nil {
+		return i.ctx.Err
 	}
-	i.f.RowNumber = 1
+	i.ctx.RowNumber = 1
 	carried := make([]disk.Row, len(query.Selects[0].Carried))
 	all, err := rows.NewReader()
 	for err == nil {
@@ -338,15 +338,15 @@ func (i *Insert) insertBuffered(query *planner.Query) error {
 		if row, err = all.Next(); row == nil {
 			break
 		}
-		executor.RestoreCarriedRows(i.f, query, row, carried)
-		for item := 0; item < len(query.Columns) && i.f.Err == nil; item++ {
+		executor.RestoreCarriedRows(i.ctx, query, row, carried)
+		for item := 0; item < len(query.Columns) && i.ctx.Err == nil; item++ {
 			i.storeQueryValue(query, item, row[item])
 		}
-		if i.f.Err == nil {
+		if i.ctx.Err == nil {
 			i.writeQueryRow()
 		}
-		i.f.RowNumber++
-		err = i.f.Err
+		i.ctx.RowNumber++
+		err = i.ctx.Err
 	}
 	return err
 }
@@ -357,10 +357,10 @@ func (i *Insert) storeQueryValue(query *planner.Query, item int, v values.Value)
 		i.startRow()
 	}
 	t, at := query.Columns[item].Type, i.columns[item]
-	v = i.f.ParseDateResult(v, t)
+	v = i.ctx.ParseDateResult(v, t)
 	if i.readsTarget && v.Kind == values.DecimalKind && !t.VariableScale { // MySQL's temporary table rounds a quotient
 		if d := v.Decimal(); int(d.Scale) > int(t.Decimals) {
-			v = i.f.NewDecimal(d.Round(int(t.Decimals)))
+			v = i.ctx.NewDecimal(d.Round(int(t.Decimals)))
 		}
 	}
 	if v.Kind == values.Date && t.IsTemporal() && query.Columns[item].Table == nil { // a named value is converted through its text, like a column
@@ -372,7 +372,7 @@ func (i *Insert) storeQueryValue(query *planner.Query, item int, v values.Value)
 	}
 	stored, err := i.convertValue(at, &v, t)
 	if err != nil {
-		i.f.Fail(err)
+		i.ctx.Fail(err)
 		return
 	}
 	i.row.Values[at] = stored
@@ -381,7 +381,7 @@ func (i *Insert) storeQueryValue(query *planner.Query, item int, v values.Value)
 // writeQueryRow inserts the row that storeQueryValue has built.
 func (i *Insert) writeQueryRow() {
 	if err := i.writeRow(i.row.Values); err != nil {
-		i.f.Fail(err)
+		i.ctx.Fail(err)
 	}
 }
 

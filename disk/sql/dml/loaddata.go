@@ -189,8 +189,8 @@ func (l *LoadData) fieldType() values.Type {
 
 // insertRow builds a row from the fields of a line, and inserts it.
 func (l *LoadData) insertRow(fields []rowfile.Field, surplus bool) (err error) {
-	mark := l.f.Mark()
-	defer l.f.Release(mark)
+	mark := l.ctx.Mark()
+	defer l.ctx.Release(mark)
 	made := l.startRow()
 	t := l.fieldType()
 	for i, p := range l.fields {
@@ -215,10 +215,10 @@ func (l *LoadData) insertRow(fields []rowfile.Field, surplus bool) (err error) {
 		if a.value == nil {
 			made[a.column], err = l.defaultValue(a.column)
 		} else {
-			v := a.value.Eval(l.f)
+			v := a.value.Eval(l.ctx)
 			made[a.column], err = l.convertValue(a.column, &v, a.value.Type())
 		}
-		if err = errors.Join(err, l.f.Err); err != nil {
+		if err = errors.Join(err, l.ctx.Err); err != nil {
 			return err
 		}
 	}

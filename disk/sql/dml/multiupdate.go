@@ -31,7 +31,7 @@ type joinedUpdate struct {
 func (u *Update) runMultiTable() error {
 	u.Searched = true
 	slices.SortFunc(u.targets, func(a, b updateTarget) int { return u.plan.CompareFromOrder(a.table, b.table) })
-	j := &joinedUpdate{Update: u, seen: spill.NewSet(expressions.SpillSpace(u.f))}
+	j := &joinedUpdate{Update: u, seen: spill.NewSet(expressions.SpillSpace(u.ctx))}
 	defer j.seen.Close()
 	first, visible := u.plan.UpdatedDuringJoin()
 	for i := range u.targets {
@@ -68,26 +68,26 @@ func (j *joinedUpdate) assignAfterJoin() error {
 	defer found.Close()
 	searchErr := j.scan(func() error {
 		if len(j.targets) == 1 { // only the first joined row for each target row counts
-			if added, err := j.seen.Add(len(j.targets), j.f.Rows[j.first.table.Number].ID); !added {
+			if added, err := j.seen.Add(len(j.targets), j.ctx.Rows[j.first.table.Number].ID); !added {
 				return err
 			}
 		}
 		for i, t := range j.plan.Select.Tables {
-			rows[i] = j.f.Rows[t.Number]
+			rows[i] = j.ctx.Rows[t.Number]
 		}
-		return found.Add(j.f, rows)
+		return found.Add(j.ctx, rows)
 	})
 	if !j.writesFirstAfter(searchErr) {
 		return searchErr
 	}
-	for j.f.RowNumber = 0; ; {
+	for j.ctx.RowNumber = 0; ; {
 		rows, err := found.Next()
 		if rows == nil {
 			return cmp.Or(err, searchErr)
 		}
 		j.restoreJoinedRows(rows)
-		if j.last != nil && bytes.Equal(j.f.Rows[j.first.table.Number].ID, j.last.ID) {
-			j.f.Rows[j.first.table.Number] = j.last
+		if j.last != nil && bytes.Equal(j.ctx.Rows[j.first.table.Number].ID, j.last.ID) {
+			j.ctx.Rows[j.first.table.Number] = j.last
 		}
 		if err := j.assignRow(); err != nil {
 			return err
@@ -97,11 +97,11 @@ func (j *joinedUpdate) assignAfterJoin() error {
 
 // scan calls each for every joined row.
 func (j *joinedUpdate) scan(each func() error) error {
-	return executor.ScanJoin(j.f, j.plan.Select, func() bool {
+	return executor.ScanJoin(j.ctx, j.plan.Select, func() bool {
 		if err := each(); err != nil {
-			j.f.Fail(err)
+			j.ctx.Fail(err)
 		}
-		return j.f.Err == nil
+		return j.ctx.Err == nil
 	})
 }
 
@@ -112,7 +112,7 @@ func (j *joinedUpdate) writesFirstAfter(err error) bool {
 		return false
 	}
 	if err != nil {
-		j.StrictError, j.f.Err = nil, nil // they belong to a later row
+		j.StrictError, j.ctx.Err = nil, nil // they belong to a later row
 	}
 	return true
 }
@@ -122,7 +122,7 @@ func (j *joinedUpdate) assignRow() error {
 	j.Row++
 	for i := range j.targets {
 		t := &j.targets[i]
-		row := j.f.Rows[t.table.Number]
+		row := j.ctx.Rows[t.table.Number]
 		if row == nil {
 			continue
 		}
@@ -148,10 +148,10 @@ func (j *joinedUpdate) assignNew(t *updateTarget, row *disk.Row) error {
 		return err
 	}
 	if t != j.first || !j.atOnce {
-		return t.pending.add(j.f, pendingUpdate{row, changed, j.rowsForChecks()}, t.sets)
+		return t.pending.add(j.ctx, pendingUpdate{row, changed, j.rowsForChecks()}, t.sets)
 	}
 	if err = j.applyUpdate(t, row, changed); j.visible {
-		j.last, j.f.Rows[t.table.Number] = changed, changed
+		j.last, j.ctx.Rows[t.table.Number] = changed, changed
 	}
 	return err
 }
@@ -163,7 +163,7 @@ func (u *Update) rowsForChecks() []*disk.Row {
 	}
 	rows := make([]*disk.Row, len(u.plan.Select.Tables))
 	for i, t := range u.plan.Select.Tables {
-		if row := u.f.Rows[t.Number]; row != nil {
+		if row := u.ctx.Rows[t.Number]; row != nil {
 			rows[i] = row.Clone(nil)
 		}
 	}
@@ -172,6 +172,6 @@ func (u *Update) rowsForChecks() []*disk.Row {
 
 func (u *Update) restoreJoinedRows(rows []*disk.Row) {
 	for i, row := range rows {
-		u.f.Rows[u.plan.Select.Tables[i].Number] = row
+		u.ctx.Rows[u.plan.Select.Tables[i].Number] = row
 	}
 }

@@ -25,9 +25,9 @@ type updateQueue struct {
 }
 
 // add appends an update. sets lists the assignments that produced it.
-func (q *updateQueue) add(f *eval.Context, one pendingUpdate, sets []assignment) error {
+func (q *updateQueue) add(ctx *eval.Context, one pendingUpdate, sets []assignment) error {
 	const rowBytes, valueBytes = 256, 48
-	if q.bytes < executor.FoundRowsInMemory(f) {
+	if q.bytes < executor.FoundRowsInMemory(ctx) {
 		if q.first == nil {
 			q.first = q.single[:0]
 		}
@@ -40,7 +40,7 @@ func (q *updateQueue) add(f *eval.Context, one pendingUpdate, sets []assignment)
 		return nil
 	}
 	if q.rest == nil {
-		q.rest = spill.NewRowQueue(expressions.SpillSpace(f))
+		q.rest = spill.NewRowQueue(expressions.SpillSpace(ctx))
 	}
 	q.assigned.Values = q.assigned.Values[:0]
 	for _, set := range sets {

@@ -15,17 +15,17 @@ import (
 func (u *Update) runDuringScan(target *updateTarget) error {
 	t, w := target.table, target.writer
 	defer target.pending.close()
-	looked, err := executor.ScanForUpdate(u.f, u.plan.Select, func() bool {
+	looked, err := executor.ScanForUpdate(u.ctx, u.plan.Select, func() bool {
 		u.Row++
-		row := u.f.Rows[t.Number].Clone(nil)
+		row := u.ctx.Rows[t.Number].Clone(nil)
 		changed, err := u.evalNewRow(target, row, true)
 		if err == nil && u.StrictError == nil {
-			err = target.pending.add(u.f, pendingUpdate{row: row, changed: changed}, target.sets)
+			err = target.pending.add(u.ctx, pendingUpdate{row: row, changed: changed}, target.sets)
 		}
 		if err != nil {
-			u.f.Fail(err)
+			u.ctx.Fail(err)
 		}
-		return u.f.Err == nil && u.StrictError == nil
+		return u.ctx.Err == nil && u.StrictError == nil
 	})
 	if err == nil && u.StrictError != nil {
 		err = u.StrictError
@@ -33,7 +33,7 @@ func (u *Update) runDuringScan(target *updateTarget) error {
 	if err != nil && (w.table.Transactional() || !failsAtRow(err)) {
 		return err
 	}
-	u.StrictError, u.f.Err = nil, nil // they belong to a later row
+	u.StrictError, u.ctx.Err = nil, nil // they belong to a later row
 	u.Searched = len(target.pending.first) > 0 || looked && !u.plan.Select.Impossible()
 	return cmp.Or(u.applyPending(target), err) // without transactions, the rows before the one that failed stay changed
 }
@@ -41,11 +41,11 @@ func (u *Update) runDuringScan(target *updateTarget) error {
 // runRowByRow is runDuringScan for a statement whose stored programs can see that each row is written before the next
 // one is read.
 func (u *Update) runRowByRow(t *updateTarget) error {
-	looked, err := executor.ScanForUpdate(u.f, u.plan.Select, func() bool {
-		if err := u.updateRow(t, u.f.Rows[t.table.Number].Clone(nil)); err != nil {
-			u.f.Fail(err)
+	looked, err := executor.ScanForUpdate(u.ctx, u.plan.Select, func() bool {
+		if err := u.updateRow(t, u.ctx.Rows[t.table.Number].Clone(nil)); err != nil {
+			u.ctx.Fail(err)
 		}
-		return u.f.Err == nil
+		return u.ctx.Err == nil
 	})
 	u.Searched = u.Row > 0 || looked && !u.plan.Select.Impossible()
 	return err

@@ -19,7 +19,7 @@ type Update struct {
 	Matched, Changed uint64 // row counts
 	Searched         bool   // the tables were searched, because rows could match
 
-	f           *eval.Context
+	ctx         *eval.Context
 	plan        *planner.ModifyPlan
 	targets     []updateTarget
 	buffersRows bool                     // all rows of a single table are found before any is assigned
@@ -47,12 +47,12 @@ type rowIdentity struct {
 }
 
 // NewUpdate prepares the execution of a plan, with one Writer per updated table.
-func NewUpdate(f *eval.Context, plan *planner.ModifyPlan, tables []*planner.Table, writers []*Writer) *Update {
-	u := &Update{Statement: writers[0].Statement, f: f, plan: plan}
+func NewUpdate(ctx *eval.Context, plan *planner.ModifyPlan, tables []*planner.Table, writers []*Writer) *Update {
+	u := &Update{Statement: writers[0].Statement, ctx: ctx, plan: plan}
 	u.targets = u.firstTarget[:0]
 	sets := u.firstSets[:0]
 	u.StrictWriter = writers[0]
-	f.ZeroOnOverflow = writers[0].ignore && len(plan.Select.Tables) > 1
+	ctx.ZeroOnOverflow = writers[0].ignore && len(plan.Select.Tables) > 1
 	for i, t := range tables {
 		for _, set := range plan.Assignments {
 			if set.Table == t {
@@ -85,14 +85,14 @@ func (u *Update) Run() (err error) {
 	}
 	u.buffersRows = true
 	u.StrictWriter = nil // the search phase evaluates expressions as a SELECT does
-	rows := executor.CollectRows(u.f, u.plan.Select, u.plan.Select.Tables)
+	rows := executor.CollectRows(u.ctx, u.plan.Select, u.plan.Select.Tables)
 	defer rows.Close()
 	u.StrictWriter = w
-	if u.f.Err != nil {
-		return u.f.Err
+	if u.ctx.Err != nil {
+		return u.ctx.Err
 	}
 	u.Searched = rows.Count > 0 || rows.Searched && !u.plan.Select.Impossible()
-	u.f.RowNumber = max(u.f.RowNumber, 1)
+	u.ctx.RowNumber = max(u.ctx.RowNumber, 1)
 	for {
 		found, err := rows.Next()
 		if found == nil {
@@ -101,7 +101,7 @@ func (u *Update) Run() (err error) {
 		if err = u.updateRow(t, found[0]); err != nil {
 			return err
 		}
-		u.f.RowNumber++ // a subquery among the values continues the row numbering
+		u.ctx.RowNumber++ // a subquery among the values continues the row numbering
 	}
 }
 
@@ -112,7 +112,7 @@ func (u *Update) updateRow(t *updateTarget, found *disk.Row) error {
 		return err
 	}
 	u.Row++
-	u.f.Rows[t.table.Number] = row
+	u.ctx.Rows[t.table.Number] = row
 	changed, err := u.evalNewRow(t, row, true)
 	if err != nil {
 		return err
@@ -137,8 +137,8 @@ func (u *Update) applyPending(t *updateTarget) error {
 // applyUpdate updates one row of one table.
 func (u *Update) applyUpdate(t *updateTarget, row, changed *disk.Row) error {
 	u.Matched++
-	u.f.Rows[t.table.Number] = changed
-	defer func() { u.f.Rows[t.table.Number] = row }()
+	u.ctx.Rows[t.table.Number] = changed
+	defer func() { u.ctx.Rows[t.table.Number] = row }()
 	now, err := u.mergeEarlierChanges(t.writer, row, changed, t.sets)
 	if err != nil {
 		return err
@@ -150,8 +150,8 @@ func (u *Update) applyUpdate(t *updateTarget, row, changed *disk.Row) error {
 func (u *Update) evalNewRow(t *updateTarget, row *disk.Row, inOrder bool) (*disk.Row, error) {
 	changed := &disk.Row{Form: row.Form, Values: slices.Clone(row.Values), ID: row.ID}
 	if inOrder {
-		u.f.Rows[t.table.Number] = changed
-		defer func() { u.f.Rows[t.table.Number] = row }()
+		u.ctx.Rows[t.table.Number] = changed
+		defer func() { u.ctx.Rows[t.table.Number] = row }()
 	}
 	return changed, t.writer.assign(changed.Values, t.sets)
 }
@@ -164,8 +164,8 @@ func (w *Writer) assign(row [][]byte, sets []assignment) (refused error) {
 		var err error
 		if set.value == nil {
 			value, err = w.explicitDefault(set.column)
-		} else if v := set.value.Eval(w.f); w.f.Err != nil {
-			return cmp.Or(refused, w.f.Err)
+		} else if v := set.value.Eval(w.ctx); w.ctx.Err != nil {
+			return cmp.Or(refused, w.ctx.Err)
 		} else if w.StrictError != nil {
 			err = w.StrictError
 		} else {
@@ -265,7 +265,7 @@ func (u *Update) checkViewOptions(t *planner.Table) *errno.Error {
 		if !c.AppliesTo(t) {
 			continue
 		}
-		if v := c.Where.Eval(u.f); !u.f.IsTrue(&v) {
+		if v := c.Where.Eval(u.ctx); !u.ctx.IsTrue(&v) {
 			return errno.New(errno.ViewCheckFailed, c.View.Schema, c.View.Name)
 		}
 	}

@@ -175,7 +175,7 @@ func compileChecks(target *planner.InsertTarget, all []ViewCondition) (made []vi
 // checkViewOptions returns an error if the new row violates a view's CHECK OPTION.
 func (i *Insert) checkViewOptions() *errno.Error {
 	for _, c := range i.checks {
-		if v := c.where.Eval(i.f); !eval.IsTrue(&v) {
+		if v := c.where.Eval(i.ctx); !eval.IsTrue(&v) {
 			return errno.New(errno.ViewCheckFailed, c.view.Schema, c.view.Name)
 		}
 	}

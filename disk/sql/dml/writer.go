@@ -24,7 +24,7 @@ type Writer struct {
 	AssignsAutoIncrement bool // the statement names the AUTO_INCREMENT column
 	HasTriggers          bool // the table has triggers
 
-	f                *eval.Context
+	ctx              *eval.Context
 	table            *disk.Table
 	form             disk.Form
 	transactional    bool     // an InnoDB table
@@ -47,9 +47,9 @@ type Writer struct {
 }
 
 // NewWriter returns a Writer for a table that the session has locked.
-func NewWriter(s *Statement, f *eval.Context, source *planner.Source, ignore, triggered bool) *Writer {
-	w := &Writer{Statement: s, Source: source, HasTriggers: triggered, f: f, table: source.Table, form: source.Rows.Form(), transactional: source.Table.Transactional(), ignore: ignore, autoColumn: -1}
-	f.IgnoreErrors = f.IgnoreErrors || ignore
+func NewWriter(s *Statement, ctx *eval.Context, source *planner.Source, ignore, triggered bool) *Writer {
+	w := &Writer{Statement: s, Source: source, HasTriggers: triggered, ctx: ctx, table: source.Table, form: source.Rows.Form(), transactional: source.Table.Transactional(), ignore: ignore, autoColumn: -1}
+	ctx.IgnoreErrors = ctx.IgnoreErrors || ignore
 	for i := range w.table.Columns {
 		if w.table.Columns[i].Check == disk.CheckAutoIncrement {
 			w.autoColumn = i
@@ -261,8 +261,8 @@ func (w *Writer) currentTimestamp(c *disk.Column) []byte {
 
 // rowNumber returns the row number for warnings. If the statement reads rows, it counts those.
 func (w *Writer) rowNumber() int {
-	if w.f.RowNumber > 0 {
-		return w.f.RowNumber
+	if w.ctx.RowNumber > 0 {
+		return w.ctx.RowNumber
 	}
 	return w.Row
 }

@@ -216,17 +216,17 @@ func (r *charsetConversion) Operands() []Expression { return []Expression{r.x} }
 func (r *charsetConversion) IsRewritten() bool      { return true }
 func (r *charsetConversion) Type() *values.Type     { return &r.typ }
 
-func (r *charsetConversion) Eval(f *Context) values.Value {
-	text, ok := f.EvalString(r.x)
+func (r *charsetConversion) Eval(ctx *Context) values.Value {
+	text, ok := ctx.EvalString(r.x)
 	if !ok {
 		return values.Value{}
 	}
-	return values.OfString(f.ConvertCharset(text, DerivationOf(r.x.Type()).Info.ID, r.typ.Collation)).WithoutWarning()
+	return values.OfString(ctx.ConvertCharset(text, DerivationOf(r.x.Type()).Info.ID, r.typ.Collation)).WithoutWarning()
 }
 
 // ConvertCharset converts a string to another character set, in the context's memory.
-func (f *Context) ConvertCharset(text []byte, from, to uint16) []byte {
-	converted, _ := values.ConvertCharset(f.Buffer(4*len(text)), text, from, to)
+func (ctx *Context) ConvertCharset(text []byte, from, to uint16) []byte {
+	converted, _ := values.ConvertCharset(ctx.Buffer(4*len(text)), text, from, to)
 	return converted
 }
 

@@ -255,45 +255,45 @@ func RowOf(e Expression) *Row {
 }
 
 // Compare evaluates and compares both operands. null reports that one of them is NULL.
-func (c *Comparator) Compare(f *Context, x, y Expression) (order int, null bool) {
-	if c.dateFallback != nil && c.dateFallback.applies(f) {
-		return c.dateFallback.compare(f)
+func (c *Comparator) Compare(ctx *Context, x, y Expression) (order int, null bool) {
+	if c.dateFallback != nil && c.dateFallback.applies(ctx) {
+		return c.dateFallback.compare(ctx)
 	}
 	if c.subqueryConstant != nil {
-		if order, null, fits := c.subqueryConstant.compare(f); fits {
+		if order, null, fits := c.subqueryConstant.compare(ctx); fits {
 			return order, null
 		}
 	}
 	if c.Mode == AsRows {
-		return c.compareRows(f, x, y)
+		return c.compareRows(ctx, x, y)
 	}
 	if c.Mode == AsDoubles {
-		return c.compareDoubles(f, x, y)
+		return c.compareDoubles(ctx, x, y)
 	}
 	if c.Mode == AsJSON {
-		return compareJSON(f, x, y)
+		return compareJSON(ctx, x, y)
 	}
-	a := c.evalOperand(f, x)
+	a := c.evalOperand(ctx, x)
 	if a.IsNull() {
 		return 0, true
 	}
 	given := a
 	if c.Mode == AsDates { // the first operand is converted to a date before the second is evaluated
 		beside := y.Type()
-		if d, ok := y.(*constantDateTime); ok && f.State(d) == nil {
+		if d, ok := y.(*constantDateTime); ok && ctx.State(d) == nil {
 			beside = d.Expression.Type()
-			f.SetState(d, true)
+			ctx.SetState(d, true)
 		}
-		a = f.dateForComparison(&a, x.Type(), beside)
+		a = ctx.dateForComparison(&a, x.Type(), beside)
 	}
-	b := c.evalOperand(f, y)
+	b := c.evalOperand(ctx, y)
 	if b.IsNull() {
 		return 0, true
 	}
 	if order := values.ComparePasses(&given, &b); order != 0 && c.Mode == AsDates {
 		return order, false
 	}
-	return c.CompareValues(f, &a, &b, x.Type(), y.Type()), false
+	return c.CompareValues(ctx, &a, &b, x.Type(), y.Type()), false
 }
 
 // IsPlain reports whether the order of two values follows from Mode, CompareStrings and Tolerance alone.
@@ -305,54 +305,54 @@ func (c *Comparator) IsPlain() bool {
 func (c *Comparator) Tolerance() float64 { return c.tolerance }
 
 // EvalOperand evaluates an operand for the comparison. Some functions compute a different value in numeric context.
-func (c *Comparator) EvalOperand(f *Context, e Expression) values.Value {
+func (c *Comparator) EvalOperand(ctx *Context, e Expression) values.Value {
 	if c.Mode == AsDoubles {
-		return f.evalNumber(e, values.ClassDouble)
+		return ctx.evalNumber(e, values.ClassDouble)
 	}
-	return c.evalOperand(f, e)
+	return c.evalOperand(ctx, e)
 }
 
 // evalOperand evaluates an operand. GREATEST and LEAST of dates yield a date.
-func (c *Comparator) evalOperand(f *Context, e Expression) values.Value {
+func (c *Comparator) evalOperand(ctx *Context, e Expression) values.Value {
 	if c.Mode == AsDecimals {
-		return f.EvalFor(e, values.ClassDecimal)
+		return ctx.EvalFor(e, values.ClassDecimal)
 	}
 	if c.Mode != AsDates || !e.Type().HasDate() {
-		return e.Eval(f)
+		return e.Eval(ctx)
 	}
 	if n, ok := e.(Selector); ok && n.IsGreatestOrLeast() {
-		if v, ok := n.EvalNumber(f, values.ClassString); ok {
+		if v, ok := n.EvalNumber(ctx, values.ClassString); ok {
 			return v
 		}
 	}
-	return e.Eval(f)
+	return e.Eval(ctx)
 }
 
-func (c *Comparator) compareDoubles(f *Context, x, y Expression) (order int, null bool) {
-	if m, ok := columnAsDouble(f, x); ok {
-		if n, ok := columnAsDouble(f, y); ok {
+func (c *Comparator) compareDoubles(ctx *Context, x, y Expression) (order int, null bool) {
+	if m, ok := columnAsDouble(ctx, x); ok {
+		if n, ok := columnAsDouble(ctx, y); ok {
 			return c.orderDoubles(m, n), false
 		}
 	}
-	a := f.evalNumber(x, values.ClassDouble)
+	a := ctx.evalNumber(x, values.ClassDouble)
 	if a.IsNull() {
 		return 0, true
 	}
 	if a.Kind == values.String {
-		a = values.OfDouble(f.ToDouble(&a))
+		a = values.OfDouble(ctx.ToDouble(&a))
 	}
-	b := f.evalNumber(y, values.ClassDouble)
+	b := ctx.evalNumber(y, values.ClassDouble)
 	if b.IsNull() {
 		return 0, true
 	}
-	return c.CompareValues(f, &a, &b, x.Type(), y.Type()), false
+	return c.CompareValues(ctx, &a, &b, x.Type(), y.Type()), false
 }
 
 // CompareValues compares two values that are not NULL.
-func (c *Comparator) CompareValues(f *Context, a, b *values.Value, t, u *values.Type) int {
+func (c *Comparator) CompareValues(ctx *Context, a, b *values.Value, t, u *values.Type) int {
 	switch c.Mode {
 	case AsStrings:
-		return c.CompareStrings(f.ToString(a, t), f.ToString(b, u))
+		return c.CompareStrings(ctx.ToString(a, t), ctx.ToString(b, u))
 	case AsInts:
 		if c.IgnoreSign {
 			x, y := a.Uint(), b.Uint()
@@ -365,28 +365,28 @@ func (c *Comparator) CompareValues(f *Context, a, b *values.Value, t, u *values.
 		return values.Compare(a, b, nil)
 	case AsDecimals:
 		if c.longNumbers {
-			x, y := f.toLongNumber(a), f.toLongNumber(b)
+			x, y := ctx.toLongNumber(a), ctx.toLongNumber(b)
 			return x.Compare(&y)
 		}
-		x, y := f.ToDecimal(a), f.ToDecimal(b)
+		x, y := ctx.ToDecimal(a), ctx.ToDecimal(b)
 		return x.Compare(&y)
 	case AsDates:
 		if order := values.ComparePasses(a, b); order != 0 {
 			return order
 		}
-		x, y := f.dateForComparison(a, t, u), f.dateForComparison(b, u, t)
+		x, y := ctx.dateForComparison(a, t, u), ctx.dateForComparison(b, u, t)
 		return values.Compare(&x, &y, nil)
 	case AsJSON:
 		return jsondoc.Compare(a.ToJSON(t), b.ToJSON(u))
 	case AsTimes:
 		if t.Fraction+u.Fraction > 0 {
-			x, y := f.ToFractional(a, values.Time, disk.FractionMax), f.ToFractional(b, values.Time, disk.FractionMax)
+			x, y := ctx.ToFractional(a, values.Time, disk.FractionMax), ctx.ToFractional(b, values.Time, disk.FractionMax)
 			return values.Compare(&x, &y, nil)
 		}
 		x, y := timeForComparison(a), timeForComparison(b)
 		return values.Compare(&x, &y, nil)
 	}
-	return c.orderDoubles(f.ToDouble(a), f.ToDouble(b))
+	return c.orderDoubles(ctx.ToDouble(a), ctx.ToDouble(b))
 }
 
 // timeForComparison returns a value of type TIME as a Time. Some functions return a string, whose fraction counts.
@@ -411,10 +411,10 @@ func (c *Comparator) orderDoubles(x, y float64) int {
 	return 1
 }
 
-func (c *Comparator) compareRows(f *Context, x, y Expression) (order int, null bool) {
+func (c *Comparator) compareRows(ctx *Context, x, y Expression) (order int, null bool) {
 	a, b := x.(*Row), y.(*Row)
 	for i := range c.elements {
-		n, isNull := c.elements[i].Compare(f, a.Items[i], b.Items[i])
+		n, isNull := c.elements[i].Compare(ctx, a.Items[i], b.Items[i])
 		switch {
 		case isNull && c.Ordered:
 			return 0, true
@@ -458,31 +458,31 @@ func ComparatorFor(t *values.Type) Comparator {
 }
 
 // NullSafeEqual reports whether both operands are equal or both are NULL.
-func (c *Comparator) NullSafeEqual(f *Context, x, y Expression) bool {
+func (c *Comparator) NullSafeEqual(ctx *Context, x, y Expression) bool {
 	if c.subqueryConstant != nil {
-		if order, null, fits := c.subqueryConstant.compare(f); fits && !null {
+		if order, null, fits := c.subqueryConstant.compare(ctx); fits && !null {
 			return order == 0
 		}
 	}
 	if c.Mode == AsRows {
 		a, b := x.(*Row), y.(*Row)
 		for i := range c.elements {
-			if !c.elements[i].NullSafeEqual(f, a.Items[i], b.Items[i]) {
+			if !c.elements[i].NullSafeEqual(ctx, a.Items[i], b.Items[i]) {
 				return false
 			}
 		}
 		return true
 	}
-	a, b := c.evalOperand(f, x), c.evalOperand(f, y)
+	a, b := c.evalOperand(ctx, x), c.evalOperand(ctx, y)
 	if c.Mode == AsDoubles { // both operands are converted to numbers before the NULL test
 		for _, v := range [...]*values.Value{&a, &b} {
 			if v.Kind == values.String {
-				*v = values.OfDouble(f.ToDouble(v))
+				*v = values.OfDouble(ctx.ToDouble(v))
 			}
 		}
 	}
 	if a.IsNull() || b.IsNull() {
 		return a.IsNull() && b.IsNull()
 	}
-	return c.CompareValues(f, &a, &b, x.Type(), y.Type()) == 0
+	return c.CompareValues(ctx, &a, &b, x.Type(), y.Type()) == 0
 }

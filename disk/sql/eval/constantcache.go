@@ -56,16 +56,16 @@ func (k *Cached) Operands() []Expression   { return []Expression{k.X} }
 func (k *Cached) Type() *values.Type       { return k.X.Type() }
 func (k *Cached) Print(b *strings.Builder) { Print(b, k.X) }
 
-func (k *Cached) Eval(f *Context) values.Value {
-	if v, ok := f.State(k).(*values.Value); ok {
+func (k *Cached) Eval(ctx *Context) values.Value {
+	if v, ok := ctx.State(k).(*values.Value); ok {
 		return *v
 	}
-	v := k.X.Eval(f)
+	v := k.X.Eval(ctx)
 	v = v.Clone()
 	if _, literal := k.X.(*Literal); !literal && v.Kind == values.String { // a cached string converts to a number without a warning
 		v = v.WithoutWarning()
 	}
-	f.SetState(k, &v)
+	ctx.SetState(k, &v)
 	return v
 }
 
@@ -84,10 +84,10 @@ func WithoutWarning(e Expression) Expression {
 	return e
 }
 
-func (o *numericString) Eval(f *Context) values.Value {
-	if f.State(o) == nil {
-		f.SetState(o, true)
-		f.WarnTruncated("DOUBLE", &o.text)
+func (o *numericString) Eval(ctx *Context) values.Value {
+	if ctx.State(o) == nil {
+		ctx.SetState(o, true)
+		ctx.WarnTruncated("DOUBLE", &o.text)
 	}
 	return o.number
 }
@@ -126,10 +126,10 @@ func foldForColumn(s *Session, e Expression, column *Column, rounds bool) *Liter
 	if _, known := ConstantNonNull(s, e); !known {
 		return nil
 	}
-	f := Context{Session: s}
-	v := e.Eval(&f)
+	ctx := Context{Session: s}
+	v := e.Eval(&ctx)
 	if converted && !e.Type().IsTemporal() { // 5.5 evaluates it twice, first to test for NULL
-		v = e.Eval(&f)
+		v = e.Eval(&ctx)
 	}
 	return &Literal{Value: v.Clone(), typ: *e.Type()}
 }
@@ -197,19 +197,19 @@ func (d *CachedDate) Operands() []Expression   { return []Expression{d.X} }
 func (d *CachedDate) Type() *values.Type       { return d.X.Type() }
 func (d *CachedDate) Print(b *strings.Builder) { Print(b, d.X) }
 
-func (d *CachedDate) Eval(f *Context) values.Value {
-	if v, ok := f.State(d).(*values.Value); ok {
+func (d *CachedDate) Eval(ctx *Context) values.Value {
+	if v, ok := ctx.State(d).(*values.Value); ok {
 		return *v
 	}
-	none := d.fallback != nil && d.fallback.applies(f)
+	none := d.fallback != nil && d.fallback.applies(ctx)
 	if none && d.fallback.err != nil {
-		f.Fail(d.fallback.err)
+		ctx.Fail(d.fallback.err)
 	}
-	v := d.X.Eval(f)
+	v := d.X.Eval(ctx)
 	if !v.IsNull() && !none {
-		v = f.dateForComparison(&v, d.X.Type(), d.OtherType)
+		v = ctx.dateForComparison(&v, d.X.Type(), d.OtherType)
 	}
-	f.SetState(d, &v)
+	ctx.SetState(d, &v)
 	return v
 }
 

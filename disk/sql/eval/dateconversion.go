@@ -26,8 +26,8 @@ type yearStart struct{ Expression }
 func (y yearStart) Operands() []Expression   { return []Expression{y.Expression} }
 func (y yearStart) Type() *values.Type       { return &dateTime }
 func (y yearStart) Print(b *strings.Builder) { Print(b, y.Expression) }
-func (y yearStart) Eval(f *Context) values.Value {
-	v := y.Expression.Eval(f)
+func (y yearStart) Eval(ctx *Context) values.Value {
+	v := y.Expression.Eval(ctx)
 	if v.IsNull() {
 		return v
 	}
@@ -54,8 +54,8 @@ func NewTimeOfString(e Expression, t *values.Type) Expression {
 func (t *timeOfString) Operands() []Expression   { return []Expression{t.Expression} }
 func (t *timeOfString) Type() *values.Type       { return &t.typ }
 func (t *timeOfString) Print(b *strings.Builder) { Print(b, t.Expression) }
-func (t *timeOfString) Eval(f *Context) values.Value {
-	v := t.Expression.Eval(f)
+func (t *timeOfString) Eval(ctx *Context) values.Value {
+	v := t.Expression.Eval(ctx)
 	if v.IsNull() {
 		return v
 	}
@@ -188,9 +188,9 @@ func timeAsString(s *Session, e, date *Expression) {
 
 // dateForComparison converts a value to a DATETIME for a comparison. `own` is the value's type, and `other` is that of
 // the other operand. An invalid string counts as zero and raises a warning.
-func (f *Context) dateForComparison(v *values.Value, own, other *values.Type) values.Value {
+func (ctx *Context) dateForComparison(v *values.Value, own, other *values.Type) values.Value {
 	if v.Fraction()|own.Fraction|other.Fraction != 0 {
-		return f.fractionalForComparison(v, other)
+		return ctx.fractionalForComparison(v, other)
 	}
 	if v.Kind == values.DateTime || v.Kind == values.Date {
 		if plain, ok := v.PlainDateTime(); ok {
@@ -209,25 +209,25 @@ func (f *Context) dateForComparison(v *values.Value, own, other *values.Type) va
 		return values.OfDateTime(&values.Temporal{Year: m.Hour, Month: m.Minute, Day: m.Second})
 	}
 	if v.Kind == values.Time {
-		text := values.OfString(f.ToString(v, nil))
+		text := values.OfString(ctx.ToString(v, nil))
 		v = &text
 	}
 	m, kind, flaw := v.ToDateTime(values.AllowZeroParts | values.AllowInvalid)
 	if kind != values.Date && kind != values.DateTime {
 		m, flaw = values.Temporal{}, values.TimeTruncated
-	} else if !m.Valid(values.AllowZeroParts | values.AllowInvalid | f.Session.dateMode()) { // a table may still contain such a date
+	} else if !m.Valid(values.AllowZeroParts | values.AllowInvalid | ctx.Session.dateMode()) { // a table may still contain such a date
 		flaw = values.TimeTruncated
 	}
 	m.Micros = 0
 	if flaw != values.TimeOK {
-		f.AddWarning("Warning", invalidDateWarning(other, temporalWarningText(v.Text(nil)), f.rowNumber()))
+		ctx.AddWarning("Warning", invalidDateWarning(other, temporalWarningText(v.Text(nil)), ctx.rowNumber()))
 	}
 	return values.OfDateTime(&m)
 }
 
 // AsDate converts a value for comparison with dates. `own` is the value's type, and `beside` is that of the dates.
-func (f *Context) AsDate(v values.Value, own, beside *values.Type) values.Value {
-	return f.dateForComparison(&v, own, beside)
+func (ctx *Context) AsDate(v values.Value, own, beside *values.Type) values.Value {
+	return ctx.dateForComparison(&v, own, beside)
 }
 
 // invalidDateWarning returns the warning for a string that is compared with a date but is not one.
@@ -247,44 +247,44 @@ func dateName(t *values.Type) string {
 }
 
 // ConvertForOutput converts a value to the form sent to clients, for a type that NeedsOutputConversion.
-func (f *Context) ConvertForOutput(v values.Value, t *values.Type) values.Value {
+func (ctx *Context) ConvertForOutput(v values.Value, t *values.Type) values.Value {
 	if t.HasDate() {
-		return f.dateForOutput(v, t)
+		return ctx.dateForOutput(v, t)
 	}
 	n, unsigned, _ := v.ToInteger()
 	switch {
 	case v.IsNull():
 		return v
 	case unsigned && !t.Unsigned && v.Kind == values.DecimalKind && n > math.MaxInt64:
-		f.Warn(errno.TruncatedWrongValue, "DECIMAL", "")
+		ctx.Warn(errno.TruncatedWrongValue, "DECIMAL", "")
 		n = math.MaxInt64
 	}
 	return values.OfInteger(n, t.Unsigned)
 }
 
 // CheckHour reports whether the hour of a DATETIME is below 24, and warns if not.
-func (f *Context) CheckHour(v *values.Value) bool {
+func (ctx *Context) CheckHour(v *values.Value) bool {
 	if v.HasValidHour() {
 		return true
 	}
 	e := errno.New(errno.TruncatedWrongValue)
 	e.Text = errno.Text(errno.WrongValue, "datetime", string(v.Text(nil)))
-	f.AddWarning("Warning", e)
+	ctx.AddWarning("Warning", e)
 	return false
 }
 
 // dateForOutput converts a date for output. An invalid string gives the zero date and a warning.
-func (f *Context) dateForOutput(v values.Value, t *values.Type) values.Value {
+func (ctx *Context) dateForOutput(v values.Value, t *values.Type) values.Value {
 	switch v.Kind {
 	case values.Null, values.Date, values.DateTime:
-		if !f.CheckHour(&v) {
+		if !ctx.CheckHour(&v) {
 			return values.OfDateTime(&values.Temporal{})
 		}
 		return v
 	case values.Time:
 		v = values.OfString(v.Text(nil))
 	}
-	m, _, ok := f.ToDate(&v, values.AllowZeroParts)
+	m, _, ok := ctx.ToDate(&v, values.AllowZeroParts)
 	if !ok {
 		m = values.Temporal{}
 	}
@@ -296,27 +296,27 @@ func (f *Context) dateForOutput(v values.Value, t *values.Type) values.Value {
 }
 
 // ToDate converts a value to a date. If that fails, it warns and ok is false.
-func (f *Context) ToDate(v *values.Value, rules values.DateMode) (m values.Temporal, kind values.Kind, ok bool) {
-	m, kind, flaw := v.ToDateTime(rules | f.Session.dateMode()&^values.NoZeroParts) // NO_ZERO_IN_DATE applies only to storing
+func (ctx *Context) ToDate(v *values.Value, rules values.DateMode) (m values.Temporal, kind values.Kind, ok bool) {
+	m, kind, flaw := v.ToDateTime(rules | ctx.Session.dateMode()&^values.NoZeroParts) // NO_ZERO_IN_DATE applies only to storing
 	ok = kind == values.Date || kind == values.DateTime
 	if !v.IsTemporal() && (!ok || flaw != values.TimeOK) {
-		f.warnInvalidDate(v, kind)
+		ctx.warnInvalidDate(v, kind)
 	}
 	return m, kind, ok
 }
 
 // warnInvalidDate warns about a string that is not a date or has trailing characters.
-func (f *Context) warnInvalidDate(v *values.Value, kind values.Kind) {
+func (ctx *Context) warnInvalidDate(v *values.Value, kind values.Kind) {
 	text := temporalWarningText(v.Text(nil))
 	switch kind {
 	case values.Date:
-		f.Warn(errno.TruncatedWrongValue, "date", text)
+		ctx.Warn(errno.TruncatedWrongValue, "date", text)
 	case values.DateTime:
-		f.Warn(errno.TruncatedWrongValue, "datetime", text)
+		ctx.Warn(errno.TruncatedWrongValue, "datetime", text)
 	default:
 		e := errno.New(errno.TruncatedWrongValue)
 		e.Text = errno.Text(errno.WrongValue, "datetime", text)
-		f.AddWarning("Warning", e)
+		ctx.AddWarning("Warning", e)
 	}
 }
 

@@ -21,54 +21,54 @@ func IsTrue(v *values.Value) bool {
 	return v.Double() != 0
 }
 
-func (f *Context) Warn(code errno.Code, args ...any) {
-	f.AddWarning("Warning", errno.New(code, args...))
+func (ctx *Context) Warn(code errno.Code, args ...any) {
+	ctx.AddWarning("Warning", errno.New(code, args...))
 }
 
-func (f *Context) AddWarning(level string, e *errno.Error) {
-	if f.Session.Warn != nil {
-		f.Session.Warn(level, e)
+func (ctx *Context) AddWarning(level string, e *errno.Error) {
+	if ctx.Session.Warn != nil {
+		ctx.Session.Warn(level, e)
 	}
 }
 
 // WarnTruncated warns about a string that is not entirely numeric.
-func (f *Context) WarnTruncated(what string, v *values.Value) {
+func (ctx *Context) WarnTruncated(what string, v *values.Value) {
 	if v.IsJSON() {
-		f.Warn(errno.InvalidJSONValueForCast, what, "?", f.rowNumber())
+		ctx.Warn(errno.InvalidJSONValueForCast, what, "?", ctx.rowNumber())
 		return
 	}
-	f.Warn(errno.TruncatedWrongValue, what, v.WarningText())
+	ctx.Warn(errno.TruncatedWrongValue, what, v.WarningText())
 }
 
 // WarnTruncatedInteger is WarnTruncated for integers, whose message ends at the first NUL.
-func (f *Context) WarnTruncatedInteger(v *values.Value) {
+func (ctx *Context) WarnTruncatedInteger(v *values.Value) {
 	if v.IsJSON() {
-		f.WarnTruncated("INTEGER", v)
+		ctx.WarnTruncated("INTEGER", v)
 		return
 	}
 	text, _, _ := bytes.Cut(v.Text(nil), []byte{0})
-	f.Warn(errno.TruncatedWrongValue, "INTEGER", values.Printable(text))
+	ctx.Warn(errno.TruncatedWrongValue, "INTEGER", values.Printable(text))
 }
 
 // The following methods evaluate an operand and convert it as MySQL does; ok is false for NULL.
 
-func (f *Context) EvalInt(e Expression) (n int64, ok bool) {
-	bits, _, ok := f.EvalInteger(e)
+func (ctx *Context) EvalInt(e Expression) (n int64, ok bool) {
+	bits, _, ok := ctx.EvalInteger(e)
 	return int64(bits), ok
 }
 
 // evalNumber evaluates an operand in numeric context.
-func (f *Context) evalNumber(e Expression, in values.Class) values.Value {
+func (ctx *Context) evalNumber(e Expression, in values.Class) values.Value {
 	switch e.(type) {
 	case *Column, *Literal, *Parameter:
-		return f.EvalForParsing(e)
+		return ctx.EvalForParsing(e)
 	}
 	if n, ok := e.(NumericEvaluator); ok {
-		if v, ok := n.EvalNumber(f, in); ok {
+		if v, ok := n.EvalNumber(ctx, in); ok {
 			return v
 		}
 	}
-	return AsTemporal(f.EvalForParsing(e), e.Type())
+	return AsTemporal(ctx.EvalForParsing(e), e.Type())
 }
 
 // AsTemporal converts a string back to a date or time, if its type says that it is one. Some functions, such as COALESCE
@@ -97,8 +97,8 @@ func AsTemporal(v values.Value, t *values.Type) values.Value {
 }
 
 // EvalForParsing is Eval for a caller that reads a string as a number or a date, for which its digits must be ASCII.
-func (f *Context) EvalForParsing(e Expression) (v values.Value) {
-	if v = e.Eval(f); v.Kind == values.String && collation.IsWide(e.Type().Collation) && !v.IsEnum() {
+func (ctx *Context) EvalForParsing(e Expression) (v values.Value) {
+	if v = e.Eval(ctx); v.Kind == values.String && collation.IsWide(e.Type().Collation) && !v.IsEnum() {
 		v = values.OfString(values.Narrow(v.Bytes(), e.Type()))
 	}
 	return v
@@ -106,11 +106,11 @@ func (f *Context) EvalForParsing(e Expression) (v values.Value) {
 
 // EvalFor is Eval for a caller that converts the value to a class. A user variable is converted from
 // its current value, and not from the type that it had when the statement was compiled.
-func (f *Context) EvalFor(e Expression, in values.Class) values.Value {
+func (ctx *Context) EvalFor(e Expression, in values.Class) values.Value {
 	if IsDynamic(e) {
-		return f.evalNumber(e, in)
+		return ctx.evalNumber(e, in)
 	}
-	return e.Eval(f)
+	return e.Eval(ctx)
 }
 
 // IsDynamic reports whether an expression is a user variable.
@@ -123,45 +123,45 @@ func IsDynamic(e Expression) bool {
 }
 
 // IsNull reports whether an operand is NULL. An operand that is not nullable is not evaluated.
-func (f *Context) IsNull(e Expression) bool { return e.Type().Nullable && f.EvalIsNull(e) }
+func (ctx *Context) IsNull(e Expression) bool { return e.Type().Nullable && ctx.EvalIsNull(e) }
 
 // EvalIsNull is like IsNull, but always evaluates. For a comparison it evaluates only the operands, and it evaluates
 // IF, CASE and similar functions as integers, as MySQL 5.5 does.
-func (f *Context) EvalIsNull(e Expression) bool {
+func (ctx *Context) EvalIsNull(e Expression) bool {
 	if c, ok := e.(NullFromOperands); ok && ColumnCount(c.ComparedOperands()[0]) == 1 {
 		for _, operand := range c.ComparedOperands() {
-			if f.IsNull(operand) {
+			if ctx.IsNull(operand) {
 				return true
 			}
 		}
 		return false
 	}
 	if c, ok := e.(Selector); ok && c.TestsNullAsInteger() && !e.Type().IsTemporal() {
-		_, _, ok := f.EvalInteger(e)
+		_, _, ok := ctx.EvalInteger(e)
 		return !ok
 	}
-	v := e.Eval(f)
+	v := e.Eval(ctx)
 	return v.IsNull()
 }
 
 // IsNullQuiet reports whether an operand is NULL without repeating the warnings of its earlier evaluation.
-func (f *Context) IsNullQuiet(e Expression) bool {
-	defer func(warn func(string, *errno.Error)) { f.Session.Warn = warn }(f.Session.Warn)
-	f.Session.Warn = nil
-	v := e.Eval(f)
+func (ctx *Context) IsNullQuiet(e Expression) bool {
+	defer func(warn func(string, *errno.Error)) { ctx.Session.Warn = warn }(ctx.Session.Warn)
+	ctx.Session.Warn = nil
+	v := e.Eval(ctx)
 	return v.IsNull()
 }
 
 // EvalInteger evaluates an operand as a 64-bit integer and reports whether it is unsigned. ok is false for NULL.
-func (f *Context) EvalInteger(e Expression) (n uint64, unsigned, ok bool) {
-	v := f.evalNumber(e, values.ClassInt)
+func (ctx *Context) EvalInteger(e Expression) (n uint64, unsigned, ok bool) {
+	v := ctx.evalNumber(e, values.ClassInt)
 	if v.Kind == values.Int || v.Kind == values.Uint {
 		return v.Uint64(), v.Kind == values.Uint, true
 	}
 	if v.IsNull() {
 		return 0, false, false
 	}
-	n, unsigned = f.ToInteger(&v, e)
+	n, unsigned = ctx.ToInteger(&v, e)
 	return n, unsigned, true
 }
 
@@ -174,7 +174,7 @@ func parsesAsSigned(e Expression) bool {
 }
 
 // ToInteger converts a value of e as EvalInteger does.
-func (f *Context) ToInteger(v *values.Value, e Expression) (n uint64, unsigned bool) {
+func (ctx *Context) ToInteger(v *values.Value, e Expression) (n uint64, unsigned bool) {
 	n, unsigned, lost := v.ToInteger()
 	if v.Kind == values.DecimalKind && unsigned && !e.Type().Unsigned {
 		n, unsigned, lost = 1<<63-1, false, true
@@ -187,9 +187,9 @@ func (f *Context) ToInteger(v *values.Value, e Expression) (n uint64, unsigned b
 	}
 	switch v.Kind {
 	case values.String:
-		f.WarnTruncated("INTEGER", v)
+		ctx.WarnTruncated("INTEGER", v)
 	case values.DecimalKind:
-		f.Warn(errno.TruncatedWrongValue, "DECIMAL", "")
+		ctx.Warn(errno.TruncatedWrongValue, "DECIMAL", "")
 	case values.Double:
 		switch e := e.(type) {
 		case *Literal:
@@ -197,7 +197,7 @@ func (f *Context) ToInteger(v *values.Value, e Expression) (n uint64, unsigned b
 			if e.Definition.Type == disk.TypeFloat {
 				return 1 << 63, false
 			}
-			f.WarnTruncatedInteger(v)
+			ctx.WarnTruncatedInteger(v)
 		default: // MySQL returns the processor's result for an out-of-range conversion
 			return 1 << 63, false
 		}
@@ -205,36 +205,36 @@ func (f *Context) ToInteger(v *values.Value, e Expression) (n uint64, unsigned b
 	return n, unsigned
 }
 
-func (f *Context) EvalDouble(e Expression) (x float64, ok bool) {
-	v := f.evalNumber(e, values.ClassDouble)
-	return f.ToDouble(&v), !v.IsNull()
+func (ctx *Context) EvalDouble(e Expression) (x float64, ok bool) {
+	v := ctx.evalNumber(e, values.ClassDouble)
+	return ctx.ToDouble(&v), !v.IsNull()
 }
 
-func (f *Context) ToDouble(v *values.Value) float64 {
+func (ctx *Context) ToDouble(v *values.Value) float64 {
 	x, lost := v.ToDouble()
 	if lost {
-		f.WarnTruncated("DOUBLE", v)
+		ctx.WarnTruncated("DOUBLE", v)
 	}
 	return x
 }
 
-func (f *Context) EvalDecimal(e Expression) (d values.Decimal, ok bool) {
-	v := f.evalNumber(e, values.ClassDecimal)
-	return f.DecimalResult(&v, e)
+func (ctx *Context) EvalDecimal(e Expression) (d values.Decimal, ok bool) {
+	v := ctx.evalNumber(e, values.ClassDecimal)
+	return ctx.DecimalResult(&v, e)
 }
 
 // DecimalResult converts a value of e as EvalDecimal does.
-func (f *Context) DecimalResult(v *values.Value, e Expression) (d values.Decimal, ok bool) {
+func (ctx *Context) DecimalResult(v *values.Value, e Expression) (d values.Decimal, ok bool) {
 	if v.Kind == values.String {
-		return f.stringToDecimal(v, e), true
+		return ctx.stringToDecimal(v, e), true
 	}
-	return f.ToDecimal(v), !v.IsNull()
+	return ctx.ToDecimal(v), !v.IsNull()
 }
 
 // stringToDecimal converts a string with MySQL's warnings, which differ between columns and function results.
-func (f *Context) stringToDecimal(v *values.Value, e Expression) values.Decimal {
+func (ctx *Context) stringToDecimal(v *values.Value, e Expression) values.Decimal {
 	if v.IsJSON() {
-		return f.ToDecimal(v)
+		return ctx.ToDecimal(v)
 	}
 	loud := v.WithWarning()
 	d, lost := loud.ToDecimal()
@@ -242,26 +242,26 @@ func (f *Context) stringToDecimal(v *values.Value, e Expression) values.Decimal 
 	column = column && !e.Type().Column.IsBlob()
 	if !lost {
 		if column && !v.IsEnum() && !values.IsNumeric(v.Bytes()) {
-			f.WarnTruncated("DECIMAL", v)
+			ctx.WarnTruncated("DECIMAL", v)
 		}
 		return d
 	}
 	_, literal := e.(*Literal)
 	if !literal {
-		f.Warn(errno.TruncatedWrongValueForField, "decimal", "", "", -1)
+		ctx.Warn(errno.TruncatedWrongValueForField, "decimal", "", "", -1)
 	}
 	if literal || column {
-		f.WarnTruncated("DECIMAL", v)
+		ctx.WarnTruncated("DECIMAL", v)
 	}
 	return d
 }
 
-func (f *Context) ToDecimal(v *values.Value) values.Decimal {
+func (ctx *Context) ToDecimal(v *values.Value) values.Decimal {
 	d, lost := v.ToDecimal()
 	if lost && v.Kind == values.String {
-		f.WarnTruncated("DECIMAL", v)
+		ctx.WarnTruncated("DECIMAL", v)
 	} else if lost {
-		f.Warn(errno.TruncatedWrongValue, "DECIMAL", "")
+		ctx.Warn(errno.TruncatedWrongValue, "DECIMAL", "")
 	}
 	return d
 }
@@ -290,12 +290,12 @@ func ProbeLeadingConstants(s *Session, items []Expression) {
 }
 
 // EvalString evaluates an operand as a string, which is valid until the next row.
-func (f *Context) EvalString(e Expression) (text []byte, ok bool) {
+func (ctx *Context) EvalString(e Expression) (text []byte, ok bool) {
 	switch e := e.(type) {
 	case *Column:
-		switch text = e.RawValue(f); e.Definition.Type {
+		switch text = e.RawValue(ctx); e.Definition.Type {
 		case disk.TypeString:
-			if f.Session.Mode&ModePadCharToFullLength != 0 && text != nil {
+			if ctx.Session.Mode&ModePadCharToFullLength != 0 && text != nil {
 				return padToFullLength(e.Definition, text), true
 			}
 			return e.Definition.TrimPadding(text), text != nil
@@ -308,18 +308,18 @@ func (f *Context) EvalString(e Expression) (text []byte, ok bool) {
 		}
 	}
 	if c, may := e.(StringEvaluator); may {
-		if text, ok, is := c.EvalAsString(f); is {
+		if text, ok, is := c.EvalAsString(ctx); is {
 			return text, ok
 		}
 	}
-	v := e.Eval(f)
-	return f.ToString(&v, e.Type()), !v.IsNull()
+	v := e.Eval(ctx)
+	return ctx.ToString(&v, e.Type()), !v.IsNull()
 }
 
 // numberBytes is enough space to format any number or date.
 const numberBytes = 96
 
-func (f *Context) ToString(v *values.Value, t *values.Type) []byte {
+func (ctx *Context) ToString(v *values.Value, t *values.Type) []byte {
 	switch v.Kind {
 	case values.String:
 		return v.Bytes()
@@ -328,14 +328,14 @@ func (f *Context) ToString(v *values.Value, t *values.Type) []byte {
 	}
 	if v.IsTemporal() && v.Fraction() == 0 {
 		m := v.AsTemporal()
-		return m.AppendText(f.Buffer(numberBytes), v.Kind)
+		return m.AppendText(ctx.Buffer(numberBytes), v.Kind)
 	}
-	return values.AppendText(f.Buffer(numberBytes), v, t)
+	return values.AppendText(ctx.Buffer(numberBytes), v, t)
 }
 
 // EvalStringValue evaluates an operand as a string Value or NULL.
-func (f *Context) EvalStringValue(e Expression) values.Value {
-	text, ok := f.EvalString(e)
+func (ctx *Context) EvalStringValue(e Expression) values.Value {
+	text, ok := ctx.EvalString(e)
 	if !ok {
 		return values.Value{}
 	}
@@ -343,24 +343,24 @@ func (f *Context) EvalStringValue(e Expression) values.Value {
 }
 
 // IsTrue is like the function IsTrue, but warns about a string that is not numeric.
-func (f *Context) IsTrue(v *values.Value) bool {
+func (ctx *Context) IsTrue(v *values.Value) bool {
 	if v.Kind == values.String {
-		return f.ToDouble(v) != 0
+		return ctx.ToDouble(v) != 0
 	}
 	return IsTrue(v)
 }
 
 // SetState stores state for an expression until the statement ends.
-func (f *Context) SetState(e Expression, state any) {
-	if f.states == nil {
-		f.states = map[Expression]any{}
+func (ctx *Context) SetState(e Expression, state any) {
+	if ctx.states == nil {
+		ctx.states = map[Expression]any{}
 	}
-	f.states[e] = state
+	ctx.states[e] = state
 }
 
-func (f *Context) IsKilled() bool {
+func (ctx *Context) IsKilled() bool {
 	select {
-	case <-f.Session.Killed:
+	case <-ctx.Session.Killed:
 		return true
 	default:
 		return false
@@ -375,24 +375,24 @@ func (s *Session) WithoutWarnings() *Session {
 }
 
 // EvalDate evaluates an operand as a date with its time. ok is false for NULL and for invalid dates.
-func (f *Context) EvalDate(e Expression, rules values.DateMode) (m values.Temporal, ok bool) {
-	m, _, ok = f.EvalDateKind(e, rules)
+func (ctx *Context) EvalDate(e Expression, rules values.DateMode) (m values.Temporal, ok bool) {
+	m, _, ok = ctx.EvalDateKind(e, rules)
 	return m, ok
 }
 
 // EvalDateKind is like EvalDate, but also reports whether there is a time. Numeric columns are parsed as strings,
 // and other numbers as integers, with NULL as 0.
-func (f *Context) EvalDateKind(e Expression, rules values.DateMode) (m values.Temporal, kind values.Kind, ok bool) {
+func (ctx *Context) EvalDateKind(e Expression, rules values.DateMode) (m values.Temporal, kind values.Kind, ok bool) {
 	_, column := e.(*Column)
 	if r, ok := e.(*AggregateRef); ok && r.InTempTable {
 		column = true
 	}
 	numeric := e.Type().Class() != values.ClassString
 	if numeric && !column {
-		v := values.OfInt(f.evalDateNumber(e))
-		return f.ToDate(&v, rules)
+		v := values.OfInt(ctx.evalDateNumber(e))
+		return ctx.ToDate(&v, rules)
 	}
-	v := f.EvalForParsing(e)
+	v := ctx.EvalForParsing(e)
 	d, made := e.(DateProducer)
 	switch {
 	case made && d.SkipsDateCheck() && v.Kind == values.Date: // the date is not validated again
@@ -403,14 +403,14 @@ func (f *Context) EvalDateKind(e Expression, rules values.DateMode) (m values.Te
 		m, kind, _ = v.ToDateTime(values.AllowZeroParts | values.AllowInvalid)
 		return m, kind, rules&values.NoZeroDate == 0 || m.Year != 0 && m.Month != 0 && m.Day != 0
 	case v.Fraction() > 0 && v.Kind == values.Time:
-		return v.AsTemporal().OnDateOf(f.Session.Now), values.DateTime, true
+		return v.AsTemporal().OnDateOf(ctx.Session.Now), values.DateTime, true
 	case numeric:
-		v = values.OfString(f.ToString(&v, e.Type()))
+		v = values.OfString(ctx.ToString(&v, e.Type()))
 	case v.IsTemporal() && !column:
-		v = values.OfString(f.ToString(&v, e.Type()))
+		v = values.OfString(ctx.ToString(&v, e.Type()))
 	case v.Kind == values.Time:
 		if rules&values.AllowZeroParts == 0 {
-			f.Warn(errno.WarnDataOutOfRange, e.Type().Name, f.rowNumber())
+			ctx.Warn(errno.WarnDataOutOfRange, e.Type().Name, ctx.rowNumber())
 			return m, values.Null, false
 		}
 		return v.AsTemporal(), values.DateTime, true
@@ -418,45 +418,45 @@ func (f *Context) EvalDateKind(e Expression, rules values.DateMode) (m values.Te
 		m, kind, _ = v.ToDateTime(rules | values.AllowInvalid)
 		return m, kind, kind == v.Kind
 	}
-	return f.ToDate(&v, rules)
+	return ctx.ToDate(&v, rules)
 }
 
 // evalDateNumber evaluates a number that is to be read as a date. GREATEST and LEAST yield the result that they had
 // before the first NULL.
-func (f *Context) evalDateNumber(e Expression) int64 {
+func (ctx *Context) evalDateNumber(e Expression) int64 {
 	if x, ok := e.(Selector); ok {
-		if n, is := x.ResultBeforeNull(f); is {
+		if n, is := x.ResultBeforeNull(ctx); is {
 			return n
 		}
 	}
-	n, _, _ := f.EvalInteger(e)
+	n, _, _ := ctx.EvalInteger(e)
 	return int64(n)
 }
 
-func (f *Context) rowNumber() int { return max(f.RowNumber, 1) }
+func (ctx *Context) rowNumber() int { return max(ctx.RowNumber, 1) }
 
 // EvalTime evaluates an operand as a time of day or a duration. A DATETIME yields its time.
-func (f *Context) EvalTime(e Expression) (m values.Temporal, ok bool) {
-	m, _, ok = f.EvalTimeKind(e)
+func (ctx *Context) EvalTime(e Expression) (m values.Temporal, ok bool) {
+	m, _, ok = ctx.EvalTimeKind(e)
 	return m, ok
 }
 
 // EvalTimeForExtract is EvalTime for EXTRACT and TIME_FORMAT, which also accept a zero date.
-func (f *Context) EvalTimeForExtract(e Expression) (m values.Temporal, ok bool) {
-	v := f.EvalForParsing(e)
+func (ctx *Context) EvalTimeForExtract(e Expression) (m values.Temporal, ok bool) {
+	v := ctx.EvalForParsing(e)
 	if _, column := e.(*Column); v.Kind == values.Date || column && v.Kind == values.DateTime {
 		return v.AsTemporal(), true
 	}
-	m, _, ok = f.toTime(e, v)
+	m, _, ok = ctx.toTime(e, v)
 	return m, ok
 }
 
 // EvalTimeKind is like EvalTime, but also reports whether there is a date. Numbers are parsed as strings.
-func (f *Context) EvalTimeKind(e Expression) (m values.Temporal, kind values.Kind, ok bool) {
-	return f.toTime(e, f.EvalForParsing(e))
+func (ctx *Context) EvalTimeKind(e Expression) (m values.Temporal, kind values.Kind, ok bool) {
+	return ctx.toTime(e, ctx.EvalForParsing(e))
 }
 
-func (f *Context) toTime(e Expression, v values.Value) (m values.Temporal, kind values.Kind, ok bool) {
+func (ctx *Context) toTime(e Expression, v values.Value) (m values.Temporal, kind values.Kind, ok bool) {
 	if v.IsNull() {
 		return m, values.Null, false
 	}
@@ -474,11 +474,11 @@ func (f *Context) toTime(e Expression, v values.Value) (m values.Temporal, kind 
 			return m, values.Time, e.Type().Column == disk.TypeTimestamp
 		}
 	case !v.IsTemporal() && v.Kind != values.String, !column && !v.HasValidHour():
-		v = values.OfString(f.ToString(&v, e.Type()))
+		v = values.OfString(ctx.ToString(&v, e.Type()))
 	}
 	m, kind, flaw := v.ToTime()
 	if flaw != values.TimeOK || kind == values.Null {
-		f.Warn(errno.TruncatedWrongValue, "time", temporalWarningText(f.ToString(&v, e.Type())))
+		ctx.Warn(errno.TruncatedWrongValue, "time", temporalWarningText(ctx.ToString(&v, e.Type())))
 	}
 	return m, kind, kind != values.Null
 }
@@ -529,7 +529,7 @@ func (s *Session) SetVariable(name string, v values.Value, t *values.Type) {
 }
 
 // State returns the state stored by SetState, or nil.
-func (f *Context) State(e Expression) any { return f.states[e] }
+func (ctx *Context) State(e Expression) any { return ctx.states[e] }
 
 // ConstantNonNull returns the value of an expression if it is known at compile time and is not NULL.
 func ConstantNonNull(s *Session, e Expression) (v values.Value, ok bool) {
@@ -548,11 +548,11 @@ func ConstantIsNull(s *Session, e Expression) (null, known bool) {
 		times = 3
 	}
 	s.PlanTimeValues++ // each execution must raise the warnings again
-	f := Context{Session: s}
+	ctx := Context{Session: s}
 	for range times {
-		null = f.EvalIsNull(e)
+		null = ctx.EvalIsNull(e)
 	}
-	return null, f.Err == nil
+	return null, ctx.Err == nil
 }
 
 // IsFoldable reports whether an expression can be evaluated at compile time.
@@ -579,7 +579,7 @@ func ConstantValue(s *Session, e Expression) (v values.Value, ok bool) {
 		return v, false
 	}
 	s.PlanTimeValues++
-	f := Context{Session: s.WithoutWarnings()}
-	v = e.Eval(&f)
-	return v, f.Err == nil
+	ctx := Context{Session: s.WithoutWarnings()}
+	v = e.Eval(&ctx)
+	return v, ctx.Err == nil
 }

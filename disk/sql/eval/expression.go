@@ -16,8 +16,8 @@ import (
 // plan, each with its own Context.
 type Expression interface {
 	Type() *values.Type
-	// Eval returns the value. On an error, it calls f.Fail and returns NULL.
-	Eval(f *Context) values.Value
+	// Eval returns the value. On an error, it calls ctx.Fail and returns NULL.
+	Eval(ctx *Context) values.Value
 }
 
 // Context holds the state that expressions read while a statement runs. Every table of the statement, including
@@ -42,9 +42,9 @@ type Context struct {
 }
 
 // Fail ends the statement with an error.
-func (f *Context) Fail(err error) {
-	if f.Err == nil {
-		f.Err = err
+func (ctx *Context) Fail(err error) {
+	if ctx.Err == nil {
+		ctx.Err = err
 	}
 }
 
@@ -74,7 +74,7 @@ type Subquery interface {
 	// Volatile reports whether it has a volatile expression or assigns a user variable.
 	Volatile() bool
 	// Run calls each with the values of each row, until it returns false.
-	Run(f *Context, each func(row []values.Value) bool)
+	Run(ctx *Context, each func(row []values.Value) bool)
 }
 
 // Session is the part of a connection's state that expressions can use. Its callbacks may be nil, in which case the

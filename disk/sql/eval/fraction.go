@@ -8,28 +8,28 @@ import (
 
 // ToFractional converts a value to a DateTime or Time with the given number of fractional digits, by MySQL 5.7's rules.
 // An invalid value gives NULL and a warning.
-func (f *Context) ToFractional(v *values.Value, kind values.Kind, digits uint8) values.Value {
+func (ctx *Context) ToFractional(v *values.Value, kind values.Kind, digits uint8) values.Value {
 	switch {
 	case v.IsNull():
 		return *v
 	case v.Kind == kind:
 		return v.Rounded(digits)
 	case v.Kind == values.Time:
-		return values.OfFractional(kind, v.AsTemporal().OnDateOf(f.Session.Now), digits)
+		return values.OfFractional(kind, v.AsTemporal().OnDateOf(ctx.Session.Now), digits)
 	case kind == values.Time:
 		m, flaw, ok := v.ToFractionalTime()
 		if !ok || flaw != values.TimeOK {
-			f.Warn(errno.TruncatedWrongValue, "time", temporalWarningText(v.Text(nil)))
+			ctx.Warn(errno.TruncatedWrongValue, "time", temporalWarningText(v.Text(nil)))
 		}
 		if !ok {
 			return values.Value{}
 		}
 		return values.OfFractional(kind, m, digits)
 	}
-	m, found, flaw := v.ToFractionalDateTime(values.AllowZeroParts | f.Session.dateMode())
+	m, found, flaw := v.ToFractionalDateTime(values.AllowZeroParts | ctx.Session.dateMode())
 	ok := found == values.Date || found == values.DateTime
 	if !ok || flaw != values.TimeOK {
-		f.warnInvalidDate(v, found)
+		ctx.warnInvalidDate(v, found)
 	}
 	if !ok || !m.Round(kind, int(digits)) {
 		return values.Value{}
@@ -38,20 +38,20 @@ func (f *Context) ToFractional(v *values.Value, kind values.Kind, digits uint8) 
 }
 
 // fractionalForComparison is dateForComparison where fractional seconds count.
-func (f *Context) fractionalForComparison(v *values.Value, other *values.Type) values.Value {
+func (ctx *Context) fractionalForComparison(v *values.Value, other *values.Type) values.Value {
 	if v.Kind == values.DateTime {
 		return v.WithFraction(disk.FractionMax)
 	}
 	if v.IsTemporal() {
 		m := v.AsTemporal()
 		if v.Kind == values.Time {
-			m = m.OnDateOf(f.Session.Now)
+			m = m.OnDateOf(ctx.Session.Now)
 		}
 		return values.OfDateTime(&m).WithFraction(disk.FractionMax)
 	}
 	m, _, flaw := v.ToFractionalDateTime(values.AllowZeroParts | values.AllowInvalid)
 	if flaw != values.TimeOK {
-		f.AddWarning("Warning", invalidDateWarning(other, temporalWarningText(v.Text(nil)), f.rowNumber()))
+		ctx.AddWarning("Warning", invalidDateWarning(other, temporalWarningText(v.Text(nil)), ctx.rowNumber()))
 	}
 	return values.OfDateTime(&m).WithFraction(disk.FractionMax)
 }

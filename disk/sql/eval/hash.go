@@ -41,15 +41,15 @@ func (c *Comparator) Hasher(x, y Expression) (h Hasher, ok bool) {
 }
 
 // Hash evaluates and hashes an operand. null reports that it is NULL.
-func (h *Hasher) Hash(f *Context, e Expression) (hash uint64, null bool) {
+func (h *Hasher) Hash(ctx *Context, e Expression) (hash uint64, null bool) {
 	how := Comparator{Mode: h.mode}
-	v := how.EvalOperand(f, e)
+	v := how.EvalOperand(ctx, e)
 	if v.IsNull() {
 		return 0, true
 	}
 	switch h.mode {
 	case AsStrings:
-		return h.strings(f.ToString(&v, e.Type())), false
+		return h.strings(ctx.ToString(&v, e.Type())), false
 	case AsInts:
 		if v.Kind == values.String { // BIT
 			v = v.AsInteger()
@@ -59,10 +59,10 @@ func (h *Hasher) Hash(f *Context, e Expression) (hash uint64, null bool) {
 		d, _ := v.ToDecimal()
 		return d.Hash(), false
 	case AsDates:
-		v = f.dateForComparison(&v, e.Type(), h.date)
+		v = ctx.dateForComparison(&v, e.Type(), h.date)
 		return v.Uint64(), false
 	}
-	x := f.ToDouble(&v)
+	x := ctx.ToDouble(&v)
 	if x == 0 { // -0 equals 0
 		return 0, false
 	}

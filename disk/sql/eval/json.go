@@ -7,33 +7,33 @@ import (
 )
 
 // EvalJSON evaluates an operand as a JSON value, as values.Value.ToJSON converts it. ok is false for NULL.
-func (f *Context) EvalJSON(e Expression) (doc jsondoc.Value, ok bool) {
+func (ctx *Context) EvalJSON(e Expression) (doc jsondoc.Value, ok bool) {
 	switch e := e.(type) {
 	case *Column:
 		if e.Definition.Type == disk.TypeJSON {
-			stored := e.RawValue(f)
+			stored := e.RawValue(ctx)
 			doc, err := jsondoc.Open(stored)
 			if err != nil {
-				f.Fail(values.JSONError(err))
+				ctx.Fail(values.JSONError(err))
 			}
 			return doc, stored != nil && err == nil
 		}
 	case DocumentEvaluator:
-		if doc, ok, is := e.EvalDocument(f); is {
+		if doc, ok, is := e.EvalDocument(ctx); is {
 			return doc, ok
 		}
 	}
-	v := e.Eval(f)
+	v := e.Eval(ctx)
 	return v.ToJSON(e.Type()), !v.IsNull()
 }
 
 // compareJSON is Compare in the mode AsJSON.
-func compareJSON(f *Context, x, y Expression) (order int, null bool) {
-	a, ok := f.EvalJSON(x)
+func compareJSON(ctx *Context, x, y Expression) (order int, null bool) {
+	a, ok := ctx.EvalJSON(x)
 	if !ok {
 		return 0, true
 	}
-	b, ok := f.EvalJSON(y)
+	b, ok := ctx.EvalJSON(y)
 	if !ok {
 		return 0, true
 	}

@@ -41,8 +41,8 @@ func (c *Column) Type() *values.Type { return &c.typ }
 func (c *Column) Tables() uint64     { return 1 << min(c.Row, 63) }
 
 // RawValue returns the stored bytes of the column in the current row, or nil for NULL.
-func (c *Column) RawValue(f *Context) []byte {
-	row := f.Rows[c.Row]
+func (c *Column) RawValue(ctx *Context) []byte {
+	row := ctx.Rows[c.Row]
 	if row == nil {
 		return nil
 	}
@@ -52,8 +52,8 @@ func (c *Column) RawValue(f *Context) []byte {
 // Form returns the storage form of the column's values.
 func (c *Column) Form() disk.Form { return c.form }
 
-func (c *Column) Eval(f *Context) values.Value {
-	value := c.RawValue(f)
+func (c *Column) Eval(ctx *Context) values.Value {
+	value := c.RawValue(ctx)
 	if value == nil {
 		return values.Value{}
 	}
@@ -63,13 +63,13 @@ func (c *Column) Eval(f *Context) values.Value {
 	if c.Definition.Type == disk.TypeDecimal {
 		var d values.Decimal
 		d.Decode(c.Definition, value)
-		return f.NewDecimal(d)
+		return ctx.NewDecimal(d)
 	}
-	if c.Definition.Type == disk.TypeString && f.Session.Mode&ModePadCharToFullLength != 0 {
+	if c.Definition.Type == disk.TypeString && ctx.Session.Mode&ModePadCharToFullLength != 0 {
 		value = padToFullLength(c.Definition, value)
 		return values.OfString(value).WithCharset(c.charset)
 	}
-	return values.FromColumn(c.Definition, c.form, value, f.Session.Zone).WithCharset(c.charset).WithIgnoredSuffix(c.ignoredSuffix)
+	return values.FromColumn(c.Definition, c.form, value, ctx.Session.Zone).WithCharset(c.charset).WithIgnoredSuffix(c.ignoredSuffix)
 }
 
 // padToFullLength pads a CHAR value with spaces, as PAD_CHAR_TO_FULL_LENGTH requires.
@@ -88,12 +88,12 @@ func padToFullLength(c *disk.Column, value []byte) []byte {
 
 // columnAsDouble reads an integer or string column as a double without building a Value, because joins need it for
 // every pair of rows. ok is false for other expressions, for NULL, and if the conversion would truncate.
-func columnAsDouble(f *Context, e Expression) (x float64, ok bool) {
+func columnAsDouble(ctx *Context, e Expression) (x float64, ok bool) {
 	c, ok := e.(*Column)
 	if !ok {
 		return 0, false
 	}
-	value := c.RawValue(f)
+	value := c.RawValue(ctx)
 	switch {
 	case value == nil:
 	case c.isInteger:
@@ -128,9 +128,9 @@ func NewLiteral(v values.Value, t values.Type) *Literal { return &Literal{Value:
 
 // FoldConstant evaluates a constant expression into a Literal. It returns nil if evaluation fails.
 func FoldConstant(s *Session, e Expression) *Literal {
-	f := Context{Session: s.WithoutWarnings()}
-	v := e.Eval(&f)
-	if f.Err != nil {
+	ctx := Context{Session: s.WithoutWarnings()}
+	v := e.Eval(&ctx)
+	if ctx.Err != nil {
 		return nil
 	}
 	return &Literal{Value: v.Clone(), typ: *e.Type(), text: Format(e)}
@@ -156,9 +156,9 @@ func NewVariable(number int, name string, t values.Type) *Variable {
 	return &Variable{number, name, t}
 }
 
-func (v *Variable) Volatility() Volatility       { return Stable }
-func (v *Variable) Type() *values.Type           { return &v.typ }
-func (v *Variable) Eval(f *Context) values.Value { return f.Variables[v.Number] }
+func (v *Variable) Volatility() Volatility         { return Stable }
+func (v *Variable) Type() *values.Type             { return &v.typ }
+func (v *Variable) Eval(ctx *Context) values.Value { return ctx.Variables[v.Number] }
 
 // AggregateRef reads the result of an aggregate for the group being output.
 type AggregateRef struct {
@@ -181,9 +181,9 @@ func (r *AggregateRef) SetName(name string) {
 	}
 }
 
-func (r *AggregateRef) Volatility() Volatility       { return PerRow }
-func (r *AggregateRef) Type() *values.Type           { return r.typ }
-func (r *AggregateRef) Eval(f *Context) values.Value { return f.Aggregates[r.Number] }
+func (r *AggregateRef) Volatility() Volatility         { return PerRow }
+func (r *AggregateRef) Type() *values.Type             { return r.typ }
+func (r *AggregateRef) Eval(ctx *Context) values.Value { return ctx.Aggregates[r.Number] }
 
 // Cell reads a column of a row that belongs to no table, such as a row of a subquery or one buffered by an
 // aggregate.
@@ -193,13 +193,13 @@ type Cell struct {
 	IsMinMax bool // the minimum or maximum of a subquery, computed once
 }
 
-func (c *Cell) Volatility() Volatility       { return PerRow }
-func (c *Cell) Type() *values.Type           { return c.Of }
-func (c *Cell) Eval(f *Context) values.Value { return f.cells[c.Column] }
+func (c *Cell) Volatility() Volatility         { return PerRow }
+func (c *Cell) Type() *values.Type             { return c.Of }
+func (c *Cell) Eval(ctx *Context) values.Value { return ctx.cells[c.Column] }
 
 // SetCells sets the row that Cell expressions read and returns the previous one, which the caller must restore.
-func (f *Context) SetCells(row []values.Value) (before []values.Value) {
-	before, f.cells = f.cells, row
+func (ctx *Context) SetCells(row []values.Value) (before []values.Value) {
+	before, ctx.cells = ctx.cells, row
 	return before
 }
 

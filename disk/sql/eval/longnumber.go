@@ -57,9 +57,9 @@ func readAsDecimal(beside Expression, constant *Expression) {
 }
 
 // toLongNumber converts a value to a DECIMAL, with the warnings of a conversion to a DOUBLE.
-func (f *Context) toLongNumber(v *values.Value) values.Decimal {
+func (ctx *Context) toLongNumber(v *values.Value) values.Decimal {
 	if v.Kind == values.String {
-		f.ToDouble(v)
+		ctx.ToDouble(v)
 	}
 	d, _ := v.ToDecimal()
 	return d

@@ -17,8 +17,8 @@ const (
 )
 
 // Alloc returns n uninitialized bytes, which are valid until a Release to an earlier Mark.
-func (f *Context) Alloc(n int) []byte {
-	m := &f.memory
+func (ctx *Context) Alloc(n int) []byte {
+	m := &ctx.memory
 	at := len(m.bytes)
 	if cap(m.bytes)-at < n {
 		m.bytes = make([]byte, 0, max(min(2*cap(m.bytes), chunkMax), chunkMin, n))
@@ -33,13 +33,13 @@ func (f *Context) Alloc(n int) []byte {
 type Mark struct{ chunk, bytes, decimals int }
 
 // Mark returns the current position of the arena. A row loop releases to it after each row.
-func (f *Context) Mark() Mark {
-	return Mark{f.memory.chunk, len(f.memory.bytes), len(f.memory.decimals)}
+func (ctx *Context) Mark() Mark {
+	return Mark{ctx.memory.chunk, len(ctx.memory.bytes), len(ctx.memory.decimals)}
 }
 
 // Release frees everything that was allocated after the mark.
-func (f *Context) Release(to Mark) {
-	m := &f.memory
+func (ctx *Context) Release(to Mark) {
+	m := &ctx.memory
 	if m.chunk != to.chunk { // the chunk was allocated after the mark, so all of it is free
 		to.bytes = 0
 	}
@@ -47,8 +47,8 @@ func (f *Context) Release(to Mark) {
 }
 
 // NewDecimal returns a Value for a decimal that is stored in the context's memory.
-func (f *Context) NewDecimal(d values.Decimal) values.Value {
-	m := &f.memory
+func (ctx *Context) NewDecimal(d values.Decimal) values.Value {
+	m := &ctx.memory
 	if len(m.decimals) == cap(m.decimals) {
 		m.decimals = make([]values.Decimal, 0, max(2*cap(m.decimals), decimalsMin))
 	}
@@ -57,11 +57,11 @@ func (f *Context) NewDecimal(d values.Decimal) values.Value {
 }
 
 // CopyBytes copies a string into the context's memory.
-func (f *Context) CopyBytes(text []byte) []byte {
-	b := f.Alloc(len(text))
+func (ctx *Context) CopyBytes(text []byte) []byte {
+	b := ctx.Alloc(len(text))
 	copy(b, text)
 	return b
 }
 
 // Buffer returns an empty slice with capacity for n bytes.
-func (f *Context) Buffer(n int) []byte { return f.Alloc(n)[:0] }
+func (ctx *Context) Buffer(n int) []byte { return ctx.Alloc(n)[:0] }

@@ -119,14 +119,14 @@ func MergeClasses(types ...*values.Type) values.Class {
 }
 
 // ConvertValue converts a value from one type to another.
-func (f *Context) ConvertValue(v values.Value, from, to *values.Type) values.Value {
+func (ctx *Context) ConvertValue(v values.Value, from, to *values.Type) values.Value {
 	if v.IsNull() {
 		return v
 	}
 	if from.Column == disk.TypeBit && to.Column != disk.TypeBit && to.Coercibility == values.CoercibilityNumeric && !to.VariableScale {
 		d := v.Decimal()
 		d = d.Round(int(to.Decimals % values.NotFixedDecimals))
-		v = values.OfString(d.AppendText(f.Buffer(numberBytes)))
+		v = values.OfString(d.AppendText(ctx.Buffer(numberBytes)))
 	}
 	class := to.Class()
 	switch {
@@ -141,19 +141,19 @@ func (f *Context) ConvertValue(v values.Value, from, to *values.Type) values.Val
 		return values.OfInteger(n, to.Unsigned)
 	case values.ClassDecimal:
 		if v.Kind != values.DecimalKind {
-			return f.NewDecimal(f.ToDecimal(&v))
+			return ctx.NewDecimal(ctx.ToDecimal(&v))
 		}
 		if to.VariableScale && !from.VariableScale {
 			v.SetDisplayScale(from.Decimals)
 		}
 		return v
 	case values.ClassDouble:
-		return values.OfDouble(f.ToDouble(&v))
+		return values.OfDouble(ctx.ToDouble(&v))
 	}
 	if v.Kind == values.String && (!v.IsEnum() || to.VariableScale) || v.IsTemporal() {
 		return v
 	}
-	return values.OfString(f.ToString(&v, from))
+	return values.OfString(ctx.ToString(&v, from))
 }
 
 // ClassType returns the type of a result of which only the class is known.

@@ -7,37 +7,37 @@ import (
 	"math/bits"
 )
 
-func (f *Context) DivisionByZero() values.Value {
-	if f.Session.Mode&ModeErrorForDivisionByZero != 0 {
-		f.Warn(errno.DivisionByZero)
+func (ctx *Context) DivisionByZero() values.Value {
+	if ctx.Session.Mode&ModeErrorForDivisionByZero != 0 {
+		ctx.Warn(errno.DivisionByZero)
 	}
 	return values.Value{}
 }
 
-func (f *Context) OutOfRange(what string, e Expression) values.Value {
+func (ctx *Context) OutOfRange(what string, e Expression) values.Value {
 	sqlErr := errno.New(errno.DataOutOfRange, what, Format(e))
-	if !f.ZeroOnOverflow {
-		f.Fail(sqlErr)
+	if !ctx.ZeroOnOverflow {
+		ctx.Fail(sqlErr)
 		return values.Value{}
 	}
-	f.AddWarning("Error", sqlErr)
+	ctx.AddWarning("Error", sqlErr)
 	if e.Type().Class() == values.ClassDouble {
 		return values.OfDouble(0)
 	}
 	return values.OfInteger(0, e.Type().Unsigned)
 }
 
-func (f *Context) IntegerOutOfRange(e Expression) values.Value {
+func (ctx *Context) IntegerOutOfRange(e Expression) values.Value {
 	if e.Type().Unsigned {
-		return f.OutOfRange("BIGINT UNSIGNED", e)
+		return ctx.OutOfRange("BIGINT UNSIGNED", e)
 	}
-	return f.OutOfRange("BIGINT", e)
+	return ctx.OutOfRange("BIGINT", e)
 }
 
 // CheckFinite returns a floating-point result, or raises the out-of-range error for infinity and NaN.
-func (f *Context) CheckFinite(x float64, e Expression) values.Value {
+func (ctx *Context) CheckFinite(x float64, e Expression) values.Value {
 	if math.IsInf(x, 0) || math.IsNaN(x) {
-		return f.OutOfRange("DOUBLE", e)
+		return ctx.OutOfRange("DOUBLE", e)
 	}
 	return values.OfDouble(x)
 }
@@ -67,12 +67,12 @@ func (x SignMagnitude) Add(y SignMagnitude) (SignMagnitude, bool) {
 }
 
 // Value returns the number, or raises an out-of-range error if it does not fit the type of e.
-func (x SignMagnitude) Value(f *Context, e Expression) values.Value {
+func (x SignMagnitude) Value(ctx *Context, e Expression) values.Value {
 	unsigned := e.Type().Unsigned
 	switch {
 	case x.Magnitude == 0:
 	case x.Negative && (unsigned || x.Magnitude > 1<<63), !x.Negative && !unsigned && x.Magnitude > math.MaxInt64:
-		return f.IntegerOutOfRange(e)
+		return ctx.IntegerOutOfRange(e)
 	case x.Negative:
 		return values.OfInt(int64(-x.Magnitude))
 	}

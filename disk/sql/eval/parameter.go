@@ -21,12 +21,12 @@ func NewParameter(index int, t values.Type, value *values.Value) *Parameter {
 }
 
 func (p *Parameter) Type() *values.Type { return &p.typ }
-func (p *Parameter) Eval(f *Context) values.Value {
-	if p.Index >= len(f.Parameters) {
-		f.Fail(errno.New(errno.WrongArguments, "EXECUTE"))
+func (p *Parameter) Eval(ctx *Context) values.Value {
+	if p.Index >= len(ctx.Parameters) {
+		ctx.Fail(errno.New(errno.WrongArguments, "EXECUTE"))
 		return values.Value{}
 	}
-	return p.read(&f.Parameters[p.Index])
+	return p.read(&ctx.Parameters[p.Index])
 }
 
 func (p *Parameter) read(v *values.Value) values.Value {

@@ -93,34 +93,34 @@ type convertedValue struct {
 	fits bool
 }
 
-func (l *subqueryComparison) compare(f *Context) (order int, null, fits bool) {
+func (l *subqueryComparison) compare(ctx *Context) (order int, null, fits bool) {
 	if l.isMinMax {
-		if v := l.value.Eval(f); v.IsNull() {
+		if v := l.value.Eval(ctx); v.IsNull() {
 			return 0, true, true
 		}
 	}
-	kept, ok := f.State(l.value).(*convertedValue)
+	kept, ok := ctx.State(l.value).(*convertedValue)
 	if !ok {
-		kept = l.convert(f)
+		kept = l.convert(ctx)
 	}
 	if !kept.fits {
 		return 0, false, false
 	}
-	v := l.column.Eval(f)
+	v := l.column.Eval(ctx)
 	if v.IsNull() || kept.IsNull() {
 		return 0, true, true
 	}
 	if kept.Kind == values.String { // a time compared with a date
-		return bytes.Compare(f.ToString(&v, &l.column.typ), kept.Bytes()) * l.sign, false, true
+		return bytes.Compare(ctx.ToString(&v, &l.column.typ), kept.Bytes()) * l.sign, false, true
 	}
-	return l.comparator.CompareValues(f, &v, &kept.Value, &l.column.typ, &l.column.typ) * l.sign, false, true
+	return l.comparator.CompareValues(ctx, &v, &kept.Value, &l.column.typ, &l.column.typ) * l.sign, false, true
 }
 
 // convert evaluates the subquery and converts its result to the column's type.
-func (l *subqueryComparison) convert(f *Context) *convertedValue {
-	v := l.value.Eval(f)
+func (l *subqueryComparison) convert(ctx *Context) *convertedValue {
+	v := l.value.Eval(ctx)
 	kept := &convertedValue{fits: true}
-	f.SetState(l.value, kept)
+	ctx.SetState(l.value, kept)
 	if v.IsNull() {
 		return kept
 	}
@@ -134,19 +134,19 @@ func (l *subqueryComparison) convert(f *Context) *convertedValue {
 	}
 	text := span || v.Kind == values.Date && c.typ.Column == disk.TypeTime
 	if text {
-		v, t = values.OfString(f.ToString(&v, nil)), &values.Type{Column: disk.TypeVarString, Collation: collation.Binary}
+		v, t = values.OfString(ctx.ToString(&v, nil)), &values.Type{Column: disk.TypeVarString, Collation: collation.Binary}
 	}
-	value, problem, err := values.Store(nil, &v, t, definition, disk.FormRow, f.Session.StoreOptions())
+	value, problem, err := values.Store(nil, &v, t, definition, disk.FormRow, ctx.Session.StoreOptions())
 	if kept.fits = err == nil && (problem.Code == 0 || !c.typ.IsTemporal() && problem.Code != errno.WarnDataOutOfRange); !kept.fits {
-		if err == nil && c.typ.IsTemporal() && f.Session.Warn != nil && !problem.Note {
-			f.Session.Warn("Warning", problem.Error(c.Definition.Name, f.rowNumber(), true))
+		if err == nil && c.typ.IsTemporal() && ctx.Session.Warn != nil && !problem.Note {
+			ctx.Session.Warn("Warning", problem.Error(c.Definition.Name, ctx.rowNumber(), true))
 		}
 		if text {
 			kept.Value, kept.fits = v.Clone(), true
 		}
 		return kept
 	}
-	stored := values.FromColumn(definition, disk.FormRow, value, f.Session.Zone)
+	stored := values.FromColumn(definition, disk.FormRow, value, ctx.Session.Zone)
 	if definition.Type == disk.TypeLongLong { // a fraction must not be rounded away
 		x, y := stored.Decimal(), v.Decimal()
 		kept.fits = x.Compare(&y) == 0
@@ -180,22 +180,22 @@ func newStringFallback(s *Session, name string, x, y *Expression) *stringFallbac
 }
 
 // applies reports whether the string is not a date.
-func (u *stringFallback) applies(f *Context) bool {
-	if is, ok := f.State(u).(bool); ok {
+func (u *stringFallback) applies(ctx *Context) bool {
+	if is, ok := ctx.State(u).(bool); ok {
 		return is
 	}
-	v := u.Eval(f)
+	v := u.Eval(ctx)
 	is := !v.IsDate()
-	if f.SetState(u, is); is && !v.IsNull() && u.err == nil {
-		f.AddWarning("Warning", invalidDateWarning(u.date, temporalWarningText(v.Text(nil)), f.rowNumber()))
+	if ctx.SetState(u, is); is && !v.IsNull() && u.err == nil {
+		ctx.AddWarning("Warning", invalidDateWarning(u.date, temporalWarningText(v.Text(nil)), ctx.rowNumber()))
 	}
 	return is
 }
 
-func (u *stringFallback) compare(f *Context) (order int, null bool) {
+func (u *stringFallback) compare(ctx *Context) (order int, null bool) {
 	if u.err != nil {
-		f.Fail(u.err)
+		ctx.Fail(u.err)
 		return 0, true
 	}
-	return u.comparator.Compare(f, u.x, u.y)
+	return u.comparator.Compare(ctx, u.x, u.y)
 }

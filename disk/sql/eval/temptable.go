@@ -19,17 +19,17 @@ type TempTableKey struct {
 func (c *TempTableKey) Operands() []Expression   { return []Expression{c.Expression} }
 func (c *TempTableKey) Print(b *strings.Builder) { Print(b, c.Expression) }
 
-func (c *TempTableKey) Eval(f *Context) values.Value {
-	return f.StoreInTempColumn(c.Expression.Eval(f), c.Type(), c.Column)
+func (c *TempTableKey) Eval(ctx *Context) values.Value {
+	return ctx.StoreInTempColumn(c.Expression.Eval(ctx), c.Type(), c.Column)
 }
 
 // ParseDateResult converts a date that a function returned as a string, before it is stored in a column. An invalid
 // date gives NULL.
-func (f *Context) ParseDateResult(v values.Value, t *values.Type) values.Value {
+func (ctx *Context) ParseDateResult(v values.Value, t *values.Type) values.Value {
 	if v.Kind != values.String || !t.Textual || t.Merged || !t.HasDate() {
 		return v
 	}
-	m, kind, ok := f.ToDate(&v, values.AllowZeroParts)
+	m, kind, ok := ctx.ToDate(&v, values.AllowZeroParts)
 	if !ok {
 		return values.Value{}
 	}
@@ -37,49 +37,49 @@ func (f *Context) ParseDateResult(v values.Value, t *values.Type) values.Value {
 }
 
 // StoreInTempColumn returns a value as a column of a temporary table would store it.
-func (f *Context) StoreInTempColumn(v values.Value, t *values.Type, c *disk.Column) values.Value {
-	if v = f.ParseDateResult(v, t); v.IsNull() {
+func (ctx *Context) StoreInTempColumn(v values.Value, t *values.Type, c *disk.Column) values.Value {
+	if v = ctx.ParseDateResult(v, t); v.IsNull() {
 		return v
 	}
 	if v.Kind == values.String && c.Type.IsString() && len(v.Bytes())*CollationInfo(c.Collation).CharMax <= c.Length && // there is room
 		(isASCII(v.Bytes()) || values.WellFormedLen(v.Bytes(), c.Collation) == len(v.Bytes())) {
 		return v
 	}
-	stored, err := f.EncodeTempValue(&v, t, c)
+	stored, err := ctx.EncodeTempValue(&v, t, c)
 	if err != nil {
 		return v
 	}
 	if stored == nil {
 		return values.Value{}
 	}
-	return values.FromColumn(c, disk.FormIndex, stored, f.Session.Zone)
+	return values.FromColumn(c, disk.FormIndex, stored, ctx.Session.Zone)
 }
 
 // EncodeTempValue converts a value to the storage format of a temporary table's column. The length of such a column
 // is an estimate, so a string or floating-point number that exceeds it is kept whole.
-func (f *Context) EncodeTempValue(v *values.Value, t *values.Type, c *disk.Column) ([]byte, error) {
-	stored, problem, err := values.Store(nil, v, t, c, disk.FormIndex, f.Session.StoreOptions())
+func (ctx *Context) EncodeTempValue(v *values.Value, t *values.Type, c *disk.Column) ([]byte, error) {
+	stored, problem, err := values.Store(nil, v, t, c, disk.FormIndex, ctx.Session.StoreOptions())
 	if problem.Code != 0 && (c.Type == disk.TypeVarChar || c.Type == disk.TypeString || c.Type == disk.TypeDouble) {
 		wide := *c
 		if wide.Length = math.MaxUint16; c.Type == disk.TypeString {
 			wide.Type = disk.TypeVarChar
 		}
-		stored, problem, err = values.Store(nil, v, t, &wide, disk.FormIndex, f.Session.StoreOptions())
+		stored, problem, err = values.Store(nil, v, t, &wide, disk.FormIndex, ctx.Session.StoreOptions())
 	}
-	if err == nil && problem.AppliesToTempTable() && f.Session.Warn != nil {
-		f.Session.Warn("Warning", problem.Error(c.Name, max(f.RowNumber, 1), true))
+	if err == nil && problem.AppliesToTempTable() && ctx.Session.Warn != nil {
+		ctx.Session.Warn("Warning", problem.Error(c.Name, max(ctx.RowNumber, 1), true))
 	}
 	return stored, err
 }
 
 // RoundToScale rounds a computed DECIMAL, such as a quotient, to the scale of its type, so that values which are
 // displayed alike form one group.
-func (f *Context) RoundToScale(v values.Value, e Expression) values.Value {
+func (ctx *Context) RoundToScale(v values.Value, e Expression) values.Value {
 	if _, column := e.(*Column); column || v.Kind != values.DecimalKind || e.Type().VariableScale {
 		return v
 	}
 	d := v.Decimal()
-	return f.NewDecimal(d.Round(int(e.Type().Decimals)))
+	return ctx.NewDecimal(d.Round(int(e.Type().Decimals)))
 }
 
 // isASCII reports whether a string is pure ASCII, which most character sets can represent.

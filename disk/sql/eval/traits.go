@@ -44,18 +44,18 @@ type (
 type (
 	// A NumericEvaluator is computed differently in numeric context. ok is false if Eval is to be used after all.
 	NumericEvaluator interface {
-		EvalNumber(f *Context, in values.Class) (v values.Value, ok bool)
+		EvalNumber(ctx *Context, in values.Class) (v values.Value, ok bool)
 	}
 
 	// A StringEvaluator is computed differently in string context. ok is false for NULL. The result `is` is false if
 	// the caller should use Eval instead.
 	StringEvaluator interface {
-		EvalAsString(f *Context) (text []byte, ok, is bool)
+		EvalAsString(ctx *Context) (text []byte, ok, is bool)
 	}
 
 	// A DocumentEvaluator computes a JSON document without its text. Its boolean results are those of StringEvaluator.
 	DocumentEvaluator interface {
-		EvalDocument(f *Context) (doc jsondoc.Value, ok, is bool)
+		EvalDocument(ctx *Context) (doc jsondoc.Value, ok, is bool)
 	}
 
 	// A Dynamic expression is a user variable, whose value can be of another class than its type.
@@ -74,7 +74,7 @@ type (
 		// TestsNullAsInteger reports whether a test for NULL evaluates it as an integer.
 		TestsNullAsInteger() bool
 		// ResultBeforeNull returns what an integer GREATEST or LEAST had reached at its first NULL argument.
-		ResultBeforeNull(f *Context) (n int64, is bool)
+		ResultBeforeNull(ctx *Context) (n int64, is bool)
 	}
 
 	// A DateProducer may return a date that is not parsed again.

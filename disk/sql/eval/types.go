@@ -38,8 +38,8 @@ func (r *Row) Columns() []Expression  { return r.Items }
 func (r *Row) Operands() []Expression { return r.Items }
 func (r *Row) IsRewritten() bool      { return true }
 func (r *Row) Type() *values.Type     { return ConditionType(r.Items...) }
-func (r *Row) Eval(f *Context) values.Value {
-	f.Fail(errno.New(errno.OperandColumns, 1))
+func (r *Row) Eval(ctx *Context) values.Value {
+	ctx.Fail(errno.New(errno.OperandColumns, 1))
 	return values.Value{}
 }
 

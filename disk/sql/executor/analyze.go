@@ -24,8 +24,8 @@ type counter struct {
 }
 
 // counterOf returns the counter of an operator, or nil if nothing is measured.
-func counterOf(f *eval.Context, op planner.Operator) *counter {
-	p, ok := f.Profile.(*Profile)
+func counterOf(ctx *eval.Context, op planner.Operator) *counter {
+	p, ok := ctx.Profile.(*Profile)
 	if !ok {
 		return nil
 	}
@@ -65,10 +65,10 @@ func (c *counter) countRow() {
 	}
 }
 
-// Analyze runs a query, discards its rows, and returns its operator tree with the estimated and the real rows. f must
+// Analyze runs a query, discards its rows, and returns its operator tree with the estimated and the real rows. ctx must
 // have the Profile.
-func (p *Profile) Analyze(f *eval.Context, q *planner.Query) string {
-	Run(f, q, func([]values.Value) bool { return true })
+func (p *Profile) Analyze(ctx *eval.Context, q *planner.Query) string {
+	Run(ctx, q, func([]values.Value) bool { return true })
 	w := treeWriter{Profile: p}
 	w.writeQuery(q, 0)
 	return w.String()

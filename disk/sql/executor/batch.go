@@ -131,9 +131,9 @@ type keyCollector struct {
 	set    atomic.Pointer[vector.IntegerSet]
 }
 
-func (k *keyCollector) add(f *eval.Context) {
+func (k *keyCollector) add(ctx *eval.Context) {
 	// A kernel declines the unsigned values beyond int64, so the set needs none of them.
-	if v := k.column.Eval(f); len(k.keys) <= collectedKeysMax && (v.Kind == values.Int || v.Uint64() <= math.MaxInt64) {
+	if v := k.column.Eval(ctx); len(k.keys) <= collectedKeysMax && (v.Kind == values.Int || v.Uint64() <= math.MaxInt64) {
 		k.keys = append(k.keys, int64(v.Uint64()))
 	}
 }
@@ -148,7 +148,7 @@ func (k *keyCollector) publish() {
 // newBatchScan returns a vector.Scan for the remaining rows of a cursor, or nil. form is the format of the last row
 // read.
 func (sc *scanner) newBatchScan(c disk.Cursor, s *disk.Scan, form disk.Form) *vector.Scan {
-	if !sc.batch.allowed || sc.f.Session.Limits.Unoptimized {
+	if !sc.batch.allowed || sc.ctx.Session.Limits.Unoptimized {
 		return nil
 	}
 	t := sc.op.Table
@@ -162,7 +162,7 @@ func (sc *scanner) newBatchScan(c disk.Cursor, s *disk.Scan, form disk.Form) *ve
 			table.Grouping.Aggregates = append(table.Grouping.Aggregates, r.s.Aggregates[i].Aggregate)
 		}
 	}
-	return vector.NewScan(sc.f, c, table)
+	return vector.NewScan(sc.ctx, c, table)
 }
 
 // readBatches is readRange for the rows of a vector.Scan. It counts them in reads.
@@ -172,11 +172,11 @@ func (sc *scanner) readBatches(batches *vector.Scan, reads *uint32) bool {
 		r.groups.batches = batches
 		defer func() { r.groups.batches = nil }()
 	}
-	f, position := sc.f, int64(0)
+	ctx, position := sc.ctx, int64(0)
 	for {
 		row, err := batches.Next()
 		if err != nil {
-			f.Fail(err)
+			ctx.Fail(err)
 			return false
 		}
 		rejected := batches.Position() - position
@@ -185,7 +185,7 @@ func (sc *scanner) readBatches(batches *vector.Scan, reads *uint32) bool {
 			rejected--
 		}
 		if *reads += uint32(rejected) + 1; sc.numbering != numberNone {
-			f.RowNumber += int(rejected)
+			ctx.RowNumber += int(rejected)
 		}
 		if row == nil {
 			return true
@@ -205,7 +205,7 @@ func (g *aggregator) accumulate(into *group) {
 	}
 	into.rows++
 	for _, c := range into.accumulators {
-		c.Add(g.f)
+		c.Add(g.ctx)
 	}
 }
 

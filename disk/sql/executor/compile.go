@@ -12,7 +12,7 @@ import (
 // A pipeline is the compiled form of the operators that produce a SELECT's joined rows. It is built once for a plan
 // and reused, so that running a cached plan allocates nothing.
 type pipeline struct {
-	f         *eval.Context
+	ctx       *eval.Context
 	numbering rowNumbering
 	top       int           // rows that LIMIT needs; 0: all
 	rowsRead  int           // paces the checks for KILL
@@ -37,7 +37,7 @@ const killCheckRows = 256 // rows between checks for KILL
 // compile returns a function that runs an operator and calls next for each of its rows. Both return false when no more
 // rows are needed, or after an error.
 func (p *pipeline) compile(op planner.Operator, next func() bool) func() bool {
-	if c := counterOf(p.f, op); c != nil {
+	if c := counterOf(p.ctx, op); c != nil {
 		return c.measureRuns(p.compileOperator(op, c.measureRows(next)))
 	}
 	return p.compileOperator(op, next)
@@ -76,9 +76,9 @@ func (p *pipeline) compileFilter(op *planner.Filter, next func() bool) func() bo
 	input := p.compile(op.Input, next)
 	return func() bool {
 		for i := range op.Conditions {
-			if !allTrue(p.f, op.Conditions[i:i+1]) {
-				p.f.ImpossibleWhere = p.f.ImpossibleWhere || op.Top
-				return p.f.Err == nil
+			if !allTrue(p.ctx, op.Conditions[i:i+1]) {
+				p.ctx.ImpossibleWhere = p.ctx.ImpossibleWhere || op.Top
+				return p.ctx.Err == nil
 			}
 		}
 		return input()
@@ -92,7 +92,7 @@ func (p *pipeline) filtered(conditions []eval.Expression, next func() bool) func
 	}
 	return func() bool {
 		if !p.matches(conditions) {
-			return p.f.Err == nil
+			return p.ctx.Err == nil
 		}
 		return next()
 	}
@@ -100,39 +100,39 @@ func (p *pipeline) filtered(conditions []eval.Expression, next func() bool) func
 
 // matches evaluates conditions and frees the memory that they used.
 func (p *pipeline) matches(conditions []eval.Expression) bool {
-	mark := p.f.Mark()
-	is := allTrue(p.f, conditions)
-	p.f.Release(mark)
+	mark := p.ctx.Mark()
+	is := allTrue(p.ctx, conditions)
+	p.ctx.Release(mark)
 	return is
 }
 
 // countRow notes the work of one row, and reports whether the statement may go on.
 func (p *pipeline) countRow() bool {
 	p.rowsRead++
-	return p.rowsRead%killCheckRows != 0 || !checkKilled(p.f)
+	return p.rowsRead%killCheckRows != 0 || !checkKilled(p.ctx)
 }
 
 // begin starts a run.
-func (p *pipeline) begin(f *eval.Context) {
-	p.f = f
-	f.Depth++
+func (p *pipeline) begin(ctx *eval.Context) {
+	p.ctx = ctx
+	ctx.Depth++
 }
 
 // end finishes a run. A subquery keeps its cursors and hash tables until the outermost query ends.
 func (p *pipeline) end() {
-	f := p.f
-	if f.Depth--; f.Depth > 0 {
+	ctx := p.ctx
+	if ctx.Depth--; ctx.Depth > 0 {
 		if !p.held {
-			p.held, f.Held = true, append(f.Held, p)
+			p.held, ctx.Held = true, append(ctx.Held, p)
 		}
 		return
 	}
 	p.Release()
-	for _, h := range f.Held {
+	for _, h := range ctx.Held {
 		h.Release()
 	}
-	clear(f.Held)
-	f.Held = f.Held[:0]
+	clear(ctx.Held)
+	ctx.Held = ctx.Held[:0]
 }
 
 // Release frees what the operators have kept.
@@ -140,14 +140,14 @@ func (p *pipeline) Release() {
 	for _, h := range p.holders {
 		h.Release()
 	}
-	p.f, p.held = nil, false
+	p.ctx, p.held = nil, false
 }
 
 // checkKilled reports whether the statement has been killed, and fails it if so.
-func checkKilled(f *eval.Context) bool {
+func checkKilled(ctx *eval.Context) bool {
 	select {
-	case <-f.Session.Killed:
-		f.Fail(disk.ErrKilled)
+	case <-ctx.Session.Killed:
+		ctx.Fail(disk.ErrKilled)
 		return true
 	default:
 		return false

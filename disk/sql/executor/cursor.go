@@ -18,8 +18,8 @@ type Cursor struct {
 }
 
 // OpenCursor executes a query and stores its rows in a Cursor. assign may be nil; see RunAssigning.
-func OpenCursor(f *eval.Context, q *planner.Query, assign Assigner) *Cursor {
-	c := &Cursor{rows: bufferRows(f, q, assign), query: q}
+func OpenCursor(ctx *eval.Context, q *planner.Query, assign Assigner) *Cursor {
+	c := &Cursor{rows: bufferRows(ctx, q, assign), query: q}
 	for i := range q.Columns {
 		c.types = append(c.types, q.Columns[i].Type)
 	}

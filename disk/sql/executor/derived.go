@@ -17,21 +17,21 @@ type derivedTable struct {
 }
 
 // Materialize executes a query into a temporary table.
-func Materialize(f *eval.Context, q *planner.Query, t *disk.Table) (disk.OpenTable, error) {
-	defer ReleaseDerivedTables(f)
-	d := materializeRows(f, q, t)
-	if f.Session.LastRowNumber = f.RowNumber; q.Union != nil || q.Selects[0].UsesTempTable || q.Selects[0].Distinct { // count the rows returned, not the rows read
-		f.Session.LastRowNumber = d.rows.Len() + 1
+func Materialize(ctx *eval.Context, q *planner.Query, t *disk.Table) (disk.OpenTable, error) {
+	defer ReleaseDerivedTables(ctx)
+	d := materializeRows(ctx, q, t)
+	if ctx.Session.LastRowNumber = ctx.RowNumber; q.Union != nil || q.Selects[0].UsesTempTable || q.Selects[0].Distinct { // count the rows returned, not the rows read
+		ctx.Session.LastRowNumber = d.rows.Len() + 1
 	}
-	return d, f.Err
+	return d, ctx.Err
 }
 
 // materializeRows executes a query and stores its rows.
-func materializeRows(f *eval.Context, q *planner.Query, t *disk.Table) *derivedTable {
-	d := &derivedTable{t, spill.NewBuffer(spillSpace(f), nil)}
+func materializeRows(ctx *eval.Context, q *planner.Query, t *disk.Table) *derivedTable {
+	d := &derivedTable{t, spill.NewBuffer(spillSpace(ctx), nil)}
 	kept := make([]values.Value, len(t.Columns))
-	Run(f, q, func(row []values.Value) bool {
-		stored, err := EncodeTempRow(f, t, row, q.Columns)
+	Run(ctx, q, func(row []values.Value) bool {
+		stored, err := EncodeTempRow(ctx, t, row, q.Columns)
 		for i, v := range stored {
 			kept[i] = values.Value{}
 			if row[i].Kind == values.Double && t.Columns[i].Type == disk.TypeDouble { // it is not rounded to its displayed digits
@@ -45,7 +45,7 @@ func materializeRows(f *eval.Context, q *planner.Query, t *disk.Table) *derivedT
 			err = d.rows.Add(kept)
 		}
 		if err != nil {
-			f.Fail(err)
+			ctx.Fail(err)
 		}
 		return err == nil
 	})
@@ -90,15 +90,15 @@ func (c *derivedCursor) Bytes() int64 { return 0 }
 func (c *derivedCursor) Close()       {}
 
 // ReleaseDerivedTables frees the derived tables and subquery results that were materialized during execution.
-func ReleaseDerivedTables(f *eval.Context) {
-	for _, file := range f.Files {
+func ReleaseDerivedTables(ctx *eval.Context) {
+	for _, file := range ctx.Files {
 		file.Close()
 	}
-	f.Files = nil
-	for i, t := range f.DerivedRows {
+	ctx.Files = nil
+	for i, t := range ctx.DerivedRows {
 		if d, ok := t.(*derivedTable); ok {
 			d.Close()
-			f.DerivedRows[i] = nil
+			ctx.DerivedRows[i] = nil
 		}
 	}
 }

@@ -48,9 +48,9 @@ func (s *distinctSet) releaseBlock(b *spill.Block) { b.Release(0, (s.rows.Len()+
 
 // add reports whether a row is new. It returns false for a spilled row. eachSpilled returns that row later, with the
 // extra values that the callback `more` supplied.
-func (s *distinctSet) add(f *eval.Context, row []values.Value, more func() []values.Value) bool {
+func (s *distinctSet) add(ctx *eval.Context, row []values.Value, more func() []values.Value) bool {
 	whole := row
-	space := spillSpace(f)
+	space := spillSpace(ctx)
 	full := s.bytes > space.Memory
 	if s.lastWasDuplicate || full {
 		if s.lastWasDuplicate = s.rows.Has(row); s.lastWasDuplicate {
@@ -65,7 +65,7 @@ func (s *distinctSet) add(f *eval.Context, row []values.Value, more func() []val
 			whole = append(whole[:len(whole):len(whole)], more()...)
 		}
 		if err := s.spilled.Add(whole); err != nil {
-			f.Fail(err)
+			ctx.Fail(err)
 		}
 		return false
 	}
@@ -94,14 +94,14 @@ const (
 )
 
 // eachSpilled passes each distinct spilled row, with its extra values, to each.
-func (s *distinctSet) eachSpilled(f *eval.Context, each func(row, more []values.Value) bool) {
-	if s.spilled == nil || f.Err != nil {
+func (s *distinctSet) eachSpilled(ctx *eval.Context, each func(row, more []values.Value) bool) {
+	if s.spilled == nil || ctx.Err != nil {
 		return
 	}
 	defer s.spilled.Close()
 	n := len(s.key.collations)
 	var last []values.Value
-	readBuffered(f, s.spilled, func(whole []values.Value) bool {
+	readBuffered(ctx, s.spilled, func(whole []values.Value) bool {
 		if last != nil && s.key.compare(last, whole) == 0 {
 			return true
 		}

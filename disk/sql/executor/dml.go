@@ -26,39 +26,39 @@ type FoundRows struct {
 }
 
 // FoundRowsInMemory returns how many bytes of found rows a statement keeps in memory.
-func FoundRowsInMemory(f *eval.Context) int {
-	return min(1<<20, cmp.Or(f.Session.Limits.SpillThreshold, math.MaxInt))
+func FoundRowsInMemory(ctx *eval.Context) int {
+	return min(1<<20, cmp.Or(ctx.Session.Limits.SpillThreshold, math.MaxInt))
 }
 
 // savedRowBytes is the memory of a copied row, without its values.
 const savedRowBytes = 256
 
 // add stores the current rows of some tables.
-func (r *FoundRows) add(f *eval.Context, tables []*planner.Table) {
-	rows, bytes := saveRows(f, tables)
-	if err := r.keep(f, rows, bytes); err != nil {
-		f.Fail(err)
+func (r *FoundRows) add(ctx *eval.Context, tables []*planner.Table) {
+	rows, bytes := saveRows(ctx, tables)
+	if err := r.keep(ctx, rows, bytes); err != nil {
+		ctx.Fail(err)
 	}
 }
 
 // Add stores copies of rows that Next of another FoundRows has returned.
-func (r *FoundRows) Add(f *eval.Context, found []*disk.Row) error {
+func (r *FoundRows) Add(ctx *eval.Context, found []*disk.Row) error {
 	rows, bytes := make(savedRows, len(found)), 0
 	for i, row := range found {
 		if row != nil {
 			rows[i], bytes = row.Clone(nil), bytes+row.Size()
 		}
 	}
-	return r.keep(f, rows, bytes)
+	return r.keep(ctx, rows, bytes)
 }
 
-func (r *FoundRows) keep(f *eval.Context, rows savedRows, bytes int) error {
-	if r.Count++; r.bytes < FoundRowsInMemory(f) {
+func (r *FoundRows) keep(ctx *eval.Context, rows savedRows, bytes int) error {
+	if r.Count++; r.bytes < FoundRowsInMemory(ctx) {
 		r.first, r.bytes = append(r.first, rows), r.bytes+bytes+savedRowBytes
 		return nil
 	}
 	if r.rest == nil {
-		r.rest = spill.NewRowQueue(spillSpace(f))
+		r.rest = spill.NewRowQueue(spillSpace(ctx))
 	}
 	return r.rest.Add(0, rows...)
 }
@@ -77,45 +77,45 @@ func (r *FoundRows) Next() (rows []*disk.Row, err error) {
 func (r *FoundRows) Close() { r.rest.Close() }
 
 // CollectRows returns the rows of tables that an UPDATE or DELETE matches, in the statement's order. An error is left in
-// f.Err, with the rows found before it. The caller closes them.
-func CollectRows(f *eval.Context, s *planner.Select, tables []*planner.Table) *FoundRows {
-	defer ReleaseDerivedTables(f)
-	l, rows := newLimiter(f, s.Limit, false), &FoundRows{}
-	if rows.Searched = shouldSearch(f, s, &l); !rows.Searched {
+// ctx.Err, with the rows found before it. The caller closes them.
+func CollectRows(ctx *eval.Context, s *planner.Select, tables []*planner.Table) *FoundRows {
+	defer ReleaseDerivedTables(ctx)
+	l, rows := newLimiter(ctx, s.Limit, false), &FoundRows{}
+	if rows.Searched = shouldSearch(ctx, s, &l); !rows.Searched {
 		return rows
 	}
 	keep := func() bool {
-		rows.add(f, tables)
-		return f.Err == nil
+		rows.add(ctx, tables)
+		return ctx.Err == nil
 	}
 	how := numberPerScan
 	if len(s.Tables) == 1 {
 		how = numberNone
 	}
-	search(f, s, l, how, keep)
+	search(ctx, s, l, how, keep)
 	return rows
 }
 
 // search calls each for the rows that an UPDATE or DELETE matches, up to its LIMIT.
-func search(f *eval.Context, s *planner.Select, l limiter, how rowNumbering, each func() bool) {
-	r := beginRun(f, s)
+func search(ctx *eval.Context, s *planner.Select, l limiter, how rowNumbering, each func() bool) {
+	r := beginRun(ctx, s)
 	defer r.finish()
 	r.numbering, r.top, r.limit, r.onRow = how, l.rowsNeeded(), l, each
 	r.source()
 }
 
 // shouldSearch reports whether LIMIT and the constant conditions allow any row.
-func shouldSearch(f *eval.Context, s *planner.Select, l *limiter) bool {
-	return l.count != 0 && allTrue(f, s.Conditions)
+func shouldSearch(ctx *eval.Context, s *planner.Select, l *limiter) bool {
+	return l.count != 0 && allTrue(ctx, s.Conditions)
 }
 
 // failsOnSubquery reports whether the first false condition is an IN subquery or an IS test of a subquery. MySQL 5.5
 // evaluates those on the first row, and other constants before the scan.
-func failsOnSubquery(f *eval.Context, conditions []eval.Expression) bool {
-	defer func(warn func(string, *errno.Error)) { f.Session.Warn = warn }(f.Session.Warn)
-	f.Session.Warn = nil
+func failsOnSubquery(ctx *eval.Context, conditions []eval.Expression) bool {
+	defer func(warn func(string, *errno.Error)) { ctx.Session.Warn = warn }(ctx.Session.Warn)
+	ctx.Session.Warn = nil
 	for _, e := range conditions {
-		if allTrue(f, []eval.Expression{e}) {
+		if allTrue(ctx, []eval.Expression{e}) {
 			continue
 		}
 		if q, ok := e.(*expressions.SubqueryExpr); ok {
@@ -132,41 +132,41 @@ func failsOnSubquery(f *eval.Context, conditions []eval.Expression) bool {
 
 // ScanForUpdate calls each for every row that a single-table UPDATE matches, and reports whether a search was made.
 // Row numbers in warnings continue from those of subqueries that ran before.
-func ScanForUpdate(f *eval.Context, s *planner.Select, each func() bool) (looked bool, err error) {
-	defer ReleaseDerivedTables(f)
-	l := newLimiter(f, s.Limit, false)
-	if !shouldSearch(f, s, &l) {
-		return l.count != 0 && failsOnSubquery(f, s.Conditions), f.Err
+func ScanForUpdate(ctx *eval.Context, s *planner.Select, each func() bool) (looked bool, err error) {
+	defer ReleaseDerivedTables(ctx)
+	l := newLimiter(ctx, s.Limit, false)
+	if !shouldSearch(ctx, s, &l) {
+		return l.count != 0 && failsOnSubquery(ctx, s.Conditions), ctx.Err
 	}
-	f.RowNumber = max(f.RowNumber, 1)
+	ctx.RowNumber = max(ctx.RowNumber, 1)
 	if slices.ContainsFunc(s.Conditions, func(e eval.Expression) bool { q, ok := e.(*expressions.SubqueryExpr); return ok && q.IsInSubquery() }) {
-		f.RowNumber = 1 // 5.5 has run the query for the first row
+		ctx.RowNumber = 1 // 5.5 has run the query for the first row
 	}
-	search(f, s, l, numberContinued, each)
-	return true, f.Err
+	search(ctx, s, l, numberContinued, each)
+	return true, ctx.Err
 }
 
 // ScanForDelete calls each for every row that a single-table DELETE matches. used is the part of the LIMIT that the
 // statement has already consumed.
-func ScanForDelete(f *eval.Context, s *planner.Select, used uint64, each func() bool) error {
-	defer ReleaseDerivedTables(f)
-	l := newLimiter(f, s.Limit, false)
-	if l.count -= int64(used); shouldSearch(f, s, &l) {
-		search(f, s, l, numberNone, each)
+func ScanForDelete(ctx *eval.Context, s *planner.Select, used uint64, each func() bool) error {
+	defer ReleaseDerivedTables(ctx)
+	l := newLimiter(ctx, s.Limit, false)
+	if l.count -= int64(used); shouldSearch(ctx, s, &l) {
+		search(ctx, s, l, numberNone, each)
 	}
-	return f.Err
+	return ctx.Err
 }
 
 // RestoreCarriedRows makes the table rows carried in a result row current. own provides the memory for them.
-func RestoreCarriedRows(f *eval.Context, q *planner.Query, row []values.Value, own []disk.Row) {
-	unpackRows(row[len(q.Columns):], f, q.Selects[0].Carried, own)
+func RestoreCarriedRows(ctx *eval.Context, q *planner.Query, row []values.Value, own []disk.Row) {
+	unpackRows(row[len(q.Columns):], ctx, q.Selects[0].Carried, own)
 }
 
 // ScanJoin calls each for every joined row of a SELECT, as a multi-table UPDATE needs.
-func ScanJoin(f *eval.Context, s *planner.Select, each func() bool) error {
-	defer ReleaseDerivedTables(f)
-	if l := newLimiter(f, nil, false); shouldSearch(f, s, &l) {
-		search(f, s, l, numberPerScan, each)
+func ScanJoin(ctx *eval.Context, s *planner.Select, each func() bool) error {
+	defer ReleaseDerivedTables(ctx)
+	if l := newLimiter(ctx, nil, false); shouldSearch(ctx, s, &l) {
+		search(ctx, s, l, numberPerScan, each)
 	}
-	return f.Err
+	return ctx.Err
 }

@@ -70,14 +70,14 @@ func TestRunningAPlanAgainAllocatesNothing(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		f, rows := &eval.Context{Session: p.Session, ExecState: eval.ExecState{Reads: &eval.HandlerStats{}}}, 0
-		executor.Prepare(f, p)
+		ctx, rows := &eval.Context{Session: p.Session, ExecState: eval.ExecState{Reads: &eval.HandlerStats{}}}, 0
+		executor.Prepare(ctx, p)
 		count := func([]values.Value) bool { rows++; return true }
 		for range 3 { // the buffers reach their size
-			executor.Run(f, plan, count)
+			executor.Run(ctx, plan, count)
 		}
-		if alloctest.Zero(t, text, func() { executor.Run(f, plan, count) }); rows == 0 || f.Err != nil {
-			t.Errorf("%s: %d rows, %v", text, rows, f.Err)
+		if alloctest.Zero(t, text, func() { executor.Run(ctx, plan, count) }); rows == 0 || ctx.Err != nil {
+			t.Errorf("%s: %d rows, %v", text, rows, ctx.Err)
 		}
 	}
 }

@@ -26,10 +26,10 @@ type explainRow struct {
 	extra                         []string
 }
 
-// Explain returns the rows of EXPLAIN for a plan. f is used to read const tables; if it is nil, nothing is evaluated.
+// Explain returns the rows of EXPLAIN for a plan. ctx is used to read const tables; if it is nil, nothing is evaluated.
 // extended adds the column "filtered". parts returns the names of the partitions that a scan reads; if it is nil, that column is omitted.
-func Explain(f *eval.Context, plan *planner.Query, extended bool, parts func(*planner.Scan) string) (rows [][]values.Value) {
-	e := &explainer{frame: f, partitionNames: parts, explained: map[*planner.Query]bool{}}
+func Explain(ctx *eval.Context, plan *planner.Query, extended bool, parts func(*planner.Scan) string) (rows [][]values.Value) {
+	e := &explainer{frame: ctx, partitionNames: parts, explained: map[*planner.Query]bool{}}
 	e.explainQuery(plan, "SIMPLE", "PRIMARY")
 	if len(e.rows) > 1 && e.nested {
 		for i := range e.rows {

@@ -122,12 +122,12 @@ type sorter struct {
 	scratch   []values.Value
 }
 
-func newSorter(f *eval.Context, orders []planner.SortKey, enough int) *sorter {
-	return &sorter{orders: orders, rows: newSortBuffer(f, orders).KeepTop(enough)}
+func newSorter(ctx *eval.Context, orders []planner.SortKey, enough int) *sorter {
+	return &sorter{orders: orders, rows: newSortBuffer(ctx, orders).KeepTop(enough)}
 }
 
 // newSortBuffer returns a buffer for rows that begin with their sort keys.
-func newSortBuffer(f *eval.Context, orders []planner.SortKey) *spill.Buffer {
+func newSortBuffer(ctx *eval.Context, orders []planner.SortKey) *spill.Buffer {
 	k := newRowComparator(orders)
 	for i := range orders {
 		t := orders[i].Expr.Type()
@@ -135,10 +135,10 @@ func newSortBuffer(f *eval.Context, orders []planner.SortKey) *spill.Buffer {
 			k.collations[i] = emptyFirst(k.collations[i])
 		}
 	}
-	space := spillSpace(f)
-	space.Files = &f.Reads.SortFiles
+	space := spillSpace(ctx)
+	space.Files = &ctx.Reads.SortFiles
 	rows := spill.NewBuffer(space, k.compare)
-	if f.Depth == 1 { // the value of a subquery outlives its run
+	if ctx.Depth == 1 { // the value of a subquery outlives its run
 		rows.UseBlock()
 	}
 	return rows
@@ -155,78 +155,78 @@ func emptyFirst(texts collation.Compare) collation.Compare {
 	}
 }
 
-func spillSpace(f *eval.Context) spill.Space { return expressions.SpillSpace(f) }
+func spillSpace(ctx *eval.Context) spill.Space { return expressions.SpillSpace(ctx) }
 
 // BufferRows executes a query and buffers all its rows.
-func BufferRows(f *eval.Context, q *planner.Query) *spill.Buffer { return bufferRows(f, q, nil) }
+func BufferRows(ctx *eval.Context, q *planner.Query) *spill.Buffer { return bufferRows(ctx, q, nil) }
 
 // bufferRows is BufferRows with an optional Assigner.
-func bufferRows(f *eval.Context, q *planner.Query, assign Assigner) *spill.Buffer {
-	rows := spill.NewBuffer(spillSpace(f), nil)
+func bufferRows(ctx *eval.Context, q *planner.Query, assign Assigner) *spill.Buffer {
+	rows := spill.NewBuffer(spillSpace(ctx), nil)
 	add := func(row []values.Value) bool {
 		err := rows.Add(row)
 		if err != nil {
-			f.Fail(err)
+			ctx.Fail(err)
 		}
 		return err == nil
 	}
 	if assign != nil {
-		RunAssigning(f, q, assign, add)
+		RunAssigning(ctx, q, assign, add)
 	} else {
-		Run(f, q, add)
+		Run(ctx, q, add)
 	}
 	return rows
 }
 
 // evalKeys returns the sort keys of a row in the current context.
-func (s *sorter) evalKeys(f *eval.Context, row []values.Value) []values.Value {
+func (s *sorter) evalKeys(ctx *eval.Context, row []values.Value) []values.Value {
 	s.scratch = s.scratch[:0]
 	for i := range s.orders {
 		if o := &s.orders[i]; o.Item >= 0 {
 			s.scratch = append(s.scratch, row[o.Item])
 		} else {
-			s.scratch = append(s.scratch, o.Expr.Eval(f))
+			s.scratch = append(s.scratch, o.Expr.Eval(ctx))
 		}
 	}
 	return s.scratch
 }
 
 // add evaluates a row's sort keys and stores the row.
-func (s *sorter) add(f *eval.Context, row []values.Value) bool {
-	return s.addWithKeys(f, s.evalKeys(f, row), row)
+func (s *sorter) add(ctx *eval.Context, row []values.Value) bool {
+	return s.addWithKeys(ctx, s.evalKeys(ctx, row), row)
 }
 
-func (s *sorter) addWithKeys(f *eval.Context, keys, row []values.Value) bool {
+func (s *sorter) addWithKeys(ctx *eval.Context, keys, row []values.Value) bool {
 	if s.rowsAdded++; s.rows.Rejects(keys) {
-		return f.Err == nil
+		return ctx.Err == nil
 	}
 	s.scratch = append(keys, row...)
 	if err := s.rows.Add(s.scratch); err != nil {
-		f.Fail(err)
+		ctx.Fail(err)
 	}
-	return f.Err == nil
+	return ctx.Err == nil
 }
 
-func (s *sorter) each(f *eval.Context, each func([]values.Value) bool) {
+func (s *sorter) each(ctx *eval.Context, each func([]values.Value) bool) {
 	defer s.rows.Close()
-	f.Reads.Sorts++
-	f.Reads.SortRows += uint32(s.rows.Len())
-	readBuffered(f, s.rows, func(row []values.Value) bool { return each(row[len(s.orders):]) })
+	ctx.Reads.Sorts++
+	ctx.Reads.SortRows += uint32(s.rows.Len())
+	readBuffered(ctx, s.rows, func(row []values.Value) bool { return each(row[len(s.orders):]) })
 }
 
 // readBuffered passes the rows of a spill buffer to each.
-func readBuffered(f *eval.Context, rows *spill.Buffer, each func([]values.Value) bool) {
+func readBuffered(ctx *eval.Context, rows *spill.Buffer, each func([]values.Value) bool) {
 	reader, err := rows.NewReader()
 	for n := 1; err == nil; n++ {
 		var row []values.Value
 		if row, err = reader.Next(); err != nil || row == nil || !each(row) {
 			break
 		}
-		if n%killCheckRows == 0 && checkKilled(f) {
+		if n%killCheckRows == 0 && checkKilled(ctx) {
 			return
 		}
 	}
 	if err != nil {
-		f.Fail(err)
+		ctx.Fail(err)
 	}
 }

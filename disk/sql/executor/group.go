@@ -16,7 +16,7 @@ import (
 type aggregator struct {
 	level      int  // ROLLUP level of the group being returned
 	inSubquery bool // see selectRun
-	f          *eval.Context
+	ctx        *eval.Context
 	s          *planner.Select
 	key        rowComparator
 	table      *groupTable // nil without GROUP BY, and while rows arrive in group order
@@ -56,8 +56,8 @@ type group struct {
 	rowNumber    int // of the first row
 }
 
-func newAggregator(f *eval.Context, s *planner.Select, inner bool) *aggregator {
-	g := &aggregator{f: f, s: s, inSubquery: inner, key: newRowComparator(s.Group)}
+func newAggregator(ctx *eval.Context, s *planner.Select, inner bool) *aggregator {
+	g := &aggregator{ctx: ctx, s: s, inSubquery: inner, key: newRowComparator(s.Group)}
 	g.key.signedZero = s.UsesTempTable
 	if len(s.Group) > 0 {
 		if g.probe.keys = make([]values.Value, len(s.Group)); !s.StreamsGroups {
@@ -81,8 +81,8 @@ func (g *aggregator) compare(a, b *group) int {
 
 // add accumulates the current joined row into its group.
 func (g *aggregator) add() bool {
-	mark := g.f.Mark()
-	defer g.f.Release(mark)
+	mark := g.ctx.Mark()
+	defer g.ctx.Release(mark)
 	g.evalKeys()
 	lowest := len(g.s.Group)
 	if g.s.Rollup {
@@ -98,19 +98,19 @@ func (g *aggregator) add() bool {
 		g.accumulate(found)
 	}
 	if g.hasSubqueries {
-		g.lastRow, _ = saveRows(g.f, g.s.Tables)
+		g.lastRow, _ = saveRows(g.ctx, g.s.Tables)
 	}
-	return g.f.Err == nil
+	return g.ctx.Err == nil
 }
 
 // switchToLastRow makes a subquery see the last row of the implicit group. The returned function undoes that.
 func (g *aggregator) switchToLastRow() (back func()) {
-	around := g.f.EnterOuterRows
-	g.f.EnterOuterRows = nil
-	g.lastRow.restore(g.f, g.s.Tables)
+	around := g.ctx.EnterOuterRows
+	g.ctx.EnterOuterRows = nil
+	g.lastRow.restore(g.ctx, g.s.Tables)
 	return func() {
-		g.firstRow.restore(g.f, g.s.Tables)
-		g.f.EnterOuterRows = around
+		g.firstRow.restore(g.ctx, g.s.Tables)
+		g.ctx.EnterOuterRows = around
 	}
 }
 
@@ -129,7 +129,7 @@ func (g *aggregator) evalEarlyItems(one *group) {
 		case e.Key >= 0 && first:
 			one.earlyValues[i] = one.keys[e.Key]
 		case e.Key < 0:
-			if v := g.s.Items[e.Item].Expr.Eval(g.f); first {
+			if v := g.s.Items[e.Item].Expr.Eval(g.ctx); first {
 				one.earlyValues[i], g.arena = v.Retain(g.arena)
 			}
 		}
@@ -140,10 +140,10 @@ func (g *aggregator) evalEarlyItems(one *group) {
 func (g *aggregator) evalKeys() {
 	for i := range g.s.Group {
 		e, key := g.s.Group[i].Expr, &g.probe.keys[i]
-		if *key = e.Eval(g.f); key.IsTemporal() && !e.Type().Merged {
+		if *key = e.Eval(g.ctx); key.IsTemporal() && !e.Type().Merged {
 			*key = truncateToSeconds(*key)
 		} else if key.Kind == values.DecimalKind {
-			*key = g.f.RoundToScale(*key, e)
+			*key = g.ctx.RoundToScale(*key, e)
 		}
 	}
 }
@@ -164,7 +164,7 @@ func (g *aggregator) findByKeys(level int) *group {
 	if found := g.table.find(&g.probe); found != nil {
 		return found
 	}
-	if space := spillSpace(g.f); g.bytes > space.Memory && level == len(g.s.Group) && g.maySpill() {
+	if space := spillSpace(g.ctx); g.bytes > space.Memory && level == len(g.s.Group) && g.maySpill() {
 		if g.spilled == nil {
 			g.spilled = &spilledGroups{aggregator: g, rows: spill.NewBuffer(space, g.key.compare)}
 		}
@@ -180,11 +180,11 @@ const groupBytes = 256 // memory of a group, without its values
 func (g *aggregator) newGroup(level int) *group {
 	m := &g.memory
 	made := &m.groups.take(1)[0]
-	made.level, made.rowNumber, made.keys, made.accumulators = level, g.f.RowNumber, m.keys.take(len(g.probe.keys)), m.accumulators.take(len(g.s.Aggregates))
+	made.level, made.rowNumber, made.keys, made.accumulators = level, g.ctx.RowNumber, m.keys.take(len(g.probe.keys)), m.accumulators.take(len(g.s.Aggregates))
 	for i := range made.keys {
 		made.keys[i], g.arena = g.probe.keys[i].Retain(g.arena)
 	}
-	g.packed = appendPackedRows(g.packed[:0], g.f, g.s.Tables)
+	g.packed = appendPackedRows(g.packed[:0], g.ctx, g.s.Tables)
 	made.firstRow = m.rows.take(len(g.packed))
 	copy(made.firstRow, g.packed)
 	for i := range made.accumulators {
@@ -197,7 +197,7 @@ func (g *aggregator) newGroup(level int) *group {
 // emitAll loads each group into the context and calls result. Without GROUP BY there is always one group.
 func (g *aggregator) emitAll(result func() bool) {
 	switch {
-	case g.f.Err != nil:
+	case g.ctx.Err != nil:
 	case g.streaming != nil:
 		g.emit(g.streaming, result)
 	case len(g.s.Group) == 0:
@@ -229,8 +229,8 @@ func (g *aggregator) emitTable(each func(*group) bool) {
 // emit loads a group into the context and calls result.
 func (g *aggregator) emit(one *group, result func() bool) bool {
 	if !g.inSubquery {
-		mark := g.f.Mark()
-		defer g.f.Release(mark)
+		mark := g.ctx.Mark()
+		defer g.ctx.Release(mark)
 	}
 	if one.level == len(g.s.Group) {
 		g.lastRegular, g.nulledKeys = one, nil
@@ -238,15 +238,15 @@ func (g *aggregator) emit(one *group, result func() bool) bool {
 	if one == g.lastRegular || g.lastRegular == nil {
 		g.firstRow.unpack(one.firstRow, g.s.Tables)
 	}
-	g.firstRow.restore(g.f, g.s.Tables)
+	g.firstRow.restore(g.ctx, g.s.Tables)
 	g.level, g.current = one.level, one
 	for i, c := range one.accumulators {
-		g.f.Aggregates[g.s.Aggregates[i].Number] = c.Result(g.f)
+		g.ctx.Aggregates[g.s.Aggregates[i].Number] = c.Result(g.ctx)
 	}
 	if !g.s.UsesTempTable {
 		g.rowNumber = g.firstRowNumber(one)
 		if len(g.s.Group) > 0 { // the next group has begun
-			g.f.RowNumber = g.rowsReturned + 1
+			g.ctx.RowNumber = g.rowsReturned + 1
 		}
 	}
 	if one.level < len(g.s.Group) {
@@ -269,30 +269,30 @@ func (g *aggregator) firstRowNumber(one *group) int {
 
 // addStreaming is add for rows that arrive in group order. It emits each group when the next one begins.
 func (g *aggregator) addStreaming(result func() bool) bool {
-	mark := g.f.Mark()
+	mark := g.ctx.Mark()
 	g.evalKeys()
 	if g.streaming != nil && g.key.compare(g.streaming.keys, g.probe.keys) != 0 {
-		g.f.Release(mark) // release first, because the result's expressions may keep memory that they allocate
+		g.ctx.Release(mark) // release first, because the result's expressions may keep memory that they allocate
 		var few [4]*disk.Row
 		now := savedRows(few[:0])
 		for _, t := range g.s.Tables {
-			now = append(now, g.f.Rows[t.Number])
+			now = append(now, g.ctx.Rows[t.Number])
 		}
 		last := g.streaming
 		if g.streaming = nil; !g.emit(last, result) {
 			return false
 		}
-		now.restore(g.f, g.s.Tables)
-		mark = g.f.Mark()
+		now.restore(g.ctx, g.s.Tables)
+		mark = g.ctx.Mark()
 		g.evalKeys()
 	}
-	defer g.f.Release(mark)
+	defer g.ctx.Release(mark)
 	if g.streaming == nil {
 		g.streaming = g.newGroup(len(g.s.Group))
 	}
 	g.evalEarlyItems(g.streaming)
 	g.accumulate(g.streaming)
-	return g.f.Err == nil
+	return g.ctx.Err == nil
 }
 
 // emitRollup emits a super-aggregate row of ROLLUP, in which the rolled-up keys and the values computed from them
@@ -300,11 +300,11 @@ func (g *aggregator) addStreaming(result func() bool) bool {
 func (g *aggregator) emitRollup(one *group, result func() bool) bool {
 	for _, o := range g.s.Group[one.level:] {
 		c, ok := o.Expr.(*eval.Column)
-		if ok && g.f.Rows[c.Row] != nil && !slices.ContainsFunc(g.s.Group[:one.level], func(o planner.SortKey) bool {
+		if ok && g.ctx.Rows[c.Row] != nil && !slices.ContainsFunc(g.s.Group[:one.level], func(o planner.SortKey) bool {
 			k, ok := o.Expr.(*eval.Column)
 			return ok && k.Row == c.Row && k.Column == c.Column
 		}) {
-			if at := &g.f.Rows[c.Row].Values[c.Column]; *at != nil {
+			if at := &g.ctx.Rows[c.Row].Values[c.Column]; *at != nil {
 				g.nulledKeys = append(g.nulledKeys, nulledKey{c, *at})
 				*at = nil
 			}
@@ -329,9 +329,9 @@ func (r *selectRun) restoreRollupColumns() {
 		}
 		for _, k := range r.groups.nulledKeys {
 			if k.column.Row == c.Row && k.column.Column == c.Column {
-				at := &r.f.Rows[c.Row].Values[c.Column]
+				at := &r.ctx.Rows[c.Row].Values[c.Column]
 				*at = k.value
-				r.row[i] = c.Eval(r.f)
+				r.row[i] = c.Eval(r.ctx)
 				*at = nil
 			}
 		}
@@ -342,12 +342,12 @@ func (r *selectRun) restoreRollupColumns() {
 func (g *aggregator) countTables(tables []*planner.Table) bool {
 	count := int64(1)
 	for _, t := range tables {
-		rows, err := openTable(g.f, t)
+		rows, err := openTable(g.ctx, t)
 		if err != nil {
-			g.f.Fail(err)
+			g.ctx.Fail(err)
 			return false
 		}
-		g.f.Rows[t.Number], count = nil, count*rows.Count()
+		g.ctx.Rows[t.Number], count = nil, count*rows.Count()
 	}
 	one := g.findGroup(0)
 	one.rows = int(count)

@@ -21,16 +21,16 @@ type spilledGroups struct {
 
 // add spills the current joined row.
 func (l *spilledGroups) add() {
-	l.scratch = packRows(append(l.scratch[:0], l.probe.keys...), l.f, l.s.Tables)
+	l.scratch = packRows(append(l.scratch[:0], l.probe.keys...), l.ctx, l.s.Tables)
 	if err := l.rows.Add(l.scratch); err != nil {
-		l.f.Fail(err)
+		l.ctx.Fail(err)
 	}
 }
 
 // packRows appends the current rows of tables to a list of values, omitting unused columns.
-func packRows(line []values.Value, f *eval.Context, tables []*planner.Table) []values.Value {
+func packRows(line []values.Value, ctx *eval.Context, tables []*planner.Table) []values.Value {
 	for _, t := range tables {
-		row := f.Rows[t.Number]
+		row := ctx.Rows[t.Number]
 		if row == nil {
 			line = append(line, values.Value{})
 			continue
@@ -53,10 +53,10 @@ func bytesOrNull(b []byte) values.Value {
 }
 
 // unpackRows makes the rows encoded by packRows current. own is reusable memory for them.
-func unpackRows(line []values.Value, f *eval.Context, tables []*planner.Table, own []disk.Row) {
+func unpackRows(line []values.Value, ctx *eval.Context, tables []*planner.Table, own []disk.Row) {
 	for at, t := range tables {
 		if line[0].IsNull() {
-			f.Rows[t.Number], line = nil, line[1:]
+			ctx.Rows[t.Number], line = nil, line[1:]
 			continue
 		}
 		row := &own[at]
@@ -74,7 +74,7 @@ func unpackRows(line []values.Value, f *eval.Context, tables []*planner.Table, o
 			}
 			line = line[1:]
 		}
-		f.Rows[t.Number] = row
+		ctx.Rows[t.Number] = row
 	}
 }
 
@@ -85,7 +85,7 @@ func (l *spilledGroups) start() {
 		l.lookahead, err = l.reader.Next()
 	}
 	if err != nil {
-		l.f.Fail(err)
+		l.ctx.Fail(err)
 	}
 	l.advance()
 }
@@ -93,25 +93,25 @@ func (l *spilledGroups) start() {
 // advance aggregates the next group.
 func (l *spilledGroups) advance() {
 	l.next = nil
-	for n := 1; l.lookahead != nil && l.f.Err == nil; n++ {
+	for n := 1; l.lookahead != nil && l.ctx.Err == nil; n++ {
 		if l.next != nil && l.key.compare(l.next.keys, l.lookahead) != 0 {
 			return
 		}
-		unpackRows(l.lookahead[len(l.s.Group):], l.f, l.s.Tables, make([]disk.Row, len(l.s.Tables)))
+		unpackRows(l.lookahead[len(l.s.Group):], l.ctx, l.s.Tables, make([]disk.Row, len(l.s.Tables)))
 		if l.next == nil {
 			copy(l.probe.keys, l.lookahead)
 			l.next = l.newGroup(len(l.s.Group))
 		}
-		mark := l.f.Mark()
+		mark := l.ctx.Mark()
 		for _, c := range l.next.accumulators {
-			c.Add(l.f)
+			c.Add(l.ctx)
 		}
-		l.f.Release(mark)
+		l.ctx.Release(mark)
 		var err error
 		if l.lookahead, err = l.reader.Next(); err != nil {
-			l.f.Fail(err)
+			l.ctx.Fail(err)
 		}
-		if n%killCheckRows == 0 && checkKilled(l.f) {
+		if n%killCheckRows == 0 && checkKilled(l.ctx) {
 			return
 		}
 	}
@@ -119,11 +119,11 @@ func (l *spilledGroups) advance() {
 
 // emitBefore emits the groups that sort before g, or all remaining groups if g is nil.
 func (l *spilledGroups) emitBefore(g *group, each func(*group) bool) bool {
-	for l.next != nil && l.f.Err == nil && (g == nil || l.compare(l.next, g) < 0) {
+	for l.next != nil && l.ctx.Err == nil && (g == nil || l.compare(l.next, g) < 0) {
 		if !each(l.next) {
 			return false
 		}
 		l.advance()
 	}
-	return l.f.Err == nil
+	return l.ctx.Err == nil
 }

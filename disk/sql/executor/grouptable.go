@@ -151,9 +151,9 @@ func (s *slab[T]) take(n int) []T {
 }
 
 // appendPackedRows appends the used columns of the current rows of tables.
-func appendPackedRows(dst []byte, f *eval.Context, tables []*planner.Table) []byte {
+func appendPackedRows(dst []byte, ctx *eval.Context, tables []*planner.Table) []byte {
 	for _, t := range tables {
-		row := f.Rows[t.Number]
+		row := ctx.Rows[t.Number]
 		if row == nil {
 			dst = append(dst, 0)
 			continue

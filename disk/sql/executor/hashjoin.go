@@ -41,37 +41,37 @@ func (p *pipeline) compileHashLookup(op *planner.HashLookup, next func() bool) f
 
 // probe returns the rows that match the current outer rows.
 func (h *hashLookup) probe() bool {
-	f := h.f
+	ctx := h.ctx
 	if h.table == nil && h.scanned < h.op.Patience {
-		before := f.Reads.RowsExamined()
+		before := ctx.Reads.RowsExamined()
 		more := h.scan()
-		h.scanned += float64(f.Reads.RowsExamined()-before) + 1
+		h.scanned += float64(ctx.Reads.RowsExamined()-before) + 1
 		return more
 	}
 	if h.table == nil && !h.build() {
 		return false
 	}
 	hash, null := h.hash(false)
-	if null || f.Err != nil {
-		return f.Err == nil
+	if null || ctx.Err != nil {
+		return ctx.Err == nil
 	}
 	more, err := h.table.Find(hash, h.onEntry)
 	if err != nil {
-		f.Fail(err)
+		ctx.Fail(err)
 	}
 	return more
 }
 
 // hash returns the hash of the keys on the build side or on the probe side. A key with a NULL equals no other.
 func (h *hashLookup) hash(build bool) (key uint64, null bool) {
-	defer h.f.Release(h.f.Mark())
+	defer h.ctx.Release(h.ctx.Mark())
 	for i := range h.op.Keys {
 		k := &h.op.Keys[i]
 		e := k.Probe
 		if build {
 			e = k.Build
 		}
-		value, null := k.Hasher.Hash(h.f, e)
+		value, null := k.Hasher.Hash(h.ctx, e)
 		if null {
 			return 0, true
 		}
@@ -81,16 +81,16 @@ func (h *hashLookup) hash(build bool) (key uint64, null bool) {
 }
 
 func (h *hashLookup) build() bool {
-	h.table, h.building = spill.NewHashTable(spillSpace(h.f)), true
+	h.table, h.building = spill.NewHashTable(spillSpace(h.ctx)), true
 	h.scan()
 	h.building = false
 	for _, k := range h.keys {
 		k.publish()
 	}
 	if err := h.table.Seal(); err != nil {
-		h.f.Fail(err)
+		h.ctx.Fail(err)
 	}
-	return h.f.Err == nil
+	return h.ctx.Err == nil
 }
 
 // onBuildRow stores a row of the build side, or passes it on while there is no table.
@@ -100,20 +100,20 @@ func (h *hashLookup) onBuildRow() bool {
 	}
 	hash, null := h.hash(true)
 	if null {
-		return h.f.Err == nil
+		return h.ctx.Err == nil
 	}
 	for _, k := range h.keys {
-		k.add(h.f)
+		k.add(h.ctx)
 	}
-	row := h.f.Rows[h.op.Build.Table.Number]
+	row := h.ctx.Rows[h.op.Build.Table.Number]
 	h.row.Form, h.entry = row.Form, appendField(h.entry[:0], row.ID)
 	for _, i := range h.columns {
 		h.entry = appendField(h.entry, row.Values[i])
 	}
 	if err := h.table.Add(hash, h.entry); err != nil {
-		h.f.Fail(err)
+		h.ctx.Fail(err)
 	}
-	return h.f.Err == nil
+	return h.ctx.Err == nil
 }
 
 // unpack makes a stored row current.
@@ -122,7 +122,7 @@ func (h *hashLookup) unpack(entry []byte) bool {
 	for _, i := range h.columns {
 		h.row.Values[i], entry = cutField(entry)
 	}
-	h.f.Rows[h.op.Build.Table.Number] = &h.row
+	h.ctx.Rows[h.op.Build.Table.Number] = &h.row
 	return h.countRow() && h.emit()
 }
 

@@ -59,5 +59,5 @@ type rowID int
 
 var rowIDType = values.Type{Column: disk.TypeVarString, Collation: collation.Binary}
 
-func (rowID) Type() *values.Type                  { return &rowIDType }
-func (n rowID) Eval(f *eval.Context) values.Value { return values.OfString(f.Rows[n].ID) }
+func (rowID) Type() *values.Type                    { return &rowIDType }
+func (n rowID) Eval(ctx *eval.Context) values.Value { return values.OfString(ctx.Rows[n].ID) }

@@ -14,9 +14,9 @@ type Assigner func(item int, v values.Value, t *values.Type)
 
 // RunAssigning is Run for SELECT … INTO. It passes each value of the first row to assign before it evaluates the next. If the
 // rows are grouped or buffered, most items have their values by then; see lateItems.
-func RunAssigning(f *eval.Context, q *planner.Query, assign Assigner, each func([]values.Value) bool) {
+func RunAssigning(ctx *eval.Context, q *planner.Query, assign Assigner, each func([]values.Value) bool) {
 	if q.Union != nil {
-		Run(f, q, each)
+		Run(ctx, q, each)
 		return
 	}
 	s, first := q.Selects[0], true
@@ -26,7 +26,7 @@ func RunAssigning(f *eval.Context, q *planner.Query, assign Assigner, each func(
 			first = item < len(q.Columns)-1
 		}
 	}
-	r := beginRun(f, s)
+	r := beginRun(ctx, s)
 	defer r.finish()
 	if streamsItems(q) && !s.ItemsFirst {
 		r.execute(false, store, each)
@@ -34,15 +34,15 @@ func RunAssigning(f *eval.Context, q *planner.Query, assign Assigner, each func(
 	}
 	r.late = r.lateItems()
 	r.execute(false, nil, func(row []values.Value) bool {
-		for i := 0; i < len(q.Columns) && f.Err == nil; i++ {
+		for i := 0; i < len(q.Columns) && ctx.Err == nil; i++ {
 			if v, plain := s.Items[i].Expr.(*eval.Variable); plain {
-				row[i] = v.Eval(f)
+				row[i] = v.Eval(ctx)
 			} else if slices.Contains(r.late, i) {
 				row[i] = r.evalItem(i)
 			}
 			store(i, row[i])
 		}
-		return f.Err == nil && each(row)
+		return ctx.Err == nil && each(row)
 	})
 }
 

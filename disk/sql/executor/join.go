@@ -23,7 +23,7 @@ func (p *pipeline) compileNestedLoop(op *planner.NestedLoop, next func() bool) f
 			return true
 		}
 		for _, t := range op.NullTables {
-			p.f.Rows[t.Number] = nil
+			p.ctx.Rows[t.Number] = nil
 		}
 		return next()
 	})
@@ -56,7 +56,7 @@ func (p *pipeline) compileBlockJoin(op *planner.BlockJoin, next func() bool) fun
 }
 
 func (b *joinBuffer) add() bool {
-	row, bytes := saveRows(b.f, b.op.OuterTables)
+	row, bytes := saveRows(b.ctx, b.op.OuterTables)
 	b.rows, b.bytes = append(b.rows, row), b.bytes+bytes
 	return b.bytes < joinBufferBytes || b.flush()
 }
@@ -67,9 +67,9 @@ func (b *joinBuffer) flush() bool {
 		return true
 	}
 	last := b.rows[len(b.rows)-1]
-	last.restore(b.f, b.op.OuterTables) // the bounds of the scan are the same for all
+	last.restore(b.ctx, b.op.OuterTables) // the bounds of the scan are the same for all
 	more := b.inner()
-	last.restore(b.f, b.op.OuterTables)
+	last.restore(b.ctx, b.op.OuterTables)
 	b.rows, b.bytes = b.rows[:0], 0
 	return more
 }
@@ -77,7 +77,7 @@ func (b *joinBuffer) flush() bool {
 // joinRow combines the current inner row with every buffered row.
 func (b *joinBuffer) joinRow() bool {
 	for _, row := range b.rows {
-		if row.restore(b.f, b.op.OuterTables); !b.countRow() || !b.emit() {
+		if row.restore(b.ctx, b.op.OuterTables); !b.countRow() || !b.emit() {
 			return false
 		}
 	}
@@ -88,10 +88,10 @@ func (b *joinBuffer) joinRow() bool {
 type savedRows []*disk.Row
 
 // saveRows copies the current rows of tables and returns their size.
-func saveRows(f *eval.Context, tables []*planner.Table) (h savedRows, bytes int) {
+func saveRows(ctx *eval.Context, tables []*planner.Table) (h savedRows, bytes int) {
 	h = make(savedRows, len(tables))
 	for i, t := range tables {
-		if row := f.Rows[t.Number]; row != nil {
+		if row := ctx.Rows[t.Number]; row != nil {
 			h[i] = row.Clone(t.Used)
 			bytes += h[i].Size()
 		}
@@ -101,8 +101,8 @@ func saveRows(f *eval.Context, tables []*planner.Table) (h savedRows, bytes int)
 }
 
 // restore makes the saved rows current again.
-func (h savedRows) restore(f *eval.Context, tables []*planner.Table) {
+func (h savedRows) restore(ctx *eval.Context, tables []*planner.Table) {
 	for i, t := range tables {
-		f.Rows[t.Number] = h[i]
+		ctx.Rows[t.Number] = h[i]
 	}
 }

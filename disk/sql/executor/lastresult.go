@@ -25,20 +25,20 @@ func (s *subquery) repeatsResult() bool {
 }
 
 // runRepeating is Run for a subquery for which repeatsResult is true.
-func (s *subquery) runRepeating(f *eval.Context, each func([]values.Value) bool) {
-	slot := &f.SubqueryRows[s.query.SubqueryIndex]
+func (s *subquery) runRepeating(ctx *eval.Context, each func([]values.Value) bool) {
+	slot := &ctx.SubqueryRows[s.query.SubqueryIndex]
 	last, ok := (*slot).(*lastResult)
 	if !ok {
 		last = &lastResult{}
 		*slot = last
 	}
-	if ok = last.readOuterRows(f, s); ok && last.row != nil && bytes.Equal(last.outer, last.current) {
+	if ok = last.readOuterRows(ctx, s); ok && last.row != nil && bytes.Equal(last.outer, last.current) {
 		each(last.row)
 		return
 	}
 	memory := last.row[:0]
 	last.outer, last.current, last.row = last.current, last.outer, nil
-	Run(f, s.query, func(row []values.Value) bool {
+	Run(ctx, s.query, func(row []values.Value) bool {
 		if ok && !slices.ContainsFunc(row, func(v values.Value) bool { return len(v.Bytes()) > outerBytesMax }) {
 			last.row = append(memory, row...)
 			for i := range row {
@@ -50,9 +50,9 @@ func (s *subquery) runRepeating(f *eval.Context, each func([]values.Value) bool)
 }
 
 // readOuterRows sets current, and reports whether the rows were small enough.
-func (last *lastResult) readOuterRows(f *eval.Context, s *subquery) bool {
+func (last *lastResult) readOuterRows(ctx *eval.Context, s *subquery) bool {
 	last.current = last.current[:0]
-	for number, row := range f.Rows {
+	for number, row := range ctx.Rows {
 		if !s.query.OuterTables.Has(number) {
 			continue
 		}

@@ -31,7 +31,7 @@ func (sc *scanner) readCached(s *disk.Scan) bool {
 	for _, v := range s.Low {
 		l.key = append(binary.AppendUvarint(l.key, uint64(len(v))), v...)
 	}
-	sc.f.Reads.Key++
+	sc.ctx.Reads.Key++
 	row, ok := l.rows[string(l.key)]
 	if !ok {
 		c, err := sc.open(s)
@@ -40,7 +40,7 @@ func (sc *scanner) readCached(s *disk.Scan) bool {
 			row, err = c.Next()
 		}
 		if err != nil {
-			sc.f.Fail(err)
+			sc.ctx.Fail(err)
 			return false
 		}
 		if l.admit(row, sc.op.Table.Used); row != nil {

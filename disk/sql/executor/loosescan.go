@@ -35,7 +35,7 @@ func (l *looseScanner) run() bool {
 			return false
 		}
 	}
-	return l.f.Err == nil
+	return l.ctx.Err == nil
 }
 
 // readGroups returns the needed rows of each group in a range.
@@ -62,7 +62,7 @@ func (l *looseScanner) readGroups(rest disk.Scan) bool {
 			rest.Low, rest.LowOpen = group, true
 		}
 	}
-	return l.more && l.f.Err == nil
+	return l.more && l.ctx.Err == nil
 }
 
 // findFirst passes on the first matching row of a range. It reports whether it found one and the consumer wants more
@@ -70,16 +70,16 @@ func (l *looseScanner) readGroups(rest disk.Scan) bool {
 func (l *looseScanner) findFirst(s *disk.Scan, needsValue bool) bool {
 	l.group, l.needsValue = nil, needsValue
 	l.readRange(s)
-	return l.group != nil && l.more && l.f.Err == nil
+	return l.group != nil && l.more && l.ctx.Err == nil
 }
 
 func (l *looseScanner) found() bool {
 	t, loose := l.op.Table, l.op.Loose
-	if l.null = loose.Argument != nil && loose.Argument.RawValue(l.f) == nil; l.null && l.needsValue {
+	if l.null = loose.Argument != nil && loose.Argument.RawValue(l.ctx) == nil; l.null && l.needsValue {
 		return true
 	}
 	for _, p := range t.Table.Indexes[l.op.Access.Index].Parts[:loose.Parts] {
-		l.group = append(l.group, bytes.Clone(l.f.Rows[t.Number].Values[p.Column]))
+		l.group = append(l.group, bytes.Clone(l.ctx.Rows[t.Number].Values[p.Column]))
 	}
 	l.more = l.emit()
 	return false

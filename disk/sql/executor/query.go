@@ -14,12 +14,12 @@ import (
 )
 
 // Prepare sizes an evaluation context for the statement that p has planned.
-func Prepare(f *eval.Context, p *planner.Planner) {
+func Prepare(ctx *eval.Context, p *planner.Planner) {
 	rows, groups, results := p.Sizes()
-	f.Rows = growTo(f.Rows, rows)
-	f.Aggregates = growTo(f.Aggregates, groups)
-	f.DerivedRows = growTo(f.DerivedRows, rows)
-	f.SubqueryRows = growTo(f.SubqueryRows, results)
+	ctx.Rows = growTo(ctx.Rows, rows)
+	ctx.Aggregates = growTo(ctx.Aggregates, groups)
+	ctx.DerivedRows = growTo(ctx.DerivedRows, rows)
+	ctx.SubqueryRows = growTo(ctx.SubqueryRows, results)
 }
 
 func growTo[T any](s []T, n int) []T {
@@ -30,29 +30,29 @@ func growTo[T any](s []T, n int) []T {
 }
 
 // Run executes a query and passes each result row to each, until each returns false.
-func Run(f *eval.Context, q *planner.Query, each func([]values.Value) bool) {
+func Run(ctx *eval.Context, q *planner.Query, each func([]values.Value) bool) {
 	if q.Union != nil {
-		runUnion(f, q, each)
+		runUnion(ctx, q, each)
 		return
 	}
-	runSelect(f, q.Selects[0], q.IsSubquery, nil, each)
+	runSelect(ctx, q.Selects[0], q.IsSubquery, nil, each)
 }
 
 // RunInto is Run for a caller that stores values. It passes each value to store before it evaluates the next, and
 // calls each after a complete row. Rows that are sorted or buffered are evaluated in full first.
-func RunInto(f *eval.Context, q *planner.Query, store func(item int, v values.Value), each func()) {
+func RunInto(ctx *eval.Context, q *planner.Query, store func(item int, v values.Value), each func()) {
 	whole := func([]values.Value) bool {
-		if f.Err == nil {
+		if ctx.Err == nil {
 			each()
 		}
-		return f.Err == nil
+		return ctx.Err == nil
 	}
 	if StreamsRows(q) {
-		runSelect(f, q.Selects[0], false, store, whole)
+		runSelect(ctx, q.Selects[0], false, store, whole)
 		return
 	}
-	Run(f, q, func(row []values.Value) bool {
-		for i := 0; i < len(row) && f.Err == nil; i++ {
+	Run(ctx, q, func(row []values.Value) bool {
+		for i := 0; i < len(row) && ctx.Err == nil; i++ {
 			store(i, row[i])
 		}
 		return whole(row)
@@ -72,20 +72,20 @@ func streamsItems(q *planner.Query) bool {
 
 // Send is Run for a client. The parameter `otherwise` lists the columns to convert to their output form. Each is
 // converted before the next column is evaluated, unless `stops` is set, which means that send may end the query early.
-func Send(f *eval.Context, q *planner.Query, otherwise []int, stops bool, send func([]values.Value) bool) {
+func Send(ctx *eval.Context, q *planner.Query, otherwise []int, stops bool, send func([]values.Value) bool) {
 	if len(otherwise) == 0 || stops {
-		Run(f, q, func(row []values.Value) bool {
+		Run(ctx, q, func(row []values.Value) bool {
 			for _, i := range otherwise {
-				row[i] = f.ConvertForOutput(row[i], q.Columns[i].Type)
+				row[i] = ctx.ConvertForOutput(row[i], q.Columns[i].Type)
 			}
 			return send(row)
 		})
 		return
 	}
 	row := make([]values.Value, len(q.Columns))
-	RunInto(f, q, func(i int, v values.Value) {
+	RunInto(ctx, q, func(i int, v values.Value) {
 		if row[i] = v; slices.Contains(otherwise, i) {
-			row[i] = f.ConvertForOutput(v, q.Columns[i].Type)
+			row[i] = ctx.ConvertForOutput(v, q.Columns[i].Type)
 		}
 	}, func() { send(row) })
 }
@@ -124,14 +124,14 @@ type execution struct {
 }
 
 // beginRun returns the compiled form of a plan, ready to run. The caller must call finish.
-func beginRun(f *eval.Context, s *planner.Select) *selectRun {
+func beginRun(ctx *eval.Context, s *planner.Select) *selectRun {
 	r, ok := s.Compiled.(*selectRun)
-	if s.Compiled = nil; ok && (r.f == nil || r.f == f) {
-		r.begin(f)
+	if s.Compiled = nil; ok && (r.ctx == nil || r.ctx == ctx) {
+		r.begin(ctx)
 		return r
 	}
 	r = &selectRun{s: s, row: make([]values.Value, len(s.Items))}
-	r.begin(f)
+	r.begin(ctx)
 	r.compileOutput(s.Root, r.passRow)
 	r.planBatches()
 	return r
@@ -149,23 +149,23 @@ func (r *selectRun) finish() {
 func (r *selectRun) compileOutput(op planner.Operator, next func() bool) {
 	switch op := op.(type) {
 	case *planner.LimitRows:
-		r.counters.limit = counterOf(r.f, op)
+		r.counters.limit = counterOf(r.ctx, op)
 		r.compileOutput(op.Input, next)
 	case *planner.Sort:
-		r.sortOp, r.counters.sort = op, counterOf(r.f, op)
+		r.sortOp, r.counters.sort = op, counterOf(r.ctx, op)
 		r.compileOutput(op.Input, next)
 	case *planner.Distinct:
-		r.distinctOp, r.counters.distinct = op, counterOf(r.f, op)
+		r.distinctOp, r.counters.distinct = op, counterOf(r.ctx, op)
 		r.compileOutput(op.Input, next)
 	case *planner.Project:
-		r.counters.project = counterOf(r.f, op)
+		r.counters.project = counterOf(r.ctx, op)
 		r.compileOutput(op.Input, r.emitRow)
 	case *planner.Group:
-		r.group, r.counters.group = op, counterOf(r.f, op)
+		r.group, r.counters.group = op, counterOf(r.ctx, op)
 		r.compileOutput(op.Input, r.accumulate)
 	case *planner.TableCount:
 		r.source = func() bool { return r.groups.countTables(op.Tables) }
-		if c := counterOf(r.f, op); c != nil {
+		if c := counterOf(r.ctx, op); c != nil {
 			c.rows, r.source = 1, c.measureRuns(r.source)
 		}
 	default:
@@ -179,32 +179,32 @@ func (r *selectRun) passRow() bool {
 	return r.onRow() && (r.limit.count < 0 || r.limit.seen < r.limit.count)
 }
 
-func runSelect(f *eval.Context, s *planner.Select, inner bool, store func(int, values.Value), each func([]values.Value) bool) {
-	r := beginRun(f, s)
+func runSelect(ctx *eval.Context, s *planner.Select, inner bool, store func(int, values.Value), each func([]values.Value) bool) {
+	r := beginRun(ctx, s)
 	defer r.finish()
 	r.execute(inner, store, each)
 }
 
 func (r *selectRun) execute(inner bool, store func(int, values.Value), each func([]values.Value) bool) {
-	f, s := r.f, r.s
-	r.each, r.store, r.inSubquery, r.limit = reassigning(f, s, each), store, inner, newLimiter(f, s.Limit, s.CalcFoundRows)
+	ctx, s := r.ctx, r.s
+	r.each, r.store, r.inSubquery, r.limit = reassigning(ctx, s, each), store, inner, newLimiter(ctx, s.Limit, s.CalcFoundRows)
 	if r.counters.project != nil {
 		defer r.recordTime(time.Now())
 	}
-	before := f.RowNumber
+	before := ctx.RowNumber
 	switch {
-	case f.Err != nil:
+	case ctx.Err != nil:
 	case r.limit.count != 0 || s.CalcFoundRows:
 		if s.Usage != (eval.PlanUsage{}) {
-			f.Reads.Plans.Add(&s.Usage)
+			ctx.Reads.Plans.Add(&s.Usage)
 		}
 		r.run()
 	case !inner: // conditions that read no table are still evaluated
-		allTrue(f, s.Conditions)
+		allTrue(ctx, s.Conditions)
 	}
-	f.SkippedRows = min(r.limit.seen, r.limit.offset)
+	ctx.SkippedRows = min(r.limit.seen, r.limit.offset)
 	if s.OptimizedAway {
-		f.RowNumber = before
+		ctx.RowNumber = before
 	}
 }
 
@@ -218,14 +218,14 @@ func (r *selectRun) recordTime(start time.Time) {
 }
 
 func (r *selectRun) run() {
-	f, s := r.f, r.s
+	ctx, s := r.ctx, r.s
 	r.top = r.limit.rowsNeeded()
 	if r.distinctOp != nil {
 		r.distinct = newDistinctSet(itemTypes(s))
 		defer r.distinct.releaseBlock(r.distinct.useBlock())
 	}
 	if r.sortOp != nil {
-		r.sort = newSorter(f, r.sortOp.Keys, r.top)
+		r.sort = newSorter(ctx, r.sortOp.Keys, r.top)
 		defer r.sort.rows.Close()
 	}
 	if r.group != nil {
@@ -236,24 +236,24 @@ func (r *selectRun) run() {
 		r.streaming = false
 	}
 	if r.distinct != nil {
-		r.distinct.eachSpilled(f, r.emitSpilled)
+		r.distinct.eachSpilled(ctx, r.emitSpilled)
 	}
-	if r.spilledSort != nil && f.Err == nil {
-		r.spilledSort.each(f, r.send)
+	if r.spilledSort != nil && ctx.Err == nil {
+		r.spilledSort.each(ctx, r.send)
 	}
-	if r.sort != nil && f.Err == nil {
-		r.sort.each(f, r.send)
+	if r.sort != nil && ctx.Err == nil {
+		r.sort.each(ctx, r.send)
 		r.limit.seen = int64(r.sort.rowsAdded)
 	}
-	if s.CalcFoundRows && f.Err == nil {
-		f.Session.FoundRows = r.limit.seen
+	if s.CalcFoundRows && ctx.Err == nil {
+		ctx.Session.FoundRows = r.limit.seen
 	}
 }
 
 // readRows runs the pipeline, unless the planner has found that no row can match.
 func (r *selectRun) readRows() {
-	if r.f.ImpossibleWhere = r.s.ImpossibleWhere; r.s.ImpossibleWhere {
-		allTrue(r.f, r.s.Conditions) // for their warnings and errors
+	if r.ctx.ImpossibleWhere = r.s.ImpossibleWhere; r.s.ImpossibleWhere {
+		allTrue(r.ctx, r.s.Conditions) // for their warnings and errors
 		return
 	}
 	r.source()
@@ -263,13 +263,13 @@ func (r *selectRun) readRows() {
 // read.
 func (r *selectRun) send(row []values.Value) bool {
 	r.counters.sort.countRow()
-	read := r.f.RowNumber
+	read := r.ctx.RowNumber
 	if r.rowsSent++; r.s.UsesTempTable {
-		r.f.RowNumber = r.rowsSent
+		r.ctx.RowNumber = r.rowsSent
 	}
 	more := r.limit.emit(row, r.each)
 	if r.s.UsesTempTable && r.streaming {
-		r.f.RowNumber = read
+		r.ctx.RowNumber = read
 	}
 	if r.limit.seen > r.limit.offset && (r.limit.count < 0 || r.limit.seen <= r.limit.offset+r.limit.count) {
 		r.counters.limit.countRow()
@@ -279,14 +279,14 @@ func (r *selectRun) send(row []values.Value) bool {
 
 // runGrouped returns one row per group.
 func (r *selectRun) runGrouped() {
-	r.groups = newAggregator(r.f, r.s, r.inSubquery)
+	r.groups = newAggregator(r.ctx, r.s, r.inSubquery)
 	r.constRows = nil
 	if r.readRows(); len(r.s.Group) == 0 && r.groups.implicit == nil { // no row has matched
 		for _, t := range r.s.Tables {
-			r.f.Rows[t.Number] = nil
+			r.ctx.Rows[t.Number] = nil
 		}
 		if r.constRows != nil {
-			r.constRows.restore(r.f, r.constTables)
+			r.constRows.restore(r.ctx, r.constTables)
 		}
 	}
 	r.groups.emitAll(r.emitRow)
@@ -294,14 +294,14 @@ func (r *selectRun) runGrouped() {
 
 // reassigning repeats the assignments of the select list when a row is sent, if groups were computed
 // earlier: after GROUP BY … ORDER BY … LIMIT 1 a variable has the value of the row that was returned.
-func reassigning(f *eval.Context, s *planner.Select, each func([]values.Value) bool) func([]values.Value) bool {
+func reassigning(ctx *eval.Context, s *planner.Select, each func([]values.Value) bool) func([]values.Value) bool {
 	if s.Reassigns == nil || s.ExistsOnly {
 		return each
 	}
 	return func(row []values.Value) bool {
 		for _, i := range s.Reassigns {
 			a := s.Items[i].Expr.(*expressions.Assignment)
-			f.Session.SetVariable(a.Name, row[i], a.Type())
+			ctx.Session.SetVariable(a.Name, row[i], a.Type())
 		}
 		return each(row)
 	}
@@ -328,8 +328,8 @@ func itemTypes(s *planner.Select) []*values.Type {
 func (r *selectRun) emitRow() bool {
 	r.counters.group.countRow()
 	if !r.inSubquery {
-		mark := r.f.Mark()
-		defer r.f.Release(mark)
+		mark := r.ctx.Mark()
+		defer r.ctx.Release(mark)
 	}
 	if r.distinct == nil && r.sort == nil && len(r.s.Having) == 0 && (r.limit.seen < r.limit.offset || r.limit.onlyCounts() && !r.s.UsesTempTable) { // the row is not returned
 		r.counters.project.countRow()
@@ -340,10 +340,10 @@ func (r *selectRun) emitRow() bool {
 		r.evalItems()
 	}
 	for _, k := range r.s.HavingItems {
-		r.f.Aggregates[k.Number] = r.havingValue(k.Item)
+		r.ctx.Aggregates[k.Number] = r.havingValue(k.Item)
 	}
-	if !allTrue(r.f, r.s.Having) {
-		return r.f.Err == nil
+	if !allTrue(r.ctx, r.s.Having) {
+		return r.ctx.Err == nil
 	}
 	if r.counters.project.countRow(); r.s.ExistsOnly && r.distinct == nil {
 		return r.send(r.row)
@@ -352,7 +352,7 @@ func (r *selectRun) emitRow() bool {
 		r.evalItems()
 	}
 	for _, k := range r.s.HavingItems {
-		r.row[k.Item] = r.f.Aggregates[k.Number]
+		r.row[k.Item] = r.ctx.Aggregates[k.Number]
 	}
 	if r.s.Rollup {
 		for i := range r.row {
@@ -364,22 +364,22 @@ func (r *selectRun) emitRow() bool {
 			r.restoreRollupColumns()
 		}
 	}
-	if r.f.Err != nil {
+	if r.ctx.Err != nil {
 		return false
 	}
 	for i := 0; r.distinct != nil && i < len(r.row); i++ {
 		if m := r.row[i].AsTemporal(); r.row[i].IsTemporal() && m.Micros != 0 && !r.s.Items[i].Expr.Type().Merged && !eval.IsConstant(r.s.Items[i].Expr) {
 			r.row[i] = truncateToSeconds(r.row[i])
 		} else if r.row[i].Kind == values.DecimalKind && r.s.UsesTempTable && !eval.IsConstant(r.s.Items[i].Expr) {
-			r.row[i] = r.f.RoundToScale(r.row[i], r.s.Items[i].Expr)
+			r.row[i] = r.ctx.RoundToScale(r.row[i], r.s.Items[i].Expr)
 		}
 	}
-	if r.distinct != nil && !r.distinct.add(r.f, r.row, r.keysAndCarriedRows) {
-		return r.f.Err == nil
+	if r.distinct != nil && !r.distinct.add(r.ctx, r.row, r.keysAndCarriedRows) {
+		return r.ctx.Err == nil
 	}
-	row := packRows(slices.Clip(r.row), r.f, r.s.Carried)
+	row := packRows(slices.Clip(r.row), r.ctx, r.s.Carried)
 	if r.counters.distinct.countRow(); r.sort != nil {
-		return r.sort.add(r.f, row)
+		return r.sort.add(r.ctx, row)
 	}
 	return r.send(row)
 }
@@ -409,27 +409,27 @@ func (r *selectRun) havingValue(item int) values.Value {
 	if r.s.ItemsFirst {
 		return r.row[item]
 	}
-	return r.asStored(item, r.s.Items[item].Expr.Eval(r.f))
+	return r.asStored(item, r.s.Items[item].Expr.Eval(r.ctx))
 }
 
 // evalRollupItems evaluates the select list for a super-aggregate row. Only items with aggregates raise warnings;
 // the others did so for their groups.
 func (r *selectRun) evalRollupItems() {
-	warn := r.f.Session.Warn
+	warn := r.ctx.Session.Warn
 	for i := range r.s.Items {
 		if !r.s.ItemHasAggregate(i) {
-			r.f.Session.Warn = nil
+			r.ctx.Session.Warn = nil
 		}
-		r.row[i], r.f.Session.Warn = r.evalItem(i), warn
+		r.row[i], r.ctx.Session.Warn = r.evalItem(i), warn
 	}
 }
 
 // evalItems evaluates the select list.
 func (r *selectRun) evalItems() {
 	if r.groups != nil {
-		defer func(read int) { r.f.RowNumber = read }(r.f.RowNumber)
-		if r.f.RowNumber = r.groups.rowNumber; r.s.UsesTempTable { // the temporary table is read
-			r.f.RowNumber = r.rowsSent + 1
+		defer func(read int) { r.ctx.RowNumber = read }(r.ctx.RowNumber)
+		if r.ctx.RowNumber = r.groups.rowNumber; r.s.UsesTempTable { // the temporary table is read
+			r.ctx.RowNumber = r.rowsSent + 1
 		}
 	}
 	if r.s.Rollup && r.groups.level < len(r.s.Group) && !r.s.UsesTempTable {
@@ -440,7 +440,7 @@ func (r *selectRun) evalItems() {
 		if slices.Contains(r.late, i) {
 			continue
 		}
-		if r.row[i] = r.evalItem(i); r.store != nil && r.f.Err == nil {
+		if r.row[i] = r.evalItem(i); r.store != nil && r.ctx.Err == nil {
 			r.store(i, r.row[i])
 		}
 	}
@@ -453,11 +453,11 @@ func (r *selectRun) evalItem(i int) values.Value {
 	if at := slices.IndexFunc(r.s.EarlyItems, func(e planner.EarlyItem) bool { return e.Item == i }); at >= 0 && r.groups.current.earlyValues != nil {
 		v = r.groups.current.earlyValues[at]
 	} else if r.groups != nil && r.groups.lastRow != nil && planner.SubquerySeesLastRow(e) {
-		r.f.EnterOuterRows = r.groups.switchToLastRow
-		v = e.Eval(r.f)
-		r.f.EnterOuterRows = nil
+		r.ctx.EnterOuterRows = r.groups.switchToLastRow
+		v = e.Eval(r.ctx)
+		r.ctx.EnterOuterRows = nil
 	} else {
-		v = e.Eval(r.f)
+		v = e.Eval(r.ctx)
 	}
 	if v.IsNull() && r.s.UsesTempTable && r.groups != nil && r.groups.current.rows == 0 && len(r.s.Group) == 0 && !eval.IsConstant(e) {
 		return e.Type().Zero()
@@ -473,25 +473,25 @@ func (r *selectRun) asStored(i int, v values.Value) values.Value {
 	if r.s.TempColumns == nil || r.s.TempColumns[i] == nil {
 		return v
 	}
-	return r.f.StoreInTempColumn(v, r.s.Items[i].Expr.Type(), r.s.TempColumns[i])
+	return r.ctx.StoreInTempColumn(v, r.s.Items[i].Expr.Type(), r.s.TempColumns[i])
 }
 
 // sortKeys returns the ORDER BY values of the current row.
 func (r *selectRun) sortKeys() []values.Value {
 	switch {
 	case r.sort != nil:
-		return r.sort.evalKeys(r.f, r.row)
+		return r.sort.evalKeys(r.ctx, r.row)
 	case len(r.s.Order) == 0:
 		return nil
 	case r.spilledSort == nil:
-		r.spilledSort = newSorter(r.f, r.s.Order, 0)
+		r.spilledSort = newSorter(r.ctx, r.s.Order, 0)
 	}
-	return r.spilledSort.evalKeys(r.f, r.row)
+	return r.spilledSort.evalKeys(r.ctx, r.row)
 }
 
 // keysAndCarriedRows returns what DISTINCT keeps beside a row that it spills.
 func (r *selectRun) keysAndCarriedRows() []values.Value {
-	return packRows(r.sortKeys(), r.f, r.s.Carried)
+	return packRows(r.sortKeys(), r.ctx, r.s.Carried)
 }
 
 // emitSpilled passes on a row that DISTINCT spilled and found to be unique only at the end.
@@ -506,19 +506,19 @@ func (r *selectRun) emitSpilled(row, keys []values.Value) bool {
 		row, keys = slices.Concat(row, keys[n:]), keys[:n]
 	}
 	if sort != nil {
-		return sort.addWithKeys(r.f, keys[:len(keys):len(keys)], row)
+		return sort.addWithKeys(r.ctx, keys[:len(keys):len(keys)], row)
 	}
 	return r.send(row)
 }
 
 // allTrue reports whether all conditions are true.
-func allTrue(f *eval.Context, conditions []eval.Expression) bool {
+func allTrue(ctx *eval.Context, conditions []eval.Expression) bool {
 	for _, c := range conditions {
-		if v := c.Eval(f); !f.IsTrue(&v) {
+		if v := c.Eval(ctx); !ctx.IsTrue(&v) {
 			return false
 		}
 	}
-	return f.Err == nil
+	return ctx.Err == nil
 }
 
 // A limiter implements LIMIT and OFFSET.
@@ -528,16 +528,16 @@ type limiter struct {
 	countAll      bool // rows after the limit are counted too, for SQL_CALC_FOUND_ROWS
 }
 
-func newLimiter(f *eval.Context, l *planner.Limit, all bool) limiter {
+func newLimiter(ctx *eval.Context, l *planner.Limit, all bool) limiter {
 	made := limiter{count: -1, countAll: all}
 	if l == nil {
 		return made
 	}
 	if l.Offset != nil {
-		made.offset = evalLimit(f, l.Offset)
+		made.offset = evalLimit(ctx, l.Offset)
 	}
 	if l.Count != nil {
-		made.count = evalLimit(f, l.Count)
+		made.count = evalLimit(ctx, l.Count)
 	}
 	if made.offset < 0 { // beyond int64
 		made.offset = math.MaxInt64
@@ -548,10 +548,10 @@ func newLimiter(f *eval.Context, l *planner.Limit, all bool) limiter {
 	return made
 }
 
-func evalLimit(f *eval.Context, e eval.Expression) int64 {
-	v := e.Eval(f)
+func evalLimit(ctx *eval.Context, e eval.Expression) int64 {
+	v := e.Eval(ctx)
 	if v.Kind == values.Int && v.Int() < 0 { // only a parameter can be negative; the parser rejects negative literals
-		f.Fail(errno.New(errno.WrongArguments, "EXECUTE"))
+		ctx.Fail(errno.New(errno.WrongArguments, "EXECUTE"))
 	}
 	return v.Int()
 }

@@ -48,7 +48,7 @@ func (p *pipeline) compileScan(op *planner.Scan, next func() bool) func() bool {
 	if rest := next; op.Kept != nil {
 		p.constTables = op.Kept
 		next = func() bool {
-			p.constRows, _ = saveRows(p.f, op.Kept)
+			p.constRows, _ = saveRows(p.ctx, op.Kept)
 			return rest()
 		}
 	}
@@ -60,7 +60,7 @@ func (p *pipeline) compileScan(op *planner.Scan, next func() bool) func() bool {
 	case op.Extreme != nil:
 		more := true
 		sc := p.newScanner(op, func() bool {
-			if op.Extreme.RawValue(p.f) == nil {
+			if op.Extreme.RawValue(p.ctx) == nil {
 				return true
 			}
 			more = next()
@@ -69,7 +69,7 @@ func (p *pipeline) compileScan(op *planner.Scan, next func() bool) func() bool {
 		return func() bool {
 			more = true
 			sc.run()
-			return more && p.f.Err == nil
+			return more && p.ctx.Err == nil
 		}
 	}
 	return p.newScanner(op, next).run
@@ -78,7 +78,7 @@ func (p *pipeline) compileScan(op *planner.Scan, next func() bool) func() bool {
 // run reads all ranges of the access path.
 func (sc *scanner) run() bool {
 	if sc.matched = false; sc.numbering == numberPerScan && !sc.op.Const {
-		sc.f.RowNumber = 1
+		sc.ctx.RowNumber = 1
 	}
 	ranges := sc.buildRanges()
 	for i := range ranges {
@@ -90,9 +90,9 @@ func (sc *scanner) run() bool {
 		}
 	}
 	if sc.op.Const && !sc.matched {
-		sc.f.ImpossibleWhere = true
+		sc.ctx.ImpossibleWhere = true
 	}
-	return sc.f.Err == nil
+	return sc.ctx.Err == nil
 }
 
 var wholeTable = []keyrange.Range{{}}
@@ -105,9 +105,9 @@ func (sc *scanner) buildRanges() []keyrange.Range {
 	if sc.op.Access.Parts == nil {
 		return wholeTable
 	}
-	mark := sc.f.Mark()
-	ranges := sc.builder.Build(sc.f, &sc.op.Access.Key)
-	if sc.f.Release(mark); sc.f.Err != nil {
+	mark := sc.ctx.Mark()
+	ranges := sc.builder.Build(sc.ctx, &sc.op.Access.Key)
+	if sc.ctx.Release(mark); sc.ctx.Err != nil {
 		return nil
 	}
 	return ranges
@@ -115,13 +115,13 @@ func (sc *scanner) buildRanges() []keyrange.Range {
 
 // prune selects the partitions for the current outer rows, and reports whether there are any.
 func (sc *scanner) prune() bool {
-	mark := sc.f.Mark()
-	parts := sc.pruner.Select(sc.f, sc.op.Pruning)
-	if sc.f.Release(mark); !slices.Equal(parts, sc.pruner.parts) {
+	mark := sc.ctx.Mark()
+	parts := sc.pruner.Select(sc.ctx, sc.op.Pruning)
+	if sc.ctx.Release(mark); !slices.Equal(parts, sc.pruner.parts) {
 		sc.closeKept() // it reads other partitions
 		sc.pruner.parts = append(sc.pruner.parts[:0], parts...)
 	}
-	return len(parts) > 0 && sc.f.Err == nil
+	return len(parts) > 0 && sc.ctx.Err == nil
 }
 
 func (sc *scanner) scanOf(r *keyrange.Range) *disk.Scan {
@@ -144,7 +144,7 @@ func (sc *scanner) readRange(s *disk.Scan) bool {
 	}
 	c, err := sc.open(s)
 	if err != nil {
-		sc.f.Fail(err)
+		sc.ctx.Fail(err)
 		return false
 	}
 	defer sc.close(c)
@@ -155,7 +155,7 @@ func (sc *scanner) readRange(s *disk.Scan) bool {
 		row, err := c.Next()
 		*count++
 		if count = following; err != nil {
-			sc.f.Fail(err)
+			sc.ctx.Fail(err)
 			return false
 		}
 		if row == nil {
@@ -182,13 +182,13 @@ func (sc *scanner) deliver(row *disk.Row, unlocker disk.RowUnlocker) (more bool)
 
 // deliverFiltered is like deliver, but tests only the given part of the filter.
 func (sc *scanner) deliverFiltered(row *disk.Row, filter []eval.Expression, unlocker disk.RowUnlocker) (more bool) {
-	f := sc.f
-	if f.Rows[sc.op.Table.Number] = row; !sc.countRow() {
+	ctx := sc.ctx
+	if ctx.Rows[sc.op.Table.Number] = row; !sc.countRow() {
 		return false
 	}
 	switch {
 	case len(filter) > 0 && !sc.matches(filter):
-		if more = f.Err == nil; unlocker != nil {
+		if more = ctx.Err == nil; unlocker != nil {
 			unlocker.UnlockRow()
 		}
 	case row.SemiConsistent:
@@ -199,7 +199,7 @@ func (sc *scanner) deliverFiltered(row *disk.Row, filter []eval.Expression, unlo
 		more = sc.next()
 	}
 	if sc.numbering != numberNone && !sc.op.Const {
-		f.RowNumber++
+		ctx.RowNumber++
 	}
 	return more
 }
@@ -216,23 +216,23 @@ func (sc *scanner) open(s *disk.Scan) (disk.Cursor, error) {
 		c.Close() // opening a new one reports any error
 	}
 	t := sc.op.Table
-	source, err := openTable(sc.f, t)
+	source, err := openTable(sc.ctx, t)
 	if err != nil {
 		return nil, err
 	}
 	if m := sc.op.Access.Search; m != nil {
-		if find := m.Finder(sc.f); find != nil {
+		if find := m.Finder(sc.ctx); find != nil {
 			return source.(positionScanner).ScanPositions(s.Columns, find)
 		}
 	}
-	if t.Source == nil || t.Source.Table == nil || t.Derived != nil || sc.f.Reader == nil {
+	if t.Source == nil || t.Source.Table == nil || t.Derived != nil || sc.ctx.Reader == nil {
 		return source.Scan(s)
 	}
 	lock := t.Lock
 	if lock == disk.LockUpdate && !sc.op.Sole { // a semi-consistent row cannot be joined
 		lock = disk.LockExclusive
 	}
-	return sc.f.Reader.Scan(source, s, lock)
+	return sc.ctx.Reader.Scan(source, s, lock)
 }
 
 // A positionScanner is a table that can fetch the rows found by a FULLTEXT index.
@@ -268,7 +268,7 @@ func (sc *scanner) Release() {
 
 // readCounters returns the Handler_read counters for the first row of a scan and for the following rows.
 func (sc *scanner) readCounters(s *disk.Scan) (first, following *uint32) {
-	reads := sc.f.Reads
+	reads := sc.ctx.Reads
 	switch whole := len(s.Low)+len(s.High) == 0; {
 	case sc.op.Access.Search != nil:
 		return &reads.Next, &reads.Next
@@ -287,15 +287,15 @@ func (sc *scanner) readCounters(s *disk.Scan) (first, following *uint32) {
 // rowCounter returns the counter of the rows that the table's engine has returned.
 func (sc *scanner) rowCounter() *uint32 {
 	if sc.innodb {
-		return &sc.f.Reads.InnodbRows
+		return &sc.ctx.Reads.InnodbRows
 	}
-	return &sc.f.Reads.OtherRows
+	return &sc.ctx.Reads.OtherRows
 }
 
 // openTable returns the rows of a table. A derived table is materialized on first use.
-func openTable(f *eval.Context, t *planner.Table) (disk.OpenTable, error) {
-	if t.Derived == nil && f.Reader != nil {
-		return f.Reader.VisibleRows(t.Source.Rows), nil
+func openTable(ctx *eval.Context, t *planner.Table) (disk.OpenTable, error) {
+	if t.Derived == nil && ctx.Reader != nil {
+		return ctx.Reader.VisibleRows(t.Source.Rows), nil
 	}
 	if t.Derived == nil {
 		return t.Source.Rows, nil
@@ -303,11 +303,11 @@ func openTable(f *eval.Context, t *planner.Table) (disk.OpenTable, error) {
 	if t.Materialized != nil {
 		return t.Materialized, nil
 	}
-	if d, ok := f.DerivedRows[t.Number].(*derivedTable); ok {
+	if d, ok := ctx.DerivedRows[t.Number].(*derivedTable); ok {
 		return d, nil
 	}
-	at, impossible := f.RowNumber, f.ImpossibleWhere
-	d := materializeRows(f, t.Derived, t.Table)
-	f.DerivedRows[t.Number], f.RowNumber, f.ImpossibleWhere = d, at, impossible
-	return d, f.Err
+	at, impossible := ctx.RowNumber, ctx.ImpossibleWhere
+	d := materializeRows(ctx, t.Derived, t.Table)
+	ctx.DerivedRows[t.Number], ctx.RowNumber, ctx.ImpossibleWhere = d, at, impossible
+	return d, ctx.Err
 }

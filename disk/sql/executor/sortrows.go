@@ -23,17 +23,17 @@ func (p *pipeline) compileSortRows(op *planner.SortRows, next func() bool) func(
 	s.next = func() bool {
 		more := next()
 		if p.numbering != numberNone {
-			p.f.RowNumber++
+			p.ctx.RowNumber++
 		}
 		return more
 	}
 	input := p.compile(op.Input, s.add)
 	fill := func() bool {
 		more := input()
-		p.f.Reads.Sorts++
-		p.f.Reads.SortRows += uint32(s.rows.Len())
+		p.ctx.Reads.Sorts++
+		p.ctx.Reads.SortRows += uint32(s.rows.Len())
 		if p.numbering != numberNone {
-			p.f.RowNumber = 1
+			p.ctx.RowNumber = 1
 		}
 		return more
 	}
@@ -48,7 +48,7 @@ func (p *pipeline) compileSortRows(op *planner.SortRows, next func() bool) func(
 // sort runs fill, which calls add for each row, and then returns the rows in order. If top is not 0, only the first top
 // rows are needed.
 func (s *rowSorter) sort(fill func() bool, top int) (more bool) {
-	s.rows = newSortBuffer(s.f, s.keys).KeepTop(top)
+	s.rows = newSortBuffer(s.ctx, s.keys).KeepTop(top)
 	defer func() {
 		s.rows.Close()
 		s.rows = nil
@@ -59,25 +59,25 @@ func (s *rowSorter) sort(fill func() bool, top int) (more bool) {
 	if s.own == nil {
 		s.own = make([]disk.Row, len(s.tables))
 	}
-	readBuffered(s.f, s.rows, func(line []values.Value) bool {
-		unpackRows(line[len(s.keys):], s.f, s.tables, s.own)
+	readBuffered(s.ctx, s.rows, func(line []values.Value) bool {
+		unpackRows(line[len(s.keys):], s.ctx, s.tables, s.own)
 		more = s.next()
 		return more
 	})
-	return more && s.f.Err == nil
+	return more && s.ctx.Err == nil
 }
 
 func (s *rowSorter) add() bool {
-	defer s.f.Release(s.f.Mark())
+	defer s.ctx.Release(s.ctx.Mark())
 	s.line = s.line[:0]
 	for i := range s.keys {
-		s.line = append(s.line, s.keys[i].Expr.Eval(s.f))
+		s.line = append(s.line, s.keys[i].Expr.Eval(s.ctx))
 	}
 	if !s.rows.Rejects(s.line) {
-		s.line = packRows(s.line, s.f, s.tables)
+		s.line = packRows(s.line, s.ctx, s.tables)
 		if err := s.rows.Add(s.line); err != nil {
-			s.f.Fail(err)
+			s.ctx.Fail(err)
 		}
 	}
-	return s.f.Err == nil
+	return s.ctx.Err == nil
 }

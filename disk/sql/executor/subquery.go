@@ -96,29 +96,29 @@ type cachedResult struct {
 }
 
 // Run passes each row to each. An uncorrelated subquery is executed once, if its rows fit in memory.
-func (s *subquery) Run(f *eval.Context, each func([]values.Value) bool) {
-	if f.EnterOuterRows != nil {
-		defer f.EnterOuterRows()()
+func (s *subquery) Run(ctx *eval.Context, each func([]values.Value) bool) {
+	if ctx.EnterOuterRows != nil {
+		defer ctx.EnterOuterRows()()
 	}
-	around := f.ImpossibleWhere
-	if k, ok := f.SubqueryRows[s.query.SubqueryIndex].(*cachedResult); ok {
+	around := ctx.ImpossibleWhere
+	if k, ok := ctx.SubqueryRows[s.query.SubqueryIndex].(*cachedResult); ok {
 		for i := 0; i < len(k.rows) && each(k.rows[i]); i++ {
 		}
 	} else if s.Correlated() && s.repeatsResult() {
-		s.runRepeating(f, each)
+		s.runRepeating(ctx, each)
 	} else if s.Correlated() {
-		Run(f, s.query, each)
+		Run(ctx, s.query, each)
 	} else {
-		s.runAndCache(f, each)
+		s.runAndCache(ctx, each)
 	}
-	f.ImpossibleWhere = around
+	ctx.ImpossibleWhere = around
 }
 
-func (s *subquery) runAndCache(f *eval.Context, each func([]values.Value) bool) {
-	k, bytes, most := &cachedResult{}, 0, spillSpace(f).Memory
+func (s *subquery) runAndCache(ctx *eval.Context, each func([]values.Value) bool) {
+	k, bytes, most := &cachedResult{}, 0, spillSpace(ctx).Memory
 	wanted, complete := true, true
 	finishes := s.isGrouped() && !s.query.Selects[0].ExistsOnly // most of its work is done before the first row
-	Run(f, s.query, func(row []values.Value) bool {
+	Run(ctx, s.query, func(row []values.Value) bool {
 		if bytes <= most {
 			copied := make([]values.Value, len(row))
 			for i := range row {
@@ -128,11 +128,11 @@ func (s *subquery) runAndCache(f *eval.Context, each func([]values.Value) bool) 
 			k.rows = append(k.rows, copied)
 		}
 		wanted = wanted && each(row)
-		complete = wanted || finishes && bytes <= most && f.Err == nil
+		complete = wanted || finishes && bytes <= most && ctx.Err == nil
 		return complete
 	})
-	if complete && bytes <= most && f.Err == nil {
-		f.SubqueryRows[s.query.SubqueryIndex] = k
+	if complete && bytes <= most && ctx.Err == nil {
+		ctx.SubqueryRows[s.query.SubqueryIndex] = k
 	}
 }
 
@@ -143,27 +143,27 @@ func (s *subquery) Plan() *planner.Query { return s.query }
 func (s *subquery) PlanProbe(left []*values.Type) { s.query.PlanProbe(left) }
 
 // Probe finds the rows that may equal key through an index, and reports whether that was the cheapest way.
-func (s *subquery) Probe(f *eval.Context, key []values.Value, count int, each func([]values.Value) bool) bool {
+func (s *subquery) Probe(ctx *eval.Context, key []values.Value, count int, each func([]values.Value) bool) bool {
 	p := s.query.Probe
-	if p == nil || count > p.Limit || count > 0 && f.SubqueryRows[s.query.SubqueryIndex] != nil {
+	if p == nil || count > p.Limit || count > 0 && ctx.SubqueryRows[s.query.SubqueryIndex] != nil {
 		return false
 	}
-	if f.EnterOuterRows != nil {
-		defer f.EnterOuterRows()()
+	if ctx.EnterOuterRows != nil {
+		defer ctx.EnterOuterRows()()
 	}
 	for i, slot := range p.Slots {
-		f.Aggregates[slot] = key[i]
+		ctx.Aggregates[slot] = key[i]
 	}
-	impossible, number := f.ImpossibleWhere, f.RowNumber
-	runSelect(f, p.Select, true, nil, each)
-	f.ImpossibleWhere, f.RowNumber = impossible, number
+	impossible, number := ctx.ImpossibleWhere, ctx.RowNumber
+	runSelect(ctx, p.Select, true, nil, each)
+	ctx.ImpossibleWhere, ctx.RowNumber = impossible, number
 	return true
 }
 
 // NewHashTable returns a table for the subquery's rows, which ReleaseDerivedTables closes.
-func (s *subquery) NewHashTable(f *eval.Context) *spill.HashTable {
-	t := spill.NewHashTable(spillSpace(f))
-	f.Files = append(f.Files, t)
+func (s *subquery) NewHashTable(ctx *eval.Context) *spill.HashTable {
+	t := spill.NewHashTable(spillSpace(ctx))
+	ctx.Files = append(ctx.Files, t)
 	return t
 }
 

@@ -11,13 +11,13 @@ import (
 )
 
 // EncodeTempRow converts values to the storage format of a temporary table's columns.
-func EncodeTempRow(f *eval.Context, t *disk.Table, row []values.Value, from []planner.Column) ([][]byte, error) {
+func EncodeTempRow(ctx *eval.Context, t *disk.Table, row []values.Value, from []planner.Column) ([][]byte, error) {
 	stored := make([][]byte, len(row))
 	for i := range row {
 		if row[i].IsNull() {
 			continue
 		}
-		v := f.ParseDateResult(mergedBitsAsNumber(row[i], from[i].Type), from[i].Type)
+		v := ctx.ParseDateResult(mergedBitsAsNumber(row[i], from[i].Type), from[i].Type)
 		if v.IsNull() {
 			continue
 		}
@@ -30,15 +30,15 @@ func EncodeTempRow(f *eval.Context, t *disk.Table, row []values.Value, from []pl
 			from = slices.Clone(from)
 			from[i].Type = &plain
 		case v.Kind == values.Time && to == disk.TypeDateTime2:
-			v = f.ToFractional(&v, values.DateTime, disk.FractionMax)
+			v = ctx.ToFractional(&v, values.DateTime, disk.FractionMax)
 		case v.Kind == values.Time && to == disk.TypeDateTime: // a time of the current day
-			v = f.ToFractional(&v, values.DateTime, 0)
+			v = ctx.ToFractional(&v, values.DateTime, 0)
 		case (v.Kind == values.Date || v.Kind == values.Time) && from[i].Type.HasDate() && from[i].Type.Merged && to.IsString(): // it keeps its own form
 			v = values.OfString(v.Text(nil))
 		case from[i].Type.Column == disk.TypeDateTime && t.Columns[i].Type.IsString(): // formatted as a DATETIME column would return it
 			v = truncateToSeconds(v)
 		}
-		value, err := f.EncodeTempValue(&v, from[i].Type, &t.Columns[i])
+		value, err := ctx.EncodeTempValue(&v, from[i].Type, &t.Columns[i])
 		if err != nil {
 			return nil, err
 		}

@@ -12,11 +12,11 @@ import (
 
 // runUnion executes a UNION. It converts rows to the common column types and removes duplicates, except where UNION
 // ALL keeps them.
-func runUnion(f *eval.Context, q *planner.Query, each func([]values.Value) bool) {
-	limit := newLimiter(f, q.Limit, q.Selects[0].CalcFoundRows)
+func runUnion(ctx *eval.Context, q *planner.Query, each func([]values.Value) bool) {
+	limit := newLimiter(ctx, q.Limit, q.Selects[0].CalcFoundRows)
 	var sort *sorter
 	if len(q.Order) > 0 {
-		sort = newSorter(f, q.Order, limit.rowsNeeded())
+		sort = newSorter(ctx, q.Order, limit.rowsNeeded())
 	}
 	types := make([]*values.Type, len(q.Columns))
 	for i := range q.Columns {
@@ -30,45 +30,45 @@ func runUnion(f *eval.Context, q *planner.Query, each func([]values.Value) bool)
 		if sort == nil {
 			return nil
 		}
-		return sort.evalKeys(f, common)
+		return sort.evalKeys(ctx, common)
 	}
 	pass := func(row, keys []values.Value) bool {
 		if sort != nil {
-			more = sort.addWithKeys(f, keys[:len(keys):len(keys)], row)
+			more = sort.addWithKeys(ctx, keys[:len(keys):len(keys)], row)
 		} else {
 			more = out(row)
 		}
 		return more
 	}
-	for i := 0; i < len(q.Selects) && more && f.Err == nil; i++ {
+	for i := 0; i < len(q.Selects) && more && ctx.Err == nil; i++ {
 		columns, wholes := unionBranchColumns(q.Selects[i]), bitwiseCopiedItems(q.Selects[i], q.Union)
-		runSelect(f, q.Selects[i], q.IsSubquery, nil, func(row []values.Value) bool {
+		runSelect(ctx, q.Selects[i], q.IsSubquery, nil, func(row []values.Value) bool {
 			if q.Selects[i].Distinct || q.Selects[i].UsesTempTable {
 				padDecimals(row, columns)
 			}
 			for _, n := range wholes {
 				row[n] = reinterpretSigned(row[n], &q.Union.Columns[n])
 			}
-			if err := convertUnionRow(f, q, row, columns, common); err != nil {
-				f.Fail(err)
+			if err := convertUnionRow(ctx, q, row, columns, common); err != nil {
+				ctx.Fail(err)
 				return false
 			}
-			if i <= last && last > 0 && !seen.add(f, common, keys) {
-				return f.Err == nil
+			if i <= last && last > 0 && !seen.add(ctx, common, keys) {
+				return ctx.Err == nil
 			}
 			return pass(common, keys())
 		})
 		if i == last {
-			seen.eachSpilled(f, pass)
+			seen.eachSpilled(ctx, pass)
 		}
 	}
-	if sort != nil && f.Err == nil {
-		sort.each(f, out)
+	if sort != nil && ctx.Err == nil {
+		sort.each(ctx, out)
 		limit.seen = int64(sort.rowsAdded)
 	}
-	f.SkippedRows = min(limit.seen, limit.offset)
+	ctx.SkippedRows = min(limit.seen, limit.offset)
 	if q.Selects[0].CalcFoundRows {
-		f.Session.FoundRows = limit.seen
+		ctx.Session.FoundRows = limit.seen
 	}
 }
 
@@ -84,18 +84,18 @@ func lastDistinctSelect(q *planner.Query) (last int) {
 }
 
 // convertUnionRow converts a row as storing it in the UNION's temporary table would.
-func convertUnionRow(f *eval.Context, q *planner.Query, row []values.Value, columns []planner.Column, common []values.Value) error {
-	stored, err := EncodeTempRow(f, q.Union, row, columns)
+func convertUnionRow(ctx *eval.Context, q *planner.Query, row []values.Value, columns []planner.Column, common []values.Value) error {
+	stored, err := EncodeTempRow(ctx, q.Union, row, columns)
 	if err != nil {
 		return err
 	}
-	f.Rows[q.Number] = &disk.Row{Form: disk.FormIndex, Values: stored}
+	ctx.Rows[q.Number] = &disk.Row{Form: disk.FormIndex, Values: stored}
 	for n := range stored {
 		common[n] = values.Value{}
 		if stored[n] == nil {
 			continue
 		}
-		common[n] = values.FromColumn(&q.Union.Columns[n], disk.FormIndex, stored[n], f.Session.Zone)
+		common[n] = values.FromColumn(&q.Union.Columns[n], disk.FormIndex, stored[n], ctx.Session.Zone)
 		if c := &q.Union.Columns[n]; c.Type == disk.TypeString && c.Collation == collation.Binary { // shorter values are padded with zero bytes
 			common[n] = values.OfString(append(slices.Clone(stored[n]), make([]byte, max(c.Length-len(stored[n]), 0))...))
 		}

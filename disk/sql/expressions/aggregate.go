@@ -21,8 +21,8 @@ type Aggregate interface {
 
 // Accumulator is the state of an aggregate for one group. It copies the values that it retains.
 type Accumulator interface {
-	Add(f *eval.Context)
-	Result(f *eval.Context) values.Value
+	Add(ctx *eval.Context)
+	Result(ctx *eval.Context) values.Value
 }
 
 // AggregatePrinter prints an aggregate for error messages.
@@ -154,9 +154,9 @@ type countAccumulator struct {
 	n    int64
 }
 
-func (c *countAccumulator) Add(f *eval.Context) {
+func (c *countAccumulator) Add(ctx *eval.Context) {
 	for _, arg := range c.args {
-		if f.IsNull(arg) {
+		if ctx.IsNull(arg) {
 			return
 		}
 	}
@@ -205,8 +205,8 @@ type decimalSum struct {
 	n          int64
 }
 
-func (s *decimalSum) Add(f *eval.Context) {
-	v := s.arg.Eval(f)
+func (s *decimalSum) Add(ctx *eval.Context) {
+	v := s.arg.Eval(ctx)
 	if v.Kind == values.Int && -pendingMax < v.Int() && v.Int() < pendingMax {
 		if s.pending += v.Int(); s.pending >= pendingMax || s.pending <= -pendingMax {
 			s.flush()
@@ -214,7 +214,7 @@ func (s *decimalSum) Add(f *eval.Context) {
 		s.n++
 		return
 	}
-	if d, ok := f.DecimalResult(&v, s.arg); ok {
+	if d, ok := ctx.DecimalResult(&v, s.arg); ok {
 		s.sum, _ = s.sum.Add(&d)
 		s.n++
 	}
@@ -229,17 +229,17 @@ func (s *decimalSum) flush() {
 	s.pending = 0
 }
 
-func (s *decimalSum) Result(f *eval.Context) values.Value {
+func (s *decimalSum) Result(ctx *eval.Context) values.Value {
 	if s.n == 0 {
 		return values.Value{}
 	}
 	s.flush()
 	if s.extraScale < 0 {
-		return f.NewDecimal(s.sum)
+		return ctx.NewDecimal(s.sum)
 	}
 	n := values.DecimalOfInt(s.n)
 	average, _ := s.sum.Divide(&n, s.extraScale)
-	return f.NewDecimal(average)
+	return ctx.NewDecimal(average)
 }
 
 type doubleSum struct {
@@ -249,8 +249,8 @@ type doubleSum struct {
 	n       int64
 }
 
-func (s *doubleSum) Add(f *eval.Context) {
-	if x, ok := f.EvalDouble(s.arg); ok {
+func (s *doubleSum) Add(ctx *eval.Context) {
+	if x, ok := ctx.EvalDouble(s.arg); ok {
 		s.sum += x
 		s.n++
 	}
@@ -322,8 +322,8 @@ type minMaxAccumulator struct {
 	best        values.Value
 }
 
-func (b *minMaxAccumulator) Add(f *eval.Context) {
-	v := b.arg.Eval(f)
+func (b *minMaxAccumulator) Add(ctx *eval.Context) {
+	v := b.arg.Eval(ctx)
 	if v.IsNull() {
 		return
 	}
@@ -335,7 +335,7 @@ func (b *minMaxAccumulator) Add(f *eval.Context) {
 			v = values.OfTime(&m)
 		}
 	}
-	if t := b.arg.Type(); b.best.IsNull() || b.comparator.CompareValues(f, &v, &b.best, t, t)*b.sign > 0 {
+	if t := b.arg.Type(); b.best.IsNull() || b.comparator.CompareValues(ctx, &v, &b.best, t, t)*b.sign > 0 {
 		b.best = v.Clone()
 		if m := v.AsTemporal(); v.Kind == values.DateTime && m.Micros != 0 && v.Fraction() == 0 && b.arg.Type().IsTemporal() { // such a column cannot hold microseconds
 			m.Micros = 0
@@ -378,8 +378,8 @@ type variance struct {
 	mean, sum    float64
 }
 
-func (v *variance) Add(f *eval.Context) {
-	x, ok := f.EvalDouble(v.arg)
+func (v *variance) Add(ctx *eval.Context) {
+	x, ok := ctx.EvalDouble(v.arg)
 	if !ok {
 		return
 	}
@@ -420,8 +420,8 @@ func newBitAggregate(name string, arg eval.Expression) Accumulator {
 	return b
 }
 
-func (b *bitAggregate) Add(f *eval.Context) {
-	n, _, ok := f.EvalInteger(b.arg)
+func (b *bitAggregate) Add(ctx *eval.Context) {
+	n, _, ok := ctx.EvalInteger(b.arg)
 	if !ok {
 		return
 	}

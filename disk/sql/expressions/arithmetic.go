@@ -130,22 +130,22 @@ func (a *Arithmetic) setIntDivType(t, u *values.Type) {
 	a.typ.Unsigned, a.typ.Nullable = t.Unsigned || u.Unsigned, true
 }
 
-func (a *Arithmetic) Eval(f *eval.Context) values.Value {
+func (a *Arithmetic) Eval(ctx *eval.Context) values.Value {
 	if a.Op == ast.OpIntegerDivide && a.class != values.ClassInt {
-		return a.evalIntDiv(f)
+		return a.evalIntDiv(ctx)
 	}
 	switch a.class {
 	case values.ClassInt:
-		return a.evalInteger(f)
+		return a.evalInteger(ctx)
 	case values.ClassDecimal:
-		return a.evalDecimal(f)
+		return a.evalDecimal(ctx)
 	}
-	return a.evalDouble(f)
+	return a.evalDouble(ctx)
 }
 
-func (a *Arithmetic) evalDouble(f *eval.Context) values.Value {
-	x, ok := f.EvalDouble(a.X)
-	y, also := f.EvalDouble(a.Y)
+func (a *Arithmetic) evalDouble(ctx *eval.Context) values.Value {
+	x, ok := ctx.EvalDouble(a.X)
+	y, also := ctx.EvalDouble(a.Y)
 	if !ok || !also {
 		return values.Value{}
 	}
@@ -158,27 +158,27 @@ func (a *Arithmetic) evalDouble(f *eval.Context) values.Value {
 		x *= y
 	case ast.OpDivide:
 		if y == 0 {
-			return f.DivisionByZero()
+			return ctx.DivisionByZero()
 		}
 		x /= y
 	case ast.OpModulo:
 		if y == 0 {
-			return f.DivisionByZero()
+			return ctx.DivisionByZero()
 		}
 		return values.OfDouble(math.Mod(x, y))
 	}
-	return f.CheckFinite(x, a)
+	return ctx.CheckFinite(x, a)
 }
 
-func (a *Arithmetic) evalDecimal(f *eval.Context) values.Value {
-	if n, scale, ok := evalScaled(f, a); ok {
-		return f.NewDecimal(values.DecimalOfScaled(n>>63, uint64(n), scale))
+func (a *Arithmetic) evalDecimal(ctx *eval.Context) values.Value {
+	if n, scale, ok := evalScaled(ctx, a); ok {
+		return ctx.NewDecimal(values.DecimalOfScaled(n>>63, uint64(n), scale))
 	}
-	x, ok := f.EvalDecimal(a.X)
+	x, ok := ctx.EvalDecimal(a.X)
 	if !ok {
 		return values.Value{}
 	}
-	y, ok := f.EvalDecimal(a.Y)
+	y, ok := ctx.EvalDecimal(a.Y)
 	if !ok {
 		return values.Value{}
 	}
@@ -192,44 +192,44 @@ func (a *Arithmetic) evalDecimal(f *eval.Context) values.Value {
 		x, lost = x.Multiply(&y)
 	case ast.OpDivide:
 		if x, ok = x.Divide(&y, a.extraScale); !ok {
-			return f.DivisionByZero()
+			return ctx.DivisionByZero()
 		}
 	case ast.OpModulo:
 		if x, ok = x.Modulo(&y); !ok {
-			return f.DivisionByZero()
+			return ctx.DivisionByZero()
 		}
 		if a.Type().Decimals == 0 && x.IsZero() { // not -0
 			x = values.DecimalOfInt(0)
 		}
 	}
 	if lost {
-		return f.OutOfRange("DECIMAL", a)
+		return ctx.OutOfRange("DECIMAL", a)
 	}
-	return f.NewDecimal(x)
+	return ctx.NewDecimal(x)
 }
 
-func (a *Arithmetic) evalIntDiv(f *eval.Context) values.Value {
-	x, ok := f.EvalDecimal(a.X)
-	y, also := f.EvalDecimal(a.Y) // evaluated even if X is NULL
+func (a *Arithmetic) evalIntDiv(ctx *eval.Context) values.Value {
+	x, ok := ctx.EvalDecimal(a.X)
+	y, also := ctx.EvalDecimal(a.Y) // evaluated even if X is NULL
 	if !ok || !also {
 		return values.Value{}
 	}
 	if x, ok = x.Divide(&y, 0); !ok {
-		return f.DivisionByZero()
+		return ctx.DivisionByZero()
 	}
-	if !f.Session.RoundsQuotients {
+	if !ctx.Session.RoundsQuotients {
 		x = x.Truncate(0)
 	}
 	n, unsigned, lost := x.ToInteger()
 	if lost || unsigned && !a.typ.Unsigned || x.Negative && n != 0 && a.typ.Unsigned {
-		return f.IntegerOutOfRange(a)
+		return ctx.IntegerOutOfRange(a)
 	}
 	return values.OfInteger(n, a.typ.Unsigned)
 }
 
-func (a *Arithmetic) evalInteger(f *eval.Context) values.Value {
-	n, unsigned, ok := f.EvalInteger(a.X)
-	m, also, right := f.EvalInteger(a.Y)
+func (a *Arithmetic) evalInteger(ctx *eval.Context) values.Value {
+	n, unsigned, ok := ctx.EvalInteger(a.X)
+	m, also, right := ctx.EvalInteger(a.Y)
 	if !ok || !right {
 		return values.Value{}
 	}
@@ -247,7 +247,7 @@ func (a *Arithmetic) evalInteger(f *eval.Context) values.Value {
 		result, fits = eval.SignMagnitude{Magnitude: low, Negative: x.Negative != y.Negative}, high == 0
 	default:
 		if y.Magnitude == 0 {
-			return f.DivisionByZero()
+			return ctx.DivisionByZero()
 		}
 		result = eval.SignMagnitude{Magnitude: x.Magnitude / y.Magnitude, Negative: x.Negative != y.Negative}
 		if a.Op == ast.OpModulo {
@@ -255,9 +255,9 @@ func (a *Arithmetic) evalInteger(f *eval.Context) values.Value {
 		}
 	}
 	if !fits {
-		return f.IntegerOutOfRange(a)
+		return ctx.IntegerOutOfRange(a)
 	}
-	return result.Value(f, a)
+	return result.Value(ctx, a)
 }
 
 // A Negation is -x.
@@ -290,24 +290,24 @@ func newNegation(s *eval.Session, x eval.Expression) eval.Expression {
 func (n *Negation) Operands() []eval.Expression { return []eval.Expression{n.X} }
 func (n *Negation) Type() *values.Type          { return &n.typ }
 
-func (n *Negation) Eval(f *eval.Context) values.Value {
+func (n *Negation) Eval(ctx *eval.Context) values.Value {
 	switch n.class {
 	case values.ClassInt:
-		bits, unsigned, ok := f.EvalInteger(n.X)
+		bits, unsigned, ok := ctx.EvalInteger(n.X)
 		if !ok {
 			return values.Value{}
 		}
 		x := eval.SignMagnitudeOf(bits, unsigned)
 		x.Negative = !x.Negative
-		return x.Value(f, n)
+		return x.Value(ctx, n)
 	case values.ClassDecimal:
-		d, ok := f.EvalDecimal(n.X)
+		d, ok := ctx.EvalDecimal(n.X)
 		if !ok {
 			return values.Value{}
 		}
-		return f.NewDecimal(d.Negate())
+		return ctx.NewDecimal(d.Negate())
 	}
-	x, ok := f.EvalDouble(n.X)
+	x, ok := ctx.EvalDouble(n.X)
 	if !ok {
 		return values.Value{}
 	}
@@ -335,15 +335,15 @@ func (b *BitOperation) Operands() []eval.Expression {
 }
 func (b *BitOperation) Type() *values.Type { return &b.typ }
 
-func (b *BitOperation) Eval(f *eval.Context) values.Value {
-	x, _, ok := f.EvalInteger(b.X)
+func (b *BitOperation) Eval(ctx *eval.Context) values.Value {
+	x, _, ok := ctx.EvalInteger(b.X)
 	if !ok && (b.Y == nil || b.Op == ast.OpBitAnd || b.Op == ast.OpBitOr) { // the other operators evaluate both operands
 		return values.Value{}
 	}
 	if b.Y == nil {
 		return values.OfUint(^x)
 	}
-	y, _, also := f.EvalInteger(b.Y)
+	y, _, also := ctx.EvalInteger(b.Y)
 	if !ok || !also {
 		return values.Value{}
 	}

@@ -47,14 +47,14 @@ func newIntComparison(c *Comparison) *intComparison {
 }
 
 // compare compares the column in the current row with the constant. null reports that the column is NULL.
-func (w *intComparison) compare(f *eval.Context) (order int, null bool) {
-	value := w.column.RawValue(f)
+func (w *intComparison) compare(ctx *eval.Context) (order int, null bool) {
+	value := w.column.RawValue(ctx)
 	if value == nil {
 		return 0, true
 	}
 	n, constant := values.DecodeInteger(w.column.Form(), value, w.unsigned), w.constant
 	if w.parameter != nil {
-		v := w.parameter.Eval(f)
+		v := w.parameter.Eval(ctx)
 		given, unsigned, _ := v.ToInteger()
 		if constant = given; int64(given) < 0 && unsigned != w.unsigned { // one is beyond the other's range
 			if w.unsigned {
@@ -129,16 +129,16 @@ func isConvertedConstant(column, constant eval.Expression) bool {
 	return ok && eval.IsConstant(constant) && (c.Definition.Type == disk.TypeLongLong || c.Definition.Type == disk.TypeYear)
 }
 
-func (c *Comparison) Eval(f *eval.Context) values.Value {
+func (c *Comparison) Eval(ctx *eval.Context) values.Value {
 	if c.Op == ast.OpNullSafeEqual {
-		return values.OfBool(c.comparator.NullSafeEqual(f, c.X, c.Y))
+		return values.OfBool(c.comparator.NullSafeEqual(ctx, c.X, c.Y))
 	}
 	var order int
 	var null bool
 	if c.fastPath != nil {
-		order, null = c.fastPath.compare(f)
+		order, null = c.fastPath.compare(ctx)
 	} else {
-		order, null = c.comparator.Compare(f, c.X, c.Y)
+		order, null = c.comparator.Compare(ctx, c.X, c.Y)
 	}
 	if null {
 		return values.Value{}
@@ -190,25 +190,25 @@ func (b *Between) IsRewritten() bool {
 	return isConvertedConstant(b.X, b.Low) || isConvertedConstant(b.X, b.High)
 }
 
-func (b *Between) Eval(f *eval.Context) values.Value {
+func (b *Between) Eval(ctx *eval.Context) values.Value {
 	if b.low.Mode == eval.AsInts {
-		return b.evalIntegers(f)
+		return b.evalIntegers(ctx)
 	}
-	x := b.low.EvalOperand(f, b.X)
+	x := b.low.EvalOperand(ctx, b.X)
 	if x.IsNull() {
 		return x
 	}
 	below, above := false, false
 	if b.low.Mode == eval.AsDoubles && x.Kind == values.String { // convert once for both bounds
-		x = values.OfDouble(f.ToDouble(&x))
+		x = values.OfDouble(ctx.ToDouble(&x))
 	}
-	low := b.low.EvalOperand(f, b.Low)
+	low := b.low.EvalOperand(ctx, b.Low)
 	if !low.IsNull() {
-		below = b.low.CompareValues(f, &x, &low, b.X.Type(), b.Low.Type()) < 0
+		below = b.low.CompareValues(ctx, &x, &low, b.X.Type(), b.Low.Type()) < 0
 	}
-	high := b.high.EvalOperand(f, b.High)
+	high := b.high.EvalOperand(ctx, b.High)
 	if !high.IsNull() {
-		above = b.high.CompareValues(f, &x, &high, b.X.Type(), b.High.Type()) > 0
+		above = b.high.CompareValues(ctx, &x, &high, b.X.Type(), b.High.Type()) > 0
 	}
 	if low.IsNull() || high.IsNull() {
 		inverts := b.low.Mode == eval.AsDates && b.X.Type().Fraction|b.Low.Type().Fraction|b.High.Type().Fraction == 0
@@ -222,18 +222,18 @@ func (b *Between) Eval(f *eval.Context) values.Value {
 
 // evalInt evaluates an integer operand, with a fast path for literals, parameters and columns. large reports that it
 // is unsigned and beyond int64.
-func evalInt(f *eval.Context, e eval.Expression) (n int64, large, ok bool) {
+func evalInt(ctx *eval.Context, e eval.Expression) (n int64, large, ok bool) {
 	var v *values.Value
 	switch e := e.(type) {
 	case *eval.Literal:
 		v = &e.Value
 	case *eval.Parameter:
-		if e.Index < len(f.Parameters) {
-			v = &f.Parameters[e.Index]
+		if e.Index < len(ctx.Parameters) {
+			v = &ctx.Parameters[e.Index]
 		}
 	case *eval.Column:
 		if t := e.Definition.Type; t.IsInteger() && t != disk.TypeYear {
-			value := e.RawValue(f)
+			value := e.RawValue(ctx)
 			if value == nil {
 				return 0, false, false
 			}
@@ -245,18 +245,18 @@ func evalInt(f *eval.Context, e eval.Expression) (n int64, large, ok bool) {
 		n = int64(v.Uint64())
 		return n, n < 0 && v.Kind == values.Uint, true
 	}
-	bits, unsigned, ok := f.EvalInteger(e)
+	bits, unsigned, ok := ctx.EvalInteger(e)
 	return int64(bits), int64(bits) < 0 && unsigned, ok
 }
 
 // evalIntegers compares the operands as integers of either signedness.
-func (b *Between) evalIntegers(f *eval.Context) values.Value {
-	n, large, known := evalInt(f, b.X)
+func (b *Between) evalIntegers(ctx *eval.Context) values.Value {
+	n, large, known := evalInt(ctx, b.X)
 	if !known {
 		return values.Value{}
 	}
-	low, lowLarge, lowKnown := evalInt(f, b.Low)
-	high, highLarge, highKnown := evalInt(f, b.High)
+	low, lowLarge, lowKnown := evalInt(ctx, b.Low)
+	high, highLarge, highKnown := evalInt(ctx, b.High)
 	below := lowKnown && (large == lowLarge && n < low || lowLarge && !large)
 	above := highKnown && (large == highLarge && n > high || large && !highLarge)
 	if (!lowKnown || !highKnown) && !below && !above {

@@ -32,8 +32,8 @@ func (d distinctAggregate) New() Accumulator {
 	return made
 }
 
-func (d *distinctAccumulator) Add(f *eval.Context) {
-	row := d.evalRow(f, len(d.args))
+func (d *distinctAccumulator) Add(ctx *eval.Context) {
+	row := d.evalRow(ctx, len(d.args))
 	if row == nil {
 		return
 	}
@@ -43,10 +43,10 @@ func (d *distinctAccumulator) Add(f *eval.Context) {
 		}
 		row[0] = values.OfDouble(row[0].Double())
 	}
-	d.add(f, row)
+	d.add(ctx, row)
 }
 
-func (d *distinctAccumulator) Result(f *eval.Context) values.Value {
+func (d *distinctAccumulator) Result(ctx *eval.Context) values.Value {
 	var order rowOrder
 	if d.addsStrings || d.of.sign == 0 && d.args[0].Type().Column == disk.TypeDouble { // rounding depends on the order, and MySQL adds in the order of the stored bytes
 		stored := func(row []values.Value) uint64 { return bits.ReverseBytes64(math.Float64bits(row[0].Double())) }
@@ -58,23 +58,23 @@ func (d *distinctAccumulator) Result(f *eval.Context) values.Value {
 		inner.args[i] = &eval.Cell{Column: i, Of: arg.Type()}
 	}
 	sum := inner.New()
-	before := f.SetCells(nil)
+	before := ctx.SetCells(nil)
 	var cells []values.Value
-	d.each(f, order, func(row []values.Value) bool {
-		mark := f.Mark()
-		defer f.Release(mark)
+	d.each(ctx, order, func(row []values.Value) bool {
+		mark := ctx.Mark()
+		defer ctx.Release(mark)
 		cells = append(cells[:0], row[:len(d.args)]...)
 		for j, v := range cells { // they are read as strings, without a warning for non-numeric ones
 			if v.IsTemporal() || v.Kind == values.String && !v.IsEnum() {
-				cells[j] = values.OfString(f.ToString(&v, nil)).WithoutWarning()
+				cells[j] = values.OfString(ctx.ToString(&v, nil)).WithoutWarning()
 			}
 		}
-		f.SetCells(cells)
-		sum.Add(f)
+		ctx.SetCells(cells)
+		sum.Add(ctx)
 		return true
 	})
-	f.SetCells(before)
-	return sum.Result(f)
+	ctx.SetCells(before)
+	return sum.Result(ctx)
 }
 
 // A groupConcat is GROUP_CONCAT.
@@ -148,13 +148,13 @@ type concatAccumulator struct {
 	length int // a lower bound of the result's length plus one separator
 }
 
-func (c *concatAccumulator) Add(f *eval.Context) {
+func (c *concatAccumulator) Add(ctx *eval.Context) {
 	g := c.of
-	row := c.evalRow(f, g.valueCount)
+	row := c.evalRow(ctx, g.valueCount)
 	if row == nil || c.length-len(g.separator) > g.limit { // the result is cut before this row
 		return
 	}
-	if c.add(f, row); !g.distinct && len(g.descending) == 0 {
+	if c.add(ctx, row); !g.distinct && len(g.descending) == 0 {
 		c.length += len(g.separator)
 		for i := range g.valueCount {
 			if row[i].Kind == values.String && g.args[i].Type().Column != disk.TypeBit {
@@ -165,10 +165,10 @@ func (c *concatAccumulator) Add(f *eval.Context) {
 }
 
 // order returns the order of ORDER BY.
-func (c *concatAccumulator) order(f *eval.Context) rowOrder {
+func (c *concatAccumulator) order(ctx *eval.Context) rowOrder {
 	return func(a, b []values.Value) int {
 		for i, descending := range c.of.descending {
-			if order := c.compareValue(f, a, b, c.of.valueCount+i); order != 0 {
+			if order := c.compareValue(ctx, a, b, c.of.valueCount+i); order != 0 {
 				if descending {
 					return -order
 				}
@@ -179,12 +179,12 @@ func (c *concatAccumulator) order(f *eval.Context) rowOrder {
 	}
 }
 
-func (c *concatAccumulator) Result(f *eval.Context) values.Value {
+func (c *concatAccumulator) Result(ctx *eval.Context) values.Value {
 	g := c.of
 	var joined []byte
-	c.each(f, c.order(f), func(row []values.Value) bool {
-		if g.countedIn != f {
-			g.countedIn, g.rows = f, 0
+	c.each(ctx, c.order(ctx), func(row []values.Value) bool {
+		if g.countedIn != ctx {
+			g.countedIn, g.rows = ctx, 0
 		}
 		if g.rows++; joined == nil {
 			joined = []byte{}
@@ -195,14 +195,14 @@ func (c *concatAccumulator) Result(f *eval.Context) values.Value {
 		for j := range g.valueCount {
 			joined = g.appendValue(joined, &row[j], g.args[j])
 		}
-		if !f.Reserve(len(g.separator)+len(joined)-start, "the result of GROUP_CONCAT") {
+		if !ctx.Reserve(len(g.separator)+len(joined)-start, "the result of GROUP_CONCAT") {
 			joined = nil
 			return false
 		}
 		if len(joined) <= g.limit {
 			return true
 		}
-		f.Warn(errno.CutValueGroupConcat, g.rows)
+		ctx.Warn(errno.CutValueGroupConcat, g.rows)
 		start = min(start, g.limit)
 		joined = joined[:start+values.WellFormedLen(joined[start:g.limit], g.typ.Collation)]
 		return false

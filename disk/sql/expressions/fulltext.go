@@ -17,7 +17,7 @@ import (
 // FulltextScope is a Scope that can scan a table with a FULLTEXT index on the given columns, as natural language
 // MATCH requires. Without one, only IN BOOLEAN MODE works.
 type FulltextScope interface {
-	Library(columns []*eval.Column, boolean bool) (scan func(f *eval.Context, each func(*disk.Row)) error, err error)
+	Library(columns []*eval.Column, boolean bool) (scan func(ctx *eval.Context, each func(*disk.Row)) error, err error)
 	// WordIndex returns a function that provides the index of the columns' words, or nil if they have none. The function
 	// returns nil if the index cannot be built.
 	WordIndex(columns []*eval.Column) func() *fulltext.Index
@@ -29,7 +29,7 @@ type Match struct {
 	Against eval.Expression
 	Boolean bool
 	Expands bool // WITH QUERY EXPANSION
-	scan    func(f *eval.Context, each func(*disk.Row)) error
+	scan    func(ctx *eval.Context, each func(*disk.Row)) error
 	index   func() *fulltext.Index // nil: there is none
 	typ     values.Type
 }
@@ -108,16 +108,16 @@ func (m *Match) Print(b *strings.Builder) {
 	b.WriteString("))")
 }
 
-func (m *Match) Eval(f *eval.Context) values.Value {
-	a := m.state(f)
-	return values.OfDouble(float64(a.Relevance(a.readColumns(f, m.Columns))))
+func (m *Match) Eval(ctx *eval.Context) values.Value {
+	a := m.state(ctx)
+	return values.OfDouble(float64(a.Relevance(a.readColumns(ctx, m.Columns))))
 }
 
-func (m *Match) state(f *eval.Context) *matchState {
-	a, ok := f.State(m).(*matchState)
+func (m *Match) state(ctx *eval.Context) *matchState {
+	a, ok := ctx.State(m).(*matchState)
 	if !ok {
-		a = m.prepareSearch(f)
-		f.SetState(m, a)
+		a = m.prepareSearch(ctx)
+		ctx.SetState(m, a)
 	}
 	return a
 }
@@ -126,8 +126,8 @@ func (m *Match) state(f *eval.Context) *matchState {
 func (m *Match) IsIndexed() bool { return m.index != nil }
 
 // Finder returns a function that lists the positions of the rows that can match, or nil if the index cannot be built.
-func (m *Match) Finder(f *eval.Context) func() (positions []int64, ok bool) {
-	a, x := m.state(f), m.index()
+func (m *Match) Finder(ctx *eval.Context) func() (positions []int64, ok bool) {
+	a, x := m.state(ctx), m.index()
 	if x == nil {
 		return nil
 	}
@@ -135,64 +135,64 @@ func (m *Match) Finder(f *eval.Context) func() (positions []int64, ok bool) {
 }
 
 // EvalNumber gives 1 for any relevance above 0 where an integer is wanted, as in a condition.
-func (m *Match) EvalNumber(f *eval.Context, in values.Class) (values.Value, bool) {
+func (m *Match) EvalNumber(ctx *eval.Context, in values.Class) (values.Value, bool) {
 	if in != values.ClassInt {
 		return values.Value{}, false
 	}
-	relevance := m.Eval(f)
+	relevance := m.Eval(ctx)
 	return values.OfBool(relevance.Double() != 0), true
 }
 
 // prepareSearch parses the search string and, if the mode requires it, scans all rows.
-func (m *Match) prepareSearch(f *eval.Context) *matchState {
+func (m *Match) prepareSearch(ctx *eval.Context) *matchState {
 	id := m.Columns[0].Type().Collation
-	text, _ := f.EvalString(m.Against)
-	text = append([]byte(nil), f.ConvertCharset(text, eval.DerivationOf(m.Against.Type()).Info.ID, id)...)
+	text, _ := ctx.EvalString(m.Against)
+	text = append([]byte(nil), ctx.ConvertCharset(text, eval.DerivationOf(m.Against.Type()).Info.ID, id)...)
 	if len(text) > searchStringMax {
-		f.Fail(errno.TooComplex("the search string of MATCH has more than %d bytes", searchStringMax))
+		ctx.Fail(errno.TooComplex("the search string of MATCH has more than %d bytes", searchStringMax))
 		text = nil
 	}
-	splitter := fulltext.NewTokenizer(id, f.Session.Fulltext)
+	splitter := fulltext.NewTokenizer(id, ctx.Session.Fulltext)
 	if m.Boolean {
 		signs := fulltext.DefaultBooleanSyntax
-		if f.Session.BooleanSyntax != nil {
-			signs = f.Session.BooleanSyntax()
+		if ctx.Session.BooleanSyntax != nil {
+			signs = ctx.Session.BooleanSyntax()
 		}
 		return &matchState{fulltextQuery: fulltext.ParseBooleanQuery(splitter, text, signs)}
 	}
-	a := m.collectStatistics(f, fulltext.NewNaturalQuery(splitter, text))
-	if !m.Expands || f.Err != nil {
+	a := m.collectStatistics(ctx, fulltext.NewNaturalQuery(splitter, text))
+	if !m.Expands || ctx.Err != nil {
 		return a
 	}
-	best := &topRows{limit: f.Session.Fulltext.OrDefault().ExpansionRows} // their words are added to the query
-	m.forEachRow(f, func(texts [][]byte) { best.add(a.Relevance(texts), texts) }, a)
-	return m.collectStatistics(f, fulltext.NewNaturalQuery(splitter, append(best.texts(), text)...))
+	best := &topRows{limit: ctx.Session.Fulltext.OrDefault().ExpansionRows} // their words are added to the query
+	m.forEachRow(ctx, func(texts [][]byte) { best.add(a.Relevance(texts), texts) }, a)
+	return m.collectStatistics(ctx, fulltext.NewNaturalQuery(splitter, append(best.texts(), text)...))
 }
 
 // collectStatistics gathers the word frequencies for a natural language search, from the index or else from all rows.
-func (m *Match) collectStatistics(f *eval.Context, n *fulltext.NaturalQuery) *matchState {
+func (m *Match) collectStatistics(ctx *eval.Context, n *fulltext.NaturalQuery) *matchState {
 	a := &matchState{fulltextQuery: n}
 	if m.index != nil {
 		if x := m.index(); x != nil && n.CountIn(x) {
 			return a
 		}
 	}
-	m.forEachRow(f, n.CountRow, a)
+	m.forEachRow(ctx, n.CountRow, a)
 	return a
 }
 
 // forEachRow calls do with the strings of each row.
-func (m *Match) forEachRow(f *eval.Context, do func(texts [][]byte), a *matchState) {
+func (m *Match) forEachRow(ctx *eval.Context, do func(texts [][]byte), a *matchState) {
 	table := m.Columns[0].Row
-	other := eval.Context{Session: f.Session, Rows: make([]*disk.Row, table+1)}
-	err := m.scan(f, func(row *disk.Row) {
+	other := eval.Context{Session: ctx.Session, Rows: make([]*disk.Row, table+1)}
+	err := m.scan(ctx, func(row *disk.Row) {
 		other.Rows[table] = row
 		mark := other.Mark()
 		do(a.readColumns(&other, m.Columns))
 		other.Release(mark)
 	})
 	if err != nil {
-		f.Fail(err)
+		ctx.Fail(err)
 	}
 }
 
@@ -228,10 +228,10 @@ func (b *topRows) texts() (all [][]byte) {
 }
 
 // readColumns returns the strings of the columns that are not NULL.
-func (a *matchState) readColumns(f *eval.Context, columns []*eval.Column) [][]byte {
+func (a *matchState) readColumns(ctx *eval.Context, columns []*eval.Column) [][]byte {
 	a.texts = a.texts[:0]
 	for _, c := range columns {
-		if text, ok := f.EvalString(c); ok {
+		if text, ok := ctx.EvalString(c); ok {
 			a.texts = append(a.texts, text)
 		}
 	}

@@ -211,57 +211,57 @@ type leftOperandCache struct {
 }
 
 // leftValue returns the left operand, converted for comparison with the i-th element.
-func (in *In) leftValue(f *eval.Context, i int, r *leftOperandCache) values.Value {
+func (in *In) leftValue(ctx *eval.Context, i int, r *leftOperandCache) values.Value {
 	how := in.comparators[i].Mode
 	if r.ready[how] && (r.of == in.X || how != eval.AsStrings || eval.IsVolatile(in.X)) {
 		return r.values[how]
 	}
-	warn := f.Session.Warn
+	warn := ctx.Session.Warn
 	if r.ready[how] { // the value has already raised its warnings
-		f.Session.Warn = nil
+		ctx.Session.Warn = nil
 	}
-	x := in.comparators[i].EvalOperand(f, in.X)
+	x := in.comparators[i].EvalOperand(ctx, in.X)
 	switch {
 	case x.IsNull():
 	case in.date != nil:
-		x = f.AsDate(x, in.X.Type(), in.date)
+		x = ctx.AsDate(x, in.X.Type(), in.date)
 	case how == eval.AsDoubles && x.Kind == values.String:
-		x = values.OfDouble(f.ToDouble(&x))
+		x = values.OfDouble(ctx.ToDouble(&x))
 	}
-	f.Session.Warn = warn
+	ctx.Session.Warn = warn
 	r.values[how], r.ready[how], r.of = x, true, in.X
 	return x
 }
 
-func (in *In) Eval(f *eval.Context) values.Value { return in.eval(f, &leftOperandCache{}) }
+func (in *In) Eval(ctx *eval.Context) values.Value { return in.eval(ctx, &leftOperandCache{}) }
 
-func (in *In) eval(f *eval.Context, r *leftOperandCache) values.Value {
+func (in *In) eval(ctx *eval.Context, r *leftOperandCache) values.Value {
 	unknown := false
-	x := in.leftValue(f, 0, r)
+	x := in.leftValue(ctx, 0, r)
 	if x.IsNull() {
 		return x
 	}
 	if in.useBinarySearch {
-		return in.binarySearch(f, &x)
+		return in.binarySearch(ctx, &x)
 	}
 	for i := range in.List {
 		if !in.sameMode {
-			x = in.leftValue(f, i, r)
+			x = in.leftValue(ctx, i, r)
 		}
 		var y values.Value
 		if in.comparators[i].Mode == eval.AsDoubles {
-			y = in.comparators[i].EvalOperand(f, in.List[i])
+			y = in.comparators[i].EvalOperand(ctx, in.List[i])
 		} else {
-			y = in.List[i].Eval(f)
+			y = in.List[i].Eval(ctx)
 		}
 		if y.IsNull() {
 			unknown = true
 			continue
 		}
 		if in.date != nil {
-			y = f.AsDate(y, in.List[i].Type(), in.date)
+			y = ctx.AsDate(y, in.List[i].Type(), in.date)
 		}
-		if in.comparators[i].CompareValues(f, &x, &y, in.X.Type(), in.List[i].Type()) == 0 {
+		if in.comparators[i].CompareValues(ctx, &x, &y, in.X.Type(), in.List[i].Type()) == 0 {
 			return values.OfBool(!in.Not)
 		}
 	}
@@ -286,14 +286,14 @@ func (in *In) Print(b *strings.Builder) {
 type whenClauses []*In
 
 // selector returns a function that finds the first matching clause, or nil if there are no clauses.
-func (c whenClauses) selector() func(f *eval.Context) int {
+func (c whenClauses) selector() func(ctx *eval.Context) int {
 	if c == nil {
 		return nil
 	}
-	return func(f *eval.Context) int {
+	return func(ctx *eval.Context) int {
 		var r leftOperandCache
 		for i, when := range c {
-			if v := when.eval(f, &r); eval.IsTrue(&v) {
+			if v := when.eval(ctx, &r); eval.IsTrue(&v) {
 				return i
 			}
 		}
@@ -404,20 +404,20 @@ func (in *rowIn) Operands() []eval.Expression {
 }
 
 // evalItem evaluates a list value, converted for the corresponding column on the left.
-func (in *rowIn) evalItem(f *eval.Context, row, column int) values.Value {
+func (in *rowIn) evalItem(ctx *eval.Context, row, column int) values.Value {
 	e := in.list[row].Items[column]
-	v := e.Eval(f)
+	v := e.Eval(ctx)
 	if v.IsNull() {
 		return v
 	}
 	switch in.comparators[column].Mode {
 	case eval.AsInts:
-		return values.OfInteger(f.ToInteger(&v, e))
+		return values.OfInteger(ctx.ToInteger(&v, e))
 	case eval.AsDecimals:
-		d, _ := f.DecimalResult(&v, e)
-		return f.NewDecimal(d)
+		d, _ := ctx.DecimalResult(&v, e)
+		return ctx.NewDecimal(d)
 	case eval.AsDoubles:
-		return values.OfDouble(f.ToDouble(&v))
+		return values.OfDouble(ctx.ToDouble(&v))
 	}
 	return v
 }
@@ -430,37 +430,37 @@ type rowInState struct {
 }
 
 // state returns the cached values, creating them on first use.
-func (in *rowIn) state(f *eval.Context) *rowInState {
-	if r, ok := f.State(in).(*rowInState); ok {
+func (in *rowIn) state(ctx *eval.Context) *rowInState {
+	if r, ok := ctx.State(in).(*rowInState); ok {
 		return r
 	}
 	r := &rowInState{left: make([]values.Value, len(in.comparators))}
-	f.SetState(in, r)
+	ctx.SetState(in, r)
 	if !in.constantList {
 		return r
 	}
 	r.list = make([]values.Value, 0, len(in.list)*len(in.comparators))
 	for i := range in.list {
 		for j := range in.comparators {
-			v := in.evalItem(f, i, j)
+			v := in.evalItem(ctx, i, j)
 			r.list = append(r.list, v.Clone())
 		}
 	}
-	in.sortRows(f, r)
+	in.sortRows(ctx, r)
 	return r
 }
 
-func (in *rowIn) Eval(f *eval.Context) values.Value {
-	r := in.state(f)
+func (in *rowIn) Eval(ctx *eval.Context) values.Value {
+	r := in.state(ctx)
 	left, known := r.left, r.list
 	sorted := r.sorted != nil
 	for i, e := range in.x.Items {
-		left[i] = e.Eval(f)
+		left[i] = e.Eval(ctx)
 		sorted = sorted && !left[i].IsNull()
 	}
 	count, unknown := len(in.list), false
 	if sorted {
-		if in.findRow(f, r) {
+		if in.findRow(ctx, r) {
 			return values.OfBool(!in.not)
 		}
 		count = len(r.withNull)
@@ -475,13 +475,13 @@ func (in *rowIn) Eval(f *eval.Context) values.Value {
 			if known != nil {
 				y = &known[i*len(left)+j]
 			} else {
-				r.item = in.evalItem(f, i, j)
+				r.item = in.evalItem(ctx, i, j)
 			}
 			if y.IsNull() || left[j].IsNull() {
 				null = true
 				continue
 			}
-			equal = in.comparators[j].CompareValues(f, &left[j], y, in.x.Items[j].Type(), in.list[i].Items[j].Type()) == 0
+			equal = in.comparators[j].CompareValues(ctx, &left[j], y, in.x.Items[j].Type(), in.list[i].Items[j].Type()) == 0
 		}
 		if equal && !null {
 			return values.OfBool(!in.not)

@@ -45,27 +45,27 @@ func (in *In) canBinarySearch(s *eval.Session) bool {
 }
 
 // binarySearch evaluates IN by a binary search in the sorted list.
-func (in *In) binarySearch(f *eval.Context, x *values.Value) values.Value {
+func (in *In) binarySearch(ctx *eval.Context, x *values.Value) values.Value {
 	c, t := &in.comparators[0], in.List[0].Type()
-	s, _ := f.State(in).(*sortedList)
+	s, _ := ctx.State(in).(*sortedList)
 	if s == nil {
 		s = &sortedList{}
 		for _, e := range in.List {
-			if v := e.Eval(f); v.IsNull() {
+			if v := e.Eval(ctx); v.IsNull() {
 				s.hasNull = true
 			} else if c.Mode == eval.AsDoubles {
-				s.values = append(s.values, values.OfDouble(f.ToDouble(&v)))
+				s.values = append(s.values, values.OfDouble(ctx.ToDouble(&v)))
 			} else {
 				s.values = append(s.values, v.Clone())
 			}
 		}
-		slices.SortFunc(s.values, func(a, b values.Value) int { return c.CompareValues(f, &a, &b, t, t) })
-		f.SetState(in, s)
+		slices.SortFunc(s.values, func(a, b values.Value) int { return c.CompareValues(ctx, &a, &b, t, t) })
+		ctx.SetState(in, s)
 	}
 	low, high := 0, len(s.values)
 	for low < high {
 		middle := (low + high) / 2
-		switch order := c.CompareValues(f, x, &s.values[middle], in.X.Type(), t); {
+		switch order := c.CompareValues(ctx, x, &s.values[middle], in.X.Type(), t); {
 		case order == 0:
 			return values.OfBool(!in.Not)
 		case order < 0:
@@ -81,8 +81,8 @@ func (in *In) binarySearch(f *eval.Context, x *values.Value) values.Value {
 }
 
 // sortRows sorts a long constant list of rows, so that findRow can search it.
-func (in *rowIn) sortRows(f *eval.Context, r *rowInState) {
-	if len(in.list) < binarySearchMin || f.Session.Limits.Unoptimized {
+func (in *rowIn) sortRows(ctx *eval.Context, r *rowInState) {
+	if len(in.list) < binarySearchMin || ctx.Session.Limits.Unoptimized {
 		return
 	}
 	width := len(in.comparators)
@@ -98,13 +98,13 @@ func (in *rowIn) sortRows(f *eval.Context, r *rowInState) {
 			r.sorted = append(r.sorted, i)
 		}
 	}
-	slices.SortFunc(r.sorted, func(a, b int) int { return in.compareRow(f, r, r.list[a*width:], in.list[a], b) })
+	slices.SortFunc(r.sorted, func(a, b int) int { return in.compareRow(ctx, r, r.list[a*width:], in.list[a], b) })
 }
 
 // compareRow compares the values of a row with the i-th row of the list.
-func (in *rowIn) compareRow(f *eval.Context, r *rowInState, row []values.Value, of *eval.Row, i int) int {
+func (in *rowIn) compareRow(ctx *eval.Context, r *rowInState, row []values.Value, of *eval.Row, i int) int {
 	for j := range in.comparators {
-		if order := in.comparators[j].CompareValues(f, &row[j], &r.list[i*len(in.comparators)+j], of.Items[j].Type(), in.list[i].Items[j].Type()); order != 0 {
+		if order := in.comparators[j].CompareValues(ctx, &row[j], &r.list[i*len(in.comparators)+j], of.Items[j].Type(), in.list[i].Items[j].Type()); order != 0 {
 			return order
 		}
 	}
@@ -112,7 +112,7 @@ func (in *rowIn) compareRow(f *eval.Context, r *rowInState, row []values.Value, 
 }
 
 // findRow reports whether the left row is among the sorted rows.
-func (in *rowIn) findRow(f *eval.Context, r *rowInState) bool {
-	_, found := sort.Find(len(r.sorted), func(i int) int { return in.compareRow(f, r, r.left, in.x, r.sorted[i]) })
+func (in *rowIn) findRow(ctx *eval.Context, r *rowInState) bool {
+	_, found := sort.Find(len(r.sorted), func(i int) int { return in.compareRow(ctx, r, r.left, in.x, r.sorted[i]) })
 	return found
 }

@@ -17,21 +17,21 @@ type jsonAccumulator struct {
 	members []jsondoc.Member
 }
 
-func (a *jsonAccumulator) Add(f *eval.Context) {
+func (a *jsonAccumulator) Add(ctx *eval.Context) {
 	var key []byte
 	if len(a.args) == 2 {
 		var ok bool
-		if key, ok = functions.EvalJSONKey(f, a.args[0]); !ok {
+		if key, ok = functions.EvalJSONKey(ctx, a.args[0]); !ok {
 			return
 		}
 	}
-	v, _ := f.EvalJSON(a.args[len(a.args)-1])
-	if f.Reserve(bufferedValueBytes+len(key)+v.Size(), "the values of an aggregate") {
+	v, _ := ctx.EvalJSON(a.args[len(a.args)-1])
+	if ctx.Reserve(bufferedValueBytes+len(key)+v.Size(), "the values of an aggregate") {
 		a.members = append(a.members, jsondoc.Member{Key: bytes.Clone(key), Value: jsondoc.Trusted(v.AppendBinary(nil))})
 	}
 }
 
-func (a *jsonAccumulator) Result(f *eval.Context) values.Value {
+func (a *jsonAccumulator) Result(ctx *eval.Context) values.Value {
 	if len(a.members) == 0 {
 		return values.Value{}
 	}
@@ -41,7 +41,7 @@ func (a *jsonAccumulator) Result(f *eval.Context) values.Value {
 	}
 	doc := build(slices.Clone(a.members))
 	if doc.Depth() > jsondoc.DepthMax {
-		f.Fail(errno.New(errno.JSONDocumentTooDeep))
+		ctx.Fail(errno.New(errno.JSONDocumentTooDeep))
 	}
 	return values.OfJSON(nil, doc)
 }

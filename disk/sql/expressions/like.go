@@ -76,8 +76,8 @@ func newLike(s *eval.Session, args []eval.Expression, not bool) (eval.Expression
 		if !constant {
 			return nil, errno.New(errno.WrongArguments, "ESCAPE")
 		}
-		f := eval.Context{Session: s}
-		l.escape, _ = f.EvalString(args[2])
+		ctx := eval.Context{Session: s}
+		l.escape, _ = ctx.EvalString(args[2])
 		escapeOf := eval.DerivationOf(args[2].Type()).Info.ID
 		if l.escape, _ = values.ConvertCharset(nil, l.escape, escapeOf, won.Info.ID); values.CharLength(l.escape, won.Info.ID) > 1 {
 			return nil, errno.New(errno.WrongArguments, "ESCAPE")
@@ -103,18 +103,18 @@ func cachePattern(s *eval.Session, pattern *eval.Expression) {
 func (l *Like) Operands() []eval.Expression { return []eval.Expression{l.X, l.Pattern} }
 func (l *Like) Type() *values.Type          { return l.typ }
 
-func (l *Like) Eval(f *eval.Context) values.Value {
-	text, ok := f.EvalString(l.X)
+func (l *Like) Eval(ctx *eval.Context) values.Value {
+	text, ok := ctx.EvalString(l.X)
 	if !ok {
 		return values.Value{}
 	}
-	pattern, ok := f.EvalString(l.Pattern)
+	pattern, ok := ctx.EvalString(l.Pattern)
 	if !ok {
 		return values.Value{}
 	}
 	matches, decided := matchLike(&l.matcher, text, pattern, l.escape)
 	if !decided {
-		f.Fail(errno.TooComplex("LIKE takes too many steps"))
+		ctx.Fail(errno.TooComplex("LIKE takes too many steps"))
 		return values.Value{}
 	}
 	return values.OfBool(matches != l.Not)

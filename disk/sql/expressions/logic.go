@@ -36,15 +36,15 @@ func (a *And) Operands() []eval.Expression { return a.Items }
 func (a *And) IsRewritten() bool           { return true }
 func (a *And) Type() *values.Type          { return a.typ }
 
-func (a *And) Eval(f *eval.Context) values.Value {
+func (a *And) Eval(ctx *eval.Context) values.Value {
 	unknown := false
 	for _, e := range a.Items {
-		v := e.Eval(f)
+		v := e.Eval(ctx)
 		if v.IsNull() {
 			if unknown = true; a.topLevel {
 				break
 			}
-		} else if !f.IsTrue(&v) {
+		} else if !ctx.IsTrue(&v) {
 			return values.OfBool(false)
 		}
 	}
@@ -99,18 +99,18 @@ func (o *Or) Operands() []eval.Expression { return o.Items }
 func (o *Or) IsRewritten() bool           { return true }
 func (o *Or) Type() *values.Type          { return o.typ }
 
-func (o *Or) Eval(f *eval.Context) values.Value {
+func (o *Or) Eval(ctx *eval.Context) values.Value {
 	if len(o.Items) >= hashedOrMin {
-		if v, ok := o.evalIndexed(f); ok {
+		if v, ok := o.evalIndexed(ctx); ok {
 			return v
 		}
 	}
 	unknown := false
 	for _, e := range o.Items {
-		v := e.Eval(f)
+		v := e.Eval(ctx)
 		if v.IsNull() {
 			unknown = true
-		} else if f.IsTrue(&v) {
+		} else if ctx.IsTrue(&v) {
 			return values.OfBool(true)
 		}
 	}
@@ -129,12 +129,12 @@ type Xor struct {
 func (x *Xor) Operands() []eval.Expression { return []eval.Expression{x.X, x.Y} }
 func (x *Xor) Type() *values.Type          { return x.typ }
 
-func (x *Xor) Eval(f *eval.Context) values.Value {
-	a, ok := f.EvalInt(x.X) // whole numbers: 0.4 is false here
+func (x *Xor) Eval(ctx *eval.Context) values.Value {
+	a, ok := ctx.EvalInt(x.X) // whole numbers: 0.4 is false here
 	if !ok {
 		return values.Value{}
 	}
-	b, ok := f.EvalInt(x.Y)
+	b, ok := ctx.EvalInt(x.Y)
 	if !ok {
 		return values.Value{}
 	}
@@ -150,12 +150,12 @@ type Not struct {
 func (n *Not) Operands() []eval.Expression { return []eval.Expression{n.X} }
 func (n *Not) Type() *values.Type          { return n.typ }
 
-func (n *Not) Eval(f *eval.Context) values.Value {
-	v := n.X.Eval(f)
+func (n *Not) Eval(ctx *eval.Context) values.Value {
+	v := n.X.Eval(ctx)
 	if v.IsNull() {
 		return v
 	}
-	return values.OfBool(!f.IsTrue(&v))
+	return values.OfBool(!ctx.IsTrue(&v))
 }
 
 // newIsNull compiles x IS NULL. A constant operand is evaluated at compile time.
@@ -184,15 +184,15 @@ type Is struct {
 func (i *Is) Operands() []eval.Expression { return []eval.Expression{i.X} }
 func (i *Is) Type() *values.Type          { return &eval.Boolean }
 
-func (i *Is) Eval(f *eval.Context) values.Value {
+func (i *Is) Eval(ctx *eval.Context) values.Value {
 	if i.What == ast.LiteralNull {
 		if i.Not {
-			return values.OfBool(!f.EvalIsNull(i.X))
+			return values.OfBool(!ctx.EvalIsNull(i.X))
 		}
-		return values.OfBool(f.IsNull(i.X))
+		return values.OfBool(ctx.IsNull(i.X))
 	}
-	v := i.X.Eval(f)
-	is := !v.IsNull() && f.IsTrue(&v) == (i.What == ast.LiteralTrue)
+	v := i.X.Eval(ctx)
+	is := !v.IsNull() && ctx.IsTrue(&v) == (i.What == ast.LiteralTrue)
 	return values.OfBool(is != i.Not)
 }
 
@@ -277,8 +277,8 @@ func (t *TruthTest) Operands() []eval.Expression { return []eval.Expression{t.X}
 func (t *TruthTest) Type() *values.Type          { return eval.ConditionType(t.X) }
 func (t *TruthTest) Print(b *strings.Builder)    { eval.Print(b, t.X) }
 
-func (t *TruthTest) Eval(f *eval.Context) values.Value {
-	n, _, ok := f.EvalInteger(t.X)
+func (t *TruthTest) Eval(ctx *eval.Context) values.Value {
+	n, _, ok := ctx.EvalInteger(t.X)
 	if !ok {
 		return values.Value{}
 	}

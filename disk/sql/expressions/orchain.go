@@ -65,8 +65,8 @@ type orIndex struct {
 }
 
 // newOrIndex indexes an OR by the column that distinguishes its branches best. It returns nil if there is none.
-func newOrIndex(f *eval.Context, o *Or) (best *orIndex) {
-	if f.Session.Limits.Unoptimized || eval.IsVolatile(o) {
+func newOrIndex(ctx *eval.Context, o *Or) (best *orIndex) {
+	if ctx.Session.Limits.Unoptimized || eval.IsVolatile(o) {
 		return nil
 	}
 	const columnsTried = 4
@@ -83,7 +83,7 @@ func newOrIndex(f *eval.Context, o *Or) (best *orIndex) {
 		}
 		x := &orIndex{column: column, hasher: hasher, branches: map[uint64][]int{}}
 		for i, branch := range o.Items {
-			if hash, ok := x.hashBranch(f, c, branch); ok {
+			if hash, ok := x.hashBranch(ctx, c, branch); ok {
 				x.branches[hash] = append(x.branches[hash], i)
 			} else {
 				x.others = append(x.others, i)
@@ -98,7 +98,7 @@ func newOrIndex(f *eval.Context, o *Or) (best *orIndex) {
 
 // hashBranch hashes the constant that a branch compares the column with. It uses the hash function of the comparison
 // `model`.
-func (x *orIndex) hashBranch(f *eval.Context, model *Comparison, branch eval.Expression) (hash uint64, ok bool) {
+func (x *orIndex) hashBranch(ctx *eval.Context, model *Comparison, branch eval.Expression) (hash uint64, ok bool) {
 	for _, e := range Conjuncts(branch) {
 		c, ok := e.(*Comparison)
 		if !ok || c.comparator.Mode != model.comparator.Mode || c.comparator.Collation != model.comparator.Collation {
@@ -106,7 +106,7 @@ func (x *orIndex) hashBranch(f *eval.Context, model *Comparison, branch eval.Exp
 		}
 		column, constant := c.columnAndConstant()
 		if _, ok := c.Hasher(); ok && column != nil && column.Row == x.column.Row && column.Column == x.column.Column {
-			hash, null := x.hasher.Hash(f, constant)
+			hash, null := x.hasher.Hash(ctx, constant)
 			return hash, !null
 		}
 	}
@@ -141,17 +141,17 @@ func Conjuncts(e eval.Expression) []eval.Expression {
 }
 
 // evalIndexed evaluates only the branches that can be true. ok is false if all must be evaluated.
-func (o *Or) evalIndexed(f *eval.Context) (v values.Value, ok bool) {
-	x, known := f.State(o).(*orIndex)
+func (o *Or) evalIndexed(ctx *eval.Context) (v values.Value, ok bool) {
+	x, known := ctx.State(o).(*orIndex)
 	if !known {
-		x = newOrIndex(f, o)
-		f.SetState(o, x)
+		x = newOrIndex(ctx, o)
+		ctx.SetState(o, x)
 	}
 	if x == nil {
 		return v, false
 	}
 	var matching []int
-	hash, unknown := x.hasher.Hash(f, x.column)
+	hash, unknown := x.hasher.Hash(ctx, x.column)
 	switch {
 	case !unknown:
 		matching = x.branches[hash]
@@ -160,9 +160,9 @@ func (o *Or) evalIndexed(f *eval.Context) (v values.Value, ok bool) {
 	}
 	for _, branches := range [...][]int{matching, x.others} {
 		for _, i := range branches {
-			if v := o.Items[i].Eval(f); v.IsNull() {
+			if v := o.Items[i].Eval(ctx); v.IsNull() {
 				unknown = true
-			} else if f.IsTrue(&v) {
+			} else if ctx.IsTrue(&v) {
 				return values.OfBool(true), true
 			}
 		}

@@ -53,37 +53,37 @@ type cachedRegexp struct {
 	compiled *compiledRegexp
 }
 
-func (r *Regexp) Eval(f *eval.Context) values.Value {
-	text, ok := f.EvalString(r.X)
+func (r *Regexp) Eval(ctx *eval.Context) values.Value {
+	text, ok := ctx.EvalString(r.X)
 	if !ok {
 		return values.Value{}
 	}
 	compiled := r.compiled
 	if compiled == nil {
-		pattern, ok := f.EvalString(r.Pattern)
+		pattern, ok := ctx.EvalString(r.Pattern)
 		if !ok {
 			return values.Value{}
 		}
-		kept, _ := f.State(r).(*cachedRegexp)
+		kept, _ := ctx.State(r).(*cachedRegexp)
 		if kept == nil || kept.pattern != string(pattern) {
 			fresh, err := compileRegexp(values.Narrow(pattern, r.Pattern.Type()), r.fold, r.info)
 			if err != nil {
 				if eval.IsConstant(r.Pattern) {
-					f.Fail(err)
+					ctx.Fail(err)
 				}
 				return values.Value{}
 			}
 			kept = &cachedRegexp{string(pattern), fresh}
-			f.SetState(r, kept)
+			ctx.SetState(r, kept)
 		}
 		compiled = kept.compiled
 	}
 	text, _, _ = bytes.Cut(values.Narrow(text, r.X.Type()), []byte{0}) // like a C string, it ends at the first NUL
-	return values.OfBool(compiled.match(f, text))
+	return values.OfBool(compiled.match(ctx, text))
 }
 
 // bytesAsRunes makes each byte a character, which is what Go's matcher reads.
-func bytesAsRunes(f *eval.Context, text []byte) []byte {
+func bytesAsRunes(ctx *eval.Context, text []byte) []byte {
 	plain := true
 	for _, c := range text {
 		plain = plain && c < utf8.RuneSelf
@@ -91,7 +91,7 @@ func bytesAsRunes(f *eval.Context, text []byte) []byte {
 	if plain {
 		return text
 	}
-	runes := f.Buffer(2 * len(text))
+	runes := ctx.Buffer(2 * len(text))
 	for _, c := range text {
 		runes = utf8.AppendRune(runes, rune(c))
 	}

@@ -28,17 +28,17 @@ type compiledRegexp struct {
 	words *wordBytes // nil unless the pattern needs the markers of words
 }
 
-func (r *compiledRegexp) match(f *eval.Context, text []byte) bool {
+func (r *compiledRegexp) match(ctx *eval.Context, text []byte) bool {
 	if r.words == nil && r.size*len(text) <= regexpStepsFree {
-		return r.Match(bytesAsRunes(f, text))
+		return r.Match(bytesAsRunes(ctx, text))
 	}
-	return r.MatchReader(&interruptibleReader{f: f, text: text, words: r.words, deadline: time.Now().Add(regexpTimeMax + time.Duration(len(text))*regexpTimePerByte)})
+	return r.MatchReader(&interruptibleReader{ctx: ctx, text: text, words: r.words, deadline: time.Now().Add(regexpTimeMax + time.Duration(len(text))*regexpTimePerByte)})
 }
 
 // An interruptibleReader gives the matcher each byte as a character, until the statement is killed or the deadline
 // passes.
 type interruptibleReader struct {
-	f        *eval.Context
+	ctx      *eval.Context
 	text     []byte
 	at       int
 	words    *wordBytes
@@ -50,10 +50,10 @@ func (w *interruptibleReader) ReadRune() (rune, int, error) {
 	const checkInterval = 64
 	switch {
 	case w.at%checkInterval != 0:
-	case w.f.IsKilled():
-		w.f.Fail(disk.ErrKilled)
+	case w.ctx.IsKilled():
+		w.ctx.Fail(disk.ErrKilled)
 	case time.Now().After(w.deadline):
-		w.f.Fail(errno.TooComplex("REGEXP takes too long"))
+		w.ctx.Fail(errno.TooComplex("REGEXP takes too long"))
 	}
 	if w.words != nil && !w.marked {
 		if marker := w.words.markerAt(w.text, w.at); marker != 0 {
@@ -61,7 +61,7 @@ func (w *interruptibleReader) ReadRune() (rune, int, error) {
 			return marker, 1, nil
 		}
 	}
-	if w.at == len(w.text) || w.f.Err != nil {
+	if w.at == len(w.text) || w.ctx.Err != nil {
 		return 0, 0, io.EOF
 	}
 	w.at, w.marked = w.at+1, false

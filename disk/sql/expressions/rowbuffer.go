@@ -11,11 +11,11 @@ import (
 )
 
 // SpillSpace returns the memory budget and the directory for rows that spill to disk.
-func SpillSpace(f *eval.Context) spill.Space {
+func SpillSpace(ctx *eval.Context) spill.Space {
 	const withoutSettings = 16 << 20
-	space := spill.NewSpace(f.Session.TempDir, cmp.Or(f.Session.Limits.SpillThreshold, withoutSettings))
-	if f.Reads != nil {
-		space.Files = &f.Reads.TableFiles
+	space := spill.NewSpace(ctx.Session.TempDir, cmp.Or(ctx.Session.Limits.SpillThreshold, withoutSettings))
+	if ctx.Reads != nil {
+		space.Files = &ctx.Reads.TableFiles
 	}
 	return space
 }
@@ -62,7 +62,7 @@ func rowBytes(row []values.Value) (n int) {
 }
 
 // evalRow evaluates the arguments for the current row. It returns nil if one of the first notNull values is NULL.
-func (k *rowBuffer) evalRow(f *eval.Context, notNull int) []values.Value {
+func (k *rowBuffer) evalRow(ctx *eval.Context, notNull int) []values.Value {
 	row := make([]values.Value, len(k.args)+1)
 	row[len(k.args)] = values.OfInt(k.number)
 	k.number++
@@ -71,12 +71,12 @@ func (k *rowBuffer) evalRow(f *eval.Context, notNull int) []values.Value {
 			row[i] = row[at]
 			continue
 		}
-		v := arg.Eval(f)
-		if i < notNull && v.IsNull() || !f.Reserve(bufferedValueBytes+len(v.Bytes()), "the values of an aggregate") {
+		v := arg.Eval(ctx)
+		if i < notNull && v.IsNull() || !ctx.Reserve(bufferedValueBytes+len(v.Bytes()), "the values of an aggregate") {
 			return nil
 		}
 		if i < k.distinct {
-			v = f.RoundToScale(v, arg)
+			v = ctx.RoundToScale(v, arg)
 		}
 		row[i] = v.Clone()
 	}
@@ -84,18 +84,18 @@ func (k *rowBuffer) evalRow(f *eval.Context, notNull int) []values.Value {
 }
 
 // add buffers a row of evalRow.
-func (k *rowBuffer) add(f *eval.Context, row []values.Value) {
+func (k *rowBuffer) add(ctx *eval.Context, row []values.Value) {
 	if k.distinct > 0 && k.unique > 0 && k.unique <= searchedRowsMax {
-		if _, known := slices.BinarySearchFunc(k.rows[:k.unique], row, k.keyOrder(f)); known {
+		if _, known := slices.BinarySearchFunc(k.rows[:k.unique], row, k.keyOrder(ctx)); known {
 			return
 		}
 	}
 	k.rows, k.bytes = append(k.rows, row), k.bytes+rowBytes(row)
 	if k.distinct > 0 && len(k.rows) >= max(2*k.unique, compactMin) {
-		k.compact(f)
+		k.compact(ctx)
 	}
 	if k.bytes-k.counted >= smallBufferBytes {
-		k.count(f)
+		k.count(ctx)
 	}
 }
 
@@ -104,16 +104,16 @@ func (k *rowBuffer) add(f *eval.Context, row []values.Value) {
 const searchedRowsMax = 4096
 
 // count adds the buffer's growth to the statement's total, and spills the buffer if the total is too large.
-func (k *rowBuffer) count(f *eval.Context) {
+func (k *rowBuffer) count(ctx *eval.Context) {
 	if k.file == nil {
-		k.file = aggregateFile(f)
+		k.file = aggregateFile(ctx)
 	}
 	if k.file.InMemory, k.counted = k.file.InMemory+k.bytes-k.counted, k.bytes; k.file.InMemory <= k.file.Space.Memory {
 		return
 	}
 	var err error
 	if k.spilled, err = k.file.Append(k.spilled, len(k.rows), func(i int) []values.Value { return k.rows[i] }); err != nil {
-		f.Fail(err)
+		ctx.Fail(err)
 	}
 	k.uncount()
 	k.rows, k.unique, k.bytes = nil, 0, 0
@@ -126,14 +126,14 @@ func (k *rowBuffer) uncount() {
 }
 
 // aggregateFile returns the file that the aggregates of a statement share.
-func aggregateFile(f *eval.Context) *spill.Chains {
-	for _, file := range f.Files {
+func aggregateFile(ctx *eval.Context) *spill.Chains {
+	for _, file := range ctx.Files {
 		if chains, ok := file.(*spill.Chains); ok {
 			return chains
 		}
 	}
-	chains := &spill.Chains{Space: SpillSpace(f)}
-	f.Files = append(f.Files, chains)
+	chains := &spill.Chains{Space: SpillSpace(ctx)}
+	ctx.Files = append(ctx.Files, chains)
 	return chains
 }
 
@@ -141,10 +141,10 @@ func aggregateFile(f *eval.Context) *spill.Chains {
 type rowOrder func(a, b []values.Value) int
 
 // keyOrder orders rows by the values that identify them.
-func (k *rowBuffer) keyOrder(f *eval.Context) rowOrder {
+func (k *rowBuffer) keyOrder(ctx *eval.Context) rowOrder {
 	return func(a, b []values.Value) int {
 		for i := range k.distinct {
-			if c := k.compareValue(f, a, b, i); c != 0 {
+			if c := k.compareValue(ctx, a, b, i); c != 0 {
 				return c
 			}
 		}
@@ -163,7 +163,7 @@ func thenByNumber(order rowOrder) rowOrder {
 }
 
 // compareValue orders two rows by one of their values; NULL comes first.
-func (k *rowBuffer) compareValue(f *eval.Context, a, b []values.Value, i int) int {
+func (k *rowBuffer) compareValue(ctx *eval.Context, a, b []values.Value, i int) int {
 	x, y := &a[i], &b[i]
 	switch {
 	case x.Kind == values.Int && y.Kind == values.Int && k.comparators[i].Mode == eval.AsInts:
@@ -177,14 +177,14 @@ func (k *rowBuffer) compareValue(f *eval.Context, a, b []values.Value, i int) in
 	case x.IsEnum() && y.IsEnum() && k.args[i].Type().SortsByNumber(): // a subquery gives only the text of an ENUM or SET
 		return cmp.Compare(x.Uint(), y.Uint())
 	}
-	mark, t := f.Mark(), k.args[i].Type()
-	defer f.Release(mark)
-	return k.comparators[i].CompareValues(f, x, y, t, t)
+	mark, t := ctx.Mark(), k.args[i].Type()
+	defer ctx.Release(mark)
+	return k.comparators[i].CompareValues(ctx, x, y, t, t)
 }
 
 // compact sorts the rows in memory and removes duplicates, keeping the first of each.
-func (k *rowBuffer) compact(f *eval.Context) {
-	order := k.keyOrder(f)
+func (k *rowBuffer) compact(ctx *eval.Context) {
+	order := k.keyOrder(ctx)
 	old, added := k.rows[:k.unique], k.rows[k.unique:]
 	if len(added) == 0 {
 		return
@@ -207,15 +207,15 @@ func (k *rowBuffer) compact(f *eval.Context) {
 
 // each calls do with the rows, without duplicates, until it returns false. Their order is that of their keys, unless
 // another is given. A row is valid during the call, which may change it.
-func (k *rowBuffer) each(f *eval.Context, order rowOrder, do func(row []values.Value) bool) {
+func (k *rowBuffer) each(ctx *eval.Context, order rowOrder, do func(row []values.Value) bool) {
 	if k.uncount(); k.spilled != (spill.Chunk{}) {
-		if err := k.eachSpilled(f, order, do); err != nil {
-			f.Fail(err)
+		if err := k.eachSpilled(ctx, order, do); err != nil {
+			ctx.Fail(err)
 		}
 		return
 	}
 	if k.distinct > 0 {
-		k.compact(f)
+		k.compact(ctx)
 	}
 	if order != nil {
 		slices.SortFunc(k.rows, thenByNumber(order))
@@ -225,10 +225,10 @@ func (k *rowBuffer) each(f *eval.Context, order rowOrder, do func(row []values.V
 	}
 }
 
-func (k *rowBuffer) eachSpilled(f *eval.Context, order rowOrder, do func(row []values.Value) bool) error {
+func (k *rowBuffer) eachSpilled(ctx *eval.Context, order rowOrder, do func(row []values.Value) bool) error {
 	first := order
 	if k.distinct > 0 {
-		first = k.keyOrder(f)
+		first = k.keyOrder(ctx)
 	}
 	sorted := spill.NewBuffer(k.file.Space, thenByNumber(first))
 	defer sorted.Close()

@@ -46,23 +46,23 @@ func (a *Arithmetic) planScaled() {
 
 // evalScaled returns a value times 10^scale, where scale is the one that its Decimal would have. ok is false for NULL and
 // for a number that does not fit.
-func evalScaled(f *eval.Context, e eval.Expression) (n int64, scale int, ok bool) {
+func evalScaled(ctx *eval.Context, e eval.Expression) (n int64, scale int, ok bool) {
 	switch e := e.(type) {
 	case *Arithmetic:
 		if e.scaledDepth > 0 {
-			return e.evalScaled(f)
+			return e.evalScaled(ctx)
 		}
 		return 0, 0, false
 	case *eval.Column:
 		if e.Definition.Type == disk.TypeDecimal {
-			n, ok = values.DecodeScaled(e.Definition, e.RawValue(f))
+			n, ok = values.DecodeScaled(e.Definition, e.RawValue(ctx))
 			return n, e.Definition.Decimals(), ok
 		}
 	case *eval.Literal, *eval.Parameter:
 	default:
 		return 0, 0, false
 	}
-	switch v := e.Eval(f); v.Kind {
+	switch v := e.Eval(ctx); v.Kind {
 	case values.Int, values.Uint:
 		return int64(v.Uint64()), 0, v.Kind == values.Int || int64(v.Uint64()) >= 0
 	case values.DecimalKind:
@@ -73,12 +73,12 @@ func evalScaled(f *eval.Context, e eval.Expression) (n int64, scale int, ok bool
 	return 0, 0, false
 }
 
-func (a *Arithmetic) evalScaled(f *eval.Context) (n int64, scale int, ok bool) {
-	x, xScale, ok := evalScaled(f, a.X)
+func (a *Arithmetic) evalScaled(ctx *eval.Context) (n int64, scale int, ok bool) {
+	x, xScale, ok := evalScaled(ctx, a.X)
 	if !ok {
 		return 0, 0, false
 	}
-	y, yScale, ok := evalScaled(f, a.Y)
+	y, yScale, ok := evalScaled(ctx, a.Y)
 	if !ok {
 		return 0, 0, false
 	}

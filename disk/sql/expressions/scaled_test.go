@@ -14,7 +14,7 @@ import (
 // TestScaledEqualsDecimal computes with random DECIMAL columns in both ways. The results must have the same digits and scale.
 func TestScaledEqualsDecimal(t *testing.T) {
 	random := rand.New(rand.NewPCG(testenv.Seed(t), 1))
-	f := &eval.Context{Session: eval.NewSession(0, 8, 8), Rows: []*disk.Row{{Values: make([][]byte, 2)}}}
+	ctx := &eval.Context{Session: eval.NewSession(0, 8, 8), Rows: []*disk.Row{{Values: make([][]byte, 2)}}}
 	operand := func(column int) (eval.Expression, values.Decimal) {
 		precision := 1 + random.IntN(18)
 		scale := random.IntN(precision + 1)
@@ -23,9 +23,9 @@ func TestScaledEqualsDecimal(t *testing.T) {
 		if back, ok := d.Scaled(); !ok || back != n {
 			t.Fatalf("%d at scale %d comes back as %d", n, scale, back)
 		}
-		f.Rows[0].Values[column] = d.AppendColumn(nil, precision, scale)
+		ctx.Rows[0].Values[column] = d.AppendColumn(nil, precision, scale)
 		definition := &disk.Column{Type: disk.TypeDecimal, Length: precision + 1 + min(scale, 1), Flags: disk.FlagSigned | disk.Decimals(scale)}
-		d.Decode(definition, f.Rows[0].Values[column])
+		d.Decode(definition, ctx.Rows[0].Values[column])
 		return eval.NewColumn(0, column, definition, disk.FormRow), d
 	}
 	operations := []func(x, y *values.Decimal) (values.Decimal, bool){(*values.Decimal).Add, (*values.Decimal).Subtract, (*values.Decimal).Multiply}
@@ -33,18 +33,18 @@ func TestScaledEqualsDecimal(t *testing.T) {
 	for i := range 30_000 {
 		x, dx := operand(0)
 		y, dy := operand(1)
-		e, err := newArithmetic(f.Session, []ast.Op{ast.OpAdd, ast.OpSubtract, ast.OpMultiply}[i%3], x, y)
+		e, err := newArithmetic(ctx.Session, []ast.Op{ast.OpAdd, ast.OpSubtract, ast.OpMultiply}[i%3], x, y)
 		if err != nil {
 			t.Fatal(err)
 		}
-		if _, _, ok := evalScaled(f, e); ok {
+		if _, _, ok := evalScaled(ctx, e); ok {
 			scaled++
 		}
-		v := e.Eval(f)
+		v := e.Eval(ctx)
 		if want, _ := operations[i%3](&dx, &dy); v.Decimal() != want {
 			t.Fatalf("%v, operation %d, %v: %v, want %v", dx, i%3, dy, v.Decimal(), want)
 		}
-		f.Release(eval.Mark{})
+		ctx.Release(eval.Mark{})
 	}
 	if scaled < 10_000 {
 		t.Errorf("only %d results were computed as scaled integers", scaled)

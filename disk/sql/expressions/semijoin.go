@@ -15,9 +15,9 @@ type indexedSubquery interface {
 	// Probe calls the callback for every row that equals key, and possibly for others; a NULL in key matches NULL.
 	// count is the number of earlier probes. Probe returns false, and does nothing, if there is no index or if reading
 	// all rows once has become cheaper.
-	Probe(f *eval.Context, key []values.Value, count int, each func(row []values.Value) bool) bool
+	Probe(ctx *eval.Context, key []values.Value, count int, each func(row []values.Value) bool) bool
 	// NewHashTable returns a table that is closed with the statement.
-	NewHashTable(f *eval.Context) *spill.HashTable
+	NewHashTable(ctx *eval.Context) *spill.HashTable
 }
 
 // A semiJoin evaluates IN and NOT IN with a subquery without comparing each of its rows. It gets candidates from an
@@ -94,7 +94,7 @@ func (q *SubqueryExpr) JoinKind() string {
 // A semiJoinRun is the state of a semiJoin during one statement.
 type semiJoinRun struct {
 	*SubqueryExpr
-	f        *eval.Context
+	ctx      *eval.Context
 	probes   int
 	table    *spill.HashTable
 	key, row []values.Value
@@ -107,18 +107,18 @@ type semiJoinRun struct {
 }
 
 // evalSemiJoin evaluates the predicate. ok is false if all rows of the subquery must be compared.
-func (q *SubqueryExpr) evalSemiJoin(f *eval.Context) (v values.Value, ok bool) {
+func (q *SubqueryExpr) evalSemiJoin(ctx *eval.Context) (v values.Value, ok bool) {
 	j := q.semiJoin
-	r, _ := f.State(j.right[0]).(*semiJoinRun)
+	r, _ := ctx.State(j.right[0]).(*semiJoinRun)
 	if r == nil {
-		r = &semiJoinRun{SubqueryExpr: q, f: f, key: make([]values.Value, len(j.left))}
+		r = &semiJoinRun{SubqueryExpr: q, ctx: ctx, key: make([]values.Value, len(j.left))}
 		r.onRow, r.onEntry = r.compareRow, r.compareEntry
-		f.SetState(j.right[0], r)
+		ctx.SetState(j.right[0], r)
 	}
 	negated := q.not != (q.kind == subqueryAll)
 	nullMatters := !q.topLevel || negated
 	for i, x := range j.left {
-		if r.key[i] = x.Eval(f); r.key[i].IsNull() {
+		if r.key[i] = x.Eval(ctx); r.key[i].IsNull() {
 			if nullMatters && len(j.left) == 1 && !q.Subquery.Correlated() {
 				return r.resultForNull(negated), true
 			}
@@ -129,7 +129,7 @@ func (q *SubqueryExpr) evalSemiJoin(f *eval.Context) (v values.Value, ok bool) {
 	if !r.probe(nullMatters && j.nullable) && !r.searchTable(nullMatters) {
 		return v, false
 	}
-	if f.Err != nil || !r.found && r.unknown {
+	if ctx.Err != nil || !r.found && r.unknown {
 		return v, true
 	}
 	return values.OfBool(r.found != negated), true
@@ -139,7 +139,7 @@ func (q *SubqueryExpr) evalSemiJoin(f *eval.Context) (v values.Value, ok bool) {
 func (r *semiJoinRun) resultForNull(negated bool) values.Value {
 	if !r.counted {
 		r.counted = true
-		r.Subquery.Run(r.f, func([]values.Value) bool {
+		r.Subquery.Run(r.ctx, func([]values.Value) bool {
 			r.hasRows = true
 			return false
 		})
@@ -156,12 +156,12 @@ func (r *semiJoinRun) probe(findsNull bool) bool {
 	if j.hashers == nil {
 		count = 0 // there is nothing cheaper to switch to
 	}
-	if r.table != nil || findsNull && len(r.key) > 1 || !j.rows.Probe(r.f, r.key, count, r.onRow) {
+	if r.table != nil || findsNull && len(r.key) > 1 || !j.rows.Probe(r.ctx, r.key, count, r.onRow) {
 		return false
 	}
 	if r.probes++; findsNull && !r.found && !r.unknown {
 		r.key[0], r.seeksNull = values.Value{}, true
-		j.rows.Probe(r.f, r.key, 0, r.onRow)
+		j.rows.Probe(r.ctx, r.key, 0, r.onRow)
 	}
 	return true
 }
@@ -174,7 +174,7 @@ func (r *semiJoinRun) searchTable(findsNull bool) bool {
 	if r.table == nil || !r.table.Sealed() {
 		r.buildTable()
 	}
-	if r.f.Err != nil {
+	if r.ctx.Err != nil {
 		return true
 	}
 	_, err := r.table.Find(r.hash(r.semiJoin.left), r.onEntry)
@@ -183,14 +183,14 @@ func (r *semiJoinRun) searchTable(findsNull bool) bool {
 		_, err = r.table.Find(rowsWithNull, r.onEntry)
 	}
 	if err != nil {
-		r.f.Fail(err)
+		r.ctx.Fail(err)
 	}
 	return true
 }
 
 func (r *semiJoinRun) hash(columns []eval.Expression) (key uint64) {
 	for i, e := range columns {
-		h, null := r.semiJoin.hashers[i].Hash(r.f, e)
+		h, null := r.semiJoin.hashers[i].Hash(r.ctx, e)
 		if null {
 			return rowsWithNull
 		}
@@ -200,10 +200,10 @@ func (r *semiJoinRun) hash(columns []eval.Expression) (key uint64) {
 }
 
 func (r *semiJoinRun) buildTable() {
-	f := r.f
-	r.table = r.semiJoin.rows.NewHashTable(f)
+	ctx := r.ctx
+	r.table = r.semiJoin.rows.NewHashTable(ctx)
 	var entry, previous []byte
-	r.Subquery.Run(f, func(row []values.Value) bool {
+	r.Subquery.Run(ctx, func(row []values.Value) bool {
 		entry = entry[:0]
 		for i := range row {
 			entry = row[i].AppendEncoded(entry)
@@ -211,16 +211,16 @@ func (r *semiJoinRun) buildTable() {
 		if bytes.Equal(entry, previous) {
 			return true
 		}
-		before := f.SetCells(row)
+		before := ctx.SetCells(row)
 		if err := r.table.Add(r.hash(r.semiJoin.right), entry); err != nil {
-			f.Fail(err)
+			ctx.Fail(err)
 		}
-		f.SetCells(before)
+		ctx.SetCells(before)
 		entry, previous = previous, entry
-		return f.Err == nil
+		return ctx.Err == nil
 	})
 	if err := r.table.Seal(); err != nil {
-		f.Fail(err)
+		ctx.Fail(err)
 	}
 }
 
@@ -236,9 +236,9 @@ func (r *semiJoinRun) compareEntry(entry []byte) bool {
 
 // compareRow compares a candidate, and reports whether the search goes on.
 func (r *semiJoinRun) compareRow(row []values.Value) bool {
-	before, comparator := r.f.SetCells(row), r.comparator.WithoutConversion()
-	order, null := comparator.Compare(r.f, r.x, r.cells)
-	r.f.SetCells(before)
+	before, comparator := r.ctx.SetCells(row), r.comparator.WithoutConversion()
+	order, null := comparator.Compare(r.ctx, r.x, r.cells)
+	r.ctx.SetCells(before)
 	r.found, r.unknown = !null && order == 0, r.unknown || null
-	return !r.found && !(r.unknown && r.seeksNull) && r.f.Err == nil
+	return !r.found && !(r.unknown && r.seeksNull) && r.ctx.Err == nil
 }

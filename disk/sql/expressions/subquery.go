@@ -137,9 +137,11 @@ func (q *SubqueryExpr) readTimes() {
 // strings.
 type noWarning struct{ eval.Expression }
 
-func (q noWarning) Operands() []eval.Expression       { return []eval.Expression{q.Expression} }
-func (q noWarning) Print(b *strings.Builder)          { eval.Print(b, q.Expression) }
-func (q noWarning) Eval(f *eval.Context) values.Value { return q.Expression.Eval(f).WithoutWarning() }
+func (q noWarning) Operands() []eval.Expression { return []eval.Expression{q.Expression} }
+func (q noWarning) Print(b *strings.Builder)    { eval.Print(b, q.Expression) }
+func (q noWarning) Eval(ctx *eval.Context) values.Value {
+	return q.Expression.Eval(ctx).WithoutWarning()
+}
 
 // useConstantItem compares with the selected item as a constant, if it is one.
 func (q *SubqueryExpr) useConstantItem() {
@@ -183,20 +185,20 @@ func (s *cachedOperand) Print(b *strings.Builder)    { eval.Print(b, s.Expressio
 
 func (s *cachedOperand) Type() *values.Type { return &s.typ }
 
-func (s *cachedOperand) Eval(f *eval.Context) values.Value {
-	if kept, ok := f.State(s).(*values.Value); ok {
+func (s *cachedOperand) Eval(ctx *eval.Context) values.Value {
+	if kept, ok := ctx.State(s).(*values.Value); ok {
 		return *kept
 	}
-	return s.Expression.Eval(f) // the caller only inspects a constant
+	return s.Expression.Eval(ctx) // the caller only inspects a constant
 }
 
 // refresh evaluates the operand and caches its value.
-func (s *cachedOperand) refresh(f *eval.Context) values.Value {
-	v := s.Expression.Eval(f)
-	kept, ok := f.State(s).(*values.Value)
+func (s *cachedOperand) refresh(ctx *eval.Context) values.Value {
+	v := s.Expression.Eval(ctx)
+	kept, ok := ctx.State(s).(*values.Value)
 	if !ok {
 		kept = new(values.Value)
-		f.SetState(s, kept)
+		ctx.SetState(s, kept)
 	}
 	*kept = v
 	return v
@@ -266,46 +268,46 @@ func readsUserVariables(q eval.Subquery) bool {
 // IsSubquery marks an expression whose value is known only at run time.
 func (q *SubqueryExpr) IsSubquery() {}
 
-func (q *SubqueryExpr) Eval(f *eval.Context) values.Value {
+func (q *SubqueryExpr) Eval(ctx *eval.Context) values.Value {
 	switch q.kind {
 	case subqueryExists:
-		if known, ok := f.State(q).(*bool); ok {
+		if known, ok := ctx.State(q).(*bool); ok {
 			return values.OfBool(*known)
 		}
 		found := false
-		q.Subquery.Run(f, func([]values.Value) bool {
+		q.Subquery.Run(ctx, func([]values.Value) bool {
 			found = true
 			return false
 		})
 		if !q.Subquery.Correlated() {
-			f.SetState(q, &found)
+			ctx.SetState(q, &found)
 		}
 		return values.OfBool(found)
 	case subqueryScalar:
-		return q.scalarValue(f, 0)
+		return q.scalarValue(ctx, 0)
 	}
-	return q.evalQuantified(f)
+	return q.evalQuantified(ctx)
 }
 
 // scalarValue returns a column of the subquery's single row.
-func (q *SubqueryExpr) scalarValue(f *eval.Context, column int) (only values.Value) {
+func (q *SubqueryExpr) scalarValue(ctx *eval.Context, column int) (only values.Value) {
 	rows := 0
-	q.Subquery.Run(f, func(row []values.Value) bool {
+	q.Subquery.Run(ctx, func(row []values.Value) bool {
 		if rows++; rows > 1 {
 			only = values.Value{}
-			q.reportTooManyRows(f)
+			q.reportTooManyRows(ctx)
 			return false
 		}
 		if only = row[column]; only.Kind == values.String && q.Subquery.Types()[column].Column == disk.TypeBit {
 			only = only.AsInteger()
 		} else if only.Kind == values.String {
-			only = values.OfString(f.CopyBytes(only.Bytes())).WithoutWarning() // an ENUM or SET loses its number
+			only = values.OfString(ctx.CopyBytes(only.Bytes())).WithoutWarning() // an ENUM or SET loses its number
 		} else if only.Kind == values.DecimalKind {
-			only = f.NewDecimal(only.Decimal())
+			only = ctx.NewDecimal(only.Decimal())
 		}
 		return true
 	})
-	if f.Err != nil {
+	if ctx.Err != nil {
 		return values.Value{}
 	}
 	return only
@@ -313,31 +315,31 @@ func (q *SubqueryExpr) scalarValue(f *eval.Context, column int) (only values.Val
 
 // reportTooManyRows reports a second row in a scalar subquery. With IGNORE, an uncorrelated subquery warns only
 // once.
-func (q *SubqueryExpr) reportTooManyRows(f *eval.Context) {
+func (q *SubqueryExpr) reportTooManyRows(ctx *eval.Context) {
 	sqlErr := errno.New(errno.SubqueryNo1Row)
 	switch {
-	case !f.IgnoreErrors:
-		f.Fail(sqlErr)
+	case !ctx.IgnoreErrors:
+		ctx.Fail(sqlErr)
 	case q.Subquery.Correlated():
-		f.AddWarning("Error", sqlErr)
-	case f.State(q) == nil:
-		f.AddWarning("Error", sqlErr)
-		f.SetState(q, true)
+		ctx.AddWarning("Error", sqlErr)
+	case ctx.State(q) == nil:
+		ctx.AddWarning("Error", sqlErr)
+		ctx.SetState(q, true)
 	}
 }
 
 // evalQuantified searches for a deciding row, one that satisfies the comparison for ANY and one that fails it for
 // ALL.
-func (q *SubqueryExpr) evalQuantified(f *eval.Context) values.Value {
+func (q *SubqueryExpr) evalQuantified(ctx *eval.Context) values.Value {
 	leftIsNull := false
 	if q.cachedLeft != nil {
-		v := q.cachedLeft.refresh(f)
+		v := q.cachedLeft.refresh(ctx)
 		if leftIsNull = v.IsNull(); leftIsNull && q.topLevel && !q.not && q.kind == subqueryAny {
 			return v
 		}
 	}
 	if q.semiJoin != nil {
-		if v, ok := q.evalSemiJoin(f); ok {
+		if v, ok := q.evalSemiJoin(ctx); ok {
 			return v
 		}
 	}
@@ -347,10 +349,10 @@ func (q *SubqueryExpr) evalQuantified(f *eval.Context) values.Value {
 	if !q.isMembershipTest() && q.usesMinMax() {
 		run, comparer = q.runMinMax, q.comparator
 	}
-	run(f, func(row []values.Value) bool {
-		before := f.SetCells(row)
-		order, null := comparer.Compare(f, q.x, q.cells)
-		f.SetCells(before)
+	run(ctx, func(row []values.Value) bool {
+		before := ctx.SetCells(row)
+		order, null := comparer.Compare(ctx, q.x, q.cells)
+		ctx.SetCells(before)
 		if null {
 			if unknown = true; leftIsNull { // all other comparisons are unknown too
 				return false
@@ -359,9 +361,9 @@ func (q *SubqueryExpr) evalQuantified(f *eval.Context) values.Value {
 			decided = true
 			return false
 		}
-		return f.Err == nil
+		return ctx.Err == nil
 	})
-	if !decided && unknown || f.Err != nil {
+	if !decided && unknown || ctx.Err != nil {
 		return values.Value{}
 	}
 	return values.OfBool(decided != all != q.not)
@@ -376,12 +378,12 @@ func (q *SubqueryExpr) usesMinMax() bool {
 }
 
 // runMinMax yields only the deciding rows, which are one with NULL and the minimum or maximum.
-func (q *SubqueryExpr) runMinMax(f *eval.Context, each func(row []values.Value) bool) {
-	rows, ok := f.State(q).(*[][]values.Value)
+func (q *SubqueryExpr) runMinMax(ctx *eval.Context, each func(row []values.Value) bool) {
+	rows, ok := ctx.State(q).(*[][]values.Value)
 	if !ok {
-		found := q.findMinMax(f)
+		found := q.findMinMax(ctx)
 		rows = &found
-		f.SetState(q, rows)
+		ctx.SetState(q, rows)
 	}
 	for _, row := range *rows {
 		if !each(row) {
@@ -390,21 +392,21 @@ func (q *SubqueryExpr) runMinMax(f *eval.Context, each func(row []values.Value) 
 	}
 }
 
-func (q *SubqueryExpr) findMinMax(f *eval.Context) (rows [][]values.Value) {
+func (q *SubqueryExpr) findMinMax(ctx *eval.Context) (rows [][]values.Value) {
 	t := q.Subquery.Types()[0]
 	how, best, null := eval.ComparatorFor(t), values.Value{}, false
 	highest := (q.op == ast.OpLess || q.op == ast.OpLessOrEqual) != (q.kind == subqueryAll)
 	if c, ok := q.Subquery.(eval.PlannedSubquery); ok && c.Unread() {
-		defer func(before int) { f.RowNumber = before }(f.RowNumber)
+		defer func(before int) { ctx.RowNumber = before }(ctx.RowNumber)
 	}
-	q.Subquery.Run(f, func(row []values.Value) bool {
+	q.Subquery.Run(ctx, func(row []values.Value) bool {
 		v := row[0]
 		if v.IsNull() {
 			null = true
-		} else if best.IsNull() || (how.CompareValues(f, &v, &best, t, t) > 0) == highest {
+		} else if best.IsNull() || (how.CompareValues(ctx, &v, &best, t, t) > 0) == highest {
 			best = v.Clone()
 		}
-		return f.Err == nil
+		return ctx.Err == nil
 	})
 	if null && (best.IsNull() || q.kind == subqueryAll) {
 		rows = append(rows, []values.Value{{}})
@@ -452,14 +454,14 @@ var (
 	_ eval.MultiColumn   = (*subqueryColumn)(nil)
 )
 
-func (c *subqueryColumn) Columns() []eval.Expression        { return []eval.Expression{c} }
-func (c *subqueryColumn) Operands() []eval.Expression       { return []eval.Expression{c.of} }
-func (c *subqueryColumn) Print(b *strings.Builder)          { c.of.Print(b) }
-func (c *subqueryColumn) IsSubquery()                       {}
-func (c *subqueryColumn) Unread() bool                      { return c.of.Unread() }
-func (c *subqueryColumn) Tables() uint64                    { return c.of.Tables() }
-func (c *subqueryColumn) Type() *values.Type                { return c.of.Subquery.Types()[c.column] }
-func (c *subqueryColumn) Eval(f *eval.Context) values.Value { return c.of.scalarValue(f, c.column) }
+func (c *subqueryColumn) Columns() []eval.Expression          { return []eval.Expression{c} }
+func (c *subqueryColumn) Operands() []eval.Expression         { return []eval.Expression{c.of} }
+func (c *subqueryColumn) Print(b *strings.Builder)            { c.of.Print(b) }
+func (c *subqueryColumn) IsSubquery()                         {}
+func (c *subqueryColumn) Unread() bool                        { return c.of.Unread() }
+func (c *subqueryColumn) Tables() uint64                      { return c.of.Tables() }
+func (c *subqueryColumn) Type() *values.Type                  { return c.of.Subquery.Types()[c.column] }
+func (c *subqueryColumn) Eval(ctx *eval.Context) values.Value { return c.of.scalarValue(ctx, c.column) }
 
 var (
 	_ eval.Parent        = (*SubqueryExpr)(nil)

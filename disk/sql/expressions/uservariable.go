@@ -68,19 +68,19 @@ func (u *UserVariable) Volatility() eval.Volatility {
 	return eval.Immutable
 }
 
-func (u *UserVariable) Eval(f *eval.Context) values.Value {
-	v, _ := u.EvalNumber(f, u.typ.Class())
+func (u *UserVariable) Eval(ctx *eval.Context) values.Value {
+	v, _ := u.EvalNumber(ctx, u.typ.Class())
 	return v
 }
 
 // EvalNumber converts the current value directly to the class that an operator needs. After SET @sum = 0,
 // @sum + price must not pass through an integer.
-func (u *UserVariable) EvalNumber(f *eval.Context, in values.Class) (values.Value, bool) {
-	v := f.Session.Variables[u.Name].WithoutWarning()
+func (u *UserVariable) EvalNumber(ctx *eval.Context, in values.Class) (values.Value, bool) {
+	v := ctx.Session.Variables[u.Name].WithoutWarning()
 	switch {
 	case v.IsNull():
 	case in == values.ClassString && v.Kind != values.String:
-		v = f.EvalStringValue(eval.NewLiteral(v, currentType)).WithoutWarning()
+		v = ctx.EvalStringValue(eval.NewLiteral(v, currentType)).WithoutWarning()
 	case in == values.ClassInt && v.Kind == values.Double:
 		v = values.OfDouble(math.Trunc(v.Double()))
 		v = values.OfInt(v.Int())
@@ -89,7 +89,7 @@ func (u *UserVariable) EvalNumber(f *eval.Context, in values.Class) (values.Valu
 	case in == values.ClassDouble && v.Kind != values.Double:
 		v = values.OfDouble(v.Double())
 	case in == values.ClassDecimal:
-		v = f.NewDecimal(v.Decimal())
+		v = ctx.NewDecimal(v.Decimal())
 	}
 	return v, true
 }
@@ -101,8 +101,8 @@ func (u *UserVariable) Dynamic() {}
 var currentType = values.Type{Column: disk.TypeDouble, Decimals: values.NotFixedDecimals, VariableScale: true}
 
 // EvalAsString is the current value as a string, whatever type the variable had at first.
-func (u *UserVariable) EvalAsString(f *eval.Context) (text []byte, ok, is bool) {
-	v, _ := u.EvalNumber(f, values.ClassString)
+func (u *UserVariable) EvalAsString(ctx *eval.Context) (text []byte, ok, is bool) {
+	v, _ := u.EvalNumber(ctx, values.ClassString)
 	return v.Bytes(), !v.IsNull(), true
 }
 
@@ -139,24 +139,24 @@ func (a *Assignment) Type() *values.Type { return &a.typ }
 // Volatility is Stable, because the value is the operand's: WHERE (@n := 0) = 0 runs once.
 func (a *Assignment) Volatility() eval.Volatility { return eval.Stable }
 
-func (a *Assignment) Eval(f *eval.Context) values.Value {
-	v := a.X.Eval(f)
+func (a *Assignment) Eval(ctx *eval.Context) values.Value {
+	v := a.X.Eval(ctx)
 	if v.Kind == values.DecimalKind {
-		v = f.NewDecimal(v.Decimal())
+		v = ctx.NewDecimal(v.Decimal())
 	} else if v.IsEnum() && a.typ.Class() == values.ClassInt { // BIT
 		v = v.AsInteger()
 	} else if v.IsTemporal() || v.IsEnum() {
-		v = values.OfString(f.ToString(&v, a.X.Type()))
+		v = values.OfString(ctx.ToString(&v, a.X.Type()))
 	}
 	t := &a.typ
 	if a.X.Type().Column == disk.TypeNull {
 		t = a.X.Type()
 	}
-	if !f.Session.Memory.Add(len(v.Bytes())) {
-		f.Fail(errno.NoMemory("a user variable"))
+	if !ctx.Session.Memory.Add(len(v.Bytes())) {
+		ctx.Fail(errno.NoMemory("a user variable"))
 		return values.Value{}
 	}
-	f.Session.SetVariable(a.Name, v, t)
+	ctx.Session.SetVariable(a.Name, v, t)
 	return v.WithoutWarning()
 }
 

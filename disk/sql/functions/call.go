@@ -20,7 +20,7 @@ type builtin struct {
 	name     string
 	min, max int
 	prepare  func(c *Call, s *eval.Session) error
-	run      func(c *Call, f *eval.Context) values.Value
+	run      func(c *Call, ctx *eval.Context) values.Value
 	flags    uint8
 }
 
@@ -60,9 +60,9 @@ func (c *Call) Operands() []eval.Expression { return c.Args }
 func (c *Call) Type() *values.Type          { return &c.typ }
 func (c *Call) IsRewritten() bool           { return c.name == "collate" }
 
-func (c *Call) argType(i int) *values.Type                       { return c.Args[i].Type() }
-func (c *Call) argLength(i int) int                              { return c.Args[i].Type().CharLength() }
-func (c *Call) evalString(f *eval.Context, i int) ([]byte, bool) { return f.EvalString(c.Args[i]) }
+func (c *Call) argType(i int) *values.Type                         { return c.Args[i].Type() }
+func (c *Call) argLength(i int) int                                { return c.Args[i].Type().CharLength() }
+func (c *Call) evalString(ctx *eval.Context, i int) ([]byte, bool) { return ctx.EvalString(c.Args[i]) }
 
 var builtins = indexByName(controlFunctions, mathFunctions, stringFunctions, searchFunctions, dateFunctions, clockFunctions,
 	cryptoFunctions, sessionFunctions, lockFunctions, xmlFunctions, spatialFunctions, jsonFunctions)
@@ -93,12 +93,12 @@ func (c *Call) SharedInSubquery() bool {
 	return c.name == "uuid" || c.name == "uuid_short" || c.name == "sysdate" || c.name == "last_insert_id"
 }
 
-func (c *Call) Eval(f *eval.Context) values.Value {
-	v := c.run(c, f)
+func (c *Call) Eval(ctx *eval.Context) values.Value {
+	v := c.run(c, ctx)
 	if c.typ.Fraction > 0 && v.Fraction() != c.typ.Fraction {
-		return f.ToFractional(&v, c.typ.TemporalKind(), c.typ.Fraction)
+		return ctx.ToFractional(&v, c.typ.TemporalKind(), c.typ.Fraction)
 	}
-	if v.Kind == values.String && len(v.Bytes()) > largeResult && !c.checkResultSize(f, len(v.Bytes())) {
+	if v.Kind == values.String && len(v.Bytes()) > largeResult && !c.checkResultSize(ctx, len(v.Bytes())) {
 		return values.Value{}
 	}
 	if c.flags&flagPassesArgument == 0 && v.Kind == values.String && !v.IsJSON() {

@@ -65,25 +65,25 @@ func (c *Call) SkipsDateCheck() bool {
 func (c *Call) ParsesDate() bool { return c.name == "str_to_date" }
 
 // evalForIntegerCast evaluates the argument of a cast to an integer.
-func (c *Call) evalForIntegerCast(f *eval.Context) values.Value {
+func (c *Call) evalForIntegerCast(ctx *eval.Context) values.Value {
 	if d, ok := c.Args[0].(*Call); ok && d.name == "str_to_date" {
-		v, _ := d.EvalNumber(f, values.ClassInt)
+		v, _ := d.EvalNumber(ctx, values.ClassInt)
 		return v
 	}
-	v := f.EvalForParsing(c.Args[0])
+	v := ctx.EvalForParsing(c.Args[0])
 	if _, variable := c.Args[0].(eval.Dynamic); variable && v.Kind == values.Double {
-		return f.EvalFor(c.Args[0], values.ClassInt)
+		return ctx.EvalFor(c.Args[0], values.ClassInt)
 	}
 	return eval.AsTemporal(v, c.argType(0)).WithWarning()
 }
 
-func castSigned(c *Call, f *eval.Context) values.Value {
-	v := c.evalForIntegerCast(f)
+func castSigned(c *Call, ctx *eval.Context) values.Value {
+	v := c.evalForIntegerCast(ctx)
 	if v.IsNull() {
 		return v
 	}
 	if v.Kind != values.String {
-		n, _ := f.ToInteger(&v, c.Args[0])
+		n, _ := ctx.ToInteger(&v, c.Args[0])
 		return values.OfInt(int64(n))
 	}
 	if _, named := c.Args[0].(*Call); named && v.IsEnum() && !c.argType(0).SortsByNumber() { // the name of a day or a month
@@ -92,19 +92,19 @@ func castSigned(c *Call, f *eval.Context) values.Value {
 	n, unsigned, lost := v.CastInteger()
 	switch {
 	case bool(lost):
-		f.WarnTruncatedInteger(&v)
+		ctx.WarnTruncatedInteger(&v)
 	case unsigned && !v.IsJSON() && !v.IsEnum():
-		warnSignChange(f, "Cast to signed converted positive out-of-range integer to it's negative complement")
+		warnSignChange(ctx, "Cast to signed converted positive out-of-range integer to it's negative complement")
 	}
 	return values.OfInt(int64(n))
 }
 
-func warnSignChange(f *eval.Context, text string) {
-	f.AddWarning("Warning", &errno.Error{Code: errno.UnknownError, State: errno.State(errno.UnknownError), Text: text})
+func warnSignChange(ctx *eval.Context, text string) {
+	ctx.AddWarning("Warning", &errno.Error{Code: errno.UnknownError, State: errno.State(errno.UnknownError), Text: text})
 }
 
-func castUnsigned(c *Call, f *eval.Context) values.Value {
-	v := c.evalForIntegerCast(f)
+func castUnsigned(c *Call, ctx *eval.Context) values.Value {
+	v := c.evalForIntegerCast(ctx)
 	switch v.Kind {
 	case values.Null:
 		return v
@@ -115,19 +115,19 @@ func castUnsigned(c *Call, f *eval.Context) values.Value {
 			n, lost = 0, true
 		}
 		if lost {
-			f.Warn(errno.TruncatedWrongValue, "DECIMAL", "")
+			ctx.Warn(errno.TruncatedWrongValue, "DECIMAL", "")
 		}
 		return values.OfUint(n)
 	case values.Double:
-		n, _ := f.ToInteger(&v, c.Args[0])
+		n, _ := ctx.ToInteger(&v, c.Args[0])
 		return values.OfUint(n)
 	}
 	n, _, lost := v.CastInteger()
 	if v.Kind == values.String {
 		if lost {
-			f.WarnTruncatedInteger(&v)
+			ctx.WarnTruncatedInteger(&v)
 		} else if text := v.Bytes(); !v.IsJSON() && int64(n) < 0 && strings.Contains(string(text), "-") {
-			warnSignChange(f, "Cast to unsigned converted negative integer to it's positive complement")
+			warnSignChange(ctx, "Cast to unsigned converted negative integer to it's positive complement")
 		}
 	}
 	return values.OfUint(n)
@@ -153,20 +153,20 @@ func newDecimalCast(c *Call, to *ast.DataType) (eval.Expression, error) {
 	return c, nil
 }
 
-func castDecimal(c *Call, f *eval.Context) values.Value {
-	d, ok := f.EvalDecimal(c.Args[0])
+func castDecimal(c *Call, ctx *eval.Context) values.Value {
+	d, ok := ctx.EvalDecimal(c.Args[0])
 	if !ok {
 		return values.Value{}
 	}
 	d, lost := d.Fit(c.state.(int), int(c.typ.Decimals))
 	if lost {
-		f.Warn(errno.WarnDataOutOfRange, cmp.Or(c.typ.Name, "(null)"), 1)
+		ctx.Warn(errno.WarnDataOutOfRange, cmp.Or(c.typ.Name, "(null)"), 1)
 	}
-	return f.NewDecimal(d)
+	return ctx.NewDecimal(d)
 }
 
-func castDate(c *Call, f *eval.Context) values.Value {
-	m, ok := f.EvalDate(c.Args[0], values.AllowZeroParts)
+func castDate(c *Call, ctx *eval.Context) values.Value {
+	m, ok := ctx.EvalDate(c.Args[0], values.AllowZeroParts)
 	if !ok {
 		return values.Value{}
 	}
@@ -174,8 +174,8 @@ func castDate(c *Call, f *eval.Context) values.Value {
 	return values.OfDate(&m)
 }
 
-func castDateTime(c *Call, f *eval.Context) values.Value {
-	m, ok := f.EvalDate(c.Args[0], values.AllowZeroParts)
+func castDateTime(c *Call, ctx *eval.Context) values.Value {
+	m, ok := ctx.EvalDate(c.Args[0], values.AllowZeroParts)
 	if !ok {
 		return values.Value{}
 	}
@@ -183,8 +183,8 @@ func castDateTime(c *Call, f *eval.Context) values.Value {
 	return values.OfDateTime(&m)
 }
 
-func castTime(c *Call, f *eval.Context) values.Value {
-	m, kind, ok := f.EvalTimeKind(c.Args[0])
+func castTime(c *Call, ctx *eval.Context) values.Value {
+	m, kind, ok := ctx.EvalTimeKind(c.Args[0])
 	if !ok {
 		return values.Value{}
 	}
@@ -225,8 +225,8 @@ func newStringCast(s *eval.Session, c *Call, to *ast.DataType) (eval.Expression,
 	return c, nil
 }
 
-func castString(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
+func castString(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
@@ -234,10 +234,10 @@ func castString(c *Call, f *eval.Context) values.Value {
 		text = values.Align(text, c.typ.Collation)
 	} else if from.ID != c.typ.Collation && c.typ.Collation != collation.Binary {
 		least := len(text) / from.CharMax * eval.CollationInfo(c.typ.Collation).CharMin
-		if len(text) > largeResult && (least > resultMax(f) && !c.fitsPacket(f, least) || !f.Reserve(convertExpansion*len(text), "the result of a function")) {
+		if len(text) > largeResult && (least > resultMax(ctx) && !c.fitsPacket(ctx, least) || !ctx.Reserve(convertExpansion*len(text), "the result of a function")) {
 			return values.Value{}
 		}
-		text = f.ConvertCharset(text, from.ID, c.typ.Collation)
+		text = ctx.ConvertCharset(text, from.ID, c.typ.Collation)
 	}
 	length := c.state.(int)
 	if length < 0 {
@@ -249,12 +249,12 @@ func castString(c *Call, f *eval.Context) values.Value {
 		if c.typ.Collation == collation.Binary {
 			what = "BINARY"
 		}
-		f.Warn(errno.TruncatedWrongValue, what+"("+strconv.Itoa(length)+")", values.Printable(text))
+		ctx.Warn(errno.TruncatedWrongValue, what+"("+strconv.Itoa(length)+")", values.Printable(text))
 	} else if c.typ.Collation == collation.Binary && len(text) < length {
-		if !c.reserveResult(f, length) {
+		if !c.reserveResult(ctx, length) {
 			return values.Value{}
 		}
-		padded := f.Alloc(length)
+		padded := ctx.Alloc(length)
 		clear(padded[copy(padded, text):])
 		kept = padded
 	}
@@ -262,8 +262,8 @@ func castString(c *Call, f *eval.Context) values.Value {
 }
 
 // convertUsing converts a string. From a binary string it takes only the well-formed prefix.
-func convertUsing(c *Call, f *eval.Context) values.Value {
-	v := castString(c, f)
+func convertUsing(c *Call, ctx *eval.Context) values.Value {
+	v := castString(c, ctx)
 	if v.IsNull() || c.argType(0).Collation != collation.Binary || c.typ.Collation == collation.Binary {
 		return v
 	}
@@ -282,8 +282,8 @@ func convertUsing(c *Call, f *eval.Context) values.Value {
 	if valid == len(text) {
 		return v
 	}
-	f.Warn(errno.InvalidCharacterString, eval.CollationInfo(c.typ.Collation).Charset, hexOf(text[valid:min(valid+3, len(text))]))
-	return wellFormedPart(f, text, valid)
+	ctx.Warn(errno.InvalidCharacterString, eval.CollationInfo(c.typ.Collation).Charset, hexOf(text[valid:min(valid+3, len(text))]))
+	return wellFormedPart(ctx, text, valid)
 }
 
 // ConvertUsing is CONVERT(x USING charset), and CHAR(… USING charset).

@@ -59,12 +59,12 @@ func prepareSysdate(c *Call, s *eval.Session) error {
 }
 
 func now(kind values.Kind, utc bool) func(*Call, *eval.Context) values.Value {
-	return func(c *Call, f *eval.Context) values.Value {
-		zone := f.Session.Zone
+	return func(c *Call, ctx *eval.Context) values.Value {
+		zone := ctx.Session.Zone
 		if utc {
 			zone = time.UTC
 		}
-		return temporalValue(f.Session.Now.In(zone), kind, c.typ.Fraction)
+		return temporalValue(ctx.Session.Now.In(zone), kind, c.typ.Fraction)
 	}
 }
 
@@ -77,11 +77,11 @@ func temporalValue(t time.Time, kind values.Kind, digits uint8) values.Value {
 	return values.OfDate(&m)
 }
 
-func sysdate(c *Call, f *eval.Context) values.Value {
-	if f.Session.SysdateIsNow {
-		return temporalValue(f.Session.Now, values.DateTime, c.typ.Fraction)
+func sysdate(c *Call, ctx *eval.Context) values.Value {
+	if ctx.Session.SysdateIsNow {
+		return temporalValue(ctx.Session.Now, values.DateTime, c.typ.Fraction)
 	}
-	return temporalValue(time.Now().In(f.Session.Zone), values.DateTime, c.typ.Fraction)
+	return temporalValue(time.Now().In(ctx.Session.Zone), values.DateTime, c.typ.Fraction)
 }
 
 func prepareUnix(c *Call, _ *eval.Session) error {
@@ -92,21 +92,21 @@ func prepareUnix(c *Call, _ *eval.Session) error {
 	return nil
 }
 
-func unixTimestamp(c *Call, f *eval.Context) values.Value {
+func unixTimestamp(c *Call, ctx *eval.Context) values.Value {
 	if len(c.Args) == 0 {
-		return values.OfInt(f.Session.Now.Unix())
+		return values.OfInt(ctx.Session.Now.Unix())
 	}
-	m, kind, ok := f.EvalDateKind(c.Args[0], 0)
-	if kind == values.Null && c.argType(0).Nullable && f.IsNullQuiet(c.Args[0]) {
+	m, kind, ok := ctx.EvalDateKind(c.Args[0], 0)
+	if kind == values.Null && c.argType(0).Nullable && ctx.IsNullQuiet(c.Args[0]) {
 		return values.Value{}
 	}
 	if !ok || m.Month == 0 {
-		return c.secondsResult(f, 0, 0)
+		return c.secondsResult(ctx, 0, 0)
 	}
-	seconds, _ := m.Unix(f.Session.Zone)
+	seconds, _ := m.Unix(ctx.Session.Zone)
 	if c.argType(0).Column == disk.TypeTimestamp {
-		if later := values.SecondOccurrence(seconds, f.Session.Zone); later != seconds && isRepeatable(c.Args[0]) {
-			if v := c.Args[0].Eval(f); v.IsSecondOccurrence() {
+		if later := values.SecondOccurrence(seconds, ctx.Session.Zone); later != seconds && isRepeatable(c.Args[0]) {
+			if v := c.Args[0].Eval(ctx); v.IsSecondOccurrence() {
 				seconds = later
 			}
 		}
@@ -114,7 +114,7 @@ func unixTimestamp(c *Call, f *eval.Context) values.Value {
 	if seconds < 0 || seconds > math.MaxInt32 {
 		seconds, m.Micros = 0, 0
 	}
-	return c.secondsResult(f, seconds, m.Micros)
+	return c.secondsResult(ctx, seconds, m.Micros)
 }
 
 // isRepeatable reports whether an expression gives the same value again, and calls no stored function.
@@ -138,20 +138,20 @@ func prepareFromUnix(c *Call, s *eval.Session) error {
 	return nil
 }
 
-func fromUnixtime(c *Call, f *eval.Context) values.Value {
+func fromUnixtime(c *Call, ctx *eval.Context) values.Value {
 	if c.typ.Fraction > 0 {
-		return fromFractionalUnixtime(c, f)
+		return fromFractionalUnixtime(c, ctx)
 	}
-	seconds, ok := f.EvalInt(c.Args[0])
+	seconds, ok := ctx.EvalInt(c.Args[0])
 	if !ok || seconds < 0 || seconds > math.MaxInt32 {
 		return values.Value{}
 	}
-	v := temporalValue(time.Unix(seconds, 0).In(f.Session.Zone), values.DateTime, 0)
+	v := temporalValue(time.Unix(seconds, 0).In(ctx.Session.Zone), values.DateTime, 0)
 	if len(c.Args) == 1 {
 		return v
 	}
 	m := v.AsTemporal()
-	return c.formatTemporal(f, formatter{m: &m})
+	return c.formatTemporal(ctx, formatter{m: &m})
 }
 
 func prepareConvertZone(c *Call, _ *eval.Session) error {
@@ -159,10 +159,10 @@ func prepareConvertZone(c *Call, _ *eval.Session) error {
 	return nil
 }
 
-func convertZone(c *Call, f *eval.Context) values.Value {
-	m, ok := f.EvalDate(c.Args[0], realDate)
-	from, has := c.evalASCII(f, 1)
-	to, also := c.evalASCII(f, 2)
+func convertZone(c *Call, ctx *eval.Context) values.Value {
+	m, ok := ctx.EvalDate(c.Args[0], realDate)
+	from, has := c.evalASCII(ctx, 1)
+	to, also := c.evalASCII(ctx, 2)
 	if !ok || !has || !also {
 		return values.Value{}
 	}
@@ -200,9 +200,9 @@ var dateFormats = map[string][3]string{
 }
 
 // getFormat implements GET_FORMAT. The first argument is the kind of value, as a string.
-func getFormat(c *Call, f *eval.Context) values.Value {
-	kind, ok := c.evalASCII(f, 0)
-	name, also := c.evalASCII(f, 1)
+func getFormat(c *Call, ctx *eval.Context) values.Value {
+	kind, ok := c.evalASCII(ctx, 0)
+	name, also := c.evalASCII(ctx, 1)
 	if !ok || !also {
 		return values.Value{}
 	}
@@ -217,26 +217,26 @@ func getFormat(c *Call, f *eval.Context) values.Value {
 	case "time":
 		i = 1
 	}
-	return c.asciiResult(f, formats[i])
+	return c.asciiResult(ctx, formats[i])
 }
 
 // asciiResult returns an ASCII string in the character set of the result.
-func (c *Call) asciiResult(f *eval.Context, text string) values.Value {
-	b := f.Alloc(len(text))
+func (c *Call) asciiResult(ctx *eval.Context, text string) values.Value {
+	b := ctx.Alloc(len(text))
 	copy(b, text)
-	return values.OfString(c.fromASCII(f, b))
+	return values.OfString(c.fromASCII(ctx, b))
 }
 
 // fromASCII converts ASCII text to the result's character set.
-func (c *Call) fromASCII(f *eval.Context, text []byte) []byte {
+func (c *Call) fromASCII(ctx *eval.Context, text []byte) []byte {
 	if collation.IsWide(c.typ.Collation) {
-		return f.ConvertCharset(text, eval.Latin1, c.typ.Collation)
+		return ctx.ConvertCharset(text, eval.Latin1, c.typ.Collation)
 	}
 	return text
 }
 
 // evalASCII evaluates an argument whose ASCII characters are parsed.
-func (c *Call) evalASCII(f *eval.Context, i int) ([]byte, bool) {
-	text, ok := c.evalString(f, i)
+func (c *Call) evalASCII(ctx *eval.Context, i int) ([]byte, bool) {
+	text, ok := c.evalString(ctx, i)
 	return values.Narrow(text, c.argType(i)), ok
 }

@@ -116,7 +116,9 @@ func prepareIf(c *Call, s *eval.Session) error {
 	return err
 }
 
-func ifFunction(c *Call, f *eval.Context) values.Value { return c.evalChosen(f, c.chooseArgument(f)) }
+func ifFunction(c *Call, ctx *eval.Context) values.Value {
+	return c.evalChosen(ctx, c.chooseArgument(ctx))
+}
 
 func prepareIfNull(c *Call, s *eval.Session) error {
 	c.typ.Nullable = c.argType(1).Nullable
@@ -193,7 +195,7 @@ type nullIfState struct {
 	left eval.Expression
 }
 
-func nullIf(c *Call, f *eval.Context) values.Value { return c.evalChosen(f, c.chooseArgument(f)) }
+func nullIf(c *Call, ctx *eval.Context) values.Value { return c.evalChosen(ctx, c.chooseArgument(ctx)) }
 
 func prepareCoalesce(c *Call, s *eval.Session) error {
 	indexes := make([]int, len(c.Args))
@@ -222,14 +224,14 @@ func prepareCoalesce(c *Call, s *eval.Session) error {
 	return err
 }
 
-func coalesce(c *Call, f *eval.Context) values.Value {
+func coalesce(c *Call, ctx *eval.Context) values.Value {
 	for _, arg := range c.Args {
-		if v := c.evalResult(f, arg); !v.IsNull() {
+		if v := c.evalResult(ctx, arg); !v.IsNull() {
 			instant := arg.Type().Column == disk.TypeTimestamp && c.typ.HasDate() // a string would not say which pass of a repeated hour it is
 			if v.IsTemporal() && c.typ.Fraction == 0 && !instant {
-				return values.OfString(f.ToString(&v, arg.Type()))
+				return values.OfString(ctx.ToString(&v, arg.Type()))
 			}
-			return f.ConvertValue(v, c.typeAsResult(arg), &c.typ)
+			return ctx.ConvertValue(v, c.typeAsResult(arg), &c.typ)
 		}
 	}
 	return values.Value{}
@@ -240,8 +242,8 @@ func prepareIsNull(c *Call, _ *eval.Session) error {
 	return nil
 }
 
-func isNull(c *Call, f *eval.Context) values.Value {
-	return values.OfBool(f.IsNull(c.Args[0]))
+func isNull(c *Call, ctx *eval.Context) values.Value {
+	return values.OfBool(ctx.IsNull(c.Args[0]))
 }
 
 // greatestState holds the comparator of GREATEST or LEAST.
@@ -318,15 +320,15 @@ func prepareGreatestOrLeast(c *Call, s *eval.Session) error {
 
 // greatestOrLeastDate returns the latest or earliest date and the index of its argument, or -1 if an argument is
 // NULL. span is the argument's value if it is a TIME.
-func greatestOrLeastDate(c *Call, f *eval.Context, sign int) (at int, best, span values.Value) {
+func greatestOrLeastDate(c *Call, ctx *eval.Context, sign int) (at int, best, span values.Value) {
 	how := c.state.(*greatestState)
 	for i, arg := range c.Args {
-		v := arg.Eval(f)
+		v := arg.Eval(ctx)
 		if v.IsNull() {
 			return -1, v, v
 		}
 		was := v
-		v = f.AsDate(v, arg.Type(), how.date)
+		v = ctx.AsDate(v, arg.Type(), how.date)
 		if order := values.Compare(&v, &best, nil) * sign; i == 0 || order > 0 || order == 0 && sign > 0 { // of equal dates the last is the greatest
 			if at, best, span = i, v, was; was.Kind != values.Time {
 				span = values.Value{}
@@ -344,25 +346,25 @@ func (c *Call) IsGreatestOrLeast() bool {
 
 // EvalNumber evaluates functions that behave differently in numeric context. GREATEST and LEAST then compare all
 // arguments in that class; for dates, ClassString yields the date.
-func (c *Call) EvalNumber(f *eval.Context, in values.Class) (v values.Value, ok bool) {
+func (c *Call) EvalNumber(ctx *eval.Context, in values.Class) (v values.Value, ok bool) {
 	if c.typ.Fraction > 0 {
 		return v, false
 	}
 	if c.hoursMayOverflow() && in != values.ClassInt {
-		if v = c.Eval(f); !f.CheckHour(&v) {
+		if v = c.Eval(ctx); !ctx.CheckHour(&v) {
 			return values.Value{}, true
 		}
 		return v, true
 	}
 	switch {
 	case c.name == "monthname": // also of a date without a month
-		m, ok := f.EvalDate(c.Args[0], values.AllowZeroParts)
+		m, ok := ctx.EvalDate(c.Args[0], values.AllowZeroParts)
 		if !ok {
 			return values.Value{}, true
 		}
 		return values.OfInt(int64(m.Month)), true
 	case in != values.ClassString && c.name == "str_to_date":
-		if v = c.Eval(f); v.Kind == values.String {
+		if v = c.Eval(ctx); v.Kind == values.String {
 			m, kind, _ := v.ToDateTime(values.AllowZeroParts)
 			if c.typ.Column == disk.TypeTime {
 				m, kind, _ = v.ToTime()
@@ -371,11 +373,11 @@ func (c *Call) EvalNumber(f *eval.Context, in values.Class) (v values.Value, ok 
 		}
 		return v, true
 	case in == values.ClassInt && !c.typ.IsTemporal() && (c.name == "addtime" || c.name == "subtime"):
-		return c.addTimeAsNumber(f), true
+		return c.addTimeAsNumber(ctx), true
 	}
 	if c.IsConditional() || c.name == "elt" && in != values.ClassDecimal {
-		if arg := c.chooseArgument(f); arg != nil {
-			v = evalInClass(f, arg, in)
+		if arg := c.chooseArgument(ctx); arg != nil {
+			v = evalInClass(ctx, arg, in)
 		}
 		return v, true
 	}
@@ -384,9 +386,9 @@ func (c *Call) EvalNumber(f *eval.Context, in values.Class) (v values.Value, ok 
 		return v, false
 	}
 	if how.Mode != eval.AsDates {
-		return c.greatestOrLeastNumber(f, in), true
+		return c.greatestOrLeastNumber(ctx, in), true
 	}
-	at, v, span := greatestOrLeastDate(c, f, c.sign())
+	at, v, span := greatestOrLeastDate(c, ctx, c.sign())
 	if !span.IsNull() && in != values.ClassString { // HHMMSS followed by six zeros; 5.5 reads a negative time as a large unsigned number
 		m := span.AsTemporal()
 		n := uint64(m.TimeNumber() * 1e6)
@@ -414,12 +416,12 @@ func (c *Call) sign() int {
 }
 
 // ResultBeforeNull returns the result that an integer GREATEST or LEAST has reached at its first NULL argument.
-func (c *Call) ResultBeforeNull(f *eval.Context) (best int64, is bool) {
+func (c *Call) ResultBeforeNull(ctx *eval.Context) (best int64, is bool) {
 	if !c.IsGreatestOrLeast() {
 		return 0, false
 	}
 	for i, arg := range c.Args {
-		n, ok := f.EvalInt(arg)
+		n, ok := ctx.EvalInt(arg)
 		if !ok {
 			return best, true
 		}
@@ -431,9 +433,9 @@ func (c *Call) ResultBeforeNull(f *eval.Context) (best int64, is bool) {
 }
 
 // greatestOrLeastNumber evaluates GREATEST or LEAST in a numeric class. It stops at the first NULL.
-func (c *Call) greatestOrLeastNumber(f *eval.Context, in values.Class) (best values.Value) {
+func (c *Call) greatestOrLeastNumber(ctx *eval.Context, in values.Class) (best values.Value) {
 	for i, arg := range c.Args {
-		x := evalInClass(f, arg, in)
+		x := evalInClass(ctx, arg, in)
 		if x.IsNull() {
 			return x
 		}
@@ -447,29 +449,29 @@ func (c *Call) greatestOrLeastNumber(f *eval.Context, in values.Class) (best val
 	return best
 }
 
-func greatestOrLeast(c *Call, f *eval.Context) values.Value {
+func greatestOrLeast(c *Call, ctx *eval.Context) values.Value {
 	how := c.state.(*greatestState)
 	switch how.Mode {
 	case eval.AsDates:
-		at, v, _ := greatestOrLeastDate(c, f, c.sign())
+		at, v, _ := greatestOrLeastDate(c, ctx, c.sign())
 		if at < 0 {
 			return v
 		}
-		return f.ConvertValue(c.Args[at].Eval(f), c.argType(at), &c.typ)
+		return ctx.ConvertValue(c.Args[at].Eval(ctx), c.argType(at), &c.typ)
 	case eval.AsDoubles:
-		return c.greatestOrLeastNumber(f, values.ClassDouble)
+		return c.greatestOrLeastNumber(ctx, values.ClassDouble)
 	}
 	whole := how.Mode == eval.AsInts && !c.typ.Unsigned // all arguments are then compared as signed
 	best, of := values.Value{}, c.argType(0)
 	for i, arg := range c.Args {
-		v, t := f.EvalFor(arg, c.typ.Class()), c.typeAsResult(arg)
+		v, t := ctx.EvalFor(arg, c.typ.Class()), c.typeAsResult(arg)
 		if v.IsNull() {
 			return v
 		}
 		if whole {
 			v = values.OfInt(v.Int())
 		}
-		if i == 0 || how.CompareValues(f, &v, &best, t, of)*c.sign() > 0 {
+		if i == 0 || how.CompareValues(ctx, &v, &best, t, of)*c.sign() > 0 {
 			best, of = v, t
 		}
 	}
@@ -477,9 +479,9 @@ func greatestOrLeast(c *Call, f *eval.Context) values.Value {
 		if c.typ.Column != disk.TypeBit {
 			return best.AsInteger()
 		}
-		return values.OfString(strconv.AppendUint(f.Buffer(20), best.Uint64(), 10))
+		return values.OfString(strconv.AppendUint(ctx.Buffer(20), best.Uint64(), 10))
 	}
-	return f.ConvertValue(best, of, &c.typ)
+	return ctx.ConvertValue(best, of, &c.typ)
 }
 
 func prepareInterval(c *Call, s *eval.Session) error {
@@ -491,17 +493,17 @@ func prepareInterval(c *Call, s *eval.Session) error {
 	return nil
 }
 
-func interval(c *Call, f *eval.Context) values.Value {
-	x := c.Args[0].Eval(f)
+func interval(c *Call, ctx *eval.Context) values.Value {
+	x := c.Args[0].Eval(ctx)
 	if x.IsNull() {
 		return values.OfInt(-1)
 	}
 	exact := c.argType(0).Class() == values.ClassDecimal || c.argType(0).Class() == values.ClassInt
 	if !exact {
-		x = values.OfDouble(f.ToDouble(&x))
+		x = values.OfDouble(ctx.ToDouble(&x))
 	}
 	for i, arg := range c.Args[1:] {
-		limit := arg.Eval(f)
+		limit := arg.Eval(ctx)
 		if limit.IsNull() {
 			continue
 		}
@@ -509,7 +511,7 @@ func interval(c *Call, f *eval.Context) values.Value {
 		if k := arg.Type().Class(); exact && (k == values.ClassDecimal || k == values.ClassInt) {
 			a, b := x.Decimal(), limit.Decimal()
 			order = a.Compare(&b)
-		} else if f.ToDouble(&x) < f.ToDouble(&limit) {
+		} else if ctx.ToDouble(&x) < ctx.ToDouble(&limit) {
 			order = -1
 		}
 		if order < 0 {
@@ -533,12 +535,12 @@ func prepareElt(c *Call, s *eval.Session) error {
 	return err
 }
 
-func elt(c *Call, f *eval.Context) values.Value {
-	arg := c.chooseArgument(f)
+func elt(c *Call, ctx *eval.Context) values.Value {
+	arg := c.chooseArgument(ctx)
 	if arg == nil {
 		return values.Value{}
 	}
-	return f.EvalStringValue(arg)
+	return ctx.EvalStringValue(arg)
 }
 
 func prepareField(c *Call, s *eval.Session) error {
@@ -567,17 +569,17 @@ func prepareField(c *Call, s *eval.Session) error {
 	return nil
 }
 
-func field(c *Call, f *eval.Context) values.Value {
+func field(c *Call, ctx *eval.Context) values.Value {
 	how := c.state.(*eval.Comparator)
-	x := how.EvalOperand(f, c.Args[0])
+	x := how.EvalOperand(ctx, c.Args[0])
 	if x.IsNull() {
 		return values.OfInt(0)
 	}
 	if how.Mode == eval.AsDoubles {
-		x = values.OfDouble(f.ToDouble(&x))
+		x = values.OfDouble(ctx.ToDouble(&x))
 	}
 	for i, arg := range c.Args[1:] {
-		if y := how.EvalOperand(f, arg); !y.IsNull() && how.CompareValues(f, &x, &y, c.argType(0), arg.Type()) == 0 {
+		if y := how.EvalOperand(ctx, arg); !y.IsNull() && how.CompareValues(ctx, &x, &y, c.argType(0), arg.Type()) == 0 {
 			return values.OfInt(int64(i + 1))
 		}
 	}
@@ -592,9 +594,9 @@ func prepareStrcmp(c *Call, s *eval.Session) error {
 	return err
 }
 
-func strcmp(c *Call, f *eval.Context) values.Value {
-	a, ok := c.evalString(f, 0)
-	b, also := c.evalString(f, 1)
+func strcmp(c *Call, ctx *eval.Context) values.Value {
+	a, ok := c.evalString(ctx, 0)
+	b, also := c.evalString(ctx, 1)
 	if !ok || !also {
 		return values.Value{}
 	}
@@ -610,11 +612,11 @@ func prepareNameConst(c *Call, _ *eval.Session) error {
 	return nil
 }
 
-func nameConst(c *Call, f *eval.Context) values.Value { return c.Args[1].Eval(f) }
+func nameConst(c *Call, ctx *eval.Context) values.Value { return c.Args[1].Eval(ctx) }
 
 // NewCase compiles CASE. args alternate between conditions and results, with the ELSE result last. chosen returns
 // the first true condition or -1; if it is nil, the conditions are evaluated in order.
-func NewCase(s *eval.Session, args []eval.Expression, chosen func(f *eval.Context) int) (eval.Expression, error) {
+func NewCase(s *eval.Session, args []eval.Expression, chosen func(ctx *eval.Context) int) (eval.Expression, error) {
 	c := &Call{builtin: &builtin{name: "case", run: caseWhen, flags: flagPassesArgument}, Args: args, typ: eval.Boolean}
 	if chosen != nil {
 		c.state = chosen
@@ -687,7 +689,9 @@ func (c *Call) setDoubleLength(types []*values.Type) {
 	c.typ.Length = digits + uint32(c.typ.Decimals) + uint32(room(c.typ.Decimals, c.typ.Unsigned))
 }
 
-func caseWhen(c *Call, f *eval.Context) values.Value { return c.evalChosen(f, c.chooseArgument(f)) }
+func caseWhen(c *Call, ctx *eval.Context) values.Value {
+	return c.evalChosen(ctx, c.chooseArgument(ctx))
+}
 
 // IsConditional reports whether the call is IF, CASE or NULLIF, which evaluate the chosen argument in the caller's
 // context.
@@ -700,18 +704,18 @@ func (c *Call) TestsNullAsInteger() bool {
 }
 
 // evalInClass evaluates an argument as a number of the given class.
-func evalInClass(f *eval.Context, arg eval.Expression, in values.Class) values.Value {
+func evalInClass(ctx *eval.Context, arg eval.Expression, in values.Class) values.Value {
 	switch in {
 	case values.ClassInt:
-		if n, unsigned, ok := f.EvalInteger(arg); ok {
+		if n, unsigned, ok := ctx.EvalInteger(arg); ok {
 			return values.OfInteger(n, unsigned)
 		}
 	case values.ClassDecimal:
-		if d, ok := f.EvalDecimal(arg); ok {
-			return f.NewDecimal(d)
+		if d, ok := ctx.EvalDecimal(arg); ok {
+			return ctx.NewDecimal(d)
 		}
 	default:
-		if x, ok := f.EvalDouble(arg); ok {
+		if x, ok := ctx.EvalDouble(arg); ok {
 			return values.OfDouble(x)
 		}
 	}
@@ -719,32 +723,32 @@ func evalInClass(f *eval.Context, arg eval.Expression, in values.Class) values.V
 }
 
 // chooseArgument returns the argument that IF, CASE, NULLIF or ELT selects, or nil for NULL.
-func (c *Call) chooseArgument(f *eval.Context) eval.Expression {
+func (c *Call) chooseArgument(ctx *eval.Context) eval.Expression {
 	if how, is := c.state.(*nullIfState); is {
-		if order, null := how.Compare(f, how.left, c.Args[1]); !null && order == 0 {
+		if order, null := how.Compare(ctx, how.left, c.Args[1]); !null && order == 0 {
 			return nil
 		}
 		return c.Args[0]
 	}
 	if c.name == "elt" {
-		if n, ok := f.EvalInt(c.Args[0]); ok && n >= 1 && n < int64(len(c.Args)) {
+		if n, ok := ctx.EvalInt(c.Args[0]); ok && n >= 1 && n < int64(len(c.Args)) {
 			return c.Args[n]
 		}
 		return nil
 	}
 	if c.name == "if" {
-		if condition := c.Args[0].Eval(f); !condition.IsNull() && f.IsTrue(&condition) {
+		if condition := c.Args[0].Eval(ctx); !condition.IsNull() && ctx.IsTrue(&condition) {
 			return c.Args[1]
 		}
 		return c.Args[2]
 	}
-	if chosen, of := c.state.(func(f *eval.Context) int); of { // CASE x WHEN
-		if i := chosen(f); i >= 0 {
+	if chosen, of := c.state.(func(ctx *eval.Context) int); of { // CASE x WHEN
+		if i := chosen(ctx); i >= 0 {
 			return c.Args[2*i+1]
 		}
 	} else {
 		for i := 0; i+1 < len(c.Args); i += 2 {
-			if condition := c.Args[i].Eval(f); !condition.IsNull() && f.IsTrue(&condition) {
+			if condition := c.Args[i].Eval(ctx); !condition.IsNull() && ctx.IsTrue(&condition) {
 				return c.Args[i+1]
 			}
 		}
@@ -756,7 +760,7 @@ func (c *Call) chooseArgument(f *eval.Context) eval.Expression {
 }
 
 // evalChosen evaluates an argument and converts it to the result type.
-func (c *Call) evalChosen(f *eval.Context, arg eval.Expression) values.Value {
+func (c *Call) evalChosen(ctx *eval.Context, arg eval.Expression) values.Value {
 	if arg == nil {
 		return values.Value{}
 	}
@@ -765,13 +769,13 @@ func (c *Call) evalChosen(f *eval.Context, arg eval.Expression) values.Value {
 	chosen = chosen && inner.IsConditional()
 	switch {
 	case c.typ.Column == disk.TypeBit:
-		return arg.Eval(f)
+		return arg.Eval(ctx)
 	case c.typ.Column.IsInteger() && c.typ.Class() == values.ClassDecimal && (chosen || t.Class() == values.ClassInt):
-		return arg.Eval(f) // clients receive the unconverted integer
+		return arg.Eval(ctx) // clients receive the unconverted integer
 	case c.typ.Class() == values.ClassDecimal && t.Zerofill:
-		return f.EvalStringValue(arg)
+		return ctx.EvalStringValue(arg)
 	}
-	return f.ConvertValue(c.evalResult(f, arg), c.typeAsResult(arg), &c.typ)
+	return ctx.ConvertValue(c.evalResult(ctx, arg), c.typeAsResult(arg), &c.typ)
 }
 
 // typeAsResult returns the type of an argument that EvalFor has read in the class of the result. A user variable that
@@ -787,22 +791,22 @@ var anyDecimal = values.Type{Column: disk.TypeDecimal, Decimals: values.ScaleMax
 
 // evalResult evaluates an argument that becomes the result. For a string result, a nested numeric IF, CASE or NULLIF
 // formats its own argument, and so keeps ZEROFILL.
-func (c *Call) evalResult(f *eval.Context, arg eval.Expression) values.Value {
+func (c *Call) evalResult(ctx *eval.Context, arg eval.Expression) values.Value {
 	if inner, ok := arg.(*Call); ok && c.typ.Class() == values.ClassString && inner.IsConditional() && inner.typ.Class() != values.ClassString {
-		return f.EvalStringValue(arg)
+		return ctx.EvalStringValue(arg)
 	}
-	return f.EvalFor(arg, c.typ.Class())
+	return ctx.EvalFor(arg, c.typ.Class())
 }
 
 // EvalAsString returns the string form of a numeric IF, CASE or NULLIF, which is that of the chosen argument.
-func (c *Call) EvalAsString(f *eval.Context) (text []byte, ok, is bool) {
+func (c *Call) EvalAsString(ctx *eval.Context) (text []byte, ok, is bool) {
 	if !c.IsConditional() || c.typ.Class() == values.ClassString {
 		return nil, false, false
 	}
-	arg := c.chooseArgument(f)
+	arg := c.chooseArgument(ctx)
 	if arg == nil {
 		return nil, false, true
 	}
-	text, ok = f.EvalString(arg)
+	text, ok = ctx.EvalString(arg)
 	return text, ok, true
 }

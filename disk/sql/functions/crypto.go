@@ -15,14 +15,14 @@ import (
 
 // cryptoFunctions are hashes and ciphers.
 var cryptoFunctions = []builtin{
-	{"md5", 1, 1, prepareDigest(32), func(c *Call, f *eval.Context) values.Value {
-		return c.digest(f, func(text []byte) string { return fmt.Sprintf("%x", md5.Sum(text)) })
+	{"md5", 1, 1, prepareDigest(32), func(c *Call, ctx *eval.Context) values.Value {
+		return c.digest(ctx, func(text []byte) string { return fmt.Sprintf("%x", md5.Sum(text)) })
 	}, 0},
 	{"sha", 1, 1, prepareDigest(40), sha, 0},
 	{"sha1", 1, 1, prepareDigest(40), sha, 0},
 	{"sha2", 2, 2, prepareSHA2, sha2, 0},
 	{"password", 1, 1, preparePassword, password, 0},
-	{"old_password", 1, 1, prepareDigest(16), func(c *Call, f *eval.Context) values.Value { return c.digest(f, cipher.OldPassword) }, 0},
+	{"old_password", 1, 1, prepareDigest(16), func(c *Call, ctx *eval.Context) values.Value { return c.digest(ctx, cipher.OldPassword) }, 0},
 	{"aes_encrypt", 2, 2, prepareBytes(func(n int) int { return n/16*16 + 16 }, false), encryptWith(cipher.EncryptAES), 0},
 	{"aes_decrypt", 2, 2, prepareBytes(sameLength, true), decryptWith(cipher.DecryptAES), 0},
 	{"des_encrypt", 1, 2, prepareBytes(func(n int) int { return n + 9 }, true), desEncrypt, 0},
@@ -57,23 +57,23 @@ func preparePassword(c *Call, s *eval.Session) error {
 }
 
 // password implements PASSWORD(), which acts as OLD_PASSWORD() if old_passwords is set.
-func password(c *Call, f *eval.Context) values.Value {
-	if f.Session.Limits.OldPasswords {
-		return c.digest(f, cipher.OldPassword)
+func password(c *Call, ctx *eval.Context) values.Value {
+	if ctx.Session.Limits.OldPasswords {
+		return c.digest(ctx, cipher.OldPassword)
 	}
-	return c.digest(f, cipher.Password)
+	return c.digest(ctx, cipher.Password)
 }
 
-func (c *Call) digest(f *eval.Context, of func([]byte) string) values.Value {
-	text, ok := c.evalString(f, 0)
+func (c *Call) digest(ctx *eval.Context, of func([]byte) string) values.Value {
+	text, ok := c.evalString(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
-	return c.asciiResult(f, of(text))
+	return c.asciiResult(ctx, of(text))
 }
 
-func sha(c *Call, f *eval.Context) values.Value {
-	return c.digest(f, func(text []byte) string { return fmt.Sprintf("%x", sha1.Sum(text)) })
+func sha(c *Call, ctx *eval.Context) values.Value {
+	return c.digest(ctx, func(text []byte) string { return fmt.Sprintf("%x", sha1.Sum(text)) })
 }
 
 func prepareSHA2(c *Call, s *eval.Session) error {
@@ -89,22 +89,22 @@ func prepareSHA2(c *Call, s *eval.Session) error {
 	return nil
 }
 
-func sha2(c *Call, f *eval.Context) values.Value {
-	bits, ok := f.EvalInt(c.Args[1])
+func sha2(c *Call, ctx *eval.Context) values.Value {
+	bits, ok := ctx.EvalInt(c.Args[1])
 	if !ok {
 		return values.Value{}
 	}
 	switch bits {
 	case 224:
-		return c.digest(f, func(text []byte) string { return fmt.Sprintf("%x", sha256.Sum224(text)) })
+		return c.digest(ctx, func(text []byte) string { return fmt.Sprintf("%x", sha256.Sum224(text)) })
 	case 256, 0:
-		return c.digest(f, func(text []byte) string { return fmt.Sprintf("%x", sha256.Sum256(text)) })
+		return c.digest(ctx, func(text []byte) string { return fmt.Sprintf("%x", sha256.Sum256(text)) })
 	case 384:
-		return c.digest(f, func(text []byte) string { return fmt.Sprintf("%x", sha512.Sum384(text)) })
+		return c.digest(ctx, func(text []byte) string { return fmt.Sprintf("%x", sha512.Sum384(text)) })
 	case 512:
-		return c.digest(f, func(text []byte) string { return fmt.Sprintf("%x", sha512.Sum512(text)) })
+		return c.digest(ctx, func(text []byte) string { return fmt.Sprintf("%x", sha512.Sum512(text)) })
 	}
-	f.Warn(errno.WrongParametersToNativeFct, "sha2")
+	ctx.Warn(errno.WrongParametersToNativeFct, "sha2")
 	return values.Value{}
 }
 
@@ -118,24 +118,24 @@ func prepareBytes(length func(int) int, nullable bool) func(*Call, *eval.Session
 }
 
 func encryptWith(by func(dst, text, password []byte) []byte) func(*Call, *eval.Context) values.Value {
-	return func(c *Call, f *eval.Context) values.Value {
-		text, ok := c.evalString(f, 0)
-		password, also := c.evalString(f, 1)
+	return func(c *Call, ctx *eval.Context) values.Value {
+		text, ok := c.evalString(ctx, 0)
+		password, also := c.evalString(ctx, 1)
 		if !ok || !also {
 			return values.Value{}
 		}
-		return values.OfString(by(f.Buffer(len(text)+16), text, password))
+		return values.OfString(by(ctx.Buffer(len(text)+16), text, password))
 	}
 }
 
 func decryptWith(by func(dst, text, password []byte) ([]byte, bool)) func(*Call, *eval.Context) values.Value {
-	return func(c *Call, f *eval.Context) values.Value {
-		text, ok := c.evalString(f, 0)
-		password, also := c.evalString(f, 1)
+	return func(c *Call, ctx *eval.Context) values.Value {
+		text, ok := c.evalString(ctx, 0)
+		password, also := c.evalString(ctx, 1)
 		if !ok || !also {
 			return values.Value{}
 		}
-		plain, ok := by(f.Buffer(len(text)), text, password)
+		plain, ok := by(ctx.Buffer(len(text)), text, password)
 		if !ok {
 			return values.Value{}
 		}
@@ -144,25 +144,25 @@ func decryptWith(by func(dst, text, password []byte) ([]byte, bool)) func(*Call,
 }
 
 // desEncrypt implements DES_ENCRYPT with a password. The keys of --des-key-file are not supported.
-func desEncrypt(c *Call, f *eval.Context) values.Value {
+func desEncrypt(c *Call, ctx *eval.Context) values.Value {
 	if len(c.Args) == 1 || c.argType(1).Class() == values.ClassInt {
-		f.Warn(errno.WrongParametersToProcedure, "des_encrypt")
+		ctx.Warn(errno.WrongParametersToProcedure, "des_encrypt")
 		return values.Value{}
 	}
-	return encryptWith(cipher.EncryptDES)(c, f)
+	return encryptWith(cipher.EncryptDES)(c, ctx)
 }
 
-func desDecrypt(c *Call, f *eval.Context) values.Value {
+func desDecrypt(c *Call, ctx *eval.Context) values.Value {
 	if len(c.Args) == 1 {
-		f.Warn(errno.WrongParametersToProcedure, "des_decrypt")
+		ctx.Warn(errno.WrongParametersToProcedure, "des_decrypt")
 		return values.Value{}
 	}
-	return decryptWith(cipher.DecryptDES)(c, f)
+	return decryptWith(cipher.DecryptDES)(c, ctx)
 }
 
 // encrypt implements ENCRYPT, which is crypt(3). Without a salt it uses a random one.
-func encrypt(c *Call, f *eval.Context) values.Value {
-	password, ok := c.evalString(f, 0)
+func encrypt(c *Call, ctx *eval.Context) values.Value {
+	password, ok := c.evalString(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
@@ -171,7 +171,7 @@ func encrypt(c *Call, f *eval.Context) values.Value {
 	}
 	salt := cipher.NewSalt()
 	if len(c.Args) > 1 {
-		given, ok := c.evalString(f, 1)
+		given, ok := c.evalString(ctx, 1)
 		if !ok || len(given) < len(salt) {
 			return values.Value{}
 		}
@@ -180,48 +180,48 @@ func encrypt(c *Call, f *eval.Context) values.Value {
 	return values.OfString([]byte(cipher.Crypt(password, salt)))
 }
 
-func compress(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
+func compress(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
 	return values.OfString(cipher.Compress([]byte{}, text))
 }
 
-func uncompress(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
+func uncompress(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
-	limit := f.Session.Limits.MaxAllowedPacket
+	limit := ctx.Session.Limits.MaxAllowedPacket
 	if limit == 0 {
 		limit = 1 << 30
 	}
 	n, known := cipher.UncompressedLength(text)
 	switch {
 	case !known:
-		f.Warn(errno.ZlibZDataError)
+		ctx.Warn(errno.ZlibZDataError)
 		return values.Value{}
 	case int(n) > limit:
-		f.Warn(errno.TooBigForUncompress, limit)
+		ctx.Warn(errno.TooBigForUncompress, limit)
 		return values.Value{}
 	}
 	plain, ok := cipher.Uncompress([]byte{}, text, limit)
 	if !ok {
-		f.Warn(errno.ZlibZDataError)
+		ctx.Warn(errno.ZlibZDataError)
 		return values.Value{}
 	}
 	return values.OfString(plain)
 }
 
-func uncompressedLength(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
+func uncompressedLength(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
 	n, known := cipher.UncompressedLength(text)
 	if !known {
-		f.Warn(errno.ZlibZDataError)
+		ctx.Warn(errno.ZlibZDataError)
 		return values.OfInt(0)
 	}
 	return values.OfInt(int64(n))

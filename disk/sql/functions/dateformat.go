@@ -202,35 +202,35 @@ func prepareFormat(c *Call, s *eval.Session) error {
 	return nil
 }
 
-func dateFormat(c *Call, f *eval.Context) values.Value {
-	m, ok := f.EvalDate(c.Args[0], anyDate)
+func dateFormat(c *Call, ctx *eval.Context) values.Value {
+	m, ok := ctx.EvalDate(c.Args[0], anyDate)
 	if !ok {
 		return values.Value{}
 	}
-	return c.formatTemporal(f, formatter{m: &m})
+	return c.formatTemporal(ctx, formatter{m: &m})
 }
 
-func timeFormat(c *Call, f *eval.Context) values.Value {
-	m, ok := f.EvalTimeForExtract(c.Args[0])
+func timeFormat(c *Call, ctx *eval.Context) values.Value {
+	m, ok := ctx.EvalTimeForExtract(c.Args[0])
 	if !ok {
 		return values.Value{}
 	}
 	m.Year, m.Month, m.Day = 0, 0, 0
-	return c.formatTemporal(f, formatter{m: &m, timeOnly: true})
+	return c.formatTemporal(ctx, formatter{m: &m, timeOnly: true})
 }
 
-func (c *Call) formatTemporal(f *eval.Context, t formatter) values.Value {
-	format, ok := c.evalASCII(f, 1)
+func (c *Call) formatTemporal(ctx *eval.Context, t formatter) values.Value {
+	format, ok := c.evalASCII(ctx, 1)
 	if !ok || len(format) == 0 {
 		return values.Value{}
 	}
-	t.Names = namesOf(f)
-	text, ok := t.appendFormat(f.Buffer(int(min(c.typ.Length, 1<<10))), format)
+	t.Names = namesOf(ctx)
+	text, ok := t.appendFormat(ctx.Buffer(int(min(c.typ.Length, 1<<10))), format)
 	if !ok {
 		return values.Value{}
 	}
 	if t.Names != locale.English() || collation.IsWide(c.typ.Collation) {
-		text = f.ConvertCharset(text, utf8General, c.typ.Collation)
+		text = ctx.ConvertCharset(text, utf8General, c.typ.Collation)
 	}
 	return values.OfString(text)
 }

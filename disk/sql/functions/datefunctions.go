@@ -57,8 +57,8 @@ var dateFunctions = []builtin{
 	{"timestamp", 1, 2, prepareTimestamp, timestamp, 0},
 	{"datediff", 2, 2, returnsNullableInt(7), dateDiff, 0},
 	{"timediff", 2, 2, prepareTemporal(disk.TypeTime, true), timeDiff, 0},
-	{"addtime", 2, 2, prepareAddTime, func(c *Call, f *eval.Context) values.Value { return addTime(c, f, 1) }, 0},
-	{"subtime", 2, 2, prepareAddTime, func(c *Call, f *eval.Context) values.Value { return addTime(c, f, -1) }, 0},
+	{"addtime", 2, 2, prepareAddTime, func(c *Call, ctx *eval.Context) values.Value { return addTime(c, ctx, 1) }, 0},
+	{"subtime", 2, 2, prepareAddTime, func(c *Call, ctx *eval.Context) values.Value { return addTime(c, ctx, -1) }, 0},
 	{"timestampdiff", 2, 2, returnsNullableInt(21), timestampDiff, 0},
 	{"timestampadd", 2, 2, prepareTimestampAdd, timestampAdd, 0},
 	{"adddate", 2, 2, prepareDays, addInterval, 0},
@@ -71,8 +71,8 @@ func dayOfYear(m *values.Temporal) int { return m.DayNumber() - values.DayNumber
 
 // datePart returns a function that extracts an integer from a date.
 func datePart(rules values.DateMode, of func(*values.Temporal) int) func(*Call, *eval.Context) values.Value {
-	return func(c *Call, f *eval.Context) values.Value {
-		m, ok := f.EvalDate(c.Args[0], rules)
+	return func(c *Call, ctx *eval.Context) values.Value {
+		m, ok := ctx.EvalDate(c.Args[0], rules)
 		if !ok {
 			return values.Value{}
 		}
@@ -82,8 +82,8 @@ func datePart(rules values.DateMode, of func(*values.Temporal) int) func(*Call, 
 
 // timePart returns a function that extracts an integer from a time.
 func timePart(of func(*values.Temporal) int) func(*Call, *eval.Context) values.Value {
-	return func(c *Call, f *eval.Context) values.Value {
-		m, ok := f.EvalTime(c.Args[0])
+	return func(c *Call, ctx *eval.Context) values.Value {
+		m, ok := ctx.EvalTime(c.Args[0])
 		if !ok {
 			return values.Value{}
 		}
@@ -91,17 +91,17 @@ func timePart(of func(*values.Temporal) int) func(*Call, *eval.Context) values.V
 	}
 }
 
-func (c *Call) weekMode(f *eval.Context, otherwise int) (mode int, ok bool) {
+func (c *Call) weekMode(ctx *eval.Context, otherwise int) (mode int, ok bool) {
 	if len(c.Args) < 2 {
 		return values.WeekMode(otherwise), true
 	}
-	n, ok := f.EvalInt(c.Args[1])
+	n, ok := ctx.EvalInt(c.Args[1])
 	return values.WeekMode(int(n)), ok
 }
 
-func week(c *Call, f *eval.Context) values.Value {
-	m, ok := f.EvalDate(c.Args[0], realDate)
-	mode, _ := c.weekMode(f, f.Session.Limits.DefaultWeek)
+func week(c *Call, ctx *eval.Context) values.Value {
+	m, ok := ctx.EvalDate(c.Args[0], realDate)
+	mode, _ := c.weekMode(ctx, ctx.Session.Limits.DefaultWeek)
 	if !ok {
 		return values.Value{}
 	}
@@ -109,8 +109,8 @@ func week(c *Call, f *eval.Context) values.Value {
 	return values.OfInt(int64(n))
 }
 
-func weekOfYear(c *Call, f *eval.Context) values.Value {
-	m, ok := f.EvalDate(c.Args[0], realDate)
+func weekOfYear(c *Call, ctx *eval.Context) values.Value {
+	m, ok := ctx.EvalDate(c.Args[0], realDate)
 	if !ok {
 		return values.Value{}
 	}
@@ -118,9 +118,9 @@ func weekOfYear(c *Call, f *eval.Context) values.Value {
 	return values.OfInt(int64(n))
 }
 
-func yearWeek(c *Call, f *eval.Context) values.Value {
-	m, ok := f.EvalDate(c.Args[0], realDate)
-	mode, _ := c.weekMode(f, 0)
+func yearWeek(c *Call, ctx *eval.Context) values.Value {
+	m, ok := ctx.EvalDate(c.Args[0], realDate)
+	mode, _ := c.weekMode(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
@@ -142,19 +142,19 @@ func prepareExtract(c *Call, _ *eval.Session) error {
 	return nil
 }
 
-func extract(c *Call, f *eval.Context) values.Value {
+func extract(c *Call, ctx *eval.Context) values.Value {
 	var m values.Temporal
 	var ok bool
 	switch c.Unit {
 	case ast.UnitYear, ast.UnitYearMonth, ast.UnitQuarter, ast.UnitMonth, ast.UnitWeek, ast.UnitDay:
-		m, ok = f.EvalDate(c.Args[0], anyDate)
+		m, ok = ctx.EvalDate(c.Args[0], anyDate)
 	default:
-		m, ok = f.EvalTimeForExtract(c.Args[0])
+		m, ok = ctx.EvalTimeForExtract(c.Args[0])
 	}
 	if !ok {
 		return values.Value{}
 	}
-	n := extractUnit(&m, c.Unit, f.Session.Limits.DefaultWeek)
+	n := extractUnit(&m, c.Unit, ctx.Session.Limits.DefaultWeek)
 	if m.Negative {
 		n = -n
 	}
@@ -229,31 +229,31 @@ func prepareName(length int) func(*Call, *eval.Session) error {
 }
 
 // namesOf returns the month and day names for lc_time_names.
-func namesOf(f *eval.Context) *locale.Names {
-	names, _ := locale.LookupNames(f.Session.TimeNames)
+func namesOf(ctx *eval.Context) *locale.Names {
+	names, _ := locale.LookupNames(ctx.Session.TimeNames)
 	return names
 }
 
 // nameResult converts a UTF-8 day or month name to the result's character set. It acts as n in numeric context.
-func (c *Call) nameResult(f *eval.Context, name string, n int) values.Value {
-	return values.OfEnum(f.ConvertCharset([]byte(name), utf8General, c.typ.Collation), uint64(n))
+func (c *Call) nameResult(ctx *eval.Context, name string, n int) values.Value {
+	return values.OfEnum(ctx.ConvertCharset([]byte(name), utf8General, c.typ.Collation), uint64(n))
 }
 
-func dayName(c *Call, f *eval.Context) values.Value {
-	m, ok := f.EvalDate(c.Args[0], realDate)
+func dayName(c *Call, ctx *eval.Context) values.Value {
+	m, ok := ctx.EvalDate(c.Args[0], realDate)
 	if !ok {
 		return values.Value{}
 	}
 	day := values.Weekday(m.DayNumber(), false)
-	return c.nameResult(f, namesOf(f).Days[day], day)
+	return c.nameResult(ctx, namesOf(ctx).Days[day], day)
 }
 
-func monthName(c *Call, f *eval.Context) values.Value {
-	m, ok := f.EvalDate(c.Args[0], anyDate)
+func monthName(c *Call, ctx *eval.Context) values.Value {
+	m, ok := ctx.EvalDate(c.Args[0], anyDate)
 	if !ok || m.Month == 0 {
 		return values.Value{}
 	}
-	return c.nameResult(f, namesOf(f).Months[m.Month-1], m.Month)
+	return c.nameResult(ctx, namesOf(ctx).Months[m.Month-1], m.Month)
 }
 
 // prepareTemporal returns a prepare function for a date or time result.
@@ -297,8 +297,8 @@ func prepareTimestamp(c *Call, s *eval.Session) error {
 	return prepareTemporal(disk.TypeDateTime, true)(c, s)
 }
 
-func fromDays(c *Call, f *eval.Context) values.Value {
-	n, ok := f.EvalInt(c.Args[0])
+func fromDays(c *Call, ctx *eval.Context) values.Value {
+	n, ok := ctx.EvalInt(c.Args[0])
 	if !ok {
 		return values.Value{}
 	}
@@ -307,8 +307,8 @@ func fromDays(c *Call, f *eval.Context) values.Value {
 	return values.OfDate(&m)
 }
 
-func lastDay(c *Call, f *eval.Context) values.Value {
-	m, ok := f.EvalDate(c.Args[0], 0)
+func lastDay(c *Call, ctx *eval.Context) values.Value {
+	m, ok := ctx.EvalDate(c.Args[0], 0)
 	if !ok || m.Month == 0 {
 		return values.Value{}
 	}
@@ -316,9 +316,9 @@ func lastDay(c *Call, f *eval.Context) values.Value {
 	return values.OfDate(&m)
 }
 
-func makeDate(c *Call, f *eval.Context) values.Value {
-	year, ok := f.EvalInt(c.Args[0])
-	day, also := f.EvalInt(c.Args[1])
+func makeDate(c *Call, ctx *eval.Context) values.Value {
+	year, ok := ctx.EvalInt(c.Args[0])
+	day, also := ctx.EvalInt(c.Args[1])
 	if !ok || !also || year < 0 || year > 9999 || day <= 0 || day > values.DayNumberMax {
 		return values.Value{}
 	}
@@ -334,34 +334,34 @@ func makeDate(c *Call, f *eval.Context) values.Value {
 	return values.OfDate(&m)
 }
 
-func makeTime(c *Call, f *eval.Context) values.Value {
+func makeTime(c *Call, ctx *eval.Context) values.Value {
 	if c.typ.Fraction > 0 {
-		return fractionalTime(c, f)
+		return fractionalTime(c, ctx)
 	}
-	hour, ok := c.evalCount(f, 0)
-	minute, has := f.EvalInt(c.Args[1])
-	second, also := f.EvalInt(c.Args[2])
+	hour, ok := c.evalCount(ctx, 0)
+	minute, has := ctx.EvalInt(c.Args[1])
+	second, also := ctx.EvalInt(c.Args[2])
 	if !ok || !has || !also || minute < 0 || minute > 59 || second < 0 || second > 59 {
 		return values.Value{}
 	}
 	m := values.Temporal{Hour: int(min(max(hour, -hour), 1<<20)), Minute: int(minute), Second: int(second), Negative: hour < 0}
-	clampTime(f, &m, func() []byte { return []byte(strconv.Itoa(int(hour)) + m.MinutesSeconds()) })
+	clampTime(ctx, &m, func() []byte { return []byte(strconv.Itoa(int(hour)) + m.MinutesSeconds()) })
 	return values.OfTime(&m)
 }
 
 // clampTime limits a duration to the range of TIME, with a warning.
-func clampTime(f *eval.Context, m *values.Temporal, text func() []byte) {
+func clampTime(ctx *eval.Context, m *values.Temporal, text func() []byte) {
 	written := text()
 	if flaw, _ := m.ClampTime(); flaw == values.TimeOutOfRange {
-		f.Warn(errno.TruncatedWrongValue, "time", values.Printable(written))
+		ctx.Warn(errno.TruncatedWrongValue, "time", values.Printable(written))
 	}
 }
 
-func secToTime(c *Call, f *eval.Context) values.Value {
+func secToTime(c *Call, ctx *eval.Context) values.Value {
 	if c.typ.Fraction > 0 {
-		return fractionalTime(c, f)
+		return fractionalTime(c, ctx)
 	}
-	seconds, unsigned, ok := f.EvalInteger(c.Args[0])
+	seconds, unsigned, ok := ctx.EvalInteger(c.Args[0])
 	if !ok {
 		return values.Value{}
 	}
@@ -372,23 +372,23 @@ func secToTime(c *Call, f *eval.Context) values.Value {
 	}
 	size = min(size, 1<<40)
 	m.Hour, m.Minute, m.Second = int(size/3600), int(size/60%60), int(size%60)
-	clampTime(f, &m, func() []byte {
+	clampTime(ctx, &m, func() []byte {
 		v := values.OfInteger(seconds, unsigned)
 		return v.Text(nil)
 	})
 	return values.OfTime(&m)
 }
 
-func timestamp(c *Call, f *eval.Context) values.Value {
+func timestamp(c *Call, ctx *eval.Context) values.Value {
 	if len(c.Args) == 1 {
-		return castDateTime(c, f)
+		return castDateTime(c, ctx)
 	}
-	return addTime(c, f, 1)
+	return addTime(c, ctx, 1)
 }
 
-func dateDiff(c *Call, f *eval.Context) values.Value {
-	a, ok := f.EvalDate(c.Args[0], realDate)
-	b, also := f.EvalDate(c.Args[1], realDate)
+func dateDiff(c *Call, ctx *eval.Context) values.Value {
+	a, ok := ctx.EvalDate(c.Args[0], realDate)
+	b, also := ctx.EvalDate(c.Args[1], realDate)
 	if !ok || !also {
 		return values.Value{}
 	}
@@ -410,41 +410,41 @@ func toMicros(m *values.Temporal, kind values.Kind) int64 {
 }
 
 // timeFromMicros converts microseconds to a TIME.
-func timeFromMicros(f *eval.Context, n int64) values.Value {
+func timeFromMicros(ctx *eval.Context, n int64) values.Value {
 	m := values.Temporal{Negative: n < 0}
 	m.SetTimeMicros(max(n, -n))
-	clampTime(f, &m, func() []byte { return m.AppendTime(nil) })
+	clampTime(ctx, &m, func() []byte { return m.AppendTime(nil) })
 	return values.OfTime(&m)
 }
 
 // evalTimeOperand evaluates an argument as a time to add or subtract. The time of a DATE column retains its day.
-func (c *Call) evalTimeOperand(f *eval.Context, i int) (m values.Temporal, kind values.Kind, ok bool) {
-	m, kind, ok = f.EvalTimeKind(c.Args[i])
+func (c *Call) evalTimeOperand(ctx *eval.Context, i int) (m values.Temporal, kind values.Kind, ok bool) {
+	m, kind, ok = ctx.EvalTimeKind(c.Args[i])
 	of, is := c.Args[i].(*Call)
 	if !ok || kind != values.Time || !is || of.typ.Column != disk.TypeTime || of.name != "cast" && of.name != "time" {
 		return m, kind, ok
 	}
 	if x, column := of.Args[0].(*eval.Column); column && x.Type().Column == disk.TypeDate {
-		v := x.Eval(f)
+		v := x.Eval(ctx)
 		date := v.AsTemporal()
 		m.Day = date.Day
 	}
 	return m, kind, ok
 }
 
-func timeDiff(c *Call, f *eval.Context) values.Value {
+func timeDiff(c *Call, ctx *eval.Context) values.Value {
 	if c.typ.Fraction > 0 {
-		return fractionalTimeDiff(c, f)
+		return fractionalTimeDiff(c, ctx)
 	}
-	a, kind, ok := c.evalTimeOperand(f, 0)
+	a, kind, ok := c.evalTimeOperand(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
-	b, other, ok := c.evalTimeOperand(f, 1)
+	b, other, ok := c.evalTimeOperand(ctx, 1)
 	if !ok || kind != other {
 		return values.Value{}
 	}
-	return timeFromMicros(f, toMicros(&a, kind)-toMicros(&b, other))
+	return timeFromMicros(ctx, toMicros(&a, kind)-toMicros(&b, other))
 }
 
 func prepareAddTime(c *Call, s *eval.Session) error {
@@ -463,29 +463,29 @@ func prepareAddTime(c *Call, s *eval.Session) error {
 }
 
 // addTime adds a duration to a date or to another duration. TIMESTAMP(x, y) takes x as a date.
-func addTime(c *Call, f *eval.Context, sign int64) values.Value {
+func addTime(c *Call, ctx *eval.Context, sign int64) values.Value {
 	var a values.Temporal
 	var ok bool
 	kind := values.DateTime
 	if c.typ.Fraction > 0 {
-		return addFractionalTime(c, f, sign)
+		return addFractionalTime(c, ctx, sign)
 	}
 	if c.name == "timestamp" {
-		a, ok = f.EvalDate(c.Args[0], anyDate)
+		a, ok = ctx.EvalDate(c.Args[0], anyDate)
 	} else {
-		a, kind, ok = c.evalTimeOperand(f, 0)
+		a, kind, ok = c.evalTimeOperand(ctx, 0)
 	}
 	if !ok || kind == values.Time && c.argType(0).Column == disk.TypeTimestamp { // the zero date reads as a time
 		return values.Value{}
 	}
-	b, other, ok := c.evalTimeOperand(f, 1)
+	b, other, ok := c.evalTimeOperand(ctx, 1)
 	if !ok || other == values.DateTime {
 		return values.Value{}
 	}
 	n := toMicros(&a, kind) + sign*toMicros(&b, values.Time)
 	fraction := a.Micros != 0 || b.Micros != 0
 	if kind == values.Time {
-		return temporalAsString(f, timeFromMicros(f, n), fraction)
+		return temporalAsString(ctx, timeFromMicros(ctx, n), fraction)
 	}
 	if n < 0 || n/microsPerDay > values.DayNumberMax {
 		return values.Value{}
@@ -496,13 +496,13 @@ func addTime(c *Call, f *eval.Context, sign int64) values.Value {
 	if m.Day == 0 {
 		return values.Value{}
 	}
-	return temporalAsString(f, values.OfDateTime(&m), fraction)
+	return temporalAsString(ctx, values.OfDateTime(&m), fraction)
 }
 
 // addTimeAsNumber evaluates ADDTIME in numeric context. The result is the temporal value in whole seconds, not the
 // numeric prefix of its string.
-func (c *Call) addTimeAsNumber(f *eval.Context) values.Value {
-	v := c.Eval(f)
+func (c *Call) addTimeAsNumber(ctx *eval.Context) values.Value {
+	v := c.Eval(ctx)
 	if v.IsNull() {
 		return v
 	}
@@ -516,20 +516,20 @@ func (c *Call) addTimeAsNumber(f *eval.Context) values.Value {
 
 // temporalAsString converts a temporal value to a string, so that numeric context uses its numeric prefix. If
 // fraction is set, microseconds are written even if they are zero.
-func temporalAsString(f *eval.Context, v values.Value, fraction bool) values.Value {
-	text := f.ToString(&v, nil)
+func temporalAsString(ctx *eval.Context, v values.Value, fraction bool) values.Value {
+	text := ctx.ToString(&v, nil)
 	if m := v.AsTemporal(); fraction && m.Micros == 0 {
 		text = append(text, ".000000"...)
 	}
 	return values.OfString(text)
 }
 
-func timestampDiff(c *Call, f *eval.Context) values.Value {
-	operand := func(i int) (values.Temporal, bool) { return f.EvalDate(c.Args[i], realDate) }
+func timestampDiff(c *Call, ctx *eval.Context) values.Value {
+	operand := func(i int) (values.Temporal, bool) { return ctx.EvalDate(c.Args[i], realDate) }
 	if c.argType(0).Column == disk.TypeTime && c.argType(1).Column == disk.TypeTime { // both are times of today, as in MySQL 5.7
 		operand = func(i int) (values.Temporal, bool) {
-			m, ok := f.EvalTime(c.Args[i])
-			return m.OnDateOf(f.Session.Now), ok
+			m, ok := ctx.EvalTime(c.Args[i])
+			return m.OnDateOf(ctx.Session.Now), ok
 		}
 	}
 	a, ok := operand(0)
@@ -573,8 +573,8 @@ func prepareTimestampAdd(c *Call, s *eval.Session) error {
 	return err
 }
 
-func timestampAdd(c *Call, f *eval.Context) values.Value {
-	return c.state.(eval.Expression).Eval(f)
+func timestampAdd(c *Call, ctx *eval.Context) values.Value {
+	return c.state.(eval.Expression).Eval(ctx)
 }
 
 // prepareDays prepares ADDDATE(x, days).
@@ -599,9 +599,9 @@ func fullYear(year uint64) uint64 {
 	return year
 }
 
-func periodAdd(c *Call, f *eval.Context) values.Value {
-	period, ok := f.EvalInt(c.Args[0])
-	months, also := f.EvalInt(c.Args[1])
+func periodAdd(c *Call, ctx *eval.Context) values.Value {
+	period, ok := ctx.EvalInt(c.Args[0])
+	months, also := ctx.EvalInt(c.Args[1])
 	if !ok || !also {
 		return values.Value{}
 	}
@@ -615,9 +615,9 @@ func periodAdd(c *Call, f *eval.Context) values.Value {
 	return values.OfInt(int64(fullYear(n/12))*100 + int64(n%12) + 1)
 }
 
-func periodDiff(c *Call, f *eval.Context) values.Value {
-	a, ok := f.EvalInt(c.Args[0])
-	b, also := f.EvalInt(c.Args[1])
+func periodDiff(c *Call, ctx *eval.Context) values.Value {
+	a, ok := ctx.EvalInt(c.Args[0])
+	b, also := ctx.EvalInt(c.Args[1])
 	if !ok || !also {
 		return values.Value{}
 	}

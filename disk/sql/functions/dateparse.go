@@ -230,8 +230,8 @@ func (p *dateParser) dayOfWeek() int {
 func prepareStrToDate(c *Call, s *eval.Session) error {
 	column := disk.TypeDateTime
 	if eval.IsConstant(c.Args[1]) {
-		f := eval.Context{Session: s}
-		if format, ok := f.EvalString(c.Args[1]); ok {
+		ctx := eval.Context{Session: s}
+		if format, ok := ctx.EvalString(c.Args[1]); ok {
 			column = formatType(values.Narrow(format, c.argType(1)))
 		}
 	}
@@ -242,28 +242,28 @@ func prepareStrToDate(c *Call, s *eval.Session) error {
 	return nil
 }
 
-func strToDate(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalASCII(f, 0)
-	format, also := c.evalASCII(f, 1)
+func strToDate(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalASCII(ctx, 0)
+	format, also := c.evalASCII(ctx, 1)
 	if !ok || !also {
 		return values.Value{}
 	}
 	p := dateParser{text: text, week: -1, weekYear: -1}
-	if !p.parse(format) || !p.finish() || f.Session.Mode&(eval.ModeNoZeroDate|eval.ModeNoZeroInDate) != 0 && (p.m.Month == 0 || p.m.Day == 0) && c.typ.Column != disk.TypeTime {
-		f.Warn(errno.WrongValueForType, "datetime", text, "str_to_date")
+	if !p.parse(format) || !p.finish() || ctx.Session.Mode&(eval.ModeNoZeroDate|eval.ModeNoZeroInDate) != 0 && (p.m.Month == 0 || p.m.Day == 0) && c.typ.Column != disk.TypeTime {
+		ctx.Warn(errno.WrongValueForType, "datetime", text, "str_to_date")
 		return values.Value{}
 	}
 	if p.skipSpace(); len(p.text) > 0 {
-		f.Warn(errno.TruncatedWrongValue, map[disk.Type]string{disk.TypeDate: "date", disk.TypeTime: "time", disk.TypeDateTime: "datetime"}[c.typ.Column], values.Printable(text))
+		ctx.Warn(errno.TruncatedWrongValue, map[disk.Type]string{disk.TypeDate: "date", disk.TypeTime: "time", disk.TypeDateTime: "datetime"}[c.typ.Column], values.Printable(text))
 	}
 	switch c.typ.Column {
 	case disk.TypeDate:
 		m := p.m.DateOnly()
-		return temporalAsString(f, values.OfDate(&m), false)
+		return temporalAsString(ctx, values.OfDate(&m), false)
 	case disk.TypeTime:
 		p.m.Hour += 24 * p.m.Day
 		p.m.Year, p.m.Month, p.m.Day = 0, 0, 0
-		return temporalAsString(f, values.OfTime(&p.m), false)
+		return temporalAsString(ctx, values.OfTime(&p.m), false)
 	}
-	return temporalAsString(f, values.OfDateTime(&p.m), false)
+	return temporalAsString(ctx, values.OfDateTime(&p.m), false)
 }

@@ -25,16 +25,16 @@
 // The run function computes one value. It evaluates its arguments through the eval.Context, which
 // converts them and raises the warnings. The zero Value is NULL:
 //
-//	func bitLength(c *Call, f *eval.Context) values.Value {
-//		text, ok := c.evalString(f, 0)
+//	func bitLength(c *Call, ctx *eval.Context) values.Value {
+//		text, ok := c.evalString(ctx, 0)
 //		if !ok {
 //			return values.Value{}
 //		}
 //		return values.OfInt(int64(len(text)) * 8)
 //	}
 //
-// Build a string result in f.Buffer, and call reserveResult first if it can be large. Report problems
-// with f.Warn or f.Fail. Set flagVolatile if the result can differ between calls or the function has a
+// Build a string result in ctx.Buffer, and call reserveResult first if it can be large. Report problems
+// with ctx.Warn or ctx.Fail. Set flagVolatile if the result can differ between calls or the function has a
 // side effect; otherwise a call with constant arguments may be evaluated only once.
 //
 // A new family must be added to builtins in call.go. The parser needs a change only if the name is a

@@ -106,13 +106,13 @@ func (c *Call) setSecondsType(digits uint8) {
 }
 
 // fractionalTime implements SEC_TO_TIME and MAKETIME for a result with fractional digits.
-func fractionalTime(c *Call, f *eval.Context) values.Value {
+func fractionalTime(c *Call, ctx *eval.Context) values.Value {
 	const hoursMax = 1 << 20 // beyond the range of TIME, but safe from overflow
-	micros, ok := evalMicros(f, c.Args[len(c.Args)-1])
+	micros, ok := evalMicros(ctx, c.Args[len(c.Args)-1])
 	if len(c.Args) == 3 {
-		hour, has := c.evalCount(f, 0)
+		hour, has := c.evalCount(ctx, 0)
 		hour = min(max(hour, -hoursMax), hoursMax)
-		minute, also := f.EvalInt(c.Args[1])
+		minute, also := ctx.EvalInt(c.Args[1])
 		ok = ok && has && also && minute >= 0 && minute < 60 && micros >= 0 && micros < 60*microsPerSecond
 		if micros += (max(hour, -hour)*3600 + minute*60) * microsPerSecond; hour < 0 {
 			micros = -micros
@@ -121,7 +121,7 @@ func fractionalTime(c *Call, f *eval.Context) values.Value {
 	if !ok {
 		return values.Value{}
 	}
-	return timeFromMicros(f, micros)
+	return timeFromMicros(ctx, micros)
 }
 
 func resultColumn(hasDate bool) disk.Type {
@@ -181,9 +181,9 @@ func newFractionalCast(c *Call, to *ast.DataType) (eval.Expression, error) {
 	return c, nil
 }
 
-func castFractional(c *Call, f *eval.Context) values.Value {
-	v := c.Args[0].Eval(f)
-	return f.ToFractional(&v, c.typ.TemporalKind(), c.typ.Fraction)
+func castFractional(c *Call, ctx *eval.Context) values.Value {
+	v := c.Args[0].Eval(ctx)
+	return ctx.ToFractional(&v, c.typ.TemporalKind(), c.typ.Fraction)
 }
 
 // AsNumber returns a fractional time as the DECIMAL that it is in arithmetic, and any other expression unchanged.
@@ -205,29 +205,29 @@ func AsNumber(e eval.Expression) eval.Expression {
 var million = values.DecimalOfInt(microsPerSecond)
 
 // secondsResult returns a number of seconds in the call's type, which is an integer or has fractional digits.
-func (c *Call) secondsResult(f *eval.Context, seconds int64, micros int) values.Value {
+func (c *Call) secondsResult(ctx *eval.Context, seconds int64, micros int) values.Value {
 	if c.typ.Column != disk.TypeDecimal {
 		return values.OfInt(seconds)
 	}
 	d := values.DecimalOfInt(seconds*microsPerSecond + int64(micros))
 	d, _ = d.Divide(&million, disk.FractionMax)
-	return f.NewDecimal(d.Round(int(c.typ.Decimals)))
+	return ctx.NewDecimal(d.Round(int(c.typ.Decimals)))
 }
 
 // evalMicros evaluates a number of seconds as microseconds.
-func evalMicros(f *eval.Context, e eval.Expression) (micros int64, ok bool) {
-	d, ok := f.EvalDecimal(e)
+func evalMicros(ctx *eval.Context, e eval.Expression) (micros int64, ok bool) {
+	d, ok := ctx.EvalDecimal(e)
 	d, _ = d.Multiply(&million)
 	n, unsigned, lost := d.ToInteger()
 	return int64(n), ok && !unsigned && !lost
 }
 
-func fromFractionalUnixtime(c *Call, f *eval.Context) values.Value {
-	micros, ok := evalMicros(f, c.Args[0])
+func fromFractionalUnixtime(c *Call, ctx *eval.Context) values.Value {
+	micros, ok := evalMicros(ctx, c.Args[0])
 	if !ok || micros < 0 || micros/microsPerSecond > math.MaxInt32 {
 		return values.Value{}
 	}
-	return values.OfClock(time.UnixMicro(micros).In(f.Session.Zone), values.DateTime, c.typ.Fraction)
+	return values.OfClock(time.UnixMicro(micros).In(ctx.Session.Zone), values.DateTime, c.typ.Fraction)
 }
 
 // inheritIntervalFraction sets the type of x + INTERVAL if x has fractional digits or is a TIME.
@@ -250,20 +250,20 @@ func (c *Call) inheritIntervalFraction() {
 
 // evalAmount evaluates the amount of an INTERVAL. Seconds keep their fraction only if they are added to a fractional
 // time.
-func (c *Call) evalAmount(f *eval.Context) (s intervalValue, ok bool) {
+func (c *Call) evalAmount(ctx *eval.Context) (s intervalValue, ok bool) {
 	if c.typ.Fraction == 0 || c.Unit != ast.UnitSecond {
-		return evalInterval(f, c.Args[1], c.Unit)
+		return evalInterval(ctx, c.Args[1], c.Unit)
 	}
-	micros, ok := evalMicros(f, c.Args[1])
+	micros, ok := evalMicros(ctx, c.Args[1])
 	return intervalValue{days: micros / microsPerDay, micros: micros % microsPerDay, hasTime: true}, ok
 }
 
 // timeMicrosMax is 838:59:59.
 const timeMicrosMax = (838*3600 + 3599) * microsPerSecond
 
-func addIntervalToTime(c *Call, f *eval.Context) values.Value {
-	m, ok := f.EvalTime(c.Args[0])
-	s, also := c.evalAmount(f)
+func addIntervalToTime(c *Call, ctx *eval.Context) values.Value {
+	m, ok := ctx.EvalTime(c.Args[0])
+	s, also := c.evalAmount(ctx)
 	if !ok || !also || s.months != 0 || s.inMonths || s.inYears {
 		return values.Value{}
 	}
@@ -274,43 +274,43 @@ func addIntervalToTime(c *Call, f *eval.Context) values.Value {
 	}
 	n := toMicros(&m, values.Time) + amount
 	if max(n, -n) > timeMicrosMax {
-		f.Warn(errno.DatetimeFunctionOverflow, "time")
+		ctx.Warn(errno.DatetimeFunctionOverflow, "time")
 		return values.Value{}
 	}
-	return timeFromMicros(f, n)
+	return timeFromMicros(ctx, n)
 }
 
 // evalAsMicros evaluates a date or duration argument as microseconds.
-func (c *Call) evalAsMicros(f *eval.Context, i int) (micros int64, hasDate, ok bool) {
-	v, kind := c.Args[i].Eval(f), values.Time
+func (c *Call) evalAsMicros(ctx *eval.Context, i int) (micros int64, hasDate, ok bool) {
+	v, kind := c.Args[i].Eval(ctx), values.Time
 	if _, found, _ := v.ToTime(); v.Kind == values.Date || found == values.DateTime {
 		kind = values.DateTime
 	}
-	v = f.ToFractional(&v, kind, disk.FractionMax)
+	v = ctx.ToFractional(&v, kind, disk.FractionMax)
 	m := v.AsTemporal()
 	return toMicros(&m, kind), kind != values.Time, !v.IsNull()
 }
 
-func fractionalTimeDiff(c *Call, f *eval.Context) values.Value {
-	a, hasDate, ok := c.evalAsMicros(f, 0)
-	b, too, also := c.evalAsMicros(f, 1)
+func fractionalTimeDiff(c *Call, ctx *eval.Context) values.Value {
+	a, hasDate, ok := c.evalAsMicros(ctx, 0)
+	b, too, also := c.evalAsMicros(ctx, 1)
 	if !ok || !also || hasDate != too {
 		return values.Value{}
 	}
-	return timeFromMicros(f, a-b)
+	return timeFromMicros(ctx, a-b)
 }
 
-func addFractionalTime(c *Call, f *eval.Context, sign int64) values.Value {
-	x, kind := c.Args[0].Eval(f), c.typ.TemporalKind()
-	x = f.ToFractional(&x, kind, disk.FractionMax)
-	span, hasDate, ok := c.evalAsMicros(f, 1)
+func addFractionalTime(c *Call, ctx *eval.Context, sign int64) values.Value {
+	x, kind := c.Args[0].Eval(ctx), c.typ.TemporalKind()
+	x = ctx.ToFractional(&x, kind, disk.FractionMax)
+	span, hasDate, ok := c.evalAsMicros(ctx, 1)
 	if x.IsNull() || !ok || hasDate {
 		return values.Value{}
 	}
 	m := x.AsTemporal()
 	n := toMicros(&m, kind) + sign*span
 	if kind == values.Time {
-		return timeFromMicros(f, n)
+		return timeFromMicros(ctx, n)
 	}
 	if m.SetDays(int(n / microsPerDay)); m.Day == 0 || n/microsPerDay > values.DayNumberMax {
 		return values.Value{}

@@ -43,10 +43,10 @@ var unitMicros = map[ast.Unit]int64{
 }
 
 // evalInterval evaluates the amount of an INTERVAL.
-func evalInterval(f *eval.Context, e eval.Expression, unit ast.Unit) (s intervalValue, ok bool) {
+func evalInterval(ctx *eval.Context, e eval.Expression, unit ast.Unit) (s intervalValue, ok bool) {
 	parts := unitParts[unit]
 	if parts == nil {
-		n, ok := f.EvalInt(e)
+		n, ok := ctx.EvalInt(e)
 		if !ok {
 			return s, false
 		}
@@ -69,7 +69,7 @@ func evalInterval(f *eval.Context, e eval.Expression, unit ast.Unit) (s interval
 		}
 		return s, true
 	}
-	text, ok := f.EvalString(e)
+	text, ok := ctx.EvalString(e)
 	if !ok {
 		return s, false
 	}
@@ -196,15 +196,15 @@ func Interval(s *eval.Session, x, amount eval.Expression, unit ast.Unit, subtrac
 
 const dateTimeLength = 29 // of a date with its time and microseconds, as the server counts it
 
-func addInterval(c *Call, f *eval.Context) values.Value {
+func addInterval(c *Call, ctx *eval.Context) values.Value {
 	if c.typ.Column == disk.TypeTime {
-		return addIntervalToTime(c, f)
+		return addIntervalToTime(c, ctx)
 	}
-	m, kind, ok := f.EvalDateKind(c.Args[0], values.NoZeroDate)
+	m, kind, ok := ctx.EvalDateKind(c.Args[0], values.NoZeroDate)
 	if !ok {
 		return values.Value{}
 	}
-	s, ok := c.evalAmount(f)
+	s, ok := c.evalAmount(ctx)
 	if !ok {
 		return values.Value{}
 	}
@@ -216,7 +216,7 @@ func addInterval(c *Call, f *eval.Context) values.Value {
 		m.SetDays(m.DayNumber())
 	}
 	if !s.addTo(&m, sign) {
-		f.Warn(errno.DatetimeFunctionOverflow, "datetime")
+		ctx.Warn(errno.DatetimeFunctionOverflow, "datetime")
 		return values.Value{}
 	}
 	if s.hasTime {

@@ -44,7 +44,7 @@ var jsonFunctions = []builtin{
 }
 
 // A documentFunc computes a JSON result. ok is false for NULL and after an error.
-type documentFunc func(c *Call, f *eval.Context) (doc jsondoc.Value, ok bool)
+type documentFunc func(c *Call, ctx *eval.Context) (doc jsondoc.Value, ok bool)
 
 type jsonState struct {
 	compute documentFunc         // nil if the result is not a document
@@ -108,23 +108,23 @@ func prepareJSONText(c *Call, _ *eval.Session) error {
 }
 
 // EvalDocument computes the result of a JSON function without formatting it as text.
-func (c *Call) EvalDocument(f *eval.Context) (doc jsondoc.Value, ok, is bool) {
+func (c *Call) EvalDocument(ctx *eval.Context) (doc jsondoc.Value, ok, is bool) {
 	state, is := c.state.(*jsonState)
 	if !is || state.compute == nil {
 		return doc, false, false
 	}
-	if doc, ok = state.compute(c, f); !ok || f.Err != nil {
+	if doc, ok = state.compute(c, ctx); !ok || ctx.Err != nil {
 		return jsondoc.Value{}, false, true
 	}
 	return doc, true, true
 }
 
-func runJSON(c *Call, f *eval.Context) values.Value {
-	doc, ok, _ := c.EvalDocument(f)
+func runJSON(c *Call, ctx *eval.Context) values.Value {
+	doc, ok, _ := c.EvalDocument(ctx)
 	if !ok {
 		return values.Value{}
 	}
-	return values.OfJSON(f.Buffer(3*doc.Size()), doc)
+	return values.OfJSON(ctx.Buffer(3*doc.Size()), doc)
 }
 
 // isText reports whether an argument's type may hold the text of a document.
@@ -133,59 +133,59 @@ func isText(t *values.Type) bool {
 }
 
 // evalUTF8 evaluates an argument as a string in utf8mb4. A binary string is an error.
-func (c *Call) evalUTF8(f *eval.Context, i int) (text []byte, ok bool) {
-	v, t := c.Args[i].Eval(f), c.argType(i)
+func (c *Call) evalUTF8(ctx *eval.Context, i int) (text []byte, ok bool) {
+	v, t := c.Args[i].Eval(ctx), c.argType(i)
 	if v.Kind == values.String && t.Collation == collation.Binary && t.Coercibility != values.CoercibilityNumeric {
-		f.Fail(errno.New(errno.InvalidJSONCharset, "binary"))
+		ctx.Fail(errno.New(errno.InvalidJSONCharset, "binary"))
 		return nil, false
 	}
 	return v.UTF8(t), !v.IsNull()
 }
 
 // parseArgument parses the text of the i-th argument.
-func (c *Call) parseArgument(f *eval.Context, i int, text []byte) (doc jsondoc.Value, ok bool) {
+func (c *Call) parseArgument(ctx *eval.Context, i int, text []byte) (doc jsondoc.Value, ok bool) {
 	doc, err := jsondoc.Parse(text)
 	if syntax, is := errors.AsType[*jsondoc.SyntaxError](err); is {
-		f.Fail(errno.New(errno.InvalidJSONTextInParam, i+1, strings.Replace(c.name, "cast", "cast_as_json", 1), syntax.Problem, syntax.Offset))
+		ctx.Fail(errno.New(errno.InvalidJSONTextInParam, i+1, strings.Replace(c.name, "cast", "cast_as_json", 1), syntax.Problem, syntax.Offset))
 	} else if err != nil {
-		f.Fail(values.JSONError(err))
+		ctx.Fail(values.JSONError(err))
 	}
 	return doc, err == nil
 }
 
 // evalDocument evaluates an argument that is a document or the text of one.
-func (c *Call) evalDocument(f *eval.Context, i int) (doc jsondoc.Value, ok bool) {
+func (c *Call) evalDocument(ctx *eval.Context, i int) (doc jsondoc.Value, ok bool) {
 	switch t := c.argType(i); {
 	case t.Column == disk.TypeJSON:
-		return f.EvalJSON(c.Args[i])
+		return ctx.EvalJSON(c.Args[i])
 	case isText(t):
-		text, ok := c.evalUTF8(f, i)
+		text, ok := c.evalUTF8(ctx, i)
 		if !ok {
 			return doc, false
 		}
-		return c.parseArgument(f, i, text)
+		return c.parseArgument(ctx, i, text)
 	}
-	if v := c.Args[i].Eval(f); !v.IsNull() {
-		f.Fail(errno.New(errno.InvalidTypeForJSON, i+1, c.name))
+	if v := c.Args[i].Eval(ctx); !v.IsNull() {
+		ctx.Fail(errno.New(errno.InvalidTypeForJSON, i+1, c.name))
 	}
 	return doc, false
 }
 
-func (c *Call) evalPath(f *eval.Context, i int, wildcards bool) (path jsondoc.Path, ok bool) {
+func (c *Call) evalPath(ctx *eval.Context, i int, wildcards bool) (path jsondoc.Path, ok bool) {
 	if path, ok = c.state.(*jsonState).paths[i]; !ok {
-		text, ok := c.evalUTF8(f, i)
+		text, ok := c.evalUTF8(ctx, i)
 		if !ok {
 			return nil, false
 		}
 		var err error
 		path, err = jsondoc.ParsePath(text)
 		if syntax, is := errors.AsType[*jsondoc.SyntaxError](err); is {
-			f.Fail(errno.New(errno.InvalidJSONPath, syntax.Offset))
+			ctx.Fail(errno.New(errno.InvalidJSONPath, syntax.Offset))
 			return nil, false
 		}
 	}
 	if !wildcards && path.HasWildcard() {
-		f.Fail(errno.New(errno.InvalidJSONPathWildcard))
+		ctx.Fail(errno.New(errno.InvalidJSONPathWildcard))
 		return nil, false
 	}
 	if c.name == "json_keys" || c.name == "json_search" {
@@ -195,11 +195,11 @@ func (c *Call) evalPath(f *eval.Context, i int, wildcards bool) (path jsondoc.Pa
 }
 
 // lookup returns the part of a document at the path in the i-th argument, or all of it if there is no such argument.
-func (c *Call) lookup(f *eval.Context, doc jsondoc.Value, i int) (_ jsondoc.Value, ok bool) {
+func (c *Call) lookup(ctx *eval.Context, doc jsondoc.Value, i int) (_ jsondoc.Value, ok bool) {
 	if i >= len(c.Args) {
 		return doc, true
 	}
-	path, ok := c.evalPath(f, i, false)
+	path, ok := c.evalPath(ctx, i, false)
 	if !ok {
 		return doc, false
 	}
@@ -207,90 +207,90 @@ func (c *Call) lookup(f *eval.Context, doc jsondoc.Value, i int) (_ jsondoc.Valu
 }
 
 // hasRoom reports whether a result of this size is allowed.
-func (c *Call) hasRoom(f *eval.Context, bytes int) bool {
-	if bytes > largeResult && f.IsKilled() {
-		f.Fail(disk.ErrKilled)
+func (c *Call) hasRoom(ctx *eval.Context, bytes int) bool {
+	if bytes > largeResult && ctx.IsKilled() {
+		ctx.Fail(disk.ErrKilled)
 		return false
 	}
-	return bytes <= largeResult || c.reserveResult(f, bytes)
+	return bytes <= largeResult || c.reserveResult(ctx, bytes)
 }
 
 // checkDepth fails the statement if a result is nested too deeply.
-func checkDepth(f *eval.Context, doc jsondoc.Value) (_ jsondoc.Value, ok bool) {
+func checkDepth(ctx *eval.Context, doc jsondoc.Value) (_ jsondoc.Value, ok bool) {
 	if ok = doc.Depth() <= jsondoc.DepthMax; !ok {
-		f.Fail(errno.New(errno.JSONDocumentTooDeep))
+		ctx.Fail(errno.New(errno.JSONDocumentTooDeep))
 	}
 	return doc, ok
 }
 
-func castJSON(c *Call, f *eval.Context) (jsondoc.Value, bool) {
+func castJSON(c *Call, ctx *eval.Context) (jsondoc.Value, bool) {
 	if t := c.argType(0); isText(t) && t.Collation != collation.Binary {
-		return c.evalDocument(f, 0)
+		return c.evalDocument(ctx, 0)
 	}
-	return f.EvalJSON(c.Args[0])
+	return ctx.EvalJSON(c.Args[0])
 }
 
-func jsonArray(c *Call, f *eval.Context) (doc jsondoc.Value, ok bool) {
+func jsonArray(c *Call, ctx *eval.Context) (doc jsondoc.Value, ok bool) {
 	elements, size := make([]jsondoc.Member, len(c.Args)), 0
 	for i, arg := range c.Args {
-		elements[i].Value, _ = f.EvalJSON(arg)
-		if size += elements[i].Value.Size(); !c.hasRoom(f, size) {
+		elements[i].Value, _ = ctx.EvalJSON(arg)
+		if size += elements[i].Value.Size(); !c.hasRoom(ctx, size) {
 			return doc, false
 		}
 	}
-	return checkDepth(f, jsondoc.OfArray(elements))
+	return checkDepth(ctx, jsondoc.OfArray(elements))
 }
 
 // EvalJSONKey evaluates the name of an object's member. ok is false after an error.
-func EvalJSONKey(f *eval.Context, e eval.Expression) (key []byte, ok bool) {
-	key, ok = (&Call{Args: []eval.Expression{e}}).evalUTF8(f, 0)
+func EvalJSONKey(ctx *eval.Context, e eval.Expression) (key []byte, ok bool) {
+	key, ok = (&Call{Args: []eval.Expression{e}}).evalUTF8(ctx, 0)
 	switch {
 	case !ok:
-		f.Fail(errno.New(errno.JSONDocumentNullKey))
+		ctx.Fail(errno.New(errno.JSONDocumentNullKey))
 	case len(key) > jsondoc.KeyBytesMax:
-		f.Fail(errno.New(errno.JSONKeyTooBig))
+		ctx.Fail(errno.New(errno.JSONKeyTooBig))
 	}
-	return key, f.Err == nil
+	return key, ctx.Err == nil
 }
 
-func jsonObject(c *Call, f *eval.Context) (doc jsondoc.Value, ok bool) {
+func jsonObject(c *Call, ctx *eval.Context) (doc jsondoc.Value, ok bool) {
 	members, size := make([]jsondoc.Member, len(c.Args)/2), 0
 	for i := range members {
 		m := &members[i]
-		if m.Key, ok = EvalJSONKey(f, c.Args[2*i]); !ok {
+		if m.Key, ok = EvalJSONKey(ctx, c.Args[2*i]); !ok {
 			return doc, false
 		}
-		m.Value, _ = f.EvalJSON(c.Args[2*i+1])
-		if size += len(m.Key) + m.Value.Size(); !c.hasRoom(f, size) {
+		m.Value, _ = ctx.EvalJSON(c.Args[2*i+1])
+		if size += len(m.Key) + m.Value.Size(); !c.hasRoom(ctx, size) {
 			return doc, false
 		}
 	}
-	return checkDepth(f, jsondoc.OfObject(members))
+	return checkDepth(ctx, jsondoc.OfObject(members))
 }
 
-func jsonExtract(c *Call, f *eval.Context) (jsondoc.Value, bool) {
-	doc, ok := c.evalDocument(f, 0)
+func jsonExtract(c *Call, ctx *eval.Context) (jsondoc.Value, bool) {
+	doc, ok := c.evalDocument(ctx, 0)
 	var found []jsondoc.Member
 	for i, size := 1, 0; ok && i < len(c.Args); i++ {
 		var path jsondoc.Path
-		if path, ok = c.evalPath(f, i, true); ok && len(c.Args) == 2 && !path.HasWildcard() {
+		if path, ok = c.evalPath(ctx, i, true); ok && len(c.Args) == 2 && !path.HasWildcard() {
 			return doc.Lookup(path)
 		}
 		for _, v := range doc.Select(path) {
 			found, size = append(found, jsondoc.Member{Value: v}), size+v.Size()
 		}
-		ok = ok && c.hasRoom(f, size)
+		ok = ok && c.hasRoom(ctx, size)
 	}
 	if !ok || len(found) == 0 {
 		return doc, false
 	}
-	return checkDepth(f, jsondoc.OfArray(found))
+	return checkDepth(ctx, jsondoc.OfArray(found))
 }
 
-func jsonKeys(c *Call, f *eval.Context) (jsondoc.Value, bool) {
-	doc, ok := c.evalDocument(f, 0)
+func jsonKeys(c *Call, ctx *eval.Context) (jsondoc.Value, bool) {
+	doc, ok := c.evalDocument(ctx, 0)
 	if ok {
-		doc, ok = c.lookup(f, doc, 1)
+		doc, ok = c.lookup(ctx, doc, 1)
 	}
 	if !ok || doc.Kind() != jsondoc.Object {
 		return doc, false
@@ -303,57 +303,57 @@ func jsonKeys(c *Call, f *eval.Context) (jsondoc.Value, bool) {
 }
 
 // evalOneOrAll evaluates the second argument of JSON_SEARCH and JSON_CONTAINS_PATH.
-func (c *Call) evalOneOrAll(f *eval.Context) (all, ok bool) {
-	text, ok := c.evalUTF8(f, 1)
+func (c *Call) evalOneOrAll(ctx *eval.Context) (all, ok bool) {
+	text, ok := c.evalUTF8(ctx, 1)
 	if all = bytes.EqualFold(text, []byte("all")); ok && !all && !bytes.EqualFold(text, []byte("one")) {
-		f.Fail(errno.New(errno.JSONBadOneOrAllArg, c.name))
+		ctx.Fail(errno.New(errno.JSONBadOneOrAllArg, c.name))
 		return false, false
 	}
 	return all, ok
 }
 
 // evalEscape evaluates the escape character of JSON_SEARCH.
-func (c *Call) evalEscape(f *eval.Context) (escape rune, ok bool) {
+func (c *Call) evalEscape(ctx *eval.Context) (escape rune, ok bool) {
 	var text []byte
 	if len(c.Args) > 3 {
-		text, _ = c.evalUTF8(f, 3)
+		text, _ = c.evalUTF8(ctx, 3)
 	}
 	escape, n := utf8.DecodeRune(text)
 	switch {
 	case len(text) == 0:
 		return '\\', true
 	case n < len(text):
-		f.Fail(errno.New(errno.WrongArguments, "ESCAPE"))
+		ctx.Fail(errno.New(errno.WrongArguments, "ESCAPE"))
 	}
-	return escape, f.Err == nil
+	return escape, ctx.Err == nil
 }
 
-func jsonSearch(c *Call, f *eval.Context) (jsondoc.Value, bool) {
-	escape, ok := c.evalEscape(f)
-	doc, also := c.evalDocument(f, 0)
+func jsonSearch(c *Call, ctx *eval.Context) (jsondoc.Value, bool) {
+	escape, ok := c.evalEscape(ctx)
+	doc, also := c.evalDocument(ctx, 0)
 	if !ok || !also {
 		return doc, false
 	}
-	all, ok := c.evalOneOrAll(f)
+	all, ok := c.evalOneOrAll(ctx)
 	var within []jsondoc.Path
 	for i := 4; ok && i < len(c.Args); i++ {
 		var path jsondoc.Path
-		path, ok = c.evalPath(f, i, true)
+		path, ok = c.evalPath(ctx, i, true)
 		within = append(within, path)
 	}
 	if within == nil {
 		within = []jsondoc.Path{nil}
 	}
-	pattern, also := c.evalUTF8(f, 2)
+	pattern, also := c.evalUTF8(ctx, 2)
 	if !ok || !also {
 		return doc, false
 	}
 	var found []jsondoc.Member
 	size := 0
 	same := sameCharacter(c.argType(2))
-	doc.Search(within, func(text []byte) bool { return matchesLike(f, text, pattern, escape, same) }, func(path []byte) bool {
+	doc.Search(within, func(text []byte) bool { return matchesLike(ctx, text, pattern, escape, same) }, func(path []byte) bool {
 		found, size = append(found, jsondoc.Member{Value: jsondoc.OfString(path)}), size+len(path)
-		ok = c.hasRoom(f, size)
+		ok = c.hasRoom(ctx, size)
 		return all && ok
 	})
 	if len(found) == 1 {
@@ -376,7 +376,7 @@ func sameCharacter(t *values.Type) func(a, b rune) bool {
 }
 
 // matchesLike is LIKE for UTF-8. After a mismatch it lets the last % take one more character.
-func matchesLike(f *eval.Context, text, pattern []byte, escape rune, same func(a, b rune) bool) bool {
+func matchesLike(ctx *eval.Context, text, pattern []byte, escape rune, same func(a, b rune) bool) bool {
 	var retryText, retryPattern []byte
 	for canRetry := false; len(text) > 0; {
 		want, n := utf8.DecodeRune(pattern)
@@ -392,7 +392,7 @@ func matchesLike(f *eval.Context, text, pattern []byte, escape rune, same func(a
 			retryText, retryPattern, canRetry = text, pattern, true
 		case n > 0 && (want == '_' && !literal || same(want, have)):
 			text, pattern = text[size:], pattern[n:]
-		case canRetry && !f.IsKilled():
+		case canRetry && !ctx.IsKilled():
 			_, size = utf8.DecodeRune(retryText)
 			retryText = retryText[size:]
 			text, pattern = retryText, retryPattern
@@ -404,15 +404,15 @@ func matchesLike(f *eval.Context, text, pattern []byte, escape rune, same func(a
 }
 
 // jsonEdit implements the functions that take pairs of a path and a value.
-func jsonEdit(c *Call, f *eval.Context) (jsondoc.Value, bool) {
-	doc, ok := c.evalDocument(f, 0)
+func jsonEdit(c *Call, ctx *eval.Context) (jsondoc.Value, bool) {
+	doc, ok := c.evalDocument(ctx, 0)
 	for i := 1; ok && i < len(c.Args); i += 2 {
-		path, found := c.evalPath(f, i, false)
+		path, found := c.evalPath(ctx, i, false)
 		if !found {
 			return doc, false
 		}
-		switch value, _ := f.EvalJSON(c.Args[i+1]); {
-		case !c.hasRoom(f, doc.Size()+value.Size()):
+		switch value, _ := ctx.EvalJSON(c.Args[i+1]); {
+		case !c.hasRoom(ctx, doc.Size()+value.Size()):
 			return doc, false
 		case c.name == "json_array_append":
 			doc = doc.Append(path, value)
@@ -421,21 +421,21 @@ func jsonEdit(c *Call, f *eval.Context) (jsondoc.Value, bool) {
 		case path.EndsInCell():
 			doc = doc.Insert(path, value)
 		default:
-			f.Fail(errno.New(errno.InvalidJSONPathArrayCell))
+			ctx.Fail(errno.New(errno.InvalidJSONPathArrayCell))
 		}
-		doc, ok = checkDepth(f, doc)
+		doc, ok = checkDepth(ctx, doc)
 	}
 	return doc, ok
 }
 
-func jsonRemove(c *Call, f *eval.Context) (jsondoc.Value, bool) {
-	doc, ok := c.evalDocument(f, 0)
+func jsonRemove(c *Call, ctx *eval.Context) (jsondoc.Value, bool) {
+	doc, ok := c.evalDocument(ctx, 0)
 	for i := 1; ok && i < len(c.Args); i++ {
 		var path jsondoc.Path
-		switch path, ok = c.evalPath(f, i, false); {
+		switch path, ok = c.evalPath(ctx, i, false); {
 		case !ok:
 		case len(path) == 0:
-			f.Fail(errno.New(errno.JSONVacuousPath))
+			ctx.Fail(errno.New(errno.JSONVacuousPath))
 		default:
 			doc = doc.Remove(path)
 		}
@@ -443,23 +443,23 @@ func jsonRemove(c *Call, f *eval.Context) (jsondoc.Value, bool) {
 	return doc, ok
 }
 
-func jsonMerge(c *Call, f *eval.Context) (jsondoc.Value, bool) {
-	doc, ok := c.evalDocument(f, 0)
+func jsonMerge(c *Call, ctx *eval.Context) (jsondoc.Value, bool) {
+	doc, ok := c.evalDocument(ctx, 0)
 	for i := 1; ok && i < len(c.Args); i++ {
-		next, found := c.evalDocument(f, i)
-		if !found || !c.hasRoom(f, doc.Size()+next.Size()) {
+		next, found := c.evalDocument(ctx, i)
+		if !found || !c.hasRoom(ctx, doc.Size()+next.Size()) {
 			return doc, false
 		}
-		doc, ok = checkDepth(f, jsondoc.Merge(doc, next))
+		doc, ok = checkDepth(ctx, jsondoc.Merge(doc, next))
 	}
 	return doc, ok
 }
 
-func jsonMergePatch(c *Call, f *eval.Context) (jsondoc.Value, bool) {
-	doc, ok := c.evalDocument(f, 0)
+func jsonMergePatch(c *Call, ctx *eval.Context) (jsondoc.Value, bool) {
+	doc, ok := c.evalDocument(ctx, 0)
 	for i := 1; i < len(c.Args); i++ {
-		patch, found := c.evalDocument(f, i)
-		if !c.hasRoom(f, doc.Size()+patch.Size()) {
+		patch, found := c.evalDocument(ctx, i)
+		if !c.hasRoom(ctx, doc.Size()+patch.Size()) {
 			return doc, false
 		}
 		doc, ok = jsondoc.Patch(doc, patch), found && (ok || patch.Kind() != jsondoc.Object) // a patch that is not an object replaces even NULL
@@ -467,8 +467,8 @@ func jsonMergePatch(c *Call, f *eval.Context) (jsondoc.Value, bool) {
 	return doc, ok
 }
 
-func jsonValid(c *Call, f *eval.Context) values.Value {
-	v, t := c.Args[0].Eval(f), c.argType(0)
+func jsonValid(c *Call, ctx *eval.Context) values.Value {
+	v, t := c.Args[0].Eval(ctx), c.argType(0)
 	switch {
 	case v.IsNull():
 		return v
@@ -477,19 +477,19 @@ func jsonValid(c *Call, f *eval.Context) values.Value {
 	}
 	_, err := jsondoc.Parse(v.UTF8(t))
 	if _, invalid := errors.AsType[*jsondoc.SyntaxError](err); err != nil && !invalid {
-		f.Fail(values.JSONError(err))
+		ctx.Fail(values.JSONError(err))
 	}
 	return values.OfBool(err == nil)
 }
 
-func jsonContains(c *Call, f *eval.Context) values.Value {
-	doc, ok := c.evalDocument(f, 0)
+func jsonContains(c *Call, ctx *eval.Context) values.Value {
+	doc, ok := c.evalDocument(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
-	part, ok := c.evalDocument(f, 1)
+	part, ok := c.evalDocument(ctx, 1)
 	if ok {
-		doc, ok = c.lookup(f, doc, 2)
+		doc, ok = c.lookup(ctx, doc, 2)
 	}
 	if !ok {
 		return values.Value{}
@@ -497,15 +497,15 @@ func jsonContains(c *Call, f *eval.Context) values.Value {
 	return values.OfBool(doc.Contains(part))
 }
 
-func jsonContainsPath(c *Call, f *eval.Context) values.Value {
-	doc, ok := c.evalDocument(f, 0)
+func jsonContainsPath(c *Call, ctx *eval.Context) values.Value {
+	doc, ok := c.evalDocument(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
-	all, ok := c.evalOneOrAll(f)
+	all, ok := c.evalOneOrAll(ctx)
 	for i := 2; ok && i < len(c.Args); i++ {
 		var path jsondoc.Path
-		if path, ok = c.evalPath(f, i, true); ok && len(doc.Select(path)) > 0 != all {
+		if path, ok = c.evalPath(ctx, i, true); ok && len(doc.Select(path)) > 0 != all {
 			return values.OfBool(!all)
 		}
 	}
@@ -515,10 +515,10 @@ func jsonContainsPath(c *Call, f *eval.Context) values.Value {
 	return values.OfBool(all)
 }
 
-func jsonLength(c *Call, f *eval.Context) values.Value {
-	doc, ok := c.evalDocument(f, 0)
+func jsonLength(c *Call, ctx *eval.Context) values.Value {
+	doc, ok := c.evalDocument(ctx, 0)
 	if ok {
-		doc, ok = c.lookup(f, doc, 1)
+		doc, ok = c.lookup(ctx, doc, 1)
 	}
 	switch {
 	case !ok:
@@ -530,58 +530,58 @@ func jsonLength(c *Call, f *eval.Context) values.Value {
 }
 
 func jsonMeasure(measure func(jsondoc.Value) int) func(*Call, *eval.Context) values.Value {
-	return func(c *Call, f *eval.Context) values.Value {
-		if doc, ok := c.evalDocument(f, 0); ok {
+	return func(c *Call, ctx *eval.Context) values.Value {
+		if doc, ok := c.evalDocument(ctx, 0); ok {
 			return values.OfInt(int64(measure(doc)))
 		}
 		return values.Value{}
 	}
 }
 
-func jsonType(c *Call, f *eval.Context) values.Value {
-	if doc, ok := c.evalDocument(f, 0); ok {
-		return c.asciiResult(f, doc.TypeName())
+func jsonType(c *Call, ctx *eval.Context) values.Value {
+	if doc, ok := c.evalDocument(ctx, 0); ok {
+		return c.asciiResult(ctx, doc.TypeName())
 	}
 	return values.Value{}
 }
 
-func jsonPretty(c *Call, f *eval.Context) values.Value {
-	if doc, ok := c.evalDocument(f, 0); ok && c.hasRoom(f, doc.Size()*doc.Depth()) {
-		return values.OfString(doc.AppendPretty(f.Buffer(2 * doc.Size())))
+func jsonPretty(c *Call, ctx *eval.Context) values.Value {
+	if doc, ok := c.evalDocument(ctx, 0); ok && c.hasRoom(ctx, doc.Size()*doc.Depth()) {
+		return values.OfString(doc.AppendPretty(ctx.Buffer(2 * doc.Size())))
 	}
 	return values.Value{}
 }
 
 // evalQuotable evaluates the argument of JSON_QUOTE or JSON_UNQUOTE, which must be a string.
-func (c *Call) evalQuotable(f *eval.Context) (text []byte, ok bool) {
-	if text, ok = c.evalUTF8(f, 0); ok && (!isText(c.argType(0)) || c.argType(0).Column == disk.TypeJSON) {
-		f.Fail(errno.New(errno.IncorrectType, 1, c.name))
+func (c *Call) evalQuotable(ctx *eval.Context) (text []byte, ok bool) {
+	if text, ok = c.evalUTF8(ctx, 0); ok && (!isText(c.argType(0)) || c.argType(0).Column == disk.TypeJSON) {
+		ctx.Fail(errno.New(errno.IncorrectType, 1, c.name))
 		return nil, false
 	}
 	return text, ok
 }
 
-func jsonQuote(c *Call, f *eval.Context) values.Value {
-	if text, ok := c.evalQuotable(f); ok {
-		return values.OfString(jsondoc.AppendQuoted(f.Buffer(len(text)+2), text))
+func jsonQuote(c *Call, ctx *eval.Context) values.Value {
+	if text, ok := c.evalQuotable(ctx); ok {
+		return values.OfString(jsondoc.AppendQuoted(ctx.Buffer(len(text)+2), text))
 	}
 	return values.Value{}
 }
 
-func jsonUnquote(c *Call, f *eval.Context) values.Value {
+func jsonUnquote(c *Call, ctx *eval.Context) values.Value {
 	var doc jsondoc.Value
 	var text []byte
 	var ok bool
 	if c.argType(0).Column == disk.TypeJSON {
-		doc, ok = f.EvalJSON(c.Args[0])
-	} else if text, ok = c.evalQuotable(f); ok {
+		doc, ok = ctx.EvalJSON(c.Args[0])
+	} else if text, ok = c.evalQuotable(ctx); ok {
 		if len(text) < 2 || text[0] != '"' || text[len(text)-1] != '"' {
 			return values.OfString(text)
 		}
-		doc, ok = c.parseArgument(f, 0, text)
+		doc, ok = c.parseArgument(ctx, 0, text)
 	}
 	if !ok {
 		return values.Value{}
 	}
-	return values.OfString(doc.AppendUnquoted(f.Buffer(2 * doc.Size())))
+	return values.OfString(doc.AppendUnquoted(ctx.Buffer(2 * doc.Size())))
 }

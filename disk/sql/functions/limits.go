@@ -26,12 +26,12 @@ const (
 
 // reserveResult checks the size of a result before it is built. One that exceeds max_allowed_packet is NULL,
 // with a warning.
-func (c *Call) reserveResult(f *eval.Context, size int) bool {
-	return c.fitsPacket(f, size) && (size <= largeResult || f.Reserve(size, "the result of a function"))
+func (c *Call) reserveResult(ctx *eval.Context, size int) bool {
+	return c.fitsPacket(ctx, size) && (size <= largeResult || ctx.Reserve(size, "the result of a function"))
 }
 
-func (c *Call) fitsPacket(f *eval.Context, size int) bool {
-	most := f.Session.Limits.MaxAllowedPacket
+func (c *Call) fitsPacket(ctx *eval.Context, size int) bool {
+	most := ctx.Session.Limits.MaxAllowedPacket
 	if most == 0 || size <= most {
 		return true
 	}
@@ -39,22 +39,22 @@ func (c *Call) fitsPacket(f *eval.Context, size int) bool {
 	if name == "cast" && c.typ.Collation == collation.Binary {
 		name = "cast_as_binary"
 	}
-	f.Session.ExceededPacket = true
-	f.Warn(errno.WarnAllowedPacketOverflowed, name, most)
+	ctx.Session.ExceededPacket = true
+	ctx.Warn(errno.WarnAllowedPacketOverflowed, name, most)
 	return false
 }
 
 // checkResultSize checks a large result of any function, so that nested calls cannot multiply its size.
-func (c *Call) checkResultSize(f *eval.Context, size int) bool {
-	if f.IsKilled() {
-		f.Fail(disk.ErrKilled)
+func (c *Call) checkResultSize(ctx *eval.Context, size int) bool {
+	if ctx.IsKilled() {
+		ctx.Fail(disk.ErrKilled)
 	}
-	if size > resultMax(f) && !c.PassesArgument() && !c.fitsPacket(f, size) {
+	if size > resultMax(ctx) && !c.PassesArgument() && !c.fitsPacket(ctx, size) {
 		return false
 	}
-	return f.Reserve(size, "the result of a function")
+	return ctx.Reserve(size, "the result of a function")
 }
 
-func resultMax(f *eval.Context) int {
-	return max(resultPackets*f.Session.Limits.MaxAllowedPacket, resultMin)
+func resultMax(ctx *eval.Context) int {
+	return max(resultPackets*ctx.Session.Limits.MaxAllowedPacket, resultMin)
 }

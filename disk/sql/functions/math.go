@@ -18,11 +18,11 @@ import (
 var mathFunctions = []builtin{
 	{"abs", 1, 1, prepareNumber, abs, 0},
 	{"sign", 1, 1, returnsInt(21), sign, 0},
-	{"ceiling", 1, 1, prepareCeilOrFloor, func(c *Call, f *eval.Context) values.Value { return ceilOrFloor(c, f, true) }, 0},
-	{"ceil", 1, 1, prepareCeilOrFloor, func(c *Call, f *eval.Context) values.Value { return ceilOrFloor(c, f, true) }, 0},
-	{"floor", 1, 1, prepareCeilOrFloor, func(c *Call, f *eval.Context) values.Value { return ceilOrFloor(c, f, false) }, 0},
-	{"round", 1, 2, prepareRound, func(c *Call, f *eval.Context) values.Value { return round(c, f, false) }, 0},
-	{"truncate", 2, 2, prepareRound, func(c *Call, f *eval.Context) values.Value { return round(c, f, true) }, 0},
+	{"ceiling", 1, 1, prepareCeilOrFloor, func(c *Call, ctx *eval.Context) values.Value { return ceilOrFloor(c, ctx, true) }, 0},
+	{"ceil", 1, 1, prepareCeilOrFloor, func(c *Call, ctx *eval.Context) values.Value { return ceilOrFloor(c, ctx, true) }, 0},
+	{"floor", 1, 1, prepareCeilOrFloor, func(c *Call, ctx *eval.Context) values.Value { return ceilOrFloor(c, ctx, false) }, 0},
+	{"round", 1, 2, prepareRound, func(c *Call, ctx *eval.Context) values.Value { return round(c, ctx, false) }, 0},
+	{"truncate", 2, 2, prepareRound, func(c *Call, ctx *eval.Context) values.Value { return round(c, ctx, true) }, 0},
 	{"pi", 0, 0, preparePi, func(*Call, *eval.Context) values.Value { return values.OfDouble(math.Pi) }, 0},
 	{"exp", 1, 1, returnsNullableDouble, mathFunction(libm.Exp), 0},
 	{"ln", 1, 1, returnsNullableDouble, logarithm(libm.Log), 0},
@@ -62,33 +62,33 @@ func prepareNumber(c *Call, _ *eval.Session) error {
 	return nil
 }
 
-func abs(c *Call, f *eval.Context) values.Value {
+func abs(c *Call, ctx *eval.Context) values.Value {
 	switch c.typ.Class() {
 	case values.ClassInt:
-		n, unsigned, ok := f.EvalInteger(c.Args[0])
+		n, unsigned, ok := ctx.EvalInteger(c.Args[0])
 		if !ok {
 			return values.Value{}
 		}
 		x := eval.SignMagnitudeOf(n, unsigned)
 		x.Negative = false
-		return x.Value(f, c)
+		return x.Value(ctx, c)
 	case values.ClassDecimal:
-		d, ok := f.EvalDecimal(c.Args[0])
+		d, ok := ctx.EvalDecimal(c.Args[0])
 		if !ok {
 			return values.Value{}
 		}
 		d.Negative = false
-		return f.NewDecimal(d)
+		return ctx.NewDecimal(d)
 	}
-	x, ok := f.EvalDouble(c.Args[0])
+	x, ok := ctx.EvalDouble(c.Args[0])
 	if !ok {
 		return values.Value{}
 	}
 	return values.OfDouble(math.Abs(x))
 }
 
-func sign(c *Call, f *eval.Context) values.Value {
-	x, ok := f.EvalDouble(c.Args[0])
+func sign(c *Call, ctx *eval.Context) values.Value {
+	x, ok := ctx.EvalDouble(c.Args[0])
 	switch {
 	case !ok:
 		return values.Value{}
@@ -123,20 +123,20 @@ func prepareCeilOrFloor(c *Call, _ *eval.Session) error {
 	return nil
 }
 
-func ceilOrFloor(c *Call, f *eval.Context, up bool) values.Value {
-	v := eval.AsTemporal(f.EvalFor(c.Args[0], c.typ.Class()), c.argType(0))
+func ceilOrFloor(c *Call, ctx *eval.Context, up bool) values.Value {
+	v := eval.AsTemporal(ctx.EvalFor(c.Args[0], c.typ.Class()), c.argType(0))
 	if v.IsNull() {
 		return v
 	}
 	if c.typ.Column == disk.TypeDouble {
-		x := f.ToDouble(&v)
+		x := ctx.ToDouble(&v)
 		if up {
 			return values.OfDouble(math.Ceil(x))
 		}
 		return values.OfDouble(math.Floor(x))
 	}
 	if v.Kind != values.DecimalKind {
-		return f.ConvertValue(v, c.argType(0), &c.typ)
+		return ctx.ConvertValue(v, c.argType(0), &c.typ)
 	}
 	d := v.Decimal()
 	e := d.Truncate(0)
@@ -147,7 +147,7 @@ func ceilOrFloor(c *Call, f *eval.Context, up bool) values.Value {
 		}
 		e, _ = e.Add(&one)
 	}
-	return f.ConvertValue(f.NewDecimal(e), &c.typ, &c.typ)
+	return ctx.ConvertValue(ctx.NewDecimal(e), &c.typ, &c.typ)
 }
 
 // prepareRound prepares ROUND and TRUNCATE.
@@ -192,10 +192,10 @@ func prepareRound(c *Call, s *eval.Session) error {
 	return nil
 }
 
-func round(c *Call, f *eval.Context, truncate bool) values.Value {
+func round(c *Call, ctx *eval.Context, truncate bool) values.Value {
 	decimals := int64(0)
 	if len(c.Args) > 1 {
-		n, unsigned, ok := f.EvalInteger(c.Args[1])
+		n, unsigned, ok := ctx.EvalInteger(c.Args[1])
 		if !ok {
 			return values.Value{}
 		}
@@ -203,29 +203,29 @@ func round(c *Call, f *eval.Context, truncate bool) values.Value {
 			decimals = math.MaxInt32
 		}
 	}
-	v := eval.AsTemporal(c.Args[0].Eval(f), c.argType(0))
+	v := eval.AsTemporal(c.Args[0].Eval(ctx), c.argType(0))
 	if v.IsNull() {
 		return v
 	}
 	decimals = max(min(decimals, 1<<20), -1<<20)
 	if c.typ.Column == disk.TypeDouble {
-		return values.OfDouble(roundDouble(f.ToDouble(&v), int(decimals), truncate))
+		return values.OfDouble(roundDouble(ctx.ToDouble(&v), int(decimals), truncate))
 	}
 	if c.typ.Column == disk.TypeLongLong && decimals >= 0 {
-		return f.ConvertValue(v, c.argType(0), &c.typ)
+		return ctx.ConvertValue(v, c.argType(0), &c.typ)
 	}
-	d := f.ToDecimal(&v)
+	d := ctx.ToDecimal(&v)
 	to := int(min(decimals, int64(c.typ.Decimals)))
 	if truncate {
 		d = d.Truncate(to)
 	} else {
 		d = d.Round(to)
 	}
-	if v = f.NewDecimal(d); c.typ.VariableScale {
+	if v = ctx.NewDecimal(d); c.typ.VariableScale {
 		v.SetDisplayScale(uint8(max(to, 0)))
 		return v
 	}
-	return f.ConvertValue(v, &c.typ, &c.typ)
+	return ctx.ConvertValue(v, &c.typ, &c.typ)
 }
 
 // roundDouble rounds as MySQL does: it scales by a power of ten, and rounds half to even.
@@ -265,19 +265,19 @@ func preparePi(c *Call, _ *eval.Session) error {
 }
 
 func mathFunction(of func(float64) float64) func(*Call, *eval.Context) values.Value {
-	return func(c *Call, f *eval.Context) values.Value {
-		x, ok := f.EvalDouble(c.Args[0])
+	return func(c *Call, ctx *eval.Context) values.Value {
+		x, ok := ctx.EvalDouble(c.Args[0])
 		if !ok {
 			return values.Value{}
 		}
-		return f.CheckFinite(of(x), c)
+		return ctx.CheckFinite(of(x), c)
 	}
 }
 
 // withDomain wraps a function so that it yields NULL outside its domain.
 func withDomain(of func(float64) float64, low, high float64) func(*Call, *eval.Context) values.Value {
-	return func(c *Call, f *eval.Context) values.Value {
-		x, ok := f.EvalDouble(c.Args[0])
+	return func(c *Call, ctx *eval.Context) values.Value {
+		x, ok := ctx.EvalDouble(c.Args[0])
 		if !ok || x < low || x > high {
 			return values.Value{}
 		}
@@ -286,57 +286,57 @@ func withDomain(of func(float64) float64, low, high float64) func(*Call, *eval.C
 }
 
 func logarithm(of func(float64) float64) func(*Call, *eval.Context) values.Value {
-	return func(c *Call, f *eval.Context) values.Value {
-		x, ok := f.EvalDouble(c.Args[0])
+	return func(c *Call, ctx *eval.Context) values.Value {
+		x, ok := ctx.EvalDouble(c.Args[0])
 		if !ok {
 			return values.Value{}
 		}
 		if x <= 0 {
-			return f.DivisionByZero()
+			return ctx.DivisionByZero()
 		}
 		return values.OfDouble(of(x))
 	}
 }
 
-func log(c *Call, f *eval.Context) values.Value {
-	x, ok := f.EvalDouble(c.Args[0])
+func log(c *Call, ctx *eval.Context) values.Value {
+	x, ok := ctx.EvalDouble(c.Args[0])
 	if !ok {
 		return values.Value{}
 	}
 	if x <= 0 {
-		return f.DivisionByZero()
+		return ctx.DivisionByZero()
 	}
 	if len(c.Args) == 1 {
 		return values.OfDouble(libm.Log(x))
 	}
-	y, ok := f.EvalDouble(c.Args[1])
+	y, ok := ctx.EvalDouble(c.Args[1])
 	if !ok {
 		return values.Value{}
 	}
 	if y <= 0 || x == 1 {
-		return f.DivisionByZero()
+		return ctx.DivisionByZero()
 	}
 	return values.OfDouble(libm.Log(y) / libm.Log(x))
 }
 
-func power(c *Call, f *eval.Context) values.Value {
-	x, ok := f.EvalDouble(c.Args[0])
-	y, also := f.EvalDouble(c.Args[1])
+func power(c *Call, ctx *eval.Context) values.Value {
+	x, ok := ctx.EvalDouble(c.Args[0])
+	y, also := ctx.EvalDouble(c.Args[1])
 	if !ok || !also {
 		return values.Value{}
 	}
-	return f.CheckFinite(libm.Pow(x, y), c)
+	return ctx.CheckFinite(libm.Pow(x, y), c)
 }
 
-func atan(c *Call, f *eval.Context) values.Value {
-	x, ok := f.EvalDouble(c.Args[0])
+func atan(c *Call, ctx *eval.Context) values.Value {
+	x, ok := ctx.EvalDouble(c.Args[0])
 	if !ok {
 		return values.Value{}
 	}
 	if len(c.Args) == 1 {
 		return values.OfDouble(libm.Atan(x))
 	}
-	y, ok := f.EvalDouble(c.Args[1])
+	y, ok := ctx.EvalDouble(c.Args[1])
 	if !ok {
 		return values.Value{}
 	}
@@ -344,22 +344,22 @@ func atan(c *Call, f *eval.Context) values.Value {
 }
 
 // random implements RAND() and RAND(seed). A constant seed initializes the generator once per statement.
-func random(c *Call, f *eval.Context) values.Value {
+func random(c *Call, ctx *eval.Context) values.Value {
 	if len(c.Args) == 0 {
-		return values.OfDouble(f.Session.Random.Next())
+		return values.OfDouble(ctx.Session.Random.Next())
 	}
-	r, begun := f.State(c).(*cipher.Random)
+	r, begun := ctx.State(c).(*cipher.Random)
 	if !begun || !eval.IsInvariant(c.Args[0]) {
-		seed, _ := f.EvalInt(c.Args[0])
+		seed, _ := ctx.EvalInt(c.Args[0])
 		fresh := cipher.RandomFromSeed(uint32(seed))
 		r = &fresh
-		f.SetState(c, r)
+		ctx.SetState(c, r)
 	}
 	return values.OfDouble(r.Next())
 }
 
-func bitCount(c *Call, f *eval.Context) values.Value {
-	n, _, ok := f.EvalInteger(c.Args[0])
+func bitCount(c *Call, ctx *eval.Context) values.Value {
+	n, _, ok := ctx.EvalInteger(c.Args[0])
 	if !ok {
 		return values.Value{}
 	}
@@ -371,8 +371,8 @@ func prepareCRC(c *Call, _ *eval.Session) error {
 	return nil
 }
 
-func crc(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
+func crc(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}

@@ -15,17 +15,17 @@ import (
 
 // sessionFunctions lists the functions that return information about the connection and the server.
 var sessionFunctions = []builtin{
-	{"version", 0, 0, prepareVersion, func(c *Call, f *eval.Context) values.Value { return c.asciiResult(f, f.Session.Version) }, 0},
-	{"connection_id", 0, 0, prepareConnectionID, func(_ *Call, f *eval.Context) values.Value { return values.OfInt(int64(f.Session.PseudoThreadID)) }, 0},
+	{"version", 0, 0, prepareVersion, func(c *Call, ctx *eval.Context) values.Value { return c.asciiResult(ctx, ctx.Session.Version) }, 0},
+	{"connection_id", 0, 0, prepareConnectionID, func(_ *Call, ctx *eval.Context) values.Value { return values.OfInt(int64(ctx.Session.PseudoThreadID)) }, 0},
 	{"database", 0, 0, prepareDatabase, database, 0},
 	{"schema", 0, 0, prepareDatabase, database, 0},
-	{"user", 0, 0, prepareUser, func(c *Call, f *eval.Context) values.Value { return c.asciiResult(f, f.Session.User) }, 0},
-	{"session_user", 0, 0, prepareUser, func(c *Call, f *eval.Context) values.Value { return c.asciiResult(f, f.Session.User) }, 0},
-	{"system_user", 0, 0, prepareUser, func(c *Call, f *eval.Context) values.Value { return c.asciiResult(f, f.Session.User) }, 0},
-	{"current_user", 0, 0, prepareUser, func(c *Call, f *eval.Context) values.Value { return c.asciiResult(f, f.Session.Account) }, 0},
+	{"user", 0, 0, prepareUser, func(c *Call, ctx *eval.Context) values.Value { return c.asciiResult(ctx, ctx.Session.User) }, 0},
+	{"session_user", 0, 0, prepareUser, func(c *Call, ctx *eval.Context) values.Value { return c.asciiResult(ctx, ctx.Session.User) }, 0},
+	{"system_user", 0, 0, prepareUser, func(c *Call, ctx *eval.Context) values.Value { return c.asciiResult(ctx, ctx.Session.User) }, 0},
+	{"current_user", 0, 0, prepareUser, func(c *Call, ctx *eval.Context) values.Value { return c.asciiResult(ctx, ctx.Session.Account) }, 0},
 	{"last_insert_id", 0, 1, prepareLastInsert, lastInsert, flagVolatile},
-	{"found_rows", 0, 0, returnsInt(21), func(_ *Call, f *eval.Context) values.Value { return values.OfInt(f.Session.FoundRows) }, 0},
-	{"row_count", 0, 0, returnsInt(21), func(_ *Call, f *eval.Context) values.Value { return values.OfInt(f.Session.RowCount) }, 0},
+	{"found_rows", 0, 0, returnsInt(21), func(_ *Call, ctx *eval.Context) values.Value { return values.OfInt(ctx.Session.FoundRows) }, 0},
+	{"row_count", 0, 0, returnsInt(21), func(_ *Call, ctx *eval.Context) values.Value { return values.OfInt(ctx.Session.RowCount) }, 0},
 	{"uuid", 0, 0, prepareUUID, uuid, flagVolatile},
 	{"uuid_short", 0, 0, prepareUUIDShort, uuidShort, flagVolatile},
 	{"sleep", 1, 1, returnsInt(21), sleep, flagVolatile},
@@ -58,11 +58,11 @@ func prepareDatabase(c *Call, _ *eval.Session) error {
 	return nil
 }
 
-func database(c *Call, f *eval.Context) values.Value {
-	if f.Session.Schema == "" {
+func database(c *Call, ctx *eval.Context) values.Value {
+	if ctx.Session.Schema == "" {
 		return values.Value{}
 	}
-	return values.OfString([]byte(f.Session.Schema))
+	return values.OfString([]byte(ctx.Session.Schema))
 }
 
 const userLength = 77 // a name of 16, an @, a host of 60
@@ -80,12 +80,12 @@ func prepareLastInsert(c *Call, _ *eval.Session) error {
 	return nil
 }
 
-func lastInsert(c *Call, f *eval.Context) values.Value {
+func lastInsert(c *Call, ctx *eval.Context) values.Value {
 	if len(c.Args) == 0 {
-		return values.OfInt(int64(f.Session.LastInsertID))
+		return values.OfInt(int64(ctx.Session.LastInsertID))
 	}
-	n, ok := f.EvalInt(c.Args[0])
-	f.Session.LastInsertID, f.Session.LastInsertSet = uint64(n), true
+	n, ok := ctx.EvalInt(c.Args[0])
+	ctx.Session.LastInsertID, ctx.Session.LastInsertSet = uint64(n), true
 	if !ok {
 		return values.Value{}
 	}
@@ -125,10 +125,10 @@ func uuidTime() uint64 {
 	}
 }
 
-func uuid(c *Call, f *eval.Context) values.Value {
+func uuid(c *Call, ctx *eval.Context) values.Value {
 	t := uuidTime()
 	sequence := binary.BigEndian.Uint16(uuidNode[:])&0x3fff | uuidVariant
-	return c.asciiResult(f, fmt.Sprintf("%08x-%04x-%04x-%04x-%x", uint32(t), uint16(t>>32), uint16(t>>48)&0xfff|uuidVersion, sequence, uuidNode[2:]))
+	return c.asciiResult(ctx, fmt.Sprintf("%08x-%04x-%04x-%04x-%x", uint32(t), uint16(t>>32), uint16(t>>48)&0xfff|uuidVersion, sequence, uuidNode[2:]))
 }
 
 func prepareUUIDShort(c *Call, _ *eval.Session) error {
@@ -144,25 +144,25 @@ var shortUUID = func() *atomic.Uint64 {
 
 func uuidShort(*Call, *eval.Context) values.Value { return values.OfUint(shortUUID.Add(1) - 1) }
 
-func sleep(c *Call, f *eval.Context) values.Value {
-	seconds, _ := f.EvalDouble(c.Args[0])
+func sleep(c *Call, ctx *eval.Context) values.Value {
+	seconds, _ := ctx.EvalDouble(c.Args[0])
 	if seconds < 0.00001 {
 		return values.OfInt(0)
 	}
 	timer := time.NewTimer(time.Duration(min(seconds, 1e9) * float64(time.Second)))
 	defer timer.Stop()
-	defer beginWait(f, "User sleep")()
+	defer beginWait(ctx, "User sleep")()
 	select {
 	case <-timer.C:
 		return values.OfInt(0)
-	case <-f.Session.Killed:
+	case <-ctx.Session.Killed:
 		return values.OfInt(1)
 	}
 }
 
 // beginWait reports what a function is waiting for, until the returned function is called.
-func beginWait(f *eval.Context, what string) (end func()) {
-	tell := f.Session.OnWait
+func beginWait(ctx *eval.Context, what string) (end func()) {
+	tell := ctx.Session.OnWait
 	if tell == nil {
 		return func() {}
 	}
@@ -175,20 +175,20 @@ func prepareBenchmark(c *Call, _ *eval.Session) error {
 	return nil
 }
 
-func benchmark(c *Call, f *eval.Context) values.Value {
-	count, unsigned, ok := f.EvalInteger(c.Args[0])
+func benchmark(c *Call, ctx *eval.Context) values.Value {
+	count, unsigned, ok := ctx.EvalInteger(c.Args[0])
 	if !ok {
 		return values.Value{}
 	}
 	if !unsigned && int64(count) < 0 {
-		f.Warn(errno.WrongValueForType, "count", int64(count), "benchmark")
+		ctx.Warn(errno.WrongValueForType, "count", int64(count), "benchmark")
 		return values.Value{}
 	}
 	for i := range count {
-		mark := f.Mark()
-		c.Args[1].Eval(f)
-		f.Release(mark)
-		if f.Err != nil || i%1024 == 0 && f.IsKilled() {
+		mark := ctx.Mark()
+		c.Args[1].Eval(ctx)
+		ctx.Release(mark)
+		if ctx.Err != nil || i%1024 == 0 && ctx.IsKilled() {
 			break
 		}
 	}
@@ -201,12 +201,12 @@ func prepareLoadFile(c *Call, _ *eval.Session) error {
 	return nil
 }
 
-func loadFile(c *Call, f *eval.Context) values.Value {
-	name, ok := c.evalString(f, 0)
-	if !ok || f.Session.LoadFile == nil {
+func loadFile(c *Call, ctx *eval.Context) values.Value {
+	name, ok := c.evalString(ctx, 0)
+	if !ok || ctx.Session.LoadFile == nil {
 		return values.Value{}
 	}
-	content := f.Session.LoadFile(string(name))
+	content := ctx.Session.LoadFile(string(name))
 	if content == nil {
 		return values.Value{}
 	}
@@ -219,8 +219,8 @@ func prepareINetNumber(c *Call, _ *eval.Session) error {
 }
 
 // inetAton implements INET_ATON. Missing parts count as zeros before the last one.
-func inetAton(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalASCII(f, 0)
+func inetAton(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalASCII(ctx, 0)
 	if !ok || len(text) == 0 || text[len(text)-1] == '.' {
 		return values.Value{}
 	}
@@ -253,24 +253,24 @@ func prepareINetText(c *Call, s *eval.Session) error {
 	return nil
 }
 
-func inetNtoa(c *Call, f *eval.Context) values.Value {
-	n, _, ok := f.EvalInteger(c.Args[0])
+func inetNtoa(c *Call, ctx *eval.Context) values.Value {
+	n, _, ok := ctx.EvalInteger(c.Args[0])
 	if !ok || n > 1<<32-1 {
 		return values.Value{}
 	}
-	return c.asciiResult(f, fmt.Sprintf("%d.%d.%d.%d", n>>24, n>>16&255, n>>8&255, n&255))
+	return c.asciiResult(ctx, fmt.Sprintf("%d.%d.%d.%d", n>>24, n>>16&255, n>>8&255, n&255))
 }
 
 // masterPosWait implements MASTER_POS_WAIT. It yields NULL if no replication is running.
-func masterPosWait(c *Call, f *eval.Context) values.Value {
-	if f.Session.MasterWait != nil {
-		if file, ok := c.evalString(f, 0); ok {
-			position, _ := f.EvalInt(c.Args[1])
+func masterPosWait(c *Call, ctx *eval.Context) values.Value {
+	if ctx.Session.MasterWait != nil {
+		if file, ok := c.evalString(ctx, 0); ok {
+			position, _ := ctx.EvalInt(c.Args[1])
 			timeout := int64(0)
 			if len(c.Args) > 2 {
-				timeout, _ = f.EvalInt(c.Args[2])
+				timeout, _ = ctx.EvalInt(c.Args[2])
 			}
-			if n, ok := f.Session.MasterWait(string(file), position, timeout); ok {
+			if n, ok := ctx.Session.MasterWait(string(file), position, timeout); ok {
 				return values.OfInt(n)
 			}
 		}

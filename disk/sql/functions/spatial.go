@@ -17,15 +17,15 @@ var spatialFunctions = append(append([]builtin{
 	{"aswkt", 1, 1, prepareWKT, asWKT, 0},
 	{"asbinary", 1, 1, prepareWKB, asWKB, 0},
 	{"aswkb", 1, 1, prepareWKB, asWKB, 0},
-	{"geometrytype", 1, 1, prepareGeometryType, func(c *Call, f *eval.Context) values.Value {
-		g, _ := c.evalGeometry(f, 0)
+	{"geometrytype", 1, 1, prepareGeometryType, func(c *Call, ctx *eval.Context) values.Value {
+		g, _ := c.evalGeometry(ctx, 0)
 		if g == nil {
 			return values.Value{}
 		}
-		return c.asciiResult(f, g.Kind.Name())
+		return c.asciiResult(ctx, g.Kind.Name())
 	}, 0},
-	{"srid", 1, 1, returnsNullableInt(10), func(c *Call, f *eval.Context) values.Value {
-		g, srid := c.evalGeometry(f, 0)
+	{"srid", 1, 1, returnsNullableInt(10), func(c *Call, ctx *eval.Context) values.Value {
+		g, srid := c.evalGeometry(ctx, 0)
 		if g == nil {
 			return values.Value{}
 		}
@@ -135,13 +135,13 @@ func prepareGeometryType(c *Call, s *eval.Session) error {
 const geometryExpansion = 8
 
 // evalGeometry evaluates an argument as a geometry, and returns nil if it is not one.
-func (c *Call) evalGeometry(f *eval.Context, i int) (*geometry.Geometry, uint32) {
-	text, _ := c.evalString(f, i)
-	return readGeometry(f, text)
+func (c *Call) evalGeometry(ctx *eval.Context, i int) (*geometry.Geometry, uint32) {
+	text, _ := c.evalString(ctx, i)
+	return readGeometry(ctx, text)
 }
 
-func readGeometry(f *eval.Context, text []byte) (*geometry.Geometry, uint32) {
-	if len(text) > largeResult && !f.Reserve(geometryExpansion*len(text), "a geometry") {
+func readGeometry(ctx *eval.Context, text []byte) (*geometry.Geometry, uint32) {
+	if len(text) > largeResult && !ctx.Reserve(geometryExpansion*len(text), "a geometry") {
 		return nil, 0
 	}
 	g, srid, ok := geometry.Decode(text)
@@ -158,28 +158,28 @@ func geometryValue(g *geometry.Geometry, srid uint32) values.Value {
 	return values.OfString(g.Append(nil, srid))
 }
 
-func (c *Call) evalSRID(f *eval.Context) uint32 {
+func (c *Call) evalSRID(ctx *eval.Context) uint32 {
 	if len(c.Args) < 2 {
 		return 0
 	}
-	n, _ := f.EvalInt(c.Args[1])
+	n, _ := ctx.EvalInt(c.Args[1])
 	return uint32(n)
 }
 
-func fromWKT(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalASCII(f, 0)
-	if !ok || len(text) > largeResult && !f.Reserve(3*geometryExpansion*len(text), "a geometry") {
+func fromWKT(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalASCII(ctx, 0)
+	if !ok || len(text) > largeResult && !ctx.Reserve(3*geometryExpansion*len(text), "a geometry") {
 		return values.Value{}
 	}
 	g, ok := geometry.ParseWKT(string(text))
 	if !ok {
 		return values.Value{}
 	}
-	return geometryValue(g, c.evalSRID(f))
+	return geometryValue(g, c.evalSRID(ctx))
 }
 
-func fromWKB(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
+func fromWKB(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
@@ -190,20 +190,20 @@ func fromWKB(c *Call, f *eval.Context) values.Value {
 	if !ok {
 		return values.Value{}
 	}
-	return geometryValue(g, c.evalSRID(f))
+	return geometryValue(g, c.evalSRID(ctx))
 }
 
-func asWKT(c *Call, f *eval.Context) values.Value {
-	g, _ := c.evalGeometry(f, 0)
+func asWKT(c *Call, ctx *eval.Context) values.Value {
+	g, _ := c.evalGeometry(ctx, 0)
 	if g == nil {
 		return values.Value{}
 	}
 	text := g.AppendWKT(nil, func(dst []byte, x float64) []byte { return values.AppendDouble(dst, x, values.NotFixedDecimals) })
-	return values.OfString(c.fromASCII(f, text))
+	return values.OfString(c.fromASCII(ctx, text))
 }
 
-func asWKB(c *Call, f *eval.Context) values.Value {
-	g, _ := c.evalGeometry(f, 0)
+func asWKB(c *Call, ctx *eval.Context) values.Value {
+	g, _ := c.evalGeometry(ctx, 0)
 	if g == nil {
 		return values.Value{}
 	}
@@ -212,8 +212,8 @@ func asWKB(c *Call, f *eval.Context) values.Value {
 
 // geometryInt returns a function that computes an integer property of a geometry. A negative result means NULL.
 func geometryInt(of func(*geometry.Geometry) int) func(*Call, *eval.Context) values.Value {
-	return func(c *Call, f *eval.Context) values.Value {
-		g, _ := c.evalGeometry(f, 0)
+	return func(c *Call, ctx *eval.Context) values.Value {
+		g, _ := c.evalGeometry(ctx, 0)
 		if g == nil {
 			return values.Value{}
 		}
@@ -256,8 +256,8 @@ func centroid(g *geometry.Geometry, _ int64) *geometry.Geometry {
 
 // geometryDouble returns a function that computes a numeric property for two kinds of geometry.
 func geometryDouble(low, high geometry.Kind, of func(*geometry.Geometry) float64) func(*Call, *eval.Context) values.Value {
-	return func(c *Call, f *eval.Context) values.Value {
-		g, _ := c.evalGeometry(f, 0)
+	return func(c *Call, ctx *eval.Context) values.Value {
+		g, _ := c.evalGeometry(ctx, 0)
 		if g == nil || g.Kind != low && g.Kind != high {
 			return values.Value{}
 		}
@@ -267,11 +267,11 @@ func geometryDouble(low, high geometry.Kind, of func(*geometry.Geometry) float64
 
 // geometryAccessor returns a function that derives one geometry from another. n is the second argument.
 func geometryAccessor(of func(g *geometry.Geometry, n int64) *geometry.Geometry) func(*Call, *eval.Context) values.Value {
-	return func(c *Call, f *eval.Context) values.Value {
-		g, srid := c.evalGeometry(f, 0)
+	return func(c *Call, ctx *eval.Context) values.Value {
+		g, srid := c.evalGeometry(ctx, 0)
 		n := int64(0)
 		if len(c.Args) > 1 {
-			n, _ = f.EvalInt(c.Args[1])
+			n, _ = ctx.EvalInt(c.Args[1])
 		}
 		if g == nil {
 			return values.Value{}
@@ -280,9 +280,9 @@ func geometryAccessor(of func(g *geometry.Geometry, n int64) *geometry.Geometry)
 	}
 }
 
-func makePoint(c *Call, f *eval.Context) values.Value {
-	x, ok := f.EvalDouble(c.Args[0])
-	y, also := f.EvalDouble(c.Args[1])
+func makePoint(c *Call, ctx *eval.Context) values.Value {
+	x, ok := ctx.EvalDouble(c.Args[0])
+	y, also := ctx.EvalDouble(c.Args[1])
 	if !ok || !also {
 		return values.Value{}
 	}
@@ -290,14 +290,14 @@ func makePoint(c *Call, f *eval.Context) values.Value {
 }
 
 func geometryConstructor(kind geometry.Kind) func(*Call, *eval.Context) values.Value {
-	return func(c *Call, f *eval.Context) values.Value {
+	return func(c *Call, ctx *eval.Context) values.Value {
 		list, size := make([]geometry.Geometry, len(c.Args)), 0
 		for i := range c.Args {
-			text, _ := c.evalString(f, i)
-			if size += len(text); size > resultMax(f) && !c.fitsPacket(f, size) {
+			text, _ := c.evalString(ctx, i)
+			if size += len(text); size > resultMax(ctx) && !c.fitsPacket(ctx, size) {
 				return values.Value{}
 			}
-			g, _ := readGeometry(f, text)
+			g, _ := readGeometry(ctx, text)
 			if g == nil {
 				return values.Value{}
 			}
@@ -305,7 +305,7 @@ func geometryConstructor(kind geometry.Kind) func(*Call, *eval.Context) values.V
 		}
 		g, ok := geometry.Compose(kind, list)
 		if !ok {
-			f.Fail(errno.New(errno.CantCreateGeometryObject))
+			ctx.Fail(errno.New(errno.CantCreateGeometryObject))
 			return values.Value{}
 		}
 		return geometryValue(g, 0)
@@ -313,9 +313,9 @@ func geometryConstructor(kind geometry.Kind) func(*Call, *eval.Context) values.V
 }
 
 func spatialRelation(holds func(a, b geometry.MBR) bool) func(*Call, *eval.Context) values.Value {
-	return func(c *Call, f *eval.Context) values.Value {
-		a, _ := c.evalGeometry(f, 0)
-		b, _ := c.evalGeometry(f, 1)
+	return func(c *Call, ctx *eval.Context) values.Value {
+		a, _ := c.evalGeometry(ctx, 0)
+		b, _ := c.evalGeometry(ctx, 1)
 		if a == nil || b == nil {
 			return values.Value{}
 		}

@@ -25,10 +25,10 @@ var stringFunctions = []builtin{
 	{"substr", 2, 3, prepareSubstring, substring, 0},
 	{"mid", 3, 3, prepareSubstring, substring, 0},
 	{"substring_index", 3, 3, prepareSubstringIndex, substringIndex, 0},
-	{"ltrim", 1, 1, prepareSameLength, func(c *Call, f *eval.Context) values.Value { return trimSpaces(c, f, true, false) }, 0},
-	{"rtrim", 1, 1, prepareSameLength, func(c *Call, f *eval.Context) values.Value { return trimSpaces(c, f, false, true) }, 0},
-	{"lpad", 3, 3, preparePad, func(c *Call, f *eval.Context) values.Value { return pad(c, f, true) }, 0},
-	{"rpad", 3, 3, preparePad, func(c *Call, f *eval.Context) values.Value { return pad(c, f, false) }, 0},
+	{"ltrim", 1, 1, prepareSameLength, func(c *Call, ctx *eval.Context) values.Value { return trimSpaces(c, ctx, true, false) }, 0},
+	{"rtrim", 1, 1, prepareSameLength, func(c *Call, ctx *eval.Context) values.Value { return trimSpaces(c, ctx, false, true) }, 0},
+	{"lpad", 3, 3, preparePad, func(c *Call, ctx *eval.Context) values.Value { return pad(c, ctx, true) }, 0},
+	{"rpad", 3, 3, preparePad, func(c *Call, ctx *eval.Context) values.Value { return pad(c, ctx, false) }, 0},
 	{"repeat", 2, 2, prepareRepeat, repeat, 0},
 	{"space", 1, 1, prepareSpace, space, 0},
 	{"replace", 3, 3, prepareReplace, replace, 0},
@@ -75,25 +75,25 @@ func prepareConcat(c *Call, s *eval.Session) error {
 	return err
 }
 
-func concat(c *Call, f *eval.Context) values.Value {
+func concat(c *Call, ctx *eval.Context) values.Value {
 	size := 0
 	var few [8][]byte
 	texts := few[:0]
 	for i := range c.Args {
-		text, ok := c.evalString(f, i)
+		text, ok := c.evalString(ctx, i)
 		if !ok {
 			return values.Value{}
 		}
 		texts, size = append(texts, text), size+len(text)
 	}
-	return c.joinStrings(f, texts, nil, size)
+	return c.joinStrings(ctx, texts, nil, size)
 }
 
-func (c *Call) joinStrings(f *eval.Context, texts [][]byte, separator []byte, size int) values.Value {
-	if !c.reserveResult(f, size) {
+func (c *Call) joinStrings(ctx *eval.Context, texts [][]byte, separator []byte, size int) values.Value {
+	if !c.reserveResult(ctx, size) {
 		return values.Value{}
 	}
-	joined := f.Buffer(size)
+	joined := ctx.Buffer(size)
 	for i, text := range texts {
 		if i > 0 {
 			joined = append(joined, separator...)
@@ -113,8 +113,8 @@ func prepareConcatWS(c *Call, s *eval.Session) error {
 	return err
 }
 
-func concatWS(c *Call, f *eval.Context) values.Value {
-	separator, ok := c.evalString(f, 0)
+func concatWS(c *Call, ctx *eval.Context) values.Value {
+	separator, ok := c.evalString(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
@@ -122,19 +122,19 @@ func concatWS(c *Call, f *eval.Context) values.Value {
 	var few [8][]byte
 	texts := few[:0]
 	for i := range c.Args[1:] {
-		if text, ok := c.evalString(f, i+1); ok {
+		if text, ok := c.evalString(ctx, i+1); ok {
 			texts, size = append(texts, text), size+len(text)+len(separator)
 		}
 	}
-	return c.joinStrings(f, texts, separator, size)
+	return c.joinStrings(ctx, texts, separator, size)
 }
 
-func lower(c *Call, f *eval.Context) values.Value { return changeCase(c, f, false) }
-func upper(c *Call, f *eval.Context) values.Value { return changeCase(c, f, true) }
+func lower(c *Call, ctx *eval.Context) values.Value { return changeCase(c, ctx, false) }
+func upper(c *Call, ctx *eval.Context) values.Value { return changeCase(c, ctx, true) }
 
 // changeCase converts each character whose counterpart in the other case exists in its collation.
-func changeCase(c *Call, f *eval.Context, upper bool) values.Value {
-	text, ok := c.evalString(f, 0)
+func changeCase(c *Call, ctx *eval.Context, upper bool) values.Value {
+	text, ok := c.evalString(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
@@ -142,7 +142,7 @@ func changeCase(c *Call, f *eval.Context, upper bool) values.Value {
 	if id == collation.Binary {
 		return values.OfString(text)
 	}
-	to, changed := collation.CaseOf(id, upper), f.Buffer(len(text))
+	to, changed := collation.CaseOf(id, upper), ctx.Buffer(len(text))
 	if to.Bytes != nil {
 		for _, b := range text {
 			changed = append(changed, to.Bytes[b])
@@ -176,13 +176,13 @@ func changeCharacterCase(m *eval.Matcher, character []byte, to func(rune) rune) 
 	return character
 }
 
-func reverse(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
+func reverse(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
 	m := eval.NewMatcher(eval.CollationInfo(c.typ.Collation))
-	reversed := f.Alloc(len(text))
+	reversed := ctx.Alloc(len(text))
 	at := len(reversed)
 	for len(text) > 0 {
 		character := m.Next(text)
@@ -206,8 +206,8 @@ func constantInt(s *eval.Session, e eval.Expression) (n int, ok bool) {
 }
 
 // evalCount evaluates a position or a count. An unsigned one beyond BIGINT does not become negative.
-func (c *Call) evalCount(f *eval.Context, i int) (int64, bool) {
-	n, unsigned, ok := f.EvalInteger(c.Args[i])
+func (c *Call) evalCount(ctx *eval.Context, i int) (int64, bool) {
+	n, unsigned, ok := ctx.EvalInteger(c.Args[i])
 	if unsigned {
 		n = min(n, 1<<63-1)
 	}
@@ -224,9 +224,9 @@ func prepareLeft(c *Call, s *eval.Session) error {
 	return err
 }
 
-func left(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
-	n, unsigned, also := f.EvalInteger(c.Args[1])
+func left(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
+	n, unsigned, also := ctx.EvalInteger(c.Args[1])
 	if !ok || !also {
 		return values.Value{}
 	}
@@ -236,9 +236,9 @@ func left(c *Call, f *eval.Context) values.Value {
 	return values.OfString(values.Prefix(text, int(min(n, 1<<31)), c.typ.Collation))
 }
 
-func right(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
-	n, unsigned, also := f.EvalInteger(c.Args[1])
+func right(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
+	n, unsigned, also := ctx.EvalInteger(c.Args[1])
 	if !ok || !also {
 		return values.Value{}
 	}
@@ -273,12 +273,12 @@ func prepareSubstring(c *Call, s *eval.Session) error {
 	return err
 }
 
-func substring(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
-	start, also := c.evalCount(f, 1)
+func substring(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
+	start, also := c.evalCount(ctx, 1)
 	length := int64(1 << 31)
 	if len(c.Args) > 2 {
-		n, unsigned, ok := f.EvalInteger(c.Args[2])
+		n, unsigned, ok := ctx.EvalInteger(c.Args[2])
 		if !ok {
 			return values.Value{}
 		}
@@ -306,10 +306,10 @@ func prepareSubstringIndex(c *Call, s *eval.Session) error {
 	return err
 }
 
-func substringIndex(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
-	delimiter, has := c.evalString(f, 1)
-	count, also := f.EvalInt(c.Args[2])
+func substringIndex(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
+	delimiter, has := c.evalString(ctx, 1)
+	count, also := ctx.EvalInt(c.Args[2])
 	if !ok || !has || !also {
 		return values.Value{}
 	}
@@ -351,8 +351,8 @@ func substringIndex(c *Call, f *eval.Context) values.Value {
 	return values.OfString(text)
 }
 
-func trimSpaces(c *Call, f *eval.Context, leading, trailing bool) values.Value {
-	text, ok := c.evalString(f, 0)
+func trimSpaces(c *Call, ctx *eval.Context, leading, trailing bool) values.Value {
+	text, ok := c.evalString(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
@@ -382,12 +382,12 @@ func Trim(s *eval.Session, args []eval.Expression, leading, trailing bool) (eval
 		leading, trailing = true, true
 	}
 	c := &Call{Args: args}
-	c.builtin = &builtin{name: "trim", run: func(c *Call, f *eval.Context) values.Value {
+	c.builtin = &builtin{name: "trim", run: func(c *Call, ctx *eval.Context) values.Value {
 		if len(c.Args) == 1 {
-			return trimSpaces(c, f, leading, trailing)
+			return trimSpaces(c, ctx, leading, trailing)
 		}
-		text, ok := c.evalString(f, 0)
-		remove, also := c.evalString(f, 1)
+		text, ok := c.evalString(ctx, 0)
+		remove, also := c.evalString(ctx, 1)
 		if !ok || !also {
 			return values.Value{}
 		}
@@ -435,10 +435,10 @@ func (c *Call) setRepeatedType(s *eval.Session, times int, won eval.Derivation) 
 	c.setLongStringType(times*n, won)
 }
 
-func pad(c *Call, f *eval.Context, before bool) values.Value {
-	text, ok := c.evalString(f, 0)
-	n, unsigned, has := f.EvalInteger(c.Args[1])
-	with, also := c.evalString(f, 2)
+func pad(c *Call, ctx *eval.Context, before bool) values.Value {
+	text, ok := c.evalString(ctx, 0)
+	n, unsigned, has := ctx.EvalInteger(c.Args[1])
+	with, also := c.evalString(ctx, 2)
 	if !ok || !has || !also || !unsigned && int64(n) < 0 {
 		return values.Value{}
 	}
@@ -448,7 +448,7 @@ func pad(c *Call, f *eval.Context, before bool) values.Value {
 	if missing <= 0 {
 		return values.OfString(values.Prefix(text, count, id))
 	}
-	if !c.reserveResult(f, count*eval.CollationInfo(id).CharMax) {
+	if !c.reserveResult(ctx, count*eval.CollationInfo(id).CharMax) {
 		return values.Value{}
 	}
 	each := values.CharLength(with, id)
@@ -460,7 +460,7 @@ func pad(c *Call, f *eval.Context, before bool) values.Value {
 	if before {
 		return values.OfString(append(padding, text...))
 	}
-	return values.OfString(append(append(f.Buffer(len(text)+len(padding)), text...), padding...))
+	return values.OfString(append(append(ctx.Buffer(len(text)+len(padding)), text...), padding...))
 }
 
 func prepareRepeat(c *Call, s *eval.Session) error {
@@ -474,9 +474,9 @@ func prepareRepeat(c *Call, s *eval.Session) error {
 	return err
 }
 
-func repeat(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
-	n, unsigned, also := f.EvalInteger(c.Args[1])
+func repeat(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
+	n, unsigned, also := ctx.EvalInteger(c.Args[1])
 	if !ok || !also {
 		return values.Value{}
 	}
@@ -484,7 +484,7 @@ func repeat(c *Call, f *eval.Context) values.Value {
 		return values.OfString([]byte{})
 	}
 	n = min(n, 1<<31-1)
-	if !c.reserveResult(f, len(text)*int(n)) {
+	if !c.reserveResult(ctx, len(text)*int(n)) {
 		return values.Value{}
 	}
 	return values.OfString(bytes.Repeat(text, int(n)))
@@ -499,14 +499,14 @@ func prepareSpace(c *Call, s *eval.Session) error {
 	return nil
 }
 
-func space(c *Call, f *eval.Context) values.Value {
-	n, ok := c.evalCount(f, 0)
+func space(c *Call, ctx *eval.Context) values.Value {
+	n, ok := c.evalCount(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
 	blank := spaceOf(c.typ.Collation)
 	n = max(min(n, 1<<31-1), 0)
-	if !c.reserveResult(f, int(n)*len(blank)) {
+	if !c.reserveResult(ctx, int(n)*len(blank)) {
 		return values.Value{}
 	}
 	return values.OfString(bytes.Repeat(blank, int(n)))
@@ -525,9 +525,9 @@ func prepareReplace(c *Call, s *eval.Session) error {
 	return err
 }
 
-func replace(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
-	from, also := c.evalString(f, 1)
+func replace(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
+	from, also := c.evalString(ctx, 1)
 	if !ok || !also {
 		return values.Value{}
 	}
@@ -536,7 +536,7 @@ func replace(c *Call, f *eval.Context) values.Value {
 	if len(from) == 0 || !found && (info.CharMax == 1 || strings.HasSuffix(info.Name, "_bin")) {
 		return values.OfString(text)
 	}
-	to, ok := c.evalString(f, 2)
+	to, ok := c.evalString(ctx, 2)
 	if !ok {
 		return values.Value{}
 	}
@@ -544,10 +544,10 @@ func replace(c *Call, f *eval.Context) values.Value {
 		return values.OfString(text)
 	}
 	m := eval.NewMatcher(info)
-	replaced := f.Buffer(len(text))
+	replaced := ctx.Buffer(len(text))
 	for at := indexAligned(&m, text, from); at >= 0; at = indexAligned(&m, text, from) {
 		replaced, text = append(append(replaced, text[:at]...), to...), text[at+len(from):]
-		if !c.fitsPacket(f, len(replaced)+len(text)) {
+		if !c.fitsPacket(ctx, len(replaced)+len(text)) {
 			return values.Value{}
 		}
 	}
@@ -577,11 +577,11 @@ func prepareInsert(c *Call, s *eval.Session) error {
 	return err
 }
 
-func insert(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
-	with, has := c.evalString(f, 3)
-	start, also := f.EvalInt(c.Args[1])
-	length, all := f.EvalInt(c.Args[2])
+func insert(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
+	with, has := c.evalString(ctx, 3)
+	start, also := ctx.EvalInt(c.Args[1])
+	length, all := ctx.EvalInt(c.Args[2])
 	if !ok || !has || !also || !all {
 		return values.Value{}
 	}
@@ -595,7 +595,7 @@ func insert(c *Call, f *eval.Context) values.Value {
 	head := values.Prefix(text, int(start-1), id)
 	tail := text[len(head):]
 	tail = tail[len(values.Prefix(tail, int(length), id)):]
-	return c.joinStrings(f, [][]byte{head, with, tail}, nil, len(head)+len(with)+len(tail))
+	return c.joinStrings(ctx, [][]byte{head, with, tail}, nil, len(head)+len(with)+len(tail))
 }
 
 func prepareQuote(c *Call, s *eval.Session) error {
@@ -603,21 +603,21 @@ func prepareQuote(c *Call, s *eval.Session) error {
 	return nil
 }
 
-func quote(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
+func quote(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
 	if !ok {
-		return c.asciiResult(f, "NULL")
+		return c.asciiResult(ctx, "NULL")
 	}
 	if collation.IsWide(c.typ.Collation) {
-		quoted := appendQuoted(f, values.Narrow(text, &c.typ), collation.UTF8MB4Binary)
-		return values.OfString(f.ConvertCharset(quoted, collation.UTF8MB4Binary, c.typ.Collation))
+		quoted := appendQuoted(ctx, values.Narrow(text, &c.typ), collation.UTF8MB4Binary)
+		return values.OfString(ctx.ConvertCharset(quoted, collation.UTF8MB4Binary, c.typ.Collation))
 	}
-	return values.OfString(appendQuoted(f, text, c.typ.Collation))
+	return values.OfString(appendQuoted(ctx, text, c.typ.Collation))
 }
 
-func appendQuoted(f *eval.Context, text []byte, id uint16) []byte {
+func appendQuoted(ctx *eval.Context, text []byte, id uint16) []byte {
 	m := eval.NewMatcher(eval.CollationInfo(id))
-	quoted := append(f.Buffer(2*len(text)+2), '\'')
+	quoted := append(ctx.Buffer(2*len(text)+2), '\'')
 	for len(text) > 0 {
 		character := m.Next(text)
 		text = text[len(character):]
@@ -646,8 +646,8 @@ func prepareMakeSet(c *Call, s *eval.Session) error {
 	return err
 }
 
-func makeSet(c *Call, f *eval.Context) values.Value {
-	bits, ok := f.EvalInt(c.Args[0])
+func makeSet(c *Call, ctx *eval.Context) values.Value {
+	bits, ok := ctx.EvalInt(c.Args[0])
 	if !ok {
 		return values.Value{}
 	}
@@ -657,11 +657,11 @@ func makeSet(c *Call, f *eval.Context) values.Value {
 		if i > 63 || bits>>i&1 == 0 {
 			continue
 		}
-		if text, ok := c.evalString(f, i+1); ok {
+		if text, ok := c.evalString(ctx, i+1); ok {
 			texts, size = append(texts, text), size+len(text)+1
 		}
 	}
-	return c.joinStrings(f, texts, c.fromASCII(f, []byte{','}), size)
+	return c.joinStrings(ctx, texts, c.fromASCII(ctx, []byte{','}), size)
 }
 
 const setBits = 64
@@ -677,18 +677,18 @@ func prepareExportSet(c *Call, s *eval.Session) error {
 	return err
 }
 
-func exportSet(c *Call, f *eval.Context) values.Value {
-	bits, _, ok := f.EvalInteger(c.Args[0])
-	on, has := c.evalString(f, 1)
-	off, also := c.evalString(f, 2)
-	separator, count := c.fromASCII(f, []byte{','}), int64(setBits)
+func exportSet(c *Call, ctx *eval.Context) values.Value {
+	bits, _, ok := ctx.EvalInteger(c.Args[0])
+	on, has := c.evalString(ctx, 1)
+	off, also := c.evalString(ctx, 2)
+	separator, count := c.fromASCII(ctx, []byte{','}), int64(setBits)
 	if len(c.Args) > 3 {
 		var given bool
-		separator, given = c.evalString(f, 3)
+		separator, given = c.evalString(ctx, 3)
 		also = also && given
 	}
 	if len(c.Args) > 4 {
-		n, given := f.EvalInt(c.Args[4])
+		n, given := ctx.EvalInt(c.Args[4])
 		if count = n; n < 0 || n > setBits {
 			count = setBits
 		}
@@ -705,7 +705,7 @@ func exportSet(c *Call, f *eval.Context) values.Value {
 		}
 		size += len(texts[i]) + len(separator)
 	}
-	return c.joinStrings(f, texts, separator, size)
+	return c.joinStrings(ctx, texts, separator, size)
 }
 
 func prepareSoundex(c *Call, s *eval.Session) error {
@@ -718,8 +718,8 @@ func prepareSoundex(c *Call, s *eval.Session) error {
 // soundexCodes holds the codes of A to Z. Letters with code 0 are skipped.
 const soundexCodes = "01230120022455012623010202"
 
-func soundex(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
+func soundex(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
@@ -756,7 +756,7 @@ func soundex(c *Call, f *eval.Context) values.Value {
 	for ; letters < 4; letters++ {
 		coded = append(coded, '0')
 	}
-	return values.OfString(f.ConvertCharset(coded, utf8General, id))
+	return values.OfString(ctx.ConvertCharset(coded, utf8General, id))
 }
 
 const utf8General = 33

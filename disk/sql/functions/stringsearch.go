@@ -31,8 +31,8 @@ var searchFunctions = []builtin{
 	{"find_in_set", 2, 2, prepareFindInSet, findInSet, 0},
 	{"hex", 1, 1, prepareHex, hex, 0},
 	{"unhex", 1, 1, prepareUnhex, unhex, 0},
-	{"bin", 1, 1, prepareConv, func(c *Call, f *eval.Context) values.Value { return inBase(c, f, 2) }, 0},
-	{"oct", 1, 1, prepareConv, func(c *Call, f *eval.Context) values.Value { return inBase(c, f, 8) }, 0},
+	{"bin", 1, 1, prepareConv, func(c *Call, ctx *eval.Context) values.Value { return inBase(c, ctx, 2) }, 0},
+	{"oct", 1, 1, prepareConv, func(c *Call, ctx *eval.Context) values.Value { return inBase(c, ctx, 8) }, 0},
 	{"conv", 3, 3, prepareConv, conv, 0},
 	{"char", 1, variadic, prepareChar, char, 0},
 	{"format", 2, 3, prepareFormatNumber, formatNumber, 0},
@@ -41,32 +41,32 @@ var searchFunctions = []builtin{
 	{"coercibility", 1, 1, prepareCoercibility, coercibility, 0},
 }
 
-func length(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
+func length(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
 	return values.OfInt(int64(len(text)))
 }
 
-func bitLength(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
+func bitLength(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
 	return values.OfInt(int64(len(text)) * 8)
 }
 
-func charLength(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
+func charLength(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
 	return values.OfInt(int64(values.CharLength(text, c.argType(0).Collation)))
 }
 
-func ascii(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
+func ascii(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
@@ -76,8 +76,8 @@ func ascii(c *Call, f *eval.Context) values.Value {
 	return values.OfInt(int64(text[0]))
 }
 
-func ord(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
+func ord(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
@@ -101,30 +101,30 @@ func prepareLocate(c *Call, s *eval.Session) error {
 }
 
 // locate implements LOCATE(substring, text), with an optional start position.
-func locate(c *Call, f *eval.Context) values.Value {
-	text, also := c.evalString(f, 1)
-	what, ok := c.evalString(f, 0)
+func locate(c *Call, ctx *eval.Context) values.Value {
+	text, also := c.evalString(ctx, 1)
+	what, ok := c.evalString(ctx, 0)
 	start := int64(1)
 	if len(c.Args) > 2 {
-		start, _ = f.EvalInt(c.Args[2])
+		start, _ = ctx.EvalInt(c.Args[2])
 	}
 	if !ok || !also {
 		return values.Value{}
 	}
-	return values.OfInt(findSubstring(f, c.state.(*eval.Matcher), text, what, start))
+	return values.OfInt(findSubstring(ctx, c.state.(*eval.Matcher), text, what, start))
 }
 
-func instr(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalString(f, 0)
-	what, also := c.evalString(f, 1)
+func instr(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalString(ctx, 0)
+	what, also := c.evalString(ctx, 1)
 	if !ok || !also {
 		return values.Value{}
 	}
-	return values.OfInt(findSubstring(f, c.state.(*eval.Matcher), text, what, 1))
+	return values.OfInt(findSubstring(ctx, c.state.(*eval.Matcher), text, what, 1))
 }
 
 // findSubstring returns the 1-based character position of a substring, or 0.
-func findSubstring(f *eval.Context, m *eval.Matcher, text, what []byte, start int64) int64 {
+func findSubstring(ctx *eval.Context, m *eval.Matcher, text, what []byte, start int64) int64 {
 	if start < 1 || start-1 > int64(len(text)) {
 		return 0
 	}
@@ -146,7 +146,7 @@ func findSubstring(f *eval.Context, m *eval.Matcher, text, what []byte, start in
 			return at
 		}
 		if steps -= compared; steps < 0 {
-			f.Fail(errno.TooComplex("the search in a text takes too many steps"))
+			ctx.Fail(errno.TooComplex("the search in a text takes too many steps"))
 			return 0
 		}
 		if len(text) == 0 {
@@ -183,9 +183,9 @@ func prepareFindInSet(c *Call, s *eval.Session) error {
 	return err
 }
 
-func findInSet(c *Call, f *eval.Context) values.Value {
-	what, ok := c.evalString(f, 0)
-	set, also := c.evalString(f, 1)
+func findInSet(c *Call, ctx *eval.Context) values.Value {
+	what, ok := c.evalString(ctx, 0)
+	set, also := c.evalString(ctx, 1)
 	if !ok || !also {
 		return values.Value{}
 	}
@@ -219,8 +219,8 @@ func prepareHex(c *Call, s *eval.Session) error {
 
 const hexDigits = "0123456789ABCDEF"
 
-func hex(c *Call, f *eval.Context) values.Value {
-	v := c.Args[0].Eval(f)
+func hex(c *Call, ctx *eval.Context) values.Value {
+	v := c.Args[0].Eval(ctx)
 	if v.IsNull() {
 		return v
 	}
@@ -237,14 +237,14 @@ func hex(c *Call, f *eval.Context) values.Value {
 				n = uint64(x + 0.5)
 			}
 		}
-		return c.asciiResult(f, strings.ToUpper(strconv.FormatUint(n, 16)))
+		return c.asciiResult(ctx, strings.ToUpper(strconv.FormatUint(n, 16)))
 	}
-	text := f.ToString(&v, c.argType(0))
-	written := f.Buffer(2 * len(text))
+	text := ctx.ToString(&v, c.argType(0))
+	written := ctx.Buffer(2 * len(text))
 	for _, b := range text {
 		written = append(written, hexDigits[b>>4], hexDigits[b&15])
 	}
-	return values.OfString(c.fromASCII(f, written))
+	return values.OfString(c.fromASCII(ctx, written))
 }
 
 func prepareUnhex(c *Call, s *eval.Session) error {
@@ -253,12 +253,12 @@ func prepareUnhex(c *Call, s *eval.Session) error {
 	return nil
 }
 
-func unhex(c *Call, f *eval.Context) values.Value {
-	text, ok := c.evalASCII(f, 0)
+func unhex(c *Call, ctx *eval.Context) values.Value {
+	text, ok := c.evalASCII(ctx, 0)
 	if !ok {
 		return values.Value{}
 	}
-	read := f.Buffer(len(text)/2 + 1)
+	read := ctx.Buffer(len(text)/2 + 1)
 	half := len(text)%2 == 1
 	var b byte
 	for _, digit := range text {
@@ -296,40 +296,40 @@ func (c *Call) BecomesUnsigned() bool {
 	return false
 }
 
-func inBase(c *Call, f *eval.Context, base int) values.Value {
-	v := c.Args[0].Eval(f)
+func inBase(c *Call, ctx *eval.Context, base int) values.Value {
+	v := c.Args[0].Eval(ctx)
 	if v.IsNull() {
 		return v
 	}
-	text := f.ToString(&v, c.argType(0))
-	return c.convertBase(f, &v, text, 10, base)
+	text := ctx.ToString(&v, c.argType(0))
+	return c.convertBase(ctx, &v, text, 10, base)
 }
 
-func conv(c *Call, f *eval.Context) values.Value {
-	v := c.Args[0].Eval(f)
-	from, has := f.EvalInt(c.Args[1])
-	to, also := f.EvalInt(c.Args[2])
+func conv(c *Call, ctx *eval.Context) values.Value {
+	v := c.Args[0].Eval(ctx)
+	from, has := ctx.EvalInt(c.Args[1])
+	to, also := ctx.EvalInt(c.Args[2])
 	const most = 36
 	if v.IsNull() || !has || !also || max(from, -from) > most || max(from, -from) < 2 || max(to, -to) > most || max(to, -to) < 2 {
 		return values.Value{}
 	}
-	return c.convertBase(f, &v, f.ToString(&v, c.argType(0)), int(from), int(to))
+	return c.convertBase(ctx, &v, ctx.ToString(&v, c.argType(0)), int(from), int(to))
 }
 
 // convertBase parses the longest prefix in one base and formats it in another. A negative base means signed.
-func (c *Call) convertBase(f *eval.Context, v *values.Value, text []byte, from, to int) values.Value {
+func (c *Call) convertBase(ctx *eval.Context, v *values.Value, text []byte, from, to int) values.Value {
 	if len(text) == 0 {
 		return values.Value{}
 	}
-	f.ConvertedBase, text = true, values.Narrow(text, c.argType(0))
+	ctx.ConvertedBase, text = true, values.Narrow(text, c.argType(0))
 	n := v.Uint()
 	if c.argType(0).Column != disk.TypeBit {
 		n = readBase(text, from)
 	}
 	if to < 0 {
-		return c.asciiResult(f, strings.ToUpper(strconv.FormatInt(int64(n), -to)))
+		return c.asciiResult(ctx, strings.ToUpper(strconv.FormatInt(int64(n), -to)))
 	}
-	return c.asciiResult(f, strings.ToUpper(strconv.FormatUint(n, to)))
+	return c.asciiResult(ctx, strings.ToUpper(strconv.FormatUint(n, to)))
 }
 
 func readBase(text []byte, base int) (n uint64) {
@@ -378,10 +378,10 @@ func prepareChar(c *Call, _ *eval.Session) error {
 	return nil
 }
 
-func char(c *Call, f *eval.Context) values.Value {
-	text, unit := f.Buffer(4*len(c.Args)), eval.CollationInfo(c.typ.Collation).CharMin // each argument fills whole units
+func char(c *Call, ctx *eval.Context) values.Value {
+	text, unit := ctx.Buffer(4*len(c.Args)), eval.CollationInfo(c.typ.Collation).CharMin // each argument fills whole units
 	for _, arg := range c.Args {
-		n, ok := f.EvalInt(arg)
+		n, ok := ctx.EvalInt(arg)
 		if !ok {
 			continue
 		}
@@ -392,16 +392,16 @@ func char(c *Call, f *eval.Context) values.Value {
 	}
 	if c.typ.Collation != collation.Binary {
 		if valid := values.WellFormedLen(text, c.typ.Collation); valid < len(text) {
-			f.Warn(errno.InvalidCharacterString, eval.CollationInfo(c.typ.Collation).Charset, hexOf(text[valid:]))
-			return wellFormedPart(f, text, valid)
+			ctx.Warn(errno.InvalidCharacterString, eval.CollationInfo(c.typ.Collation).Charset, hexOf(text[valid:]))
+			return wellFormedPart(ctx, text, valid)
 		}
 	}
 	return values.OfString(text)
 }
 
 // wellFormedPart returns the valid prefix of a malformed string, or NULL in strict mode.
-func wellFormedPart(f *eval.Context, text []byte, valid int) values.Value {
-	if refusesMalformed(f.Session) {
+func wellFormedPart(ctx *eval.Context, text []byte, valid int) values.Value {
+	if refusesMalformed(ctx.Session) {
 		return values.Value{}
 	}
 	return values.OfString(text[:valid])
@@ -429,34 +429,34 @@ func prepareFormatNumber(c *Call, s *eval.Session) error {
 
 const formatDecimalsMax = 30
 
-func formatNumber(c *Call, f *eval.Context) values.Value {
+func formatNumber(c *Call, ctx *eval.Context) values.Value {
 	class := c.argType(0).Class()
 	if class == values.ClassInt {
 		class = values.ClassDecimal
 	}
-	v := f.EvalFor(c.Args[0], class)
-	n, ok := f.EvalInt(c.Args[1])
+	v := ctx.EvalFor(c.Args[0], class)
+	n, ok := ctx.EvalInt(c.Args[1])
 	if v.IsNull() || !ok {
 		return values.Value{}
 	}
 	decimals := int(max(min(n, formatDecimalsMax), 0))
 	style, _ := locale.LookupNumberFormat("en_US")
 	if len(c.Args) > 2 {
-		name, _ := c.evalASCII(f, 2)
+		name, _ := c.evalASCII(ctx, 2)
 		var known bool
 		if style, known = locale.LookupNumberFormat(string(name)); !known {
-			f.Warn(errno.UnknownLocale, name)
+			ctx.Warn(errno.UnknownLocale, name)
 		}
 	}
 	var digits []byte
 	if class == values.ClassDecimal {
-		d := f.ToDecimal(&v)
+		d := ctx.ToDecimal(&v)
 		d = d.Round(decimals)
 		digits = d.AppendText(nil)
 	} else {
-		digits = values.AppendDouble(nil, roundDouble(f.ToDouble(&v), decimals, false), decimals)
+		digits = values.AppendDouble(nil, roundDouble(ctx.ToDouble(&v), decimals, false), decimals)
 	}
-	return values.OfString(c.fromASCII(f, style.Append(f.Buffer(2*len(digits)), digits)))
+	return values.OfString(c.fromASCII(ctx, style.Append(ctx.Buffer(2*len(digits)), digits)))
 }
 
 func prepareSystemString(c *Call, _ *eval.Session) error {
@@ -466,12 +466,12 @@ func prepareSystemString(c *Call, _ *eval.Session) error {
 	return nil
 }
 
-func charsetName(c *Call, f *eval.Context) values.Value {
-	return c.asciiResult(f, collationOf(c.argType(0)).Charset)
+func charsetName(c *Call, ctx *eval.Context) values.Value {
+	return c.asciiResult(ctx, collationOf(c.argType(0)).Charset)
 }
 
-func collationName(c *Call, f *eval.Context) values.Value {
-	return c.asciiResult(f, collationOf(c.argType(0)).Name)
+func collationName(c *Call, ctx *eval.Context) values.Value {
+	return c.asciiResult(ctx, collationOf(c.argType(0)).Name)
 }
 
 func collationOf(t *values.Type) *collation.Info { return eval.CollationInfo(t.Collation) }

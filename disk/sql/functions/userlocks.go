@@ -18,30 +18,30 @@ var lockFunctions = []builtin{
 var standaloneLocks eval.UserLocks // of sessions that belong to no server
 
 // evalLockName returns the session's locks and the first argument. ok is false if the result is NULL or an error.
-func evalLockName(c *Call, f *eval.Context) (locks eval.NamedLocks, name []byte, ok bool) {
-	if locks = f.Session.UserLocks; locks == nil {
+func evalLockName(c *Call, ctx *eval.Context) (locks eval.NamedLocks, name []byte, ok bool) {
+	if locks = ctx.Session.UserLocks; locks == nil {
 		locks = &standaloneLocks
 	}
-	name, ok = c.evalString(f, 0)
+	name, ok = c.evalString(ctx, 0)
 	return locks, name, ok && len(name) > 0
 }
 
 // checkLocks fails the statement if the locks could not be reached.
-func checkLocks(locks eval.NamedLocks, f *eval.Context) (ok bool) {
+func checkLocks(locks eval.NamedLocks, ctx *eval.Context) (ok bool) {
 	err := locks.Failure()
 	if err != nil {
-		f.Fail(err)
+		ctx.Fail(err)
 	}
 	return err == nil
 }
 
-func getLock(c *Call, f *eval.Context) values.Value {
-	locks, name, ok := evalLockName(c, f)
-	seconds, _ := f.EvalInt(c.Args[1])
+func getLock(c *Call, ctx *eval.Context) values.Value {
+	locks, name, ok := evalLockName(c, ctx)
+	seconds, _ := ctx.EvalInt(c.Args[1])
 	if !ok {
 		return values.Value{}
 	}
-	me := f.Session.ConnectionID
+	me := ctx.Session.ConnectionID
 	locks.Release(me)
 	const longest = 365 * 24 * 3600
 	if seconds < 0 {
@@ -50,7 +50,7 @@ func getLock(c *Call, f *eval.Context) values.Value {
 	var timer *time.Timer
 	for deadline := time.Now().Add(time.Duration(min(seconds, longest)) * time.Second); ; {
 		taken, wait := locks.TryAcquire(string(name), me, deadline)
-		if !checkLocks(locks, f) {
+		if !checkLocks(locks, ctx) {
 			return values.Value{}
 		}
 		if taken {
@@ -62,55 +62,55 @@ func getLock(c *Call, f *eval.Context) values.Value {
 		if timer == nil {
 			timer = time.NewTimer(time.Until(deadline))
 			defer timer.Stop()
-			defer beginWait(f, "User lock")()
+			defer beginWait(ctx, "User lock")()
 		}
 		select {
 		case <-wait:
 		case <-timer.C:
 			return values.OfInt(0)
-		case <-f.Session.Killed:
+		case <-ctx.Session.Killed:
 			return values.Value{}
 		}
 	}
 }
 
-func releaseLock(c *Call, f *eval.Context) values.Value {
-	locks, name, ok := evalLockName(c, f)
+func releaseLock(c *Call, ctx *eval.Context) values.Value {
+	locks, name, ok := evalLockName(c, ctx)
 	if !ok {
 		return values.Value{}
 	}
 	holder, held := locks.Holder(string(name))
-	if !checkLocks(locks, f) || !held {
+	if !checkLocks(locks, ctx) || !held {
 		return values.Value{}
 	}
-	if holder != f.Session.ConnectionID {
+	if holder != ctx.Session.ConnectionID {
 		return values.OfInt(0)
 	}
-	if locks.Release(holder); !checkLocks(locks, f) {
+	if locks.Release(holder); !checkLocks(locks, ctx) {
 		return values.Value{}
 	}
 	return values.OfInt(1)
 }
 
-func isFreeLock(c *Call, f *eval.Context) values.Value {
-	locks, name, ok := evalLockName(c, f)
+func isFreeLock(c *Call, ctx *eval.Context) values.Value {
+	locks, name, ok := evalLockName(c, ctx)
 	if !ok {
 		return values.Value{}
 	}
 	_, held := locks.Holder(string(name))
-	if !checkLocks(locks, f) {
+	if !checkLocks(locks, ctx) {
 		return values.Value{}
 	}
 	return values.OfBool(!held)
 }
 
-func isUsedLock(c *Call, f *eval.Context) values.Value {
-	locks, name, ok := evalLockName(c, f)
+func isUsedLock(c *Call, ctx *eval.Context) values.Value {
+	locks, name, ok := evalLockName(c, ctx)
 	if !ok {
 		return values.Value{}
 	}
 	holder, held := locks.Holder(string(name))
-	if !checkLocks(locks, f) || !held {
+	if !checkLocks(locks, ctx) || !held {
 		return values.Value{}
 	}
 	return values.OfInt(int64(holder))

@@ -45,12 +45,12 @@ func (c *Call) BindXPathVariables(compile func(ast.Expr) (eval.Expression, error
 	return nil
 }
 
-func (q *xmlQuery) environment(c *Call, f *eval.Context) *xpath.Environment {
+func (q *xmlQuery) environment(c *Call, ctx *eval.Context) *xpath.Environment {
 	env := &xpath.Environment{Compare: q.compare, Contains: func(text, part string) bool {
-		return findSubstring(f, &q.matcher, []byte(text), []byte(part), 1) > 0
+		return findSubstring(ctx, &q.matcher, []byte(text), []byte(part), 1) > 0
 	}}
 	for i := c.max; i < len(c.Args); i++ {
-		text, _ := c.evalString(f, i)
+		text, _ := c.evalString(ctx, i)
 		env.Variables = append(env.Variables, string(text))
 	}
 	return env
@@ -102,11 +102,11 @@ func compileXPath(text []byte, info *collation.Info) (*xmlQuery, error) {
 }
 
 // evalXPath returns the call's XPath expression, or nil if it is NULL or invalid.
-func (c *Call) evalXPath(f *eval.Context) *xmlQuery {
+func (c *Call) evalXPath(ctx *eval.Context) *xmlQuery {
 	if query, ok := c.state.(*xmlQuery); ok {
 		return query
 	}
-	text, ok := c.evalString(f, 1)
+	text, ok := c.evalString(ctx, 1)
 	if !ok {
 		return nil
 	}
@@ -115,54 +115,54 @@ func (c *Call) evalXPath(f *eval.Context) *xmlQuery {
 		query, err = nil, errno.New(errno.NotSupportedYet, "variables in an XPath expression that is not constant")
 	}
 	if err != nil {
-		f.Fail(err)
+		ctx.Fail(err)
 	}
 	return query
 }
 
-func (c *Call) parseDocument(f *eval.Context) (d *xpath.Document, query *xmlQuery) {
-	query = c.evalXPath(f)
-	text, ok := c.evalString(f, 0)
+func (c *Call) parseDocument(ctx *eval.Context) (d *xpath.Document, query *xmlQuery) {
+	query = c.evalXPath(ctx)
+	text, ok := c.evalString(ctx, 0)
 	if !ok || query == nil {
 		return nil, nil
 	}
-	if len(text) > largeResult && !f.Reserve(xpath.NodeBytes*(bytes.Count(text, []byte("<"))+bytes.Count(text, []byte("="))), "an XML document") {
+	if len(text) > largeResult && !ctx.Reserve(xpath.NodeBytes*(bytes.Count(text, []byte("<"))+bytes.Count(text, []byte("="))), "an XML document") {
 		return nil, nil
 	}
 	d, err := xpath.Parse(text)
 	if err != nil {
-		f.Warn(errno.WrongValue, "XML", err.Error())
+		ctx.Warn(errno.WrongValue, "XML", err.Error())
 		return nil, nil
 	}
 	return d, query
 }
 
-func extractValue(c *Call, f *eval.Context) values.Value {
-	d, query := c.parseDocument(f)
+func extractValue(c *Call, ctx *eval.Context) values.Value {
+	d, query := c.parseDocument(ctx)
 	if d == nil {
 		return values.Value{}
 	}
-	text, err := query.Extract(d, query.environment(c, f))
-	return xmlResult(f, []byte(text), err)
+	text, err := query.Extract(d, query.environment(c, ctx))
+	return xmlResult(ctx, []byte(text), err)
 }
 
-func xmlResult(f *eval.Context, text []byte, err error) values.Value {
+func xmlResult(ctx *eval.Context, text []byte, err error) values.Value {
 	if err != nil {
-		f.Fail(errno.TooComplex("%v", err))
+		ctx.Fail(errno.TooComplex("%v", err))
 		return values.Value{}
 	}
 	return values.OfString(text)
 }
 
-func updateXML(c *Call, f *eval.Context) values.Value {
-	replacement, ok := c.evalString(f, 2)
+func updateXML(c *Call, ctx *eval.Context) values.Value {
+	replacement, ok := c.evalString(ctx, 2)
 	if !ok {
 		return values.Value{}
 	}
-	d, query := c.parseDocument(f)
+	d, query := c.parseDocument(ctx)
 	if d == nil {
 		return values.Value{}
 	}
-	text, err := query.Update(d, replacement, query.environment(c, f))
-	return xmlResult(f, text, err)
+	text, err := query.Update(d, replacement, query.environment(c, ctx))
+	return xmlResult(ctx, text, err)
 }

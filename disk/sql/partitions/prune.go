@@ -118,14 +118,14 @@ func (p *pruner) newBox(columns []int, r *keyrange.Range) box {
 }
 
 func (p *pruner) MarkPartitions(marked []bool, key int, r *keyrange.Range, mode eval.Mode) {
-	f := p.acquireContext()
-	defer p.contexts.Put(f)
+	ctx := p.acquireContext()
+	defer p.contexts.Put(ctx)
 	b := p.newBox(p.keys[key], r)
 	subs := []bool{true}
 	if p.sub != nil {
-		subs = p.matching(f, p.sub, &b, mode)
+		subs = p.matching(ctx, p.sub, &b, mode)
 	}
-	for i, matches := range p.matching(f, p.main, &b, mode) {
+	for i, matches := range p.matching(ctx, p.main, &b, mode) {
 		for j := 0; matches && j < len(subs); j++ {
 			marked[i*len(subs)+j] = marked[i*len(subs)+j] || subs[j]
 		}
@@ -133,20 +133,20 @@ func (p *pruner) MarkPartitions(marked []bool, key int, r *keyrange.Range, mode 
 }
 
 // matching returns which partitions of one level can hold a row of a box.
-func (p *pruner) matching(f *eval.Context, s *scheme, b *box, mode eval.Mode) []bool {
+func (p *pruner) matching(ctx *eval.Context, s *scheme, b *box, mode eval.Mode) []bool {
 	found := make([]bool, s.parts)
 	free := slices.DeleteFunc(slices.Clone(s.columns), func(c int) bool { return slices.Contains(b.fixed, c) })
 	onlyBounded := !slices.ContainsFunc(free, func(c int) bool { return c != b.column })
 	switch {
 	case !s.prunable:
 	case len(free) == 0:
-		if !p.hasPartialDate(s, b.row) && p.markRow(f, s, b.row, found) {
+		if !p.hasPartialDate(s, b.row) && p.markRow(ctx, s, b.row, found) {
 			return found
 		}
 	case s.function == nil && s.Kind != ast.ByKey:
 		p.markByColumns(s, b, found)
 		return found
-	case onlyBounded && (p.markByFunction(f, s, b, mode, found) || p.markEachValue(f, s, b, found)):
+	case onlyBounded && (p.markByFunction(ctx, s, b, mode, found) || p.markEachValue(ctx, s, b, found)):
 		return found
 	}
 	for i := range found {
@@ -175,20 +175,20 @@ func (p *pruner) hasPartialDate(s *scheme, row [][]byte) bool {
 }
 
 // markRow marks the partition of a row, if it has one. It reports false if the partitioning function fails.
-func (p *pruner) markRow(f *eval.Context, s *scheme, row [][]byte, found []bool) bool {
-	p.setRow(f, row)
-	f.Err = nil
-	if part, err := p.locateIn(f, s, row); err == nil {
+func (p *pruner) markRow(ctx *eval.Context, s *scheme, row [][]byte, found []bool) bool {
+	p.setRow(ctx, row)
+	ctx.Err = nil
+	if part, err := p.locateIn(ctx, s, row); err == nil {
 		found[part] = true
 	}
-	return f.Err == nil
+	return ctx.Err == nil
 }
 
 // enumeratedMax bounds the values of a range that are tried one by one.
 const enumeratedMax = 1024
 
 // markEachValue marks the partitions of all values in a short range of integers.
-func (p *pruner) markEachValue(f *eval.Context, s *scheme, b *box, found []bool) bool {
+func (p *pruner) markEachValue(ctx *eval.Context, s *scheme, b *box, found []bool) bool {
 	c := &p.table.Columns[b.column]
 	if !c.Type.IsInteger() || c.Type == disk.TypeYear || len(b.low) == 0 || len(b.high) == 0 || b.low[0] == nil || b.high[0] == nil {
 		return false
@@ -205,7 +205,7 @@ func (p *pruner) markEachValue(f *eval.Context, s *scheme, b *box, found []bool)
 		}
 		v := values.OfInteger(low.Uint()+i, c.Unsigned())
 		stored, _, err := values.Store(nil, &v, &values.Type{Column: disk.TypeLongLong, Unsigned: c.Unsigned()}, c, p.form, values.StoreOptions{})
-		if row[b.column] = stored; err != nil || !p.markRow(f, s, row, found) {
+		if row[b.column] = stored; err != nil || !p.markRow(ctx, s, row, found) {
 			return false
 		}
 	}
@@ -296,7 +296,7 @@ func resolutionOf(function ast.Expr, c *disk.Column) resolution {
 // markByFunction marks the partitions of RANGE or LIST by a monotonic function of the bounded column. Like MySQL, it
 // assumes that a year begins on January 1 and that a month ends on its last day. If the session allows invalid dates,
 // it also covers dates such as February 30.
-func (p *pruner) markByFunction(f *eval.Context, s *scheme, b *box, mode eval.Mode, found []bool) bool {
+func (p *pruner) markByFunction(ctx *eval.Context, s *scheme, b *box, mode eval.Mode, found []bool) bool {
 	if s.function == nil || s.Kind == ast.ByHash {
 		return false
 	}
@@ -304,7 +304,7 @@ func (p *pruner) markByFunction(f *eval.Context, s *scheme, b *box, mode eval.Mo
 	if unit == notMonotonic || unit != integers && mode&eval.ModeInvalidDates != 0 {
 		return false
 	}
-	low, high := p.mapBound(f, s, b.column, b.low, b.lowOpen, unit, false), p.mapBound(f, s, b.column, b.high, b.highOpen, unit, true)
+	low, high := p.mapBound(ctx, s, b.column, b.low, b.lowOpen, unit, false), p.mapBound(ctx, s, b.column, b.high, b.highOpen, unit, true)
 	p.markBetween(s, low, high, found)
 	if unit != integers && !p.withinOneMonth(b) { // the function is NULL for a date with a zero month or day
 		null := end{values: []values.Value{{}}}
@@ -314,7 +314,7 @@ func (p *pruner) markByFunction(f *eval.Context, s *scheme, b *box, mode eval.Mo
 }
 
 // mapBound applies a monotonic function to a bound of its column.
-func (p *pruner) mapBound(f *eval.Context, s *scheme, column int, bound [][]byte, open bool, unit resolution, isHigh bool) end {
+func (p *pruner) mapBound(ctx *eval.Context, s *scheme, column int, bound [][]byte, open bool, unit resolution, isHigh bool) end {
 	if len(bound) == 0 {
 		return end{}
 	}
@@ -330,11 +330,11 @@ func (p *pruner) mapBound(f *eval.Context, s *scheme, column int, bound [][]byte
 		open = open && isEdge(&m, p.table.Columns[column].Type, unit, isHigh)
 	}
 	row := make([][]byte, len(p.table.Columns))
-	row[column], f.Err = bound[0], nil
-	p.setRow(f, row)
-	v := s.function.Eval(f)
+	row[column], ctx.Err = bound[0], nil
+	p.setRow(ctx, row)
+	v := s.function.Eval(ctx)
 	switch {
-	case f.Err != nil || v.Kind != values.Int && v.Kind != values.Uint:
+	case ctx.Err != nil || v.Kind != values.Int && v.Kind != values.Uint:
 		return end{}
 	case open && !isHigh && v.Uint() != math.MaxInt64 && v.Uint() != math.MaxUint64: // so that "> 9" skips "LESS THAN (10)"
 		v, open = values.OfInteger(v.Uint()+1, v.Kind == values.Uint), false

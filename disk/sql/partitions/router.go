@@ -67,9 +67,9 @@ func NewRouter(d *Definition, t *disk.Table, form disk.Form, session *eval.Sessi
 	p.contexts.New = func() any {
 		routing := *session
 		routing.RoundsQuotients = true
-		f := &eval.Context{Session: &routing}
-		executor.Prepare(f, p.planner)
-		return f
+		ctx := &eval.Context{Session: &routing}
+		executor.Prepare(ctx, p.planner)
+		return ctx
 	}
 	if p.main, err = p.compileScheme(d.Partitioning, d.count()); err == nil && d.Sub != nil {
 		p.sub, err = p.compileScheme(d.Sub, d.subpartitionCount())
@@ -174,11 +174,11 @@ func (p *Router) evalBounds() error {
 
 // evalBound evaluates one bound.
 func (p *Router) evalBound(part int, name string, row []ast.Expr) (bound, error) {
-	f := p.acquireContext()
-	defer p.contexts.Put(f)
+	ctx := p.acquireContext()
+	defer p.contexts.Put(ctx)
 	b := bound{part: part}
 	for i, e := range row {
-		v, err := p.evalConstant(f, name, i, e)
+		v, err := p.evalConstant(ctx, name, i, e)
 		if err != nil {
 			return b, err
 		}
@@ -192,7 +192,7 @@ func (p *Router) evalBound(part int, name string, row []ast.Expr) (bound, error)
 }
 
 // evalConstant evaluates a value of LESS THAN or IN, converted to the type of the column that it is compared with.
-func (p *Router) evalConstant(f *eval.Context, part string, i int, e ast.Expr) (v values.Value, err error) {
+func (p *Router) evalConstant(ctx *eval.Context, part string, i int, e ast.Expr) (v values.Value, err error) {
 	if l, ok := e.(*ast.Literal); ok && l.Kind == ast.LiteralDefault {
 		return v, nil
 	}
@@ -200,10 +200,10 @@ func (p *Router) evalConstant(f *eval.Context, part string, i int, e ast.Expr) (
 	if err != nil {
 		return v, err
 	}
-	v = compiled.Eval(f)
+	v = compiled.Eval(ctx)
 	v = v.Clone()
-	if f.Err != nil || v.IsNull() {
-		return v, f.Err
+	if ctx.Err != nil || v.IsNull() {
+		return v, ctx.Err
 	}
 	if p.main.function != nil {
 		if v.Kind != values.Int && v.Kind != values.Uint {
@@ -227,9 +227,9 @@ func (p *Router) evalConstant(f *eval.Context, part string, i int, e ast.Expr) (
 }
 
 func (p *Router) acquireContext() *eval.Context {
-	f := p.contexts.Get().(*eval.Context)
-	f.Err = nil
-	return f
+	ctx := p.contexts.Get().(*eval.Context)
+	ctx.Err = nil
+	return ctx
 }
 
 // columns returns the columns that determine a row's partition.
@@ -251,37 +251,37 @@ func (p *Router) Partition(row [][]byte) (int, error) {
 
 // Locate returns the number of a row's partition or subpartition among all files.
 func (p *Router) Locate(row [][]byte) (int, error) {
-	f := p.acquireContext()
-	defer p.contexts.Put(f)
-	p.setRow(f, row)
-	part, err := p.locateIn(f, p.main, row)
+	ctx := p.acquireContext()
+	defer p.contexts.Put(ctx)
+	p.setRow(ctx, row)
+	part, err := p.locateIn(ctx, p.main, row)
 	if err != nil || p.sub == nil {
 		return part, err
 	}
-	sub, err := p.locateIn(f, p.sub, row)
+	sub, err := p.locateIn(ctx, p.sub, row)
 	return part*p.sub.parts + sub, err
 }
 
 // setRow makes a row the one that the partitioning functions read.
-func (p *Router) setRow(f *eval.Context, row [][]byte) {
-	f.Rows[p.target.Table.Number] = &disk.Row{Form: p.form, Values: row}
+func (p *Router) setRow(ctx *eval.Context, row [][]byte) {
+	ctx.Rows[p.target.Table.Number] = &disk.Row{Form: p.form, Values: row}
 }
 
-func (p *Router) locateIn(f *eval.Context, r *scheme, row [][]byte) (int, error) {
+func (p *Router) locateIn(ctx *eval.Context, r *scheme, row [][]byte) (int, error) {
 	if r.Kind == ast.ByKey {
 		return r.partitionOfHash(int64(p.keyHash(r, row))), nil
 	}
 	var have []values.Value
 	if r.function != nil {
-		have = append(have, r.function.Eval(f))
+		have = append(have, r.function.Eval(ctx))
 	} else {
 		for _, at := range r.columns {
 			have = append(have, values.FromColumn(&p.table.Columns[at], p.form, row[at], p.session.Zone))
 		}
 	}
 	switch {
-	case f.Err != nil:
-		return 0, f.Err
+	case ctx.Err != nil:
+		return 0, ctx.Err
 	case r.Kind == ast.ByHash && have[0].IsNull():
 		return r.partitionOfHash(math.MinInt64), nil
 	case r.Kind == ast.ByHash:

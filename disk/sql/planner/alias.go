@@ -77,19 +77,19 @@ func (s *savedItem) Operands() []eval.Expression {
 }
 func (s *savedItem) Print(b *strings.Builder) { eval.PrintAll(b, "", s.Expression) }
 
-func (s *savedItem) Eval(f *eval.Context) values.Value {
-	v := s.Expression.Eval(f)
-	f.Aggregates[s.slot] = v.Clone()
+func (s *savedItem) Eval(ctx *eval.Context) values.Value {
+	v := s.Expression.Eval(ctx)
+	ctx.Aggregates[s.slot] = v.Clone()
 	return v
 }
 
 // A savedValue reads a savedItem. It does not change while the subquery runs.
 type savedValue struct{ item *savedItem }
 
-func (s *savedValue) Type() *values.Type                { return s.item.Type() }
-func (s *savedValue) Volatility() eval.Volatility       { return eval.Stable }
-func (s *savedValue) Print(b *strings.Builder)          { s.item.Print(b) }
-func (s *savedValue) Eval(f *eval.Context) values.Value { return f.Aggregates[s.item.slot] }
+func (s *savedValue) Type() *values.Type                  { return s.item.Type() }
+func (s *savedValue) Volatility() eval.Volatility         { return eval.Stable }
+func (s *savedValue) Print(b *strings.Builder)            { s.item.Print(b) }
+func (s *savedValue) Eval(ctx *eval.Context) values.Value { return ctx.Aggregates[s.item.slot] }
 
 var (
 	_ eval.Wrapper = (*savedItem)(nil)

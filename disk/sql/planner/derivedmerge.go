@@ -172,25 +172,25 @@ func (v *storedValue) Operands() []eval.Expression { return []eval.Expression{v.
 func (v *storedValue) Type() *values.Type          { return v.column.Type() }
 func (v *storedValue) Print(b *strings.Builder)    { v.column.Print(b) }
 
-func (v *storedValue) Eval(f *eval.Context) values.Value {
+func (v *storedValue) Eval(ctx *eval.Context) values.Value {
 	const numberBytes = 32
-	value := v.of.Eval(f)
+	value := v.of.Eval(ctx)
 	if value.Kind == values.Double && v.column.Definition.Type == disk.TypeDouble {
 		return values.OfDouble(value.Double())
 	}
-	stored, problem, err := values.Store(f.Buffer(numberBytes+len(value.Bytes())), &value, v.of.Type(), v.column.Definition, disk.FormIndex, f.Session.StoreOptions())
+	stored, problem, err := values.Store(ctx.Buffer(numberBytes+len(value.Bytes())), &value, v.of.Type(), v.column.Definition, disk.FormIndex, ctx.Session.StoreOptions())
 	if problem.Code != 0 {
-		stored, err = f.EncodeTempValue(&value, v.of.Type(), v.column.Definition)
+		stored, err = ctx.EncodeTempValue(&value, v.of.Type(), v.column.Definition)
 	}
 	if err != nil {
-		f.Fail(err)
+		ctx.Fail(err)
 	}
 	if v.column.Definition.Type == disk.TypeDecimal && stored != nil {
 		var d values.Decimal
 		d.Decode(v.column.Definition, stored)
-		return f.NewDecimal(d)
+		return ctx.NewDecimal(d)
 	}
-	return values.FromColumn(v.column.Definition, disk.FormIndex, stored, f.Session.Zone)
+	return values.FromColumn(v.column.Definition, disk.FormIndex, stored, ctx.Session.Zone)
 }
 
 var _ eval.Wrapper = (*storedValue)(nil)

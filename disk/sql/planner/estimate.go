@@ -107,15 +107,15 @@ func (t *Table) selectivity(conditions []*predicate) float64 {
 	if sampled == nil {
 		return fraction
 	}
-	f, matches := t.planner.estimationContext(), 0.0
-	f.Rows = make([]*disk.Row, t.Number+1)
+	ctx, matches := t.planner.estimationContext(), 0.0
+	ctx.Rows = make([]*disk.Row, t.Number+1)
 	for i := range t.sampled.Rows {
-		mark := f.Mark()
-		f.Rows[t.Number] = &t.sampled.Rows[i]
-		if !slices.ContainsFunc(sampled, func(e eval.Expression) bool { v := e.Eval(f); return !eval.IsTrue(&v) }) {
+		mark := ctx.Mark()
+		ctx.Rows[t.Number] = &t.sampled.Rows[i]
+		if !slices.ContainsFunc(sampled, func(e eval.Expression) bool { v := e.Eval(ctx); return !eval.IsTrue(&v) }) {
 			matches++
 		}
-		f.Release(mark)
+		ctx.Release(mark)
 	}
 	if matches == 0 { // fewer than the sample can show
 		guess := 1.0

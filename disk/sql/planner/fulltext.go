@@ -14,7 +14,7 @@ import (
 
 // Library returns a function that scans a table with a FULLTEXT index on exactly these columns. A search in boolean
 // mode needs neither the index nor the scan.
-func (s *scope) Library(columns []*eval.Column, boolean bool) (scan func(f *eval.Context, each func(*disk.Row)) error, err error) {
+func (s *scope) Library(columns []*eval.Column, boolean bool) (scan func(ctx *eval.Context, each func(*disk.Row)) error, err error) {
 	t := s.planner.byNumber[columns[0].Row]
 	if t.Table != nil && t.Source != nil && (t.Table.Kind() == disk.InnoDB || t.Table.Kind() == disk.Memory || t.Table.Kind() == disk.CSV || t.Table.Kind() == disk.Archive) {
 		return nil, errno.New(errno.TableCantHandleFt)
@@ -29,11 +29,11 @@ func (s *scope) Library(columns []*eval.Column, boolean bool) (scan func(f *eval
 	for _, c := range columns {
 		wanted[t.Table.Column(c.Definition.Name)] = true
 	}
-	return func(f *eval.Context, each func(*disk.Row)) error {
+	return func(ctx *eval.Context, each func(*disk.Row)) error {
 		all := &disk.Scan{Index: -1, Columns: wanted}
 		read := func() (disk.Cursor, error) { return t.Source.Rows.Scan(all) }
-		if f.Reader != nil {
-			read = func() (disk.Cursor, error) { return f.Reader.Scan(t.Source.Rows, all, disk.LockNone) }
+		if ctx.Reader != nil {
+			read = func() (disk.Cursor, error) { return ctx.Reader.Scan(t.Source.Rows, all, disk.LockNone) }
 		}
 		c, err := read()
 		if err != nil {

@@ -56,11 +56,11 @@ func (n *nullExtended) Type() *values.Type          { return &n.typ }
 func (n *nullExtended) Volatility() eval.Volatility { return eval.PerRow }
 func (n *nullExtended) Print(b *strings.Builder)    { eval.Print(b, n.of) }
 
-func (n *nullExtended) Eval(f *eval.Context) values.Value {
-	if f.Rows[n.table] == nil {
+func (n *nullExtended) Eval(ctx *eval.Context) values.Value {
+	if ctx.Rows[n.table] == nil {
 		return values.Value{}
 	}
-	return n.of.Eval(f)
+	return n.of.Eval(ctx)
 }
 
 // groupingMakesNull reports whether an item can be NULL, whatever its type says, in a row that grouping creates: a

@@ -264,9 +264,9 @@ func (s TableSet) Intersects(t TableSet) bool { return s.Without(t) != s }
 func (t *Table) TableByNumber(number int) *Table { return t.planner.byNumber[number] }
 
 // Matches reports whether the current row of the only table satisfies the conditions.
-func (s *Select) Matches(f *eval.Context) bool {
+func (s *Select) Matches(ctx *eval.Context) bool {
 	return !s.nest.anyCondition(func(c eval.Expression) bool {
-		v := c.Eval(f)
+		v := c.Eval(ctx)
 		return !eval.IsTrue(&v)
 	})
 }

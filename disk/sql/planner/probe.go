@@ -26,10 +26,10 @@ type probeValue struct {
 	typ  *values.Type
 }
 
-func (v *probeValue) Type() *values.Type                { return v.typ }
-func (v *probeValue) Volatility() eval.Volatility       { return eval.Stable }
-func (v *probeValue) Print(b *strings.Builder)          { b.WriteString("<left operand>") }
-func (v *probeValue) Eval(f *eval.Context) values.Value { return f.Aggregates[v.slot] }
+func (v *probeValue) Type() *values.Type                  { return v.typ }
+func (v *probeValue) Volatility() eval.Volatility         { return eval.Stable }
+func (v *probeValue) Print(b *strings.Builder)            { b.WriteString("<left operand>") }
+func (v *probeValue) Eval(ctx *eval.Context) values.Value { return ctx.Aggregates[v.slot] }
 
 // PlanProbe sets q.Probe if an index can find the rows that equal values of the given types.
 func (q *Query) PlanProbe(left []*values.Type) {

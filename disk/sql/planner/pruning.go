@@ -32,7 +32,7 @@ type PartitionSelector struct {
 }
 
 // Select returns the partitions for the current rows and parameters, as disk.Scan.Parts. They are valid until the next call.
-func (s *PartitionSelector) Select(f *eval.Context, p *Pruning) []int {
+func (s *PartitionSelector) Select(ctx *eval.Context, p *Pruning) []int {
 	count := p.partitioner.PartitionCount()
 	s.marked, s.parts = slices.Grow(s.marked[:0], count)[:count], s.parts[:0]
 	for i := range count {
@@ -43,9 +43,9 @@ func (s *PartitionSelector) Select(f *eval.Context, p *Pruning) []int {
 			continue
 		}
 		clear(s.marked)
-		ranges := s.Build(f, &p.keys[key])
+		ranges := s.Build(ctx, &p.keys[key])
 		for i := 0; i < len(ranges) && slices.Contains(s.marked, false); i++ {
-			p.partitioner.MarkPartitions(s.marked, key, &ranges[i], f.Session.Mode)
+			p.partitioner.MarkPartitions(s.marked, key, &ranges[i], ctx.Session.Mode)
 		}
 		s.parts = slices.DeleteFunc(s.parts, func(part int) bool { return !s.marked[part] })
 	}

@@ -299,17 +299,17 @@ func (c *functionCall) Print(b *strings.Builder) {
 func (c *functionCall) Operands() []eval.Expression { return c.args }
 func (c *functionCall) Type() *values.Type          { return &c.typ }
 
-func (c *functionCall) Eval(f *eval.Context) values.Value {
+func (c *functionCall) Eval(ctx *eval.Context) values.Value {
 	args, types := make([]values.Value, len(c.args)), make([]*values.Type, len(c.args))
 	for i, a := range c.args {
-		args[i], types[i] = a.Eval(f), a.Type()
+		args[i], types[i] = a.Eval(ctx), a.Type()
 	}
-	if f.Err != nil {
+	if ctx.Err != nil {
 		return values.Value{}
 	}
 	x, err := c.run(args, types)
 	if err != nil {
-		f.Fail(err)
+		ctx.Fail(err)
 	}
 	return x
 }

@@ -68,12 +68,12 @@ func (h *host) planner(l *Locals) *planner.Planner {
 }
 
 func (h *host) frame(p *planner.Planner, l *Locals) *eval.Context {
-	f := &eval.Context{Session: &h.session}
+	ctx := &eval.Context{Session: &h.session}
 	if l != nil {
-		f.Variables = l.Values
+		ctx.Variables = l.Values
 	}
-	executor.Prepare(f, p)
-	return f
+	executor.Prepare(ctx, p)
+	return ctx
 }
 
 func (h *host) EvalExpr(e ast.Expr, l *Locals) (values.Value, *values.Type, error) {

@@ -104,9 +104,9 @@ func (v *expression) eval(r *frame) (values.Value, *values.Type, error) {
 	if v.compiled == nil {
 		return r.host.EvalExpr(v.tree, r.locals(v.scope))
 	}
-	f := eval.Context{Session: r.host.Session(), Variables: r.values}
-	x := v.compiled.Eval(&f)
-	return x, v.compiled.Type(), f.Err
+	ctx := eval.Context{Session: r.host.Session(), Variables: r.values}
+	x := v.compiled.Eval(&ctx)
+	return x, v.compiled.Type(), ctx.Err
 }
 
 // A block is BEGIN … END, with its own variables, cursors and handlers.

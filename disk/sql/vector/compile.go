@@ -19,15 +19,15 @@ const kernelsMax = 512
 // A compiler turns expressions into kernels. Its methods return nil for an expression that has none.
 type compiler struct {
 	table      *Table
-	f          eval.Context // evaluates constants without affecting the statement's own context
+	ctx        eval.Context // evaluates constants without affecting the statement's own context
 	warned     bool
 	kernels    int
 	mayDecline bool // a kernel implements an operation that can raise a warning or an error
 }
 
-func newCompiler(f *eval.Context, table *Table) *compiler {
-	c := &compiler{table: table, f: eval.Context{Session: f.Session.WithoutWarnings(), Rows: f.Rows, Parameters: f.Parameters, Variables: f.Variables}}
-	c.f.Session.Warn = func(string, *errno.Error) { c.warned = true }
+func newCompiler(ctx *eval.Context, table *Table) *compiler {
+	c := &compiler{table: table, ctx: eval.Context{Session: ctx.Session.WithoutWarnings(), Rows: ctx.Rows, Parameters: ctx.Parameters, Variables: ctx.Variables}}
+	c.ctx.Session.Warn = func(string, *errno.Error) { c.warned = true }
 	return c
 }
 
@@ -43,7 +43,7 @@ func (c *compiler) isConstant(e eval.Expression) bool {
 	eval.Walk(e, func(e eval.Expression) bool {
 		switch e := e.(type) {
 		case *eval.Column:
-			constant = constant && e.Row != c.table.Number && e.Row < len(c.f.Rows)
+			constant = constant && e.Row != c.table.Number && e.Row < len(c.ctx.Rows)
 		case *eval.Variable:
 		case *expressions.SubqueryExpr:
 			constant = false
@@ -56,7 +56,7 @@ func (c *compiler) isConstant(e eval.Expression) bool {
 }
 
 // isSilent reports whether no constant has raised a warning or an error so far.
-func (c *compiler) isSilent() bool { return !c.warned && c.f.Err == nil }
+func (c *compiler) isSilent() bool { return !c.warned && c.ctx.Err == nil }
 
 // column returns e if it is a column that the scan reads.
 func (c *compiler) column(e eval.Expression) *eval.Column {
@@ -113,7 +113,7 @@ func (c *compiler) exact(e eval.Expression) *exact {
 
 // scaledConstant evaluates an exact constant. ok is false for NULL.
 func (c *compiler) scaledConstant(e eval.Expression) (n int64, scale int, ok bool) {
-	switch v := e.Eval(&c.f); v.Kind {
+	switch v := e.Eval(&c.ctx); v.Kind {
 	case values.Int, values.Uint:
 		n, ok = int64(v.Uint64()), v.Kind == values.Int || v.Uint64() <= math.MaxInt64
 	case values.DecimalKind:
@@ -270,10 +270,10 @@ func (c *compiler) date(e eval.Expression, beside *values.Type) numberKernel {
 	case disk.TypeDateTime:
 		return &stored
 	case disk.TypeTimestamp:
-		return &timestampColumn{c.integerColumn(column, true), c.f.Session.Zone}
+		return &timestampColumn{c.integerColumn(column, true), c.ctx.Session.Zone}
 	case disk.TypeDateTime2, disk.TypeTimestamp2:
 		if column.Type().Fraction > 0 {
-			return newFractionalColumn(column, c.f.Session.Zone)
+			return newFractionalColumn(column, c.ctx.Session.Zone)
 		}
 	}
 	return nil
@@ -285,7 +285,7 @@ func (c *compiler) hasRepeatedHours(e eval.Expression) bool {
 	if e.Type().Column != disk.TypeTimestamp {
 		return false
 	}
-	_, end := time.Unix(0, 0).In(c.f.Session.Zone).ZoneBounds()
+	_, end := time.Unix(0, 0).In(c.ctx.Session.Zone).ZoneBounds()
 	return !end.IsZero()
 }
 
@@ -293,11 +293,11 @@ func (c *compiler) dateConstant(e eval.Expression, beside *values.Type) (n int64
 	if !c.isConstant(e) {
 		return 0, false
 	}
-	v := (&eval.Comparator{Mode: eval.AsDates}).EvalOperand(&c.f, e)
+	v := (&eval.Comparator{Mode: eval.AsDates}).EvalOperand(&c.ctx, e)
 	if v.IsNull() {
 		return 0, false
 	}
-	v = c.f.AsDate(v, e.Type(), beside)
+	v = c.ctx.AsDate(v, e.Type(), beside)
 	m := v.AsTemporal()
 	ok = v.Kind == values.DateTime && c.isSilent() && !m.Negative && m.Month <= 12 && m.Hour < 24
 	if beside.Fraction > 0 {
@@ -311,7 +311,7 @@ func (c *compiler) double(e eval.Expression) doubleKernel {
 		return nil
 	}
 	if c.isConstant(e) {
-		if x, ok := c.f.EvalDouble(e); ok && c.isSilent() && e.Type().Class() != values.ClassString && !math.IsInf(x, 0) && !math.IsNaN(x) {
+		if x, ok := c.ctx.EvalDouble(e); ok && c.isSilent() && e.Type().Class() != values.ClassString && !math.IsInf(x, 0) && !math.IsNaN(x) {
 			return newConstantDouble(x)
 		}
 		return nil
@@ -337,7 +337,7 @@ func (c *compiler) double(e eval.Expression) doubleKernel {
 
 func (c *compiler) text(e eval.Expression) *text {
 	if c.isConstant(e) {
-		if v := e.Eval(&c.f); v.Kind == values.String && c.isSilent() {
+		if v := e.Eval(&c.ctx); v.Kind == values.String && c.isSilent() {
 			return &text{constant: append([]byte{}, v.Bytes()...)}
 		}
 		return nil
@@ -351,7 +351,7 @@ func (c *compiler) text(e eval.Expression) *text {
 	}
 	switch t := column.Definition.Type; {
 	case t == disk.TypeVarChar, t == disk.TypeEnum, t.IsBlob() && t != disk.TypeGeometry && t != disk.TypeJSON,
-		t == disk.TypeString && c.f.Session.Mode&eval.ModePadCharToFullLength == 0:
+		t == disk.TypeString && c.ctx.Session.Mode&eval.ModePadCharToFullLength == 0:
 		return &text{column: column.Definition, number: column.Column, form: column.Form()}
 	}
 	return nil

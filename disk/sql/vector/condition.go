@@ -111,7 +111,7 @@ func (c *compiler) between(e *expressions.Between) predicate {
 		if !c.isConstant(bound) {
 			return nil
 		}
-		if v := bound.Eval(&c.f); v.IsNull() {
+		if v := bound.Eval(&c.ctx); v.IsNull() {
 			return nil
 		}
 	}

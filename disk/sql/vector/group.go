@@ -295,8 +295,8 @@ func (a *aggregate) compareWithBest(s *state, value []byte, row uint8) (less, gr
 	return order < 0, order > 0
 }
 
-// merge adds a group's partial aggregates to the executor's accumulators. row is the group's first row, and is current in f.
-func (g *grouper) merge(f *eval.Context, group int, row *disk.Row, into []expressions.Accumulator) {
+// merge adds a group's partial aggregates to the executor's accumulators. row is the group's first row, and is current in ctx.
+func (g *grouper) merge(ctx *eval.Context, group int, row *disk.Row, into []expressions.Accumulator) {
 	for i, a := range g.aggregates {
 		s := &a.states[group]
 		partial := expressions.Partial{Count: s.count}
@@ -306,7 +306,7 @@ func (g *grouper) merge(f *eval.Context, group int, row *disk.Row, into []expres
 		case a.kind == expressions.PartialMin || a.kind == expressions.PartialMax:
 			own := row.Values[a.column]
 			row.Values[a.column] = s.extra.best
-			into[i].Add(f)
+			into[i].Add(ctx)
 			row.Values[a.column] = own
 			continue
 		case a.kind == expressions.PartialExactSum:

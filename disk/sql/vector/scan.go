@@ -38,7 +38,7 @@ type Grouping struct {
 
 // A Scan returns the remaining rows of a cursor, without those that its kernels reject.
 type Scan struct {
-	f        *eval.Context
+	ctx      *eval.Context
 	table    Table
 	compiled int  // how many conditions have kernels
 	grouping bool // newly started workers group their rows
@@ -62,11 +62,11 @@ type Scan struct {
 
 // NewScan returns a Scan that continues a cursor of a read without locks. It returns nil if no kernel applies. The values
 // of parameters and of other tables' columns are fixed now. The caller closes the cursor after the Scan.
-func NewScan(f *eval.Context, cursor disk.Cursor, table Table) *Scan {
+func NewScan(ctx *eval.Context, cursor disk.Cursor, table Table) *Scan {
 	if _, batches := cursor.(disk.BatchCursor); table.StopsEarly && !batches {
 		return nil
 	}
-	s := &Scan{f: f, table: table, first: cursor, compiled: len(table.Conditions)}
+	s := &Scan{ctx: ctx, table: table, first: cursor, compiled: len(table.Conditions)}
 	w, compiled := s.newWorker()
 	if len(w.filters) == 0 && w.grouper == nil {
 		return nil
@@ -80,8 +80,8 @@ func NewScan(f *eval.Context, cursor disk.Cursor, table Table) *Scan {
 // newWorker compiles kernels, which hold their vectors and so belong to one goroutine. It returns how many conditions
 // have one.
 func (s *Scan) newWorker() (w *worker, compiled int) {
-	t, c := &s.table, newCompiler(s.f, &s.table)
-	w = &worker{killed: s.f.Session.Killed, source: source{width: t.Columns, lazy: t.StopsEarly}}
+	t, c := &s.table, newCompiler(s.ctx, &s.table)
+	w = &worker{killed: s.ctx.Session.Killed, source: source{width: t.Columns, lazy: t.StopsEarly}}
 	for n := range t.Columns {
 		if t.Used == nil || t.Used[n] {
 			w.source.columns = append(w.source.columns, n)
@@ -231,7 +231,7 @@ func (s *Scan) GroupRows() int64 {
 // MergeGroup adds the rows that the current row represents to the accumulators of Grouping.Aggregates. The row must be
 // current in the context.
 func (s *Scan) MergeGroup(into []expressions.Accumulator) {
-	s.queue[0].grouper.merge(s.f, s.group, &s.row, into)
+	s.queue[0].grouper.merge(s.ctx, s.group, &s.row, into)
 }
 
 // StopGrouping asks the Scan to return only ordinary rows, and reports whether it already does. Otherwise a bounded

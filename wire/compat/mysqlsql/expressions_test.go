@@ -212,19 +212,19 @@ func computed(s *eval.Session, expression string, from *table) (r *reply) {
 }
 
 // group computes the aggregates of all rows.
-func (s *scope) group(f *eval.Context, rows []*disk.Row) {
+func (s *scope) group(ctx *eval.Context, rows []*disk.Row) {
 	var sums []expressions.Accumulator
 	for _, a := range s.aggregates {
 		sums = append(sums, a.New())
 	}
 	for i, row := range rows {
-		f.RowNumber, f.Rows = i+1, []*disk.Row{row}
+		ctx.RowNumber, ctx.Rows = i+1, []*disk.Row{row}
 		for _, sum := range sums {
-			sum.Add(f)
+			sum.Add(ctx)
 		}
 	}
 	for _, sum := range sums {
-		f.Aggregates = append(f.Aggregates, sum.Result(f))
+		ctx.Aggregates = append(ctx.Aggregates, sum.Result(ctx))
 	}
 }
 

@@ -30,7 +30,7 @@ type Builder struct {
 	// all values are evaluated, and subqueries run.
 	Known func(eval.Expression) bool
 
-	f         *eval.Context
+	ctx       *eval.Context
 	key       *Key
 	first     int // the first part that Key.Range restricts
 	work      int
@@ -43,8 +43,8 @@ type Builder struct {
 }
 
 // Build returns the ranges of a key for the current rows and parameters. They are valid until the next call.
-func (b *Builder) Build(f *eval.Context, k *Key) []Range {
-	b.f, b.key, b.first, b.work = f, k, len(k.Equal), 0
+func (b *Builder) Build(ctx *eval.Context, k *Key) []Range {
+	b.ctx, b.key, b.first, b.work = ctx, k, len(k.Equal), 0
 	b.intervals, b.memory, b.prefix, b.bounds, b.ranges = b.intervals[:0], b.memory[:0], b.prefix[:0], b.bounds[:0], b.ranges[:0]
 	for i := range k.Equal {
 		c := &k.Equal[i]
@@ -95,7 +95,7 @@ func (b *Builder) checkPoints() []Range {
 // Trim drops the memory that a large condition needed, so that a cached plan does not keep it.
 func (b *Builder) Trim() {
 	const memoryMax = 16 << 10
-	if b.f = nil; cap(b.intervals) > retainedMax || cap(b.stack) > retainedMax || cap(b.ranges) > retainedMax || cap(b.memory) > memoryMax {
+	if b.ctx = nil; cap(b.intervals) > retainedMax || cap(b.stack) > retainedMax || cap(b.ranges) > retainedMax || cap(b.memory) > memoryMax {
 		*b = Builder{Known: b.Known}
 	}
 }
@@ -104,7 +104,7 @@ func (b *Builder) evaluate(c *Condition) (v values.Value, known bool) {
 	if b.Known != nil && !b.Known(c.Value) {
 		return v, false
 	}
-	return c.Value.Eval(b.f), true
+	return c.Value.Eval(b.ctx), true
 }
 
 // encode is Part.encode into the builder's memory.
@@ -113,7 +113,7 @@ func (b *Builder) encode(p *Part, v *values.Value, t *values.Type) ([]byte, fit)
 	if cap(b.memory)-len(b.memory) < reserve+len(v.Bytes()) {
 		b.memory = make([]byte, 0, max(min(2*cap(b.memory), chunkMax), 2*reserve+len(v.Bytes())))
 	}
-	stored, fit := p.encode(b.memory[len(b.memory):], v, t, b.f.Session.Zone)
+	stored, fit := p.encode(b.memory[len(b.memory):], v, t, b.ctx.Session.Zone)
 	b.memory = b.memory[:min(len(b.memory)+len(stored), cap(b.memory))]
 	return slices.Clip(stored), fit
 }
@@ -217,7 +217,7 @@ func (b *Builder) subquerySet(part int, q eval.Subquery) set {
 		return nil
 	}
 	mark, t, complete := len(b.stack), q.Types()[0], true
-	q.Run(b.f, func(row []values.Value) bool {
+	q.Run(b.ctx, func(row []values.Value) bool {
 		v := row[0]
 		complete = b.pushComparison(&b.key.Parts[part], Equal, &v, t) && len(b.stack)-mark <= subqueryValuesMax
 		return complete

@@ -25,7 +25,7 @@ var errNotOffered = errors.New("the cluster expects this node's own tables to be
 // mayBootstrap reports whether a node is to prepare the first replica of a shard's group. A group that this disk has
 // bootstrapped once is never bootstrapped again, even if the replica is gone and the topology is outdated.
 func (d *disk) mayBootstrap(shard *topology.Shard, self route.NodeID) bool {
-	return shard.Birth.Node == self && shard.Birth.Disk == d.ID && d.firstReplica(shard.Group) == 0
+	return shard.Bootstrap.Node == self && shard.Bootstrap.Disk == d.ID && d.firstReplica(shard.Group) == 0
 }
 
 // createFirstReplica creates the first replica of a shard, if that is this node's task. It prepares a staging folder, records
@@ -39,12 +39,12 @@ func (k *keeper) createFirstReplica(shard *topology.Shard) error {
 		}
 		first, err := sqlshard.Identify(staging, k.self)
 		if err == nil {
-			err = k.disk.recordBirth(shard.Group, first)
+			err = k.disk.recordBootstrap(shard.Group, first)
 		}
 		if err != nil {
 			return err
 		}
-		k.node.config.Log.Info("[mysql] creating a shard", "shard", k.number, "from", shard.Birth.Origin)
+		k.node.config.Log.Info("[mysql] creating a shard", "shard", k.number, "from", shard.Bootstrap.Origin)
 	}
 	if k.disk.firstReplica(shard.Group) == 0 || !exists(staging) {
 		return nil
@@ -54,7 +54,7 @@ func (k *keeper) createFirstReplica(shard *topology.Shard) error {
 
 // prepareData fills the staging folder with the data directory from which the shard starts, if there is one.
 func (k *keeper) prepareData(shard *topology.Shard, staging string) error {
-	if shard.Birth.Origin == topology.FormerGroup {
+	if shard.Bootstrap.Origin == topology.FormerGroup {
 		if !exists(staging) {
 			if err := k.applyFormerLog(shard.Former); err != nil {
 				return err
@@ -65,7 +65,7 @@ func (k *keeper) prepareData(shard *topology.Shard, staging string) error {
 		}
 		return errors.Join(os.RemoveAll(filepath.Join(staging, sqlshard.LogFolder)), writeJSON(filepath.Join(staging, ownerFile), k.self))
 	}
-	if err := errors.Join(os.RemoveAll(staging), createFolder(staging, k.self)); err != nil || shard.Birth.Origin == topology.Empty {
+	if err := errors.Join(os.RemoveAll(staging), createFolder(staging, k.self)); err != nil || shard.Bootstrap.Origin == topology.Empty {
 		return err
 	}
 	if k.node.consent.Load().Offered != k.cluster {

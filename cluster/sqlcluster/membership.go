@@ -22,8 +22,8 @@ import (
 // resignMax limits the handover of a stopping node's shards. Open transactions get 2 s of it.
 const resignMax = 10 * time.Second
 
-// A tenure is a node's part in one cluster: its replicas, and the proxy for its clients.
-type tenure struct {
+// A membership is a node's part in one cluster: its replicas, and the proxy for its clients.
+type membership struct {
 	node    *Node
 	member  *member.Node
 	cluster string
@@ -45,14 +45,14 @@ type tenure struct {
 	running sync.WaitGroup
 }
 
-// beginTenure closes the node's own server, if it runs, and serves the cluster's tables instead.
-func (n *Node) beginTenure(s *topology.State, self route.NodeID) (*tenure, error) {
+// beginMembership closes the node's own server, if it runs, and serves the cluster's tables instead.
+func (n *Node) beginMembership(s *topology.State, self route.NodeID) (*membership, error) {
 	d, err := openDisk(n.config.ReplicaDir)
 	if err != nil {
 		return nil, err
 	}
 	m := n.member.Load()
-	t := &tenure{node: n, member: m, cluster: s.Cluster, self: self, disk: d, toReport: make(chan struct{}, 1)}
+	t := &membership{node: n, member: m, cluster: s.Cluster, self: self, disk: d, toReport: make(chan struct{}, 1)}
 	t.mover.wake = make(chan struct{}, 1)
 	t.ctx, t.cancel = context.WithCancel(context.Background())
 	t.view.Store(newView(s, self, m.Peers()))
@@ -66,14 +66,14 @@ func (n *Node) beginTenure(s *topology.State, self route.NodeID) (*tenure, error
 	t.running.Go(t.runReports)
 	t.running.Go(t.runMoves)
 	t.running.Go(func() { watchDisk(t.ctx.Done(), d.probe, t.noteStall) })
-	n.tenure.Store(t)
+	n.membership.Store(t)
 	n.config.Log.Info("[mysql] this node serves the cluster's tables", "replicas", d.path)
 	return t, nil
 }
 
 // hasResults reports whether any of the node's replicas is known to have log entries in the format that includes
 // results, which release 1.0.0-rc1 cannot apply.
-func (t *tenure) hasResults() bool {
+func (t *membership) hasResults() bool {
 	for shard := range t.keepers {
 		if r := t.replica(shard); r != nil && r.HasResults() {
 			return true
@@ -83,7 +83,7 @@ func (t *tenure) hasResults() bool {
 }
 
 // serve dispatches a stream of another member.
-func (t *tenure) serve(from route.NodeID, service string, conn net.Conn) {
+func (t *membership) serve(from route.NodeID, service string, conn net.Conn) {
 	switch {
 	case service == sqlshard.ServiceCompare:
 		sqlshard.ServeComparison(conn, t.findGroup)
@@ -96,7 +96,7 @@ func (t *tenure) serve(from route.NodeID, service string, conn net.Conn) {
 	}
 }
 
-func (t *tenure) findGroup(group consensus.GroupID) *sqlshard.Shard {
+func (t *membership) findGroup(group consensus.GroupID) *sqlshard.Shard {
 	for _, r := range t.replicas() {
 		if r.group == uint64(group) {
 			return r.Shard
@@ -106,7 +106,7 @@ func (t *tenure) findGroup(group consensus.GroupID) *sqlshard.Shard {
 }
 
 // follow publishes the current topology and gossip, and wakes the goroutines that act on them.
-func (t *tenure) follow(s *topology.State) {
+func (t *membership) follow(s *topology.State) {
 	next, before := newView(s, t.self, t.member.Peers()), t.view.Load()
 	changed := !next.equals(before)
 	if changed {
@@ -130,7 +130,7 @@ func (t *tenure) follow(s *topology.State) {
 }
 
 // replicas returns the open replicas, by shard.
-func (t *tenure) replicas() (list []*replica) {
+func (t *membership) replicas() (list []*replica) {
 	for i := range t.keepers {
 		if r := t.replica(i); r != nil {
 			list = append(list, r)
@@ -140,7 +140,7 @@ func (t *tenure) replicas() (list []*replica) {
 }
 
 // replica returns the open replica of a shard, or nil.
-func (t *tenure) replica(shard int) *replica {
+func (t *membership) replica(shard int) *replica {
 	if shard >= 0 && shard < len(t.keepers) {
 		if k := t.keepers[shard].Load(); k != nil {
 			return k.replica.Load()
@@ -149,7 +149,7 @@ func (t *tenure) replica(shard int) *replica {
 	return nil
 }
 
-func (t *tenure) ledShards() string {
+func (t *membership) ledShards() string {
 	var led []int
 	for _, r := range t.replicas() {
 		if leader, _ := r.Group().Leader(); leader == t.self {
@@ -160,7 +160,7 @@ func (t *tenure) ledShards() string {
 }
 
 // isEmpty reports whether the disk has no replica of any of the cluster's groups.
-func (t *tenure) isEmpty() bool {
+func (t *membership) isEmpty() bool {
 	folders := t.disk.folders()
 	return !slices.ContainsFunc(t.view.Load().state.MySQL.Shards, func(s topology.Shard) bool { return folders[s.Group] != "" })
 }
@@ -174,7 +174,7 @@ func (n *Node) enlisting(self route.NodeID, d *disk) topology.Enlisting {
 }
 
 // runReports sends the voters corrections of the topology, for this node and the shards that it leads.
-func (t *tenure) runReports() {
+func (t *membership) runReports() {
 	for {
 		select {
 		case <-t.ctx.Done():
@@ -187,7 +187,7 @@ func (t *tenure) runReports() {
 	}
 }
 
-func (t *tenure) report() error {
+func (t *membership) report() error {
 	m := t.view.Load().state.MySQL
 	if known := m.Node(t.self); known == nil || known.Disk != t.disk.ID || known.Leaders != t.node.config.Leaders {
 		e := t.node.enlisting(t.self, t.disk)
@@ -221,7 +221,7 @@ func (t *tenure) report() error {
 }
 
 // resign transfers all leaderships at once.
-func (t *tenure) resign(ctx context.Context) {
+func (t *membership) resign(ctx context.Context) {
 	t.stopping.Store(true)
 	ctx, cancel := context.WithTimeout(ctx, resignMax)
 	defer cancel()
@@ -239,7 +239,7 @@ func (t *tenure) resign(ctx context.Context) {
 }
 
 // close ends the sessions of other nodes, and then closes the replicas. t may be nil.
-func (t *tenure) close() error {
+func (t *membership) close() error {
 	if t == nil {
 		return nil
 	}
