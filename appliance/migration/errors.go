@@ -23,6 +23,8 @@ var (
 	ErrLastChanges = errors.New("the target may lack the source's last changes")
 	// ErrTargetLost means that the target has lost data during the import.
 	ErrTargetLost = errors.New("the target may have lost what it was sent")
+	// ErrUncounted means that neither the target's INFO nor its number of keys shows whether it has evicted any.
+	ErrUncounted = errors.New("cannot confirm that the target has evicted no keys: it does not report all evictions, and the numbers of keys can be compared only with a source that answers INFO and takes no writes; use --pause, or import a dump file")
 	// ErrSecondImport: the target gets the source's changes already.
 	ErrSecondImport = errors.New("another import from this source is connected to the target, which would get every change twice")
 	// ErrSameServer means that both addresses lead to the same server.

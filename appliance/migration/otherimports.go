@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"slices"
+	"strconv"
 	"strings"
 	"time"
 )
@@ -64,6 +65,46 @@ func (c *Config) checkOnlyImport(server Endpoint, source infoFields) error {
 			return fmt.Errorf("%w: end that one first, or run CLIENT KILL ID %s on %s", ErrSecondImport, id, server.Address)
 		}
 	}
+}
+
+// claimSource subscribes to a channel that is named after the source, and fails if another import has done so too.
+// Unlike CLIENT LIST, PUBLISH reaches all nodes of a panda cluster. The claim lasts until m.claim is closed.
+func (m *migration) claimSource(source infoFields) (err error) {
+	c := m.config
+	if m.claim, err = c.Target.dial(); err != nil {
+		return err
+	}
+	channel := clientPrefix + c.sourceID(source)
+	if _, err := m.claim.askValue("SUBSCRIBE", channel); err != nil {
+		return err
+	}
+	l, err := c.Target.dial()
+	if err != nil {
+		return err
+	}
+	defer l.Close()
+	patterns, _ := l.ask("PUBLISH", channel+"-unclaimed", "") // clients that subscribe to * are no imports
+	others, _ := strconv.Atoi(patterns)
+	for deadline := time.Now().Add(closingTime); ; time.Sleep(closingTime / 10) {
+		count, err := l.ask("PUBLISH", channel, "")
+		if n, _ := strconv.Atoi(count); err != nil || n <= others+1 {
+			return err
+		}
+		if time.Now().After(deadline) {
+			return ErrSecondImport
+		}
+	}
+}
+
+// checkOtherNodes looks for an import through another node. Only a source that may have one is worth a failure.
+func (m *migration) checkOtherNodes(source infoFields) error {
+	switch err := m.claimSource(source); {
+	case errors.Is(err, ErrSecondImport):
+		return fmt.Errorf("%w: end that one first", err)
+	case err != nil && len(source.importLags()) > 0:
+		return fmt.Errorf("%w: the source has another import, and SUBSCRIBE and PUBLISH must show that it has another target: %w", ErrTarget, err)
+	}
+	return nil
 }
 
 // importLags returns the number of unacknowledged bytes for each replica of the source that announces port 0, as

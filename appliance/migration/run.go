@@ -77,7 +77,9 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	if m.source = s; c.Replace { // a replica's keys wait for their master anyway, and are not evicted
 		m.target, err = openTarget(&c.Target, true)
 	} else {
-		err = m.prepareImport(ctx)
+		if err = m.prepareImport(ctx); m.claim != nil {
+			defer m.claim.Close()
+		}
 	}
 	var l *link
 	if err == nil {
@@ -146,6 +148,7 @@ type migration struct {
 	ackRequests atomic.Int64 // how many REPLCONF GETACK have been applied
 	oldKeys     keySet       // that the target had before, and the source has not replaced
 	watch       *targetWatch // nil for a replica
+	claim       *link        // see claimSource; may be nil
 	switchover
 	postponement
 }
@@ -435,6 +438,7 @@ func (m *migration) apply(args [][]byte) error {
 			m.watch.flushes++
 		}
 	}
+	m.noteCommand(name)
 	m.inTransaction = name == "MULTI" || m.inTransaction && name != "EXEC"
 	if err := m.trackDatabase(name, args); err != nil {
 		return err

@@ -1,6 +1,7 @@
 package migration
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -18,6 +19,19 @@ type switchover struct {
 	pingOffset atomic.Int64 // where in the commands the last PING ends
 	askedAt    time.Time
 	lastInfo   infoFields // the source's then; nil if it did not answer
+	// Without INFO, only the source's commands show that its clients still write.
+	isWatching, hasLateWrite atomic.Bool
+}
+
+// noteCommand records a write that arrives while the source should have none. Deletions may be the source's own expiry.
+func (s *switchover) noteCommand(name string) {
+	switch name {
+	case "SELECT", "MULTI", "EXEC", "PUBLISH", "SPUBLISH", "DEL", "UNLINK", "HDEL":
+	default:
+		if s.isWatching.Load() {
+			s.hasLateWrite.Store(true)
+		}
+	}
 }
 
 // prepareImport refuses an import that cannot succeed, opens the target and notes its state.
@@ -28,9 +42,6 @@ func (m *migration) prepareImport(ctx context.Context) error {
 		return err
 	}
 	m.postpones, m.watch = true, watchTarget(m.target)
-	if len(info.importLags()) > 0 {
-		c.Note("the source has another import, or a replica without a port. If that one fills the same cluster through another node, end both and begin again")
-	}
 	switch {
 	case errors.Is(err, errRefused) && !errors.Is(err, errLogin) && c.Pause > 0:
 		return fmt.Errorf("%w: --pause needs INFO: %w", ErrSource, err)
@@ -63,7 +74,7 @@ func (m *migration) openAsOnlyImport(source infoFields) (err error) {
 			return err
 		}
 	}
-	return err
+	return cmp.Or(m.checkOtherNodes(source), err)
 }
 
 // isSingleCopy reports whether the source stays in use after the import, so that its dump is enough.
@@ -121,6 +132,11 @@ func (m *migration) receiveLastChanges() error {
 		if time.Now().After(deadline) {
 			return fmt.Errorf("%w: they did not arrive in time", ErrLastChanges)
 		}
+	}
+	if m.lastInfo == nil {
+		m.isWatching.Store(true)
+		c.Note(fmt.Sprintf("watching the source's commands for %v", c.Watch))
+		time.Sleep(c.Watch)
 	}
 	return nil
 }
@@ -188,8 +204,12 @@ func (m *migration) endImport(err error) error {
 // checkSource fails if the source has taken writes since its last changes were received.
 func (m *migration) checkSource() error {
 	c, p := m.config, m.progress
-	if m.lastInfo == nil {
-		return nil
+	errWriters := fmt.Errorf("%w: clients still write to it; stop them first, use --pause, or use --once to copy a source that stays in use", ErrLastChanges)
+	switch {
+	case m.hasLateWrite.Load():
+		return errWriters
+	case m.lastInfo == nil:
+		return m.cannotCount()
 	}
 	if !c.Once && c.Pause == 0 {
 		time.Sleep(time.Until(m.askedAt.Add(c.Watch)))
@@ -202,8 +222,12 @@ func (m *migration) checkSource() error {
 	case c.Pause > 0 && (hasWritten || isUnknown && (left <= 0 || err == nil)):
 		return fmt.Errorf("%w: the pause ended before the import did; choose a longer --pause", ErrLastChanges)
 	case hasWritten && !c.Once:
-		return fmt.Errorf("%w: clients still write to it; stop them first, use --pause, or use --once to copy a source that stays in use", ErrLastChanges)
-	case !isUnknown && !hasWritten && m.watch.keys >= 0:
+		return errWriters
+	case isUnknown || hasWritten:
+		if err := m.cannotCount(); err != nil {
+			return err
+		}
+	case m.watch.keys >= 0:
 		p.Missing.Store(max(0, info.keys()-p.LeftOut.Load()-m.watch.keys))
 	}
 	if c.Pause > 0 && left > 0 {
@@ -212,4 +236,12 @@ func (m *migration) checkSource() error {
 		c.Note("the pause is over: the source has accepted no writes so far, but later writes will not reach the target")
 	}
 	return nil
+}
+
+// cannotCount returns an error if only the source's number of keys, which is unknown, could reveal the target's evictions.
+func (m *migration) cannotCount() error {
+	if m.watch.keys < 0 {
+		return nil
+	}
+	return ErrUncounted
 }
