@@ -2,6 +2,7 @@ package redis
 
 import (
 	"bytes"
+	"fmt"
 	"regexp"
 	"slices"
 	"strings"
@@ -40,6 +41,12 @@ func compareLua(t *testing.T, count int, generate func(*luaGrammar) (script stri
 	original, panda := redistest.Start(t).Dial(), newRig(t).dial()
 	panda.call("config", "set", "busy-reply-threshold", "3600000") // the rig has no loop that could serve others meanwhile
 	first, reports := testenv.Seed(t), 0
+	var summary string
+	defer func() { // last, so that the end of a log is enough to repeat a failure
+		if summary != "" {
+			t.Log(summary)
+		}
+	}()
 	for done := 0; done < count && reports < maxReports; done += batch {
 		requests := [][]string{{"script", "flush"}}
 		for i := range batch {
@@ -52,11 +59,13 @@ func compareLua(t *testing.T, count int, generate func(*luaGrammar) (script stri
 				request[3] = "panda"
 			}
 			if want[0] == '-' {
-				t.Fatalf("the generator wrote an invalid program: %s\n%s", want, request[1])
+				t.Fatalf("%s\nthe generator wrote an invalid program: %s with PANDA_TEST_SEED=%d", request[1], want, first+uint64(done+i-1))
 			}
 			if have := []byte(panda.call(request...)); !bytes.Equal(have, want) && reports < maxReports {
 				reports++
-				t.Errorf("seed %d: %s\n%s", first+uint64(done+i-1), firstDifference(have, want), strings.TrimPrefix(request[1], luaPrelude))
+				seed := first + uint64(done+i-1)
+				t.Errorf("seed %d:\n%s", seed, strings.TrimPrefix(request[1], luaPrelude))
+				summary += fmt.Sprintf("%s\n with PANDA_TEST_SEED=%d", firstDifference(have, want), seed)
 			}
 		}
 	}

@@ -35,6 +35,9 @@ func remainder(a, b float64) float64 {
 	if x, y := Truncate(a), Truncate(b); float64(x) == a && float64(y) == b && y > 0 {
 		return math.Copysign(float64(x%y), a)
 	}
+	if math.IsNaN(a) || math.IsNaN(b) {
+		return a + b // keeps the NaN's sign, which math.Mod drops
+	}
 	if b == 0 || math.IsInf(a, 0) {
 		return invalid(0)
 	}

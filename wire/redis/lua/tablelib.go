@@ -158,7 +158,9 @@ func (q sorter) sort(low, high int) {
 			return
 		}
 		middle := (low + high) / 2
-		if !q.order(low, middle) {
+		if q.less(q.t.GetInt(middle), q.t.GetInt(low)) {
+			q.swap(middle, low) // in a table with holes, the order of the two stores decides the length
+		} else {
 			q.order(middle, high)
 		}
 		if high-low == 2 {
