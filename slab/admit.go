@@ -47,6 +47,15 @@ func (a *arena) room() int {
 	return min(a.ceiling, most-min(most/marginShare, marginMax)) - a.inUse - a.kept()
 }
 
+// IsNearCapacity reports whether overdrafts have used half of the margin that Admit keeps free below the capacity.
+func (s *Store) IsNearCapacity() bool {
+	a := &s.arena
+	a.mu.Lock()
+	defer a.mu.Unlock()
+	most := a.capacity()
+	return most-a.inUse-a.kept() <= min(most/marginShare, marginMax)/2
+}
+
 func (a *arena) headroom() int { return max(1, min(2+2*a.loops, a.limit/headroomShare)) }
 
 // overdraw makes one more run available, and reports whether the capacity allows that.

@@ -481,7 +481,12 @@ func TestTransactionWithScriptIsRefusedWhole(t *testing.T) {
 }
 
 func TestTransactionsOverdrawWithinALimit(t *testing.T) {
-	r := newRigOf(t, 6<<20)
+	for _, reserve := range []int64{0, overdraftMin, 4 * overdraftMin} {
+		t.Run(fmt.Sprint(reserve), func(t *testing.T) { overdrawUntilRefused(t, newRigWithin(t, 16<<20, 16<<20+reserve, false)) })
+	}
+}
+
+func overdrawUntilRefused(t *testing.T, r *rig) {
 	c := r.dial()
 	c.call("set", "a", "1")
 	exec := func(requests ...[]string) string {
@@ -500,6 +505,11 @@ func TestTransactionsOverdrawWithinALimit(t *testing.T) {
 		}
 	}
 	read, remove := []string{"eval", "return redis.call('exists', 'a')", "0"}, []string{"eval", "return redis.call('del', 'a')", "0"}
+	for _, first := range [][]string{{"del", "a"}, remove} {
+		if got := exec(first, store(-1)); strings.Count(got, "-OOM") != 2 || c.call("exists", "a", "-1") != ":1\r\n" {
+			t.Errorf("%s is done without the script that follows it: %q", first, got)
+		}
+	}
 	if got := exec(store(-1), read, remove); strings.Count(got, "-OOM") != 2 || !strings.Contains(got, "\n:1\r") {
 		t.Errorf("after a refusal: %q", got)
 	}

@@ -53,16 +53,17 @@ func (s *session) admit(row *command.Spec, flags command.Flags, args [][]byte) {
 }
 
 // overdraftMin is the least that transactions may store beyond the limit because they began with a change that needed no
-// memory. Nothing else would ever refuse a series of those.
+// memory. Nothing else would ever refuse a series of those. Beyond it, they are refused before their first change.
 const overdraftMin = 16 << 20
 
-// isNearLimit reports whether the memory in use exceeds the limit by less than an eighth, or less than overdraftMin.
+// isNearLimit reports whether the memory in use exceeds the limit by less than an eighth, or less than overdraftMin,
+// and the machine has room for more.
 func (srv *Server) isNearLimit() bool {
 	used, limit := srv.env.Store.MemoryBytes()
 	if small := srv.knobs.smallLimit.Load(); small != nil {
 		limit = small.bytes
 	}
-	return used < limit+max(limit/8, overdraftMin)
+	return used < limit+max(limit/8, overdraftMin) && !srv.env.Store.IsNearCapacity()
 }
 
 // exceedsLimit reports whether one argument is larger than the store's limit. The store would refuse it, so nothing is

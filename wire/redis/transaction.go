@@ -20,6 +20,7 @@ type transaction struct {
 	subscribes bool          // a command changes subscriptions
 	bytes      int           // see storedBytes
 	writes     bool          // a command may change the data of replicas
+	storesLate bool          // a script without flags follows such a command, so it may ask for memory after a change
 }
 
 type queued struct {
@@ -40,7 +41,9 @@ type watchedKey struct {
 // queue keeps a request until EXEC.
 func (t *transaction) queue(srv *Server, row *command.Spec, args [][]byte, user *acl.User) {
 	flags := srv.requestFlags(row, args)
-	t.writes = t.writes || srv.writes(row, args)
+	writes := srv.writes(row, args)
+	t.storesLate = t.storesLate || t.writes && writes && row.Scripts && flags&command.Write == 0
+	t.writes = t.writes || writes
 	t.commands = append(t.commands, queued{row, resp.CloneArgs(args), user})
 	if row.Flags&command.DenyOOM != 0 || row.Scripts {
 		t.bytes += storedBytes(args)
@@ -127,11 +130,12 @@ func exec(c *command.Call) {
 	start, wait := c.Start, c.MayWait
 	c.Array(len(t.commands))
 	w.locked, w.timeUS, c.MayWait, c.OnlyPops = true, 0, false, c.Tracked && t.onlyPops()
-	made, mayOverdraw := w.made.Load(), w.oom && w.server.isNearLimit()
+	made := w.made.Load()
+	w.refusesWrites = w.oom && t.storesLate && !w.server.isNearLimit()
 	for _, q := range t.commands {
 		// Memory can still be full for a script without flags, which fails only when it tries to store something. As within
 		// such a script, the first change admits all later ones, and a refusal before it refuses them all.
-		if mayOverdraw && (len(w.space.Changes()) > 0 || w.made.Load() != made) {
+		if w.oom && (len(w.space.Changes()) > 0 || w.made.Load() != made) {
 			w.oom = false
 		}
 		if w.refusesWrites && q.row.Flags&command.Write != 0 {
