@@ -37,7 +37,7 @@ func runFile(ctx context.Context, c Config, p *Progress) error {
 	if err = m.finishTarget(m.load(ctx, whole())); err == nil {
 		err = m.watch.finish(p, m.checked)
 	}
-	if err == nil && m.watch.keys >= 0 {
+	if err == nil && m.watch.mayMissEvictions() {
 		err = m.countMissing(whole())
 	}
 	p.Complete.Store(err == nil)

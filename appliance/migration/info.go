@@ -30,12 +30,33 @@ func (l *link) info(section string) (infoFields, error) {
 	if err != nil {
 		return nil, err
 	}
+	return parseInfo(text), nil
+}
+
+func parseInfo(text string) infoFields {
 	fields := infoFields{}
 	for line := range strings.SplitSeq(text, "\r\n") {
 		name, value, _ := strings.Cut(line, ":")
 		fields[name] = value
 	}
-	return fields, nil
+	return fields
+}
+
+// evictionsByNode returns the evictions of each live node of a panda cluster, by run ID. It is empty for other servers,
+// and if a node does not answer.
+func (e *Endpoint) evictionsByNode() map[string]int64 {
+	l, err := e.dial()
+	if err != nil {
+		return nil
+	}
+	defer l.Close()
+	nodes, _ := l.askValue("INFO", command.EveryNode, "server", "stats") // an error has no elements
+	evictions := map[string]int64{}
+	for _, node := range nodes.Values {
+		info := parseInfo(string(node.Text))
+		evictions[info["run_id"]] = info.number("evicted_keys")
+	}
+	return evictions
 }
 
 func (f infoFields) number(name string) int64 {

@@ -67,17 +67,31 @@ func (c *Config) checkOnlyImport(server Endpoint, source infoFields) error {
 	}
 }
 
-// claimSource subscribes to a channel that is named after the source, and fails if another import has done so too.
+// claimSource subscribes to channels that are named after the source, and fails if another import has done so too.
 // Unlike CLIENT LIST, PUBLISH reaches all nodes of a panda cluster. The claim lasts until m.claim is closed.
 func (m *migration) claimSource(source infoFields) (err error) {
 	c := m.config
 	if m.claim, err = c.Target.dial(); err != nil {
 		return err
 	}
-	channel := clientPrefix + c.sourceID(source)
-	if _, err := m.claim.askValue("SUBSCRIBE", channel); err != nil {
-		return err
+	channels := []string{clientPrefix + c.sourceID(source)}
+	if id := source["master_replid"]; id != "" { // which a master shares with its replicas
+		channels = append(channels, clientPrefix+id)
 	}
+	for _, channel := range channels {
+		if _, err := m.claim.askValue("SUBSCRIBE", channel); err != nil {
+			return err
+		}
+	}
+	for _, channel := range channels {
+		if err := c.checkOnlySubscriber(channel); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+func (c *Config) checkOnlySubscriber(channel string) error {
 	l, err := c.Target.dial()
 	if err != nil {
 		return err

@@ -228,7 +228,11 @@ func (m *migration) checkSource() error {
 			return err
 		}
 	case m.watch.keys >= 0:
-		p.Missing.Store(max(0, info.keys()-p.LeftOut.Load()-m.watch.keys))
+		copied := m.watch.keys
+		if m.watch.mayMissEvictions() { // old keys must not make up for evicted ones
+			copied -= int64(m.oldKeys.len())
+		}
+		p.Missing.Store(max(0, info.keys()-p.LeftOut.Load()-copied))
 	}
 	if c.Pause > 0 && left > 0 {
 		c.Note(fmt.Sprintf("the source takes writes again in %v", left.Round(100*time.Millisecond)))
@@ -240,8 +244,8 @@ func (m *migration) checkSource() error {
 
 // cannotCount returns an error if only the source's number of keys, which is unknown, could reveal the target's evictions.
 func (m *migration) cannotCount() error {
-	if m.watch.keys < 0 {
-		return nil
+	if m.watch.mayMissEvictions() {
+		return ErrUncounted
 	}
-	return ErrUncounted
+	return nil
 }

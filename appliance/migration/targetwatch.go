@@ -16,6 +16,9 @@ type targetWatch struct {
 	checkedAt time.Time
 	flushes   int64 // how many flushes and swaps of the source the import has passed on
 	keys      int64 // the target's number at the end, if INFO does not cover all of them; otherwise -1
+
+	nodesBefore  map[string]int64 // see evictionsByNode
+	hasEveryNode bool             // the same nodes have reported their evictions at the start and at the end
 }
 
 func watchTarget(t sink) *targetWatch {
@@ -24,8 +27,29 @@ func watchTarget(t sink) *targetWatch {
 		info, _ := server.info() // the keys are counted instead
 		w.before = append(w.before, info)
 	}
+	if len(w.servers) == 1 && w.before[0].isPanda() {
+		w.nodesBefore = w.servers[0].evictionsByNode()
+	}
 	return w
 }
+
+// countOtherNodes adds the evictions of the nodes to which the target forwards keys.
+func (w *targetWatch) countOtherNodes(p *Progress) {
+	if len(w.nodesBefore) == 0 {
+		return
+	}
+	after := w.servers[0].evictionsByNode()
+	w.hasEveryNode = len(after) == len(w.nodesBefore)
+	for id, evictions := range after {
+		before, isKnown := w.nodesBefore[id]
+		if w.hasEveryNode = w.hasEveryNode && isKnown; isKnown && id != w.before[0]["run_id"] {
+			p.Evicted.Add(max(0, evictions-before))
+		}
+	}
+}
+
+// mayMissEvictions reports whether only the target's keys can show that it has evicted none. Call it after finish.
+func (w *targetWatch) mayMissEvictions() bool { return w.keys >= 0 && !w.hasEveryNode }
 
 // finish counts evictions, and returns an error if a server has lost its data. databases are those that the import has used.
 func (w *targetWatch) finish(p *Progress, databases map[int]bool) error {
@@ -48,7 +72,7 @@ func (w *targetWatch) finish(p *Progress, databases map[int]bool) error {
 		keys += n
 		isCovered = isCovered && after != nil && !server.mayHaveOtherOwners(after)
 	}
-	if !isCovered {
+	if w.countOtherNodes(p); !isCovered {
 		w.keys = keys
 	}
 	return nil

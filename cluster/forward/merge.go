@@ -17,6 +17,7 @@ type mergeKind uint8
 const (
 	mergeNone   mergeKind = iota
 	mergeSum              // adds integers
+	mergeList             // makes an array of the replies
 	mergeSame             // all replies are equal
 	mergeArray            // concatenates arrays
 	mergeKeys             // likewise, but omits keys that the replying node does not own
@@ -37,6 +38,11 @@ func writeRedis(out *wire.Out, parts []*part) {
 	}
 	w := resp.Writer{Buf: out.Buf}
 	switch first.merge {
+	case mergeList:
+		w.Array(len(parts))
+		for _, p := range parts {
+			w.Buf = append(w.Buf, p.call.Reply...)
+		}
 	case mergeSum:
 		sum := int64(0)
 		for _, p := range parts {

@@ -69,6 +69,10 @@ func (s *redisSession) tryRelay(row *command.Spec, args [][]byte, out *wire.Out)
 		s.relayAll(table, how, args, out)
 		return true
 	}
+	if row.Name == "info" && len(args) > 1 && command.Equal(args[1], command.EveryNode) {
+		s.relayAll(table, mergeList, args, out)
+		return true
+	}
 	if row.Name == "scan" {
 		return s.relayScan(table, args, out)
 	}

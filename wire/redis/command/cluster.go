@@ -44,3 +44,7 @@ func (r *Spec) ChecksACLWhileRunning() bool {
 // Only sessions between nodes accept it. A node of version 0.3.0 refuses it as unknown, so the
 // request never runs without the rules.
 const AsUser = "PANDA.AS"
+
+// EveryNode, as the first section of INFO, makes a node that forwards requests reply with an array of the INFO of all
+// live nodes. Any other server ignores it, like every unknown section.
+const EveryNode = "every-node"
