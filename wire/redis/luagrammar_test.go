@@ -28,6 +28,7 @@ local function out(...) local parts = {} for i = 1, select("#", ...) do parts[i]
 local function cut(v) return type(v) == "string" and v:sub(1, 40) or v end
 local function flat(v) return type(v) == "table" and "table" or v end -- packing a table that contains itself can take hours
 local function text(v) return (type(v) == "table" or type(v) == "function") and type(v) or v ~= v and "nan" or tostring(v) end
+local function join(...) return (table.concat(...):gsub("%-nan", "nan")) end -- the sign depends on the order of operands in C
 local function trim(ok, ...) if ok then return ok, ... end return ok, (...) end -- Redis adds a nil after an error that is a table
 local pcall = (function(pcall) return function(...) return trim(pcall(...)) end end)(pcall)
 local function round(v) return tonumber(string.format("%.9g", v)) end -- C's pow is not always rounded correctly
@@ -208,7 +209,7 @@ func (g *luaGrammar) text(leaf bool) string {
 	}
 	return g.one("$s .. $s", "$s .. text($n) .. $s", "$S .. $i .. $S .. #$T", "($s .. $s) .. ($i .. $s)", "text($a)", "type($a)", "string.sub($s, $i)", "($s):sub($i, $i)", "$S:upper()",
 		"string.lower($s)", "$S:reverse()", "string.rep($s, $i % 4)", "string.char(65 + $i, 97)", "$d", "$d", "(string.gsub($s, $p, $s .. '!'))", `($S:gsub($p, "<%0|%1>", $i))`,
-		"(string.gsub($s, $p, $T))", "(string.gsub($s, $p, text))", "(string.match($s, $p) or $S)", "table.concat($t, $s)", "table.concat($T, ',', $i, $i)", "($c and $s or id($s))",
+		"(string.gsub($s, $p, $T))", "(string.gsub($s, $p, text))", "(string.match($s, $p) or $S)", "join($t, $s)", "join($T, ',', $i, $i)", "($c and $s or id($s))",
 		"bit.tohex($n)", "cjson.encode({$n, $s, {k = $c}})", "redis.sha1hex($s)")
 }
 
