@@ -122,7 +122,7 @@ func (n *Node) shardStatus() *status.Shards {
 		Incomplete: summary.Incomplete, DiskStalled: summary.Stalled}
 	for _, r := range summary.Replicas {
 		one := status.ShardReplica{
-			Shard: r.Shard, Leader: int(r.Leader), Leads: r.Leads, Usable: r.Usable, Copying: r.Copying, Copies: r.Copies,
+			Shard: r.Shard, Leader: int(r.Leader), Leads: r.Leads, Usable: r.Usable, Damaged: r.Damaged, Copying: r.Copying, Copies: r.Copies,
 			Term: r.Term, Commit: r.Commit, Applied: r.Applied, LogBytes: r.LogBytes, Error: r.Error,
 		}
 		for _, f := range r.Followers {

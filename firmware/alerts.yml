@@ -153,7 +153,7 @@ groups:
         for: 30m
         labels: {severity: warning}
         annotations:
-          summary: "The replica of MySQL shard {{ $labels.shard }} on {{ $labels.instance }} has halted or has no copy of the data"
+          summary: "The replica of MySQL shard {{ $labels.shard }} on {{ $labels.instance }} has halted, is damaged or has no copy of the data"
           description: "panda cluster status shows the cause, such as a full disk."
       - alert: PandaShardDiskStalled
         expr: panda_mysql_shard_disk_stalled == 1

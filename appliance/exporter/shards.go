@@ -19,7 +19,7 @@ func (t *Text) shards(s *status.Shards) {
 	}
 	type replica = status.ShardReplica
 	replicas("panda_mysql_shard_leader", gauge, "1 if this node leads the shard.", func(r *replica) float64 { return truth(r.Leads) })
-	replicas("panda_mysql_shard_healthy", gauge, "1 unless the replica has halted or needs a copy.", func(r *replica) float64 { return truth(r.Usable && r.Error == "") })
+	replicas("panda_mysql_shard_healthy", gauge, "1 unless the replica has halted, is damaged or needs a copy.", func(r *replica) float64 { return truth(r.Usable && !r.Damaged && r.Error == "") })
 	replicas("panda_mysql_shard_term", gauge, "The Raft term, which rises with each election.", func(r *replica) float64 { return float64(r.Term) })
 	replicas("panda_mysql_shard_commit_index", gauge, "The last log entry known to be committed.", func(r *replica) float64 { return float64(r.Commit) })
 	replicas("panda_mysql_shard_applied_index", gauge, "The last log entry applied to the tables.", func(r *replica) float64 { return float64(r.Applied) })

@@ -20,9 +20,10 @@ type ShardReplica struct {
 	Shard     int             `json:"shard"`
 	Leader    int             `json:"leader"` // 0: none
 	Leads     bool            `json:"leads"`
-	Usable    bool            `json:"usable"`  // it has a sound data directory
-	Copying   bool            `json:"copying"` // it receives a copy
-	Copies    int             `json:"copies"`  // received since it was opened
+	Usable    bool            `json:"usable"`            // it has a sound data directory
+	Damaged   bool            `json:"damaged,omitempty"` // a file of a table is damaged or missing
+	Copying   bool            `json:"copying"`           // it receives a copy
+	Copies    int             `json:"copies"`            // received since it was opened
 	Term      uint64          `json:"term"`
 	Commit    uint64          `json:"commit"`
 	Applied   uint64          `json:"applied"`
@@ -72,6 +73,10 @@ func (p *Report) shardProblems(s *Shards) {
 		if r.Error != "" {
 			p.problem(fmt.Sprint("cluster_shard_", r.Shard), warning, "Remove the cause, such as a full disk; the replica then continues by itself.",
 				"This node's replica of MySQL shard %d has halted: %s", r.Shard, r.Error)
+		}
+		if r.Damaged {
+			p.problem(fmt.Sprint("cluster_shard_damaged_", r.Shard), warning, "Run panda cluster slots --check, which repairs it from another replica.",
+				"This node's replica of MySQL shard %d has a damaged or missing file", r.Shard)
 		}
 		for _, f := range r.Followers {
 			if f.Active && f.LagSeconds > slowest.LagSeconds {

@@ -98,7 +98,7 @@ func newCore(e environment, first ID, machine StateMachine) (*core, error) {
 	}
 	c := &core{environment: e, lastTick: e.now()}
 	c.reads.start(e.random())
-	c.machine.observe(machine.Applied())
+	c.machine.observe(positionOf(machine))
 	c.start(log)
 	return c, nil
 }
@@ -290,7 +290,8 @@ func (c *core) step(m *message) {
 // contradictsCommitted reports whether a leader's entries differ from those that this replica knows to be committed.
 // That can happen only if a voter has forgotten what it acknowledged, and Raft would not detect it.
 func (c *core) contradictsCommitted(r *pb.Message) bool {
-	isCommitted := func(index uint64) bool { return c.state.resetIndex < index && index <= c.state.applied }
+	known := c.knownCommitted()
+	isCommitted := func(index uint64) bool { return c.state.resetIndex < index && index <= known }
 	if isCommitted(r.GetIndex()) {
 		if term, ok := c.log.Term(r.GetIndex()); ok && term != r.GetLogTerm() {
 			return true
@@ -306,6 +307,16 @@ func (c *core) contradictsCommitted(r *pb.Message) bool {
 		}
 	}
 	return false
+}
+
+// knownCommitted returns the index up to which the log's entries are known to be committed. The stored commit index
+// lags by one write, so after a restart the state machine may know more: it applies only committed entries. A copy
+// proves nothing about this log, which may still have a former leader's uncommitted entries.
+func (c *core) knownCommitted() uint64 {
+	if m := &c.machine; c.state.seeded && m.index > m.copied {
+		return max(c.state.applied, m.index)
+	}
+	return c.state.applied
 }
 
 // advance carries out everything that Raft has decided.

@@ -25,6 +25,7 @@ import (
 type listMachine struct {
 	mu      sync.Mutex
 	data    listData
+	copied  uint64
 	usable  bool
 	term    uint64
 	failure error         // of Apply
@@ -45,6 +46,11 @@ func (m *listMachine) with(do func()) {
 func (m *listMachine) Applied() (index uint64, usable bool) {
 	m.with(func() { index, usable = m.data.Index, m.usable })
 	return index, usable
+}
+
+func (m *listMachine) Copied() (index uint64) {
+	m.with(func() { index = m.copied })
+	return index
 }
 
 func (m *listMachine) Apply(entries []Entry) (err error) {
@@ -83,7 +89,7 @@ func (m *listMachine) ChooseSources(_ context.Context, proposed []route.NodeID) 
 func (m *listMachine) InstallCopy(_ context.Context, _ route.NodeID, stream io.ReadWriter) error {
 	var data listData
 	err := gob.NewDecoder(stream).Decode(&data)
-	m.with(func() { m.data, m.usable = data, err == nil })
+	m.with(func() { m.data, m.copied, m.usable = data, data.Index, err == nil })
 	return err
 }
 

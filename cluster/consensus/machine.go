@@ -16,11 +16,13 @@ type Entry struct {
 // A StateMachine is the data that a group replicates.
 //
 // The group calls Apply, Lead, Drain, StepDown, Sync, ChooseSources and InstallCopy from one goroutine. They may take
-// long, since Raft continues meanwhile. Applied and WriteCopy may be called at any time.
+// long, since Raft continues meanwhile. Applied, Copied and WriteCopy may be called at any time.
 type StateMachine interface {
 	// Applied returns the index of the last proposal that the data contains, which is 0 for a new group. If the data is
 	// not usable, the replica keeps its log and its vote, serves nothing and fetches a copy.
 	Applied() (index uint64, usable bool)
+	// Copied returns what Applied returned when the data was installed as a copy, or 0. It survives a restart.
+	Copied() uint64
 	// Apply applies proposals in order. Each must advance Applied and be stored atomically with its index, synced or
 	// not. Indexes have gaps. Data is read-only, and valid only during the call. After an error the group reads
 	// Applied, and fetches a copy or retries later.

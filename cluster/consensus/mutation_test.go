@@ -32,6 +32,7 @@ var mutations = []struct{ name, file, source, mutant, test string }{
 	{"acknowledgement before the write", "storage.go", "w.responses = append(w.responses, m.GetResponses()...)",
 		"for _, r := range m.GetResponses() { if ID(r.GetTo()) == c.id { w.responses = append(w.responses, r) } else { c.sendRaft(r) } }", "TestSimulation"},
 	{"log not synced", "../raftlog/append.go", "return end, s.file.Sync()", "if number > 1 { return end, nil }; return end, s.file.Sync()", "TestSimulation"},
+	{"copy taken as proof of commits", "core.go", " && m.index > m.copied", " && m.index > 0", "TestSimulation"},
 	{"former majority not fenced", "core.go", "c.state.lineage:\n\t\tc.remove()", "c.state.lineage:", "TestForcedRecoveryFencesTheFormerMajority"},
 }
 

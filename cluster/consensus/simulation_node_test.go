@@ -197,7 +197,7 @@ func (n *simNode) deleteReplica() {
 // settle starts the work that the core asks for, and notes what it has decided.
 func (n *simNode) settle() {
 	s, c := n.s, n.core
-	if c.halted != nil && (strings.HasPrefix(c.halted.Error(), "BUG") || errors.Is(c.halted, raftlog.ErrDamaged)) {
+	if c.halted != nil && (strings.HasPrefix(c.halted.Error(), "BUG") || c.halted == ErrForked || errors.Is(c.halted, raftlog.ErrDamaged)) {
 		violate("node %d: %v", n.id, c.halted)
 	}
 	if c.state.configIndex > s.config.configIndex {
@@ -331,6 +331,7 @@ type simMachine struct {
 	version
 	usable    bool
 	synced    version
+	copied    uint64
 	fullUntil time.Duration
 	term      uint64 // in which it leads
 	open      *simTransaction
@@ -338,7 +339,9 @@ type simMachine struct {
 
 var hashTable = crc64.MakeTable(crc64.ISO)
 
-func (m *simMachine) install(v version) { m.version, m.synced, m.usable = v, v, true }
+func (m *simMachine) install(v version) {
+	m.version, m.synced, m.copied, m.usable = v, v, v.index, true
+}
 
 func (m *simMachine) crash() {
 	if m.term, m.open = 0, nil; m.node.s.IntN(2) == 0 {
@@ -396,6 +399,7 @@ func (m *simMachine) finish(tx *simTransaction, err error) {
 }
 
 func (m *simMachine) Applied() (uint64, bool) { return m.index, m.usable }
+func (m *simMachine) Copied() uint64          { return m.copied }
 
 func (m *simMachine) Apply(entries []Entry) error {
 	if m.term != 0 {

@@ -47,9 +47,19 @@ type task struct {
 	request  copyRequest
 
 	err        error
-	unreadable bool   // err comes from the log
-	index      uint64 // what Applied returned afterwards
-	usable     bool
+	unreadable bool // err comes from the log
+	position        // afterwards
+}
+
+// A position is what the state machine reports about its data.
+type position struct {
+	index, copied uint64
+	usable        bool
+}
+
+func positionOf(machine StateMachine) position {
+	index, usable := machine.Applied()
+	return position{index, machine.Copied(), usable}
 }
 
 // A copyRequest says which copy a replica can continue from.
@@ -60,9 +70,8 @@ type copyRequest struct {
 
 // machineState is the core's view of the state machine.
 type machineState struct {
-	index   uint64
-	usable  bool
-	stale   bool   // index and usable must be read again
+	position
+	stale   bool   // position must be read again
 	scanned uint64 // the log has no proposal between index and here
 
 	running taskKind
@@ -76,9 +85,7 @@ type machineState struct {
 	trimAt  time.Duration
 }
 
-func (m *machineState) observe(index uint64, usable bool) {
-	m.index, m.scanned, m.usable = index, index, usable
-}
+func (m *machineState) observe(p position) { m.position, m.scanned = p, p.index }
 
 // floor returns the index that the state machine must have reached to continue from the log.
 func (c *core) floor() uint64 {
@@ -212,14 +219,14 @@ func (t *task) run(ctx context.Context, machine StateMachine, fetch func(route.N
 			t.err = t.log.Trim(min(t.to, synced))
 		}
 	}
-	t.index, t.usable = machine.Applied()
+	t.position = positionOf(machine)
 }
 
 func (c *core) finishTask(t *task) {
 	m, l := &c.machine, c.leading
 	m.running = taskNone
-	if m.ledTerm == 0 && (t.index != m.index || t.usable != m.usable) || t.kind == taskStepDown || t.kind == taskCopy {
-		m.observe(t.index, t.usable)
+	if m.ledTerm == 0 && t.position != m.position || t.kind == taskStepDown || t.kind == taskCopy {
+		m.observe(t.position)
 	}
 	switch t.kind {
 	case taskApply:

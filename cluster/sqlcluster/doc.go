@@ -35,7 +35,7 @@
 //  1. The node's own tables are only read; lost.go marks their directory as outdated. The home shard starts as a copy of it.
 //  2. A Raft group is bootstrapped once: by the node and disk that its Bootstrap names. They record this beforehand (bootstrap.go).
 //  3. A replica is deleted only if a committed configuration lacks it, it never joined its group, or no client can have
-//     used that group. Any other folder is left alone and reported.
+//     used that group. Any other folder is left alone and reported. The directory of a halted replica is set aside first.
 //  4. Clients reach a shard only once the topology calls it ready.
 //
 // # Files
@@ -43,5 +43,6 @@
 //	cluster.dir/mysql.json           the consent, and the last known patterns and groups
 //	cluster.mysql_dir/disk.json      the disk's identity, and the groups that it has bootstrapped
 //	cluster.mysql_dir/probe          written to notice a hung disk (watchdog.go)
-//	cluster.mysql_dir/shard-N-GROUP  a replica; with the suffix .lost, the entries that its recovery has given up
+//	cluster.mysql_dir/shard-N-GROUP  a replica; with the suffix .lost, the entries that its recovery has given up;
+//	                                 with .kept, the directories that it set aside before it left the node
 package sqlcluster

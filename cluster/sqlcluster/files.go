@@ -13,6 +13,7 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/consensus"
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/sqlshard"
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/internal/durable"
 )
@@ -24,6 +25,7 @@ const (
 
 	stagingSuffix = ".new"     // a replica that is being created
 	trashSuffix   = ".deleted" // one that is being deleted
+	keptSuffix    = ".kept"    // the directories that were set aside when a replica left the node
 	lostSuffix    = ".lost"    // the binary log of the entries that a recovery has given up
 
 	folderMode = 0o700
@@ -133,6 +135,17 @@ func (d *disk) folders() map[uint64]string {
 		}
 	}
 	return found
+}
+
+// setAside returns the paths of the directories that were set aside, in replicas or by replicas that have left.
+func (d *disk) setAside() (paths []string) {
+	entries, _ := os.ReadDir(d.path) // as in folders
+	for _, e := range entries {
+		if _, _, ok := parseFolder(strings.TrimSuffix(e.Name(), keptSuffix)); ok {
+			paths = append(paths, sqlshard.Replaced(filepath.Join(d.path, e.Name()))...)
+		}
+	}
+	return paths
 }
 
 // exists reports whether a path exists. It also returns true if the path cannot be examined, so that the caller gets

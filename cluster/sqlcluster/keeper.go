@@ -100,9 +100,8 @@ func (k *keeper) step(v *view) (settled bool, err error) {
 	group := k.replica.Load().Group()
 	status := group.Status()
 	if mayDelete(&status, isTarget) {
-		k.node.config.Log.Info("[mysql] deleting a replica that was removed from its shard", "shard", k.number)
 		signal(k.wake) // it may be a target again
-		return false, errors.Join(k.closeReplica(), removeFolder(folder))
+		return false, k.retire(folder)
 	}
 	if target := reachableTarget(v, shard, votersOf(&status)); len(target) > 0 && !slices.Equal(target, k.target) {
 		k.target = target
@@ -122,6 +121,23 @@ func (k *keeper) step(v *view) (settled bool, err error) {
 // mayDelete reports whether it is certain that a replica's group does not depend on it. The topology alone never
 // decides that.
 func mayDelete(s *consensus.Status, isTarget bool) bool { return s.Removed || s.Empty && !isTarget }
+
+// retire deletes a replica that its group does not depend on, except the directories that may have rows of their own.
+func (k *keeper) retire(folder string) error {
+	log, r := k.node.config.Log, k.replica.Load()
+	log.Info("[mysql] deleting a replica that was removed from its shard", "shard", k.number)
+	if err := k.closeReplica(); err != nil {
+		return err
+	}
+	kept, err := r.SetAside(folder + keptSuffix)
+	if err != nil {
+		return err
+	}
+	if kept {
+		log.Warn("[mysql] the replica had halted or was repaired, so its directory is set aside", "shard", k.number, "in", folder+keptSuffix)
+	}
+	return removeFolder(folder)
+}
 
 // open opens the replica, unless it needs a copy and the node is already receiving seedingMax copies.
 func (k *keeper) open(shard *topology.Shard, folder string) (opened bool, err error) {
@@ -224,7 +240,7 @@ func (k *keeper) lead(v *view, shard *topology.Shard, status *consensus.Status) 
 func (k *keeper) transfer(ctx context.Context, shard *topology.Shard, heir route.NodeID) error {
 	reports, _ := k.node.collect(ctx)
 	if slices.ContainsFunc(replicasOf(shard, reports), func(r ReplicaStatus) bool { return r.Node == heir && r.Damaged }) {
-		return errors.New("its replica has a damaged page")
+		return errors.New("its replica is damaged")
 	}
 	if slices.Contains(shard.Target, k.self) && k.outweighsBalance() { // the reports may have taken seconds
 		return errors.New("it has become busy")

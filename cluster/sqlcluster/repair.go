@@ -21,7 +21,7 @@ func (n *Node) repairShard(ctx context.Context, o *Order) (note string, err erro
 	}
 	if r.Disputes() {
 		note = fmt.Sprintf("\nThis replica has halted. It first applies the later commits to its own rows, and lists those that do not fit in %s: CHECK THESE ROWS.\n"+
-			"A node that is down gets its copy when it returns. If it returns before this replica leads, repeat the command.", r.ConflictsPath())
+			"A node that is down gets its copy when it returns.", r.ConflictsPath())
 	}
 	if !o.Force {
 		return "", fmt.Errorf("nothing has been changed; with --force:\nall other replicas of shard %d are replaced by copies from node %d, and ROWS THAT ONLY THEY HAVE ARE LOST, "+

@@ -12,7 +12,6 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/member"
 	"github.com/pandabeardb/panda/cluster/route"
-	"github.com/pandabeardb/panda/cluster/sqlshard"
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/binlog/replicated"
 )
@@ -95,7 +94,7 @@ type NodeStatus struct {
 	Leads    int             `json:"leads"`
 	TimeZone string          `json:"time_zone,omitempty"` // of new sessions when it leads; "": it has no open replica
 	Unused   []UnusedReplica `json:"unused,omitempty"`
-	Replaced []string        `json:"replaced,omitempty"` // the directories that repairs have set aside
+	Replaced []string        `json:"replaced,omitempty"` // the directories that repairs and moves have set aside
 	Error    string          `json:"error,omitempty"`
 }
 
@@ -142,12 +141,11 @@ func (n *Node) Report() *NodeReport {
 			return r
 		}
 		for group, folder := range t.disk.folders() {
-			r.Replaced = append(r.Replaced, sqlshard.Replaced(folder)...)
 			if !slices.ContainsFunc(t.view.Load().state.MySQL.Shards, func(s topology.Shard) bool { return s.Group == group }) {
 				r.Unused = append(r.Unused, UnusedReplica{group, folder})
 			}
 		}
-		slices.Sort(r.Replaced)
+		r.Replaced = t.disk.setAside()
 		slices.SortFunc(r.Unused, func(a, b UnusedReplica) int { return cmp.Compare(a.Folder, b.Folder) })
 	}
 	return r
@@ -341,7 +339,7 @@ func (s *ShardStatus) describe(replicas int) string {
 			add("copying to node %d", r.Node)
 		}
 		if r.Damaged {
-			add("a page is damaged on node %d: run `panda cluster slots --check`", r.Node)
+			add("a file is damaged or missing on node %d: run `panda cluster slots --check`", r.Node)
 		}
 	}
 	if s.Ready && s.countMoves() > 0 {

@@ -10,10 +10,13 @@ import (
 	"maps"
 	"net"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/cluster/consensus"
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
@@ -27,7 +30,8 @@ const (
 
 	voteWaitMax = 3 * time.Second
 
-	compareMessageBytesMax = 64 << 10
+	compareRequestBytesMax = 64 << 10
+	compareReplyBytesMax   = headerBytesMax // it may name all tables
 )
 
 // A Comparison is the result of Shard.Compare.
@@ -61,14 +65,16 @@ type compareRequest struct {
 	// Sources are the nodes whose copy may replace an outvoted replica. Release 1.0.0-rc1 names none.
 	Sources []route.NodeID `json:",omitempty"`
 	Vote    uint64         `json:",omitempty"` // if set, requests a vote on the entry with this index
+	Begins  bool           `json:",omitempty"` // a comparison begins, and needs the names of the replica's tables
 	// KnowsUnreadable says that the leader understands sql.SumUnreadable. Release 1.0.0-rc1 would count it as a vote.
 	KnowsUnreadable bool `json:",omitempty"`
 }
 
 type compareReply struct {
 	Sum, Error string
-	Damaged    bool `json:",omitempty"`
-	Vote       vote `json:",omitempty"`
+	Damaged    bool           `json:",omitempty"`
+	Vote       vote           `json:",omitempty"`
+	Tables     []datadir.Name `json:",omitempty"`
 }
 
 // Compare has all replicas checksum each table at the same log index, without stopping clients, and has the wrong
@@ -102,17 +108,23 @@ func (s *Shard) compareTables(ctx context.Context) (c Comparison, compared []rou
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(in.closing, cancel)()
-	tables, err := in.replica.ComparedTables()
+	self, others := s.options.Self, s.otherNodes()
+	replicas, damaged := len(others)+1, map[route.NodeID]bool{self: s.hasBadPage()}
+	tables, err := s.beginComparison()
 	if err != nil {
 		return c, nil, err
 	}
-	self, others := s.options.Self, s.otherNodes()
-	replicas, damaged := len(others)+1, map[route.NodeID]bool{self: s.Damaged()}
+	c.Tables = len(tables)
+	tables, c.Silent = s.addTablesOf(ctx, others, tables)
+	others = slices.DeleteFunc(others, func(node route.NodeID) bool { return slices.Contains(c.Silent, node) })
 	for _, t := range tables {
 		began := time.Now()
 		id, own, err := in.replica.SumTable(ctx, t.Schema, t.Table)
 		if err != nil {
 			return c, nil, fmt.Errorf("%s: %w", t, err)
+		}
+		if own == sql.SumUnreadable {
+			in.badTable.Store(true)
 		}
 		sums, wait := map[route.NodeID]string{self: own}, sumWaitMin+sumWaitFactor*time.Since(began)
 		for _, node := range others {
@@ -122,7 +134,7 @@ func (s *Shard) compareTables(ctx context.Context) (c Comparison, compared []rou
 				c.Silent = append(c.Silent, node)
 			}
 		}
-		c.Tables, c.Differing = c.Tables+1, append(c.Differing, findDifferences(t.String(), sums, self, replicas)...)
+		c.Differing = append(c.Differing, findDifferences(t.String(), sums, self, replicas)...)
 		others = slices.DeleteFunc(others, func(node route.NodeID) bool { _, ok := sums[node]; return !ok })
 	}
 	for _, node := range slices.Sorted(maps.Keys(damaged)) {
@@ -131,6 +143,40 @@ func (s *Shard) compareTables(ctx context.Context) (c Comparison, compared []rou
 		}
 	}
 	return c, append(others, self), nil
+}
+
+// beginComparison returns the replica's tables.
+func (s *Shard) beginComparison() ([]datadir.Name, error) {
+	in := s.acquire()
+	if in == nil {
+		return nil, errClosed
+	}
+	defer in.users.Done()
+	in.forgetTables()
+	return in.replica.ComparedTables()
+}
+
+// addTablesOf appends the tables that only other nodes have, because the leader may have lost their definitions.
+func (s *Shard) addTablesOf(ctx context.Context, nodes []route.NodeID, tables []datadir.Name) (_ []datadir.Name, silent []route.NodeID) {
+	if !(sqlConsensus{s}).AllReadResults() { // release 1.0.0-rc1 cannot list them
+		return tables, nil
+	}
+	listed := map[datadir.Name]bool{}
+	for _, t := range tables {
+		listed[t] = true
+	}
+	for _, node := range nodes {
+		reply, err := s.ask(ctx, node, compareRequest{Begins: true}, sumWaitMin)
+		if err != nil {
+			silent = append(silent, node)
+		}
+		for _, t := range reply.Tables {
+			if !listed[t] && !strings.HasPrefix(t.Table, disk.AlterCopyPrefix) { // followers drop the copies of a failed ALTER TABLE in their own time
+				listed[t], tables = true, append(tables, t)
+			}
+		}
+	}
+	return tables, silent
 }
 
 // otherNodes returns the nodes of the other replicas.
@@ -199,7 +245,7 @@ func (s *Shard) ask(ctx context.Context, node route.NodeID, q compareRequest, wa
 	defer context.AfterFunc(ctx, func() { conn.Close() })()
 	q.Group = s.options.Group
 	if err = json.NewEncoder(conn).Encode(q); err == nil {
-		err = json.NewDecoder(io.LimitReader(conn, compareMessageBytesMax)).Decode(&reply)
+		err = json.NewDecoder(io.LimitReader(conn, compareReplyBytesMax)).Decode(&reply)
 	}
 	if err == nil && reply.Error != "" {
 		err = errors.New(reply.Error)
@@ -211,7 +257,7 @@ func (s *Shard) ask(ctx context.Context, node route.NodeID, q compareRequest, wa
 func ServeComparison(conn net.Conn, find func(consensus.GroupID) *Shard) {
 	defer conn.Close()
 	var q compareRequest
-	if json.NewDecoder(io.LimitReader(conn, compareMessageBytesMax)).Decode(&q) != nil {
+	if json.NewDecoder(io.LimitReader(conn, compareRequestBytesMax)).Decode(&q) != nil {
 		return
 	}
 	ctx, cancel := context.WithCancel(context.Background())
@@ -224,9 +270,11 @@ func ServeComparison(conn net.Conn, find func(consensus.GroupID) *Shard) {
 	err := errClosed
 	if s := find(q.Group); s != nil && q.Vote != 0 {
 		reply.Vote, err = s.voteOn(q.Vote)
+	} else if s != nil && q.Begins {
+		reply.Tables, err = s.beginComparison()
 	} else if s != nil {
 		reply.Sum, err = s.answer(ctx, &q)
-		reply.Damaged = s.Damaged()
+		reply.Damaged = s.hasBadPage()
 	}
 	if err != nil {
 		reply.Error = err.Error()
@@ -247,8 +295,10 @@ func (s *Shard) answer(ctx context.Context, q *compareRequest) (string, error) {
 	}
 	defer in.users.Done()
 	sum, err := in.replica.AwaitSum(ctx, q.Sum)
-	if sum == sql.SumUnreadable && !q.KnowsUnreadable {
-		return "", errors.New("the replica cannot read the table")
+	if sum == sql.SumUnreadable {
+		if in.badTable.Store(true); !q.KnowsUnreadable {
+			return "", errors.New("the replica cannot read the table")
+		}
 	}
 	return sum, err
 }

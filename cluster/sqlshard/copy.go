@@ -11,7 +11,6 @@ import (
 	"hash/crc32"
 	"io"
 	"io/fs"
-	"slices"
 	"strings"
 	"syscall"
 	"time"
@@ -53,7 +52,7 @@ func (m *machine) WriteCopy(ctx context.Context, stream io.ReadWriter) error {
 	}
 	err := m.writeCopy(ctx, in, stream)
 	if datadir.IsDamage(err) {
-		in.damaged.Store(true)
+		in.badPage.Store(true)
 	}
 	return err
 }
@@ -156,9 +155,7 @@ func (m *machine) InstallCopy(_ context.Context, from route.NodeID, stream io.Re
 	if err != nil {
 		return errors.Join(err, storage.DiscardCopy())
 	}
-	files, err := storage.Data().List(".")
-	files = slices.DeleteFunc(files, func(f fs.FileInfo) bool { return f.Name() == replicated.RepairFile })
-	keep := !m.usable.Swap(false) && (err != nil || len(files) > 0)
+	keep := !m.usable.Swap(false) && hasFiles(storage.Data())
 	if err := m.closeDirectory(); err != nil {
 		m.options.Log.Warn("[mysql] the directory that a copy replaces was not closed cleanly", "error", err)
 	}

@@ -92,30 +92,29 @@ func (s *Shard) Disputes() bool {
 	return repair.Disputes != 0
 }
 
-// prevail implements ReplaceOthers for a replica that disputes an entry. Unreachable replicas learn of the decision
-// from the log.
-func (s *Shard) prevail(ctx context.Context) error {
+// prevail has a replica that disputes an entry begin to merge. It returns the nodes that it could not tell.
+func (s *Shard) prevail(ctx context.Context) (absent []route.NodeID, err error) {
 	if err := s.checkMergeable(); err != nil {
-		return fmt.Errorf("nothing has been changed: %w", err)
+		return nil, fmt.Errorf("nothing has been changed: %w", err)
 	}
-	if err := s.outvoteOthers(ctx); err != nil {
+	if absent, err = s.outvoteNodes(ctx, s.otherNodes()); err != nil {
 		s.options.Log.Warn("[mysql] a replica will be copied only when it returns", "error", err)
 	}
 	s.opening.Lock()
 	defer s.opening.Unlock()
 	in := s.current.Load()
 	if in == nil || !s.Disputes() {
-		return errors.New("another repair has replaced this replica meanwhile")
+		return nil, errors.New("another repair has replaced this replica meanwhile")
 	}
 	if err := (replicated.Repair{Merges: true}).Write(s.options.Storage.Data()); err != nil {
-		return err
+		return nil, err
 	}
 	s.options.Log.Warn("[mysql] the replica continues as the operator has decided, and lists the changes that do not fit its rows", "in", s.ConflictsPath())
 	s.setMerging(in, true)
 	s.usable.Store(true)
 	s.options.Changed()
 	s.Group().Resign() // makes the group read the new state
-	return nil
+	return absent, nil
 }
 
 // checkMergeable checks that the replica can lead, that the log continues the directory, and that a copy could read all its files.

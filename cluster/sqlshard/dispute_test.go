@@ -84,7 +84,8 @@ func TestFollowerPrevailsWithoutTheLeaderAndAcrossACrash(t *testing.T) {
 		k, right := conflicts[0], c.nodes[1]
 		c.disputeAgainstLeader(k.undone, k.statement)
 		c.stop(c.nodes[0])
-		c.check(right.ReplaceOthers(context.Background()))
+		_, err := right.prevail(context.Background())
+		c.check(err)
 		c.crash(losesAll, right)
 		c.start(right)
 		c.wantEverywhere("SELECT * FROM d.t ORDER BY 1", k.merged)

@@ -59,7 +59,8 @@
 // # Invariants
 //
 //  1. A directory is adopted only by the group's first replica, and only while its log is empty.
-//  2. A directory is replaced only by a complete copy, and an unusable one is then set aside (storage.go).
+//  2. A directory is replaced only by a complete copy, and an unusable one is then set aside, as it is when its
+//     replica leaves the node (storage.go).
 //  3. Unless a majority has the leader's rows, a difference replaces no replica. The operator decides that.
 //  4. A repair names the nodes that are right, and its replica takes a copy from no other, even after a restart (repair.go).
 package sqlshard

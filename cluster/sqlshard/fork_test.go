@@ -5,6 +5,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/cluster/consensus"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 )
 
@@ -48,4 +49,34 @@ func TestReplicaWithForgottenCommitsHalts(t *testing.T) {
 			t.Errorf("its directory has %s", got)
 		}
 	})
+}
+
+// The stored commit index lacks the last commit, but the replica has applied it.
+func TestReplicaWithOneForgottenCommitHalts(t *testing.T) {
+	for _, leads := range []bool{true, false} {
+		simulate(t, 3, func(c *cluster) {
+			c.run(accounts)
+			right, restored, absent := c.nodes[0], c.nodes[1], c.nodes[2]
+			c.wantEqual()
+			c.stop(restored)
+			data, log := restored.data.Crash(losesAll), restored.log.Crash(losesAll)
+			c.start(restored)
+			c.stop(absent)
+			if c.read(restored, "DO 1"); leads != (c.leader() == right) {
+				c.transfer(c.followers()[0])
+			}
+			c.run("UPDATE d.t SET v = 70")
+			c.read(right, "DO 1")
+			c.stop(right)
+			c.stop(restored)
+			restored.data, restored.log = data, log
+			c.start(restored)
+			c.start(absent)
+			c.run("UPDATE d.t SET v = 9")
+			c.start(right)
+			if elapse(10 * time.Second); right.Group().Status().Err != consensus.ErrForked {
+				t.Fatalf("the replica has not halted: %+v", right.Group().Status())
+			}
+		})
+	}
 }

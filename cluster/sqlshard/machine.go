@@ -41,18 +41,18 @@ type machine struct {
 	intact  atomic.Bool                       // the directory exists and can be opened, whether or not it matches the log
 	merges  atomic.Bool                       // replicated.Repair.Merges
 	resumes atomic.Uint64                     // the index at which the closed directory will resume
+	copied  atomic.Uint64                     // replicated.State.Copied
 	ordered atomic.Pointer[replicated.Repair] // set by outvote, until a copy is installed
 	entries []replicated.Entry
 }
 
 // An instance is the directory from one opening to its closing.
 type instance struct {
-	dir        *datadir.Dir
-	server     *sql.Server
-	replica    *sql.Replica
-	release    func()
-	damaged    atomic.Bool // a copy or a statement has found a page with a wrong checksum
-	handedOver atomic.Bool // leadership was transferred because of that page
+	dir     *datadir.Dir
+	server  *sql.Server
+	replica *sql.Replica
+	release func()
+	damage
 
 	closing context.Context
 	cancel  context.CancelFunc
@@ -109,6 +109,7 @@ func (m *machine) openLocked(adopt string) (err error) {
 	o := &m.options
 	defer o.Changed()
 	state, err := replicated.ReadState(o.Storage.Data())
+	m.copied.Store(state.Copied)
 	m.intact.Store(state.Base != "" || adopt != "")
 	if errors.Is(err, replicated.ErrNoState) && adopt == "" {
 		m.usable.Store(false)
@@ -241,6 +242,8 @@ func (m *machine) Applied() (index uint64, usable bool) {
 	}
 	return m.resumes.Load(), m.usable.Load()
 }
+
+func (m *machine) Copied() uint64 { return m.copied.Load() }
 
 func (m *machine) Apply(committed []consensus.Entry) error {
 	<-m.shard.opened

@@ -6,10 +6,17 @@ import (
 	"fmt"
 	"slices"
 	"sync"
+	"time"
 
 	"github.com/pandabeardb/panda/cluster/consensus"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/disk/binlog/replicated"
+)
+
+const (
+	// repairWaitMax is how long a repair keeps trying to reach the other nodes. It covers a restart and an election.
+	repairWaitMax    = time.Minute
+	repairRetryPause = 500 * time.Millisecond
 )
 
 var (
@@ -21,7 +28,12 @@ var (
 // reads all files as a copy would, and changes nothing if that fails.
 func (s *Shard) ReplaceOthers(ctx context.Context) error {
 	if s.Disputes() {
-		return s.prevail(ctx)
+		absent, err := s.prevail(ctx)
+		if err != nil {
+			return err
+		}
+		// A node that returns before this replica leads could be elected. Later it learns of the decision from the log.
+		return s.keepOutvoting(ctx, absent, s.merges.Load)
 	}
 	waiting, cancel := context.WithTimeout(ctx, sumWaitMin)
 	defer cancel()
@@ -29,34 +41,58 @@ func (s *Shard) ReplaceOthers(ctx context.Context) error {
 		return fmt.Errorf("this replica is not up to date: %w", err)
 	}
 	status := s.group.Status()
-	if s.Damaged() || !isVoter(&status) {
-		return errors.New("this replica is damaged, or does not vote yet")
+	if s.Damaged() {
+		return errors.New("this replica has a damaged or missing file; choose another, or drop the table and run `panda cluster slots --check`")
+	}
+	if !isVoter(&status) {
+		return errors.New("this replica does not vote yet")
 	}
 	if err := s.checkCopyable(ctx); err != nil {
 		return fmt.Errorf("nothing has been changed, because this replica cannot be copied: %w", err)
 	}
-	return s.outvoteOthers(ctx)
+	return s.keepOutvoting(ctx, s.otherNodes(), s.usable.Load)
 }
 
 func isVoter(s *consensus.Status) bool {
 	return slices.ContainsFunc(s.Members, func(m consensus.Member) bool { return m.ID == s.ID && m.Voter })
 }
 
-// outvoteOthers has all other replicas halt, and wait for a copy of this one.
-func (s *Shard) outvoteOthers(ctx context.Context) error {
-	others := s.otherNodes()
+// outvoteNodes has the nodes' replicas halt, and wait for a copy of this one. It returns the nodes that did not confirm that.
+func (s *Shard) outvoteNodes(ctx context.Context, nodes []route.NodeID) (left []route.NodeID, err error) {
 	q := compareRequest{Outvoted: "state, as the operator has decided", Sources: []route.NodeID{s.options.Self}}
-	failures := make([]error, len(others))
+	failures := make([]error, len(nodes))
 	var asking sync.WaitGroup
-	for i, node := range others {
-		asking.Go(func() {
-			if _, err := s.ask(ctx, node, q, sumWaitMin); err != nil {
-				failures[i] = fmt.Errorf("node %d keeps its replica; repeat the command: %w", node, err)
-			}
-		})
+	for i, node := range nodes {
+		asking.Go(func() { _, failures[i] = s.ask(ctx, node, q, sumWaitMin) })
 	}
 	asking.Wait()
-	return errors.Join(failures...)
+	for i, node := range nodes {
+		if failures[i] != nil {
+			left, err = append(left, node), errors.Join(err, fmt.Errorf("node %d keeps its replica: %w", node, failures[i]))
+		}
+	}
+	return left, err
+}
+
+// keepOutvoting calls outvoteNodes until all nodes have confirmed, isNeeded returns false, or repairWaitMax has passed.
+func (s *Shard) keepOutvoting(ctx context.Context, nodes []route.NodeID, isNeeded func() bool) (err error) {
+	for deadline := time.Now().Add(repairWaitMax); isNeeded(); {
+		if nodes, err = s.outvoteNodes(ctx, nodes); err == nil {
+			return nil
+		}
+		if time.Now().After(deadline) {
+			return fmt.Errorf("the repair has begun, but has not reached every node in %.0f s; repeat the command when they are up:\n%w", repairWaitMax.Seconds(), err)
+		}
+		select {
+		case <-ctx.Done():
+			return ctx.Err()
+		case <-time.After(repairRetryPause):
+		}
+	}
+	if s.serving() == nil {
+		return errors.New("this replica has become unusable during the repair; see `panda cluster status`")
+	}
+	return nil
 }
 
 // outvote makes the directory unusable until a copy from one of the sources replaces it. If sources is empty, any node

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"log/slog"
 	"net"
-	"os"
 	"path/filepath"
 	"sync/atomic"
 	"time"
@@ -91,15 +90,6 @@ func Identify(folder string, node route.NodeID) (consensus.ID, error) {
 	return consensus.Identify(log, node)
 }
 
-// Remove deletes a closed replica. It deletes the log last, because the log records that the replica is no longer a
-// member.
-func Remove(folder string) error {
-	if err := os.RemoveAll(filepath.Join(folder, DataFolder)); err != nil {
-		return err
-	}
-	return os.RemoveAll(folder)
-}
-
 // Open starts a replica. A missing or unusable directory is no error: the replica fetches a copy.
 func Open(o Options) (s *Shard, err error) {
 	o.Log, o.Directory.Write, o.Directory.Replica = cmp.Or(o.Log, slog.Default()), true, true
@@ -180,12 +170,6 @@ func (s *Shard) Dir() *datadir.Dir {
 func (s *Shard) Stored() (index uint64, ok bool) {
 	index, _ = s.Applied()
 	return index, s.intact.Load()
-}
-
-// Damaged reports whether a copy or a statement has found a damaged page in the directory.
-func (s *Shard) Damaged() bool {
-	in := s.serving()
-	return in != nil && in.damaged.Load()
 }
 
 // ConflictsPath returns where the replica lists the changes that it has merged.
@@ -301,21 +285,6 @@ func (c sqlConsensus) Confirm(ctx context.Context, term uint64) error {
 
 func (c sqlConsensus) AllReadResults() bool {
 	return c.options.AllReadResults == nil || c.options.AllReadResults()
-}
-
-// ReportDamage records a damaged page and transfers leadership. It stops after one successful transfer, because the
-// next leader may be damaged too.
-func (c sqlConsensus) ReportDamage(err error) {
-	in := c.serving()
-	if in == nil {
-		return
-	}
-	if !in.damaged.Swap(true) {
-		c.options.Log.Error("[mysql] a statement has found a damaged page; `panda cluster slots --check` repairs the replica", "error", err)
-	}
-	if !in.handedOver.Load() && c.group.Status().Serving {
-		c.handOver("the leader has a damaged page", func() { in.handedOver.Store(true) })
-	}
 }
 
 func (c sqlConsensus) HandOver() { c.handOver("the leader's disk is full", func() {}) }

@@ -5,7 +5,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 
+	"github.com/pandabeardb/panda/disk/binlog/replicated"
 	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/internal/durable"
@@ -70,9 +72,7 @@ func (s *folderStorage) InstallCopy(keep bool) error {
 	data, trash := s.path(DataFolder), s.path(trashFolder)
 	target := trash
 	if keep {
-		if target = s.path(replacedFolders[0]); exists(target) {
-			target = s.path(replacedFolders[1])
-		}
+		target = nextReplaced(s.folder)
 	}
 	err := os.RemoveAll(target)
 	if err == nil && exists(data) {
@@ -85,6 +85,40 @@ func (s *folderStorage) InstallCopy(keep bool) error {
 		os.RemoveAll(trash) // the next start tries again
 	}
 	return err
+}
+
+// nextReplaced returns the path in a folder for the next directory that is set aside.
+func nextReplaced(folder string) string {
+	if first := filepath.Join(folder, replacedFolders[0]); !exists(first) {
+		return first
+	}
+	return filepath.Join(folder, replacedFolders[1])
+}
+
+// SetAside moves the directories that may have rows of their own from a closed replica to another folder, where
+// Replaced finds them. Those are the ones that repairs have replaced, and the current one unless it follows the log. It
+// reports whether there were any.
+func (s *Shard) SetAside(folder string) (kept bool, err error) {
+	paths := Replaced(s.options.Folder)
+	if (!s.usable.Load() || s.merges.Load() || s.group.Status().Empty) && hasFiles(s.options.Storage.Data()) {
+		paths = append(paths, s.path)
+	}
+	for _, path := range paths {
+		target := nextReplaced(folder)
+		if err := errors.Join(durable.MkdirAll(folder, 0o700), os.RemoveAll(target)); err != nil {
+			return false, err
+		}
+		if err := durable.Rename(path, target); err != nil {
+			return false, err
+		}
+	}
+	return len(paths) > 0, nil
+}
+
+// hasFiles reports whether a directory may have anything worth keeping.
+func hasFiles(dir dio.FS) bool {
+	files, err := dir.List(".")
+	return err != nil || slices.ContainsFunc(files, func(f fs.FileInfo) bool { return f.Name() != replicated.RepairFile })
 }
 
 // exists reports whether a path exists. It also returns true if the path cannot be examined, so that the caller gets

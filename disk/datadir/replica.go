@@ -3,10 +3,13 @@ package datadir
 import (
 	"cmp"
 	"errors"
+	"fmt"
+	"syscall"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/innodb"
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 	"github.com/pandabeardb/panda/internal/memlimit"
@@ -76,11 +79,28 @@ func (d *Dir) TableID(t *disk.Table) uint64 {
 	return hash
 }
 
-// OwnsWrongChecksum reports whether err means a wrong checksum in a page of this directory, as opposed to a page of a
-// Scratch.
-func (d *Dir) OwnsWrongChecksum(err error) bool {
+// OwnsBadPage reports whether err means that a page of this directory, as opposed to a page of a Scratch, has a wrong
+// checksum or cannot be read.
+func (d *Dir) OwnsBadPage(err error) bool {
 	page, ok := errors.AsType[*buffer.PageError](err)
-	return ok && page.Pool == d.pool && IsWrongChecksum(page)
+	return ok && page.Pool == d.pool && (IsWrongChecksum(page) || errors.Is(page, buffer.ErrPastEOF) || errors.Is(page, syscall.EIO))
+}
+
+// OwnsDamage reports whether an error comes from a damaged or missing file of one of the directory's tables.
+func (d *Dir) OwnsDamage(err error) bool {
+	if page, ok := errors.AsType[*buffer.PageError](err); ok && page.Pool != nil {
+		return d.OwnsBadPage(err)
+	}
+	return IsDamage(err) || IsDataLost(err) || errors.Is(err, frm.ErrDamaged) || errors.Is(err, frm.ErrFormat)
+}
+
+// CheckDefined returns an error that wraps frm.ErrDamaged if a table has data but no .frm file. DDL passes through that state.
+func (d *Dir) CheckDefined(schema, table string) error {
+	n := Name{schema, table, PathOf(schema, table)}
+	if t := d.InferTable(n); (t.Engine != "MEMORY" || t.Partitions != nil) && !d.exists(n.Path+".frm") {
+		return fmt.Errorf("%s.frm: %w: it is missing", n.Path, frm.ErrDamaged)
+	}
+	return nil
 }
 
 // IsReplica reports whether the directory was opened for a cluster.

@@ -19,7 +19,7 @@ func TestTemporaryTableDoesNotDamageAReplica(t *testing.T) {
 	}
 	defer scratch.Close()
 	for pool, want := range map[*buffer.Pool]bool{d.pool: true, scratch.dir.pool: false} {
-		if d.OwnsWrongChecksum(&buffer.PageError{File: "ibdata1", Err: buffer.ErrDamaged, Pool: pool}) != want {
+		if d.OwnsBadPage(&buffer.PageError{File: "ibdata1", Err: buffer.ErrDamaged, Pool: pool}) != want {
 			t.Errorf("the result is not %t", want)
 		}
 	}

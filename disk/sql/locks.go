@@ -129,6 +129,7 @@ func (s *Session) lockAndFind(schema, name string, mode mdl.Mode) (*planner.Sour
 			err = s.acquireMDL(at.Schema, at.Table, name, mode)
 		}
 		if err != nil {
+			s.replica.noteOpenError(schema, name, err)
 			return nil, err
 		}
 	}

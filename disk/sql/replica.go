@@ -48,7 +48,7 @@ type Consensus interface {
 	Resign()
 	// HandOver asks for a planned change of leader, if another replica is fit for it. It must not block.
 	HandOver()
-	// ReportDamage notes that a statement has met a damaged page. It must not block.
+	// ReportDamage notes that a statement has failed on a damaged or missing file. It must not block.
 	ReportDamage(err error)
 	// HasLeader reports whether this replica knows of a leader.
 	HasLeader() bool

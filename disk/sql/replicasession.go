@@ -47,6 +47,7 @@ type replicaSession struct {
 	*Replica
 	session    *Session
 	leaderTerm *leaderTerm // nil: the session only reads
+	unreadable error       // why the statement could not open a table that exists
 	busy       atomic.Bool // it runs a statement, or has a transaction or locked tables
 	usage      usage
 
@@ -272,9 +273,7 @@ func (rs *replicaSession) end(err error) error {
 	if rs.depth--; rs.depth > 0 {
 		return err
 	}
-	if err != nil && rs.dir.OwnsWrongChecksum(err) {
-		rs.consensus.ReportDamage(err)
-	}
+	rs.reportDamage(err)
 	if rs.leaderTerm == nil {
 		rs.locks.endStatement()
 		return err

@@ -129,7 +129,7 @@ func (r *Replica) sumTable(ctx context.Context, c *Client, hangUp func(), q *sum
 	err = s.runAsStatement([]byte("comparing "+q.Schema+"."+q.Table), func() error {
 		var held []string
 		defer s.locks.manager.Release(&s.locks.owner, &held)
-		source, err := s.lockForSum(q, &held)
+		source, err := s.lockForSum(q, r.dir, &held)
 		damaged := isUnreadable(err)
 		if err != nil && !damaged {
 			return err
@@ -173,7 +173,7 @@ func IsDamage(err error) bool {
 
 // lockForSum locks a table's definition, and also its rows if the engine has no read views. It returns nil if there is
 // no such table.
-func (s *Session) lockForSum(q *sumRequest, held *[]string) (*planner.Source, error) {
+func (s *Session) lockForSum(q *sumRequest, dir *datadir.Dir, held *[]string) (*planner.Source, error) {
 	if q.Schema == mysqlSchema && s.replica != nil { // a leader changes the catalogs before it proposes that
 		for _, name := range []string{programsLock, accountsLock} {
 			if err := s.locks.manager.Acquire(&s.locks.owner, name, mdl.Exclusive, held); err != nil {
@@ -186,10 +186,12 @@ func (s *Session) lockForSum(q *sumRequest, held *[]string) (*planner.Source, er
 	}
 	source, err := s.server.tables.Open(q.Schema, q.Table)
 	if errno.IsNoSuchTable(err) {
-		return nil, nil
+		return nil, dir.CheckDefined(q.Schema, q.Table)
 	}
 	if err == nil && source.View == nil {
-		err = s.locks.lockNonTransactional(source)
+		if _, err = dir.Triggers(fileNameOf(source)); err == nil {
+			err = s.locks.lockNonTransactional(source)
+		}
 	}
 	return source, err
 }

@@ -418,6 +418,7 @@ func (s *Session) OpenTable(schema, name, alias string) (*planner.Source, error)
 		if s.locks.lockedTables != nil && alias != "" && !s.calls.inSubStatement() {
 			err = errno.New(errno.TableNotLocked, alias)
 		}
+		s.replica.noteOpenError(schema, name, err)
 		return nil, err
 	}
 	if err := s.acquireMDL(at.Schema, at.Table, alias, mdl.SharedRead); err != nil {
@@ -434,6 +435,8 @@ func (s *Session) OpenTable(schema, name, alias string) (*planner.Source, error)
 	}
 	if err == nil {
 		err = s.checkReadable(found)
+	} else {
+		s.replica.noteOpenError(schema, name, err)
 	}
 	if err == nil {
 		err = s.lockDataOf(found)

@@ -1,0 +1,38 @@
+package sql
+
+import (
+	"cmp"
+	"errors"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/mdl"
+)
+
+// noteOpenError remembers that a table's files are damaged or missing. The statement's final error cannot show that,
+// because LOAD DATA and SIGNAL use the same codes. rs may be nil.
+func (rs *replicaSession) noteOpenError(schema, name string, err error) {
+	switch {
+	case rs == nil:
+	case errno.IsTableFileError(err):
+		rs.unreadable = err
+	case errno.IsNoSuchTable(err) && !strings.HasPrefix(name, disk.AlterCopyPrefix) && rs.dir.CheckDefined(schema, name) != nil:
+		if rs.session.locks.acquire(schema+"."+name, mdl.SharedRead) == nil { // DDL may be creating or dropping it
+			rs.unreadable = cmp.Or(rs.unreadable, rs.dir.CheckDefined(schema, name))
+		}
+	}
+}
+
+// reportDamage tells the group if a statement has failed on a damaged or missing file, which other replicas may have intact.
+func (rs *replicaSession) reportDamage(err error) {
+	unreadable := rs.unreadable
+	rs.unreadable = nil
+	switch {
+	case err != nil && rs.dir.OwnsDamage(err):
+		rs.consensus.ReportDamage(err)
+	case unreadable != nil && (err != nil || errors.Is(unreadable, frm.ErrDamaged)): // DROP TABLE IF EXISTS skips a lost definition
+		rs.consensus.ReportDamage(unreadable)
+	}
+}
