@@ -1,6 +1,7 @@
 package infoschema
 
 import (
+	"cmp"
 	"os"
 	"path/filepath"
 	"slices"
@@ -283,7 +284,7 @@ func formatDefault(t *disk.Table, c *disk.Column) any {
 		return null
 	}
 	if c.Type == disk.TypeBit {
-		return "b'" + strings.TrimLeft(string(appendBits(nil, value)), "0") + "'"
+		return "b'" + cmp.Or(strings.TrimLeft(string(appendBits(nil, value)), "0"), "0") + "'"
 	}
 	text := c.AppendText(nil, value, disk.FormRow)
 	if c.IsText() {

@@ -25,10 +25,10 @@ func (x *keyExtractor) appendLike(found []keyrange.Condition, e *expressions.Lik
 	if !ok || info.CharMin > 1 { // % is not one byte
 		return found
 	}
-	f := p.contextFor(e.Pattern)
-	pattern, _ := f.EvalString(e.Pattern)
+	ctx := p.contextFor(e.Pattern)
+	pattern, _ := ctx.EvalString(e.Pattern)
 	prefix, whole := e.PlainPrefix(pattern)
-	if f.Err != nil || len(prefix) == 0 {
+	if ctx.Err != nil || len(prefix) == 0 {
 		return found
 	}
 	if by := e.Collation(); by.ID != id && (!by.BinaryOrder() || slices.Max(prefix) >= utf8.RuneSelf) { // equal bytes are equal in any collation
@@ -49,11 +49,18 @@ func (x *keyExtractor) appendLike(found []keyrange.Condition, e *expressions.Lik
 	if id != collation.Binary { // a string is compared as if padded with spaces, and some characters sort before a space
 		first = collation.First(id)
 	}
-	found = x.appendLeaf(found, c, keyrange.GreaterOrEqual, filled(first))
+	appendBound := func(op keyrange.Op, fill []byte) {
+		at := len(found)
+		if found = x.appendLeaf(found, c, op, filled(fill)); len(found) > at {
+			found[at].OfLike = true
+		}
+	}
+	appendBound(keyrange.GreaterOrEqual, first)
 	if !whole {
 		if last = collation.Last(id); last == nil {
 			return found
 		}
 	}
-	return x.appendLeaf(found, c, keyrange.LessOrEqual, filled(last))
+	appendBound(keyrange.LessOrEqual, last)
+	return found
 }

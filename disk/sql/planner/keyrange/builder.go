@@ -169,14 +169,14 @@ func (b *Builder) comparisonSet(part int, c *Condition) set {
 		return b.subquerySet(part, c.Subquery)
 	}
 	v, known := b.evaluate(c)
-	if !known || !b.pushComparison(p, c.Op, &v, c.Value.Type()) {
+	if !known || !b.pushComparison(p, c.Op, &v, c.Value.Type(), p.uneven && !c.OfLike) {
 		return nil
 	}
 	return b.finish(mark)
 }
 
 // pushComparison pushes the intervals of "column op v". It returns false if it cannot tell which values match.
-func (b *Builder) pushComparison(p *Part, op Op, v *values.Value, t *values.Type) bool {
+func (b *Builder) pushComparison(p *Part, op Op, v *values.Value, t *values.Type, uneven bool) bool {
 	if v.IsNull() {
 		if op == NullSafeEqual && p.Definition.Nullable() {
 			b.stack = append(b.stack, interval{low: lowest, high: aboveNull})
@@ -184,6 +184,12 @@ func (b *Builder) pushComparison(p *Part, op Op, v *values.Value, t *values.Type
 		return true
 	}
 	stored, fit := b.encode(p, v, t)
+	if uneven && fit == nearest && op >= Less {
+		var ok bool
+		if stored, ok = b.widen(p, stored, op <= LessOrEqual); !ok {
+			fit = unordered
+		}
+	}
 	below, above := cut{stored, before}, cut{stored, after}
 	one := interval{low: aboveNull, high: highest}
 	switch {
@@ -219,7 +225,7 @@ func (b *Builder) subquerySet(part int, q eval.Subquery) set {
 	mark, t, complete := len(b.stack), q.Types()[0], true
 	q.Run(b.ctx, func(row []values.Value) bool {
 		v := row[0]
-		complete = b.pushComparison(&b.key.Parts[part], Equal, &v, t) && len(b.stack)-mark <= subqueryValuesMax
+		complete = b.pushComparison(&b.key.Parts[part], Equal, &v, t, false) && len(b.stack)-mark <= subqueryValuesMax
 		return complete
 	})
 	if !complete {

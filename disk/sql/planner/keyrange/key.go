@@ -37,6 +37,7 @@ type Condition struct {
 	Value    eval.Expression // what the column is compared with
 	Subquery eval.Subquery   // of InSubquery
 	Items    []Condition     // of And and Or
+	OfLike   bool            // a bound of LIKE, which compares character by character
 }
 
 // Restricts reports whether the condition excludes some values of a column, whatever the other columns contain.
@@ -76,7 +77,8 @@ type Key struct {
 type Part struct {
 	Column     int
 	Definition *disk.Column
-	Prefix     int // indexed prefix length in bytes; 0 for the whole value
+	Prefix     int  // indexed prefix length in bytes; 0 for the whole value
+	uneven     bool // a prefix in an uneven collation; see unevenprefix.go
 	form       disk.Form
 	compare    func(a, b []byte) int
 }
@@ -90,7 +92,7 @@ func NewPart(t *disk.Table, k disk.KeyPart, form disk.Form) Part {
 	}
 	switch {
 	case c.Type.IsString() && c.IsText():
-		p.compare = collation.Comparer(c.Collation)
+		p.compare, p.uneven = collation.Comparer(c.Collation), k.Prefix && isUneven(c.Collation)
 	case c.Type == disk.TypeFloat:
 		p.compare = compareFloats
 	case c.Type == disk.TypeDouble:
