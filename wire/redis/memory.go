@@ -31,6 +31,9 @@ type smallLimit struct {
 	bytes  int64
 	policy string
 	full   atomic.Bool // the limit is exceeded, and nothing may be evicted
+	// searchedAt is 1 + the server's number of changes when a search last found nothing to evict; 0: search again. Such
+	// a search reads the whole index, so only a change or a tick repeats it.
+	searchedAt atomic.Int64
 }
 
 func (l *smallLimit) isFull() bool { return l != nil && l.full.Load() }
@@ -115,7 +118,11 @@ func (w *worker) holdLimit(limit *smallLimit) {
 	if over && !w.locked && srv.oldestScript() == nil && w.Handle.RemoveFlushed(w.SeenMS) {
 		over = w.usedMemory() > limit.bytes
 	}
-	for over && limit.policy != "noeviction" && srv.knobs.smallLimit.Load() == limit && w.evictOne(limit.policy) {
+	for over && limit.policy != "noeviction" && srv.knobs.smallLimit.Load() == limit {
+		if at := 1 + srv.changes(); at == limit.searchedAt.Load() || !w.evictOne(limit.policy) {
+			limit.searchedAt.Store(at)
+			break
+		}
 		over = w.usedMemory() > limit.bytes
 	}
 	limit.full.Store(over)

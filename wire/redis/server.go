@@ -208,6 +208,7 @@ func (s *Server) Tick(loop int, nowMS int64) {
 			s.workers[0].processEndedKeys()
 		}
 		if limit := s.knobs.smallLimit.Load(); limit != nil {
+			limit.searchedAt.Store(0) // memcache and replication also store keys
 			s.workers[0].holdLimit(limit)
 		}
 		if len(s.replica.Replicas.All()) > 0 {
