@@ -64,3 +64,20 @@ func TestSecondImportThroughAnotherNode(t *testing.T) {
 		t.Error(err)
 	}
 }
+
+func TestImportSplitsTransactionsAcrossSlots(t *testing.T) {
+	testenv.LongOnly(t)
+	nodes, original := startRedisPair(t, ""), redistest.Start(t, "--repl-diskless-sync-delay", "0")
+	source, a, b := original.Dial(), keyOf(nodes[0], "k"), keyOf(nodes[1], "k")
+	var p migration.Progress
+	ctx, stop := context.WithCancel(t.Context())
+	config, done := importThrough(t, original, nodes[0]), make(chan error, 1)
+	go func() { done <- migration.Run(ctx, config, &p) }()
+	testenv.Await(t, "the dump", func() bool { return p.Following.Load() || len(done) > 0 })
+	runLines(source, "", "mset "+a+" 10 "+b+" 20", "multi", "incr "+a, "decr "+b, "expire "+b+" 1000", "exec")
+	stop()
+	if err := <-done; err != nil || p.Refused.Load()+p.Missing.Load() != 0 {
+		t.Errorf("%d refused, %d missing: %v", p.Refused.Load(), p.Missing.Load(), err)
+	}
+	wantReply(t, redisClient(t, nodes[0]), "11\r\n$2\r\n19", "mget", a, b)
+}

@@ -149,6 +149,7 @@ type migration struct {
 	oldKeys     keySet       // that the target had before, and the source has not replaced
 	watch       *targetWatch // nil for a replica
 	claim       *link        // see claimSource; may be nil
+	splitter
 	switchover
 	postponement
 }
@@ -364,7 +365,7 @@ func (m *migration) follow() error {
 		at += n
 		s.applied.Add(int64(n))
 		if whole {
-			if err := m.apply(in.Args); err != nil {
+			if err := m.applySplit(in.Args); err != nil {
 				return err
 			}
 			continue

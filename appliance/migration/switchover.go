@@ -42,6 +42,8 @@ func (m *migration) prepareImport(ctx context.Context) error {
 		return err
 	}
 	m.postpones, m.watch = true, watchTarget(m.target)
+	_, isCluster := m.target.(*clusterTarget)
+	m.splits = isCluster || c.Target.mayHaveOtherOwners(m.watch.before[0])
 	switch {
 	case errors.Is(err, errRefused) && !errors.Is(err, errLogin) && c.Pause > 0:
 		return fmt.Errorf("%w: --pause needs INFO: %w", ErrSource, err)
