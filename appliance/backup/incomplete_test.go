@@ -16,14 +16,29 @@ func TestBackupRefusesMissingFiles(t *testing.T) {
 	s := startLogging(t)
 	s.Must("CREATE DATABASE d; USE d; CREATE TABLE i (a INT); CREATE TABLE p (a INT) PARTITION BY HASH (a) PARTITIONS 2; CREATE VIEW v AS SELECT 1; " +
 		"CREATE TABLE m (a INT) ENGINE=MyISAM; CREATE TABLE z (a INT) ENGINE=ARCHIVE; CREATE TABLE c (a INT NOT NULL) ENGINE=CSV; " +
-		"SET GLOBAL innodb_file_format = Barracuda; CREATE TABLE k (a INT) KEY_BLOCK_SIZE = 1; CREATE TEMPORARY TABLE brief (a INT)")
+		"SET GLOBAL innodb_file_format = Barracuda; CREATE TABLE k (a INT) KEY_BLOCK_SIZE = 1; CREATE TEMPORARY TABLE brief (a INT); " +
+		"CREATE TABLE q (a INT) ENGINE=MyISAM PARTITION BY HASH (a) PARTITIONS 2; CREATE TABLE r (a INT) ENGINE=ARCHIVE PARTITION BY HASH (a) PARTITIONS 2; " +
+		"CREATE TABLE u (a INT) ENGINE=MERGE UNION=(m); CREATE TRIGGER g BEFORE INSERT ON i FOR EACH ROW SET NEW.a = 1; " +
+		"INSERT INTO z VALUES (1); INSERT INTO c VALUES (1); FLUSH TABLES; INSERT INTO r VALUES (1); INSERT INTO c VALUES (2); " +
+		"CREATE TABLE big (v MEDIUMTEXT NOT NULL) ENGINE=CSV SELECT REPEAT('x', 600000) v FROM c")
 	refuse := func(name string) {
 		wantRefusal(t, name+": a file is missing or truncated", "backup", s.at("second"), "--pid", strconv.Itoa(s.Pid()))
 	}
-	for _, name := range []string{"ibdata1", "d/i.ibd", "d/p#P#p1.ibd", "d/m.MYD", "d/z.ARZ", "d/c.CSV"} {
+	for _, name := range []string{"ibdata1", "d/i.ibd", "d/p#P#p1.ibd", "d/m.MYD", "d/z.ARZ", "d/c.CSV", "d/q#P#p1.MYD", "d/q#P#p0.MYI", "d/r#P#p0.ARZ", "d/u.MRG"} {
 		must(t, os.Rename(s.at("data/"+name), s.at("away")))
 		refuse(name)
 		must(t, os.Rename(s.at("away"), s.at("data/"+name)))
+	}
+	for name, cut := range map[string]int{"d/z.ARZ": 1, "d/c.CSV": 2, "d/u.MRG": 2, "d/i.TRG": -1, "d/i.frm": 1, "d/v.frm": 2, "d/q.par": 4, "d/db.opt": -1} {
+		whole, err := os.ReadFile(s.at("data/" + name))
+		must(t, err)
+		if cut < 0 {
+			must(t, os.Remove(s.at("data/"+name)))
+		} else {
+			must(t, os.Truncate(s.at("data/"+name), int64(len(whole)-cut)))
+		}
+		wantRefusal(t, name, "backup", s.at("second"), "--pid", strconv.Itoa(s.Pid()))
+		must(t, os.WriteFile(s.at("data/"+name), whole, 0o660))
 	}
 	s.backUp()
 	s.Stop()

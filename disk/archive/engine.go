@@ -23,14 +23,16 @@ const (
 type Engine struct {
 	disk  dio.FS
 	write bool
+	boot  uint32
 
 	mu    sync.Mutex
 	files map[string]*file
 }
 
-// New returns the engine of a data directory. write allows changes.
-func New(folder dio.FS, write bool) *Engine {
-	return &Engine{disk: folder, write: write, files: map[string]*file{}}
+// New returns the engine of a data directory. write allows changes. boot is dio.Boot, or 0 for a file system that is not
+// the host's.
+func New(folder dio.FS, write bool, boot uint32) *Engine {
+	return &Engine{disk: folder, write: write, boot: boot, files: map[string]*file{}}
 }
 
 // Open opens a table.
@@ -77,6 +79,7 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 	if d != nil && d.AutoIncrement > 0 {
 		h.put(autoIncrementAt, d.AutoIncrement-1)
 	}
+	h.seal()
 	if err = f.Truncate(0); err == nil {
 		_, err = f.WriteAt(append(h[:], definition...), 0)
 	}

@@ -4,6 +4,7 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"hash/crc32"
 	"io"
 	"path"
 	"sync"
@@ -26,7 +27,9 @@ type file struct {
 	highest   uint64  // no row has a higher AUTO_INCREMENT value; the counter of a new table may be ahead of it
 	writer    *writer // nil: no stream is open
 	unflushed bool
-	failed    error // a write has failed; the file is recovered when it is next opened
+	opened    header // as it is on disk while a stream is open
+	added     uint32 // the CRC of the rows since then
+	failed    error  // a write has failed; the file is recovered when it is next opened
 	row       []byte
 }
 
@@ -59,8 +62,10 @@ func (f *file) open(t *disk.Table) (err error) {
 	if f.size, err = f.data.Size(); err == nil {
 		f.header, err = readHeader(f.data, f.size)
 	}
-	if err == nil && f.header[dirtyAt] != 0 {
+	if err == nil && (f.header[dirtyAt] != 0 || f.header.hasChanged()) {
 		err = f.recover(t)
+	} else if err == nil && f.engine.write && f.header.get(checkpointAt) > uint64(f.size) { // rows that are added could not be read
+		err = fmt.Errorf("%w: the file is truncated; restore it, or save its readable rows with panda export", ErrDamaged)
 	}
 	if err != nil {
 		f.data.Close()
@@ -72,7 +77,8 @@ func (f *file) open(t *disk.Table) (err error) {
 	return nil
 }
 
-// recover counts the complete rows of a file that was not closed. If it may write, it moves them to a new file.
+// recover counts the complete rows of a file that was not closed, or whose header has changed. If it may write, it moves
+// them to a new file.
 func (f *file) recover(t *disk.Table) (err error) {
 	h, start := *f.header, int64(f.header.get(startAt))
 	h.put(rowsAt, 0)
@@ -89,23 +95,33 @@ func (f *file) recover(t *disk.Table) (err error) {
 	}
 	var row []byte
 	values, padded, counter := make([][]byte, len(t.Columns)), make([][]byte, len(t.Columns)), counterColumn(t)
-	for r := newReader(f.data, start, f.size); err == nil; {
-		if row, err = r.readRow(row); err == io.EOF || errors.Is(err, ErrDamaged) || err == nil && !parseRow(values, padded, t, row) {
+	added := newAddedRows(f.header, f.engine.boot)
+	for r := newReader(f.data, start, f.size, readsAll); err == nil; {
+		if row, err = r.readRow(row); errors.Is(err, errChecksum) && h.get(rowsAt) <= f.header.get(rowsAt) { // no crash tears a closed stream
+			break
+		}
+		if err == io.EOF || errors.Is(err, ErrDamaged) || err == nil && !parseRow(values, padded, t, row) {
 			err = nil
 			break
 		}
 		if err != nil {
 			break
 		}
+		if h.get(rowsAt) >= f.header.get(rowsAt) {
+			added.add(row)
+		}
 		if h.noteRow(lengthBytes + len(row)); counter >= 0 {
 			h.put(autoIncrementAt, max(h.get(autoIncrementAt), counterValue(&t.Columns[counter], values[counter])))
 		}
 		if w != nil {
-			err = errors.Join(w.write(binary.LittleEndian.AppendUint32(nil, uint32(len(row)))), w.write(row))
+			err = w.write(append(binary.LittleEndian.AppendUint32(nil, uint32(len(row))), row...))
 		}
 	}
 	if err == nil && h.get(rowsAt) < f.header.get(rowsAt) { // the header counts only streams that were closed
 		err = fmt.Errorf("%w: only %d of its %d rows can be read", ErrDamaged, h.get(rowsAt), f.header.get(rowsAt))
+	}
+	if err == nil && added.isMissing {
+		err = ErrRowsLost
 	}
 	if f.header = &h; w == nil {
 		return err
@@ -125,6 +141,8 @@ func (f *file) recover(t *disk.Table) (err error) {
 
 func (f *file) writeHeader(dirty byte) error {
 	f.header[dirtyAt] = dirty
+	f.header.seal()
+	f.opened, f.added = *f.header, 0
 	if _, err := f.data.WriteAt(f.header[:], 0); err != nil {
 		return err
 	}
@@ -168,6 +186,7 @@ func (f *file) insert(t *disk.Table, values [][]byte) error {
 	f.row, f.unflushed = appendRow(f.row[:0], t, values), true
 	if f.failed = f.writer.write(f.row); f.failed == nil {
 		f.header.noteRow(len(f.row))
+		f.added = crc32.Update(f.added, crc32.IEEETable, f.row[lengthBytes:])
 		f.highest = last
 		f.header.put(autoIncrementAt, max(last, f.header.get(autoIncrementAt)))
 	}
@@ -181,7 +200,9 @@ func (f *file) insert(t *disk.Table, values [][]byte) error {
 func (f *file) flush() error {
 	if f.unflushed && f.failed == nil {
 		f.failed, f.unflushed = f.writer.flush(), false
-		f.size = f.writer.end
+		if f.size = f.writer.end; f.failed == nil {
+			f.saveAdded()
+		}
 	}
 	return f.failed
 }

@@ -9,7 +9,8 @@ import (
 
 // Offsets in the header. The fields in between are left as they are.
 const (
-	frmAt           = 5 // position and length
+	frmAt           = 5  // position and length
+	checkAt         = 13 // 8 bytes that MySQL sets to zero; see checksum.go
 	startAt         = 21
 	rowsAt          = 29
 	checkpointAt    = 45

@@ -12,41 +12,75 @@ import (
 	"slices"
 )
 
-const bufferBytes = 64 << 10
+const (
+	bufferBytes = 64 << 10
+	// streamBytes is the most content that panda writes into a stream of several rows. A reader verifies that much before
+	// it returns any of it.
+	streamBytes = 1 << 20
+)
+
+var errChecksum = fmt.Errorf("%w: a checksum is wrong", ErrDamaged)
+
+// A tolerance says after which errors a reader still returns the content that precedes them.
+type tolerance int
+
+const (
+	readsVerified   tolerance = iota
+	readsOpenStream           // the last stream has no end yet
+	readsAll
+)
 
 // A reader returns the content of consecutive deflate streams, and verifies each one's trailer.
 type reader struct {
-	file    *io.SectionReader
-	input   *bufio.Reader
-	inflate io.Reader // nil: between two streams
-	sum     uint32
+	file      *io.SectionReader
+	input     *bufio.Reader
+	tolerance tolerance
+	inflate   io.Reader // nil: between two streams
+	sum       uint32
+	content   bytes.Buffer
+	err       error // follows content
 }
 
-func newReader(f io.ReaderAt, from, to int64) *reader {
-	r := &reader{file: io.NewSectionReader(f, from, to-from)}
+func newReader(f io.ReaderAt, from, to int64, t tolerance) *reader {
+	r := &reader{file: io.NewSectionReader(f, from, to-from), tolerance: t}
 	r.input = bufio.NewReaderSize(r.file, bufferBytes)
 	return r
 }
 
-func (r *reader) Read(b []byte) (n int, err error) {
-	for n == 0 && err == nil {
-		if r.inflate == nil {
-			if _, err := r.input.Peek(1); err != nil {
-				return 0, err
-			}
-			r.inflate, r.sum = flate.NewReader(r.input), 0
+func (r *reader) Read(b []byte) (int, error) {
+	for r.content.Len() == 0 {
+		if r.err != nil {
+			return 0, r.err
 		}
-		n, err = r.inflate.Read(b)
-		if r.sum = crc32.Update(r.sum, crc32.IEEETable, b[:n]); err != io.EOF {
-			break
+		r.err = r.fill()
+		if r.err != nil && r.tolerance != readsAll && (r.tolerance == readsVerified || r.err != io.ErrUnexpectedEOF) {
+			r.content.Reset()
 		}
-		var trailer [8]byte
-		if _, err = io.ReadFull(r.input, trailer[:]); err == nil && binary.LittleEndian.Uint32(trailer[:]) != r.sum {
-			return 0, fmt.Errorf("%w: a checksum is wrong", ErrDamaged)
-		}
-		r.inflate = nil
 	}
-	return n, err
+	return r.content.Read(b)
+}
+
+// fill reads the rest of a stream, or the next part of a long one.
+func (r *reader) fill() error {
+	if r.inflate == nil {
+		if _, err := r.input.Peek(1); err != nil {
+			return err
+		}
+		r.inflate, r.sum = flate.NewReader(r.input), 0
+	}
+	_, err := io.CopyN(&r.content, r.inflate, streamBytes+1)
+	if r.sum = crc32.Update(r.sum, crc32.IEEETable, r.content.Bytes()); err != io.EOF {
+		return err
+	}
+	r.inflate = nil
+	var trailer [8]byte
+	switch _, err = io.ReadFull(r.input, trailer[:]); {
+	case err == io.EOF:
+		return io.ErrUnexpectedEOF
+	case err == nil && binary.LittleEndian.Uint32(trailer[:]) != r.sum:
+		return errChecksum
+	}
+	return err
 }
 
 // readRow reads the next row into b, without its length. It returns io.EOF at the end of the last stream.
@@ -69,7 +103,7 @@ func (r *reader) readRow(b []byte) ([]byte, error) {
 	return b, err
 }
 
-// A writer appends one deflate stream to a file.
+// A writer appends deflate streams to a file.
 type writer struct {
 	file      io.WriterAt
 	end       int64 // offset of the end of the written data
@@ -85,6 +119,13 @@ func newWriter(f io.WriterAt, end int64) *writer {
 }
 
 func (w *writer) write(row []byte) error {
+	if w.size > 0 && int(w.size)+len(row) > streamBytes {
+		if err := w.finish(); err != nil {
+			return err
+		}
+		w.deflate.Reset(&w.pending)
+		w.sum, w.size = 0, 0
+	}
 	w.sum, w.size = crc32.Update(w.sum, crc32.IEEETable, row), w.size+uint32(len(row))
 	if _, err := w.deflate.Write(row); err != nil || w.pending.Len() < bufferBytes {
 		return err

@@ -76,7 +76,13 @@ type cursor struct {
 func (t *table) Scan(s *disk.Scan) (disk.Cursor, error) {
 	t.mu.Lock()
 	err, columns := t.flush(), len(t.definition.Columns)
-	c := &cursor{table: t, reader: newReader(t.data, int64(t.header.get(startAt)), t.size), left: t.header.get(rowsAt), closed: t.header[dirtyAt] == 0}
+	c := &cursor{table: t, left: t.header.get(rowsAt), closed: t.header[dirtyAt] == 0}
+	c.reader = newReader(t.data, int64(t.header.get(startAt)), t.size, readsVerified)
+	if !t.engine.write { // an export saves what it can, and reports the damage at its end
+		c.reader.tolerance = readsAll
+	} else if !c.closed {
+		c.reader.tolerance = readsOpenStream
+	}
 	c.padded, c.row = make([][]byte, columns), disk.Row{Form: disk.FormRow, Values: make([][]byte, columns)}
 	negative := int64(t.header.get(autoIncrementAt)) < 0
 	t.mu.Unlock()

@@ -86,8 +86,8 @@ func TestLines(t *testing.T) {
 	} {
 		folder := diotest.New()
 		write(t, folder, "t.CSV", text)
-		writeMeta(folder, "t", 0, false)
-		r, err := New(folder, true, nil).Open(definition())
+		writeMeta(folder, "t", meta{closed: true}, false)
+		r, err := New(folder, true, 0, nil).Open(definition())
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -113,7 +113,7 @@ func row(a int, b string) [][]byte {
 
 func begin(t *testing.T, folder dio.FS) (disk.OpenTable, disk.Transaction) {
 	t.Helper()
-	e := New(folder, true, nil)
+	e := New(folder, true, 0, nil)
 	r, err := e.Open(definition())
 	if err != nil {
 		t.Fatal(err)
@@ -166,7 +166,7 @@ func textOf(t *testing.T, folder dio.FS, name string) string {
 // TestChanges checks MySQL 5.5.9's row order, in which updated rows come first, and that a running scan is unaffected.
 func TestChanges(t *testing.T) {
 	folder := diotest.New()
-	if err := New(folder, true, nil).Create(definition(), nil); err != nil {
+	if err := New(folder, true, 0, nil).Create(definition(), nil); err != nil {
 		t.Fatal(err)
 	}
 	r, x := begin(t, folder)
@@ -218,8 +218,8 @@ func TestChanges(t *testing.T) {
 	if err := errors.Join(x.Commit(), r.Close()); err != nil {
 		t.Fatal(err)
 	}
-	if rows, whole := readMeta(folder, "t"); rows != 4 || !whole {
-		t.Errorf("the .CSM says %d rows, closed: %v", rows, whole)
+	if m := readMeta(folder, "t"); m.rows != 4 || !m.closed {
+		t.Errorf("the .CSM says %d rows, closed: %v", m.rows, m.closed)
 	}
 }
 
@@ -229,7 +229,7 @@ func TestCut(t *testing.T) {
 	for used, want := range map[bool]string{true: "1,a,a,1\n7,\"b\",\"\x00a\",7\n", false: "1,a,a,1\n2,\"b\n7,\"b\",\"\x00a\",7\n"} {
 		folder := diotest.New()
 		write(t, folder, "t.CSV", "1,a,a,1\n2,\"b")
-		writeMeta(folder, "t", 1, used)
+		writeMeta(folder, "t", meta{rows: 1, closed: !used}, false)
 		r, x := begin(t, folder)
 		if rows, err := read(t, r); len(rows) != 1 || err != nil {
 			t.Errorf("%v %v", rows, err)
@@ -247,7 +247,7 @@ func TestTruncated(t *testing.T) {
 	for text, refused := range map[string]bool{"1,a,a,1\n2,\"b": true, "1,a,a,1": true, "1,a,a,1\n": false, "1,a,a,1\r\n\x1a": false, "": false} {
 		folder := diotest.New()
 		write(t, folder, "t.CSV", text)
-		writeMeta(folder, "t", 2, false)
+		writeMeta(folder, "t", meta{rows: 2, closed: true}, false)
 		r, x := begin(t, folder)
 		if err := x.Insert(r, row(7, "b")); (err != nil) != refused || refused && textOf(t, folder, "t.CSV") != text {
 			t.Errorf("%q: %v", text, err)
@@ -259,7 +259,7 @@ func TestTruncated(t *testing.T) {
 func TestTornLineIsNoTruncation(t *testing.T) {
 	folder := diotest.New()
 	write(t, folder, "t.CSV", "1,a,a,1\n2,a,a,2\n")
-	writeMeta(folder, "t", 2, false)
+	writeMeta(folder, "t", meta{rows: 2, closed: true}, false)
 	folder = folder.Crash(diotest.Tears(1)[2]) // which keeps all writes
 	r, x := begin(t, folder)
 	for _, id := range []uint64{0, 8} {
@@ -281,7 +281,7 @@ func TestTornLineIsNoTruncation(t *testing.T) {
 // TestReplaced reads a file that replaced the table's own before its first use.
 func TestReplaced(t *testing.T) {
 	folder := diotest.New()
-	if err := New(folder, true, nil).Create(definition(), nil); err != nil {
+	if err := New(folder, true, 0, nil).Create(definition(), nil); err != nil {
 		t.Fatal(err)
 	}
 	r, _ := begin(t, folder)

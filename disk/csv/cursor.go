@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
@@ -19,6 +18,9 @@ type lines struct {
 	at     int64  // where the next line begins
 	buffer []byte // data read from the file
 	start  int64  // file offset of buffer
+
+	read prefix
+	want *prefix // what read must be at the end; nil: unknown
 }
 
 // readBytes is the size of one read.
@@ -51,6 +53,9 @@ func (l *lines) next() (line []byte, at int64, err error) {
 		if n == 0 { // another program has truncated the file
 			l.size = l.start + int64(kept)
 		}
+		if l.read.add(l.buffer[kept:]); l.want != nil && l.read.Size == l.size && l.read != *l.want {
+			return nil, 0, ErrMismatch
+		}
 	}
 }
 
@@ -68,15 +73,16 @@ type cursor struct {
 }
 
 // Scan starts a full table scan. CSV tables have no indexes.
-func (t *table) Scan(s *disk.Scan) (disk.Cursor, error) { return t.scan(s, math.MaxInt64) }
+func (t *table) Scan(s *disk.Scan) (disk.Cursor, error) { return t.scan(s, nil) }
 
 // A past is a view of a table without the rows that were added later.
 type past struct {
 	*table
-	end int64
+	of   *file
+	rows prefix
 }
 
-func (p *past) Scan(s *disk.Scan) (disk.Cursor, error) { return p.scan(s, p.end) }
+func (p *past) Scan(s *disk.Scan) (disk.Cursor, error) { return p.scan(s, p) }
 
 // AppendsAtEnd returns true, because new rows are always appended.
 func (t *table) AppendsAtEnd() bool { return true }
@@ -86,10 +92,10 @@ func (t *table) CurrentRows() disk.OpenTable {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.open() // a later scan reports the error
-	return &past{t, t.end}
+	return &past{t, t.file, t.content}
 }
 
-func (t *table) scan(s *disk.Scan, end int64) (disk.Cursor, error) {
+func (t *table) scan(s *disk.Scan, p *past) (disk.Cursor, error) {
 	if s.Index >= 0 {
 		return nil, fmt.Errorf("%s: the table has no indexes", t.definition)
 	}
@@ -99,7 +105,12 @@ func (t *table) scan(s *disk.Scan, end int64) (disk.Cursor, error) {
 		return nil, err
 	}
 	t.file.users++
-	c := &cursor{lines: lines{file: t.file, size: min(t.end, end)}, table: t, used: t.file, changed: slices.Clone(t.changed), wanted: s.Columns}
+	c := &cursor{lines: lines{file: t.file, size: t.content.Size, want: new(t.content)}, table: t, used: t.file, changed: slices.Clone(t.changed), wanted: s.Columns}
+	if p != nil && p.rows.Size < c.size {
+		if c.size, c.want = p.rows.Size, nil; p.of == t.file {
+			c.want = &p.rows
+		}
+	}
 	c.values = make([][]byte, len(t.definition.Columns))
 	c.row = disk.Row{Form: disk.FormRow, Values: make([][]byte, len(c.values)), ID: c.id[:]}
 	return c, nil
@@ -108,6 +119,9 @@ func (t *table) scan(s *disk.Scan, end int64) (disk.Cursor, error) {
 func (c *cursor) Next() (*disk.Row, error) {
 	for {
 		line, at, err := c.line()
+		if errors.Is(err, ErrMismatch) {
+			err = c.table.refuse(err)
+		}
 		if line == nil || err != nil {
 			return nil, err
 		}

@@ -15,12 +15,20 @@
 // written by hand may omit the quotes. Strings are in their column's character set, and a TIMESTAMP
 // is in the machine's time zone.
 //
-// Users edit and replace these files, so only two kinds of damage can be detected: a line that is no row, and a
-// file that has become shorter and ends inside a line.
+// # Checksums
+//
+// MySQL writes zeros into 24 bytes of the .CSM file whenever it closes the table or begins to append. Panda puts a mark
+// there, and the checksums after the 35 bytes, so they apply only while no other program has written the table.
+//
+// They say how the .CSV file must begin. A user may therefore append lines, or fill an empty table by replacing its
+// file; any other edit needs Engine.Repair. A table's first use reads the whole file, and each scan that reaches the end
+// verifies it again. Each statement saves the checksum of the rows that it has added, without a sync. After the host has
+// restarted, only the checksum of the synced rows counts, since a power failure may have taken the others.
 //
 // # Invariants
 //
 //  1. A scan reads the file that it opened to its end, whatever happens to the table meanwhile.
 //  2. Inserts append to the file. Updates and deletes are held in memory until the statement ends.
 //     Then a new file, which begins with the updated rows, atomically replaces the old one.
+//  3. At any moment of a crash, the file begins as its saved checksums say.
 package csv

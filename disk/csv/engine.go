@@ -19,13 +19,14 @@ const (
 type Engine struct {
 	disk    dio.FS
 	write   bool
+	boot    uint32
 	damaged func(error) // receives the error of each skipped line; nil: no line is skipped
 }
 
 // New returns the engine of a data directory. write allows changes. Unreadable lines are reported to damaged and
-// skipped; if damaged is nil, they are errors.
-func New(folder dio.FS, write bool, damaged func(error)) *Engine {
-	return &Engine{folder, write, damaged}
+// skipped; if damaged is nil, they are errors. boot is dio.Boot, or 0 for a file system that is not the host's.
+func New(folder dio.FS, write bool, boot uint32, damaged func(error)) *Engine {
+	return &Engine{folder, write, boot, damaged}
 }
 
 // Create makes an empty table's files.
@@ -34,8 +35,14 @@ func (e *Engine) Create(t *disk.Table, _ *disk.Details) error {
 	if err != nil {
 		return err
 	}
-	err = errors.Join(f.Truncate(0), f.Sync(), f.Close(), writeMeta(e.disk, t.Path, 0, false))
-	return errors.Join(err, e.disk.SyncFolder(path.Dir(t.Path)))
+	size, err := f.Size()
+	if err == nil { // first, since every file matches the checksums of an empty one
+		err = writeMeta(e.disk, t.Path, meta{closed: true, sums: &checksums{}}, size > 0)
+	}
+	if err == nil {
+		err = errors.Join(f.Truncate(0), f.Sync())
+	}
+	return errors.Join(err, f.Close(), e.disk.SyncFolder(path.Dir(t.Path)))
 }
 
 // Drop removes a table's files.
@@ -71,7 +78,5 @@ func (e *Engine) Begin(disk.TransactionOptions) (disk.Transaction, error) {
 
 // Open opens a table. Its file is opened when it is needed.
 func (e *Engine) Open(definition *disk.Table) (disk.OpenTable, error) {
-	t := &table{engine: e, definition: definition}
-	t.count, _ = readMeta(e.disk, definition.Path)
-	return t, nil
+	return &table{engine: e, definition: definition, count: readMeta(e.disk, definition.Path).rows}, nil
 }

@@ -3,45 +3,68 @@ package csv
 import (
 	"encoding/binary"
 	"errors"
+	"hash/crc32"
 
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
 const (
 	metaEnd     = ".CSM"
-	metaBytes   = 35
+	metaBytes   = 35 // as MySQL writes it
 	metaMark    = 0xfe
 	metaVersion = 1
 	metaRows    = 2  // offset of the row count
+	metaSums    = 10 // offset of sumsMagic, and of the CRC of the checksums that follow MySQL's bytes
 	metaUsed    = 34 // offset of the in-use flag
+
+	sumsMagic = "PCR1"
 )
 
-// readMeta returns a table's row count. ok is false if the table was not closed or the count is unknown.
-func readMeta(folder dio.FS, path string) (rows int64, ok bool) {
-	f, err := folder.Open(path+metaEnd, dio.ReadOnly)
-	if err != nil {
-		return 0, false
-	}
-	defer f.Close()
-	var meta [metaBytes]byte
-	if _, err = f.ReadAt(meta[:], 0); err != nil || meta[0] != metaMark || meta[1] != metaVersion {
-		return 0, false
-	}
-	return int64(binary.LittleEndian.Uint64(meta[metaRows:])), meta[metaUsed] == 0
+// A meta is the content of a .CSM file.
+type meta struct {
+	rows   int64
+	closed bool       // the table was closed properly, and rows is known
+	sums   *checksums // nil: another program has written the file last, or it is damaged
 }
 
-func writeMeta(folder dio.FS, path string, rows int64, used bool) error {
+func readMeta(folder dio.FS, path string) (m meta) {
+	f, err := folder.Open(path+metaEnd, dio.ReadOnly)
+	if err != nil {
+		return m
+	}
+	defer f.Close()
+	var sums checksums
+	data := make([]byte, metaBytes+binary.Size(sums))
+	n, _ := f.ReadAt(data, 0)
+	if n < metaBytes || data[0] != metaMark || data[1] != metaVersion {
+		return m
+	}
+	m.rows, m.closed = int64(binary.LittleEndian.Uint64(data[metaRows:])), data[metaUsed] == 0
+	sum, isMarked := binary.LittleEndian.Uint32(data[metaSums+len(sumsMagic):]), string(data[metaSums:][:len(sumsMagic)]) == sumsMagic
+	if _, err = binary.Decode(data[metaBytes:n], binary.LittleEndian, &sums); err == nil && isMarked && sum == crc32.Checksum(data[metaBytes:], castagnoli) {
+		m.sums = &sums
+	}
+	return m
+}
+
+// writeMeta overwrites the file in one write, which lies within one disk sector.
+func writeMeta(folder dio.FS, path string, m meta, durably bool) error {
+	data := make([]byte, metaBytes)
+	data[0], data[1] = metaMark, metaVersion
+	binary.LittleEndian.PutUint64(data[metaRows:], uint64(m.rows))
+	if !m.closed {
+		data[metaUsed] = 1
+	}
+	if m.sums != nil {
+		data, _ = binary.Append(data, binary.LittleEndian, m.sums) // fails only for a type without a fixed size
+		copy(data[metaSums:], sumsMagic)
+		binary.LittleEndian.PutUint32(data[metaSums+len(sumsMagic):], crc32.Checksum(data[metaBytes:], castagnoli))
+	}
 	f, err := folder.Open(path+metaEnd, dio.Create)
 	if err != nil {
 		return err
 	}
-	var meta [metaBytes]byte
-	meta[0], meta[1] = metaMark, metaVersion
-	binary.LittleEndian.PutUint64(meta[metaRows:], uint64(rows))
-	if used {
-		meta[metaUsed] = 1
-	}
-	if _, err = f.WriteAt(meta[:], 0); err == nil && used { // or a line that a power failure tears would look like a truncation
+	if _, err = f.WriteAt(data, 0); err == nil && durably {
 		err = f.Sync()
 	}
 	return errors.Join(err, f.Close())

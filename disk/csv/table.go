@@ -4,9 +4,9 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
+	"io"
 	"io/fs"
 	"path"
-	"strings"
 	"sync"
 
 	"github.com/pandabeardb/panda/disk"
@@ -19,14 +19,17 @@ type table struct {
 	engine     *Engine
 	definition *disk.Table
 
-	mu      sync.RWMutex
-	file    *file // nil until it is first needed
-	end     int64 // end offset of the last line
-	count   int64
-	used    bool           // the in-use flag is set in the .CSM
-	changed [][]byte       // lines of updated rows, with which the next file begins; nil: deleted since
-	gone    map[int64]bool // offsets of the lines that the next file omits
-	closed  bool
+	mu       sync.RWMutex
+	file     *file  // nil until it is first needed
+	content  prefix // the file up to the end of its last line
+	synced   prefix // of a table in use
+	count    int64
+	used     bool           // the in-use flag is set in the .CSM
+	isSealed bool           // the .CSM has the checksum of the whole file
+	changed  [][]byte       // lines of updated rows, with which the next file begins; nil: deleted since
+	gone     map[int64]bool // offsets of the lines that the next file omits
+	refusal  error          // of a file with a wrong checksum, which is not read again for each statement
+	closed   bool
 }
 
 // A file is an open .CSV file, which cursors may still be reading.
@@ -35,11 +38,28 @@ type file struct {
 	users int // under the table's lock
 }
 
-// open opens the current .CSV file, unless it is open already.
+// open opens and verifies the current .CSV file, unless it is open already.
 func (t *table) open() error {
-	if t.closed || t.file != nil {
+	if t.closed || t.file != nil || t.refusal != nil {
 		return t.usable()
 	}
+	if err := t.openFile(); err != nil {
+		return err
+	}
+	damage, err := t.load()
+	if err == nil && damage != nil {
+		if err = t.refuse(damage); damage == ErrMismatch {
+			t.refusal = err
+		}
+	}
+	if err != nil {
+		t.file.Close()
+		t.file, t.content = nil, prefix{}
+	}
+	return err
+}
+
+func (t *table) openFile() error {
 	mode := dio.ReadOnly
 	if t.engine.write {
 		mode = 0
@@ -48,60 +68,17 @@ func (t *table) open() error {
 	if errors.Is(err, fs.ErrNotExist) && t.engine.write {
 		return errno.FileMissing(errno.CantStatFile, t.definition.Path+dataEnd)
 	}
-	if err != nil {
-		return err
+	if err == nil {
+		t.file = &file{f, 1}
 	}
-	size, err := f.Size()
-	if err != nil {
-		return errors.Join(err, f.Close())
-	}
-	t.file, t.end = &file{f, 1}, size
-	var whole bool
-	if t.count, whole = readMeta(t.engine.disk, t.definition.Path); !whole {
-		return t.recount() // the table was not closed properly
-	}
-	if err = t.checkEnd(); err != nil {
-		t.file, t.end = nil, 0
-		return errors.Join(err, f.Close())
-	}
-	return nil
+	return err
 }
-
-// checkEnd refuses a file that ends inside a line and has fewer rows than when it was closed. One that ends with a whole
-// line may have been shortened on purpose.
-func (t *table) checkEnd() error {
-	if t.end == 0 || t.count == 0 {
-		return nil
-	}
-	var last [1]byte
-	if _, err := t.file.ReadAt(last[:], t.end-1); err != nil || strings.IndexByte(lastBytes, last[0]) >= 0 {
-		return err
-	}
-	found := table{file: t.file, end: t.end}
-	if err := found.recount(); err != nil || found.count >= t.count {
-		return err
-	}
-	err := fmt.Errorf("%s%s: %w", t.definition.Path, dataEnd, ErrTruncated)
-	switch {
-	case t.engine.write:
-		refusal := errno.New(errno.CrashedOnUsage, t.definition.Name)
-		refusal.Text += "; " + err.Error()
-		return refusal
-	case t.engine.damaged == nil:
-		return err
-	}
-	t.engine.damaged(err)
-	return nil
-}
-
-// lastBytes are the bytes that can end a complete file: a line terminator, or the Ctrl-Z of DOS.
-const lastBytes = "\n\r\x1a"
 
 func (t *table) usable() error {
 	if t.closed {
 		return fmt.Errorf("%s: the table is closed", t.definition)
 	}
-	return nil
+	return t.refusal
 }
 
 // release drops a reference to the file. The table's lock must be held.
@@ -112,22 +89,14 @@ func (f *file) release() error {
 	return f.Close()
 }
 
-// recount counts the lines. It omits an unterminated last line, which a crash may have truncated.
-func (t *table) recount() error {
-	l := lines{file: t.file, size: t.end}
-	t.count = 0
-	for {
-		line, _, err := l.next()
-		if err != nil {
-			return err
+// countLines returns the number of lines, and where they end. It omits an unterminated last line, which a crash may
+// have truncated.
+func countLines(f io.ReaderAt, size int64) (count, end int64, err error) {
+	for l := (lines{file: f, size: size}); ; count++ {
+		if line, _, err := l.next(); line == nil || err != nil {
+			return count, l.at, err
 		}
-		if line == nil {
-			break
-		}
-		t.count++
 	}
-	t.end = l.at
-	return nil
 }
 
 func (t *table) Table() *disk.Table { return t.definition }
@@ -146,7 +115,7 @@ func (t *table) Estimate() int64 {
 func (t *table) Bytes() int64 {
 	t.mu.RLock()
 	defer t.mu.RUnlock()
-	return t.end
+	return t.content.Size
 }
 
 // Close writes pending changes and clears the in-use flag.
@@ -159,10 +128,10 @@ func (t *table) Close() error {
 		return err
 	}
 	if t.used {
-		err = errors.Join(t.file.Sync(), writeMeta(t.engine.disk, t.definition.Path, t.count, false))
+		err = t.seal()
 	}
 	err = errors.Join(err, t.file.release())
-	t.file = nil
+	t.file, t.used = nil, false
 	return err
 }
 
@@ -172,21 +141,32 @@ func (t *table) begin() error {
 		return err
 	}
 	size, err := t.file.Size()
-	if err == nil && size > t.end {
-		err = t.file.Truncate(t.end)
+	if err == nil && size > t.content.Size {
+		err = t.file.Truncate(t.content.Size)
 	}
 	var last [1]byte
-	if err == nil && t.end > 0 {
-		if _, err = t.file.ReadAt(last[:], t.end-1); err == nil && last[0] != '\n' && last[0] != '\r' {
-			_, err = t.file.WriteAt([]byte{'\n'}, t.end)
-			t.end++
+	if err == nil && t.content.Size > 0 {
+		if _, err = t.file.ReadAt(last[:], t.content.Size-1); err == nil && last[0] != '\n' && last[0] != '\r' {
+			err = t.append([]byte{'\n'})
 		}
 	}
 	if err == nil {
-		err = writeMeta(t.engine.disk, t.definition.Path, t.count, true)
+		err = t.file.Sync() // the program that wrote it may not have
+	}
+	if err == nil {
+		t.synced = t.content
+		err = t.saveState(nil, true) // durably, or a line that a power failure tears would pass for a row
 	}
 	t.used = err == nil
 	return err
+}
+
+func (t *table) append(data []byte) error {
+	if _, err := t.file.WriteAt(data, t.content.Size); err != nil {
+		return errors.Join(err, t.file.Truncate(t.content.Size))
+	}
+	t.content.add(data)
+	return nil
 }
 
 // insert adds a row at the end.
@@ -196,12 +176,25 @@ func (t *table) insert(row [][]byte) error {
 	if err := t.begin(); err != nil {
 		return err
 	}
-	line := appendLine(nil, t.definition, row)
-	if _, err := t.file.WriteAt(line, t.end); err != nil {
-		return errors.Join(err, t.file.Truncate(t.end))
+	err := t.append(appendLine(nil, t.definition, row))
+	if err == nil {
+		t.count++
 	}
-	t.end += int64(len(line))
-	t.count++
+	return err
+}
+
+// endStatement saves the checksum of the rows that a statement has added, and rewrites the file if it has changed any.
+func (t *table) endStatement(hasChanged bool) error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if hasChanged {
+		if err := t.renew(); err != nil {
+			return err
+		}
+	}
+	if t.used {
+		_ = t.saveState(nil, false) // the file still begins as the previous checksums say
+	}
 	return nil
 }
 
@@ -243,15 +236,22 @@ func (t *table) renew() error {
 	if err != nil {
 		return err
 	}
-	end, err := t.write(f)
-	if err = errors.Join(err, f.Sync()); err == nil {
+	next, err := t.write(f)
+	if errors.Is(err, ErrMismatch) { // the new file would give the damage a right checksum
+		err = t.refuse(err)
+		t.refusal, t.changed, t.gone = err, nil, nil
+	}
+	if err == nil {
+		err = errors.Join(f.Sync(), t.saveState(&next, true))
+	}
+	if err == nil {
 		err = t.engine.disk.Rename(name, t.definition.Path+dataEnd)
 	}
 	if err != nil {
 		return errors.Join(err, f.Close(), t.engine.disk.Remove(name))
 	}
 	err = t.file.release()
-	t.file, t.end, t.changed, t.gone = &file{f, 1}, end, nil, nil
+	t.file, t.content, t.synced, t.changed, t.gone = &file{f, 1}, next, next, nil, nil
 	return errors.Join(err, t.engine.disk.SyncFolder(path.Dir(name)))
 }
 
@@ -259,25 +259,25 @@ func (t *table) renew() error {
 const writeBytes = 256 << 10
 
 // write writes the current rows to a new file.
-func (t *table) write(f dio.File) (end int64, err error) {
+func (t *table) write(f dio.File) (written prefix, err error) {
 	if err = f.Truncate(0); err != nil {
-		return 0, err
+		return written, err
 	}
 	var batch []byte
 	put := func(line []byte, most int) {
 		if batch = append(batch, line...); err == nil && len(batch) > most {
-			_, err = f.WriteAt(batch, end)
-			end += int64(len(batch))
+			_, err = f.WriteAt(batch, written.Size)
+			written.add(batch)
 			batch = batch[:0]
 		}
 	}
 	for _, line := range t.changed {
 		put(line, writeBytes)
 	}
-	for l := (lines{file: t.file, size: t.end}); err == nil; {
+	for l := (lines{file: t.file, size: t.content.Size, want: new(t.content)}); err == nil; {
 		line, at, failed := l.next()
 		if failed != nil {
-			return 0, failed
+			return written, failed
 		}
 		if line == nil {
 			break
@@ -288,5 +288,5 @@ func (t *table) write(f dio.File) (end int64, err error) {
 		}
 	}
 	put(nil, 0)
-	return end, err
+	return written, err
 }

@@ -10,17 +10,15 @@ import (
 // A transaction applies each change immediately and cannot roll back.
 type transaction struct {
 	changes int
-	tables  map[*table]bool // tables with changes that are not in their files yet
+	tables  map[*table]bool // of the current statement; true: it has updated or deleted rows
 }
 
 // BeginStatement finishes the previous statement, which may not have been followed by a Commit.
 func (x *transaction) BeginStatement() {
-	for t := range x.tables {
-		t.mu.Lock()
-		if t.renew() == nil { // on failure, Commit retries and reports the error
+	for t, hasChanged := range x.tables {
+		if t.endStatement(hasChanged) == nil { // on failure, Commit retries and reports the error
 			delete(x.tables, t)
 		}
-		t.mu.Unlock()
 	}
 }
 
@@ -36,6 +34,9 @@ func (x *transaction) Insert(r disk.OpenTable, values [][]byte) error {
 	err := t.insert(values)
 	if err == nil {
 		x.changes++
+		if _, known := x.tables[t]; !known {
+			x.tables[t] = false
+		}
 	}
 	return err
 }
@@ -66,10 +67,8 @@ func (x *transaction) Undo(to disk.Savepoint) error {
 
 // Commit writes the files of tables whose rows were changed.
 func (x *transaction) Commit() (err error) {
-	for t := range x.tables {
-		t.mu.Lock()
-		err = errors.Join(err, t.renew())
-		t.mu.Unlock()
+	for t, hasChanged := range x.tables {
+		err = errors.Join(err, t.endStatement(hasChanged))
 	}
 	x.changes = 0
 	clear(x.tables)

@@ -29,7 +29,7 @@ func (d *Dir) ChangePartitions(now *disk.Table, details *disk.Details) error {
 	if err := checkNameLength(now.Name, details.Partitions); err != nil {
 		return err
 	}
-	definition, err := frm.Append(nil, now)
+	definition, err := frm.AppendChecked(nil, now)
 	if err != nil {
 		return err
 	}

@@ -69,43 +69,40 @@ func MismatchError(err error) *errno.Error {
 	return e
 }
 
-func (d *Dir) myisamParts(t *disk.Table) []*disk.Table {
+// partsOf returns those of a table's storedParts that have an engine.
+func (d *Dir) partsOf(t *disk.Table, engine disk.EngineKind) []*disk.Table {
 	parts, _ := d.storedParts(t) // opening the table reports it
-	return slices.DeleteFunc(parts, func(p *disk.Table) bool { return !strings.EqualFold(p.Engine, "MyISAM") })
+	return slices.DeleteFunc(parts, func(p *disk.Table) bool { return p.Kind() != engine })
 }
 
 // HasMismatch reads a MyISAM table, which may be open, and reports whether a block has a wrong checksum.
 func (d *Dir) HasMismatch(t *disk.Table) bool {
-	return slices.ContainsFunc(d.myisamParts(t), func(p *disk.Table) bool { return d.myisam.Mismatch(p) != nil })
+	return slices.ContainsFunc(d.partsOf(t, disk.MyISAM), func(p *disk.Table) bool { return d.myisam.Mismatch(p) != nil })
 }
 
 // IsSuspect reports whether a table may need Mend. The table may be open.
 func (d *Dir) IsSuspect(t *disk.Table) bool {
-	return d.o.Write && slices.ContainsFunc(d.myisamParts(t), d.myisam.IsSuspect)
-}
-
-// Protect verifies an open table's checksums and trigger files. It adds damage detection to files that another program
-// has written.
-func (d *Dir) Protect(t *disk.Table) error {
-	if !d.o.Write {
-		return nil
-	}
-	for _, part := range d.myisamParts(t) {
-		if err := d.myisam.Protect(part); err != nil {
-			return err
-		}
-	}
-	return d.confirmTriggerNames(Name{Schema: t.Schema, Table: t.Name, Path: t.Path})
+	return d.o.Write && (t.Kind() == disk.CSV || slices.ContainsFunc(d.partsOf(t, disk.MyISAM), d.myisam.IsSuspect) ||
+		slices.ContainsFunc(d.partsOf(t, disk.Archive), d.archive.IsSuspect))
 }
 
 // NeedsRecovery reports whether Open would first read all rows of a MyISAM table that was not closed properly.
 func (d *Dir) NeedsRecovery(t *disk.Table) bool {
-	return slices.ContainsFunc(d.myisamParts(t), d.myisam.NeedsRecovery)
+	return slices.ContainsFunc(d.partsOf(t, disk.MyISAM), d.myisam.NeedsRecovery)
 }
 
-// Mend rebuilds the damaged MyISAM parts of a closed table, and returns warnings for the user.
+// Mend makes a closed table usable with the rows that its files have, and returns warnings for the user.
 func (d *Dir) Mend(t *disk.Table) (warnings []string, err error) {
-	for _, part := range d.myisamParts(t) {
+	if t.Kind() == disk.CSV {
+		return d.csv.Repair(t)
+	}
+	for _, part := range d.partsOf(t, disk.Archive) {
+		more, err := d.archive.Repair(part)
+		if warnings = append(warnings, more...); err != nil {
+			return warnings, err
+		}
+	}
+	for _, part := range d.partsOf(t, disk.MyISAM) {
 		more, err := d.myisam.Mend(part)
 		if warnings = append(warnings, more...); err != nil {
 			return warnings, err

@@ -39,7 +39,7 @@ type Dir struct {
 	creating      atomic.Pointer[string] // the path of the table whose .frm file is not valid yet
 
 	triggerNames sync.Map   // by folder, the first result of listTriggerNames
-	triggersMu   sync.Mutex // serializes changes of .TRG and .TRN files
+	triggersMu   sync.Mutex // serializes changes of .TRG and .TRN files, and Protect
 
 	ddlMu sync.Mutex // serializes changes of definitions
 	// unfinishedDDL is the path of a partitioned table whose logged operation could be neither completed nor undone.
@@ -156,8 +156,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 		return e, err
 	})
 	d.myisam = myisam.Open(folder, myisam.Options{Damaged: o.Damaged, Write: o.Write, ForceRepair: o.ForceMyISAMRepair || o.Replica, Unchecked: o.scratch})
-	d.archive = archive.New(folder, o.Write)
-	d.csv = csv.New(folder, o.Write, o.Damaged)
+	d.archive, d.csv = archive.New(folder, o.Write, d.boot()), csv.New(folder, o.Write, d.boot(), o.Damaged)
 	if o.Write { // crash recovery finishes before any table is opened
 		if _, err = d.innodb(); err == nil {
 			err = errors.Join(d.recoverPartitionDDL(), d.recoverExchange(), d.removeLeftovers())
@@ -168,6 +167,14 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 		}
 	}
 	return d, nil
+}
+
+// boot returns dio.Boot, or 0 for a file system that may lose writes while the host stays up.
+func (d *Dir) boot() uint32 {
+	if d.path == "" {
+		return 0
+	}
+	return dio.Boot()
 }
 
 // serverFiles matches the files that a running server locks.
@@ -349,7 +356,9 @@ func (d *Dir) Find(schema, table string) (Name, error) {
 // Definition reads a table's .frm.
 func (d *Dir) Definition(n Name) (*disk.Table, error) {
 	t, err := frm.ReadTable(d.disk, n.Path)
-	if err != nil {
+	if errors.Is(err, frm.ErrChecksum) && d.o.Force {
+		d.o.Damaged(err)
+	} else if err != nil {
 		return nil, err
 	}
 	t.Schema, t.Name = n.Schema, n.Table

@@ -154,7 +154,7 @@ func (d *Dir) Create(t *disk.Table, details *disk.Details) error {
 	if err := checkNameLength(t.Name, nil); err != nil {
 		return err
 	}
-	definition, err := frm.Append(nil, t)
+	definition, err := frm.AppendChecked(nil, t)
 	if err != nil {
 		return err
 	}

@@ -13,7 +13,9 @@
 //   - open.go, mergetable.go: opening tables; package partitioned joins the parts of partitioned and MERGE tables
 //   - descriptors.go: the cache of open file descriptors
 //   - snapshot.go, snapshotfs.go: copy-on-write snapshots of all files, for backups
+//   - snapshotcheck.go, snapshotwhole.go: the damage at which a backup fails
 //   - check.go: offline verification and repair
+//   - damagedtable.go, protect.go: repairs in a server, and checksums for files that other programs wrote
 //   - scratch.go, scratchfs.go: a second directory without syncs, for temporary tables
 //   - views.go, triggers.go, schemafile.go: the files of views, triggers and databases
 //

@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"path"
 	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -48,7 +49,9 @@ func (d *Dir) recoverExchange() error {
 	if err != nil {
 		return err
 	}
-	ready := d.exists(by.Path+".MYD") || d.exists(by.Path+".CSV") || d.exists(by.Path+".ARZ") // the new table has not been renamed yet
+	ready := slices.ContainsFunc([]string{".MYD", ".CSV", ".ARZ", mergeExtension}, func(end string) bool { // the new table has not been renamed yet
+		return d.exists(by.Path + end)
+	})
 	if isInnoDB(by) {
 		ready = e.Has(by.Path)
 	} else if len(by.Partitions) > 0 {
@@ -64,7 +67,7 @@ func (d *Dir) recoverExchange() error {
 	if err == nil && ready && whole {
 		err = d.Rename(by, &disk.Table{Schema: old.Schema, Name: old.Name})
 	}
-	for _, end := range []string{".MYD", ".MYI", myisam.SumsSuffix, ".CSV", ".CSM", ".ARZ", ".frm"} {
+	for _, end := range []string{".MYD", ".MYI", myisam.SumsSuffix, ".CSV", ".CSM", ".ARZ", mergeExtension, ".frm"} {
 		if err == nil && !whole && d.exists(by.Path+end) {
 			err = d.renameDurably(by.Path+end, old.Path+end)
 		}

@@ -49,7 +49,13 @@ func (d *Dir) readMergeList(t *disk.Table) (paths []string, u frm.Union, err err
 	if err != nil {
 		return nil, u, err
 	}
-	if err = frm.CheckUnion(data); err != nil {
+	hasChecksum, err := frm.CheckUnion(data)
+	if !hasChecksum && !frm.IsUnion(data) { // MySQL writes an empty file for UNION=(), but with a .frm file of its own
+		if definition, _ := d.readFile(t.Path + ".frm"); frm.HasChecksum(definition) {
+			err = frm.ErrNoUnion
+		}
+	}
+	if err != nil {
 		return nil, u, fmt.Errorf("%s%s: %w", t.Path, mergeExtension, err)
 	}
 	u = frm.ParseUnion(data)

@@ -167,7 +167,7 @@ func (d *Dir) finishMove(from, to string) error {
 // AlterInPlace gives a closed InnoDB table a new definition, which CanAlterInPlace must have accepted. build has the
 // new indexes, if there are any. Replacing the .frm file is the commit point.
 func (d *Dir) AlterInPlace(old, now *disk.Table, build *IndexBuild) error {
-	definition, err := frm.Append(nil, now)
+	definition, err := frm.AppendChecked(nil, now)
 	if err != nil {
 		return err
 	}

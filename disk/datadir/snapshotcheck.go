@@ -13,13 +13,21 @@ import (
 	"github.com/pandabeardb/panda/disk/myisam"
 )
 
-// CopyChecked is Copy, but fails before it passes on a page that a PageCheck refuses.
+// CopyChecked is Copy, but fails before it passes on a page that a PageCheck refuses. After ExpectWhole it also calls
+// write without data, while it reads ahead.
 func (s *Snapshot) CopyChecked(write func(data []byte) error) error {
 	if err := s.whole.checkList(); err != nil {
 		return err
 	}
+	hasCheckedTables := s.whole == nil
 	data, pages := dio.Aligned(readBytes), NewPageCheck(s.Files())
 	for _, f := range s.files {
+		if !hasCheckedTables && strings.Contains(f.Name, "/") { // after the redo log, and before a table's file is released
+			if err := s.checkTables(func() error { return write(nil) }); err != nil {
+				return err
+			}
+			hasCheckedTables = true
+		}
 		if f.Size == 0 {
 			continue
 		}

@@ -1,29 +1,37 @@
 package datadir
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"path"
 	"strings"
 
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/archive"
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/csv"
+	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
 // ErrIncomplete means that a Snapshot lacks a table's file, or the end of one.
 var ErrIncomplete = errors.New("a file is missing or truncated")
 
-// filesOfEngines has the files that a table needs, by the fourth byte of its .frm file (legacy_db_type).
-var filesOfEngines = map[byte][]string{9: {".MYD", ".MYI"}, 16: {".ARZ"}, 17: {".CSV"}}
+// filesOfEngines has the data files that a table or a partition needs. The InnoDB engine lists its own.
+var filesOfEngines = map[disk.EngineKind][]string{disk.MyISAM: {".MYD", ".MYI"}, disk.Archive: {".ARZ"}, disk.CSV: {".CSV"}, disk.Merge: {mergeExtension}}
 
 // A wholeCheck finds the files that a Snapshot lacks. A server goes on using a file that was removed while it is open.
 type wholeCheck struct {
+	boot   uint32
 	sizes  map[string]int64
 	innodb []string // the files that the engine had at the moment of the snapshot
 }
 
-// ExpectWhole makes CopyChecked fail with ErrIncomplete if tables lack files. No DDL may have run since the snapshot began.
+// ExpectWhole makes CopyChecked fail with ErrIncomplete if tables lack files, and at the damage that PageCheck does not
+// cover. No DDL may have run since the snapshot began.
 func (d *Dir) ExpectWhole(s *Snapshot) {
-	s.whole = &wholeCheck{sizes: map[string]int64{}}
+	s.whole = &wholeCheck{boot: d.boot(), sizes: map[string]int64{}}
 	for _, f := range s.files {
 		s.whole.sizes[f.Name] = f.Size
 	}
@@ -70,15 +78,59 @@ func (c *wholeCheck) checkHead(name string, head []byte) error {
 			return ErrIncomplete
 		}
 	}
-	table, ok := strings.CutSuffix(name, ".frm")
-	if !ok || !c.isDefined(table) || len(head) < 4 || string(head[:2]) != "\xfe\x01" {
-		return nil
-	}
-	for _, suffix := range filesOfEngines[head[3]] {
-		isLog := suffix == ".CSV" && path.Dir(table) == "mysql" // operators delete those for their space
-		if _, there := c.sizes[table+suffix]; !there && !isLog {
-			return fmt.Errorf("%s: %w", table+suffix, ErrIncomplete)
+	return nil
+}
+
+// checkTables reads each definition, and the rows of CSV and ARCHIVE tables, as a restored server would. It calls alive
+// often, and ends with its error.
+func (s *Snapshot) checkTables(alive func() error) error {
+	view := newSnapshotView(s, alive)
+	d := &Dir{disk: view, o: Options{Write: true}, csv: csv.New(view, false, s.whole.boot, nil), archive: archive.New(view, false, s.whole.boot)}
+	for _, f := range s.files {
+		var err error
+		folder, file := path.Split(f.Name)
+		if table, ok := strings.CutSuffix(file, ".frm"); ok && s.whole.isDefined(folder+table) && !isForeignFile(table) {
+			err = s.whole.checkTable(d, Name{collation.TableName(path.Clean(folder)), collation.TableName(table), folder + table})
+		} else if file == "" {
+			_, err = d.SchemaCollation(Name{Path: folder})
+		}
+		if err = cmp.Or(view.failure, err); err != nil {
+			return err
 		}
 	}
 	return nil
+}
+
+func (c *wholeCheck) checkTable(d *Dir, n Name) error {
+	t, err := d.Definition(n)
+	if errors.Is(err, frm.ErrView) {
+		_, err = d.View(n)
+		return err
+	}
+	if err == nil {
+		_, err = d.Triggers(n)
+	}
+	if err != nil || t.Kind() == disk.CSV && n.Schema == "mysql" { // operators empty or delete the logs for their space
+		return err
+	}
+	parts, err := d.storedParts(t)
+	for _, part := range parts {
+		for _, suffix := range filesOfEngines[part.Kind()] {
+			if _, there := c.sizes[part.Path+suffix]; !there {
+				return fmt.Errorf("%s: %w", part.Path+suffix, ErrIncomplete)
+			}
+		}
+		switch part.Kind() {
+		case disk.CSV:
+			err = d.csv.Verify(part)
+		case disk.Archive:
+			err = d.archive.Verify(part)
+		case disk.Merge:
+			_, _, err = d.readMergeList(part)
+		}
+		if err != nil {
+			break
+		}
+	}
+	return err
 }

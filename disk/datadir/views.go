@@ -12,7 +12,7 @@ func (d *Dir) CreateView(schema, name string, v *frm.View) error {
 	if err := d.checkWritable(); err != nil {
 		return err
 	}
-	return d.writeAtomically(viewFile(schema, name), frm.AppendView(nil, v))
+	return d.writeAtomically(viewFile(schema, name), frm.AppendCheckedView(nil, v))
 }
 
 // DropView removes a view.

@@ -9,6 +9,7 @@
 //
 //	0      header, 64 bytes: format, engine, section offsets, table options
 //	64     "//", 0, and the offset of the form
+//	128    a checksum, if panda has written the file (checksum.go); MySQL leaves zeros here
 //	4096   keys: flags, parts, names, comments
 //	       a row with the column defaults
 //	       engine name, partitioning, long comments

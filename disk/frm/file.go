@@ -31,7 +31,8 @@ func ReadFile(folder dio.FS, name string) ([]byte, error) {
 	return data, err
 }
 
-// ReadTable reads the definition of the table at path, and derives its schema and name from the path.
+// ReadTable reads the definition of the table at path, and derives its schema and name from the path. With
+// ErrChecksum, it also returns the definition.
 func ReadTable(folder dio.FS, path string) (*disk.Table, error) {
 	data, err := ReadFile(folder, path+".frm")
 	if err != nil {
@@ -43,5 +44,8 @@ func ReadTable(folder dio.FS, path string) (*disk.Table, error) {
 	}
 	schema, name, _ := strings.Cut(path, "/")
 	t.Schema, t.Name, t.Path = collation.TableName(schema), collation.TableName(name), path
+	if !matchesChecksum(data) {
+		return t, fmt.Errorf("%s.frm: %w", path, ErrChecksum)
+	}
 	return t, nil
 }

@@ -2,7 +2,6 @@ package frm
 
 import (
 	"fmt"
-	"hash/crc32"
 	"regexp"
 	"strconv"
 	"strings"
@@ -41,32 +40,29 @@ func ParseTriggers(data []byte) (triggers []Trigger, err error) {
 		}
 		triggers = append(triggers, t)
 	}
-	if sum, ok := l[triggersSumLine]; ok && sum != sumTriggers(triggers) {
-		return nil, fmt.Errorf("%w: the triggers do not match their checksum; restore the file, or, if you edited it, remove its line %s", ErrDamaged, triggersSumLine)
+	if sum, ok := l[sumName]; ok && sum != sumTriggers(triggers) {
+		return nil, fmt.Errorf("%w: the triggers do not match their checksum; restore the file, or, if you edited it, remove its line %s", ErrDamaged, sumName)
 	}
 	return triggers, nil
 }
-
-// triggersSumLine names a line that MySQL skips, and drops when it writes the file. Its number is the version.
-const triggersSumLine = "panda_checksum_1"
 
 var triggerKeyword = regexp.MustCompile(`(?i)trigger`)
 
 // sumTriggers leaves out the definers, which administrators replace with sed.
 func sumTriggers(triggers []Trigger) string {
-	sum := crc32.NewIEEE()
+	var text []byte
 	for _, t := range triggers {
 		if at := triggerKeyword.FindStringIndex(t.Create); at != nil {
 			t.Create = t.Create[at[0]:]
 		}
-		fmt.Fprintln(sum, t.Create, t.SQLMode, t.ClientCharset, t.ConnectionCollation, t.SchemaCollation)
+		text = fmt.Appendln(text, t.Create, t.SQLMode, t.ClientCharset, t.ConnectionCollation, t.SchemaCollation)
 	}
-	return fmt.Sprintf("%08x", sum.Sum32())
+	return sumText(text)
 }
 
 // AppendCheckedTriggers is AppendTriggers with a checksum. It comes first, so that a truncated file still has it.
 func AppendCheckedTriggers(dst []byte, triggers []Trigger) []byte {
-	return appendTriggerLines(fmt.Appendf(dst, "TYPE=TRIGGERS\n%s=%s\n", triggersSumLine, sumTriggers(triggers)), triggers)
+	return appendTriggerLines(fmt.Appendf(dst, "TYPE=TRIGGERS\n%s=%s\n", sumName, sumTriggers(triggers)), triggers)
 }
 
 // AppendTriggers appends a .TRG file, as MySQL 5.5 writes it.

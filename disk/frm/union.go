@@ -3,6 +3,8 @@ package frm
 import (
 	"bytes"
 	"fmt"
+	"regexp"
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/collation"
@@ -40,24 +42,33 @@ func AppendUnion(dst []byte, u *Union) []byte {
 	return dst
 }
 
-// Comments around the list show a truncated file. Entries can still be added and removed by hand.
-const (
-	unionStart = "#LIST ends with #END"
-	unionEnd   = "#END"
-)
+const unionSum = "#" + sumName + "="
 
-// AppendCheckedUnion is AppendUnion with the comments that CheckUnion looks for.
+// AppendCheckedUnion is AppendUnion with a checksum. It comes first, so that a truncated file still has it.
 func AppendCheckedUnion(dst []byte, u *Union) []byte {
-	return append(AppendUnion(append(dst, unionStart+"\n"...), u), unionEnd+"\n"...)
+	return AppendUnion(append(dst, unionSum+sumText(AppendUnion(nil, u))+"\n"...), u)
 }
 
-// CheckUnion returns an error if a file of AppendCheckedUnion has lost its end.
-func CheckUnion(data []byte) error {
-	rest, started := bytes.CutPrefix(data, []byte(unionStart))
-	if started && !bytes.Contains(rest, []byte("\n"+unionEnd)) || !started && len(data) > 0 && strings.HasPrefix(unionStart, string(data)) {
-		return fmt.Errorf("%w: the list of tables is truncated; restore the file, or complete the list and end it with the line %s", ErrDamaged, unionEnd)
+// ErrNoUnion means that a file of AppendCheckedUnion has lost its checksum, and was not just edited.
+var ErrNoUnion = fmt.Errorf("%w: the list of tables is empty or garbled; restore the file, or write a line for each table into it, "+
+	"or a line with only # for none", ErrDamaged)
+
+var tableFileName = regexp.MustCompile(`(^|/)[\w@#$-]+$`)
+
+// IsUnion reports whether a file could have been written by hand: it is not empty, and its entries are names of files.
+func IsUnion(data []byte) bool {
+	return len(data) > 0 && !slices.ContainsFunc(ParseUnion(data).Tables, func(entry string) bool { return !tableFileName.MatchString(entry) })
+}
+
+// CheckUnion reports whether a file has a checksum, and returns an error if that is wrong.
+func CheckUnion(data []byte) (hasChecksum bool, err error) {
+	line, _, _ := bytes.Cut(data, []byte("\n"))
+	sum, hasChecksum := strings.CutPrefix(strings.TrimSpace(string(line)), unionSum)
+	isCut := len(data) > 0 && strings.HasPrefix(unionSum, string(data))
+	if u := ParseUnion(data); isCut || hasChecksum && sum != sumText(AppendUnion(nil, &u)) {
+		return true, fmt.Errorf("%w: the list of tables does not match its checksum; restore the file, or, if you edited it, remove its line #%s", ErrDamaged, sumName)
 	}
-	return nil
+	return hasChecksum, nil
 }
 
 // Options returns the options that SHOW CREATE TABLE prints for a MERGE table.

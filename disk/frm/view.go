@@ -48,11 +48,29 @@ func ParseView(data []byte) (*View, error) {
 	if v.Query == "" {
 		return nil, fmt.Errorf("%w: the view has no query", ErrDamaged)
 	}
+	var wrong []string
 	if sum, ok := l["md5"]; ok && sum != fmt.Sprintf("%x", md5.Sum([]byte(v.Query))) {
-		return nil, fmt.Errorf("%w: the view's query does not match its checksum; restore the file or use CREATE OR REPLACE VIEW, "+
-			"or, if you edited it, remove its line md5", ErrDamaged)
+		wrong = append(wrong, "md5")
+	}
+	if sum, ok := l[sumName]; ok && sum != sumView(*v) {
+		wrong = append(wrong, sumName)
+	}
+	if wrong != nil {
+		return nil, fmt.Errorf("%w: the view does not match its checksum; restore the file or use CREATE OR REPLACE VIEW, "+
+			"or, if you edited it, remove its line %s", ErrDamaged, strings.Join(wrong, " and its line "))
 	}
 	return v, nil
+}
+
+// sumView leaves out the definer, which administrators replace with sed.
+func sumView(v View) string {
+	v.Definer = Account{}
+	return sumText(AppendView(nil, &v))
+}
+
+// AppendCheckedView is AppendView with a checksum. It comes first, so that a truncated file still has it.
+func AppendCheckedView(dst []byte, v *View) []byte {
+	return append(fmt.Appendf(dst, "%s\n%s=%s", viewMagic, sumName, sumView(*v)), AppendView(nil, v)[len(viewMagic):]...)
 }
 
 // AppendView appends the file of a view, as MySQL 5.5 writes it.

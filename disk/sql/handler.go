@@ -37,7 +37,7 @@ func (r adminHost) Rebuild(schema, name string) (rows int64, err error) {
 	return r.server.tables.Rebuild(schema, name)
 }
 
-// Mend rebuilds a damaged MyISAM table. It holds an exclusive lock only during the rebuild.
+// Mend repairs a damaged MyISAM, CSV or ARCHIVE table. It holds an exclusive lock only meanwhile.
 func (r adminHost) Mend(schema, name string) (warnings []string, err error) {
 	dir, ok := r.server.tables.Dir.(*datadir.Dir)
 	source, err := r.Find(schema, name)
@@ -47,7 +47,7 @@ func (r adminHost) Mend(schema, name string) (warnings []string, err error) {
 	if err != nil || !ok || source.View != nil || r.isTemporary(schema, name) || !dir.IsSuspect(source.Table) {
 		return nil, err
 	}
-	if r.replica != nil { // this replica alone would keep wrong values, or lose rows
+	if r.replica != nil && source.Table.Kind() != disk.CSV { // this replica alone would keep wrong values, or lose rows; CSV tables are its logs
 		if !dir.HasMismatch(source.Table) {
 			return nil, nil
 		}
@@ -75,7 +75,7 @@ func (r adminHost) Protect(source *planner.Source) error {
 	if !ok || r.isTemporary(source.Schema, source.Name) || r.server.isVirtual(source.Schema) {
 		return nil
 	}
-	return dir.Protect(source.Table)
+	return dir.Protect(source.Table, source.Rows)
 }
 
 // ReclaimSpace rewrites a MyISAM table that has deleted rows. It holds an exclusive lock only during the rewrite.

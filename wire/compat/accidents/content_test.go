@@ -14,10 +14,10 @@ const needle = "needle"
 var tables = []string{"shared", "own", "parts", "plain", "text", "packed"}
 
 const schema = `SET GLOBAL log_bin_trust_function_creators = 1; CREATE DATABASE shop CHARSET utf8; USE shop; SET GLOBAL innodb_file_per_table = 0;
-	CREATE TABLE shared (id INT PRIMARY KEY, v VARCHAR(200)); CREATE TABLE audit (id INT); CREATE TABLE secret (id INT);
-	SET GLOBAL innodb_file_per_table = 1; CREATE TABLE own LIKE shared; CREATE TABLE parts (id INT PRIMARY KEY, v VARCHAR(200)) PARTITION BY HASH (id) PARTITIONS 2;
-	CREATE TABLE plain (id INT PRIMARY KEY, v VARCHAR(200)) ENGINE=MyISAM; CREATE TABLE text (id INT NOT NULL, v VARCHAR(200) NOT NULL) ENGINE=CSV;
-	CREATE TABLE packed (id INT, v VARCHAR(200)) ENGINE=ARCHIVE;
+	CREATE TABLE shared (id INT PRIMARY KEY, v VARCHAR(200) DEFAULT 'needle'); CREATE TABLE audit (id INT); CREATE TABLE secret (id INT);
+	SET GLOBAL innodb_file_per_table = 1; CREATE TABLE own LIKE shared; CREATE TABLE parts (id INT PRIMARY KEY, v VARCHAR(200) DEFAULT 'needle') PARTITION BY HASH (id) PARTITIONS 2;
+	CREATE TABLE plain (id INT PRIMARY KEY, v VARCHAR(200) DEFAULT 'needle') ENGINE=MyISAM; CREATE TABLE text (id INT NOT NULL, v VARCHAR(200) DEFAULT 'needle' NOT NULL) ENGINE=CSV;
+	CREATE TABLE packed (id INT, v VARCHAR(200) DEFAULT 'needle') ENGINE=ARCHIVE;
 	CREATE VIEW needles AS SELECT COUNT(*) n FROM shared WHERE v LIKE 'needle%';
 	CREATE TABLE audited (id INT); CREATE TRIGGER logs AFTER INSERT ON audited FOR EACH ROW INSERT INTO audit VALUES (NEW.id + ASCII(SUBSTR('needle', 2)));
 	CREATE FUNCTION word() RETURNS CHAR(9) RETURN 'needle'; CREATE EVENT nightly ON SCHEDULE EVERY 1 DAY DO SELECT 'needle';
@@ -25,7 +25,7 @@ const schema = `SET GLOBAL log_bin_trust_function_creators = 1; CREATE DATABASE 
 	GRANT EXECUTE ON FUNCTION shop.word TO clerk@localhost; GRANT SHOW VIEW ON shop.* TO clerk@localhost`
 
 // A cluster has no MERGE tables.
-const mergeTable = "CREATE TABLE shop.merged (id INT PRIMARY KEY, v VARCHAR(200)) ENGINE=MERGE UNION=(shop.plain)"
+const mergeTable = "CREATE TABLE shop.merged (id INT PRIMARY KEY, v VARCHAR(200) DEFAULT 'needle') ENGINE=MERGE UNION=(shop.plain)"
 
 func (n *node) must(statements string) {
 	n.t.Helper()
@@ -65,9 +65,10 @@ func (n *node) probe() map[string]string {
 		}
 	}
 	questions := []string{"SELECT * FROM shop.needles", "SELECT shop.word()", "SELECT event_definition FROM information_schema.events",
-		"BEGIN; INSERT INTO shop.audited VALUES (1); SELECT * FROM shop.audit; ROLLBACK", "SHOW CREATE DATABASE shop"}
+		"BEGIN; INSERT INTO shop.audited VALUES (1); SELECT * FROM shop.audit; ROLLBACK", "SHOW CREATE DATABASE shop", "SHOW CREATE VIEW shop.needles"}
 	for _, table := range append(tables, "merged") {
-		questions = append(questions, "SELECT * FROM shop."+table+" ORDER BY id", "SELECT COUNT(*) FROM shop."+table, "SELECT v FROM shop."+table+" WHERE id = 7")
+		questions = append(questions, "SELECT * FROM shop."+table+" ORDER BY id", "SELECT COUNT(*) FROM shop."+table, "SELECT v FROM shop."+table+" WHERE id = 7",
+			"SELECT v FROM shop."+table+" LIMIT 38, 1", "SHOW CREATE TABLE shop."+table)
 	}
 	for _, q := range questions {
 		answer, err := n.ask("root", password, q)

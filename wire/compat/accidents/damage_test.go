@@ -49,11 +49,31 @@ var accidents = map[string]accident{
 	}),
 }
 
-// undetectable lists the damage that is indistinguishable from a legitimate state, by a pattern for STATE/FILE/ACCIDENT.
-var undetectable = map[string]string{
-	`\.CSV/(content|emptied)$`:   "users edit, replace and empty these files",
-	`^killed/.*\.CSV/truncated$`: "a crash can cut off the rows that were added since the table was closed",
-	`\.MRG/emptied$`:             "MySQL writes an empty file for UNION=()",
+// tableAccidents are slighter ones, for the files of tables, whose middle is often padding.
+var tableAccidents = map[string]accident{
+	"shortened": rewrite(func(b []byte) []byte { // by a line, or a few bytes
+		if b = bytes.TrimSuffix(b, []byte("\n")); bytes.IndexByte(b, 0) < 0 {
+			return b[:bytes.LastIndexByte(b, '\n')+1]
+		}
+		return b[:max(len(b)-12, 0)]
+	}),
+	"end":  rewrite(func(b []byte) []byte { return flipBit(b, len(bytes.TrimRight(b, "\x00"))-20) }),
+	"byte": rewrite(func(b []byte) []byte { return flipBit(b, 29) }), // an ARCHIVE table's row count
+}
+
+func flipBit(b []byte, at int) []byte {
+	if at >= 0 && at < len(b) {
+		b[at] ^= 8
+	}
+	return b
+}
+
+func accidentsOf(file string) map[string]accident {
+	all := maps.Clone(accidents)
+	if strings.Contains(file, "mysql/shop/") {
+		maps.Copy(all, tableAccidents)
+	}
+	return all
 }
 
 // isNew matches the accidents that leave MySQL nothing, so that it begins as on a new disk.
@@ -64,7 +84,7 @@ var repeatedFiles = regexp.MustCompile(`/mysql/(help_|time_zone|ndb_|servers|fun
 
 // gateSample matches the combinations that the gate tries.
 var gateSample = regexp.MustCompile(`^(stopped|killed)/0+2.log/truncated$|^stopped/mysql/(shop/audited.TRG/removed|mysql/(removed|unreadable)|mysql/user.MYD/(emptied|content)|ibdata1/removed|ib_logfile0/removed)$|` +
-	`^killed/mysql/(ib_logfile0/(removed|content)|ib_logfile1/removed|shop/own.ibd/removed)$`)
+	`^killed/mysql/(ib_logfile0/(removed|content)|ib_logfile1/removed|shop/(own.ibd/removed|text.CSV/shortened|packed.ARZ/shortened|merged.MRG/emptied|own.frm/content))$`)
 
 // unusedFiles are those of a cluster node's own directory, which it no longer reads.
 var unusedFiles = regexp.MustCompile(`^cluster/mysql/.`)
@@ -96,7 +116,7 @@ func TestDamagedFiles(t *testing.T) {
 				t.Fatalf("the undamaged node answers %q", want)
 			}
 			for _, file := range listFiles(t, s.path("pristine")) {
-				for _, name := range slices.Sorted(maps.Keys(accidents)) {
+				for _, name := range slices.Sorted(maps.Keys(accidentsOf(file))) {
 					if isTried(state + "/" + file + "/" + name) {
 						t.Run(strings.ReplaceAll(file, "/", ":")+":"+name, func(t *testing.T) {
 							trial := *s
@@ -176,7 +196,7 @@ func (s *site) try(state, file, name string, want map[string]string) {
 	}
 	var before []string
 	n := s.open(state, func(folder string) {
-		if !accidents[name](t, filepath.Join(folder, file), content) {
+		if !accidentsOf(file)[name](t, filepath.Join(folder, file), content) {
 			t.SkipNow()
 		}
 		before = listFiles(t, folder)
@@ -209,11 +229,6 @@ func (s *site) try(state, file, name string, want map[string]string) {
 	}
 	if repaired && len(have) < len(want) {
 		wrong = append(wrong, fmt.Sprintf("with the file back, these fail: %q", without(slices.Collect(maps.Keys(want)), slices.Collect(maps.Keys(have)))))
-	}
-	for pattern := range undetectable {
-		if regexp.MustCompile(pattern).MatchString(state + "/" + file + "/" + name) {
-			wrong = slices.DeleteFunc(wrong, func(line string) bool { return !strings.Contains(line, "without a password") })
-		}
 	}
 	if slices.Sort(wrong); len(wrong) > 0 {
 		t.Error(strings.Join(wrong, "\n"))

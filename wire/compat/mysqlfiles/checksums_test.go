@@ -238,29 +238,39 @@ func TestDamagedTexts(t *testing.T) {
 	s.Stop()
 	s.edit("seen.frm", "needle", "noodle")
 	s.edit("fired.TRG", "needle", "noodle")
-	s.edit("merged.MRG", "fixed\n#END\n", "")
+	s.edit("merged.MRG", "fixed\n", "")
+	s.edit("dynamic.frm", "\xffv\xff", "\xffw\xff")
 	s.edit("text.CSV", "3,\"needle\"\n", "3,\"nee")
 	s.write("db.opt", nil)
 	s.Server = mysqld.StartPanda(t, s.Dir)
 	s.want("show create database d", "ALTER DATABASE")
 	s.Must("alter database d charset utf8; use d")
 
-	s.want("select * from seen", "remove its line md5")
+	s.want("select * from seen", "remove its line md5 and its line panda_checksum_1")
 	s.edit("seen.frm", "md5=", "#")
+	s.edit("seen.frm", "panda_checksum_1=", "#")
 	s.want("select * from seen", "noodle")
 
 	s.want("insert into fired values ('')", "remove its line panda_checksum_1")
 	s.edit("fired.TRG", "panda_checksum_1=", "#")
 	s.want("insert into fired values (''); select * from fired", "noodle;")
 
-	s.want("select * from merged", "#END")
+	s.want("select * from merged", "remove its line #panda_checksum_1")
+	s.write("merged.MRG", []byte{})
+	s.want("select * from merged", "the list of tables is empty")
 	s.write("merged.MRG", []byte("fixed"))
 	s.want("select count(*) from merged", "3;")
 
-	s.want("select * from text", "ends inside a line")
-	s.want("insert into text values (4, '')", "ends inside a line")
+	s.want("select * from dynamic", "that of an empty table")
+	s.Must("create table spare (id int primary key, n int, v varchar(9), key (v)) engine=myisam")
+	s.write("dynamic.frm", s.read("spare.frm"))
+	s.want("select count(v) from dynamic", "3;")
+
+	s.want("select * from text", "REPAIR TABLE")
+	s.want("insert into text values (4, '')", "REPAIR TABLE")
 	s.want("repair table text", "ends inside a line")
 	s.edit("text.CSV", "3,\"nee", "")
+	s.want("repair table text", "it has 2 rows, and the table had 3")
 	s.want("select count(*) from text", "2;")
 
 	if err := os.Mkdir(filepath.Join(s.Dir, "made"), 0o770); err != nil {
@@ -282,4 +292,76 @@ func TestLeftTriggerName(t *testing.T) {
 	s = s.restart(mysqld.StartPanda)
 	s.want("insert into fired values ('')", "remove d/fires.TRN")
 	s.Must("drop database d")
+}
+
+// Users edit .CSV files. Only an edit that changes or removes rows needs REPAIR TABLE.
+func TestEditedCSV(t *testing.T) {
+	s := newCheckedDir(t)
+	s.Must("create table empty like text; select * from empty; set global log_output = 'TABLE', global general_log = 1")
+	s.write("empty.CSV", s.read("text.CSV"))
+	s.write("text.CSV", append(s.read("text.CSV"), "4,more\n"...))
+	s.want("flush tables; select count(*) from empty join text", "12;")
+	s.Must("check table text")
+	s.edit("text.CSV", "more", "less") // under the open table
+	s.want("select * from text", "REPAIR TABLE")
+	s.want("update text set id = 9", "REPAIR TABLE")
+	s.want("flush tables; check table text", "Corrupt")
+	s.want("lock tables text write; repair table text; unlock tables", "used as it is")
+	s.want("insert into text values (5, ''); select v from text where id > 3", "less;;")
+	s.write("text.CSV", []byte{})
+	s.want("select * from text", "REPAIR TABLE")
+	s.want("truncate text; select count(*) from text", "0;")
+
+	s.write("../mysql/general_log.CSV", []byte{})
+	s.want("select * from mysql.general_log", "REPAIR TABLE")
+	s.want("repair table mysql.general_log", "used as it is")
+	s.want("select count(*) > 0 from mysql.general_log", "1;")
+}
+
+// MySQL uses the files that have checksums, and nothing that it does to them looks like damage, even if it is killed.
+func TestSmallChecksumsBesideMySQL(t *testing.T) {
+	s := newCheckedDir(t)
+	changes := []string{"insert into %s values (4, '')", "update %s set v = 'x'", "delete from %s where id = 1", "delete from %s", "truncate %s", "repair table %s", "do 0 /* %s */"}
+	for i := range changes {
+		s.Must("create table t%d like text; insert into t%[1]d select * from text", i)
+	}
+	s = s.restart(mysqld.Start)
+	s.Must("alter table merged union=(); check table fixed, text for upgrade; rename table seen to viewed; flush tables")
+	for i, change := range changes {
+		s.Must(change, fmt.Sprint("t", i))
+	}
+	s.Kill()
+	s = s.restart(mysqld.Start).restart(mysqld.StartPanda) // MySQL recovers InnoDB, and opens no CSV table
+	for i, rows := range []int{4, 3, 2, 0, 0, 3, 3} {
+		s.want(fmt.Sprint("select count(*) from t", i), fmt.Sprint(rows, ";"))
+	}
+	s.want("select count(*) from merged; select sum(id) from fixed; select length(v) from viewed", "0;6;10;")
+
+	s.Must("check table merged, t1; flush tables") // which adds checksums to MySQL's files
+	s.want("select count(*) from merged; flush tables", "0;")
+	s.write("merged.MRG", []byte{})
+	s.write("t1.CSV", []byte{})
+	s.want("select * from merged", "the list of tables is empty")
+	s.want("select * from t1", "REPAIR TABLE")
+}
+
+func TestDamagedArchive(t *testing.T) {
+	s := newCheckedDir(t)
+	s.Must("create table closed engine=archive select * from text; create table open like closed; flush tables; insert into open select * from text")
+	s.want("create table big engine=archive select id, repeat('x', 600000) v from text; select sum(length(v)) from big", "1800000;")
+	short := len(s.read("open.ARZ"))
+	s.Must("insert into open values (4, 'more')")
+	s.Kill()
+	s.write("open.ARZ", s.read("open.ARZ")[:short])
+	whole := s.read("closed.ARZ")
+	s.write("closed.ARZ", whole[:len(whole)-1])
+	s = s.restart(mysqld.StartPanda)
+	s.want("select sum(length(v)) from big", "1800000;")
+	s.want("select count(*) from open", "REPAIR TABLE")
+	s.want("repair table open", "the 3 that remain")
+	s.want("insert into open values (5, ''); select sum(id) from open", "11;")
+	s.want("insert into closed values (4, '')", "truncated")
+	whole[len(whole)-8]++ // the stream's checksum
+	s.write("closed.ARZ", whole)
+	s.want("flush tables; select * from closed limit 1", "a checksum is wrong")
 }

@@ -1,0 +1,208 @@
+package csv
+
+import (
+	"errors"
+	"fmt"
+	"hash/crc32"
+	"io"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/sql/errno"
+)
+
+var castagnoli = crc32.MakeTable(crc32.Castagnoli)
+
+// A prefix is the length and the CRC-32C of the first bytes of a .CSV file.
+type prefix struct {
+	Size int64
+	Sum  uint32
+}
+
+func (p *prefix) add(data []byte) {
+	p.Size, p.Sum = p.Size+int64(len(data)), crc32.Update(p.Sum, castagnoli, data)
+}
+
+// extendTo adds a file's bytes up to an offset, or up to the end of a shorter file.
+func (p *prefix) extendTo(f io.ReaderAt, end int64) error {
+	buffer := make([]byte, min(max(end-p.Size, 0), writeBytes))
+	for p.Size < end {
+		n, err := f.ReadAt(buffer[:min(end-p.Size, writeBytes)], p.Size)
+		if p.add(buffer[:n]); errors.Is(err, io.EOF) {
+			break
+		} else if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checksums say how a .CSV file must begin. They are stored as they are, in little-endian order.
+type checksums struct {
+	Synced      prefix // survives a power failure
+	Written     prefix // survives the process
+	Boot        uint32 // the dio.Boot in which Written applies
+	Next        prefix // the whole of a synced file that may have replaced this one
+	IsReplacing bool
+}
+
+// match returns the prefix that a file has, or ErrMismatch.
+func (c *checksums) match(f io.ReaderAt, size int64, boot uint32) (prefix, error) {
+	wanted := []prefix{c.Synced}
+	if boot != 0 && boot == c.Boot {
+		wanted[0] = c.Written
+	}
+	if c.IsReplacing {
+		wanted = append(wanted, c.Next)
+	}
+	for _, want := range wanted {
+		var have prefix
+		if want.Size > size {
+			continue
+		}
+		if err := have.extendTo(f, want.Size); err != nil || have == want {
+			return have, err
+		}
+	}
+	return prefix{}, ErrMismatch
+}
+
+// load verifies the file that was just opened, and finds the end of its rows. damage is ErrMismatch, ErrTruncated or nil.
+func (t *table) load() (damage, err error) {
+	size, err := t.file.Size()
+	if err != nil {
+		return nil, err
+	}
+	m := readMeta(t.engine.disk, t.definition.Path)
+	t.count, t.content = m.rows, prefix{}
+	if m.sums != nil {
+		if t.content, err = m.sums.match(t.file, size, t.engine.boot); errors.Is(err, ErrMismatch) {
+			damage, err = err, nil
+		}
+	} else if m.closed {
+		damage, err = t.checkEnd(size)
+	}
+	end := size
+	if err == nil && !m.closed { // a crash may have torn the last line
+		t.count, end, err = countLines(t.file, size)
+	}
+	if err != nil {
+		return nil, err
+	}
+	t.isSealed = m.closed && m.sums != nil && damage == nil && t.content.Size == size
+	err = t.content.extendTo(t.file, end)
+	if err == nil && damage == nil && t.engine.write && !m.closed && m.sums != nil && end == size {
+		_ = t.seal() // or the rows since the last sync would lose their checksum at the next boot; they are right without it
+	}
+	return damage, err
+}
+
+// lastBytes are the bytes that can end a complete file: a line terminator, or the Ctrl-Z of DOS.
+const lastBytes = "\n\r\x1a"
+
+func endsInsideLine(f io.ReaderAt, size int64) (bool, error) {
+	if size == 0 {
+		return false, nil
+	}
+	var last [1]byte
+	_, err := f.ReadAt(last[:], size-1)
+	return err == nil && strings.IndexByte(lastBytes, last[0]) < 0, err
+}
+
+// checkEnd examines a file without checksums. It is truncated if it ends inside a line, and has fewer rows than when it
+// was closed. One that ends with a whole line may have been shortened on purpose.
+func (t *table) checkEnd(size int64) (damage, err error) {
+	if isCut, err := endsInsideLine(t.file, size); !isCut || t.count == 0 {
+		return nil, err
+	}
+	rows, _, err := countLines(t.file, size)
+	if err != nil || rows >= t.count {
+		return nil, err
+	}
+	return ErrTruncated, nil
+}
+
+// refuse returns the caller's error for damage to the file. It is nil if the engine skips damage.
+func (t *table) refuse(damage error) error {
+	err := fmt.Errorf("%s%s: %w", t.definition.Path, dataEnd, damage)
+	switch {
+	case t.engine.write:
+		refusal := errno.New(errno.CrashedOnUsage, t.definition.Name)
+		refusal.Text += "; " + err.Error()
+		return refusal
+	case t.engine.damaged == nil:
+		return err
+	}
+	t.engine.damaged(err)
+	return nil
+}
+
+// saveState writes the .CSM file of a table in use. next is a file that is about to replace the table's, or nil.
+func (t *table) saveState(next *prefix, durably bool) error {
+	sums := &checksums{Synced: t.synced, Written: t.content, Boot: t.engine.boot, IsReplacing: next != nil}
+	if next != nil {
+		sums.Next = *next
+	}
+	return writeMeta(t.engine.disk, t.definition.Path, meta{rows: t.count, sums: sums}, durably)
+}
+
+// seal syncs the file, and writes the .CSM file of a closed table. That needs no sync of its own, since the file still
+// begins as the previous checksums say.
+func (t *table) seal() error {
+	err := t.file.Sync()
+	if err == nil {
+		err = writeMeta(t.engine.disk, t.definition.Path, meta{t.count, true, &checksums{Synced: t.content, Written: t.content}}, false)
+	}
+	t.isSealed = err == nil
+	return err
+}
+
+// Protect extends the checksums to the rows that another program has written.
+func (t *table) Protect() error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if err := t.open(); err != nil || t.used || t.isSealed {
+		return err
+	}
+	if size, err := t.file.Size(); err == nil && size == t.content.Size {
+		_ = t.seal() // the rows are right without it, also on a full disk
+	}
+	return nil
+}
+
+// Repair makes the checksums of a closed table follow its file, and returns a warning if they did not match.
+func (e *Engine) Repair(definition *disk.Table) (warnings []string, err error) {
+	t := &table{engine: e, definition: definition}
+	if err = t.openFile(); err != nil {
+		return nil, err
+	}
+	defer t.file.Close()
+	before := readMeta(e.disk, definition.Path).rows
+	damage, err := t.load()
+	if err != nil || damage == nil {
+		return nil, err
+	}
+	size, err := t.file.Size()
+	if err != nil {
+		return nil, err
+	}
+	if isCut, err := endsInsideLine(t.file, size); err != nil {
+		return nil, err
+	} else if isCut {
+		return nil, t.refuse(ErrTruncated)
+	}
+	if t.count, _, err = countLines(t.file, size); err != nil {
+		return nil, err
+	}
+	if err = t.file.Sync(); err == nil {
+		err = writeMeta(e.disk, definition.Path, meta{t.count, true, &checksums{Synced: t.content, Written: t.content}}, true)
+	}
+	return []string{fmt.Sprintf("%s%s did not match its checksum, and is now used as it is; it has %d rows, and the table had %d",
+		definition.Path, dataEnd, t.count, before)}, err
+}
+
+// Verify reads a table's file, and returns the damage that its checksums show.
+func (e *Engine) Verify(definition *disk.Table) error {
+	t := &table{engine: e, definition: definition}
+	return errors.Join(t.open(), t.Close())
+}

@@ -1,0 +1,93 @@
+package csv
+
+import (
+	"errors"
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/dio/diotest"
+)
+
+// work runs statements of each kind, until one fails.
+func work(folder dio.FS, boot uint32) error {
+	e := New(folder, true, boot, nil)
+	for _, steps := range []string{"iiuidi", "ui", "t", "idi"} {
+		if steps == "t" {
+			if err := e.Truncate(definition()); err != nil {
+				return err
+			}
+			continue
+		}
+		r, _ := e.Open(definition())
+		x, _ := e.Begin(disk.TransactionOptions{})
+		for i, step := range steps {
+			var err error
+			switch first := (&disk.Row{ID: make([]byte, 8)}); step {
+			case 'i':
+				err = x.Insert(r, row(i, "new"))
+			case 'u':
+				err = x.Update(r, first, row(i, "changed"))
+			case 'd':
+				err = x.Delete(r, first)
+			}
+			if err = errors.Join(err, x.Commit()); err != nil {
+				return err
+			}
+		}
+		if err := r.Close(); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// Neither a kill nor a power failure at any moment leaves a file that its checksums refuse.
+func TestCrashIsNoMismatch(t *testing.T) {
+	const boot = 1
+	tears := diotest.Tears(1)
+	for calls := 1; ; calls++ {
+		folder := diotest.New()
+		if err := New(folder, true, boot, nil).Create(definition(), nil); err != nil {
+			t.Fatal(err)
+		}
+		folder.StopAt(folder.Calls() + calls)
+		failed := work(folder, boot)
+		if err := New(folder.Crash(tears[2]), true, boot, nil).Verify(definition()); err != nil { // which keeps all writes
+			t.Errorf("killed after %d calls: %v", calls, err)
+		}
+		for _, tear := range tears {
+			if err := New(folder.Crash(tear), true, boot+1, nil).Verify(definition()); err != nil {
+				t.Errorf("power failure %v after %d calls: %v", tear, calls, err)
+			}
+		}
+		if failed == nil {
+			return
+		}
+	}
+}
+
+// A file that is damaged under an open table, beyond a scan's first read, is not rewritten with a right checksum.
+func TestDamageIsNotRewritten(t *testing.T) {
+	folder, text := diotest.New(), strings.Repeat("1,a,a,1\n", readBytes)
+	write(t, folder, "t.CSV", text)
+	r, x := begin(t, folder)
+	if err := x.Update(r, &disk.Row{ID: make([]byte, 8)}, row(2, "b")); err != nil {
+		t.Fatal(err)
+	}
+	damaged := text[:len(text)-2] + "9\n"
+	write(t, folder, "t.CSV", damaged)
+	if _, err := read(t, r); err == nil {
+		t.Error("a scan accepts the file")
+	}
+	if err := x.Commit(); err == nil || textOf(t, folder, "t.CSV") != damaged {
+		t.Errorf("the file was rewritten: %v", err)
+	}
+	if err := r.Close(); err != nil {
+		t.Fatal(err)
+	}
+	if err := New(folder, false, 0, nil).Verify(definition()); !errors.Is(err, ErrMismatch) {
+		t.Errorf("after closing: %v", err)
+	}
+}
