@@ -2,7 +2,9 @@ package sqlshard
 
 import (
 	"testing"
+	"time"
 
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/results"
 )
 
@@ -19,5 +21,25 @@ func TestFollowerPreparesAndListsFields(t *testing.T) {
 		}
 		c.run("CREATE TABLE d.second (a INT)")
 		c.check(reader.session.Fields("second", "", results.Discard{}))
+	})
+}
+
+// The leader is cut off with DDL that the log may lack, and ends the statements that could see it.
+func TestReaderOfADeposedLeaderIsNotToldOfAKill(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(accounts)
+		n := c.leader()
+		writer, reader := c.connect(n, false), c.connect(n, true)
+		defer reader.close()
+		c.isolateAtMark(n, n)
+		ended := make(chan struct{})
+		go func() {
+			defer close(ended)
+			defer writer.close()
+			writer.try("CREATE TABLE d.other (v INT)")
+		}()
+		elapse(2 * time.Second) // the lease has ended, and the term has not
+		reader.refuses("SELECT * FROM d.t", errno.GetTemporaryErrmsg)
+		<-ended
 	})
 }

@@ -310,10 +310,11 @@ func (r *Replica) StepDown() {
 func (r *Replica) endSessions(t *leaderTerm, count *atomic.Int64) {
 	for disconnected := map[*Session]bool{}; count.Load() > 0; time.Sleep(sessionPollInterval) {
 		for _, s := range r.sessionsOf(t) {
-			if s.Interrupt(); !disconnected[s] && s.disconnect != nil {
+			if !disconnected[s] && s.disconnect != nil { // first, or the client could get the error of KILL QUERY
 				disconnected[s] = true
 				s.disconnect()
 			}
+			s.Interrupt()
 		}
 	}
 }

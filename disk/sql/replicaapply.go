@@ -446,9 +446,10 @@ func (r *Replica) checkBlockers(before map[uint64]int) map[uint64]int {
 		}
 		if now[w.Blocker] = before[w.Blocker] + 1; now[w.Blocker] >= blockedChecksMax {
 			r.warn(fmt.Sprintf("connection %d is closed, because its locks keep this replica from applying the log", w.Blocker))
-			if blocker.Interrupt(); blocker.disconnect != nil {
+			if blocker.disconnect != nil { // first, as in endSessions
 				blocker.disconnect()
 			}
+			blocker.Interrupt()
 		}
 	}
 	return now

@@ -276,6 +276,9 @@ func (rs *replicaSession) end(err error) error {
 	rs.reportDamage(err)
 	if rs.leaderTerm == nil {
 		rs.locks.endStatement()
+		if err != nil && rs.doubtful.Load() && toMySQLError(err).Code == errno.QueryInterrupted { // by checkProposed
+			return ErrNoMajority
+		}
 		return err
 	}
 	s := rs.session
