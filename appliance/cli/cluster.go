@@ -340,6 +340,9 @@ func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 	p.Line("cluster %s, nodes: %d, copies of each key: %d, epoch %d, seen by node %d; leader: %s", s.Cluster, len(s.Nodes), copies, s.Epoch, s.Self, leader)
 	if s.Owner != 0 {
 		p.Line("node %d owns all keys", s.Owner)
+		for _, id := range smallerReplicas(&s) {
+			p.Line("Node %d has less memory than the owner. It may evict keys that the owner keeps, and those are lost if it takes over.", id)
+		}
 	}
 	if problem := s.WriteProblem(); problem != "" {
 		p.Line("%s", problem)
@@ -367,6 +370,17 @@ func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 		printShards(p, m)
 	}
 	return o.print(w, p)
+}
+
+// smallerReplicas returns the replicas of a single owner that have a lower memory limit than the owner.
+func smallerReplicas(s *member.Status) (ids []route.NodeID) {
+	owner := slices.IndexFunc(s.Nodes, func(n member.NodeStatus) bool { return n.ID == s.Owner })
+	for _, n := range s.Nodes {
+		if owner >= 0 && n.Replicas > 0 && n.Capacity < s.Nodes[owner].Capacity {
+			ids = append(ids, n.ID)
+		}
+	}
+	return ids
 }
 
 // hostsOf returns the number of hosts if there are too few for all copies of a key, and otherwise 0. Machines that were

@@ -56,3 +56,12 @@ func TestClusterHosts(t *testing.T) {
 		}
 	}
 }
+
+func TestReplicasWithLessMemoryThanTheOwner(t *testing.T) {
+	s := &member.Status{Owner: 2, Nodes: []member.NodeStatus{
+		{ID: 1, Capacity: 16, Replicas: 9}, {ID: 2, Capacity: 64}, {ID: 3, Capacity: 64, Replicas: 9}, {ID: 4, Capacity: 16},
+	}}
+	if got := smallerReplicas(s); len(got) != 1 || got[0] != 1 {
+		t.Errorf("got the nodes %v", got)
+	}
+}
