@@ -50,6 +50,9 @@ func (m *machine) WriteCopy(ctx context.Context, stream io.ReadWriter) error {
 	if m.merges.Load() { // the copy would dispute the remaining entries
 		return errMerging
 	}
+	if in.badTable.Load() { // the copy could displace the last replica that has the table
+		return errBadTable
+	}
 	err := m.writeCopy(ctx, in, stream)
 	if datadir.IsDamage(err) {
 		in.badPage.Store(true)

@@ -1,6 +1,7 @@
 package sqlshard
 
 import (
+	"bytes"
 	"context"
 	"errors"
 	"slices"
@@ -93,6 +94,9 @@ func TestDamageEndsWithItsTable(t *testing.T) {
 		}
 		if k.try("SELECT * FROM d.p"); !n.Damaged() {
 			t.Fatal("the damage was not noticed")
+		}
+		if err := n.WriteCopy(context.Background(), new(bytes.Buffer)); err != errBadTable {
+			t.Errorf("a copy: %v", err)
 		}
 		k.run("DROP TABLE d.p")
 		if c.wantComparison(nil); n.Damaged() {
