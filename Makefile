@@ -103,7 +103,8 @@ SHARED = ./netio/... ./slab/effects ./wire/worker ./wire/redis ./disk/buffer ./c
 
 # Tests that are slow under the race detector and could show it nothing: they have one goroutine, or a shorter test
 # covers the same code.
-ALONE = ^Test(CacheBesideFixed|LargeValueAmongHotItems|ShiftingSizes|FewThatMayGo|HeadsHaveTheirPart|Policies|LimitDownAndUp|$\
+ALONE = ^Test(CacheBesideFixed|LargeValueAmongHotItems|ShiftingSizes|FewEvictableItemsAreFound|TierStubsStayWithinTheirShare|$\
+	Policies|LimitDownAndUp|$\
 	Crashes|RecoverSmallBeforeLarge|RecoveredIndexFits|Workloads|ServerRecovers|PlansLoseNothing|GrowthMovesTheLeast|$\
 	DiskFails|MoreChangesThanPool|ReadWhileLargeCommitIsWritten|ForgottenReader|LogIsShort|$\
 	RandomLua|RandomLuaSyntax|AnyWords|FlushedDatabaseFreesMemoryAtOnce|FreedMemoryServesOtherSizes|ScriptAllocations)$$

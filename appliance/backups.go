@@ -18,19 +18,19 @@ import (
 	"github.com/pandabeardb/panda/appliance/status"
 )
 
-// backupPrefix, followed by a process id, names the abstract Unix socket on which a server accepts backup requests. It
-// admits only root and the server's own user, who can read its files and memory anyway.
+// backupPrefix, followed by a process id, names the abstract Unix socket on which a server accepts backup requests. The
+// socket admits only root and the server's own user, who can read the server's files and memory anyway.
 const backupPrefix = "@panda/backup/"
 
-// backupSockets returns the names of a process's socket. The second is for containers that share a network, and so these
-// names, and whose servers have the same process id.
+// backupSockets returns the names of a process's socket. The second name is needed when containers share a network
+// namespace, and therefore the socket names, and their servers have the same process id.
 func backupSockets(pid int) []string {
 	name := backupPrefix + strconv.Itoa(pid)
 	return []string{name, name + namespaceSuffix()}
 }
 
 func namespaceSuffix() string {
-	namespace, _ := os.Readlink("/proc/self/ns/pid") // without it, both names may be taken
+	namespace, _ := os.Readlink("/proc/self/ns/pid") // without the namespace, both names may already be in use
 	return "/" + namespace
 }
 
@@ -40,7 +40,7 @@ var errNoBackups = errors.New("backups of a running node need Linux")
 type backups struct {
 	service  atomic.Pointer[backup.Service]
 	archiver atomic.Pointer[backup.Archiver] // nil: there is no archive
-	listener net.Listener                    // nil: none
+	listener net.Listener                    // nil if the service is not listening
 }
 
 func (b *backups) listen(s *backup.Service) {
@@ -198,7 +198,7 @@ func DialBackup(pid int) (net.Conn, error) {
 		if err != nil {
 			continue
 		}
-		if _, peer, err := peerOf(conn.(*net.UnixConn)); err == nil && peer == pid { // anybody may take a free name
+		if _, peer, err := peerOf(conn.(*net.UnixConn)); err == nil && peer == pid { // any process can bind an unused name
 			return conn, nil
 		}
 		conn.Close()

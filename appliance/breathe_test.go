@@ -9,9 +9,9 @@ import (
 	"github.com/pandabeardb/panda/internal/ports"
 )
 
-// TestScriptsAreNoHang checks that a long script does not count as a hung loop, for which the watchdog would kill the
+// TestLongScriptIsNotAHang checks that a long script does not count as a hung loop, for which the watchdog would kill the
 // process.
-func TestScriptsAreNoHang(t *testing.T) {
+func TestLongScriptIsNotAHang(t *testing.T) {
 	n := startSettings(t, "redis.listen", ports.Address(t))
 	address := n.addrs[len(n.addrs)-1]
 	runs, other := dial(t, address), dial(t, address)

@@ -19,8 +19,8 @@ func (n *Node) runtimeChanges() config.Carried {
 	return c
 }
 
-// freezeChanges makes Redis refuse further changes, or accept them again. MySQL's changes are passed on again when
-// its last statement has ended.
+// freezeChanges makes Redis refuse further configuration changes, or accept them again. MySQL needs no freeze, because
+// its changes are passed on a second time after its last statement has ended.
 func (n *Node) freezeChanges(frozen bool) {
 	if n.redis.server != nil {
 		n.redis.server.FreezeConfiguration(frozen)
@@ -39,13 +39,13 @@ func writeCarried(c config.Carried) (*os.File, error) {
 	return f, nil
 }
 
-// describedCarried is the entry of the environment for a process that has the file as descriptor fd.
+// describedCarried returns the environment entry for a process that inherits the file as descriptor fd.
 func describedCarried(fd int) string {
 	return fmt.Sprintf("%s=%d:%d", config.CarriedVariable, fd, os.Getpid())
 }
 
-// checkCarriedFolder refuses an upgrade after which the node would not use the data folder that has its items, as after
-// CONFIG REWRITE of dir or appendonly.
+// checkCarriedFolder refuses an upgrade if the new process would not use the data folder that holds the items. This can
+// happen after CONFIG REWRITE has saved a change to dir or appendonly.
 func checkCarriedFolder(c *config.Config) error {
 	old := config.CarriedChanges().DataFolder
 	if old == "" || c.Persist.On() && isSameFile(old, c.Persist.Folder) {

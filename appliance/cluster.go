@@ -32,12 +32,12 @@ type clusterPart struct {
 	member      *member.Node     // nil: no cluster.listen
 	forward     *forward.Cluster // routes clients' requests to the keys' owners
 	replica     *replica.Replicator
-	shards      *sqlcluster.Node // MySQL's
+	shards      *sqlcluster.Node // manages the MySQL shards
 	turns       *turns
 	redisEnv    forward.RedisEnv
 	links       link.Server
 
-	confirmed       atomic.Uint64 // the barrier of replies that wait for all replicas
+	confirmed       atomic.Uint64 // the barrier for replies that wait for all replicas
 	sentinelAddress atomic.Pointer[string]
 	counting        atomic.Pointer[memcache.Server] // supplies the request counts; nil: not serving yet
 }
@@ -170,7 +170,7 @@ func (n *Node) listenNodes() error {
 	return nil
 }
 
-// openReplica is called by the membership before it follows any state.
+// openReplica is called by the membership layer before that layer applies any cluster state.
 func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 	p := &n.clusterPart
 	env := replica.Env{

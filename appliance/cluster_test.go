@@ -22,7 +22,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// startSettings starts a small node with further settings: names and values.
+// startSettings starts a small node with additional settings, given as alternating names and values.
 func startSettings(t *testing.T, set ...string) *Node {
 	t.Helper()
 	set = append([]string{
@@ -39,10 +39,10 @@ func startSettings(t *testing.T, set ...string) *Node {
 	return n
 }
 
-// ended are the nodes that a test has stopped itself.
+// ended holds the nodes that a test has already stopped.
 var ended sync.Map
 
-// end is stop, once.
+// end stops a node, unless it has already been stopped.
 func end(t *testing.T, n *Node) {
 	t.Helper()
 	if _, before := ended.LoadOrStore(n, true); !before {
@@ -56,13 +56,13 @@ func startMember(t *testing.T, host string, set ...string) *Node {
 	return startSettings(t, append([]string{"cluster.listen", ports.Address(t), "cluster.dir", t.TempDir(), "cluster.host", host}, set...)...)
 }
 
-// startCluster starts n nodes that are one.
+// startCluster starts a cluster of n nodes.
 func startCluster(t *testing.T, n int, set ...string) (nodes []*Node) {
 	t.Helper()
 	return startCopies(t, n, 2, set...)
 }
 
-// startCopies is startCluster with so many copies of each key.
+// startCopies is like startCluster, with the given number of copies of each key.
 func startCopies(t *testing.T, n, copies int, set ...string) (nodes []*Node) {
 	t.Helper()
 	for i := range n {
@@ -89,7 +89,7 @@ func joinTo(t *testing.T, n, to *Node) {
 	}
 }
 
-// untilAgreed waits until all nodes know the same epoch, and each other.
+// untilAgreed waits until all nodes have the same epoch and list each other as members.
 func untilAgreed(t *testing.T, nodes []*Node) {
 	t.Helper()
 	defer func() {
@@ -110,7 +110,7 @@ func untilAgreed(t *testing.T, nodes []*Node) {
 					return false // something is being copied
 				}
 				if owner := s.Table.Owner(slot); n.member.Router.Load().Owner(slot) != owner || owner == n.member.Self() && !n.replica.Ready(slot) {
-					return false // it does not serve the slot yet
+					return false // the node does not serve the slot yet
 				}
 			}
 		}
@@ -125,7 +125,7 @@ func TestClusterHasOneKeyspace(t *testing.T) {
 		exchange(t, first, fmt.Sprintf("set key%d 7 0 5\r\nhello\r\n", i), "STORED\r\n")
 		exchange(t, last, fmt.Sprintf("get key%d\r\n", i), fmt.Sprintf("VALUE key%d 7 5\r\nhello\r\nEND\r\n", i))
 	}
-	testenv.Await(t, "each key has two copies", func() bool {
+	testenv.Await(t, "two copies of each key", func() bool {
 		items := int64(0)
 		for _, n := range nodes {
 			items += int64(n.store.Stats().Items)
@@ -134,7 +134,7 @@ func TestClusterHasOneKeyspace(t *testing.T) {
 	})
 	for i, n := range nodes {
 		if items := n.store.Stats().Items; items < 20 || items > 46 {
-			t.Errorf("node %d has %d of 50 items, of which there are two copies", i, items)
+			t.Errorf("node %d has %d of 50 items, each of which has two copies", i, items)
 		}
 	}
 	large := strings.Repeat("large value ", 80_000)
@@ -144,8 +144,8 @@ func TestClusterHasOneKeyspace(t *testing.T) {
 	exchange(t, first, "get key1 key2 key3 large\r\n", "END\r\n")
 }
 
-// TestClusterSpeaksAsOneNode checks that a cluster gives the same replies as a single node.
-func TestClusterSpeaksAsOneNode(t *testing.T) {
+// TestClusterRepliesLikeOneNode checks that a cluster gives the same replies as a single node.
+func TestClusterRepliesLikeOneNode(t *testing.T) {
 	nodes, alone := startCluster(t, 3), startSettings(t)
 	for name, generate := range map[string]func(*rand.Rand) []byte{"text": textRequest, "binary": binaryRequest} {
 		rng := rand.New(rand.NewPCG(1, uint64(len(name))))
@@ -157,13 +157,13 @@ func TestClusterSpeaksAsOneNode(t *testing.T) {
 			got := converse(t, nodes[round%3].Addrs()[0], script, rng)
 			want := converse(t, alone.Addrs()[0], script, rng)
 			if !bytes.Equal(got, want) {
-				t.Fatalf("%s, round %d: %q\nis answered %q\nwant        %q", name, round, script, got, want)
+				t.Fatalf("%s, round %d: %q\ngot  %q\nwant %q", name, round, script, got, want)
 			}
 		}
 	}
 }
 
-// converse sends a script in pieces and returns all that comes back until the end.
+// converse sends a script in pieces, and returns everything that it receives until the connection closes.
 func converse(t *testing.T, a net.Addr, script []byte, rng *rand.Rand) []byte {
 	t.Helper()
 	c := dial(t, a)
@@ -277,7 +277,7 @@ func TestAwayNode(t *testing.T) {
 	}
 }
 
-// TestClusterGrowsAndShrinks with TLS between the nodes, and over a restart.
+// TestClusterGrowsAndShrinks adds and removes nodes, with TLS between them and across a restart.
 func TestClusterGrowsAndShrinks(t *testing.T) {
 	nodes := startCluster(t, 3, "cluster.tls", "on")
 	if s := nodes[0].member.Status(); !s.TLS || len(s.Nodes) != 3 || s.Self != 1 {
@@ -289,7 +289,7 @@ func TestClusterGrowsAndShrinks(t *testing.T) {
 
 	stranger := startMember(t, "host9", "cluster.tls", "on")
 	if err := stranger.member.Join(t.Context(), nodes[0].config.Cluster.Listen, strings.Repeat("A", 43)); err == nil {
-		t.Error("a stranger joined with a token that it made up")
+		t.Error("a node joined with an invalid token")
 	}
 	token, err := nodes[1].member.Token(t.Context())
 	if err != nil {
@@ -303,14 +303,14 @@ func TestClusterGrowsAndShrinks(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := plain.member.Join(t.Context(), nodes[0].config.Cluster.Listen, token); err == nil {
-		t.Error("a token served twice")
+		t.Error("a token was accepted twice")
 	}
 	untilAgreed(t, append(nodes, stranger))
 
 	if err := nodes[0].member.Leave(t.Context(), stranger.member.Self()); err != nil {
 		t.Fatal(err)
 	}
-	testenv.Await(t, "the node is alone", func() bool { return stranger.member.Self() == 0 })
+	testenv.Await(t, "the node to be the only member", func() bool { return stranger.member.Self() == 0 })
 	exchange(t, dial(t, stranger.Addrs()[0]), "set a 0 0 1\r\n1\r\nget a\r\n", "STORED\r\nVALUE a 0 1\r\n1\r\nEND\r\n")
 	untilAgreed(t, nodes)
 	if err := nodes[0].member.RotateKeys(t.Context()); err != nil {
@@ -329,7 +329,7 @@ func TestClusterGrowsAndShrinks(t *testing.T) {
 	}
 	defer stop(t, again)
 	rest := []*Node{nodes[0], nodes[1], again}
-	testenv.Await(t, "nodes that know of the new process", func() bool {
+	testenv.Await(t, "the other nodes to see the new process", func() bool {
 		return !slices.ContainsFunc(rest, func(n *Node) bool {
 			m := n.member.State().Member(3)
 			return m == nil || m.Down || m.Generation == before
@@ -338,11 +338,11 @@ func TestClusterGrowsAndShrinks(t *testing.T) {
 	end(t, nodes[1])
 	exchange(t, dial(t, nodes[0].Addrs()[0]), get, want)
 	if again.member.Self() != 3 {
-		t.Errorf("after a restart it is node %d", again.member.Self())
+		t.Errorf("after a restart the node's number is %d", again.member.Self())
 	}
 }
 
-// setKeys has a node store some items, and returns how to ask for them all, and the answer.
+// setKeys stores some items through a node. It returns a request for all of them, and the expected reply.
 func setKeys(t *testing.T, n *Node) (get, want string) {
 	t.Helper()
 	const keys = 500
@@ -356,8 +356,8 @@ func setKeys(t *testing.T, n *Node) (get, want string) {
 	return gets.String(), wants.String()
 }
 
-// TestNothingIsLostWhenNodesComeAndGo, one after the other and in order, while a client changes keys.
-func TestNothingIsLostWhenNodesComeAndGo(t *testing.T) {
+// TestRollingRestartLosesNothing stops and starts the nodes cleanly, one at a time, while a client changes keys.
+func TestRollingRestartLosesNothing(t *testing.T) {
 	nodes := startCluster(t, 3)
 	get, want := setKeys(t, nodes[0])
 	all := func(nodes []*Node, after string) {
@@ -387,7 +387,7 @@ func TestNothingIsLostWhenNodesComeAndGo(t *testing.T) {
 	if err := hasty.member.Leave(t.Context(), hasty.member.Self()); err != nil {
 		t.Fatal(err)
 	}
-	end(t, hasty) // while it gives its slots away
+	end(t, hasty) // while the node is handing over its slots
 	nodes = []*Node{nodes[0], nodes[2]}
 	all(nodes, "one that did not wait until it had left")
 	end(t, nodes[1])
@@ -395,8 +395,9 @@ func TestNothingIsLostWhenNodesComeAndGo(t *testing.T) {
 	t.Log(w.end())
 }
 
-// TestClientsOfAClusterSayWhoTheyAre, and what they send with that is executed where it belongs.
-func TestClientsOfAClusterSayWhoTheyAre(t *testing.T) {
+// TestClusterClientsMustAuthenticate checks that clients of a cluster must authenticate, and that requests pipelined
+// after the login run on the key's owner.
+func TestClusterClientsMustAuthenticate(t *testing.T) {
 	users := filepath.Join(t.TempDir(), "users")
 	if err := os.WriteFile(users, []byte("me:secret\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -414,7 +415,7 @@ func TestClientsOfAClusterSayWhoTheyAre(t *testing.T) {
 	exchange(t, dial(t, nodes[1].Addrs()[0]), "get key1\r\n", "CLIENT_ERROR unauthenticated\r\n")
 }
 
-// redisCluster are settings with which Redis's clients see Redis Cluster.
+// redisCluster holds the settings that make the nodes appear to Redis clients as a Redis Cluster.
 func redisCluster(t *testing.T) []string {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "redis.conf")
@@ -424,9 +425,9 @@ func redisCluster(t *testing.T) []string {
 	return []string{"redis.listen", ports.Address(t), "redis.config", name}
 }
 
-// TestRedisClientsAreSentOn checks that clients get Redis Cluster's redirections, however a request is split, and that
+// TestRedisClientsAreRedirected checks that clients get Redis Cluster's redirections, however a request is split, and that
 // MULTI fails as it does there.
-func TestRedisClientsAreSentOn(t *testing.T) {
+func TestRedisClientsAreRedirected(t *testing.T) {
 	var nodes []*Node
 	for i := range 2 {
 		nodes = append(nodes, startMember(t, fmt.Sprint("host", i), redisCluster(t)...))
@@ -460,9 +461,9 @@ func TestRedisClientsAreSentOn(t *testing.T) {
 	exchange(t, clients[1], "", "*3\r\n$7\r\nmessage\r\n$4\r\nnews\r\n$1\r\nx\r\n")
 }
 
-// TestRedisClientsOfAClusterGoOn checks that a pipeline is answered completely, even if the client subscribes or
+// TestRedisClusterPipelineContinues checks that a pipeline is answered completely, even if the client subscribes or
 // blocks.
-func TestRedisClientsOfAClusterGoOn(t *testing.T) {
+func TestRedisClusterPipelineContinues(t *testing.T) {
 	n := startMember(t, "host", "redis.listen", ports.Address(t))
 	if err := n.member.Init(1); err != nil {
 		t.Fatal(err)
@@ -505,9 +506,9 @@ func TestRedisFlushesOneNode(t *testing.T) {
 	for i := range keys {
 		owner := nodes[0].member.Router.Load().Owner(route.Slot(fmt.Append(nil, "key", i)))
 		if got, want := has(nodes[0], i), owner == 2; got != want {
-			t.Errorf("key%d of node %d is there: %v", i, owner, got)
+			t.Errorf("key%d of node %d exists: %v", i, owner, got)
 		}
-		testenv.Await(t, "what the owner says", func() bool { return has(nodes[1], i) == (owner == 2) })
+		testenv.Await(t, "the owner's reply", func() bool { return has(nodes[1], i) == (owner == 2) })
 	}
 }
 
@@ -531,7 +532,7 @@ func TestLongValueIsCopied(t *testing.T) {
 	}
 }
 
-// TestRedisClientsOfAClusterNeedThePassword for what the cluster tells, too.
+// TestRedisClientsOfAClusterNeedThePassword checks that the replies about the cluster require the password too.
 func TestRedisClientsOfAClusterNeedThePassword(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "redis.conf")
 	if err := os.WriteFile(name, []byte("requirepass secret\n"), 0o600); err != nil {
@@ -547,8 +548,8 @@ func TestRedisClientsOfAClusterNeedThePassword(t *testing.T) {
 	exchange(t, c, "AUTH secret\r\nCLUSTER KEYSLOT foo\r\nREADONLY\r\n", "+OK\r\n:12182\r\n+OK\r\n")
 }
 
-// TestStrangersAtTheNodesPorts get no answer.
-func TestStrangersAtTheNodesPorts(t *testing.T) {
+// TestNodePortsIgnoreNonMembers checks that the inter-node ports do not answer a client that is not a member.
+func TestNodePortsIgnoreNonMembers(t *testing.T) {
 	n := startCluster(t, 1)[0]
 	listen := n.config.Cluster.Listen
 	c, err := net.Dial("tcp", listen)
@@ -558,11 +559,12 @@ func TestStrangersAtTheNodesPorts(t *testing.T) {
 	defer c.Close()
 	c.Write(make([]byte, 200))
 	if got, _ := io.ReadAll(c); len(got) > 0 {
-		t.Errorf("the loops answer %q", got)
+		t.Errorf("the link port answered %q", got)
 	}
 }
 
-// TestRedisClientsSeeOneKeyspace, if they do not know Redis Cluster: each node answers as one alone.
+// TestRedisClientsSeeOneKeyspace checks that, for clients that do not use Redis Cluster, each node answers like a
+// single server.
 func TestRedisClientsSeeOneKeyspace(t *testing.T) {
 	var nodes []*Node
 	for i := range 3 {
@@ -607,7 +609,7 @@ func TestRedisClientsSeeOneKeyspace(t *testing.T) {
 	exchange(t, clients[0], "FLUSHALL\r\nDBSIZE\r\nKEYS *\r\n", "+OK\r\n:0\r\n*0\r\n")
 }
 
-// scanAll are the names that SCAN shows.
+// scanAll returns the key names that SCAN lists.
 func scanAll(t *testing.T, c net.Conn) map[string]bool {
 	t.Helper()
 	names, cursor, b := map[string]bool{}, "0", make([]byte, 0, 1<<16)
@@ -639,9 +641,9 @@ func scanAll(t *testing.T, c net.Conn) map[string]bool {
 	}
 }
 
-// TestDeletedKeyStaysAway deletes a key that its new owner had evicted as a replica, while another replica still has
+// TestDeletedKeyDoesNotReappear deletes a key that its new owner had evicted as a replica, while another replica still has
 // it. The key must not reappear.
-func TestDeletedKeyStaysAway(t *testing.T) {
+func TestDeletedKeyDoesNotReappear(t *testing.T) {
 	var nodes []*Node
 	for i := range 3 {
 		nodes = append(nodes, startMember(t, fmt.Sprint("host", i), "redis.listen", ports.Address(t)))
@@ -682,5 +684,5 @@ func TestDeletedKeyStaysAway(t *testing.T) {
 	c = dial(t, last.Addrs()[0])
 	exchange(t, c, fmt.Sprintf("delete %s0\r\nmd %s1\r\nset %s2 0 0 2000000\r\n", tag, tag, tag), "NOT_FOUND\r\nNF\r\nSERVER_ERROR object too large for cache\r\n")
 	exchange(t, dial(t, last.addrs[len(last.addrs)-1]), fmt.Sprintf("DEL %s3\r\nGETDEL %s4\r\n", tag, tag), ":0\r\n$-1\r\n")
-	testenv.Await(t, "that the other replica has none", func() bool { return has(last) == 0 })
+	testenv.Await(t, "the other replica to drop the key", func() bool { return has(last) == 0 })
 }

@@ -66,21 +66,21 @@ func TestCostBesideProxy(t *testing.T) {
 				took[0] += ours.cost(clients, load.batch)
 				took[1] += theirs.cost(clients, load.batch)
 			}
-			t.Logf("%s, %d clients: %v a key, with the proxy %v: %.2f", load.name, clients, took[0]/5, took[1]/5, float64(took[0])/float64(took[1]))
+			t.Logf("%s, %d clients: %v per key, with the proxy %v: ratio %.2f", load.name, clients, took[0]/5, took[1]/5, float64(took[0])/float64(took[1]))
 		}
 	}
 }
 
 const costKeys = 4096
 
-// served is what some processes serve at an address.
+// served is an address and the processes that serve it.
 type served struct {
 	t       *testing.T
 	address string
 	pids    []int
 }
 
-// launchProxy starts three memcached, and a proxy that spreads keys over them.
+// launchProxy starts three memcached servers, and a proxy that distributes keys over them.
 func launchProxy(t *testing.T, proxy string) *served {
 	s := &served{t: t, address: ports.Address(t)}
 	config := fmt.Sprintf("all:\n  listen: %s\n  hash: fnv1a_64\n  distribution: ketama\n  auto_eject_hosts: false\n  servers:\n", s.address)
@@ -98,11 +98,11 @@ func launchProxy(t *testing.T, proxy string) *served {
 	_, statistics, _ := strings.Cut(ports.Address(t), ":")
 	p := launchProgram(t, exec.Command(proxy, "-c", file, "-a", "127.0.0.1", "-s", statistics, "-o", file+".log", "-p", file+".pid"))
 	s.pids = append(s.pids, p.Process.Pid)
-	testenv.Await(t, "a proxy that serves", func() bool { return strings.HasPrefix(talk("tcp", s.address, "get none\r\nquit\r\n"), "END") })
+	testenv.Await(t, "the proxy to start serving", func() bool { return strings.HasPrefix(talk("tcp", s.address, "get none\r\nquit\r\n"), "END") })
 	return s
 }
 
-// cost has clients make requests for a second, of 16 keys each, and returns the processes' time for a key.
+// cost makes clients send requests of 16 keys each for a second, and returns the processes' CPU time per key.
 func (s *served) cost(clients int, batch func(n int) (request, reply string)) time.Duration {
 	s.t.Helper()
 	c := s.dial()
@@ -148,7 +148,7 @@ func (s *served) dial() net.Conn {
 	return c
 }
 
-// used is the processor time of the processes.
+// used returns the CPU time of the processes.
 func (s *served) used() (sum time.Duration) {
 	for _, pid := range s.pids {
 		threads, _ := filepath.Glob(fmt.Sprintf("/proc/%d/task/*/schedstat", pid))

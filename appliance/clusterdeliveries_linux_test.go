@@ -21,9 +21,9 @@ func redisTLSSettings(t *testing.T, more ...string) ([]string, *tls.Config) {
 	return append(more, "redis.tls", "true", "tls.certificate", a.file("server.pem"), "tls.key", a.file("server.key")), a.trusts()
 }
 
-// A worker's host never gets a job that is queued after a large reply. The framing of the earlier replies, which is
-// longer than that one, must not count as a receipt.
-func TestJobOfATLSWorkerGoesBack(t *testing.T) {
+// A job is queued behind a large reply, and never reaches the worker's host. The TLS overhead of the earlier replies is
+// longer than the job's reply, but must not count as a receipt for it.
+func TestJobOfATLSWorkerIsPutBack(t *testing.T) {
 	testenv.LongOnly(t)
 	set, trust := redisTLSSettings(t, "cluster.level", "quorum")
 	nodes := startOneOwner(t, "", func(*redistest.Client) {}, set...)
@@ -47,7 +47,7 @@ func TestJobOfATLSWorkerGoesBack(t *testing.T) {
 		worker.NetConn().Close()
 		testenv.Await(t, "the job", func() bool { return strings.Contains(ask("lpop mail"), "job") })
 	}
-	// A job that has been read stays popped, although the reply to a last request is never acknowledged.
+	// A job that the client has read stays popped, even if the reply to a later request is never acknowledged.
 	for i := range 20 {
 		ask("rpush mail job")
 		worker, err := tls.Dial("tcp", redisAddr(nodes[i%2]).String(), trust)
@@ -60,7 +60,7 @@ func TestJobOfATLSWorkerGoesBack(t *testing.T) {
 		worker.NetConn().Close()
 	}
 	if got := ask("blpop mail 1"); strings.Contains(got, "job") {
-		t.Error("a job that was read has gone back")
+		t.Error("a job that was read has been put back")
 	}
 }
 
@@ -77,13 +77,13 @@ func TestSentinelPortFollowsRedisTLS(t *testing.T) {
 	withoutCertificate := &Node{}
 	withoutCertificate.config.Cluster.SentinelTLS = "on"
 	if _, err := withoutCertificate.sentinelTLS(); err == nil {
-		t.Error("on needs no certificate")
+		t.Error("the setting on is accepted without a certificate")
 	}
 }
 
-// A node that stops passes on the owner's replies to all requests that it has passed to the owner.
+// A stopping node relays the owner's replies to all requests that it has forwarded to the owner.
 func TestStoppingNodeRelaysItsLastReplies(t *testing.T) {
-	testenv.LongOnly(t) // the owner has a second for them
+	testenv.LongOnly(t) // the owner has only one second to answer them
 	for _, level := range []string{"one", "quorum"} {
 		nodes := startOneOwner(t, "", func(*redistest.Client) {}, "cluster.level", level)
 		owner, replies := redisClient(t, nodes[0]), make(chan int)

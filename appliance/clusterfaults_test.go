@@ -23,15 +23,15 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// Histories of clients while nodes are killed, stand still, and are cut off. Each node has a network of its own; clients
-// reach it by a unix socket, also when no other node does.
+// These tests check the histories of clients while nodes are killed, paused and partitioned. Each node has its own
+// network namespace. Clients reach it through a Unix socket, even when no other node can reach it.
 
 const insideNetwork = "PANDA_INSIDE_NETWORK"
 
-// inNetwork runs a test in a network of its own, in which it may make others.
+// inNetwork runs a test in its own network namespace, in which the test may create further namespaces.
 func inNetwork(t *testing.T, name, panda string) error {
 	if out, err := exec.Command("unshare", "-n", "-m", "ip", "link", "add", "br0", "type", "bridge").CombinedOutput(); err != nil {
-		t.Skipf("networks of their own for nodes need root: %v: %.100s", err, out)
+		t.Skipf("network namespaces for the nodes require root: %v: %.100s", err, out)
 	}
 	self, err := os.Executable()
 	if err != nil {
@@ -44,7 +44,7 @@ func inNetwork(t *testing.T, name, panda string) error {
 	return err
 }
 
-// islands are three nodes that can be cut off from each other.
+// islands is a cluster of three nodes that can be cut off from each other.
 type islands struct {
 	t       *testing.T
 	dir     string
@@ -52,8 +52,8 @@ type islands struct {
 	folders bool // the nodes have data folders, and may all lose power at once
 	nodes   [3]*exec.Cmd
 	logs    [3]*os.File
-	hurry   atomic.Bool // clients do not rest between requests
-	first   int         // key of the history
+	hurry   atomic.Bool // clients do not pause between requests
+	first   int         // the first key of the history
 }
 
 const keysOfHistory = 12
@@ -100,7 +100,7 @@ func makeIslands(t *testing.T, panda string) *islands {
 		l.order(i, "join", "10.77.0.10:21211", l.order(0, "token"))
 	}
 	if !l.whole(0) {
-		t.Fatal("the cluster does not become whole")
+		t.Fatal("the cluster does not recover")
 	}
 	return l
 }
@@ -120,7 +120,7 @@ func (l *islands) start(i int) {
 		l.t.Fatal(err)
 	}
 	l.nodes[i] = c
-	testenv.Await(l.t, "a node that serves", func() bool {
+	testenv.Await(l.t, "the node to start serving", func() bool {
 		conn, err := net.Dial("unix", l.socket(i))
 		if err == nil {
 			conn.Close()
@@ -139,7 +139,7 @@ func (l *islands) order(i int, args ...string) string {
 	return command(l.t, append([]string{"ip", "netns", "exec", fmt.Sprint("n", i), l.panda, "cluster", "--at", "127.0.0.1:8088"}, args...)...)
 }
 
-// whole waits until all nodes live and have everything, as one of them sees it.
+// whole waits until one node reports that all nodes are alive and have all their copies.
 func (l *islands) whole(asked int) bool {
 	tick := time.NewTicker(100 * time.Millisecond)
 	defer tick.Stop()
@@ -161,7 +161,7 @@ func (l *islands) whole(asked int) bool {
 	return false
 }
 
-// fault does something to a node, for a while, and returns what.
+// fault injects a temporary fault into a node, and returns a description of the fault.
 func (l *islands) fault(rng *rand.Rand) string {
 	i, lasts := rng.IntN(3), time.Duration(200+rng.IntN(7000))*time.Millisecond
 	kind := rng.IntN(4)
@@ -169,10 +169,10 @@ func (l *islands) fault(rng *rand.Rand) string {
 		kind = 4
 	}
 	if kind == 3 && !l.rest() {
-		l.t.Error("the cluster does not stay whole")
+		l.t.Error("the cluster does not stay healthy")
 	}
 	what, from := "", time.Now()
-	l.hurry.Store(true)                 // much is on its way
+	l.hurry.Store(true)                 // so that many requests are in flight
 	<-time.After(50 * time.Millisecond) // of that
 	time.AfterFunc(300*time.Millisecond, func() { l.hurry.Store(false) })
 	switch kind {
@@ -186,7 +186,7 @@ func (l *islands) fault(rng *rand.Rand) string {
 		}
 		for next := range l.nodes {
 			l.start((i + next) % 3)
-			<-time.After(lasts / 10) // they get it back one after the other
+			<-time.After(lasts / 10) // power returns to one node at a time
 		}
 	case 3:
 		next := (i + 1) % 3
@@ -208,30 +208,31 @@ func (l *islands) fault(rng *rand.Rand) string {
 		<-time.After(lasts)
 		l.nodes[i].Process.Signal(syscall.SIGCONT)
 	case 2:
-		what, lasts = "cut off", lasts*5/4 // others serve what it had after up to 6.5 s
+		what, lasts = "cut off", lasts*5/4 // the other nodes take over its slots within 6.5 s
 		command(l.t, "ip", "link", "set", fmt.Sprint("v", i), "down")
 		<-time.After(lasts)
 		command(l.t, "ip", "link", "set", fmt.Sprint("v", i), "up")
 	}
 	what = fmt.Sprintf("node %d %s for %v at %s", i+1, what, lasts, clock(from))
 	if !l.whole((i + 1) % 3) {
-		l.t.Errorf("%s: it does not come back", what)
+		l.t.Errorf("%s: the node does not come back", what)
 	}
 	return what
 }
 
-// rest waits until nothing is left of earlier faults, as all nodes see it: two may die then, if a replica is left.
+// rest waits until all nodes have recovered from earlier faults. After that, two nodes may die as long as one replica
+// remains.
 func (l *islands) rest() bool {
-	<-time.After(3 * time.Second) // a node that was cut off may yet be called dead
+	<-time.After(3 * time.Second) // a node that was cut off may still be declared dead
 	return l.whole(0) && l.whole(1) && l.whole(2)
 }
 
-// client makes requests to a node until stop, at a moderate pace, and returns their history.
+// client sends requests to a node at a moderate pace until `stop` is signaled, and returns their history.
 func (l *islands) client(node, id int, stop <-chan struct{}) (history []porcupine.Operation) {
 	rng := rand.New(rand.NewPCG(uint64(id), 5))
 	var c net.Conn
 	var in *bufio.Reader
-	known := map[int]seen{} // by key: what this client read last, to be replaced by cas
+	known := map[int]seen{} // for each key, the value that this client last read, for use in cas
 	for n := 1; ; n++ {
 		rest := time.Duration(rng.IntN(10)) * time.Millisecond
 		if l.hurry.Load() && c != nil {
@@ -279,7 +280,7 @@ func (l *islands) client(node, id int, stop <-chan struct{}) (history []porcupin
 	}
 }
 
-// history has clients of all nodes make requests while one fault follows the other, and checks what they saw.
+// history runs clients on all nodes during a sequence of faults, and checks what the clients saw.
 func (l *islands) history(seed uint64, lasts time.Duration) porcupine.CheckResult {
 	rng := rand.New(rand.NewPCG(seed, 1))
 	stop := make(chan struct{})
@@ -308,7 +309,7 @@ func (l *islands) history(seed uint64, lasts time.Duration) porcupine.CheckResul
 			unknown++
 		}
 	}
-	result := porcupine.CheckOperationsTimeout(register, history, 10*patience) // a key of which much is unknown takes minutes
+	result := porcupine.CheckOperationsTimeout(register, history, 10*patience) // checking a key with many unknown outcomes takes minutes
 	l.t.Logf("seed %d: %d requests, %d with an unknown outcome, are %s; %s", seed, len(history), unknown, result, strings.Join(faults, ", "))
 	if result != porcupine.Ok {
 		l.keep(seed, faults, history)
@@ -316,8 +317,8 @@ func (l *islands) history(seed uint64, lasts time.Duration) porcupine.CheckResul
 	return result
 }
 
-// TestHistoriesUnderFaults: with three replicas at level quorum each key is as on one node. In every second history the nodes
-// keep logs.
+// TestHistoriesUnderFaults checks that, with three replicas at level quorum, each key behaves as on a single node. In
+// every second history the nodes keep logs.
 func TestHistoriesUnderFaults(t *testing.T) {
 	testenv.LongOnly(t)
 	if os.Getenv(insideNetwork) == "" {
@@ -327,7 +328,7 @@ func TestHistoriesUnderFaults(t *testing.T) {
 		return
 	}
 	l := makeIslands(t, testenv.Binary(t))
-	seed, each := testenv.Seed(t), 13*time.Second // and the last fault, of up to 9 s
+	seed, each := testenv.Seed(t), 13*time.Second // plus the last fault, which takes up to 9 s
 	if testenv.Long() {
 		each = time.Minute
 	}
@@ -339,8 +340,8 @@ func TestHistoriesUnderFaults(t *testing.T) {
 	}
 }
 
-// TestPlantedMistakesAreFound by the same histories.
-func TestPlantedMistakesAreFound(t *testing.T) {
+// TestPlantedBugsAreFound checks that the same histories detect bugs that are planted in the program.
+func TestPlantedBugsAreFound(t *testing.T) {
 	testenv.LongOnly(t)
 	for _, m := range []struct{ name, file, right, wrong string }{
 		{"replies wait for no replica", "cluster/replica/quorum.go", "(f.failed && f.mayCountAsInSync() || f.acked < n)", "false && n > 0"},
@@ -349,13 +350,13 @@ func TestPlantedMistakesAreFound(t *testing.T) {
 	} {
 		t.Run(m.name, func(t *testing.T) {
 			if err := inNetwork(t, "TestHistoriesUnderFaults", buildWith(t, m.file, m.right, m.wrong)); err == nil {
-				t.Error("all histories are right")
+				t.Error("all histories passed despite the planted bug")
 			}
 		})
 	}
 }
 
-// buildWith builds the program with another text in one of its files.
+// buildWith builds the program with a text replaced in one of its source files.
 func buildWith(t *testing.T, file, right, wrong string) string {
 	t.Helper()
 	file, err := filepath.Abs(filepath.Join("..", file))
@@ -364,7 +365,7 @@ func buildWith(t *testing.T, file, right, wrong string) string {
 	}
 	text, err := os.ReadFile(file)
 	if err != nil || strings.Count(string(text), right) != 1 {
-		t.Fatalf("%s does not have %q once (%v)", file, right, err)
+		t.Fatalf("%s does not contain %q exactly once (%v)", file, right, err)
 	}
 	dir := t.TempDir()
 	changed, overlay, panda := filepath.Join(dir, "changed.go"), filepath.Join(dir, "overlay.json"), filepath.Join(dir, "panda")

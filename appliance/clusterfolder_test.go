@@ -51,7 +51,7 @@ func TestClusterIsStoppedAndStarted(t *testing.T) {
 }
 
 // silence imitates a host without power: other nodes get no sign that its process is gone. The returned function ends
-// it.
+// the silence.
 func (p *clusterProcess) silence(t *testing.T) (end func()) {
 	t.Helper()
 	host, port, err := net.SplitHostPort(p.nodes)
@@ -95,7 +95,7 @@ func launchKept(t *testing.T, level string) (nodes []*clusterProcess) {
 // acknowledged write must survive, whichever node had its copy.
 func TestClusterAfterAPowerFailure(t *testing.T) {
 	nodes := launchKept(t, "quorum")
-	nodes[2].Process.Signal(syscall.SIGTERM) // what it then owns came to it as copies
+	nodes[2].Process.Signal(syscall.SIGTERM) // the slots that it then owns reached it as replicas
 	nodes[2].exit(t)
 	nodes[2].again(t)
 	untilWhole(t, nodes[0], 3)
@@ -103,14 +103,15 @@ func TestClusterAfterAPowerFailure(t *testing.T) {
 	for i, n := range nodes {
 		ends[i]()
 		n.again(t)
-		testenv.Await(t, "the third is taken for dead", func() bool { return i != 1 || n.standing(t).Waiting > 0 })
+		testenv.Await(t, "the third node to be declared dead", func() bool { return i != 1 || n.standing(t).Waiting > 0 })
 	}
 	untilWhole(t, nodes[0], 3)
 	wantKeys(t, nodes[1], "x")
 }
 
-// TestOneHostStaysAway after that, and its operator says so: the others have what it had.
-func TestOneHostStaysAway(t *testing.T) {
+// TestHostLostAfterPowerFailure checks a power failure after which one host does not return. Once the operator removes that
+// node, the others must have its keys.
+func TestHostLostAfterPowerFailure(t *testing.T) {
 	nodes := launchKept(t, "one")
 	storeKeys(t, nodes[0], "y")
 	untilEqual(t, nodes[0])
@@ -136,7 +137,7 @@ func storeKeys(t *testing.T, n *clusterProcess, value string) {
 	exchange(t, n.dial(t), text.String(), strings.Repeat("STORED\r\n", powerKeys))
 }
 
-// powerFails kills all nodes at once. Their hosts are silent until what is returned was called.
+// powerFails kills all nodes at once. Their hosts stay silent until the returned functions are called.
 func powerFails(t *testing.T, nodes []*clusterProcess) (ends []func()) {
 	t.Helper()
 	for _, n := range nodes {
@@ -156,7 +157,7 @@ func (p *clusterProcess) again(t *testing.T) {
 	p.said(t, "started")
 }
 
-// wantKeys says which keys are not as they were stored.
+// wantKeys reports the keys that do not have the values that were stored.
 func wantKeys(t *testing.T, n *clusterProcess, value string) {
 	t.Helper()
 	c := n.dial(t)

@@ -21,10 +21,11 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// writers change keys of their own through some nodes, and read them again: whatever was answered must be there.
+// writers are clients that change their own keys through some nodes, and read them back. Every acknowledged write must
+// be present.
 type writers struct {
 	t       *testing.T
-	loses   bool // errors are counted, and nothing is read again
+	loses   bool // writes may be lost: errors are only counted, and nothing is read back
 	running sync.WaitGroup
 	stop    chan struct{}
 
@@ -78,7 +79,7 @@ func (w *writers) write(writer int, address string) {
 	}
 }
 
-// talker is a connection of a writer.
+// A talker is a writer's connection.
 type talker struct {
 	*writers
 	address string
@@ -92,7 +93,7 @@ func (v *talker) leave() {
 	}
 }
 
-// ask reports whether a request is answered as it should be.
+// ask sends a request, and reports whether the reply is the expected one.
 func (v *talker) ask(request, want string) bool {
 	from, got := time.Now(), make([]byte, len(want))
 	var err error
@@ -115,26 +116,26 @@ func (v *talker) ask(request, want string) bool {
 	}
 	v.failed, v.errors = time.Now(), v.errors+1
 	if !v.loses {
-		if err == nil { // it has more to say
+		if err == nil { // more of the reply follows
 			v.SetDeadline(time.Now().Add(time.Second))
 			rest := make([]byte, 100)
 			n, _ := v.Read(rest)
 			got = append(got, rest[:n]...)
 		}
-		v.t.Errorf("%q is answered %q after %v, not %q: %v", request, got, took, want, err)
+		v.t.Errorf("%q got the reply %q after %v, want %q: %v", request, got, took, want, err)
 	}
 	v.leave()
 	return false
 }
 
-// end has the writers look at all that they have, and tells how long their requests took.
+// end makes the writers verify all their keys, and reports how long their requests took.
 func (w *writers) end() string {
 	close(w.stop)
 	w.running.Wait()
 	return w.spread()
 }
 
-// spread tells how long requests took since it was last asked.
+// spread describes the latencies of the requests since the previous call.
 func (w *writers) spread() string {
 	w.mu.Lock()
 	took := w.took
@@ -148,7 +149,8 @@ func (w *writers) spread() string {
 	return fmt.Sprintf("%d requests: half took %v, one in a hundred %v, the slowest %v", n, took[n/2], took[n-1-n/100], took[n-1])
 }
 
-// startPymemcache has a process of that client use each of some nodes. What it returns ends them, and wants no error.
+// startPymemcache starts a pymemcache client process for each of the given nodes. The returned function stops the
+// processes, and checks that they saw no errors.
 func startPymemcache(t *testing.T, addresses ...string) (end func()) {
 	t.Helper()
 	python := filepath.Join("..", ".cache", "peers", "python", "bin", "python")
@@ -189,7 +191,8 @@ func startPymemcache(t *testing.T, addresses ...string) (end func()) {
 	}
 }
 
-// TestGrowthUnderLoad: clients get no error when a node joins, and when it leaves. It measures what they notice of that.
+// TestGrowthUnderLoad checks that clients get no errors when a node joins or leaves. It also measures their latency
+// meanwhile.
 func TestGrowthUnderLoad(t *testing.T) {
 	items := testenv.Scale(20_000, 2_000_000)
 	nodes := launchCluster(t, "--memory", "1GB")
@@ -255,7 +258,7 @@ func storeItems(t *testing.T, n *clusterProcess, items int) {
 	}
 }
 
-// TestReturnUnderLoad measures what clients notice while a node gets what it has missed.
+// TestReturnUnderLoad measures the clients' latency while a returning node catches up.
 func TestReturnUnderLoad(t *testing.T) {
 	testenv.BenchOnly(t)
 	items := testenv.Scale(20_000, 1_000_000)
@@ -267,7 +270,7 @@ func TestReturnUnderLoad(t *testing.T) {
 	}
 	t.Log("before: ", load().end())
 	nodes[2].pause(t)
-	testenv.Await(t, "others have what a dead node had", func() bool { return nodes[0].standing(t).Nodes[2].Owned == 0 })
+	testenv.Await(t, "the other nodes to take over the dead node's slots", func() bool { return nodes[0].standing(t).Nodes[2].Owned == 0 })
 	storeItems(t, nodes[0], items)
 	w := load()
 	t.Log("without the node: ", w.spread())
@@ -276,7 +279,7 @@ func TestReturnUnderLoad(t *testing.T) {
 	}
 	from := time.Now()
 	untilWhole(t, nodes[0], 3)
-	t.Logf("it got what it had missed in %v: %s", time.Since(from), w.spread())
+	t.Logf("the node caught up in %v: %s", time.Since(from), w.spread())
 	<-time.After(3 * time.Second) // of load
 	t.Log("after: ", w.end())
 	untilEqual(t, nodes[0])

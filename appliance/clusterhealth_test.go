@@ -42,7 +42,7 @@ func TestFunctionsAndHealthWithTheLastCopy(t *testing.T) {
 	testenv.Await(t, "a refusal", func() bool { return isAnswered(redis[0], "get key", "-CLUSTERDOWN") })
 	for _, n := range nodes[:2] {
 		if !hasHealth(n, "503") {
-			t.Error("a node that serves no keys is healthy")
+			t.Error("a node that serves no keys reports itself healthy")
 		}
 	}
 	nodes[2].Process.Signal(syscall.SIGCONT)
@@ -52,7 +52,8 @@ func TestFunctionsAndHealthWithTheLastCopy(t *testing.T) {
 	}
 }
 
-// FUNCTION LOAD waits for a paused replica until that counts as dead. What its client sent before it closed is executed.
+// FUNCTION LOAD waits for a paused replica until the replica is declared dead. The requests that the client sent before
+// it disconnected are still executed.
 func TestFunctionLoadOutlastsAReplica(t *testing.T) {
 	testenv.LongOnly(t)
 	nodes, redis := launchOneOwner(t, "quorum")
@@ -70,7 +71,7 @@ func TestFunctionLoadOutlastsAReplica(t *testing.T) {
 	}
 }
 
-// A node that joins with another library for the same function takes the owner's.
+// A joining node whose own library defines the same function as the owner's library adopts the owner's.
 func TestOwnersFunctionWinsAConflict(t *testing.T) {
 	testenv.LongOnly(t)
 	var nodes []*clusterProcess

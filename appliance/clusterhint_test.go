@@ -27,7 +27,7 @@ func (p *clusterProcess) standing(t *testing.T) (s member.Status) {
 	return s
 }
 
-// ask reads what the node tells operators.
+// ask reads a page of the node's admin port.
 func (p *clusterProcess) ask(t *testing.T, path string, into any) {
 	t.Helper()
 	r, err := http.NewRequestWithContext(t.Context(), http.MethodGet, "http://"+p.admin+path, nil)
@@ -51,11 +51,11 @@ func (p *clusterProcess) answersSoon(t *testing.T) {
 	asked := time.Now()
 	p.ask(t, member.PathHints, new([]member.NodeReport))
 	if took := time.Since(asked); took > time.Minute {
-		t.Errorf("who asks for hints waits %s", took)
+		t.Errorf("a request for the hints took %s", took)
 	}
 }
 
-// living is how many members the node sees that are there and stay.
+// living returns the number of members that the node sees as alive and not leaving.
 func (p *clusterProcess) living(t *testing.T) (n int) {
 	t.Helper()
 	for _, m := range p.standing(t).Nodes {
@@ -66,7 +66,7 @@ func (p *clusterProcess) living(t *testing.T) (n int) {
 	return n
 }
 
-// untilWhole waits until there are n nodes, which live and have everything that they are to have.
+// untilWhole waits until there are n live nodes that have all their copies.
 func untilWhole(t *testing.T, asked *clusterProcess, n int) {
 	t.Helper()
 	testenv.Await(t, "all copies", func() bool {
@@ -144,10 +144,10 @@ func TestHintsBringANodeUpToDate(t *testing.T) {
 	exchange(t, c, flushed.String()+set.String(), strings.Repeat("STORED\r\n", 2*keys))
 	nodes[2].pause(t)
 	nodes[1].answersSoon(t)
-	// A change that is on its way to the dead node may be answered by an error, a read is repeated: once the new
-	// owners have answered those, changes go to them, too.
+	// A write that is in flight to the dead node may fail, whereas a read is retried. So wait until the new owners
+	// answer reads; from then on they receive the writes too.
 	exchange(t, c, get.String(), before.String())
-	testenv.Await(t, "others have what a dead node had", func() bool { return nodes[1].standing(t).Nodes[2].Owned == 0 })
+	testenv.Await(t, "the other nodes to take over the dead node's slots", func() bool { return nodes[1].standing(t).Nodes[2].Owned == 0 })
 	exchange(t, c, "flush_all\r\n"+set.String()+change.String(), "OK\r\n"+strings.Repeat("STORED\r\n", keys)+changed.String())
 	set.Reset()
 	get.WriteString(gone.String())
@@ -167,7 +167,7 @@ func TestHintsBringANodeUpToDate(t *testing.T) {
 	nodes[1].order(t, "leave", "1")
 	untilWhole(t, nodes[1], 2)
 	nodes[1].said(t, "a node is back, and gets what it has missed")
-	nodes[1].order(t, "leave") // the other one has everything by now
+	nodes[1].order(t, "leave") // the other node has all data by now
 	untilWhole(t, nodes[2], 1)
 	exchange(t, nodes[2].dial(t), get.String(), want.String())
 }
@@ -201,7 +201,7 @@ func TestDifferentReplicasAreCopied(t *testing.T) {
 	if sum := compare(); sum.Different != 1 || sum.Changing != 0 {
 		t.Errorf("%+v", sum)
 	}
-	testenv.Await(t, "a copy of what was missing", func() (there bool) {
+	testenv.Await(t, "the missing data to be copied", func() (there bool) {
 		h.Look(&k, 1, func(slab.Item) { there = true })
 		return there
 	})
@@ -210,8 +210,8 @@ func TestDifferentReplicasAreCopied(t *testing.T) {
 	}
 }
 
-// TestPageHearsOfTheCluster by events, until it closes.
-func TestPageHearsOfTheCluster(t *testing.T) {
+// TestPageReceivesClusterEvents checks that a page receives the cluster's changes as events until it closes.
+func TestPageReceivesClusterEvents(t *testing.T) {
 	n := startMember(t, "host", "admin.address", ports.Address(t), "cluster.rack", "<b>&")
 	if err := n.member.Init(1); err != nil {
 		t.Fatal(err)

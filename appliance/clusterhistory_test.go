@@ -15,21 +15,21 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// request is one of a history: what was asked of a key, and what came back.
+// A request is one operation of a history: a command on a key, and its reply.
 type request struct {
 	key   int
 	verb  string // set, add, get, gets, delete, incr, cas
 	value int
-	reply string // "": it is unknown whether it was executed
-	seen  seen   // of gets, and for cas
+	reply string // "" if it is unknown whether the request was executed
+	seen  seen   // the result of gets, and the condition of cas
 }
 
-// seen is a value with its token. No two changes make the same value.
+// seen is a value with its CAS token. No two writes produce the same value.
 type seen struct{ value, token string }
 
 const incrBy = 1_000_000_000 // more than any value that is set
 
-// register is a key of one node: what was stored last, 0 for nothing.
+// register models a key on a single node. Its state is the last value stored, or 0 if there is none.
 var register = porcupine.Model{
 	Partition: func(history []porcupine.Operation) [][]porcupine.Operation {
 		keys := map[int][]porcupine.Operation{}
@@ -73,7 +73,7 @@ var register = porcupine.Model{
 	DescribeOperation: func(input, _ any) string { return fmt.Sprintf("%+v", input) },
 }
 
-// ask sends a request and reads its reply. ok is false when the connection is of no use any more.
+// ask sends a request and reads its reply. ok is false if the connection is no longer usable.
 func (r *request) ask(c net.Conn, in *bufio.Reader) (ok bool) {
 	switch r.verb {
 	case "set", "add":
@@ -104,7 +104,7 @@ func (r *request) ask(c net.Conn, in *bufio.Reader) (ok bool) {
 	return err == nil
 }
 
-// client makes random requests until stop, and returns their history.
+// client sends random requests until `stop` is signaled, and returns their history.
 func client(address string, id int, stop <-chan struct{}) (history []porcupine.Operation) {
 	rng := rand.New(rand.NewPCG(uint64(id), 3))
 	var c net.Conn
@@ -128,7 +128,7 @@ func client(address string, id int, stop <-chan struct{}) (history []porcupine.O
 		ok := r.ask(c, in)
 		back := time.Now().UnixNano()
 		if r.reply == "" {
-			back = math.MaxInt64 // it may yet happen
+			back = math.MaxInt64 // the request may still take effect later
 		}
 		if r.reply != "" || r.verb != "get" {
 			history = append(history, porcupine.Operation{ClientId: id, Input: r, Call: call, Return: back})
@@ -138,7 +138,7 @@ func client(address string, id int, stop <-chan struct{}) (history []porcupine.O
 			c = nil
 		}
 		if r.reply == "" {
-			id += 100 // whose request is on its way for ever makes no other one
+			id += 100 // use a new client ID, because a client with a pending request cannot make another
 		}
 	}
 }
@@ -157,12 +157,12 @@ func TestQuorumIsLinearizable(t *testing.T) {
 			victim.Process.Signal(syscall.SIGSTOP)
 			<-time.After(8 * time.Second) // others take over
 			victim.Process.Signal(syscall.SIGCONT)
-			<-time.After(2 * time.Second) // it hears of that
+			<-time.After(2 * time.Second) // wait until the node learns that it was declared dead
 		})
 	})
 }
 
-// checkHistory has clients make requests to some nodes while something happens to the second one.
+// checkHistory runs clients on some nodes while a fault is injected into the second node.
 func checkHistory(t *testing.T, asked []int, happens func(victim *clusterProcess)) {
 	nodes := launchCluster(t, "--set", "cluster.level=quorum")
 	stop := make(chan struct{})

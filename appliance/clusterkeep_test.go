@@ -15,8 +15,8 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// keep writes a history that is wrong, what happened meanwhile, and the nodes' logs to a folder that stays: one such
-// history in thirty cannot be had again at will.
+// keep saves a failed history, the faults and the nodes' logs in a folder that outlives the test. A failure that occurs
+// in one run out of thirty cannot be reproduced on demand.
 func (l *islands) keep(seed uint64, faults []string, history []porcupine.Operation) {
 	dir, err := os.MkdirTemp("", "panda-history-")
 	if err != nil {
@@ -45,7 +45,7 @@ func (l *islands) keep(seed uint64, faults []string, history []porcupine.Operati
 	for i := range history {
 		fmt.Fprintln(w, line(&history[i]))
 	}
-	w.Flush() // the search may take longer than the test has
+	w.Flush() // flush now, because the search may outlast the test's timeout
 	from := time.Now()
 	for _, key := range register.Partition(history) {
 		if time.Since(from) > patience {
@@ -57,7 +57,7 @@ func (l *islands) keep(seed uint64, faults []string, history []porcupine.Operati
 	}
 }
 
-// line is an operation as text.
+// line formats an operation as text.
 func line(o *porcupine.Operation) string {
 	r, back := o.Input.(request), "never"
 	if r.reply != "" {
@@ -75,12 +75,12 @@ func line(o *porcupine.Operation) string {
 	return text + ": " + r.reply
 }
 
-// firstWrong is the first reply of a key's that no order of its requests explains; nil: there is none.
+// firstWrong returns the first reply for a key that no order of the key's requests explains, or nil if there is none.
 func firstWrong(key []porcupine.Operation) *porcupine.Operation {
 	answered := slices.Clone(key)
 	slices.SortFunc(answered, func(a, b porcupine.Operation) int { return cmp.Compare(a.Return, b.Return) })
 	n := sort.Search(len(answered), func(n int) bool {
-		var until []porcupine.Operation // as if all had ended with the reply of n
+		var until []porcupine.Operation // treat the history as if it had ended with the reply to request n
 		for _, o := range key {
 			if r := o.Input.(request); o.Return > answered[n].Return {
 				if r.verb == "gets" || o.Call > answered[n].Return {

@@ -20,7 +20,7 @@ import (
 type clusterProcess struct {
 	*running
 	clients string // address of memcache
-	nodes   string // and of its loops, for other nodes
+	nodes   string // the address of its link port, for other nodes
 	admin   string
 }
 
@@ -43,7 +43,8 @@ func (p *clusterProcess) order(t *testing.T, args ...string) string {
 	return strings.TrimSpace(printed)
 }
 
-// pause sends SIGSTOP, and waits until all threads have stopped: they go on working until one of them takes the signal.
+// pause sends SIGSTOP, and waits until all threads have stopped. The threads keep running until one of them handles the
+// signal.
 func (p *clusterProcess) pause(t *testing.T) {
 	t.Helper()
 	var status syscall.WaitStatus
@@ -64,7 +65,7 @@ func launchCluster(t *testing.T, args ...string) []*clusterProcess {
 	return nodes
 }
 
-// launchThree starts three nodes that are to have so many copies of each key.
+// launchThree starts a cluster of three nodes with the given number of copies of each key.
 func launchThree(t *testing.T, copies string, args ...string) []*clusterProcess {
 	t.Helper()
 	nodes := []*clusterProcess{launchNode(t, "a", args...), launchNode(t, "b", args...), launchNode(t, "c", args...)}
@@ -79,7 +80,7 @@ func launchThree(t *testing.T, copies string, args ...string) []*clusterProcess 
 // moment, and if it were dead, another failure would lose the majority.
 func untilCopied(t *testing.T, n *clusterProcess) {
 	t.Helper()
-	testenv.Await(t, "two copies, and three voters that stay", func() bool {
+	testenv.Await(t, "two copies of each key and three stable voters", func() bool {
 		status := n.order(t, "status", "--json")
 		return strings.Count(status, `"replicas": 109`) == 3 && strings.Count(status, `"voter": true`) == 3 && // 2 × 16,384 / 3
 			!strings.Contains(status, `"phase": "leaving"`)
@@ -124,7 +125,7 @@ func TestQuorumLosesNothing(t *testing.T) {
 		}
 	}
 	if lost > 0 || len(stored) < keys-10 {
-		t.Errorf("%d of %d were stored, %d of these are lost", len(stored), keys, lost)
+		t.Errorf("%d of %d keys were stored, and %d of those are lost", len(stored), keys, lost)
 	}
 }
 
@@ -206,7 +207,7 @@ func TestLostRack(t *testing.T) {
 	for i := range keys {
 		if i == keys/2 {
 			go func() {
-				for _, n := range []*clusterProcess{nodes[0], nodes[3]} { // the first leads the voters
+				for _, n := range []*clusterProcess{nodes[0], nodes[3]} { // the first node is the voters' leader
 					n.Process.Kill()
 				}
 				killed <- time.Now()
@@ -221,7 +222,7 @@ func TestLostRack(t *testing.T) {
 			stored = append(stored, i)
 		}
 		if i > keys/2 && len(killed) > 0 {
-			break // at once after it
+			break // immediately afterwards
 		}
 	}
 	from := <-killed
@@ -256,7 +257,7 @@ func TestUpgradeInACluster(t *testing.T) {
 		untilWhole(t, nodes[0], 2)
 	})
 	c = nodes[1].dial(t)
-	testenv.Await(t, "all keys through the new process", func() bool { // which gets its slots back meanwhile
+	testenv.Await(t, "all keys through the new process", func() bool { // the node gets its slots back meanwhile
 		io.WriteString(c, get.String()+"mn\r\n")
 		var got strings.Builder
 		for b := make([]byte, 4096); !strings.HasSuffix(got.String(), "MN\r\n"); {
@@ -270,9 +271,9 @@ func TestUpgradeInACluster(t *testing.T) {
 	})
 }
 
-// TestDeathsAreShort checks that clients of another node wait or see errors for at most two seconds after a kill, and
+// TestFailoverIsShort checks that clients of another node wait or see errors for at most two seconds after a kill, and
 // six after a stall. They must not notice a clean shutdown.
-func TestDeathsAreShort(t *testing.T) {
+func TestFailoverIsShort(t *testing.T) {
 	testenv.BenchOnly(t)
 	deaths := testenv.Scale(1, 10)
 	for _, kind := range []struct {
@@ -290,10 +291,10 @@ func TestDeathsAreShort(t *testing.T) {
 				from := time.Now()
 				victim.Process.Signal(kind.signal)
 				<-time.After(kind.most + 2*time.Second) // others take over
-				t.Logf("death %d, of node %d: %s; the last of %d errors came after %v", n+1, n%2+1, w.end(), w.errors, max(0, w.failed.Sub(from)))
+				t.Logf("failure %d, of node %d: %s; the last of %d errors came after %v", n+1, n%2+1, w.end(), w.errors, max(0, w.failed.Sub(from)))
 				took := max(w.longest, w.failed.Sub(from))
 				if slowest = max(slowest, took); kind.most > 0 && took > kind.most {
-					t.Errorf("clients noticed it for %v", took)
+					t.Errorf("clients were affected for %v", took)
 				}
 				if kind.signal == syscall.SIGSTOP {
 					victim.Process.Signal(syscall.SIGCONT)
@@ -317,7 +318,7 @@ func TestKeyChangesWhileAway(t *testing.T) {
 	nodes := launchCluster(t, "--set", "cluster.tls=on")
 	nodes[2].Process.Kill()
 	nodes[2].exit(t)
-	testenv.Await(t, "the death is known", func() bool { return nodes[0].living(t) == 2 })
+	testenv.Await(t, "the node to be declared dead", func() bool { return nodes[0].living(t) == 2 })
 	nodes[0].order(t, "keys")
 	nodes[2].again(t)
 	untilWhole(t, nodes[0], 3)

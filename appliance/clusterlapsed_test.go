@@ -16,9 +16,9 @@ func items(nodes ...*Node) (n int64) {
 	return n
 }
 
-// TestWhatANodeHadBeforeItJoined is gone, and hides nothing of what it gets: neither by flush_all, nor by sequences that
-// are ahead of the cluster's.
-func TestWhatANodeHadBeforeItJoined(t *testing.T) {
+// TestJoiningNodeDropsItsKeys checks that a joining node drops its old keys. Neither its earlier flush_all nor
+// sequence numbers that are ahead of the cluster's may hide the keys that it receives.
+func TestJoiningNodeDropsItsKeys(t *testing.T) {
 	nodes := []*Node{startMember(t, "host0"), startMember(t, "host1")}
 	if err := nodes[0].member.Init(2); err != nil {
 		t.Fatal(err)
@@ -36,15 +36,15 @@ func TestWhatANodeHadBeforeItJoined(t *testing.T) {
 	exchange(t, dial(t, nodes[0].Addrs()[0]), "flush_all\r\n", "OK\r\n")
 	exchange(t, dial(t, nodes[1].Addrs()[0]), get, strings.Repeat("END\r\n", strings.Count(get, "\n")))
 	setKeys(t, nodes[0])
-	testenv.Await(t, "copies of what came after flush_all", func() bool {
+	testenv.Await(t, "replicas of the keys that were stored after flush_all", func() bool {
 		c, err := nodes[0].replica.Check(t.Context())
 		return err == nil && c.Changing+c.Different == 0 && items(nodes...) == 2*500
 	})
 }
 
-// TestOldValuesStayAway permanently kills the node with the newest values. Stale values from a previous owner of the
+// TestStaleValuesDoNotReappear permanently kills the node with the newest values. Stale values from a previous owner of the
 // slots must not reappear.
-func TestOldValuesStayAway(t *testing.T) {
+func TestStaleValuesDoNotReappear(t *testing.T) {
 	nodes := []*Node{startMember(t, "host0"), startMember(t, "host1")}
 	if err := nodes[0].member.Init(1); err != nil {
 		t.Fatal(err)
@@ -52,14 +52,14 @@ func TestOldValuesStayAway(t *testing.T) {
 	get, want := setKeys(t, nodes[0])
 	joinTo(t, nodes[1], nodes[0])
 	untilAgreed(t, nodes)
-	testenv.Await(t, "memory that is free again", func() bool { return items(nodes...) == 500 })
+	testenv.Await(t, "the memory to be freed", func() bool { return items(nodes...) == 500 })
 
 	if err := nodes[0].member.Leave(t.Context(), 2); err != nil {
 		t.Fatal(err)
 	}
 	untilAgreed(t, nodes[:1])
 	exchange(t, dial(t, nodes[0].Addrs()[0]), get, want)
-	testenv.Await(t, "that a node which has left has nothing", func() bool { return nodes[1].member.Self() == 0 && items(nodes[1]) == 0 })
+	testenv.Await(t, "the node that has left to drop its keys", func() bool { return nodes[1].member.Self() == 0 && items(nodes[1]) == 0 })
 
 	joinTo(t, nodes[1], nodes[0])
 	untilAgreed(t, nodes)

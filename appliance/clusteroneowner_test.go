@@ -14,7 +14,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
-// startOneOwner starts three nodes. The first is the owner, and has run prepare before it became one.
+// startOneOwner starts three nodes. The first is the owner; the callback `prepare` runs on it before it becomes the
+// owner.
 func startOneOwner(t *testing.T, conf string, prepare func(*redistest.Client), set ...string) (nodes []*Node) {
 	t.Helper()
 	for i := range 3 {
@@ -120,7 +121,7 @@ func TestOneOwnerIsOneServer(t *testing.T) {
 	}
 	c = redisClient(t, nodes[1])
 	c.Call("auth", "chief")
-	wantReply(t, c, "+OK", "config", "set", "requirepass", "boss") // what the new owner's file says
+	wantReply(t, c, "+OK", "config", "set", "requirepass", "boss") // the value from the new owner's config file
 	wantReply(t, c, "WRONGPASS", "auth", "chief")
 	wantReply(t, c, "+OK", "auth", "boss")
 }
@@ -193,6 +194,6 @@ func TestWaitAOFCountsTheClustersLogs(t *testing.T) {
 	c.Call("set", "k", "v")
 	wantReply(t, c, "*2\r\n:1\r\n:1\r\n", "waitaof", "1", "1", "0")
 	if got := string(c.Call("waitaof", "0", "2", "200")); strings.HasSuffix(got, ":2\r\n") {
-		t.Error("a replica without a log counts")
+		t.Error("a replica without a log is counted")
 	}
 }

@@ -41,7 +41,7 @@ func formOneOwner(t *testing.T, nodes []*clusterProcess) {
 	})
 }
 
-// repeat calls step with a connection to a node until stop is set, and connects again after an error.
+// repeat calls `step` with a connection to a node until `stop` is set, and reconnects after an error.
 func repeat(address string, stop *atomic.Bool, step func(call func(request string, lines int) (last string, err error)) error) {
 	for retry := time.Tick(5 * time.Millisecond); !stop.Load(); <-retry {
 		conn, err := net.Dial("tcp", address)
@@ -64,8 +64,8 @@ func repeat(address string, stop *atomic.Bool, step func(call func(request strin
 	}
 }
 
-// A script that changes far more than fits into one frame is on the next owner wholly or not at all. At level quorum,
-// every acknowledged push reaches a client that pops.
+// A script whose changes far exceed one frame reaches the next owner completely or not at all. At level quorum, every
+// acknowledged push reaches a client that pops.
 func TestOneOwnerIsKilled(t *testing.T) {
 	for _, level := range slices.Repeat([]string{"quorum", "one"}, 10)[:testenv.Scale(1, 20)] {
 		t.Run(level, func(t *testing.T) {
@@ -78,7 +78,7 @@ func TestOneOwnerIsKilled(t *testing.T) {
 			defer stopPopping.Store(true)
 			clients.Go(func() {
 				const script = `eval "local v = redis.call('incr', 'version') .. string.rep(' ', 5000) for i = 1, 100 do redis.call('set', 'k' .. i, v) end" 0` + "\r\n"
-				var broken atomic.Bool // no script runs after the failover, which would repair a torn one
+				var broken atomic.Bool // run no script after the failover, because it would repair a partly applied one
 				repeat(redis[0], &broken, func(call func(string, int) (string, error)) error {
 					_, err := call(script, 1)
 					broken.Store(err != nil || stop.Load())
@@ -123,7 +123,7 @@ func TestOneOwnerIsKilled(t *testing.T) {
 			version := string(c.Value("get", "version").Text)
 			for i := range 100 {
 				if got := strings.TrimSpace(string(c.Value("get", fmt.Sprint("k", i+1)).Text)); got != version {
-					t.Fatalf("key %d is of script %q, and the version is %q", i+1, got, version)
+					t.Fatalf("key %d was written by script %q, but the version is %q", i+1, got, version)
 				}
 			}
 			pushed.Range(func(job, _ any) bool {
@@ -136,7 +136,7 @@ func TestOneOwnerIsKilled(t *testing.T) {
 	}
 }
 
-// isAnswered sends a request on a new connection, and reports whether its reply begins as wanted.
+// isAnswered sends a request on a new connection, and reports whether the reply has the expected prefix.
 func isAnswered(address, request, want string) bool {
 	conn, err := net.Dial("tcp", address)
 	if err != nil {
@@ -149,7 +149,7 @@ func isAnswered(address, request, want string) bool {
 	return strings.HasPrefix(line, want)
 }
 
-// A job whose reply is held up in a node that then dies goes back, however long that took.
+// If a job's reply is delayed in a node that then dies, the job is put back, however long the delay was.
 func TestJobsOutliveTheWorkersNode(t *testing.T) {
 	nodes, redis := launchOneOwner(t, "quorum")
 	owner, worker := redistest.Connect(t, "tcp", redis[0]), redistest.Connect(t, "tcp", redis[1])
@@ -177,7 +177,8 @@ func blockWorker(t *testing.T, owner *redistest.Client, address string) *net.TCP
 	return conn.(*net.TCPConn)
 }
 
-// loseReply has a worker close in order while a paused replica holds back its reply. The worker sends farewell first.
+// loseReply makes a worker disconnect cleanly while a paused replica holds back its reply. The worker first sends the
+// request `farewell`.
 func loseReply(t *testing.T, owner *redistest.Client, address string, nodes []*clusterProcess, farewell string, meanwhile ...string) {
 	t.Helper()
 	untilWhole(t, nodes[0], 3)
@@ -194,7 +195,7 @@ func loseReply(t *testing.T, owner *redistest.Client, address string, nodes []*c
 	wantPush(t, pusher, ":1")
 }
 
-func TestJobsOfClosedWorkersGoBack(t *testing.T) {
+func TestJobsOfClosedWorkersArePutBack(t *testing.T) {
 	testenv.LongOnly(t) // each pause must end before the replica is declared dead
 	nodes, redis := launchOneOwner(t, "quorum")
 	owner := redistest.Connect(t, "tcp", redis[0])
@@ -205,7 +206,7 @@ func TestJobsOfClosedWorkersGoBack(t *testing.T) {
 			testenv.Await(t, "the job", isBack)
 		}
 
-		worker := blockWorker(t, owner, address) // this one reads its job, and the owner closes once that is settled
+		worker := blockWorker(t, owner, address) // this worker reads its job, and the owner closes the connection once the delivery is settled
 		wantReply(t, owner, ":1", "rpush", "mail", "job")
 		worker.SetDeadline(time.Now().Add(patience))
 		worker.Read(make([]byte, 100))
@@ -233,7 +234,7 @@ func TestWritesNeedMinCopies(t *testing.T) {
 	if isAnswered(redis[0], "set late value", "+OK") {
 		t.Error("a write was acknowledged with two copies")
 	}
-	testenv.Await(t, "a refusal", func() bool { return isAnswered(redis[1], "set late value", "-NOREPLICAS") }) // no longer a closed connection
+	testenv.Await(t, "a refusal", func() bool { return isAnswered(redis[1], "set late value", "-NOREPLICAS") }) // wait until the node no longer just closes the connection
 	c := redistest.Connect(t, "tcp", redis[1])
 	wantReply(t, c, "NOREPLICAS", "set", "key", "other")
 	wantReply(t, c, "value", "get", "key")
@@ -241,7 +242,7 @@ func TestWritesNeedMinCopies(t *testing.T) {
 		t.Error("a memcache write was not refused")
 	}
 	if !strings.Contains(nodes[0].order(t, "status"), "refuses writes") || !isAnswered(nodes[0].admin, "GET /cluster/health HTTP/1.0\r\nHost: localhost\r\n", "HTTP/1.0 503") {
-		t.Error("the status or the health check does not show it")
+		t.Error("the status or the health check does not report that writes are refused")
 	}
 	nodes[2].Process.Signal(syscall.SIGCONT)
 	testenv.Await(t, "a write", func() bool { return isAnswered(redis[0], "set key value", "+OK") })
@@ -281,7 +282,8 @@ func TestEmptyOwnerSparesTheLastCopy(t *testing.T) {
 	wantReply(t, redistest.Connect(t, "tcp", redis[0]), ":1", "exists", "order")
 }
 
-// The same holds for the slots of a spread cluster at either level, whether the older copy's node returns first or last.
+// The same holds in a cluster with several owners, at either level, whether the node with the older copy returns first
+// or last.
 func TestEmptyNodeSparesTheLastCopies(t *testing.T) {
 	testenv.LongOnly(t)
 	for i, level := range []string{"quorum", "quorum", "one", "one"} {
@@ -326,7 +328,7 @@ func TestWaitAOFBesideADeadReplica(t *testing.T) {
 			nodes[2].Process.Kill()
 			nodes[2].exit(t)
 		}
-		for range 2 { // the dead one has confirmed the first write, but not the second
+		for range 2 { // the dead node has confirmed the first write, but not the second
 			wantReply(t, c, "*2\r\n:1\r\n:1\r\n", "waitaof", "1", "1", "2500")
 			wantReply(t, c, "*2\r\n:1\r\n:1\r\n", "waitaof", "1", "2", "2500")
 			c.Call("set", "k", "w")

@@ -22,30 +22,30 @@ func TestOrders(t *testing.T) {
 	}
 	get, want := setKeys(t, nodes[1])
 	if err := second.Leave(t.Context(), second.Self()); err != nil || second.Self() != 0 {
-		t.Fatalf("a cluster of one node cannot be ended: %v", err)
+		t.Fatalf("the only node of a cluster cannot leave it: %v", err)
 	}
 	exchange(t, dial(t, nodes[1].Addrs()[0]), get, want)
 	joinTo(t, nodes[1], nodes[0])
 	untilAgreed(t, nodes)
 	if got := second.Status().Leader; got != 1 {
-		t.Errorf("node %d leads, says one that does not vote", got)
+		t.Errorf("a non-voter reports that node %d is the leader", got)
 	}
 	if err := second.Abandon(); err == nil {
-		t.Error("a node leaves by force, and there are voters")
+		t.Error("a node left by force although the voters are up")
 	}
 
 	get, want = setKeys(t, nodes[0])
 	if err := first.Drain(t.Context(), 2); err != nil {
 		t.Fatal(err)
 	}
-	testenv.Await(t, "a node that is drained", func() bool {
+	testenv.Await(t, "the node to be drained", func() bool {
 		owned, _ := first.State().Table.Count(2)
 		return owned == 0
 	})
 	if err := first.Resume(t.Context(), 2); err != nil {
 		t.Fatal(err)
 	}
-	testenv.Await(t, "a node that has slots again", func() bool {
+	testenv.Await(t, "the node to own slots again", func() bool {
 		owned, _ := first.State().Table.Count(2)
 		return owned == route.Slots/2
 	})
@@ -56,7 +56,7 @@ func TestOrders(t *testing.T) {
 		if err := first.SetCopies(t.Context(), copies); err != nil {
 			t.Fatal(err)
 		}
-		testenv.Await(t, "a table with that many replicas", func() bool { // a copy that is called off earlier is not purged
+		testenv.Await(t, "a table with that many replicas", func() bool { // a copy that is canceled earlier is not purged
 			_, one := first.State().Table.Count(1)
 			_, two := first.State().Table.Count(2)
 			return one+two == copies*route.Slots
@@ -79,7 +79,7 @@ func TestOrders(t *testing.T) {
 		return third.member.Replace(t.Context(), 2, nodes[0].config.Cluster.Listen, token)
 	}
 	if err := replace(); err == nil || !strings.Contains(err.Error(), errLives) {
-		t.Fatalf("a node that lives is replaced: %v", err)
+		t.Fatalf("replacing a live node: %v", err)
 	}
 	end(t, nodes[1])
 	if err := replace(); err != nil {
@@ -111,7 +111,7 @@ func TestNodeMoves(t *testing.T) {
 	}
 	t.Cleanup(func() { end(t, again) })
 	nodes[2] = again
-	testenv.Await(t, "a node that has its slots again", func() bool {
+	testenv.Await(t, "the node to own its slots again", func() bool {
 		s := nodes[0].member.State()
 		owned, _ := s.Table.Count(3)
 		return owned > 5000 && s.Member(3).Address == c.Cluster.Listen

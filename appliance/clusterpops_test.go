@@ -18,7 +18,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
-// A popKind is a way to queue the job "job" in the key "q", to pop it, and to see that it is there.
+// A popKind holds the commands that queue the job "job" in the key "q", pop it, and check that it is present.
 type popKind struct{ push, pop, check, want string }
 
 var popKinds = []popKind{
@@ -56,8 +56,9 @@ func changedSince(c *redistest.Client) func() bool {
 	return func() bool { return changes() != before }
 }
 
-// A worker gives up while a paused replica holds back its reply. The last one's reply is lost with the owner.
-func TestEveryKindOfPopGoesBack(t *testing.T) {
+// A worker disconnects while a paused replica holds back its reply. The last worker's reply is lost when the owner
+// dies.
+func TestEveryKindOfPopIsPutBack(t *testing.T) {
 	testenv.LongOnly(t) // each pause must end before the replica is declared dead
 	nodes, redis := launchOneOwner(t, "quorum")
 	owner := redistest.Connect(t, "tcp", redis[0])
@@ -88,7 +89,7 @@ func TestEveryKindOfPopGoesBack(t *testing.T) {
 	testenv.Await(t, "the job, on the next owner", func() bool { return isAnswered(redis[1], "zcount q 0.1 0.1", ":1") })
 }
 
-// Without a fault nothing comes back, however a connection ends. Jedis resets its connections.
+// Without a fault, no job is put back, regardless of how a connection ends. Jedis, for example, resets its connections.
 func TestReceivedPopsStayPopped(t *testing.T) {
 	testenv.LongOnly(t)
 	_, redis := launchOneOwner(t, "quorum")
@@ -122,7 +123,8 @@ func TestReceivedPopsStayPopped(t *testing.T) {
 	wantReply(t, owner, "*0", "keys", "*")
 }
 
-// After some requests a client's host delays its acknowledgements, so CLIENT KILL comes before the last one.
+// After some requests, a client's host starts to delay its TCP acknowledgements, so CLIENT KILL arrives before the last
+// acknowledgement.
 func TestKilledWorkerKeepsItsPop(t *testing.T) {
 	testenv.LongOnly(t)
 	_, redis := launchOneOwner(t, "quorum")
@@ -141,7 +143,7 @@ func TestKilledWorkerKeepsItsPop(t *testing.T) {
 	}
 }
 
-// A client that does not read for a long time is not taken for one that is cut off.
+// A client that does not read for a long time is not mistaken for an unreachable one.
 func TestSlowReaderKeepsItsPops(t *testing.T) {
 	testenv.LongOnly(t)
 	const jobs, size = 300, 10_000
@@ -164,7 +166,7 @@ func TestSlowReaderKeepsItsPops(t *testing.T) {
 	wantReply(t, owner, "*0", "keys", "*")
 }
 
-// The owner stops in order under load. Every element is then either with a client or in its list.
+// The owner stops cleanly under load. Afterwards every element has either reached a client or is still in its list.
 func TestStopOfTheOwnerUndoesNoPop(t *testing.T) {
 	testenv.LongOnly(t)
 	const jobs = 20_000
@@ -200,7 +202,8 @@ func TestStopOfTheOwnerUndoesNoPop(t *testing.T) {
 	wantReply(t, next, fmt.Sprintf(":%d\r\n", jobs-popped.Load()), "llen", "q")
 }
 
-// The owner stops right after the pops of clients that do not read. Each job is in what they read later, or in its list.
+// The owner stops right after pops by clients that are not reading. Each job must either be in the replies that they
+// read later, or still be in its list.
 func TestStopOfTheOwnerLosesNoUnreadPop(t *testing.T) {
 	testenv.LongOnly(t)
 	const jobs, size = 100, 100_000

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// keyOf is a name that a node has.
+// keyOf returns a key name that the given node owns.
 func keyOf(n *Node, prefix string) string {
 	for i := 0; ; i++ {
 		if key := fmt.Sprint(prefix, i); n.member.Router.Load().Owner(route.Slot([]byte(key))) == n.member.Self() {
@@ -38,7 +38,8 @@ func startRedisCluster(t *testing.T, n int) (nodes []*Node, clients []net.Conn) 
 	return nodes, clients
 }
 
-// TestRedisClientsWaitAtOtherNodes, also when the key gets another owner meanwhile.
+// TestRedisClientsWaitAtOtherNodes checks that a client can block on a key of another node, even if the key's owner
+// changes meanwhile.
 func TestRedisClientsWaitAtOtherNodes(t *testing.T) {
 	nodes, clients := startRedisCluster(t, 3)
 	popped := func(key string) string { return fmt.Sprintf("*2\r\n$%d\r\n%s\r\n$1\r\nx\r\n", len(key), key) }
@@ -52,7 +53,7 @@ func TestRedisClientsWaitAtOtherNodes(t *testing.T) {
 		exchange(t, clients[0], "BLPOP "+key+" 0.01\r\nBLMOVE "+key+" {"+key+"}b LEFT LEFT 0.01\r\nXREAD BLOCK 5 STREAMS "+key+" $\r\nLLEN "+key+"\r\n", "*-1\r\n*-1\r\n*-1\r\n:0\r\n")
 	}
 
-	// One waits at the node itself, one comes from another.
+	// One client blocks on the owner itself, and one through another node.
 	key := keyOf(nodes[2], "list")
 	far, near := dial(t, nodes[0].addrs[len(nodes[0].addrs)-1]), clients[2]
 	io.WriteString(far, "BLPOP "+key+" 0\r\n")
@@ -65,14 +66,14 @@ func TestRedisClientsWaitAtOtherNodes(t *testing.T) {
 	exchange(t, far, "", popped(key))
 	exchange(t, near, "", popped(key))
 
-	// Who leaves takes nothing.
+	// A client that disconnects must not consume an element.
 	io.WriteString(far, "BLPOP "+key+" 0\r\n")
 	testenv.Await(t, "one that waits", func() bool { return waits(nodes[0])+waits(nodes[1]) == 1 })
 	far.Close()
 	testenv.Await(t, "no client waits", func() bool { return waits(nodes[0])+waits(nodes[1]) == 0 })
 }
 
-// drain has a node own nothing any more, as all know.
+// drain moves all slots off a node, and waits until all nodes have seen that.
 func drain(t *testing.T, nodes []*Node, gone *Node) {
 	t.Helper()
 	if err := nodes[0].member.Drain(t.Context(), gone.member.Self()); err != nil {
@@ -89,7 +90,7 @@ func drain(t *testing.T, nodes []*Node, gone *Node) {
 	untilAgreed(t, nodes)
 }
 
-// waits is how many commands wait at a node.
+// waits returns the number of blocked commands on a node.
 func waits(n *Node) (count int) {
 	_, text, _ := strings.Cut(talk("tcp", n.addrs[len(n.addrs)-1].String(), "INFO clients"), "blocked_clients:")
 	fmt.Sscan(text, &count)
@@ -98,7 +99,7 @@ func waits(n *Node) (count int) {
 
 func untilWaits(t *testing.T, n *Node) {
 	t.Helper()
-	testenv.Await(t, "a command that waits", func() bool { return waits(n) == 1 })
+	testenv.Await(t, "a command to block", func() bool { return waits(n) == 1 })
 }
 
 // TestRedisClientsWatchKeysOfOtherNodes checks that EXEC runs only if the watched keys are unchanged.
@@ -120,7 +121,7 @@ func TestRedisClientsWatchKeysOfOtherNodes(t *testing.T) {
 		}
 	}
 
-	// The key has another owner when EXEC comes: who knows what happened there?
+	// The key has a new owner by the time of EXEC, so it is unknown whether the key has changed.
 	key := keyOf(nodes[1], "n")
 	exchange(t, clients[0], "WATCH "+key+"\r\n", "+OK\r\n")
 	exchange(t, clients[1], "WATCH "+key+"\r\n", "+OK\r\n")

@@ -23,7 +23,7 @@ const controlPrefix = "@panda/upgrade/"
 // control receives nothing.
 type control struct {
 	requests chan upgradeRequest
-	listener net.Listener // nil: only SIGUSR2
+	listener net.Listener // nil if only SIGUSR2 can request an upgrade
 	log      *slog.Logger
 	serving  sync.WaitGroup
 }
@@ -57,7 +57,7 @@ func (c *control) requested() <-chan upgradeRequest {
 func (c *control) request(r upgradeRequest) {
 	select {
 	case c.requests <- r:
-	default: // one is waiting already
+	default: // a request is already pending
 	}
 }
 

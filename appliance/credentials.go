@@ -26,7 +26,7 @@ type authentication struct {
 	sasl   *credentials.SASL   // -S; nil: none
 
 	loggedAt atomic.Int64 // Unix nanoseconds
-	silent   atomic.Int64 // attempts that were not logged since
+	silent   atomic.Int64 // failed attempts that were not logged since loggedAt
 }
 
 // openCredentials reads the configured credential files and passes them to the sessions through env.

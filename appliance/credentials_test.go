@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// users makes a file of users.
+// users writes an authentication file.
 func users(t *testing.T, text string) string {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "users")
@@ -29,7 +29,7 @@ const (
 	isStranger = "CLIENT_ERROR unauthenticated\r\n"
 )
 
-// TestTokensOverSockets: -Y, from a client's first line to a reload.
+// TestTokensOverSockets tests -Y, from a client's first line to a reload of the file.
 func TestTokensOverSockets(t *testing.T) {
 	file := users(t, "foo:bar\n")
 	n := start(t, "-l 127.0.0.1 -p -1 -t 2 -Y "+file)
@@ -48,23 +48,23 @@ func TestTokensOverSockets(t *testing.T) {
 	exchange(t, dial(t, n.Addrs()[0]), "set x 0 0 9\r\nfoo other\r\n", "STORED\r\n")
 }
 
-// saslRequest is a request of the binary protocol without extras.
+// saslRequest builds a binary protocol request without extras.
 func saslRequest(opcode byte, key, value string) string {
 	head := make([]byte, 24)
 	head[0], head[1], head[3], head[11] = 0x80, opcode, byte(len(key)), byte(len(key)+len(value))
 	return string(head) + key + value
 }
 
-// saslReply is a reply without a key.
+// saslReply builds a reply without a key.
 func saslReply(opcode, status byte, body string) string {
 	head := make([]byte, 24)
 	head[0], head[1], head[7], head[11] = 0x81, opcode, status, byte(len(body))
 	return string(head) + body
 }
 
-// TestSASLOverSockets: -S, with passwords from MEMCACHED_SASL_PWDB.
+// TestSASLOverSockets tests -S, with passwords from MEMCACHED_SASL_PWDB.
 func TestSASLOverSockets(t *testing.T) {
-	t.Setenv("SASL_CONF_PATH", t.TempDir()) // nothing of this host's
+	t.Setenv("SASL_CONF_PATH", t.TempDir()) // ignore this host's SASL configuration
 	t.Setenv("MEMCACHED_SASL_PWDB", users(t, "bob:secret\n"))
 	n := start(t, "-l 127.0.0.1 -p -1 -S")
 	c := dial(t, n.Addrs()[0])
@@ -75,12 +75,12 @@ func TestSASLOverSockets(t *testing.T) {
 	exchange(t, c, saslRequest(0x21, "PLAIN", "\x00bob\x00secret"), saslReply(0x21, 0x20, "Auth failure."))
 	exchange(t, c, saslRequest(0x0a, "", ""), saslReply(0x0a, 0x20, "Auth failure."))
 	if _, err := c.Read(make([]byte, 1)); err == nil {
-		t.Error("a stranger is still connected")
+		t.Error("an unauthenticated client is still connected")
 	}
 }
 
-// TestCredentialsThatCannotBeHad end the start, in memcached's words.
-func TestCredentialsThatCannotBeHad(t *testing.T) {
+// TestUnreadableCredentialsStopStartup checks that unreadable credentials stop the start with memcached's message.
+func TestUnreadableCredentialsStopStartup(t *testing.T) {
 	if _, err := build(t, "-l 127.0.0.1 -p -1 -Y /nonexistent"); err == nil ||
 		err.Error() != "Could not open authfile [/nonexistent] for reading, error No such file or directory: No such file or directory" {
 		t.Error(err)

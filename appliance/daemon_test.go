@@ -27,7 +27,7 @@ func startDaemon(t *testing.T, args ...string) (pid int, address, pidFile string
 	if code, printed := runProgram(t, cmd); code != 0 {
 		t.Fatalf("exit code %d: %s", code, printed)
 	}
-	// What follows does not wait: the daemon serves when its parent has ended.
+	// No wait is needed below, because the daemon is serving by the time its parent exits.
 	text, err := os.ReadFile(pidFile)
 	if err != nil {
 		t.Fatal(err)
@@ -39,17 +39,17 @@ func startDaemon(t *testing.T, args ...string) (pid int, address, pidFile string
 	t.Cleanup(func() { syscall.Kill(pid, syscall.SIGKILL) })
 	address = net.JoinHostPort("127.0.0.1", portOf(t, ports))
 	if got := serverPID("tcp", address); got != pid {
-		t.Fatalf("process %d serves, the pid file says %d", got, pid)
+		t.Fatalf("process %d is serving, but the pid file says %d", got, pid)
 	}
 	return pid, address, pidFile
 }
 
-// open is the file behind a descriptor of a process, by name.
+// open returns the name of the file behind a process's descriptor.
 func openFile(t *testing.T, pid int, name string) string {
 	t.Helper()
 	path, err := os.Readlink(fmt.Sprintf("/proc/%d/%s", pid, name))
 	if err != nil {
-		t.Skipf("skipped: what a process has open cannot be seen here (%v)", err)
+		t.Skipf("skipped: a process's open files are not visible here (%v)", err)
 	}
 	return path
 }
@@ -57,7 +57,7 @@ func openFile(t *testing.T, pid int, name string) string {
 func TestDaemon(t *testing.T) {
 	pid, address, pidFile := startDaemon(t)
 	if session, err := unix.Getsid(pid); err != nil || session != pid {
-		t.Errorf("process %d is in session %d (%v), wanted its own", pid, session, err)
+		t.Errorf("process %d is in session %d (%v), want its own session", pid, session, err)
 	}
 	for _, name := range []string{"fd/0", "fd/1", "fd/2"} {
 		if path := openFile(t, pid, name); path != os.DevNull {
@@ -65,9 +65,9 @@ func TestDaemon(t *testing.T) {
 		}
 	}
 	if folder := openFile(t, pid, "cwd"); folder != "/" {
-		t.Errorf("it stays in %s", folder)
+		t.Errorf("the daemon's working directory is still %s", folder)
 	}
-	if err := syscall.Kill(pid, syscall.SIGHUP); err != nil { // a terminal that goes away
+	if err := syscall.Kill(pid, syscall.SIGHUP); err != nil { // as when its terminal closes
 		t.Fatal(err)
 	}
 	if got := talk("tcp", address, "version"); !strings.HasPrefix(got, "VERSION ") {
@@ -79,19 +79,19 @@ func TestDaemon(t *testing.T) {
 	}
 }
 
-// TestDaemonThatDumpsCore stays where it was, and with -v keeps its stderr.
+// TestDaemonThatDumpsCore checks that a daemon with -r keeps its working directory, and with -v keeps its stderr.
 func TestDaemonThatDumpsCore(t *testing.T) {
 	pid, _, pidFile := startDaemon(t, "-r", "-v")
 	if folder, want := openFile(t, pid, "cwd"), filepath.Dir(pidFile); folder != want {
-		t.Errorf("it is in %s, not in %s", folder, want)
+		t.Errorf("the daemon's working directory is %s, want %s", folder, want)
 	}
 	if path := openFile(t, pid, "fd/2"); path == os.DevNull {
-		t.Error("-v, and nothing is printed")
+		t.Error("nothing is printed despite -v")
 	}
 	endProcess(t, pid)
 }
 
-// TestDaemonThatDoesNotStart: its parent says why, and ends with its exit code.
+// TestDaemonThatDoesNotStart checks that the parent prints the reason, and exits with the daemon's exit code.
 func TestDaemonThatDoesNotStart(t *testing.T) {
 	taken, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -57,13 +57,14 @@ func findDataFolder(c *config.Config) (err error) {
 	return err
 }
 
-// checkStateFolder refuses to create a new data folder if the unit's state directory itself contains data, as it does
-// after a restore into it. The node would start empty, and its MySQL would have no passwords.
+// checkStateFolder refuses to create a new data folder if the systemd unit's state directory itself contains data, for
+// example because a backup was restored there. Otherwise the node would start empty, and its MySQL accounts would have
+// no passwords.
 func checkStateFolder(c *config.Config, state string) error {
 	if used, _ := os.ReadDir(c.Persist.Folder); len(used) > 0 {
 		return nil
 	}
-	entries, _ := os.ReadDir(state) // what cannot be read is not used either
+	entries, _ := os.ReadDir(state) // data that cannot be read would not be used anyway
 	for _, e := range entries {
 		_, noTables := os.Stat(filepath.Join(state, e.Name(), "ibdata1"))
 		keys := c.Persist.On() && (e.Name() == keyspaceFile || strings.HasSuffix(e.Name(), ".snapshot"))

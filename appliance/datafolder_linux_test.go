@@ -20,9 +20,9 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// Data folders on file systems of their own, which root may mount on Linux.
+// These tests put data folders on their own file systems, which root may mount on Linux.
 
-// mounted is a file system of its own.
+// mounted mounts a new file system for the test.
 func mounted(t *testing.T, kind, options string) (folder string) {
 	t.Helper()
 	folder = t.TempDir()
@@ -74,7 +74,7 @@ func TestWithoutDirectIO(t *testing.T) {
 
 // TestFullDisk checks that writes wait and reads continue while the disk is full.
 func TestFullDisk(t *testing.T) {
-	folder := mounted(t, "tmpfs", "size=300m") // a segment of the log, and parts of one
+	folder := mounted(t, "tmpfs", "size=300m") // room for one log segment and part of another
 	var printed safeBuffer
 	log, _ := newLog(&printed, "text", slog.LevelInfo)
 	n := startKept(t, folder, log, "persist.snapshot_after", "100GB", "memcache.item_max", "2MB", "admin.address", "127.0.0.1:0")
@@ -82,7 +82,7 @@ func TestFullDisk(t *testing.T) {
 	value := strings.Repeat("v", 1<<20)
 	stored := make(chan error, 1)
 	const sets = 320
-	go func() { // ends with the replies, or the connection
+	go func() { // ends after the last reply, or with the connection
 		go func() {
 			for i := range sets {
 				fmt.Fprintf(c, "set key%d 0 0 %d\r\n%s\r\n", i, len(value), value)
@@ -91,7 +91,7 @@ func TestFullDisk(t *testing.T) {
 		_, err := io.ReadFull(c, make([]byte, sets*len("STORED\r\n")))
 		stored <- err
 	}()
-	testenv.Await(t, "a disk that is full", func() bool { return n.keyspace.Stats().DiskFull })
+	testenv.Await(t, "the disk to fill up", func() bool { return n.keyspace.Stats().DiskFull })
 	exchange(t, dial(t, n.Addrs()[0]), "get nothing\r\n", "END\r\n")
 	awaitWriteHealth(t, n.AdminAddr().String(), "the disk of the keys is full")
 	if got := talkBriefly(n.Addrs()[0].String(), "set more 0 0 1\r\nx\r\n"); got != "" {
@@ -99,7 +99,7 @@ func TestFullDisk(t *testing.T) {
 	}
 	select {
 	case err := <-stored:
-		t.Errorf("all was stored on a disk that is full (%v)", err)
+		t.Errorf("all writes were stored although the disk is full (%v)", err)
 	default:
 	}
 	if text := printed.String(); !strings.Contains(text, "level=ERROR msg=\"[persist] the disk is full: writes wait until there is free space, and reads continue\"") ||
@@ -119,7 +119,7 @@ func TestFullDisk(t *testing.T) {
 	stop(t, n)
 }
 
-// TestSmallDisk: a node starts on a disk that has no room for a whole segment.
+// TestSmallDisk checks that a node starts on a disk that has no room for a whole segment.
 func TestSmallDisk(t *testing.T) {
 	folder := mounted(t, "tmpfs", "size=4m")
 	for range 2 {
@@ -138,7 +138,7 @@ func TestSmallDisk(t *testing.T) {
 	}
 }
 
-// talkBriefly sends text, and returns what comes back at once.
+// talkBriefly sends text, and returns the replies that arrive immediately.
 func talkBriefly(address, text string) string {
 	c, err := net.Dial("tcp", address)
 	if err != nil {
@@ -151,7 +151,7 @@ func talkBriefly(address, text string) string {
 	return string(got)
 }
 
-// fillDisk stores until the disk of a node that keeps its keyspace is full.
+// fillDisk stores items until the disk of a persistent node is full.
 func fillDisk(t *testing.T, n *Node) (stored chan int) {
 	t.Helper()
 	c := dial(t, n.Addrs()[0])
@@ -169,11 +169,12 @@ func fillDisk(t *testing.T, n *Node) (stored chan int) {
 			}
 		}
 	}()
-	testenv.Await(t, "a disk that is full", func() bool { return n.keyspace.Stats().DiskFull })
+	testenv.Await(t, "the disk to fill up", func() bool { return n.keyspace.Stats().DiskFull })
 	return stored
 }
 
-// takeRoom leaves no room on a folder's disk: the end of a node would write the rest.
+// takeRoom uses up the remaining space on a folder's disk. Otherwise the node would write its pending changes at
+// shutdown.
 func takeRoom(t *testing.T, folder string) {
 	t.Helper()
 	f, err := os.Create(filepath.Join(folder, "ballast"))
@@ -191,7 +192,7 @@ func TestSnapshotOnFullDisk(t *testing.T) {
 	n := startKept(t, folder, silent, "persist.fsync", "always", "persist.snapshot_after", "100GB")
 	defer stop(t, n)
 	value := strings.Repeat("v", 100_000)
-	fill := func(c net.Conn, count int) (err error) { // until its end, or the connection's
+	fill := func(c net.Conn, count int) (err error) { // runs until it finishes or the connection closes
 		for i := 0; i < count && err == nil; i++ {
 			fmt.Fprintf(c, "set key%d 0 0 %d\r\n%s\r\n", i%100, len(value), value)
 			_, err = io.ReadFull(c, make([]byte, len("STORED\r\n")))
@@ -208,7 +209,7 @@ func TestSnapshotOnFullDisk(t *testing.T) {
 	}
 	filled, c := make(chan error, 1), dial(t, n.Addrs()[0])
 	go func() { filled <- fill(c, 3000) }()
-	testenv.Await(t, "a disk that is full", func() bool { return n.keyspace.Stats().DiskFull })
+	testenv.Await(t, "the disk to fill up", func() bool { return n.keyspace.Stats().DiskFull })
 	if err := n.keyspace.Snapshot(); err != nil {
 		t.Error(err)
 	}
@@ -237,6 +238,6 @@ func TestStopOnFullDisk(t *testing.T) {
 	again := startKept(t, folder, silent, "memcache.item_max", "2MB", "memory.limit", "1GB")
 	defer stop(t, again)
 	if items := again.store.Stats().Items; count < 200 || items != int64(count) {
-		t.Errorf("%d were stored, %d are there", count, items)
+		t.Errorf("%d items were stored, but %d are present", count, items)
 	}
 }

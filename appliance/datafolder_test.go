@@ -19,14 +19,14 @@ import (
 	"github.com/pandabeardb/panda/internal/ports"
 )
 
-// keep makes a node that keeps its keyspace in folder.
+// keep creates a node that persists its keyspace in the given folder.
 func keep(t *testing.T, folder string, log *slog.Logger, set ...string) (*Node, error) {
 	t.Helper()
 	all := []string{"memcache.listen", "127.0.0.1", "memcache.port", "-1", "admin.address", "", "persist.mode", "log", "persist.folder", folder}
 	return New(t.Context(), serveConfig(t, append(all, set...)...), log, nil)
 }
 
-// startKept is keep, and lets it serve.
+// startKept is like keep, but also starts the node.
 func startKept(t *testing.T, folder string, log *slog.Logger, set ...string) *Node {
 	t.Helper()
 	n, err := keep(t, folder, log, set...)
@@ -41,7 +41,7 @@ func startKept(t *testing.T, folder string, log *slog.Logger, set ...string) *No
 
 var silent = slog.New(slog.DiscardHandler)
 
-// keepSome has a node keep a few items in folder, and ends it.
+// keepSome persists a few items in the given folder, and stops the node.
 func keepSome(t *testing.T, folder string) {
 	t.Helper()
 	n := startKept(t, folder, silent)
@@ -52,7 +52,7 @@ func keepSome(t *testing.T, folder string) {
 	stop(t, n)
 }
 
-// theLog is the path of a folder's first segment.
+// theLog returns the path of a folder's first log segment.
 func theLog(t *testing.T, folder string) string {
 	t.Helper()
 	names, err := filepath.Glob(filepath.Join(folder, "*.log"))
@@ -124,13 +124,13 @@ func TestDataFolderRefusals(t *testing.T) {
 				t.Errorf("%v: exit code %d", err, startCode(err))
 			}
 			if after := listing(folder, times); after != before {
-				t.Errorf("the folder has\n%s\nand had\n%s", after, before)
+				t.Errorf("the folder now contains\n%s\nbut contained\n%s", after, before)
 			}
 		})
 	}
 }
 
-// listing is what a folder has, with sizes and, if wanted, times.
+// listing lists a folder's files with their sizes and, optionally, their times.
 func listing(folder string, times bool) string {
 	var b strings.Builder
 	entries, _ := os.ReadDir(folder)
@@ -174,7 +174,7 @@ func asNobody(t *testing.T, data string, args ...string) (cmd *exec.Cmd, folder 
 		t.Skip("skipped: becoming another user is tested as root")
 	}
 	folder = t.TempDir()
-	for at := folder; at != "/"; at = filepath.Dir(at) { // others may go through
+	for at := folder; at != "/"; at = filepath.Dir(at) { // let other users traverse the path
 		if info, err := os.Stat(at); err == nil && info.Mode()&0o001 == 0 {
 			if err := os.Chmod(at, info.Mode()|0o011); err != nil {
 				t.Fatal(err)
@@ -187,7 +187,7 @@ func asNobody(t *testing.T, data string, args ...string) (cmd *exec.Cmd, folder 
 	return cmd, folder
 }
 
-// owner is the user whose a file is.
+// owner returns the user who owns a file.
 func owner(t *testing.T, path string) string {
 	t.Helper()
 	info, err := os.Stat(path)
@@ -236,8 +236,8 @@ func TestDataFolderWithoutRights(t *testing.T) {
 	}
 }
 
-// TestUnusedKeyspaceIsTold checks that a node without persistence warns of an existing keyspace.
-func TestUnusedKeyspaceIsTold(t *testing.T) {
+// TestUnusedKeyspaceIsReported checks that a node without persistence warns of an existing keyspace.
+func TestUnusedKeyspaceIsReported(t *testing.T) {
 	folder := t.TempDir()
 	if err := os.WriteFile(filepath.Join(folder, keyspaceFile), nil, 0o600); err != nil {
 		t.Fatal(err)

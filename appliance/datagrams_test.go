@@ -15,8 +15,8 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// askDatagram asks an address for the version, again and again until there is an
-// answer: a datagram may be lost.
+// askDatagram sends a version request to an address. It retries until there is an answer, because a datagram may be
+// lost.
 func askDatagram(t *testing.T, address string) string {
 	t.Helper()
 	c, err := net.Dial("udp", address)
@@ -38,7 +38,7 @@ func askDatagram(t *testing.T, address string) string {
 	return ""
 }
 
-// datagramAddrs are the addresses of UDP that a node has.
+// datagramAddrs returns a node's UDP addresses.
 func datagramAddrs(n *Node) (list []string) {
 	for _, a := range n.Addrs() {
 		if a.Network() == "udp" {
@@ -48,7 +48,8 @@ func datagramAddrs(n *Node) (list []string) {
 	return list
 }
 
-// TestDatagramsAreOffByDefault, and bound on loopback until others are named.
+// TestDatagramsAreOffByDefault checks that UDP is off by default, and is bound only on loopback unless other clients
+// are allowed.
 func TestDatagramsAreOffByDefault(t *testing.T) {
 	for _, c := range []struct{ args, want string }{
 		{"-l 127.0.0.1 -p -1", ""},
@@ -140,14 +141,14 @@ func TestDatagramSocketOfSystemd(t *testing.T) {
 	}
 }
 
-// TestUpgradeKeepsDatagrams: the next process answers at the same port.
+// TestUpgradeKeepsDatagrams checks that the next process answers on the same UDP port.
 func TestUpgradeKeepsDatagrams(t *testing.T) {
 	needUpgrades(t)
 	r, folder, address := startNodeProcess(t, "--udp-port", "-1")
 	text, err := os.ReadFile(filepath.Join(folder, "ports"))
 	_, rest, found := strings.Cut(string(text), "UDP INET: ")
 	if err != nil || !found {
-		t.Fatalf("the file of ports says %q (%v)", text, err)
+		t.Fatalf("the port file contains %q (%v)", text, err)
 	}
 	port, _, _ := strings.Cut(rest, "\n")
 	testenv.Await(t, "a server", func() bool { return serverPID("tcp", address) == r.Process.Pid })

@@ -21,7 +21,7 @@
 //     upgrade finds them by their content and rewrites them; otherwise a later restart would leave
 //     the new process running.
 //   - The log's directory has a list of the Redis dump files whose content the log already
-//     contains. Any other dump, such as a restored backup, is one that the operator wants loaded.
+//     contains. Any other dump, such as a restored backup, is loaded.
 //
 // # Concurrency
 //

@@ -13,18 +13,18 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
-// What a route of the admin port needs of a stranger.
+// The credentials that a route of the admin port requires from an untrusted user.
 const (
 	needsNothing  = iota
 	needsConsole  // the port's password, if it has one
-	needsOperator // that password, once any port has a login
+	needsOperator // the port's password, once any port has a login
 )
 
 // adminRoutes has requests for each pattern of the admin port.
 var adminRoutes = map[string]struct {
 	needs    int
 	requests []string
-	isSlow   bool // it is not repeated for those who are admitted
+	isSlow   bool // the request is not repeated for clients that are admitted
 }{
 	"/{$}":            {needsConsole, []string{"GET /"}, false},
 	"/console/":       {needsConsole, consoleRequests, false},
@@ -56,29 +56,31 @@ var consoleRequests = []string{"GET /console/main.js", "GET /console/api/overvie
 	"POST /console/api/logout {}", "POST /console/api/redis {}", "POST /console/api/sql {}", "POST /console/api/statements {}",
 	"POST /console/api/explain {}", "POST /console/api/locks {}"}
 
-// controlRoutes are those of the port on which nodes talk HTTP.
+// controlRoutes are the routes of the HTTP port between nodes.
 var controlRoutes = []string{"POST /raft", "POST /gossip", "GET /state", "GET /change", "POST /do", "GET /tell/functions", "POST /query/keytables",
 	"POST /backup", "POST /service/mysql", "POST /join"}
 
-// memcacheCommands has a line for each command that concerns the whole node, and none for those that stay within memcache.
+// memcacheCommands has a request line for each command that affects the whole node, and no line for the commands that
+// affect only memcache.
 var memcacheCommands = func() map[string]string {
 	lines := map[string]string{"verbosity": "verbosity 1", "cache_memlimit": "cache_memlimit 32", "lru": "lru temp_ttl -1",
 		"lru_crawler": "lru_crawler disable", "extstore": "extstore item_age 1"}
 	for _, name := range strings.Fields(`get gets gat gats bget set add replace append prepend cas delete incr decr touch mg ms md ma me mn version quit
-		stats watch flush_all slabs refresh_certs config shutdown debugtime misbehave`) { // shutdown is tried apart; the last two need memcached-debug
+		stats watch flush_all slabs refresh_certs config shutdown debugtime misbehave`) { // shutdown is tested separately; the last two need memcached-debug
 		lines[name] = ""
 	}
 	return lines
 }()
 
-// redisNodeCommands concern the whole node, as SHUTDOWN does. The other administrative commands stay within Redis.
+// redisNodeCommands affect the whole node, as SHUTDOWN does. The other administrative commands affect only Redis.
 var (
 	redisNodeCommands = []string{"DEBUG SLEEP 0", "CONFIG SET dbfilename other.rdb"}
 	redisOwnCommands  = strings.Fields(`acl bgrewriteaof bgsave client cluster failover lastsave latency module monitor pfdebug pfselftest psync replconf
 		replicaof role save slaveof slowlog sync`)
 )
 
-// doorSources counts, by file, the places that bind an address or add a route below the admin port's table.
+// doorSources counts, by file, the places that bind an address or that add a route outside the admin port's route
+// table.
 var doorSources = map[string]int{
 	"appliance/listen.go":            1, // memcache
 	"appliance/datagrams.go":         1, // memcache by UDP, which cannot be combined with a login
@@ -99,7 +101,7 @@ var doorSources = map[string]int{
 	"cluster/sqlcluster/handler.go":  3,
 }
 
-// TestDoorListsAreComplete fails for a new port, route or command, until TestNoPortGetsAroundALogin knows of it.
+// TestDoorListsAreComplete fails for a new port, route or command until TestNoPortGetsAroundALogin covers it.
 func TestDoorListsAreComplete(t *testing.T) {
 	door := regexp.MustCompile(`\bnet\.Listen(Unix|TCP|UDP|Packet|Datagrams)?\(|\.listenOrAdopt\(|mux\.Handle(Func)?\(|\thandle(Activity)?\(c, "`)
 	found := map[string]int{}
@@ -119,7 +121,7 @@ func TestDoorListsAreComplete(t *testing.T) {
 		}
 	}
 	if !maps.Equal(found, doorSources) {
-		t.Errorf("the source has these listeners and routes:\n%v\nthe test knows of:\n%v", found, doorSources)
+		t.Errorf("the source has these listeners and routes:\n%v\nthe test covers:\n%v", found, doorSources)
 	}
 	for _, row := range regexp.MustCompile("(?m)^\\| `(\\w+)`").FindAllStringSubmatch(memcache.SupportTable(), -1) {
 		if _, ok := memcacheCommands[row[1]]; !ok {
@@ -130,7 +132,7 @@ func TestDoorListsAreComplete(t *testing.T) {
 	names := regexp.MustCompile(`\n([a-z]+)`).FindAllStringSubmatch(string(redisClient(t, n).Call("acl", "cat", "admin")), -1)
 	for _, name := range names {
 		if !slices.Contains(redisOwnCommands, name[1]) && !slices.Contains([]string{"shutdown", "debug", "config"}, name[1]) {
-			t.Errorf("the test does not know Redis's command %s", name[1])
+			t.Errorf("the test does not cover Redis's command %s", name[1])
 		}
 	}
 	if len(names) < len(redisOwnCommands) {

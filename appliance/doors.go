@@ -9,15 +9,15 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/acl"
 )
 
-// logins is what a node knows of its ports' logins besides its configuration. Any goroutine may read it.
+// logins holds the login state of a node's ports that is not part of the configuration. Any goroutine may read it.
 type logins struct {
 	serving       atomic.Bool                 // clients can connect
-	redis         atomic.Pointer[access.Door] // nil: it is not served
+	redis         atomic.Pointer[access.Door] // nil if Redis is not served
 	adminPassword atomic.Pointer[string]      // nil: none
 	mysqlLogins
 }
 
-// doors describes the node's ports as they are now. It does not block.
+// doors describes the current login requirements of the node's ports. It does not block.
 func (n *Node) doors() access.Doors {
 	d := n.keyDoors()
 	d[access.MySQL] = n.logins.mysqlDoor()
@@ -40,13 +40,13 @@ func (n *Node) keyDoors() (d access.Doors) {
 	return d
 }
 
-// guard returns the function by which a port's server asks whether its clients may use an asset.
+// guard returns the callback that a port's server uses to check whether its clients may use an asset.
 func (n *Node) guard(from access.Port, asset access.Asset) func() error {
 	return func() error { return n.doors().Check(from, asset) }
 }
 
-// noteLogins is called by Redis at the start and whenever its users change. A port that was open stays so until the
-// next start, because any of its clients could have set the password.
+// noteLogins is called by Redis at startup and whenever its users change. A port that was once open counts as open
+// until the next restart, because any of its clients could have set the password.
 func (p *redisPart) noteLogins(now acl.Logins) {
 	l := &p.node.logins
 	if p.needsCertificates() {

@@ -42,7 +42,7 @@ func dialAsStranger(_ context.Context, network, address string) (c net.Conn, err
 		defer close(done)
 		runtime.LockOSThread()
 		const unchanged = ^uintptr(0)
-		if _, _, errno := syscall.RawSyscall(syscall.SYS_SETRESUID, unchanged, nobody, unchanged); errno != 0 { // of this thread alone
+		if _, _, errno := syscall.RawSyscall(syscall.SYS_SETRESUID, unchanged, nobody, unchanged); errno != 0 { // changes the user of this thread only
 			err = errno
 			return
 		}
@@ -135,7 +135,8 @@ func (g guardedNode) redisSays(logIn bool, lines ...string) string {
 	return g.send(redisAddr(g.Node).String(), strings.Join(append(lines, "QUIT\r\n"), "\r\n"))
 }
 
-// send returns all that a port answers until it closes the connection, which it does at the end of the input at the latest.
+// send sends a request, and returns everything that the port replies until it closes the connection. The port closes it
+// at the end of the input at the latest.
 func (g guardedNode) send(address, text string) string {
 	c, err := net.DialTimeout("tcp", address, patience)
 	if err != nil {
@@ -227,7 +228,7 @@ func (g guardedNode) request(v adminClient, request string) (code int, text stri
 	return reply.StatusCode, string(body)
 }
 
-// inConsole returns a client with a session of the console, if the password is right.
+// inConsole returns a client that has a console session if the password is correct.
 func (g guardedNode) inConsole(v adminClient, protocol, user, password string) adminClient {
 	_, text := g.request(v, fmt.Sprintf(`POST /console/api/login {"protocol":%q,"user":%q,"password":%q}`, protocol, user, password))
 	var reply struct{ Token string }
@@ -246,7 +247,7 @@ func (g guardedNode) wasStopped() bool {
 	}
 }
 
-// wantData checks that a port's replies show the data of these ports, and of no other.
+// wantData checks that a port's replies show the data of the given ports, and of no others.
 func (g guardedNode) wantData(through, replies string, shown func(access.Port) bool) {
 	g.t.Helper()
 	for owner, texts := range guardedData {
@@ -258,8 +259,9 @@ func (g guardedNode) wantData(through, replies string, shown func(access.Port) b
 	}
 }
 
-// TestNoPortGetsAroundALogin asks every port for every kind of data and action, under each combination of logins. What
-// needs no login must work, so that a probe cannot pass by being wrong. doorlist_linux_test.go keeps the lists complete.
+// TestNoPortGetsAroundALogin asks every port for every kind of data and action, under each combination of logins.
+// Requests that need no login must succeed, so that a malformed probe cannot pass the test. doorlist_linux_test.go
+// keeps the lists complete.
 func TestNoPortGetsAroundALogin(t *testing.T) {
 	needRoot(t)
 	for bits := range 16 {
@@ -315,7 +317,7 @@ func (g guardedNode) checkAdminRoutes() {
 	}
 	g.wantData("the admin port", seen, func(p access.Port) bool { return p != access.MySQL && !g.hasLogin() })
 	if strings.Contains(seen, `"token":"`) == g.hasLogin() {
-		g.t.Errorf("a stranger gets a join token: %v", g.hasLogin())
+		g.t.Errorf("an untrusted user gets a join token: %v", g.hasLogin())
 	}
 	if code, _ := g.request(adminClient{password: "wrong"}, "GET /debug/pprof/cmdline"); (code != http.StatusOK) != g.hasLogin() {
 		g.t.Errorf("a wrong password: %d", code)
@@ -359,7 +361,7 @@ func (g guardedNode) checkConsole() {
 	}
 }
 
-// checkClusterPorts talks to the ports that serve no client's data at all.
+// checkClusterPorts checks the cluster's ports, which must not serve any client data.
 func (g guardedNode) checkClusterPorts() {
 	c := &g.config.Cluster
 	host, port, _ := net.SplitHostPort(c.Listen)
@@ -437,7 +439,7 @@ func (g guardedNode) checkControl() {
 	}
 }
 
-// checkWrites deletes whatever can be deleted without a login, and then gives an open Redis a password of its own.
+// checkWrites deletes whatever can be deleted without a login, and then sets a password through an open Redis port.
 func (g guardedNode) checkWrites() {
 	g.memcacheSays(false, "delete key-name", "set key-name 0 0 1", "x", "flush_all")
 	g.redisSays(false, "DEL item-name", "SET item-name x", "SWAPDB 0 1", "FLUSHALL")
@@ -454,11 +456,11 @@ func (g guardedNode) checkWrites() {
 	g.redisSays(false, "CONFIG SET requirepass mine")
 	g.memcacheSays(true, "get item-name")
 	if reply := g.redisSays(false, "AUTH mine", "GET item-name", "SHUTDOWN NOSAVE"); g.wasStopped() || strings.Contains(reply, "item-value") {
-		g.t.Errorf("a password that was set through the open port counts: %q", reply)
+		g.t.Errorf("a password that was set through the open port counts as a login: %q", reply)
 	}
 }
 
-func TestPasswordThatAStrangerGivesMySQLDoesNotCount(t *testing.T) {
+func TestMySQLStaysOpenAfterUntrustedUserSetsPassword(t *testing.T) {
 	needRoot(t)
 	for isOwner, dial := range map[bool]func(context.Context, string, string) (net.Conn, error){true: new(net.Dialer).DialContext, false: dialAsStranger} {
 		g := startGuarded(t, map[access.Port]bool{access.Redis: true})
@@ -470,7 +472,7 @@ func TestPasswordThatAStrangerGivesMySQLDoesNotCount(t *testing.T) {
 	}
 }
 
-// TestRedisWithoutAnOpenAdministrator has a default user who reaches all keys, but cannot stop the server.
+// TestRedisWithoutAnOpenAdministrator checks a default user who can access all keys, but cannot stop the server.
 func TestRedisWithoutAnOpenAdministrator(t *testing.T) {
 	const users = "user default on nopass ~* &* +@all -@admin\nuser admin on >secret ~* &* +@all"
 	n, _ := startLogged(t, users, "memcache.shutdown", "true")
@@ -497,7 +499,7 @@ func TestClusterCommandsSetting(t *testing.T) {
 		t.Errorf("anyone: %d", code)
 	}
 	if _, text := g.request(adminClient{}, "GET /status"); !strings.Contains(text, "key-name") {
-		t.Error("anyone sees no key names")
+		t.Error("with the setting anyone, no key names are shown")
 	}
 	g = startGuarded(t, map[access.Port]bool{}, "admin.cluster_commands", "owner")
 	for v, want := range map[adminClient]int{{}: http.StatusForbidden, {isOwner: true}: http.StatusOK} {

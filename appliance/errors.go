@@ -27,7 +27,7 @@ func (e *listenError) Error() string {
 	said, reason := "", e.cause.Error()
 	var number syscall.Errno
 	switch {
-	case errors.Is(e.cause, ErrResolve): // where memcached says "Success", since no system call failed
+	case errors.Is(e.cause, ErrResolve): // memcached prints "Success" here, since no system call failed
 		reason = resolveText(e.cause)
 		said = ErrResolve.Error() + ": " + reason + "\n"
 	case errors.As(e.cause, &number):
@@ -108,7 +108,7 @@ func errnoText(number syscall.Errno) string {
 type certificateError struct {
 	what   string // "loading the key"
 	file   string
-	reason string // OpenSSL's
+	reason string // OpenSSL's wording of the reason
 }
 
 func (e *certificateError) Error() string {

@@ -20,19 +20,18 @@ import (
 
 const (
 	gcItems       = 10_000_000
-	gcPauseMax    = 1 << 20 // ns: the runtime counts pauses in steps, one of which ends there
-	gcShareMax    = 0.01    // of the CPU time that was used
+	gcPauseMax    = 1 << 20 // in ns; this is a bucket boundary of the runtime's pause histogram
+	gcShareMax    = 0.01    // a fraction of the CPU time used
 	gcLoad        = 5 * time.Second
-	gcAttempts    = 8               // a busy machine, or a busy host of it, can stop a thread in the middle of a pause
-	gcFill        = 4 * time.Minute // to store them: 15 s alone, but everybody's tests run at once
+	gcAttempts    = 8               // on a busy machine or hypervisor, a thread can be descheduled in the middle of a pause
+	gcFill        = 4 * time.Minute // the time allowed for storing the items: 15 s on an idle machine, but other tests run concurrently
 	gcConnections = 4
 )
 
-// TestTenMillionItemsAndTheCollector: the collector's work does not grow with
-// the data, so its share of CPU and its pauses stay small under load. Two
-// collections are forced each time, since the load itself leaves no garbage.
-// The server has a process of its own: what the package's other tests have left
-// there would be looked through as well.
+// TestTenMillionItemsAndTheCollector checks that the garbage collector's work does not grow with the data, so that its
+// share of the CPU and its pauses stay small under load. Each attempt forces two collections, since the load itself
+// creates no garbage. The server runs in its own process, because the collector would otherwise also scan the heap of
+// the package's other tests.
 func TestTenMillionItemsAndTheCollector(t *testing.T) {
 	testenv.BenchOnly(t)
 	const alone = "PANDA_COLLECTOR_ALONE"
@@ -60,7 +59,7 @@ func TestTenMillionItemsAndTheCollector(t *testing.T) {
 	t.Errorf("collector: %.2f %% of the CPU, longest pause %v; want below %.0f %% and a millisecond", 100*share, pause, 100*gcShareMax)
 }
 
-// fill stores gcItems items, without replies, and sees that they are there.
+// fill stores gcItems items without replies, and checks that they are present.
 func fill(t *testing.T, address net.Addr) {
 	value := strings.Repeat("v", 100)
 	var wg sync.WaitGroup
@@ -100,7 +99,7 @@ func collectUnderLoad(t *testing.T, address net.Addr) (share float64, pause time
 	return (after.gc - before.gc) / (after.used - before.used), longest(before.pauses, after.pauses)
 }
 
-// mix sets and gets, 16 requests at a time.
+// mix sends sets and gets, 16 requests at a time.
 func mix(t *testing.T, c net.Conn, seed uint64, stop time.Time) {
 	r := rand.New(rand.NewPCG(seed, 1))
 	value := strings.Repeat("w", 100)
@@ -143,7 +142,7 @@ func readCollector() collector {
 	return collector{s[0].Value.Float64(), s[1].Value.Float64() - s[2].Value.Float64(), &h}
 }
 
-// longest is the upper bound of the last bucket that has new entries.
+// longest returns the upper bound of the last bucket that has new entries.
 func longest(before, after *metrics.Float64Histogram) (d time.Duration) {
 	for i, n := range after.Counts {
 		if n > before.Counts[i] {

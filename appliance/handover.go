@@ -24,7 +24,7 @@ import (
 // errItems refuses an upgrade that would lose the items, unless the request allows that.
 var errItems = errors.New("the items would be lost")
 
-var errFlashItems = fmt.Errorf("%w: a node with flash keeps them only with a memory file or a data folder; --without-items upgrades nevertheless", errItems)
+var errFlashItems = fmt.Errorf("%w: a node with flash keeps them only with a memory file or a data folder; --without-items upgrades anyway", errItems)
 
 // storesItems reports whether the next process finds the node's items in files.
 func storesItems(c *config.Config) bool { return c.MemoryFile != "" || c.Persist.On() }
@@ -77,7 +77,7 @@ func (p *process) takeMemory() error {
 	switch {
 	case l.memory == nil || !plain(&p.config):
 		return nil
-	case l.restarted: // it restarted itself, and already has its own memory
+	case l.restarted: // the process restarted itself, and already has its own memory
 	case !l.parent.inUpgrade():
 		return nil
 	default:

@@ -34,7 +34,8 @@ func (v release) build(t *testing.T) string {
 	return binary
 }
 
-// TestUpgradeFromReleases: a process of an earlier release hands its clients and its data over to this build.
+// TestUpgradeFromReleases checks that a process of an earlier release hands its clients and its data over to this
+// build.
 func TestUpgradeFromReleases(t *testing.T) { forEachRelease(t, testUpgradeFrom) }
 
 func testUpgradeFrom(t *testing.T, v release) {

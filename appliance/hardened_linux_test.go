@@ -18,7 +18,7 @@ import (
 	"github.com/pandabeardb/panda/internal/ports"
 )
 
-// hardenedStage tells this test's own processes what to do: give up, then serve.
+// hardenedStage selects what a child process of this test does: first restrict itself, then serve.
 const hardenedStage = "PANDA_TEST_HARDENED"
 
 // TestServesWithoutWritableCode runs a server under the restriction of MemoryDenyWriteExecute, which Debian's unit for
@@ -31,10 +31,10 @@ func TestServesWithoutWritableCode(t *testing.T) {
 		os.Exit(serveHardened(t))
 	}
 	if invariant.On {
-		t.Skip("skipped: the race detector's own memory is not what is tested")
+		t.Skip("skipped: the race detector's own memory would affect the test")
 	}
 	if _, err := unix.PrctlRetInt(unix.PR_GET_MDWE, 0, 0, 0, 0); err != nil {
-		t.Skipf("skipped: this kernel can not refuse it (%v)", err)
+		t.Skipf("skipped: this kernel cannot deny writable executable memory (%v)", err)
 	}
 	socket, address := filepath.Join(t.TempDir(), "s"), ports.Address(t)
 	server := exec.Command(os.Args[0], "-test.run=^TestServesWithoutWritableCode$")
@@ -44,7 +44,7 @@ func TestServesWithoutWritableCode(t *testing.T) {
 	if err := server.Start(); err != nil {
 		t.Fatal(err)
 	}
-	t.Cleanup(func() { server.Process.Kill() }) // if it has not ended
+	t.Cleanup(func() { server.Process.Kill() }) // in case the server is still running
 	ended := make(chan error, 1)
 	go func() { ended <- server.Wait() }()
 	c := dialWhenReady(t, socket, ended)
@@ -84,7 +84,7 @@ func dialWhenReady(t *testing.T, socket string, ended <-chan error) net.Conn {
 }
 
 // denyWritableCode permanently forbids this process to make writable memory executable, and then re-executes it.
-// systemd asks the kernel for the same (since 6.3), or rejects the same calls with a filter.
+// systemd requests the same restriction from the kernel (since Linux 6.3), or rejects the same calls with a filter.
 func denyWritableCode(t *testing.T) {
 	if err := unix.Prctl(unix.PR_SET_MDWE, unix.PR_MDWE_REFUSE_EXEC_GAIN, 0, 0, 0); err != nil {
 		t.Fatal(err)
@@ -93,7 +93,7 @@ func denyWritableCode(t *testing.T) {
 	t.Fatal(syscall.Exec(os.Args[0], os.Args, os.Environ()))
 }
 
-// serveHardened sees that it is denied, and serves nevertheless.
+// serveHardened checks that the restriction is in effect, and then serves.
 func serveHardened(t *testing.T) int {
 	if b, err := unix.Mmap(-1, 0, 4096, unix.PROT_READ|unix.PROT_WRITE, unix.MAP_PRIVATE|unix.MAP_ANON); err != nil || unix.Mprotect(b, unix.PROT_READ|unix.PROT_EXEC) != unix.EACCES {
 		t.Fatalf("memory can be made executable: %v", err)

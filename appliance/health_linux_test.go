@@ -12,7 +12,8 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// awaitWriteHealth waits until /healthz/writes fails for a reason, or passes if that is "". /healthz must pass.
+// awaitWriteHealth waits until /healthz/writes fails with the given reason, or passes if the reason is "". /healthz
+// must pass.
 func awaitWriteHealth(t *testing.T, admin, reason string) {
 	t.Helper()
 	testenv.Await(t, "/healthz/writes to say: "+reason, func() bool {

@@ -37,7 +37,7 @@ const (
 type givenSocket struct {
 	fd      int
 	foreign bool   // bound by systemd, which keeps it open
-	name    string // FileDescriptorName of a foreign one
+	name    string // the FileDescriptorName of a foreign socket
 	network string // "tcp4", "tcp6", "unix", "udp4", "udp6"
 	address string
 	claimed bool
@@ -150,7 +150,8 @@ func (in inheritance) claimNamed(name string) *givenSocket {
 	return nil
 }
 
-// foreign lists systemd's sockets whose network begins with one of networks, except the admin port.
+// foreign lists the sockets from systemd whose network name begins with one of the given prefixes. It omits the admin
+// port.
 func (in inheritance) foreign(networks ...string) (list []*givenSocket) {
 	for _, g := range in {
 		for _, network := range networks {
@@ -269,8 +270,8 @@ func (n *Node) bindAdmin(g *givenSocket, network, address string) (l net.Listene
 	return l, err
 }
 
-// handover lists the sockets to pass to the next process. They are in the order in which it claims them, because port 0
-// claims the first socket of its host. They stay open until the next process confirms.
+// handover lists the sockets to pass to the next process. They are in the order in which that process claims them,
+// because an address with port 0 claims the first socket of its host. They stay open until the next process confirms.
 func (n *Node) handover() (list []*givenSocket) {
 	for _, l := range append(n.net.Listeners(), n.net.DatagramSockets()...) {
 		s := &givenSocket{fd: l.FD}

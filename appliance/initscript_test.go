@@ -8,8 +8,7 @@ import (
 	"testing"
 )
 
-// debianScripts start memcached without systemd. They have fixed names, which a
-// namespace of the test gives to our program.
+// debianScripts start memcached without systemd. They use fixed paths, which the test's mount namespace maps to panda.
 const debianScripts = `
 set -e
 ip link set lo up

@@ -2,8 +2,8 @@
 # Installs what the long tests of the console and the metrics need: Chromium, and in
 # .cache/peers/console Playwright's library, promtool and the three exporters.
 #
-# It may be run again at any time. It never fails: what could not be installed is named
-# on standard output, and the tests that need it skip by name.
+# It may be run again at any time. It never fails: anything that could not be installed is listed on standard output,
+# and the tests that need it are skipped with a message.
 set -u
 [ "${PANDA_TEST:-}" = long ] || exit 0
 
@@ -16,7 +16,7 @@ trap 'exit 1' INT TERM
 missing() { echo "install-peers: not had: $1"; }
 have() { [ -x "$to/bin/$1" ] || command -v "$1" >/dev/null; }
 
-# unpack PROGRAM PACKAGE: installing these packages would start their services.
+# unpack PROGRAM PACKAGE unpacks a package, because installing it would start its service.
 unpack() {
 	have "$1" || (cd "$work" && apt-get download "$2" && dpkg -x "$2"_*.deb "$2" && cp "$2/usr/bin/$1" "$to/bin/") >/dev/null 2>&1 ||
 		missing "$1 (Debian's package $2)"

@@ -6,11 +6,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// keepAliveSecondsMax is what the kernel accepts.
+// keepAliveSecondsMax is the largest value that the kernel accepts.
 const keepAliveSecondsMax = 32767
 
-// setKeepAlive makes a socket probe a peer that has been silent for seconds, three times within another such period. 0
-// turns probing off.
+// setKeepAlive enables TCP keepalive. After the peer has been silent for the given number of seconds, the socket sends
+// three probes within another such period. 0 turns keepalive off.
 func setKeepAlive(fd, seconds int) error {
 	if seconds == 0 {
 		return unix.SetsockoptInt(fd, unix.SOL_SOCKET, unix.SO_KEEPALIVE, 0)

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// answers sends text, and returns what comes back until the line MN.
+// answers sends text, and returns the replies up to the line MN.
 func answers(t *testing.T, n *Node, text string) string {
 	t.Helper()
 	c := dial(t, n.Addrs()[0])
@@ -33,9 +33,9 @@ func answers(t *testing.T, n *Node, text string) string {
 	}
 }
 
-// TestWhatIsKept checks that values, flags, TTLs, CAS tokens, stale marks and flushes survive a restart, and that
+// TestItemStateSurvivesRestart checks that values, flags, TTLs, CAS tokens, stale marks and flushes survive a restart, and that
 // removed items do not reappear.
-func TestWhatIsKept(t *testing.T) {
+func TestItemStateSurvivesRestart(t *testing.T) {
 	for _, mode := range []string{"log", "snapshot"} {
 		folder := filepath.Join(t.TempDir(), "data")
 		n := startKept(t, folder, silent, "persist.mode", mode)
@@ -51,7 +51,7 @@ func TestWhatIsKept(t *testing.T) {
 		}
 		token := strings.Fields(answers(t, n, "gets number\r\n"))[4]
 		stop(t, n)
-		defer func() { // at last, a token of a process before
+		defer func() { // finally, check a CAS token from an earlier process
 			n = startKept(t, folder, silent, "persist.mode", mode)
 			if got := answers(t, n, "cas number 0 0 2 "+token+"\r\n43\r\ncas number 0 0 2 "+token+"\r\n44\r\n"); got != "STORED\r\nEXISTS\r\n" {
 				t.Errorf("%s: %q", mode, got)
@@ -91,7 +91,7 @@ func TestDelayedFlushIsKept(t *testing.T) {
 	stop(t, n)
 	n = startKept(t, folder, silent)
 	defer stop(t, n)
-	testenv.Await(t, "the second of the flush to be over", func() bool {
+	testenv.Await(t, "the flush's second to pass", func() bool {
 		got := answers(t, n, "get a\r\nset b 0 0 1\r\nx\r\nget b\r\n")
 		if !strings.HasPrefix(got, "END\r\nSTORED\r\n") {
 			t.Errorf("%q", got)
@@ -111,6 +111,6 @@ func TestOffKeepsNothing(t *testing.T) {
 		stop(t, n)
 	}
 	if _, err := os.Stat(folder); !os.IsNotExist(err) {
-		t.Errorf("there is a folder (%v)", err)
+		t.Errorf("a data folder was created (%v)", err)
 	}
 }

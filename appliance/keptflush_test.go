@@ -19,7 +19,7 @@ func TestFlushIsInTheSnapshot(t *testing.T) {
 	stop(t, n)
 	n = start()
 	testenv.Await(t, "the flush", func() bool { return answers(t, n, "get a\r\n") == "END\r\n" })
-	testenv.Await(t, "its second to be over", func() bool {
+	testenv.Await(t, "the flush's second to pass", func() bool {
 		return answers(t, n, "set b 0 0 1\r\nx\r\nget b\r\n") == "STORED\r\nVALUE b 0 1\r\nx\r\nEND\r\n"
 	})
 	stop(t, n)

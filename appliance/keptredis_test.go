@@ -19,10 +19,11 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// A step is what a client of Redis sends together: one command, or a transaction.
+// A step is a unit that a Redis client sends together: one command, or a transaction.
 type step [][]string
 
-// stepOf is a client's i-th, always the same. All types are changed, and keys by twos.
+// stepOf returns a client's i-th step, which is deterministic. The steps change all data types, and change keys in
+// pairs.
 func stepOf(client, i int) step {
 	r := rand.New(rand.NewPCG(uint64(client), uint64(i)))
 	key := func(kind string) string { return fmt.Sprintf("%d:%s%d", client, kind, r.IntN(3)) }
@@ -73,8 +74,8 @@ func stepOf(client, i int) step {
 	return step{{"MULTI"}, {"LPUSH", key("l"), text}, {"SADD", key("u"), text}, {"DEL", key("s")}, {"INCR", fmt.Sprint(client, ":count")}, {"EXEC"}}
 }
 
-// runSteps sends steps from a number on until the server is gone, some at a time, and returns the number of
-// the first that was not acknowledged.
+// runSteps sends steps in batches, starting at the given number, until the server is gone. It returns the number of the
+// first step that was not acknowledged.
 func runSteps(address string, client, from int, done *atomic.Int64) (acked int) {
 	conn, err := net.Dial("tcp", address)
 	if err != nil {
@@ -86,7 +87,7 @@ func runSteps(address string, client, from int, done *atomic.Int64) (acked int) 
 	for i := from; ; i += together {
 		done.Store(int64(i - from))
 		var out []byte
-		var ends []int // replies up to each step's end
+		var ends []int // the number of replies up to the end of each step
 		replies := 0
 		for n := range together {
 			for _, request := range stepOf(client, i+n) {
@@ -122,7 +123,7 @@ func valueText(v resp.Value) string {
 	return text
 }
 
-// keptText is all that a client has changed, as a server has it.
+// keptText returns a server's contents of all keys that a client has changed.
 func keptText(c *redistest.Client, client int) string {
 	var all strings.Builder
 	keys := []string{fmt.Sprint(client, ":count")}
@@ -163,7 +164,7 @@ func TestRedisAfterKill(t *testing.T) {
 	folder, address := filepath.Join(t.TempDir(), "data"), ports.Address(t)
 	var next [clients]int // step
 	kills := testenv.Scale(4, 30)
-	for round := range kills + 1 { // the last only looks
+	for round := range kills + 1 { // the last round only checks the data
 		r := launchProgram(t, exec.Command(program(t, "panda"), "serve", "--port", "-1", "--listen", "127.0.0.1", "--admin", "",
 			"--data", folder, "--fsync", "always", "--redis-listen", address, "--set", "persist.snapshot_after=1MB"))
 		testenv.Await(t, "the server", func() bool {
@@ -176,7 +177,7 @@ func TestRedisAfterKill(t *testing.T) {
 		seen := redistest.Connect(t, "tcp", address)
 		for client := range clients {
 			got, want := keptText(seen, client), keptText(judge, client)
-			for tries := 0; got != want; tries++ { // what was on its way may be there, or not
+			for tries := 0; got != want; tries++ { // steps that were in flight may or may not have been applied
 				if tries == inFlight {
 					t.Fatalf("round %d, client %d, step %d:\n%.3000s\nwant\n%.3000s", round, client, next[client], got, want)
 				}
@@ -198,7 +199,7 @@ func TestRedisAfterKill(t *testing.T) {
 		for client := range clients {
 			all.Go(func() { acked[client] = runSteps(address, client, next[client], &done[client]) })
 		}
-		testenv.Await(t, "enough steps", func() bool { return done[0].Load() > 500 }) // some MB, of which there are snapshots
+		testenv.Await(t, "enough steps", func() bool { return done[0].Load() > 500 }) // write a few MB, so that snapshots are taken
 		r.Process.Signal(syscall.SIGKILL)
 		all.Wait()
 		r.exit(t)
@@ -212,7 +213,7 @@ func TestRedisAfterKill(t *testing.T) {
 	}
 }
 
-// TestSwappedDatabasesAreKept: keys are where SWAPDB has put them.
+// TestSwappedDatabasesAreKept checks that SWAPDB survives a restart.
 func TestSwappedDatabasesAreKept(t *testing.T) {
 	for _, mode := range []string{"log", "snapshot"} {
 		folder, address := filepath.Join(t.TempDir(), "data"), ports.Address(t)

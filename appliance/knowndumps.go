@@ -14,16 +14,16 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// knownDumpsFile lists the Redis dumps whose data the log fully contains, which are those written while the log was
-// in use. Any other dump, from a time without a log or from a restored backup, is what the operator wants loaded.
-// The list is in the log's directory, so a copy of that directory has both.
+// knownDumpsFile lists the Redis dumps that were written while the log was in use. The log contains all of their data.
+// Any other dump comes from a time without a log or from a restored backup, and must be loaded. The list is stored in
+// the log's directory, so a copy of that directory includes it.
 const knownDumpsFile = "DUMPS"
 
 // readKnownDumps returns the lines of the list: each has a dump's identity and its path.
 func readKnownDumps(folder string) (lines []string, err error) {
 	list, err := os.ReadFile(filepath.Join(folder, knownDumpsFile))
 	if errors.Is(err, os.ErrNotExist) {
-		list, err = os.ReadFile(folder + ".dumps") // where it was at first
+		list, err = os.ReadFile(folder + ".dumps") // the list's location in earlier versions
 	}
 	if errors.Is(err, os.ErrNotExist) {
 		return nil, nil
@@ -31,7 +31,8 @@ func readKnownDumps(folder string) (lines []string, err error) {
 	return strings.Split(string(list), "\n"), err
 }
 
-// dumpID tells files apart by their lengths, heads, which have the time, and ends, which have a checksum.
+// dumpID identifies a dump by its length, its first bytes (which hold the time) and its last bytes (which hold a
+// checksum).
 func dumpID(disk dio.FS, name string) (string, error) {
 	f, err := disk.Open(name, dio.ReadOnly)
 	if err != nil {
@@ -63,8 +64,7 @@ func relativeDumpPath(folder, name string) string {
 	return name
 }
 
-// recordKnownDump records that a dump may from now on be any of these files. The entries of other dumps are
-// unchanged.
+// recordKnownDump records the given files as the known versions of one dump. The entries of other dumps are unchanged.
 func recordKnownDump(folder string, disk dio.FS, dump string, files ...string) error {
 	lines, err := readKnownDumps(folder)
 	if err != nil {
@@ -88,7 +88,8 @@ func recordKnownDump(folder string, disk dio.FS, dump string, files ...string) e
 	return writeFileDurably(filepath.Join(folder, knownDumpsFile), strings.Join(lines, "\n"))
 }
 
-// isKnownDump reports whether the log contains a dump's data. An unreadable dump is no reason to abandon the log.
+// isKnownDump reports whether the log contains a dump's data. An unreadable dump counts as known, so that the log is
+// kept.
 func isKnownDump(folder, name string) bool {
 	disk, err := dio.ReadOnlyFolder(filepath.Dir(name))
 	if err != nil {
@@ -100,7 +101,7 @@ func isKnownDump(folder, name string) bool {
 	}
 	lines, _ := readKnownDumps(folder)
 	return slices.ContainsFunc(lines, func(line string) bool {
-		return line == id+" "+relativeDumpPath(folder, name) || line == id // of an earlier version
+		return line == id+" "+relativeDumpPath(folder, name) || line == id // earlier versions wrote no path
 	})
 }
 

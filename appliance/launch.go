@@ -49,7 +49,7 @@ type launch struct {
 	watchdog  string         // WATCHDOG_USEC, for the next process
 	unit      bool           // started by systemd as a unit's main process
 	first     bool           // process 1 of a container, whose exit kills all others
-	restarted bool           // the process restarted itself, and has already daemonized if it should
+	restarted bool           // the process restarted itself, so it has already daemonized if that was requested
 
 	waiting syscall.Signal // a signal that arrived before the restart; 0: none
 }
@@ -73,7 +73,7 @@ func readLaunch(startDir string) (*launch, error) {
 		return nil, err
 	}
 	l.items = os.Getenv(envItems)
-	if _, err := config.ReadCarried(); err != nil { // before the variable is removed
+	if _, err := config.ReadCarried(); err != nil { // this must run before the variable is removed
 		return nil, err
 	}
 	if l.sockets, err = readInheritance(os.Getenv, os.Getpid()); err != nil {
@@ -116,7 +116,7 @@ type child struct {
 	ended   chan error // receives its exit status once
 }
 
-// childOptions are what differs between the starts of children.
+// childOptions are the parameters for starting a child.
 type childOptions struct {
 	program string
 	purpose string         // forDaemon, forUpgrade

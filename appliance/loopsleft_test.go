@@ -27,7 +27,7 @@ func TestStopWithReadsLeft(t *testing.T) {
 	if !ok {
 		t.Fatal("the value is not on flash")
 	}
-	const reads = 256 // as many as the tier has on their way at a time
+	const reads = 256 // the maximum number of reads that the tier has in flight
 	for range reads {
 		r := &tier.Read{Ref: tier.Ref(v.Ref), Size: tier.RecordSize(v.HeadLen, len("key0"), v.ValueLen), Loop: 1, Done: (*tier.Read).Release}
 		if n.tier.Read(r) {
@@ -42,12 +42,12 @@ func TestStopWithReadsLeft(t *testing.T) {
 		if err != nil {
 			t.Error(err)
 		}
-	case <-time.After(20 * time.Second): // it would wait for ever
-		t.Fatal("the node does not end")
+	case <-time.After(20 * time.Second): // the shutdown would wait forever
+		t.Fatal("the node does not stop")
 	}
 }
 
-// fillFlash has the store move values to flash, more than write buffers hold.
+// fillFlash makes the store move more values to flash than the write buffers hold.
 func fillFlash(t *testing.T, n *Node, now int64) {
 	t.Helper()
 	h := n.store.Handle(0)
@@ -73,7 +73,7 @@ func fillFlash(t *testing.T, n *Node, now int64) {
 	}
 }
 
-// onFlash is where flash has the first value.
+// onFlash returns the location of the first value on flash.
 func onFlash(n *Node, now int64) (slab.TierValue, bool) {
 	h := n.store.Handle(0)
 	k := h.Key(0, []byte("key0"))

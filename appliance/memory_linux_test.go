@@ -51,13 +51,13 @@ func TestCgroupLimits(t *testing.T) {
 	}
 }
 
-func TestMemoryThatIsNotThereIsSaid(t *testing.T) {
+func TestInsufficientMemoryIsLogged(t *testing.T) {
 	var b bytes.Buffer
 	log, _ := newLog(&b, "json", 0)
 	need := memoryNeed(1 << 30)
 	warnMemory(log, 1<<30, []memoryBound{{bytes: need}, {need, "/sys/fs/cgroup/memory.max"}})
 	if b.Len() > 0 {
-		t.Errorf("said without need: %s", b.String())
+		t.Errorf("unexpected warning: %s", b.String())
 	}
 	warnMemory(log, 1<<30, []memoryBound{{bytes: need - 1}})
 	warnMemory(log, 1<<30, []memoryBound{{1 << 29, "/sys/fs/cgroup/memory.max"}})

@@ -132,7 +132,7 @@ func redisStatus(r *redis.Report) *status.Redis {
 		Replicas: int64(infoNumber(r, "connected_slaves")), MasterLinkUp: r.Info["master_link_status"] == "up",
 		LacksReplicas: r.LacksReplicas, Unsaved: r.Unsaved,
 	}
-	s.OOMErrors, _ = strconv.ParseUint(strings.TrimPrefix(r.Info["errorstat_OOM"], "count="), 10, 64) // 0 before the first
+	s.OOMErrors, _ = strconv.ParseUint(strings.TrimPrefix(r.Info["errorstat_OOM"], "count="), 10, 64) // 0 until the first OOM error
 	for _, d := range r.Databases {
 		s.Keys += d.Keys
 	}
@@ -188,7 +188,8 @@ func mysqlStatus(s *mysqld.State) *status.MySQL {
 	return m
 }
 
-// clusterStatus returns nil unless the node is a member of a cluster. It asks no other node.
+// clusterStatus returns the cluster's status without querying other nodes, or nil if the node is not a member of a
+// cluster.
 func (n *Node) clusterStatus() *status.Cluster {
 	if n.member == nil {
 		return nil

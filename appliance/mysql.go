@@ -21,7 +21,7 @@ import (
 	"github.com/pandabeardb/panda/slab/object"
 )
 
-// openMySQL serves MySQL's clients, too, if a data directory is named.
+// openMySQL starts the MySQL server if a data directory is configured.
 func (n *Node) openMySQL(c *config.MySQL) error {
 	if c.DataDir == "" {
 		return nil
@@ -59,7 +59,8 @@ func (n *Node) openMySQL(c *config.MySQL) error {
 	return nil
 }
 
-// startMySQL serves the cluster's tables if the node takes part in them, and otherwise its own.
+// startMySQL serves the cluster's tables if MySQL is enabled for this node in the cluster, and otherwise the node's own
+// tables.
 func (n *Node) startMySQL() error {
 	if n.shards == nil {
 		return n.mysql.ServeOwn()
@@ -108,7 +109,7 @@ func (n *Node) drainMySQL() {
 	n.mysql.Drain(ctx)
 }
 
-// checkMySQL finds the mistakes in MySQL's options that can be found while another process has the data directory.
+// checkMySQL validates MySQL's options as far as is possible while another process holds the data directory.
 func checkMySQL(c *config.MySQL) (err error) {
 	if c.DataDir != "" {
 		_, err = mysqld.ReadBeside(c)
@@ -116,9 +117,9 @@ func checkMySQL(c *config.MySQL) (err error) {
 	return err
 }
 
-// takeNewMySQL removes MySQL from the startup configuration if its data directory must first be created. That takes
-// seconds, during which the other protocols can already serve. It does nothing in an upgrade, where the old process
-// serves until the new one can no longer fail.
+// takeNewMySQL removes MySQL from the startup configuration if its data directory must first be created. Creating it
+// takes seconds, during which the other protocols can already serve. takeNewMySQL does nothing in an upgrade, where the
+// old process serves until the new one can no longer fail.
 func takeNewMySQL(c *config.Config, l *launch) (later config.MySQL) {
 	files, err := os.ReadDir(c.MySQL.DataDir)
 	if (err == nil || errors.Is(err, fs.ErrNotExist)) && len(files) == 0 && !l.parent.inUpgrade() {
@@ -143,7 +144,7 @@ func RunMySQL(c *mysqld.Config, version string, stderr io.Writer) int {
 		stderr = f
 	}
 	log, _ := newLog(stderr, "text", slog.LevelInfo)
-	prepareRuntime(runtime.GOMAXPROCS(0)) // it has no loops, which need more
+	prepareRuntime(runtime.GOMAXPROCS(0)) // mysqld has no event loops, so it needs no spare processors
 	if c.CoreFile {
 		if exit := raiseCoreLimit(); exit != nil {
 			log.Warn("--core-file is ignored: " + strings.TrimSpace(exit.Stderr))

@@ -23,7 +23,7 @@ func TestNewMySQLDirectory(t *testing.T) {
 	} {
 		folder := t.TempDir()
 		file := func(name string) string { return filepath.Join(folder, name) }
-		// The start reads the statements from a pipe, and waits for them there.
+		// Startup reads the init statements from a pipe, and blocks there until they arrive.
 		if err := syscall.Mkfifo(file("init"), 0o600); err != nil {
 			t.Fatal(err)
 		}

@@ -26,7 +26,7 @@ type mysqlAdmin struct {
 	server  atomic.Pointer[mysqld.Server] // nil while it starts
 }
 
-// listenMySQLAdmin answers at once, so that /healthz shows a long crash recovery.
+// listenMySQLAdmin starts serving the admin port immediately, so that /healthz can report a long crash recovery.
 func listenMySQLAdmin(address, version string, log *slog.Logger) (a *mysqlAdmin, err error) {
 	a = &mysqlAdmin{started: time.Now()}
 	a.Server, err = admin.Listen(address, admin.Source{
@@ -48,7 +48,7 @@ func (a *mysqlAdmin) health() error {
 	return nil
 }
 
-// doors assumes a login until the accounts are loaded.
+// doors describes the logins of the ports. Until the accounts are loaded, it assumes that MySQL requires a login.
 func (a *mysqlAdmin) doors() (d access.Doors) {
 	d[access.MySQL].Login = true
 	if s := a.server.Load(); s != nil {

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/internal/ports"
 )
 
-func TestAdminPortOfStandIns(t *testing.T) {
+func TestAdminPortInCompatibilityModes(t *testing.T) {
 	me, err := user.Current()
 	if err != nil {
 		t.Fatal(err)

@@ -27,7 +27,7 @@ func TestMySQLWritesNoFilesOfOthers(t *testing.T) {
 	pid := launchProgram(t, serve("/original")).Process.Pid
 	testenv.Await(t, "MySQL", func() bool { code, _ := ask("DO 1"); return code == 0 })
 	if _, printed := ask("SELECT 1 INTO OUTFILE '" + root + "/settings.toml'"); !strings.Contains(printed, "Redis needs a login") {
-		t.Errorf("an open MySQL writes beside the configuration: %s", printed)
+		t.Errorf("MySQL without a login can write a file next to the configuration: %s", printed)
 	}
 	if code, printed := ask("SELECT 1 INTO OUTFILE './rows.txt'"); code != 0 {
 		t.Errorf("in its own directory: %s", printed)
@@ -35,7 +35,7 @@ func TestMySQLWritesNoFilesOfOthers(t *testing.T) {
 	ask("SET GLOBAL general_log_file = '" + root + "/redis.conf'; SET GLOBAL general_log = 1; DO 1; SET GLOBAL general_log = 0")
 	endProcess(t, pid)
 	if text, _ := os.ReadFile(root + "/redis.conf"); string(text) != "requirepass secret\n" {
-		t.Errorf("an open MySQL has logged into the configuration: %s", text)
+		t.Errorf("MySQL without a login has written its log into the configuration file: %s", text)
 	}
 
 	if err := exec.Command("cp", "-a", root+"/original", root+"/copy").Run(); err != nil {

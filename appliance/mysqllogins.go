@@ -16,23 +16,23 @@ import (
 const (
 	// queryLogins asks a node for the Door of the cluster's MySQL.
 	queryLogins = "mysql-logins"
-	// loginsEvery is how often a node without a replica of the home shard asks.
+	// loginsEvery is how often a node without a replica of the home shard sends queryLogins.
 	loginsEvery = time.Second
 )
 
 // mysqlLogins is MySQL's part of logins.
 type mysqlLogins struct {
 	mysql            atomic.Pointer[mysqld.Service] // nil: it is not served yet
-	ofCluster        atomic.Pointer[access.Door]    // as another node has reported it; nil: none has
+	ofCluster        atomic.Pointer[access.Door]    // as reported by another node; nil until the first report
 	strangerHadMySQL atomic.Bool                    // see noteOpenLogin
 	stopAsking       func()                         // nil: askForLogins does not run
 }
 
-// mysqlDoor assumes the worst where it knows nothing.
+// mysqlDoor describes the logins of MySQL. If they are unknown, it assumes that MySQL is open.
 func (l *mysqlLogins) mysqlDoor() access.Door {
 	server := l.mysql.Load()
 	if server == nil {
-		return access.Door{Open: true} // its init file may be running
+		return access.Door{Open: true} // MySQL's init file may still be running
 	}
 	door, known := access.Door{}, false
 	if door.Login, door.Open, known = server.Logins(); !known {
@@ -45,8 +45,9 @@ func (l *mysqlLogins) mysqlDoor() access.Door {
 	return door
 }
 
-// noteOpenLogin is called for each login without credentials. If a stranger can administer MySQL while another port has a
-// login, MySQL counts as open until the next start, whatever passwords it gets. The node's owner can close it at once.
+// noteOpenLogin is called for each login without credentials. If an untrusted user can administer MySQL while another
+// port requires a login, MySQL counts as open until the next start, even if passwords are set later. Logins by root or
+// the node's own user do not have this effect.
 func (n *Node) noteOpenLogin(from mysql.Socket) {
 	if n.logins.strangerHadMySQL.Load() || n.doors().Check(access.MySQL, access.Node) == nil {
 		return

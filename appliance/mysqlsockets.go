@@ -43,8 +43,9 @@ func (in inheritance) claimTCP(address string) *givenSocket {
 	return in.claim("tcp6", net.JoinHostPort(at.IP.String(), port))
 }
 
-// closeLeakedConnections closes the connections of MySQL's clients that a predecessor of version 0.3.0 lets this
-// process inherit; their clients would wait for ever. The sockets that were passed on purpose are close-on-exec by now.
+// closeLeakedConnections closes the MySQL client connections that this process inherited by accident from a predecessor
+// of version 0.3.0. Their clients would otherwise wait forever. The sockets that were passed on purpose are
+// close-on-exec by now.
 func closeLeakedConnections() {
 	entries, _ := os.ReadDir("/dev/fd")
 	for _, e := range entries {

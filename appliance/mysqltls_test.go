@@ -10,7 +10,8 @@ import (
 	"github.com/pandabeardb/panda/appliance/mysqld"
 )
 
-// ssl-cipher limits the ciphers, ssl-capath names the authorities, and the later of skip-ssl and ssl-cert wins.
+// ssl-cipher limits the ciphers, and ssl-capath names the CAs. If both skip-ssl and ssl-cert are given, the later one
+// wins.
 func TestMySQLTLSOptions(t *testing.T) {
 	a, dir, authorities := newAuthority(t, "ca"), t.TempDir(), t.TempDir()
 	a.issue("server")

@@ -18,8 +18,8 @@ import (
 	"github.com/pandabeardb/panda/internal/ports"
 )
 
-// An upgrade hands MySQL's listeners and directory over, with and without a data folder, and a bad my.cnf stops it
-// while the old process still serves.
+// An upgrade hands over MySQL's listeners and directory, with and without a data folder. An invalid my.cnf aborts the
+// upgrade while the old process is still serving.
 func TestUpgradeWithMySQL(t *testing.T) {
 	needUpgrades(t)
 	data := filepath.Join(t.TempDir(), "data")
@@ -37,7 +37,7 @@ func TestUpgradeWithMySQL(t *testing.T) {
 		configure("")
 		address := ports.Address(t)
 		r, _, _ := startNodeProcess(t, append(layout, "--redis-listen", "127.0.0.1:0", "--mysql-listen", address, "--set", "mysql.config="+file)...)
-		ask(address, "CREATE DATABASE s; CREATE TABLE s.t (a INT); INSERT INTO s.t VALUES (42)") // fails in the second layout, which has them
+		ask(address, "CREATE DATABASE s; CREATE TABLE s.t (a INT); INSERT INTO s.t VALUES (42)") // fails in the second layout, where they already exist
 
 		configure("nonsense\n")
 		if code, printed := askUpgrade(t, "--pid", strconv.Itoa(r.Process.Pid)); code == 0 || !strings.Contains(printed, "--nonsense") {
@@ -125,7 +125,7 @@ func TestUpgradeKeepsRuntimeChanges(t *testing.T) {
 	}
 }
 
-// greetUntil connects again and again, and waits for MySQL's greeting.
+// greetUntil repeatedly connects and waits for MySQL's greeting.
 func greetUntil(done <-chan struct{}, address string) error {
 	for pause := time.Tick(5 * time.Millisecond); ; {
 		select {
@@ -146,7 +146,8 @@ func greetUntil(done <-chan struct{}, address string) error {
 	}
 }
 
-// Two upgrades keep MEMORY tables, in the binary log too, and what was changed through memcache.
+// Two upgrades preserve the MEMORY tables, including in the binary log, and the settings that were changed through
+// memcache.
 func TestUpgradeKeepsMemoryTablesAndMemcacheSettings(t *testing.T) {
 	needUpgrades(t)
 	folder, mysql, memcache := t.TempDir(), ports.Address(t), ports.Address(t)
@@ -178,7 +179,7 @@ func TestUpgradeKeepsMemoryTablesAndMemcacheSettings(t *testing.T) {
 	}
 	steps := regexp.MustCompile("DELETE FROM `d`.`seeded`|\\(d.seeded\\)").FindAllString(ask("SHOW BINLOG EVENTS IN 'mysql-bin.000003'"), -1)
 	if got := strings.Join(steps, " "); got != "DELETE FROM `d`.`seeded` (d.seeded) DELETE FROM `d`.`seeded` (d.seeded)" {
-		t.Errorf("a slave must empty the table before the init file's rows and before the kept ones, but gets: %s", got)
+		t.Errorf("a slave must empty the table before it gets the init file's rows and before it gets the preserved rows, but it gets: %s", got)
 	}
 	got := exchangeLines(t, memcache, "stats settings; quit")
 	for _, want := range []string{"maxbytes 104857600", "temporary_ttl 77"} {
@@ -188,7 +189,7 @@ func TestUpgradeKeepsMemoryTablesAndMemcacheSettings(t *testing.T) {
 	}
 }
 
-// The log stays where it is, so an upgrade keeps both it and the changed parameters, or is refused.
+// The log does not move, so an upgrade either preserves both the log and the changed parameters, or is refused.
 func TestUpgradeKeepsWhereRedisSaves(t *testing.T) {
 	needUpgrades(t)
 	first, second, port := t.TempDir(), t.TempDir(), ports.Free(t)

@@ -27,9 +27,8 @@ import (
 )
 
 const (
-	// tickEvery is how often each loop does its periodic work. Expiry is exact
-	// without it; a tenth of a second keeps the steps of the store's background
-	// work small and a delayed flush_all close to its time.
+	// tickEvery is how often each loop does its periodic work. Expiry does not depend on the tick. A tenth of a second
+	// keeps each step of the store's background work small, and makes a delayed flush_all run nearly on time.
 	tickEvery = 100 * time.Millisecond
 
 	// reject is memcached's reply to a connection over the limit.
@@ -42,11 +41,11 @@ type Node struct {
 	log      *slog.Logger
 	level    *slog.LevelVar
 	store    *slab.Store       // nil once closed
-	effects  *effects.Stream   // the store's
+	effects  *effects.Stream   // the store's stream of changes
 	objects  *object.Shared    // state shared by Redis's data structures
 	keyspace *persist.Keyspace // nil: no persistence
 
-	stopReserve func() // of dio.WithReserve; may be nil
+	stopReserve func() // releases the disk reserve of dio.WithReserve; may be nil
 	passing     atomic.Pointer[passer]
 	loops       *worker.Shared // state shared by the sessions of all protocols
 	memcache    *memcache.Server
@@ -64,10 +63,10 @@ type Node struct {
 	clients   *netio.Clients // memcache's
 	tls       *certificates
 	addrs     []net.Addr
-	reach     reach // the widest of all listeners
+	reach     reach // the widest reach of any listener
 	auth      authentication
 	logins    logins
-	cluster   func() string // the nodes, for `config get cluster`; nil: there is no cluster, and no answer
+	cluster   func() string // lists the nodes for `config get cluster`; nil without a cluster
 	shutdown  chan bool     // the shutdown command: true is graceful
 	admin     *admin.Server // nil without an admin address
 	started   time.Time
@@ -76,12 +75,12 @@ type Node struct {
 	next      *slab.Handover // receives the memory at shutdown; nil: it is freed
 	given     inheritance    // sockets that the process was started with
 
-	monitored   atomic.Pointer[mysqld.Service] // mysql, for the admin port, which may start before it
+	monitored   atomic.Pointer[mysqld.Service] // the same as mysql, for the admin port, which may start before MySQL
 	adminSocket *givenSocket                   // the admin port, for the next process
 }
 
-// New builds a node and binds its addresses; Start makes it serve. level, which may be nil, is the log level that the
-// verbosity command changes.
+// New builds a node and binds its addresses; Start makes it serve. The argument `level`, which may be nil, is the log
+// level that the verbosity command changes.
 func New(ctx context.Context, c config.Config, log *slog.Logger, level *slog.LevelVar) (*Node, error) {
 	return newNode(ctx, c, log, level, nil)
 }
@@ -132,7 +131,7 @@ func (n *Node) assemble(ctx context.Context, startedMS int64) error {
 		Gather:      c.IO.Gather,
 		Placement:   n.placement,
 		Barrier:     n.barrier(),
-		BeganToWait: n.beganToWait, // never without a barrier
+		BeganToWait: n.beganToWait, // called only if there is a barrier
 	})
 	if err != nil {
 		return err
@@ -289,12 +288,12 @@ func (n *Node) end(ctx context.Context, endLoops func(context.Context) error) er
 	if n.shards != nil {
 		n.shards.Resign(context.WithoutCancel(ctx))
 	}
-	ctx, cancel := delayed(ctx, time.Since(from)) // clients have as long as without a cluster
+	ctx, cancel := delayed(ctx, time.Since(from)) // clients get as much time as they would without a cluster
 	defer cancel()
 	n.pulse.rest()
 	n.stopWaking()
 	if n.redis.server != nil {
-		n.redis.server.EndScripts() // first, since a reading of the admin port may wait for a script's locks
+		n.redis.server.EndScripts() // do this first, because an admin request may be waiting for a script's locks
 	}
 	if n.admin != nil {
 		n.admin.Detach()

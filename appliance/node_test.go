@@ -18,7 +18,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 )
 
-// patience bounds what a test waits for on a busy machine, in a race build.
+// patience limits a test's waits. It allows for a race build on a busy machine.
 const patience = time.Minute
 
 // build makes a node from memcached's flags.
@@ -66,7 +66,7 @@ func dial(t *testing.T, a net.Addr) net.Conn {
 	return c
 }
 
-// exchange sends text and reads as many bytes as want has.
+// exchange sends text, and checks that the reply equals `want`.
 func exchange(t *testing.T, c net.Conn, text, want string) {
 	t.Helper()
 	c.SetDeadline(time.Now().Add(patience))
@@ -76,7 +76,7 @@ func exchange(t *testing.T, c net.Conn, text, want string) {
 	got := make([]byte, len(want))
 	n, err := io.ReadFull(c, got)
 	if string(got[:n]) != want {
-		t.Fatalf("%q is answered %q (%v), want %q", text, got[:n], err, want)
+		t.Fatalf("%q got the reply %q (%v), want %q", text, got[:n], err, want)
 	}
 }
 
@@ -88,7 +88,7 @@ func TestServesTCPOfBothFamilies(t *testing.T) {
 	first := n.Addrs()[0].(*net.TCPAddr).Port
 	for _, a := range n.Addrs() {
 		if a.(*net.TCPAddr).Port != first {
-			t.Errorf("the families have ports %v, want one", n.Addrs())
+			t.Errorf("IPv4 and IPv6 have the ports %v, want the same port", n.Addrs())
 		}
 	}
 }
@@ -133,14 +133,14 @@ func TestSharesOneStoreBetweenLoops(t *testing.T) {
 	}
 }
 
-func TestConnectionsOverTheLimitAreToldSo(t *testing.T) {
+func TestConnectionsOverTheLimitGetAnError(t *testing.T) {
 	n := start(t, "-l 127.0.0.1 -p -1 -t 1 -c 10") // 10 - 1 - 5 - 1 listener: 3 clients
 	for range 3 {
 		exchange(t, dial(t, n.Addrs()[0]), "mn\r\n", "MN\r\n")
 	}
 	c := dial(t, n.Addrs()[0])
 	if got, _ := io.ReadAll(c); string(got) != reject {
-		t.Errorf("the fourth connection got %q, want %q and the end", got, reject)
+		t.Errorf("the fourth connection got %q, want %q and then EOF", got, reject)
 	}
 }
 
@@ -152,7 +152,7 @@ func TestConnectionsOverTheLimitWait(t *testing.T) {
 	if _, err := io.WriteString(second, "mn\r\n"); err != nil {
 		t.Fatal(err)
 	}
-	exchange(t, first, "mn\r\n", "MN\r\n") // the loop had every chance to serve the second
+	exchange(t, first, "mn\r\n", "MN\r\n") // by now the loop would have served the second connection
 	first.Close()
 	exchange(t, second, "", "MN\r\n")
 }
@@ -162,7 +162,7 @@ func TestIdleConnectionsAreClosed(t *testing.T) {
 	c := dial(t, n.Addrs()[0])
 	exchange(t, c, "mn\r\n", "MN\r\n")
 	if got, err := io.ReadAll(c); len(got) != 0 || errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Errorf("an idle connection got %q, %v; want its end", got, err)
+		t.Errorf("an idle connection got %q, %v; want EOF", got, err)
 	}
 }
 
@@ -214,7 +214,7 @@ func TestNoAddressOfAnyKind(t *testing.T) {
 	defer stop(t, n)
 	elsewhere := []string{"2001:db8::1", "2001:db8::2"} // reserved for documentation, so unassigned
 	if err := n.listenHosts(elsewhere, 0, "tcp", n.bindTCP(config.Listener{})); err == nil {
-		t.Error("nothing could be bound, and that was no error")
+		t.Error("no address could be bound, but there was no error")
 	}
 }
 
@@ -256,8 +256,8 @@ func TestPortFile(t *testing.T) {
 	}
 }
 
-// TestSmallGrowthFactors: memcached starts with every -f above 1; the classes
-// are then of equal sizes, and all items are in the first that fits.
+// TestSmallGrowthFactors checks values of -f just above 1, which memcached accepts. Several classes then have the same
+// size, and each item belongs to the first class that fits.
 func TestSmallGrowthFactors(t *testing.T) {
 	for flags, class := range map[string]int{"-f 1.01 -n 1": 63, "-f 1.0001": 1, "-f 1000000": 1, "-n 2000000": 1, "-f 1.01 -I 2k -o slab_chunk_max=2": 1} {
 		n := start(t, "-m 16 -l 127.0.0.1 -p -1 "+flags)
@@ -272,12 +272,12 @@ func TestNoClusterIsNamed(t *testing.T) {
 	exchange(t, dial(t, n.Addrs()[0]), "config get cluster\r\nget AmazonElastiCache:cluster\r\nquit\r\n", "ERROR\r\nEND\r\n")
 }
 
-func TestShutdownCommandAsksForTheEnd(t *testing.T) {
+func TestShutdownCommandRequestsStop(t *testing.T) {
 	n := start(t, "-l 127.0.0.1 -p -1 -A")
 	c := dial(t, n.Addrs()[0])
 	io.WriteString(c, "shutdown graceful\r\n")
 	if got, _ := io.ReadAll(c); len(got) != 0 {
-		t.Errorf("shutdown is answered %q, want the end of the connection", got)
+		t.Errorf("shutdown got the reply %q, want the connection to close", got)
 	}
 	if graceful := <-n.ShutdownRequested(); !graceful {
 		t.Error("shutdown graceful did not arrive as graceful")
@@ -299,17 +299,17 @@ func TestStopAnswersWhatWasRead(t *testing.T) {
 	if line, err := r.ReadString('\n'); line != "MN\r\n" {
 		t.Fatalf("%q %v", line, err)
 	}
-	stop(t, n) // the pipeline is read by now, or at least its first segment
+	stop(t, n) // the server has read the pipeline by now, or at least its first segment
 	rest, err := io.ReadAll(r)
 	if whole := strings.Repeat("MN\r\n", len(rest)/4); string(rest) != whole || err != nil {
-		t.Errorf("after the stop came %d bytes that are no whole replies (%v)", len(rest), err)
+		t.Errorf("after the stop, %d bytes arrived that are not whole replies (%v)", len(rest), err)
 	}
 }
 
-// serveConfig is `panda serve` with settings: names and values.
+// serveConfig returns the Config of `panda serve` with the given settings, as alternating names and values.
 func serveConfig(t *testing.T, set ...string) config.Config {
 	t.Helper()
-	overrides := []config.Override{{Spelling: "none", Setting: "redis.listen", Text: ""}} // whose port is one for all tests
+	overrides := []config.Override{{Spelling: "none", Setting: "redis.listen", Text: ""}} // its default port would be the same for all tests
 	for i := 0; i < len(set); i += 2 {
 		overrides = append(overrides, config.Override{Spelling: set[i], Setting: set[i], Text: set[i+1]})
 	}

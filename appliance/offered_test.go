@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/internal/ports"
 )
 
-// wantOffered reports the entries of a release's list that are gone.
+// wantOffered reports the entries of a release's list that this build no longer offers.
 func wantOffered(t *testing.T, what string, want []string, have map[string]bool) {
 	t.Helper()
 	for _, word := range want {
@@ -146,7 +146,7 @@ var (
 	labelName  = regexp.MustCompile(`(\w+)="`)
 )
 
-// metricNames notes each metric, with the names of its labels in their order.
+// metricNames lists each metric with its label names, in order.
 func metricNames(text string, into map[string]bool) {
 	for _, m := range metricLine.FindAllStringSubmatch(text, -1) {
 		var labels []string
@@ -158,7 +158,7 @@ func metricNames(text string, into map[string]bool) {
 	}
 }
 
-// jsonFields notes each field by its path.
+// jsonFields lists each field by its path.
 func jsonFields(t *testing.T, text string, into map[string]bool) {
 	t.Helper()
 	var v any

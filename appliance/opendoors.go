@@ -14,7 +14,7 @@ import (
 
 const secureAdvice = "panda secure sets passwords and certificates."
 
-// doorList collects the ways in which a node can be used without a login, or overheard.
+// doorList collects the ways in which a node can be used without a login, or is open to eavesdropping.
 type doorList []status.Problem
 
 func (l *doorList) add(isOpen bool, id, advice, format string, args ...any) {
@@ -31,12 +31,13 @@ func beyondLoopback(addrs []net.Addr) bool {
 	})
 }
 
-// openDoors returns the warnings of status and console. They need no login, so they name no account but root.
+// openDoors returns the security warnings for panda status and the console. Anyone can read these, so they name no
+// account except root.
 func (n *Node) openDoors() []status.Problem {
 	var l doorList
 	c, d := &n.config, n.doors()
 	memcache := n.addrs[:len(n.addrs)-n.redis.bound]
-	hasPort := slices.ContainsFunc(memcache, func(a net.Addr) bool { return a.Network() != "unix" }) // a socket has its permissions
+	hasPort := slices.ContainsFunc(memcache, func(a net.Addr) bool { return a.Network() != "unix" }) // a Unix socket is protected by its file permissions
 	l.add(hasPort && d[access.Memcache].Open, "memcache_login", secureAdvice, "memcache needs no login")
 	isPlain := c.TLS == nil || slices.ContainsFunc(c.Listeners, config.Listener.IsOverheard)
 	l.add(beyondLoopback(memcache) && isPlain, "memcache_tls", secureAdvice, "memcache serves other hosts without TLS")

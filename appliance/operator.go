@@ -129,7 +129,7 @@ func (n *Node) readAdminPassword() error {
 	return nil
 }
 
-// warnOfOpenAdminPort logs that the admin port gets around the other ports' logins, if the settings say so.
+// warnOfOpenAdminPort logs a warning if the settings let the admin port bypass the other ports' logins.
 func (n *Node) warnOfOpenAdminPort() {
 	if n.config.AdminCommands == admin.Anyone && n.doors().HasLogin() {
 		n.log.Warn("admin.cluster_commands is anyone: every user of this host sees key names, and can get a join token and read all keys through a node of their own")

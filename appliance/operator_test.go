@@ -33,12 +33,12 @@ func startServe(t *testing.T, log *slog.Logger, set ...string) *Node {
 	return n
 }
 
-// ask gets a path of a node's admin port.
+// ask fetches a path from a node's admin port.
 func ask(n *Node, path string) (status int, body string, err error) {
 	return get(n.AdminAddr().String(), path)
 }
 
-// get gets a path by HTTP.
+// get fetches a path by HTTP.
 func get(address, path string) (status int, body string, err error) {
 	client := http.Client{Timeout: patience}
 	defer client.CloseIdleConnections()
@@ -51,7 +51,7 @@ func get(address, path string) (status int, body string, err error) {
 	return r.StatusCode, string(text), err
 }
 
-// metricValues reads Prometheus's text.
+// metricValues parses Prometheus's text format.
 func metricValues(text string) map[string]float64 {
 	values := map[string]float64{}
 	for line := range strings.Lines(text) {
@@ -216,7 +216,7 @@ func TestHealthAtTheLimit(t *testing.T) {
 	}
 }
 
-// untilHealth asks until the answer is as it should be.
+// untilHealth polls /healthz until it gives the expected answer.
 func untilHealth(t *testing.T, n *Node, wantStatus int, wantBody string) {
 	t.Helper()
 	for end := time.Now().Add(patience); ; {
@@ -233,8 +233,8 @@ func untilHealth(t *testing.T, n *Node, wantStatus int, wantBody string) {
 	}
 }
 
-// TestLogOfALife checks that each event of a node logs one JSON line with attributes, and that requests log nothing.
-func TestLogOfALife(t *testing.T) {
+// TestNodeLifecycleLog checks that each event of a node logs one JSON line with attributes, and that requests log nothing.
+func TestNodeLifecycleLog(t *testing.T) {
 	c := serveConfig(t, "memcache.listen", "127.0.0.1", "memcache.port", "-1", "admin.address", "127.0.0.1:0", "redis.listen", "[]")
 	var b bytes.Buffer
 	log, level := newLog(&b, "json", c.LogLevel)
@@ -280,7 +280,7 @@ func TestEveryExporterNameOfALiveNode(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	n := startServe(t, slog.New(slog.DiscardHandler), "memcache.temporary_ttl", "61s", // its queue is shown only then
+	n := startServe(t, slog.New(slog.DiscardHandler), "memcache.temporary_ttl", "61s", // the temp queue is reported only with this setting
 		"flash.files", filepath.Join(t.TempDir(), "flash")+":64MB") // likewise
 	defer stop(t, n)
 	exchange(t, dial(t, n.Addrs()[0]), "set a 0 0 3\r\nabc\r\n", "STORED\r\n")

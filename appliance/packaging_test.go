@@ -16,7 +16,7 @@ import (
 
 const packaging = "../firmware"
 
-// installed is where the unit and the image have the binary.
+// installed is the path of the binary in the systemd unit and the container image.
 const installed = "/usr/local/bin/panda"
 
 func readPackaging(t *testing.T, name string) string {
@@ -28,7 +28,7 @@ func readPackaging(t *testing.T, name string) string {
 	return string(text)
 }
 
-// unitSetting is the value of a setting that a unit has once.
+// unitSetting returns the value of a setting that must occur once in a unit.
 func unitSetting(t *testing.T, unit, name string) string {
 	t.Helper()
 	value, found := "", 0
@@ -44,7 +44,7 @@ func unitSetting(t *testing.T, unit, name string) string {
 	return value
 }
 
-// TestUnitsAreValid asks systemd, which names what it does not know.
+// TestUnitsAreValid checks the units with systemd-analyze, which reports unknown settings.
 func TestUnitsAreValid(t *testing.T) {
 	analyze, err := exec.LookPath("systemd-analyze")
 	if err != nil {
@@ -78,7 +78,7 @@ func TestUnitStarts(t *testing.T) {
 	s := newSupervisor(t, filepath.Join(folder, "notify"))
 	state := filepath.Join(folder, unitSetting(t, unit, "StateDirectory"))
 	cmd := exec.Command(program(t, "panda"), append(words[1:], "--port", "-1", "--admin", "", "--memory-file", memory, "--persist", "log")...)
-	cmd.Dir = folder // where there is no panda.toml
+	cmd.Dir = folder // a directory without a panda.toml
 	cmd.Env = append(os.Environ(), "NOTIFY_SOCKET="+s.address, "WATCHDOG_USEC=30000000", "STATE_DIRECTORY="+state)
 	r := launchProgram(t, cmd)
 	s.expect(t, `^READY=1`)
@@ -97,12 +97,12 @@ func TestUnitStarts(t *testing.T) {
 		t.Errorf("the memory was not saved: %s", printed)
 	}
 	if _, err := os.Stat(filepath.Join(state, "panda-data", "KEYSPACE")); err != nil {
-		t.Errorf("nothing is kept in the unit's folder: %v", err)
+		t.Errorf("nothing was persisted in the unit's state directory: %v", err)
 	}
 }
 
-// TestImageTakesMemcachedsFlags, as memcached's official image does: behind its
-// name, or without it.
+// TestImageTakesMemcachedsFlags checks that the image accepts memcached's flags with or without the word memcached
+// before them, as memcached's official image does.
 func TestImageTakesMemcachedsFlags(t *testing.T) {
 	image := readPackaging(t, "container/Dockerfile")
 	version, err := os.ReadFile("../go.mod")
@@ -159,8 +159,8 @@ func TestDocumentedFlagsAreAccepted(t *testing.T) {
 	}
 }
 
-// documentedFlags are memcached's flags on a line of a document: behind
-// "panda memcached", or "memcached" at a line's beginning.
+// documentedFlags matches memcached's flags on a line of a document: after "panda memcached", or after "memcached" at
+// the start of the line.
 func documentedFlags(line string) (args []string, ok bool) {
 	line = strings.TrimLeft(line, "# $>")
 	line, _, _ = strings.Cut(line, " #")
@@ -191,7 +191,7 @@ func TestWatchdogWhileTheMemoryIsSaved(t *testing.T) {
 	}
 	stop(t, n)
 	if !n.pulse.resting.Load() {
-		t.Error("the end of a node does not end its pulse")
+		t.Error("stopping the node does not stop its hang detection")
 	}
 }
 

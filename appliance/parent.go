@@ -75,7 +75,7 @@ func (p *parent) say(word string) {
 	}
 }
 
-// await waits until the parent of an upgrade sends word, and reports whether it did.
+// await waits until the parent of an upgrade sends the given word, and reports whether it did.
 func (p *parent) await(word string) bool {
 	line, err := p.lines.ReadString('\n')
 	return err == nil && line == word+"\n"

@@ -62,7 +62,7 @@ func (n *Node) openKeyspace() error {
 		n.keyspace, err = persist.Open(c, n.store)
 		return err
 	}
-	if n.config.MySQL.DataDir != "" || n.config.MySQL.Enabled { // whose logs may have filled the disk, and can be purged only after a start
+	if n.config.MySQL.DataDir != "" || n.config.MySQL.Enabled { // MySQL's logs may have filled the disk, and can be purged only after a start
 		n.stopReserve, err = dio.WithReserve(disk, startReserveBytes, open)
 	} else {
 		err = open()
@@ -115,8 +115,8 @@ func (n *Node) restoredMark() string {
 	return withoutFolder
 }
 
-// savedMark returns the mark for the next process. After a refused start it repeats the mark that the start found,
-// because saving the memory again would hide that values were lost.
+// savedMark returns the mark for the next process. After a refused start, it returns the mark that this process found
+// at startup. A new mark would hide that values were lost.
 func (n *Node) savedMark() []slab.Field {
 	mark := n.heldMark
 	if n.keyspace != nil {
@@ -161,7 +161,7 @@ func (n *Node) persistNote(note persist.Note) {
 	case note.Err != nil:
 		n.log.Error("[persist] "+note.Text, "folder", n.config.Persist.Folder, "error", note.Err)
 	default:
-		n.log.Warn("[persist] "+note.Text, "folder", n.config.Persist.Folder) // at the same level as the problem that it ends
+		n.log.Warn("[persist] "+note.Text, "folder", n.config.Persist.Folder) // log the end of a problem at the same level as the problem itself
 	}
 }
 

@@ -55,11 +55,11 @@ func TestUpgradeThatFailsAfterClosing(t *testing.T) {
 			t.Errorf("after a failed upgrade: %q", got)
 		}
 	})
-	upgradeTo(t, r.Process.Pid) // and can be upgraded
+	upgradeTo(t, r.Process.Pid) // it can still be upgraded
 }
 
-// TestStopsKeep checks that acknowledged writes survive every kind of shutdown.
-func TestStopsKeep(t *testing.T) {
+// TestShutdownsKeepWrites checks that acknowledged writes survive every kind of shutdown.
+func TestShutdownsKeepWrites(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "data")
 	want := ""
 	for i, signal := range []syscall.Signal{syscall.SIGTERM, syscall.SIGUSR1, syscall.SIGINT, syscall.SIGKILL} {
@@ -74,7 +74,7 @@ func TestStopsKeep(t *testing.T) {
 			}
 			want = fmt.Sprintf("VALUE key 0 %d\r\n%s\r\n", len(text), text)
 			if signal == syscall.SIGKILL && mode[3] != "always" {
-				testenv.Await(t, "what is written to outlive the process", func() bool { return logHas(data, text) })
+				testenv.Await(t, "the write to reach the log", func() bool { return logHas(data, text) })
 			}
 			r.Process.Signal(signal)
 			if code := r.exit(t); code != 0 && signal != syscall.SIGKILL {
@@ -84,7 +84,7 @@ func TestStopsKeep(t *testing.T) {
 	}
 }
 
-// logHas reports whether a folder's log has a text.
+// logHas reports whether a folder's log contains the given text.
 func logHas(folder, text string) bool {
 	names, _ := filepath.Glob(filepath.Join(folder, "*.log"))
 	for _, name := range names {
@@ -120,7 +120,7 @@ func TestModeSnapshotKeepsTheLast(t *testing.T) {
 func TestLogThatFails(t *testing.T) {
 	data := filepath.Join(t.TempDir(), "data")
 	r, _, address := startNodeProcess(t, "--persist", "log", "--fsync", "always", "--data", data, "--item-max", "2MB")
-	if err := os.Mkdir(filepath.Join(data, "0000000000000002.log"), 0o700); err != nil { // in the place of the next segment
+	if err := os.Mkdir(filepath.Join(data, "0000000000000002.log"), 0o700); err != nil { // block the path of the next segment
 		t.Fatal(err)
 	}
 	c, err := net.Dial("tcp", address)
@@ -166,6 +166,6 @@ func TestStateDirectory(t *testing.T) {
 		t.Errorf("exit code %d", code)
 	}
 	if names, _ := filepath.Glob(filepath.Join(folder, "panda-data", "*")); len(names) == 0 {
-		t.Errorf("nothing is kept in %s", folder)
+		t.Errorf("nothing was persisted in %s", folder)
 	}
 }

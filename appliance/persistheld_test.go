@@ -77,7 +77,7 @@ func TestDamagedMemoryFileWithLog(t *testing.T) {
 	w.said("[restart] the memory file is damaged, starting with a clean cache")
 	w.expect("get kept", keptIsThere)
 	w.save()
-	w.startKept(folder, kept...) // what was recovered was saved
+	w.startKept(folder, kept...) // the recovered data was saved to the memory file
 	w.said(`"log_records":0`)
 	w.expect("get kept", keptIsThere)
 	w.stop(syscall.SIGTERM, 0)

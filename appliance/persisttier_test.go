@@ -21,7 +21,7 @@ func TestTierSurvives(t *testing.T) {
 			"--set", "persist.snapshot_after=1MB")
 	}
 	start()
-	const items, size = 3000, 8000 // 24 MB, of which 16 MB of memory have room for less
+	const items, size = 3000, 8000 // 24 MB, which does not fit into 16 MB of memory
 	fill := func(from, to int, round byte) {
 		c, err := net.Dial("tcp", w.address)
 		if err != nil {

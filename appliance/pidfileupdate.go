@@ -16,10 +16,10 @@ var pidFileGlobs = []string{"/run/*.pid", "/run/*/*.pid", "/var/run/*.pid", "/va
 // pidFileSizeMax exceeds the size of any pid file.
 const pidFileSizeMax = 32
 
-// UpdatePIDFiles rewrites every pid file that names process old to name next, and returns those that this user may
-// not change. Init scripts keep their own pid files, which -P does not know, such as Debian's /run/memcached.pid.
-// After an upgrade these would name a dead process, and a restart would leave the new one running. They are found by
-// their content.
+// UpdatePIDFiles rewrites every pid file that contains the process ID `old` to contain `next`. It returns the files
+// that this user may not change. Init scripts keep pid files that -P does not name, such as Debian's
+// /run/memcached.pid. After an upgrade these files would name a dead process, and a restart would leave the new one
+// running. The files are found by their content.
 func UpdatePIDFiles(old, next int) (left []string) {
 	seen := map[string]bool{}
 	for _, place := range pidFileGlobs {
@@ -38,8 +38,8 @@ func UpdatePIDFiles(old, next int) (left []string) {
 	return left
 }
 
-// updatePIDFile rewrites a file if it names process old. It writes in place, because the directory may belong to
-// another user. A symbolic link is never treated as a pid file.
+// updatePIDFile rewrites a file if it contains the process ID `old`. It writes in place, because the directory may
+// belong to another user. A symbolic link is never treated as a pid file.
 func updatePIDFile(name string, old, next int) error {
 	f, err := os.OpenFile(name, os.O_RDONLY|syscall.O_NOFOLLOW|syscall.O_NONBLOCK, 0)
 	if err != nil {

@@ -16,8 +16,8 @@ import (
 )
 
 const (
-	// spareFiles is what the process opens besides connections and loops: logs,
-	// listeners, profiles, the runtime's own.
+	// spareFiles is the number of descriptors reserved for uses other than connections and loops: logs, listeners,
+	// profiles and the Go runtime.
 	spareFiles = 64
 
 	// loopFiles is the number of descriptors per event loop: its poller, its wakeup descriptor and its io_uring.
@@ -29,7 +29,7 @@ const (
 func prepareProcess(c *config.Config) *config.Exit {
 	followsRuntime := c.Loops == 0
 	chooseLoops(c)
-	if prepareRuntime(processorsFor(c)); followsRuntime { // GOMAXPROCS in the environment has chosen the loops, and they need the spare processors too
+	if prepareRuntime(processorsFor(c)); followsRuntime { // GOMAXPROCS in the environment determined the number of loops; add the spare processors
 		runtime.GOMAXPROCS(processorsFor(c))
 	}
 	if c.CoreDumps {
@@ -42,7 +42,7 @@ func prepareProcess(c *config.Config) *config.Exit {
 	}
 	connections, spare := uint64(c.Memcache.Settings.MaxConns), spareFiles+loopFiles*uint64(c.Loops)
 	if c.TLS != nil {
-		spare += connections // a handshake has a second descriptor of its socket
+		spare += connections // a TLS handshake duplicates its socket's descriptor
 	}
 	if exit := raiseFileLimit(connections, spare); exit != nil {
 		return exit
@@ -63,7 +63,8 @@ func chooseLoops(c *config.Config) {
 	}
 }
 
-// prepareRuntime configures the Go runtime, unless the environment has. processors is the value for GOMAXPROCS.
+// prepareRuntime configures the Go runtime, unless environment variables already do. `processors` is the value for
+// GOMAXPROCS.
 func prepareRuntime(processors int) {
 	var memory int64
 	for i, b := range memoryBounds() {
@@ -77,10 +78,10 @@ func prepareRuntime(processors int) {
 	}
 }
 
-// processorsFor returns the value for GOMAXPROCS. One more than the number of loops lets the garbage collector and
-// signal handling run without preempting a busy loop. Each goroutine that constantly waits for the disk adds another;
-// the segment keeper and snapshots do not count. If no processor is idle while the log writer waits for a sync, the
-// runtime's monitor polls every 20 µs for one to retake; see docs/decisions/event-loops.md.
+// processorsFor returns the value for GOMAXPROCS. It is one more than the number of loops, so that the garbage
+// collector and signal handling can run without preempting a busy loop. One more processor is added for each goroutine
+// that constantly waits for the disk; the segment keeper and snapshots do not count. Without an idle processor, the
+// runtime's monitor would poll every 20 µs while the log writer waits for a sync; see docs/decisions/event-loops.md.
 func processorsFor(c *config.Config) int {
 	n := c.Loops + 1
 	if c.Persist.Mode == "log" {
@@ -107,7 +108,7 @@ func raiseCoreLimit() *config.Exit {
 }
 
 // raiseFileLimit raises the limit of open files to cover the connections of -c and the spare descriptors. If the hard
-// limit has no room for the spare ones, it does without them, since -c admits somewhat fewer clients than its value.
+// limit is too low for that, it omits the spare descriptors, since -c admits somewhat fewer clients than its value.
 func raiseFileLimit(connections, spare uint64) *config.Exit {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {
@@ -129,7 +130,7 @@ func raiseFileLimit(connections, spare uint64) *config.Exit {
 	return &config.Exit{Code: config.ExitOSError, Stderr: "failed to set rlimit for open files. Try starting as root or requesting smaller maxconns value.\n"}
 }
 
-// becomeUser implements -u, which root must give.
+// becomeUser implements -u, which is required when the process starts as root.
 func becomeUser(c *config.Config) *config.Exit {
 	if os.Getuid() != 0 && os.Geteuid() != 0 || !c.NeedsUser && c.User == "" {
 		return nil

@@ -18,7 +18,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// programs is the folder with the program under both of its names, which TestMain removes.
+// programs is the folder that holds the binary under both of its names. TestMain removes it.
 var programs struct {
 	sync.Once
 	folder string
@@ -33,7 +33,7 @@ func TestMain(m *testing.M) {
 	os.Exit(code)
 }
 
-// program is the path of panda, or memcached.
+// program returns the path of the binary under the name panda or memcached.
 func program(t *testing.T, name string) string {
 	t.Helper()
 	binary := testenv.Binary(t)
@@ -48,8 +48,8 @@ func program(t *testing.T, name string) string {
 	return filepath.Join(programs.folder, name)
 }
 
-// installPrograms copies the binary to a folder that other users can reach. cp does it, since a file that
-// this process has open for writing while another test forks cannot be executed.
+// installPrograms copies the binary to a folder that other users can access. It uses cp, because a file cannot be
+// executed if this process has it open for writing while another test forks.
 func installPrograms(binary, folder string) error {
 	if out, err := exec.Command("cp", binary, filepath.Join(folder, "panda")).CombinedOutput(); err != nil {
 		return fmt.Errorf("%w: %s", err, out)
@@ -57,7 +57,7 @@ func installPrograms(binary, folder string) error {
 	return errors.Join(os.Chmod(folder, 0o755), os.Symlink("panda", filepath.Join(folder, "memcached")))
 }
 
-// asRoot is what memcached's flags must have when root starts it.
+// asRoot returns the flags that memcached needs when root starts it.
 func asRoot() []string {
 	if os.Geteuid() == 0 {
 		return []string{"-u", "root"}
@@ -109,14 +109,14 @@ func launchProgram(t *testing.T, cmd *exec.Cmd) *running {
 	return r
 }
 
-// said waits until the program has printed a text. It comes through a pipe: what was
-// printed before a reply may be read after it.
+// said waits until the program has printed the given text. The output comes through a pipe, so text that was printed
+// before a reply may be read after the reply.
 func (r *running) said(t *testing.T, text string) {
 	t.Helper()
 	testenv.Await(t, text, func() bool { return strings.Contains(r.stderr.String(), text) })
 }
 
-// exit waits for the end, and returns the exit code.
+// exit waits for the program to exit, and returns the exit code.
 func (r *running) exit(t *testing.T) int {
 	t.Helper()
 	select {
@@ -127,7 +127,7 @@ func (r *running) exit(t *testing.T) int {
 		}
 		return r.ProcessState.ExitCode()
 	case <-time.After(patience):
-		t.Fatalf("%s does not end", r)
+		t.Fatalf("%s does not exit", r)
 		return -1
 	}
 }
@@ -154,7 +154,7 @@ func talk(network, address string, lines ...string) string {
 	return all.String()
 }
 
-// serverPID is the process that serves an address; 0: none does.
+// serverPID returns the ID of the process that serves an address, or 0 if none does.
 func serverPID(network, address string) int {
 	_, rest, _ := strings.Cut(talk(network, address, "stats"), "STAT pid ")
 	number, _, _ := strings.Cut(rest, "\r\n")
@@ -175,8 +175,7 @@ func portOf(t *testing.T, file string) string {
 	return port
 }
 
-// alive reports whether a process runs: a zombie, whose parent does not care,
-// does not.
+// alive reports whether a process is running. A zombie does not count as running.
 func alive(pid int) bool {
 	if syscall.Kill(pid, 0) != nil {
 		return false
@@ -189,5 +188,5 @@ func alive(pid int) bool {
 func endProcess(t *testing.T, pid int) {
 	t.Helper()
 	syscall.Kill(pid, syscall.SIGTERM)
-	testenv.Await(t, "the end of a process", func() bool { return !alive(pid) })
+	testenv.Await(t, "the process to exit", func() bool { return !alive(pid) })
 }

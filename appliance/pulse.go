@@ -7,8 +7,8 @@ import (
 )
 
 const (
-	// hungAfter is how long a loop may go without a tick before it counts as hung. Its longest step takes milliseconds;
-	// the margin is for machines that swap or are briefly suspended.
+	// hungAfter is how long a loop may go without a tick before it counts as hung. A loop's longest step takes
+	// milliseconds; the margin is for machines that swap or are briefly suspended.
 	hungAfter = 5 * time.Second
 
 	// hungMin is the shortest timeout that a watchdog may use, because a server without connections ticks only every
@@ -48,7 +48,7 @@ func (p *pulse) begin() {
 // during which systemd must not consider the process hung.
 func (p *pulse) rest() { p.resting.Store(true) }
 
-// hung returns an error that names a loop whose last tick is older than after, or nil.
+// hung returns an error that names a loop whose last tick is older than the given duration, or nil.
 func (p *pulse) hung(after time.Duration) error {
 	if p.resting.Load() {
 		return nil

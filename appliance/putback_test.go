@@ -11,9 +11,9 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// TestLossBehindARefusedStart checks that values lost from flash or the memory file are recovered from the data folder,
+// TestLossIsRecoveredAfterFailedStart checks that values lost from flash or the memory file are recovered from the data folder,
 // even if the first start after the loss failed for another reason and saved the memory again.
-func TestLossBehindARefusedStart(t *testing.T) {
+func TestLossIsRecoveredAfterFailedStart(t *testing.T) {
 	for name, damage := range map[string]func(t *testing.T, flash, memory string){
 		"flash": func(t *testing.T, flash, _ string) {
 			if err := os.Remove(flash); err != nil {
@@ -25,7 +25,7 @@ func TestLossBehindARefusedStart(t *testing.T) {
 			if err != nil || !bytes.Contains(b, []byte("key0")) {
 				t.Fatal("the first key is not in the memory file", err)
 			}
-			b = bytes.ReplaceAll(b, []byte("key0"), []byte("key!")) // where it was before, too
+			b = bytes.ReplaceAll(b, []byte("key0"), []byte("key!")) // also at its previous location
 			if err := os.WriteFile(memory, b, 0o600); err != nil {
 				t.Fatal(err)
 			}
@@ -61,7 +61,7 @@ func testLossBehindARefusedStart(t *testing.T, damage func(t *testing.T, flash, 
 	}
 	if n, err := build(t, args); err == nil {
 		n.Stop(context.Background())
-		t.Fatal("a folder that another process has was taken")
+		t.Fatal("the node started although another process holds its folder")
 	}
 	if err := held.Close(); err != nil {
 		t.Fatal(err)

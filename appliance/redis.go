@@ -35,19 +35,19 @@ type redisPart struct {
 	server  *redis.Server // nil: Redis is not served
 	clients *netio.Clients
 	tls     *certificates // nil: no port has TLS
-	saver   *rdb.Saver    // of dump.rdb; nil: there is none
+	saver   *rdb.Saver    // writes dump.rdb; nil if there is no such file
 	source  redisSource
-	percent percent // progress of loading source
-	loaded  bool    // source has been loaded
+	percent percent // the progress of loading the files in `source`
+	loaded  bool    // the files in `source` have been loaded
 	saved   bool    // see saveBeforeShutdown
-	bound   int     // how many of the node's addresses are Redis's, the last ones
+	bound   int     // the number of Redis's addresses, which come last in the node's list
 
 	bypass        atomic.Bool // sharing the keys would get around a login
 	sharingLogged atomic.Bool // logSharing has run
 
 	listening               chan struct{} // closed when the addresses are known
 	addresses               []string      // of its listeners
-	plainAddrs, secureAddrs []net.Addr    // the same, by their use of TLS
+	plainAddrs, secureAddrs []net.Addr    // the addresses, split by whether they use TLS
 	functionSync            functionSync
 }
 
@@ -188,7 +188,8 @@ func (p *redisPart) newFollower() *migration.Follower {
 	return f
 }
 
-// errOneOwner keeps a replicaof line, as Sentinel leaves them in its servers' files, from emptying a cluster.
+// errOneOwner rejects replicaof in a cluster with one owner. Sentinel leaves such lines in its servers' configuration
+// files, and following one would empty the cluster.
 var errOneOwner = errors.New("this node is in a cluster with one owner; run REPLICAOF NO ONE, and remove replicaof from its redis.conf")
 
 // errNoWayIn means that the follower has no listener to connect to.
@@ -200,7 +201,7 @@ func (p *redisPart) breathe(loop, fd int) {
 	p.node.net.Breathe(loop, fd)
 }
 
-// chooseMemory reserves the memory of the machine or cgroup for redis-server, because maxmemory may change while the
+// chooseMemory reserves all memory of the machine or cgroup for redis-server, because maxmemory may change while the
 // server runs. The memory is not touched until it is used.
 func chooseMemory(c *config.Config) {
 	if !c.AsRedis {
@@ -222,9 +223,9 @@ func storeCapacity() int64 {
 
 // Bounds of the memory for replies that Redis's clients have not read.
 const (
-	outputMemoryMin   = 16 << 20 // a full node still takes ordinary pipelines
-	outputMemoryUsual = 1 << 30  // the most, unless the store's limit is higher
-	outputMemoryShare = 3        // of the free memory: the Go heap may be twice what it holds
+	outputMemoryMin   = 16 << 20 // lets a full node still serve ordinary pipelines
+	outputMemoryUsual = 1 << 30  // the maximum, unless the store's limit is higher
+	outputMemoryShare = 3        // divisor of the free memory, because the Go heap may be twice its live size
 )
 
 // newOutputMemory returns a function that computes the memory available for unread replies.
@@ -332,7 +333,7 @@ func (p *redisPart) bind(network, address string, mode os.FileMode, l config.Red
 	return err
 }
 
-// tick does a loop's periodic work of Redis.
+// tick does Redis's periodic work on a loop.
 func (p *redisPart) tick(loop int, nowMS int64) {
 	if p.server != nil {
 		if n := p.node; loop == 0 && n.member != nil {

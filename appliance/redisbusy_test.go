@@ -52,7 +52,7 @@ func TestScriptWithoutEnd(t *testing.T) {
 			t.Fatalf("get: %s", got)
 		}
 	}
-	// The server's end does not wait for it.
+	// The server's shutdown does not wait for the script.
 	if _, err := io.WriteString(endless, "eval \"while true do end\" 0\r\n"); err != nil {
 		t.Fatal(err)
 	}
@@ -60,9 +60,9 @@ func TestScriptWithoutEnd(t *testing.T) {
 	}
 }
 
-// TestScriptWithoutEndAtItsBeginning checks that a client that arrives before the script counts as busy does not wait
+// TestEndlessScriptBeforeBusyThreshold checks that a client that arrives before the script counts as busy does not wait
 // for its keys forever.
-func TestScriptWithoutEndAtItsBeginning(t *testing.T) {
+func TestEndlessScriptBeforeBusyThreshold(t *testing.T) {
 	dir, err := os.MkdirTemp("", "panda")
 	if err != nil {
 		t.Fatal(err)

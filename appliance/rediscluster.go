@@ -83,7 +83,8 @@ func (m *redisMembership) OwnSlots() (owns func(slot uint16) bool, redirects boo
 // queryConfirm asks a node how many replicas have its changes. Request and reply are decimal numbers.
 const queryConfirm = "confirm"
 
-// failoverDoubt is how long after a failover WAIT confirms nothing: the write before it may have been the dead owner's.
+// failoverDoubt is how long after a failover WAIT reports no replicas, because the preceding write may have gone to the
+// failed owner.
 const failoverDoubt = 2 * time.Second
 
 func (n *Node) answerConfirm(request []byte) ([]byte, error) {
@@ -125,7 +126,8 @@ func (m *redisMembership) Confirm(enough int, since time.Time) (replicas int, lo
 	return replicas, m.mayHaveLost(since, forwards)
 }
 
-// mayHaveLost reports whether a failover may have lost the changes made shortly before since, by this node or by any.
+// mayHaveLost reports whether a failover may have lost changes that were made shortly before the given time. It
+// considers this node's changes or, if byAnyNode is set, those of any node.
 func (m *redisMembership) mayHaveLost(since time.Time, byAnyNode bool) bool {
 	failover, deposed := m.node.replica.LastFailover()
 	if !byAnyNode {
@@ -154,7 +156,7 @@ func (m *redisMembership) ConfirmSynced(enough int, since time.Time) (synced int
 	for want := enough; ; {
 		confirmed := m.node.replica.Confirm(ctx, want)
 		count := confirmed.Count()
-		if count < want || count >= route.CopiesMax { // the latter: the node owns no slot
+		if count < want || count >= route.CopiesMax { // CopiesMax means that the node owns no slot
 			break
 		}
 		if synced = m.node.syncReplicas(confirmed, enough); synced >= enough {
@@ -165,8 +167,8 @@ func (m *redisMembership) ConfirmSynced(enough int, since time.Time) (synced int
 	return synced, m.mayHaveLost(since, false)
 }
 
-// syncReplicas has the confirmed replicas sync their logs, and counts those that did for the slot that has the fewest.
-// It returns as soon as that is enough, because a replica may have died since it confirmed.
+// syncReplicas asks the confirmed replicas to sync their logs, and returns the lowest number of synced replicas of any
+// slot. It returns as soon as that number is sufficient, because a replica may have died since it confirmed.
 func (n *Node) syncReplicas(confirmed replica.Confirmed, enough int) (synced int) {
 	type result struct {
 		id  route.NodeID
@@ -175,7 +177,7 @@ func (n *Node) syncReplicas(confirmed replica.Confirmed, enough int) (synced int
 	ids := slices.Compact(slices.Sorted(slices.Values(slices.Concat(confirmed...))))
 	results := make(chan result, len(ids))
 	for _, id := range ids {
-		go func() { // may outlast the call: to cancel a query would close its connection
+		go func() { // may outlast the call, because canceling a query would close its connection
 			ctx, cancel := context.WithTimeout(context.Background(), definitionsTimeout)
 			defer cancel()
 			_, err := n.member.Query(ctx, id, querySyncLog, nil)
@@ -245,5 +247,5 @@ func (p *redisPart) address() string {
 	return p.node.addressAmong(p.node.addrs[len(p.node.addrs)-p.bound:])
 }
 
-// refuseWrites has both protocols refuse writes, or accept them again.
+// refuseWrites makes memcache and Redis refuse writes, or accept them again.
 func (n *Node) refuseWrites(refuse bool) { n.lacksCopies.Store(refuse) }

@@ -21,13 +21,14 @@ const queryDefinitions = "redis-definitions"
 // definitionsTimeout bounds the wait for a node that has stalled and is not yet known as dead.
 const definitionsTimeout = 3 * time.Second
 
-// An owner tries to share its definitions for sharingMax, which is longer than the detection of a silent host.
+// An owner retries sharing its definitions for up to sharingMax, which is longer than it takes to detect an
+// unresponsive host.
 const sharingMax, sharingRetry = 10 * time.Second, 100 * time.Millisecond
 
-// definitions is that query's request and its reply.
+// definitions is both the request and the reply of queryDefinitions.
 type definitions struct {
 	Users     []redis.UserVersion    `json:"users"`
-	Libraries []redis.LibraryVersion `json:"libraries,omitempty"` // only where one owner executes all FUNCTION commands
+	Libraries []redis.LibraryVersion `json:"libraries,omitempty"` // set only in a cluster with one owner, which executes all FUNCTION commands
 	Save      bool                   `json:"save,omitempty"`      // write the ACL file
 }
 
@@ -91,7 +92,8 @@ func (p *redisPart) exchangeDefinitions(ctx context.Context, own definitions, ot
 	return nil
 }
 
-// ShareDefinitions implements redis.Cluster. With one owner it outlasts the death of a replica, as a write does.
+// ShareDefinitions implements redis.Cluster. In a cluster with one owner it succeeds even if a replica dies, as a write
+// does.
 func (m *redisMembership) ShareDefinitions(save bool) error {
 	p, began := &m.node.redis, time.Now()
 	for {
@@ -107,7 +109,8 @@ func (m *redisMembership) ShareDefinitions(save bool) error {
 	}
 }
 
-// mayPass reports whether an exchange has failed because a node is down or starting, not because it has refused.
+// mayPass reports whether an exchange failed temporarily, because a node is down or starting. A refusal is not
+// temporary.
 func mayPass(err error) bool {
 	return err != nil && (member.IsUnanswered(err) || errors.Is(err, context.DeadlineExceeded) || strings.Contains(err.Error(), errFunctionsNotLoaded.Error()))
 }
@@ -124,14 +127,15 @@ func (p *redisPart) ownDefinitions(save bool) definitions {
 	return own
 }
 
-// reportSynced gives a new replica the owner's functions before it counts as a copy, and may become the owner.
+// reportSynced sends the owner's functions to a new replica before the replica counts as a copy and can become the
+// owner.
 func (p *redisPart) reportSynced(ctx context.Context, c *topology.Copy) error {
 	if p.server != nil {
 		if own := p.ownDefinitions(false); len(own.Libraries) > 0 {
 			switch err := p.exchangeDefinitions(ctx, own, []route.NodeID{c.To}); {
 			case mayPass(err):
 				return err
-			case err != nil: // the report of the key copy would fail as well
+			case err != nil: // reporting the copied keys would fail too
 				p.log.Warn("a replica has refused the functions or users", "error", err)
 			}
 		}

@@ -127,7 +127,7 @@ func (p *redisPart) loadFile(name string) error {
 		if rest, left, err = p.loadDump(f, whole, show); err != nil {
 			return err
 		}
-		if left { // keep the file: the next dump would replace it
+		if left { // keep a copy of the file, because the next dump would replace it
 			kept := unused(name + ".before")
 			if err := os.Link(name, kept); err != nil {
 				return err

@@ -107,11 +107,11 @@ func TestRedisKeepsADump(t *testing.T) {
 	}
 	stop(n)
 	if after, _ := os.ReadFile("dump.rdb"); string(after) != string(damaged) {
-		t.Error("a dump that was not loaded was written over")
+		t.Error("a dump that was not loaded was overwritten")
 	}
 }
 
-// appendOnly is a file of commands as Redis writes it.
+// appendOnly returns an append-only file in Redis's format.
 func appendOnly(requests ...string) string {
 	var b strings.Builder
 	for _, r := range requests {
@@ -141,7 +141,7 @@ func TestRedisAppendOnlyFilesAreTakenOver(t *testing.T) {
 		t.Fatal(err)
 	}
 	write("appendonlydir/appendonly.aof.manifest", "file appendonly.aof.1.incr.aof seq 1 type h\nfile appendonly.aof.2.base.aof seq 2 type b\nfile appendonly.aof.3.incr.aof seq 3 type i\n")
-	// What has ended by now was there when its commands ran.
+	// Keys that have expired by now still existed when their commands ran.
 	const ended = "1000000000000"
 	base := "REDIS0010\xfe\x00\xfc\x00\x10\xa5\xd4\xe8\x00\x00\x00\x00\x05saved\x01x\xff\x00\x00\x00\x00\x00\x00\x00\x00" // until then
 	write("appendonlydir/appendonly.aof.2.base.aof", base+appendOnly("SELECT 2", "RPUSH list a b", "SELECT 0", "SET n 5", "SET told 5 PXAT "+ended, "INCR told"))
@@ -159,7 +159,7 @@ func TestRedisAppendOnlyFilesAreTakenOver(t *testing.T) {
 			t.Errorf("round %d: long: %s", round, got)
 		}
 		if got := askRedis(t, dir, "mget saved told"); got != "*2\r\n$1\r\nx\r\n$1\r\n6" {
-			t.Errorf("round %d: keys that were kept longer: %q", round, got)
+			t.Errorf("round %d: keys whose TTL was extended: %q", round, got)
 		}
 		if round < 2 {
 			askRedis(t, dir, "incr n")
@@ -220,7 +220,7 @@ func TestRedisDumpThatTheLogDoesNotHave(t *testing.T) {
 	run("yes", "$1\r\n1", "set a 33")
 	run("yes", "$2\r\n33")
 	if _, err := os.Stat("appendonlydir.before"); err == nil {
-		t.Error("the log was set aside for its own dump")
+		t.Error("the log was set aside because of the node's own dump")
 	}
 	if err := os.WriteFile("dump.rdb", backup, 0o644); err != nil {
 		t.Fatal(err)
@@ -241,7 +241,7 @@ func TestRedisDumpThatTheLogDoesNotHave(t *testing.T) {
 			t.Error(err)
 		}
 	}
-	for range 2 { // the second time the damaged one was taken away
+	for range 2 { // in the second round the damaged dump has been removed
 		run("yes", "$1\r\n6", `config set save ""`)
 		if err := os.WriteFile("dump.rdb", backup[:len(backup)-9], 0o644); err != nil {
 			t.Fatal(err)
@@ -257,8 +257,8 @@ func TestRedisDumpThatTheLogDoesNotHave(t *testing.T) {
 	run("yes", "$1\r\n6")
 }
 
-// TestNodeWhoseDumpFailsGoesOn checks that a node keeps running if its final dump fails.
-func TestNodeWhoseDumpFailsGoesOn(t *testing.T) {
+// TestNodeKeepsRunningIfFinalDumpFails checks that a node keeps running if its final dump fails.
+func TestNodeKeepsRunningIfFinalDumpFails(t *testing.T) {
 	dir, err := os.MkdirTemp("", "panda") // a socket's path must be short
 	if err != nil {
 		t.Fatal(err)
@@ -273,7 +273,7 @@ func TestNodeWhoseDumpFailsGoesOn(t *testing.T) {
 		t.Fatal(err)
 	}
 	if n.redis.saveBeforeShutdown() {
-		t.Error("it would have ended")
+		t.Error("the node was about to stop")
 	}
 	if got := askRedis(t, dir, "set x y"); got != "+OK" {
 		t.Errorf("a write: %s", got)
@@ -282,7 +282,7 @@ func TestNodeWhoseDumpFailsGoesOn(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !n.redis.saveBeforeShutdown() {
-		t.Error("it does not end")
+		t.Error("the node does not stop")
 	}
 	if err := n.Stop(context.Background()); err != nil {
 		t.Error(err)

@@ -10,8 +10,8 @@ import (
 
 var longRedisKey = strings.Repeat("k", 40_000)
 
-// storeExpiringFields stores a hash with a field that has expired and been removed, one that expires late, and one that
-// does not. Its key is long.
+// storeExpiringFields stores a hash with three fields: one that has expired and been removed, one that expires much
+// later, and one that never expires. The hash's key is long.
 func storeExpiringFields(t *testing.T, c *redistest.Client) {
 	t.Helper()
 	testenv.Await(t, "all nodes to be known as upgraded", func() bool {

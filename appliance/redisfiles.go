@@ -23,9 +23,10 @@ type redisSource struct {
 	staged  *dio.Movable
 }
 
-// findFiles chooses what to load. Without a log that is always the dump. With a log, it is whatever Redis left: a
-// directory with a manifest, which is set aside afterwards, an append-only file from before version 7, or the dump. A
-// dump that the log does not know is newer or a restored backup; the log is then set aside.
+// findFiles chooses what to load. If the node has no log, it always chooses the dump. Otherwise it chooses whatever
+// Redis left: a directory with a manifest (which is set aside afterwards), an append-only file from before version 7,
+// or the dump. A dump that is not listed in knownDumpsFile is newer than the log or comes from a backup, so in that
+// case the log is set aside.
 func (p *redisPart) findFiles() error {
 	c := p.config
 	if !c.AsRedis {
@@ -75,7 +76,7 @@ func isThere(name string) bool {
 	return err == nil
 }
 
-// unused returns name, with a numeric suffix if such a file exists.
+// unused returns the given name, with a numeric suffix if a file of that name exists.
 func unused(name string) string {
 	for i, free := 1, name; ; i++ {
 		if !isThere(free) {
@@ -174,8 +175,8 @@ func (p *redisPart) persistLoaded() error {
 	return s.end()
 }
 
-// end durably removes the marker file before clients are served. If it reappeared after a crash, undo would delete
-// their writes.
+// end durably removes the marker file before clients are served. If the file reappeared after a crash, undo would
+// delete the clients' writes.
 func (s *redisSource) end() error {
 	disk, err := dio.Folder(filepath.Dir(s.mark))
 	if err == nil {

@@ -13,7 +13,8 @@ import (
 )
 
 const (
-	// functionSyncPause separates two rounds: a rebalancing changes the cluster's state many times a second.
+	// functionSyncPause is the minimum time between two rounds. During rebalancing, the cluster's state changes many
+	// times a second.
 	functionSyncPause = time.Second
 	// functionSyncRetry is the first pause after an incomplete round; it doubles.
 	functionSyncRetry = 50 * time.Millisecond
@@ -100,7 +101,7 @@ func (p *redisPart) runFunctionSync(ctx context.Context) {
 // syncFunctions runs one round, and reports whether another one is needed.
 func (p *redisPart) syncFunctions(ctx context.Context) (again bool) {
 	self, replies := p.node.member.Self(), p.node.member.CollectReports(ctx, member.ReportFunctions)
-	again = len(replies) <= len(p.node.member.Serving()) // gossip has not found all of them yet
+	again = len(replies) <= len(p.node.member.Serving()) // gossip has not discovered all nodes yet
 	again = p.exchangeDefinitions(ctx, definitions{}, p.liveOthers()) != nil || again
 	for _, report := range replies {
 		if report.Node == self {

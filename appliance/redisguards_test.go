@@ -35,7 +35,7 @@ func (l *logBuffer) has(text string) bool {
 	return strings.Contains(l.text.String(), text)
 }
 
-// redisSettings are the settings of a node that serves Redis with a redis.conf.
+// redisSettings returns the settings of a node that serves Redis with a redis.conf.
 func redisSettings(t *testing.T, conf string, more ...string) []string {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "redis.conf")
@@ -72,7 +72,7 @@ func redisClient(t *testing.T, n *Node) *redistest.Client {
 func wantReply(t *testing.T, c *redistest.Client, want string, args ...string) {
 	t.Helper()
 	if got := string(c.Call(args...)); !strings.Contains(got, want) {
-		t.Errorf("%.200q is answered %.200q, want %q", args, got, want)
+		t.Errorf("%.200q got the reply %.200q, want %q", args, got, want)
 	}
 }
 
@@ -93,14 +93,14 @@ func TestHTTPRequestClosesRedisConnection(t *testing.T) {
 		}
 	}
 	if !log.has("POST or Host:") {
-		t.Error("the log does not say why")
+		t.Error("the log does not give the reason")
 	}
 }
 
 func TestMemcacheCannotReachKeysBehindALogin(t *testing.T) {
 	n, log := startLogged(t, "requirepass secret")
 	if !log.has("memcache and Redis have separate keys") {
-		t.Error("the start does not say that the keys are separate")
+		t.Error("the startup log does not say that the keys are separate")
 	}
 	r, m := redisClient(t, n), dial(t, n.addrs[0])
 	r.Pipeline([]string{"auth", "secret"}, []string{"mset", "both", "private", "count", "7"}, []string{"rpush", "list", "a"})
@@ -160,7 +160,7 @@ func TestSharingFollowsRedisUsers(t *testing.T) {
 	}
 	exchange(t, m, "get item key\r\n", both)
 	if !log.has("share their keys") || !log.has("have separate keys") {
-		t.Error("the log does not tell of both modes")
+		t.Error("the log does not mention both modes")
 	}
 
 	n, log = startLogged(t, "requirepass secret", "redis.share_keys", "on")
@@ -209,18 +209,18 @@ func TestPipelineWrittenBeforeReading(t *testing.T) {
 		io.WriteString(c, strings.Repeat("GET k\r\n", 5000))
 		testenv.Await(t, "a line in the log", func() bool { return log.has(limit[2]) })
 		if got, _ := io.Copy(io.Discard, c); got >= 5000*10_000 {
-			t.Errorf("%s: all replies came", limit[0])
+			t.Errorf("%s: all replies arrived", limit[0])
 		}
 	}
 
 	c := dial(t, redisAddr(n))
 	io.WriteString(c, "MGET"+strings.Repeat(" k", 20_000)+"\r\n")
 	if got, _ := io.Copy(io.Discard, c); got > 0 || !log.has("one reply is larger") {
-		t.Errorf("%d bytes of a reply of 200 MB came", got)
+		t.Errorf("%d bytes of a 200 MB reply arrived", got)
 	}
 }
 
-// inShortFolder makes the test's working directory one whose path is short enough for a socket.
+// inShortFolder changes to a working directory whose path is short enough for a socket.
 func inShortFolder(t *testing.T) string {
 	dir, err := os.MkdirTemp("", "panda")
 	if err != nil {

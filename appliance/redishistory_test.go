@@ -17,7 +17,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// several is a request that concerns several of four keys, each a number or not there, which is 0 here.
+// several is a request on several of four keys. Each key holds a number; a missing key counts as 0.
 type several struct {
 	verb     string
 	from, to int
@@ -26,7 +26,7 @@ type several struct {
 
 type four [4]int
 
-// ask has a client make the request, and returns what came back as one text.
+// ask sends the request through a client, and returns the reply as one string.
 func (r several) ask(c *redistest.Client) string {
 	from, to, value := fmt.Sprint("k", r.from), fmt.Sprint("k", r.to), fmt.Sprint(r.value)
 	switch r.verb {
@@ -62,7 +62,7 @@ func flat(v resp.Value) string {
 	return strings.Join(parts, " ")
 }
 
-// step is what a server does that has the keys for itself.
+// step models a server that runs one request at a time.
 func (r several) step(k four) (reply string, next four) {
 	switch r.verb {
 	case "set":

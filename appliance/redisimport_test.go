@@ -26,14 +26,15 @@ var expiringWrites = []string{
 	"hgetex hK px T fields 1 F", "pexpire hK T", "rename hK hL", "copy hK hL replace",
 }
 
-// An import that stalls again and again, while keys and fields expire and are renewed, ends with the source's data.
+// An import ends with the source's data, even if it stalls repeatedly while keys and fields expire and are renewed.
 func TestStalledImportIsExact(t *testing.T) {
 	testenv.LongOnly(t)
 	for _, peer := range []string{redistest.Redis8, redistest.Valkey} {
 		t.Run(peer, func(t *testing.T) {
 			random := rand.New(rand.NewPCG(testenv.Seed(t), 0))
 			writes := slices.DeleteFunc(slices.Clone(expiringWrites), func(line string) bool {
-				// Valkey passes these on without deleting the expired fields that they skip, so its own replicas differ from it.
+				// Valkey replicates these commands without deleting the expired fields that they skip, so even its own
+				// replicas diverge from it.
 				return peer == redistest.Valkey && (strings.HasPrefix(line, "copy h") || strings.Contains(line, "fields 2"))
 			})
 			write := func(master *redistest.Client, n int) {
@@ -49,7 +50,7 @@ func TestStalledImportIsExact(t *testing.T) {
 				stalled := []*running{c.tool, c.server}[round%2]
 				stalled.Process.Signal(syscall.SIGSTOP)
 				write(c.master, 1000)
-				<-time.After(350 * time.Millisecond) // the short times pass
+				<-time.After(350 * time.Millisecond) // let the short TTLs expire
 				stalled.Process.Signal(syscall.SIGCONT)
 			}
 			if !c.finish(t) {
@@ -83,7 +84,8 @@ func TestImportEndedBySignals(t *testing.T) {
 	}
 }
 
-// In both modes of a cluster, an import restores the times on all nodes, and so does the scan after a killed one.
+// In both cluster modes, an import restores the expiry times on all nodes. So does the scan that cleans up after a
+// killed import.
 func TestExpiryTimesAreRestoredInACluster(t *testing.T) {
 	testenv.LongOnly(t)
 	const keys, fields = 100, 2000
@@ -161,7 +163,7 @@ func TestImportFromPandaGetsTheLastWrites(t *testing.T) {
 	}
 }
 
-// INFO counts only the evictions of one node of a cluster.
+// INFO counts the evictions of only one node of a cluster.
 func TestImportNoticesLossOnAnotherNode(t *testing.T) {
 	testenv.LongOnly(t)
 	nodes, original := startRedisPair(t, ""), redistest.Start(t, "--repl-diskless-sync-delay", "0")

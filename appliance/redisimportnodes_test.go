@@ -17,7 +17,7 @@ func importThrough(t *testing.T, source *redistest.Original, n *Node) migration.
 		Target: migration.Endpoint{Network: "tcp", Address: redisAddr(n).String()}, Note: func(string) {}}
 }
 
-// With a source that still takes writes, the numbers of keys say nothing.
+// If the source still accepts writes, comparing key counts proves nothing.
 func TestImportCountsEvictionsOfEveryNode(t *testing.T) {
 	testenv.LongOnly(t)
 	nodes, original := startRedisPair(t, ""), redistest.Start(t, "--repl-diskless-sync-delay", "0")
@@ -57,7 +57,7 @@ func TestSecondImportThroughAnotherNode(t *testing.T) {
 	second := importThrough(t, original, nodes[1])
 	second.Once = true
 	if err := migration.Run(t.Context(), second, new(migration.Progress)); !errors.Is(err, migration.ErrSecondImport) {
-		t.Errorf("during the first: %v", err)
+		t.Errorf("during the first import: %v", err)
 	}
 	stop()
 	if err := errors.Join(<-done, migration.Run(t.Context(), second, new(migration.Progress))); err != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis"
 )
 
-// parameterInForce is conf.Set.InForce under panda serve, where the node's settings decide on persistence, memory and
-// addresses. Monitors and backup scripts read these parameters.
+// parameterInForce implements conf.Set.InForce under panda serve, where the node's settings determine persistence,
+// memory and addresses. Monitoring tools and backup scripts read these parameters.
 func (p *redisPart) parameterInForce(name, value string) string {
 	c := p.config
 	logs := c.Persist.Mode == "log"

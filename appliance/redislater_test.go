@@ -51,7 +51,7 @@ func flatten(v resp.Value) (words []string) {
 	return words
 }
 
-// describeKeys returns all that clients can read of databases 0 and 3, and of the functions.
+// describeKeys returns everything that clients can read from databases 0 and 3, and the functions.
 func describeKeys(c *redistest.Client) map[string]string {
 	ask := func(args ...string) []string { return flatten(c.Value(args...)) }
 	all := map[string]string{"functions": fmt.Sprint(slices.Sorted(slices.Values(ask("function", "list", "withcode"))))}
@@ -81,7 +81,7 @@ func describeKeys(c *redistest.Client) map[string]string {
 			case "stream":
 				text = append(text, describeStream(c, key)...)
 			}
-			all[db+" "+key] = strings.ReplaceAll(strings.Join(text, " "), "99999999999999", fmt.Sprint(1<<46-1)) // a replica keeps to Redis's latest field expiry
+			all[db+" "+key] = strings.ReplaceAll(strings.Join(text, " "), "99999999999999", fmt.Sprint(1<<46-1)) // a replica caps field expiry times at Redis's maximum
 		}
 	}
 	return all
@@ -130,7 +130,7 @@ func startLaterCopy(t *testing.T, peer string, imports bool, prepare func(master
 	return c
 }
 
-// catchUp reports whether the copy has all that the master has done. Otherwise it has said that it refuses.
+// catchUp reports whether the copy has received all of the master's changes. If not, the copy has reported a refusal.
 func (c *laterCopy) catchUp(t *testing.T) (ok bool) {
 	t.Helper()
 	mark := fmt.Sprint("\r\n", flatten(c.master.Value("incr", "mark"))[0], "\r\n")
@@ -141,7 +141,7 @@ func (c *laterCopy) catchUp(t *testing.T) (ok bool) {
 	return ok
 }
 
-// finish compares both sides, and reports false if the copy has refused something instead.
+// finish compares both sides. It returns false if the copy has refused some data.
 func (c *laterCopy) finish(t *testing.T) bool {
 	t.Helper()
 	ok := c.catchUp(t)
@@ -149,7 +149,7 @@ func (c *laterCopy) finish(t *testing.T) bool {
 		c.tool.Process.Signal(syscall.SIGINT)
 		ok = c.tool.exit(t) == 0
 	} else if !ok {
-		testenv.Await(t, "a link that is down", func() bool {
+		testenv.Await(t, "the link to go down", func() bool {
 			return strings.Contains(string(c.target.Call("info", "replication")), "master_link_status:down")
 		})
 	}
@@ -170,7 +170,8 @@ func wantSameKeys(t *testing.T, target, master *redistest.Client) {
 	}
 }
 
-// Panda has the data of a current master, from its dump and from its commands, or else says that it refuses it.
+// Panda must either replicate a recent master's data, from its dump and from its commands, or report that it refuses
+// the data.
 func TestLaterMasters(t *testing.T) {
 	testenv.LongOnly(t)
 	text, err := os.ReadFile(filepath.Join("testdata", "later-masters.txt"))
@@ -217,7 +218,7 @@ func TestLaterMasters(t *testing.T) {
 						run := func(m *redistest.Client, now string) {
 							if now == phase && runLines(m, "", line) != nil {
 								noteRefused(t, []string{line})
-								t.Skip("only the other master knows it")
+								t.Skip("only the other master supports this command")
 							}
 						}
 						c := startLaterCopy(t, peer, imports, func(m *redistest.Client) { runLines(m, "", small...); run(m, "dump") })

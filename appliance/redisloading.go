@@ -25,7 +25,7 @@ func (p *percent) store(done, total int64) {
 }
 func (p *percent) load() float64 { return math.Float64frombits(p.bits.Load()) }
 
-// answerLoading answers Redis clients with -LOADING until end is called. TLS clients wait instead.
+// answerLoading answers Redis clients with -LOADING until the returned function is called. TLS clients wait instead.
 func (p *redisPart) answerLoading() (end func()) {
 	h := &redis.LoadingServer{Authenticate: p.server.Passwords(), Percent: p.percent.load, Version: p.config.Redis.Settings.RedisVersion()}
 	secured := strconv.FormatInt(p.config.Redis.Settings.Int("tls-port"), 10)

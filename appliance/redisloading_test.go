@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 )
 
-// TestLoadingIsTold checks that a client that connects during loading gets -LOADING, and is served afterwards.
-func TestLoadingIsTold(t *testing.T) {
+// TestClientsGetLoadingError checks that a client that connects during loading gets -LOADING, and is served afterwards.
+func TestClientsGetLoadingError(t *testing.T) {
 	dir, err := os.MkdirTemp("", "panda") // a socket's path must be short
 	if err != nil {
 		t.Fatal(err)

@@ -28,7 +28,7 @@ var nodeDecides = map[string]string{
 // servingTLS are the parameters that say how clients' connections are encrypted.
 var servingTLS = []string{"tls-auth-clients", "tls-ca-cert-file", "tls-cert-file", "tls-ciphers", "tls-key-file", "tls-protocols", "tls-session-caching"}
 
-// warnOfParameters reports by name those of the parameters whose values have no effect.
+// warnOfParameters logs a warning for each named parameter whose value has no effect.
 func (p *redisPart) warnOfParameters(names []string) {
 	set := p.config.Redis.Settings
 	for _, name := range names {
@@ -86,8 +86,8 @@ func (p *redisPart) applyParameters(names []string) error {
 	return nil
 }
 
-// applyLogParameter handles a change of appendonly or appendfsync. The log is chosen at the start, so a promise that the
-// node cannot keep is refused, and any other change is reported.
+// applyLogParameter handles a change of appendonly or appendfsync. The log's mode is fixed at startup, so it refuses a
+// change that promises more durability than the node provides, and logs any other change.
 func (p *redisPart) applyLogParameter(name string) error {
 	c := p.config
 	value, logs := c.Redis.Settings.Text(name), c.Persist.Mode == "log"
@@ -121,7 +121,7 @@ func (p *redisPart) applyKeepAlive() {
 
 var shutdownParameters = map[os.Signal]string{syscall.SIGINT: "shutdown-on-sigint", syscall.SIGTERM: "shutdown-on-sigterm"}
 
-// handleSignal prepares the shutdown that a signal asks of redis-server.
+// handleSignal prepares redis-server's shutdown in response to a signal.
 func (p *redisPart) handleSignal(s os.Signal) {
 	if p.config.AsRedis && shutdownParameters[s] != "" {
 		p.server.EndOnSignal(shutdownParameters[s])
@@ -150,8 +150,8 @@ func fitRedisClients(c *config.Config) {
 	c.Redis.Settings.Put("maxclients", fmt.Sprint(most))
 }
 
-// replicaTLS returns how a replica connects to its master. As in Redis, it presents its own certificate and accepts
-// any that tls-ca-cert-file has signed, whatever name that carries.
+// replicaTLS returns the TLS configuration with which a replica connects to its master. As in Redis, the replica
+// presents its own certificate, and accepts any certificate signed by tls-ca-cert-file without checking the host name.
 func replicaTLS(set *conf.Set, host string) (*tls.Config, error) {
 	settings := &tls.Config{ServerName: host}
 	cert, key := set.Text("tls-client-cert-file"), set.Text("tls-client-key-file")

@@ -14,7 +14,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/conf"
 )
 
-// startRedisProgram runs panda redis-server in dir, behind a shell command, and waits until it serves at dir/s.
+// startRedisProgram runs panda redis-server in dir, after the given shell command, and waits until it serves on the
+// socket dir/s.
 func startRedisProgram(t *testing.T, dir, shell string, args ...string) *running {
 	t.Helper()
 	all := []string{"-c", shell + `; exec "$@" >&2`, "sh", program(t, "panda"), "redis-server", "--port", "0", "--dir", dir, "--unixsocket", filepath.Join(dir, "s")}
@@ -71,7 +72,7 @@ func TestRedisParametersUnderServe(t *testing.T) {
 	}
 }
 
-// CONFIG SET replaces the certificate, and a replica's settings pass a master's check of clients.
+// CONFIG SET replaces the certificate, and a replica's TLS settings satisfy a master that verifies its clients.
 func TestRedisTLSParameters(t *testing.T) {
 	a, dir, port := newAuthority(t, "ca"), t.TempDir(), ports.Free(t)
 	for _, name := range []string{"first", "second", "replica"} {

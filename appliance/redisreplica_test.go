@@ -40,7 +40,7 @@ func TestReplicaOfRedis(t *testing.T) {
 	if got := askRedis(t, dir, "replicaof 127.0.0.1 "+port); got != "+OK" {
 		t.Fatal(got)
 	}
-	if got := askRedis(t, dir, "config set maxmemory 1000 min-replicas-to-write 1"); got != "+OK" { // the master's changes come in spite of them
+	if got := askRedis(t, dir, "config set maxmemory 1000 min-replicas-to-write 1"); got != "+OK" { // the master's changes are applied despite them
 		t.Error(got)
 	}
 	if got := askRedis(t, dir, "set x y"); !strings.HasPrefix(got, "-READONLY") {
@@ -54,13 +54,13 @@ func TestReplicaOfRedis(t *testing.T) {
 			break
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("it does not follow: %s", m.Call("info", "replication"))
+			t.Fatalf("the node does not replicate: %s", m.Call("info", "replication"))
 		}
 	}
 	want := strings.TrimSpace(string(m.Call("debug", "digest")))
 	for deadline := time.Now().Add(10 * time.Second); askRedis(t, dir, "debug digest") != want; want = strings.TrimSpace(string(m.Call("debug", "digest"))) {
 		if time.Now().After(deadline) {
-			t.Fatal("the replica has other data")
+			t.Fatal("the replica's data differs")
 		}
 	}
 	for _, request := range []string{"replicaof no one", "config set maxmemory 0 min-replicas-to-write 0", "set x y"} {
@@ -78,11 +78,11 @@ func followItself(t *testing.T, m *redistest.Client, port string) {
 	testenv.Await(t, "the question", func() bool { return strings.Contains(string(m.Call("info", "commandstats")), "cmdstat_psync") })
 	m.Call("replicaof", "no", "one")
 	if got := string(m.Call("dbsize")); got != had {
-		t.Errorf("%s keys are left of %s", got, had)
+		t.Errorf("%s of %s keys are left", got, had)
 	}
 }
 
-// waitOften sees that a replica answers when it is asked: by itself it tells how far it is once a second.
+// waitOften checks that a replica acknowledges on request. Without a request, it reports its offset only once a second.
 func waitOften(t *testing.T, m *redistest.Client) {
 	t.Helper()
 	from := time.Now()
@@ -128,12 +128,12 @@ func TestRedisReplicaOfPanda(t *testing.T) {
 		change(i)
 		follows = i%50 == 0 && string(m.Call("wait", "1", "100")) == ":1\r\n"
 		if time.Now().After(deadline) {
-			t.Fatalf("it does not follow: %s\n%s", m.Call("info", "replication"), replica.Call("info", "replication"))
+			t.Fatalf("Redis does not replicate the node: %s\n%s", m.Call("info", "replication"), replica.Call("info", "replication"))
 		}
 	}
 	for i := range 1000 {
 		change(i)
-		if i == 500 { // it comes back, and goes on
+		if i == 500 { // the replica reconnects and resumes
 			m.Call("client", "kill", "type", "replica")
 		}
 	}
@@ -147,7 +147,7 @@ func TestRedisReplicaOfPanda(t *testing.T) {
 	checkReplicaWithoutFieldExpiry(t, m, replica)
 	waitOften(t, m)
 	if want, have := m.Call("debug", "digest"), replica.Call("debug", "digest"); string(want) != string(have) {
-		t.Errorf("the replica has other data: %s, %s, %s", have, replica.Call("info", "keyspace"), m.Call("info", "keyspace"))
+		t.Errorf("the replica's data differs: %s, %s, %s", have, replica.Call("info", "keyspace"), m.Call("info", "keyspace"))
 	}
 	for _, want := range []string{"connected_slaves:1\r\nslave0:ip=127.0.0.1,port=0,state=online", "sync_full:1\r\nsync_partial_ok:1\r\n"} {
 		if info := string(m.Call("info")); !strings.Contains(info, want) {
@@ -156,7 +156,8 @@ func TestRedisReplicaOfPanda(t *testing.T) {
 	}
 }
 
-// checkReplicaWithoutFieldExpiry: an old replica loses no other write for the commands that it rejects.
+// checkReplicaWithoutFieldExpiry checks that an old replica loses no other writes when it rejects the field expiry
+// commands.
 func checkReplicaWithoutFieldExpiry(t *testing.T, m, replica *redistest.Client) {
 	t.Helper()
 	runLines(m, "", "multi", "set beside v", "hsetex timed ex 1000 fields 2 kept v gone v", "hpersist timed fields 1 kept", "exec", "wait 1 10000")
@@ -190,7 +191,8 @@ func TestFieldExpiryReachesReplicas(t *testing.T) {
 	}
 }
 
-// A replica of Valkey 9 gets hash fields that expire, reports the syncs of its log, and counts its loops' cycles.
+// As a replica of Valkey 9, the node receives expiring hash fields, reports the syncs of its log, and counts its event
+// loops' cycles.
 func TestReplicaOfValkey(t *testing.T) {
 	testenv.LongOnly(t)
 	port := ports.Free(t)

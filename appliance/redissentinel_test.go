@@ -67,7 +67,7 @@ func TestSentinel(t *testing.T) {
 		return err == nil
 	})
 	s := redistest.Connect(t, "tcp", "127.0.0.1:"+port[2])
-	testenv.Await(t, "the sentinel to know the replica", func() bool { return len(s.Value("sentinel", "replicas", "m").Values) == 1 })
+	testenv.Await(t, "the sentinel to discover the replica", func() bool { return len(s.Value("sentinel", "replicas", "m").Values) == 1 })
 	if err := master.Stop(context.Background()); err != nil {
 		t.Error(err)
 	}
@@ -81,7 +81,7 @@ func TestSentinel(t *testing.T) {
 	}
 }
 
-// Every node of a cluster with one owner tells Sentinel's clients where the owner is, and announces the next one.
+// In a cluster with one owner, every node gives Sentinel clients the owner's address, and announces a new owner.
 func TestNodesAnswerAsSentinels(t *testing.T) {
 	nodes := startOneOwner(t, "", func(*redistest.Client) {}, "cluster.sentinel_listen", "127.0.0.1:0", "cluster.sentinel_master", "jobs")
 	port := func(n *Node) string { return fmt.Sprint(redisAddr(n).(*net.TCPAddr).Port) }
@@ -99,7 +99,7 @@ func TestNodesAnswerAsSentinels(t *testing.T) {
 	wantReply(t, clients[2], ":1", "subscribe", "+switch-master")
 	end(t, nodes[0])
 	wantPush(t, clients[2], "jobs 127.0.0.1 "+port(nodes[0])+" 127.0.0.1 ")
-	testenv.Await(t, "the same news on the other node", func() bool {
+	testenv.Await(t, "the same announcement on the other node", func() bool {
 		return string(clients[1].Value("sentinel", "get-master-addr-by-name", "jobs").Values[1].Text) != port(nodes[0])
 	})
 	owner := clients[1].Value("sentinel", "get-master-addr-by-name", "jobs").Values

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// The daemon and the process after an upgrade read the arguments again, after dir has been entered.
+// The daemon and the successor in an upgrade parse the arguments again, after the process has changed to `dir`.
 func TestRedisDaemonWithRelativePathsKeepsFunctionsInAnUpgrade(t *testing.T) {
 	needUpgrades(t)
 	folder := t.TempDir()

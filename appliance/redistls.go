@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/appliance/credentials"
 )
 
-// openTLS loads Redis's certificates. Under panda serve, redis.tls turns the ports of redis.listen into TLS, and
-// tls-port adds that port on each of their hosts.
+// openTLS loads Redis's certificates. Under panda serve, redis.tls enables TLS on the ports of redis.listen, and
+// tls-port adds a TLS port on each host of redis.listen.
 func (p *redisPart) openTLS() (err error) {
 	c, only := &p.config.Redis, p.config.Secure.RedisTLS
 	port := int(c.Settings.Int("tls-port"))
@@ -42,7 +42,7 @@ func (p *redisPart) openTLS() (err error) {
 			p.log.Error("[redis] tls-port is not served, because redis.listen has that port; redis.tls = true turns it into TLS")
 		}
 	}
-	if c.Settings.On("tls-cluster") { // a cluster tells its clients the first address
+	if c.Settings.On("tls-cluster") { // a cluster advertises the first address to its clients
 		c.Listeners = slices.Concat(added, c.Listeners)
 	} else {
 		c.Listeners = slices.Concat(c.Listeners, added)

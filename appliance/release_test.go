@@ -32,7 +32,7 @@ func forEachRelease(t *testing.T, test func(t *testing.T, v release)) {
 
 func (v release) file(name string) string { return filepath.Join("testdata", v.version, name) }
 
-// unpack extracts an archive of the release, and returns the folder that was in it.
+// unpack extracts an archive of the release, and returns the folder that it contained.
 func (v release) unpack(t *testing.T, name string) string {
 	t.Helper()
 	into := t.TempDir()
@@ -87,7 +87,7 @@ func writeSparse(path string, r io.Reader) error {
 	}
 }
 
-// lines reads a list of the release.
+// lines reads one of the release's lists.
 func (v release) lines(t *testing.T, name string) []string {
 	t.Helper()
 	f, err := os.Open(v.file(name))
@@ -108,7 +108,7 @@ func (v release) lines(t *testing.T, name string) []string {
 	return strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
 }
 
-// compareLines names some of what is missing, or should not be there.
+// compareLines reports some of the missing and unexpected lines.
 func compareLines(t *testing.T, when string, got, want []string) {
 	t.Helper()
 	const named = 5

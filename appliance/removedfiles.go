@@ -15,19 +15,22 @@ import (
 
 const (
 	removedScanEvery = 5 * time.Second
-	// removedScanShare spaces the scans of a process with many connections, so that they take a thousandth of a core.
+	// removedScanShare limits the scans to a thousandth of a core. This matters for a process with many connections,
+	// where a scan is slow.
 	removedScanShare = 1000
 )
 
-// dataFile matches the names of InnoDB's shared files, of the keys' log, and of a table's files, whose name it captures.
+// dataFile matches the names of InnoDB's shared files, the keyspace's log files and table files. For a table file, it
+// captures the table's name.
 var dataFile = regexp.MustCompile(`^(?:ibdata\d+|ib_logfile\d+|[0-9a-f]{16}\.log|([^#.]+)(?:#P#.*)?\.(?:ibd|MYD|MYI|ARZ|CSV))$`)
 
-// removedFiles finds the data files that somebody has removed while the process writes them. They vanish when it ends.
+// removedFiles finds data files that were deleted while the process has them open for writing. Their contents are lost
+// when the process exits.
 type removedFiles struct {
 	mu        sync.Mutex
 	next      time.Time
-	suspected []string // by the last scan
-	confirmed []string // by the last two, since the node itself may remove a file just before it closes it
+	suspected []string // found by the last scan
+	confirmed []string // found by both of the last two scans; the node itself may delete a file just before closing it
 }
 
 // count returns how many files below the folders are known to be removed. It scans again if that is due.
@@ -49,7 +52,7 @@ func (r *removedFiles) count(log *slog.Logger, now time.Time, folders ...string)
 	return len(confirmed)
 }
 
-// findRemovedFiles finds none outside Linux.
+// findRemovedFiles lists the deleted data files that are still open for writing. It finds them only on Linux.
 func findRemovedFiles(folders []string) (names []string) {
 	var roots []string
 	for _, folder := range folders {

@@ -8,8 +8,8 @@ import (
 	"testing"
 )
 
-// TestStoreThatCannotBeMadeAnew checks that a closed store is not used again if creating its replacement fails.
-func TestStoreThatCannotBeMadeAnew(t *testing.T) {
+// TestStoreRecreationFails checks that a closed store is not used again if creating its replacement fails.
+func TestStoreRecreationFails(t *testing.T) {
 	folder := t.TempDir()
 	n, err := build(t, "-m 16 -t 1 -p -1 -l 127.0.0.1 -e "+filepath.Join(folder, "memory"))
 	if err != nil {
@@ -18,12 +18,12 @@ func TestStoreThatCannotBeMadeAnew(t *testing.T) {
 	n.net.Stop(context.Background())
 	n.config.MemoryFile = filepath.Join(folder, "none", "memory")
 	if err := n.reopenStore(); !errors.Is(err, fs.ErrNotExist) {
-		t.Errorf("recreated in a folder that is not there: %v", err)
+		t.Errorf("recreating the store in a missing folder: %v", err)
 	}
 	n.saves = true
 	n.putBackAtEnd()
 	if err := n.closeStore(); err != nil {
-		t.Errorf("the end of a node without a store: %v", err)
+		t.Errorf("stopping a node without a store: %v", err)
 	}
 }
 

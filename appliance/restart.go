@@ -83,7 +83,8 @@ func (n *Node) logRestart(took time.Duration) {
 // saveAtEnd makes the shutdown save the state for a warm restart, if there is a memory file or a handover.
 func (n *Node) saveAtEnd() { n.saves = n.config.MemoryFile != "" || n.next != nil }
 
-// putBackAtEnd is saveAtEnd for a node that never served: it saves what it took over for the next process.
+// putBackAtEnd is like saveAtEnd for a node that never served. It saves the state that the node took over, so that the
+// next process can use it.
 func (n *Node) putBackAtEnd() {
 	if n.store != nil && n.store.Restart().Restored {
 		n.next = inherited(&n.config)

@@ -15,7 +15,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// A warm is a memory file, and the node that has it.
+// A warm is a memory file and the node that uses it.
 type warm struct {
 	t       *testing.T
 	file    string
@@ -25,7 +25,7 @@ type warm struct {
 
 func newWarm(t *testing.T) *warm { return &warm{t: t, file: filepath.Join(t.TempDir(), "memory")} }
 
-// command is memcached with the memory file, a small one: a race build copies it.
+// command returns a memcached command with the memory file. The file is small, because a race build copies it.
 func (w *warm) command(args ...string) *exec.Cmd {
 	all := append(asRoot(), "-l", "127.0.0.1", "-p", "-1", "-m", "16", "-e", w.file)
 	return exec.Command(program(w.t, "memcached"), append(all, args...)...)
@@ -40,7 +40,7 @@ func (w *warm) start(args ...string) {
 	w.address = net.JoinHostPort("127.0.0.1", portOf(w.t, ports))
 }
 
-// stop ends the node, and expects its exit code.
+// stop stops the node, and checks its exit code.
 func (w *warm) stop(signal syscall.Signal, code int) {
 	w.t.Helper()
 	w.node.Process.Signal(signal)
@@ -53,7 +53,7 @@ func (w *warm) save() { w.t.Helper(); w.stop(syscall.SIGUSR1, 0) }
 
 func (w *warm) talk(lines ...string) string { return talk("tcp", w.address, lines...) }
 
-// expect compares what a command is answered.
+// expect checks the reply to a command.
 func (w *warm) expect(command, want string) {
 	w.t.Helper()
 	if got := w.talk(command); got != want {
@@ -61,7 +61,7 @@ func (w *warm) expect(command, want string) {
 	}
 }
 
-// number is what follows the name in an answer, up to the next space.
+// number returns the number that follows the given name in a reply, up to the next space.
 func (w *warm) number(command, name string) int64 {
 	w.t.Helper()
 	answer := w.talk(command)
@@ -70,7 +70,7 @@ func (w *warm) number(command, name string) int64 {
 	digits, _, _ = strings.Cut(digits, "\r\n")
 	n, err := strconv.ParseInt(digits, 10, 64)
 	if err != nil {
-		w.t.Fatalf("%q: %q has no number behind %q", command, answer, name)
+		w.t.Fatalf("%q: %q has no number after %q", command, answer, name)
 	}
 	return n
 }
@@ -103,10 +103,10 @@ func TestWarmRestart(t *testing.T) {
 		token = next
 	}
 	if left := w.number("mg hour t", "HD t"); left > 3600 || left < 3600-int64(time.Since(started).Seconds())-2 {
-		t.Errorf("%d seconds are left of 3600, %v later", left, time.Since(started))
+		t.Errorf("%d of 3600 seconds are left after %v", left, time.Since(started))
 	}
 	w.expect("mg stale v", "VA 1 X W\r\nx\r\n")
-	testenv.Await(t, "the end of an item's two seconds", func() bool { return w.talk("get two") == "END\r\n" })
+	testenv.Await(t, "the item with a TTL of two seconds to expire", func() bool { return w.talk("get two") == "END\r\n" })
 	if uptime := w.number("stats", "STAT uptime "); uptime < int64(time.Since(started).Seconds()) {
 		t.Errorf("uptime %d, %v after the first start", uptime, time.Since(started))
 	}
@@ -123,12 +123,12 @@ func TestWarmRestartKeepsFlush(t *testing.T) {
 	w.expect("flush_all 4", "OK\r\n")
 	w.save()
 	w.start()
-	// A second of the clock may end at once, in each of the two processes.
+	// In each of the two processes, the clock's current second may be about to end.
 	if got := w.talk("get kept"); time.Since(before) < delay-2*time.Second && got != keptIsThere {
 		t.Errorf("%v after flush_all 4: %q", time.Since(before), got)
 	}
 	testenv.Await(t, "the flush", func() bool { return w.talk("get kept") == "END\r\n" })
-	testenv.Await(t, "the end of the flush's second", func() bool {
+	testenv.Await(t, "the flush's second to pass", func() bool {
 		return w.talk("set new 0 0 1\r\nx", "get new") == "STORED\r\nVALUE new 0 1\r\nx\r\nEND\r\n"
 	})
 	w.save()
@@ -162,7 +162,8 @@ func TestColdRestart(t *testing.T) {
 	}
 }
 
-// TestRestartWithOtherSettings is refused by their names.
+// TestRestartWithOtherSettings checks that a warm restart with different settings is refused, and that the message
+// names the settings.
 func TestRestartWithOtherSettings(t *testing.T) {
 	for _, c := range []struct {
 		field string
@@ -213,13 +214,13 @@ func TestStartThatFailsKeepsTheMemory(t *testing.T) {
 	defer other.Close()
 	_, port, _ := net.SplitHostPort(other.Addr().String())
 	if code, printed := runProgram(t, w.command("-p", port)); code == 0 || !strings.Contains(printed, "failed to listen") {
-		t.Fatalf("a port that is taken: exit code %d: %s", code, printed)
+		t.Fatalf("with a port that is in use: exit code %d: %s", code, printed)
 	}
 	w.start()
 	w.expect("get kept", keptIsThere)
 }
 
-// TestDamagedMemoryFile: the cache begins empty, and the log says so.
+// TestDamagedMemoryFile checks that the cache starts empty, and that the log reports this.
 func TestDamagedMemoryFile(t *testing.T) {
 	w := newWarm(t)
 	w.start()

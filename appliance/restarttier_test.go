@@ -14,14 +14,14 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// A warmFlash is a memory file with flash, and the node that has both.
+// A warmFlash is a memory file with flash files, and the node that uses them.
 type warmFlash struct {
 	*warm
 	flash string
 	args  []string
 }
 
-// flashItems have about 20 MB: more than memory, and less than flash.
+// flashItems is the number of items. They take about 20 MB, which exceeds the memory but fits on flash.
 const flashItems = 7000
 
 func newWarmFlash(t *testing.T) *warmFlash {
@@ -39,7 +39,7 @@ func (w *warmFlash) dial() net.Conn {
 	return c
 }
 
-// fill stores all, one at a time, and again what the disk was too slow for: that is evicted.
+// fill stores all items, one at a time. It stores again any that were evicted because the disk was too slow.
 func (w *warmFlash) fill() {
 	w.t.Helper()
 	const attempts = 5
@@ -62,16 +62,16 @@ func (w *warmFlash) fill() {
 			return
 		}
 	}
-	w.t.Fatalf("%d of %d are missing at once", len(absent), flashItems)
+	w.t.Fatalf("%d of %d items are missing right after they were stored", len(absent), flashItems)
 }
 
-// missing is how many are not there.
+// missing returns the number of missing items.
 func (w *warmFlash) missing() int {
 	w.t.Helper()
 	return len(w.absent())
 }
 
-// absent reads all, and says which are not there. None may have another value.
+// absent reads all items, and returns those that are missing. A wrong value fails the test.
 func (w *warmFlash) absent() (list []int) {
 	w.t.Helper()
 	c := w.dial()
@@ -106,7 +106,7 @@ func TestWarmRestartWithFlash(t *testing.T) {
 			}
 			_, port, _ := net.SplitHostPort(other.Addr().String())
 			if code, printed := runProgram(t, w.command(append(w.args, "-p", port)...)); code == 0 || !strings.Contains(printed, "failed to listen") {
-				t.Fatalf("a port that is taken: exit code %d: %s", code, printed)
+				t.Fatalf("with a port that is in use: exit code %d: %s", code, printed)
 			}
 			other.Close()
 		}
@@ -221,13 +221,13 @@ func TestMemoryFileWithLogAndFlash(t *testing.T) {
 	w.startKept(folder, kept...)
 	w.said("the memory file does not match the data folder")
 	if n := w.missing(); n > 0 {
-		t.Errorf("without what was on flash: %d of %d are missing", n, flashItems)
+		t.Errorf("after the loss of the flash files: %d of %d are missing", n, flashItems)
 	}
 	w.save()
 	w.startKept(folder, kept...)
 	w.said(`"log_records":0`)
 	if n := w.missing(); n > 0 {
-		t.Errorf("what was recovered: %d of %d are missing", n, flashItems)
+		t.Errorf("after recovery: %d of %d are missing", n, flashItems)
 	}
 	w.stop(syscall.SIGTERM, 0)
 }

@@ -19,7 +19,7 @@ import (
 )
 
 const (
-	// startTimeout bounds looking up the names of -l.
+	// startTimeout limits the time for resolving the host names of -l.
 	startTimeout = 10 * time.Second
 
 	// stopTimeout is how long a shutdown waits for clients to read their replies. Init scripts wait longer than that
@@ -62,7 +62,7 @@ func (p *process) sayFailure(code int, err error) int {
 	for line := range strings.SplitSeq(err.Error(), "\n") {
 		log.Warn(line)
 	}
-	return config.ExitFailure // always, as Redis
+	return config.ExitFailure // Redis uses this code for every failure
 }
 
 // process holds a node and the process-wide state around it.
@@ -74,7 +74,7 @@ type process struct {
 	stderr  io.Writer
 	signals chan os.Signal
 	control *control // nil: none
-	failed  error    // the error that stops the node; nil: the stop was requested
+	failed  error    // the error that stops the node; nil if the shutdown was requested
 }
 
 // start makes the process serve. On failure it returns the exit code and an error for the user.

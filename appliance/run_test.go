@@ -68,17 +68,17 @@ func TestPIDFileReplacesAnOldOne(t *testing.T) {
 		t.Errorf("%q %v", got, err)
 	}
 	if !strings.Contains(b.String(), "names a running process") {
-		t.Errorf("no warning of the running process: %q", b.String())
+		t.Errorf("no warning about the running process: %q", b.String())
 	}
 	p.config.PIDFile = filepath.Join(name, "impossible")
 	p.writePIDFile()
 	if !strings.Contains(b.String(), "could not write the pid file") {
-		t.Errorf("no word of a pid file that could not be written: %q", b.String())
+		t.Errorf("no message about the pid file that could not be written: %q", b.String())
 	}
 }
 
-// TestComplaintsAreMemcachedsSentences, to the letter, under its name.
-func TestComplaintsAreMemcachedsSentences(t *testing.T) {
+// TestMessagesMatchMemcached checks that, when run as memcached, the node prints memcached's exact messages.
+func TestMessagesMatchMemcached(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "pid")
 	if err := os.WriteFile(name, []byte(strconv.Itoa(os.Getpid())+"\n"), 0o600); err != nil {
 		t.Fatal(err)
@@ -117,7 +117,7 @@ func TestFileLimitThatCannotBeRaised(t *testing.T) {
 	}
 }
 
-// TestFileLimitHasRoomForLoops: each loop has two files of its own.
+// TestFileLimitHasRoomForLoops checks that the limit of open files includes each loop's own descriptors.
 func TestFileLimitHasRoomForLoops(t *testing.T) {
 	var old, now syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &old); err != nil {
@@ -136,14 +136,14 @@ func TestFileLimitHasRoomForLoops(t *testing.T) {
 		t.Fatal(exit)
 	}
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &now); err != nil || now.Cur < 1024+2*500 {
-		t.Errorf("room for %d files (%v), wanted for 1024 connections and 500 loops", now.Cur, err)
+		t.Errorf("the limit is %d files (%v), want enough for 1024 connections and 500 loops", now.Cur, err)
 	}
 }
 
-// TestLoopsAreWhatTheProcessMayUse checks that the default number of loops follows the usable processors, not the
+// TestDefaultLoopsFollowUsableProcessors checks that the default number of loops follows the usable processors, not the
 // machine's.
-func TestLoopsAreWhatTheProcessMayUse(t *testing.T) {
-	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(runtime.NumCPU() + 3)) // as a quota would set it, but more
+func TestDefaultLoopsFollowUsableProcessors(t *testing.T) {
+	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(runtime.NumCPU() + 3)) // like a CPU quota, but with a higher value
 	var c config.Config
 	chooseLoops(&c)
 	if want := runtime.NumCPU() + 3; c.Loops != want || c.Memcache.Settings.NumThreads != want {
@@ -199,9 +199,9 @@ func TestFailureAfterBindingCleansUp(t *testing.T) {
 	}
 }
 
-// TestReachIsSaid checks that the warning covers only addresses that are open to other hosts, and names the setting
+// TestReachIsLogged checks that the warning covers only addresses that are open to other hosts, and names the setting
 // that restricts them.
-func TestReachIsSaid(t *testing.T) {
+func TestReachIsLogged(t *testing.T) {
 	a := newAuthority(t, "authority")
 	a.issue("server")
 	secure := a.flags("server") + ",ssl_ca_cert=" + a.file("ca.pem")

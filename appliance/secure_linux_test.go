@@ -24,7 +24,7 @@ import (
 	mysql "github.com/pandabeardb/panda/wire/mysql/client"
 )
 
-// talkTLS sends lines over TLS, and returns all that comes back.
+// talkTLS sends lines over TLS, and returns the whole reply.
 func talkTLS(t *testing.T, address string, settings *tls.Config, lines ...string) string {
 	t.Helper()
 	c, err := tls.DialWithDialer(&net.Dialer{Timeout: patience}, "tcp", address, settings)
@@ -124,7 +124,7 @@ func TestSecureInOneStep(t *testing.T) {
 
 func TestRootLogsInOnlyAsTheSystemsRoot(t *testing.T) {
 	needRoot(t)
-	dir, err := os.MkdirTemp("", "panda-socket") // another user must get to it
+	dir, err := os.MkdirTemp("", "panda-socket") // another user must be able to access it
 	if err != nil || os.Chmod(dir, 0o755) != nil {
 		t.Fatal(err)
 	}
@@ -145,7 +145,7 @@ func TestRootLogsInOnlyAsTheSystemsRoot(t *testing.T) {
 		}
 	}
 	if g.redisSays(false, "SHUTDOWN NOSAVE"); g.wasStopped() {
-		t.Error("Redis stops the node")
+		t.Error("a Redis client can stop the node")
 	}
 }
 
@@ -211,11 +211,12 @@ func TestReplicaWithOnlyATLSPort(t *testing.T) {
 func TestUnusableTLSPortLeavesTheOthers(t *testing.T) {
 	n, log := startLogged(t, "port 0\ntls-port 1\ntls-cert-file missing\ntls-key-file missing\ntls-auth-clients no")
 	if wantReply(t, redisClient(t, n), "PONG", "ping"); !log.has("tls-port is not served") {
-		t.Error("the log does not say so")
+		t.Error("the expected message is missing from the log")
 	}
 }
 
-// TestPasswordsLeaveTheProcessList includes an upgrade, whose new process needs the password.
+// TestPasswordsLeaveTheProcessList checks that passwords are hidden from the process list, and that an upgrade's new
+// process still receives them.
 func TestPasswordsLeaveTheProcessList(t *testing.T) {
 	address := ports.Address(t)
 	host, port, _ := net.SplitHostPort(address)

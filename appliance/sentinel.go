@@ -18,7 +18,8 @@ import (
 // sentinelClientsMax is Redis's default maxclients.
 const sentinelClientsMax = 10_000
 
-// listenSentinel binds the listener for clients of Redis Sentinel, if there is one. Redis's are bound already.
+// listenSentinel binds the listener for clients of Redis Sentinel, if one is configured. Redis's own listeners must
+// already be bound.
 func (n *Node) listenSentinel() error {
 	c := &n.config.Cluster
 	if c.SentinelListen == "" {
@@ -53,7 +54,7 @@ func (n *Node) listenSentinel() error {
 	return nil
 }
 
-// sentinelTLS returns that listener's TLS settings, which are Redis's, or nil if it has none.
+// sentinelTLS returns the Sentinel listener's TLS settings, which are those of Redis, or nil if it does not use TLS.
 func (n *Node) sentinelTLS() (*tls.Config, error) {
 	p, mode := &n.redis, n.config.Cluster.SentinelTLS
 	isAnnounced := func(a net.Addr) bool { return n.addressAmong([]net.Addr{a}) == p.address() }
@@ -66,7 +67,7 @@ func (n *Node) sentinelTLS() (*tls.Config, error) {
 	return nil, nil
 }
 
-// sentinelAt returns the address at which other hosts reach that listener; "": there is none.
+// sentinelAt returns the address at which other hosts reach the Sentinel listener, or "" if there is none.
 func (n *Node) sentinelAt() string {
 	if address := n.sentinelAddress.Load(); address != nil {
 		return *address

@@ -18,7 +18,7 @@ func (p *redisPart) protectedKeys() slab.Shield {
 	return slab.NoShield
 }
 
-// chooseSharing decides whether memcache's clients and Redis's see each other's keys, and can evict them.
+// chooseSharing decides whether memcache and Redis clients can see and evict each other's keys.
 func (p *redisPart) chooseSharing() {
 	c := p.config
 	if c.AsRedis {

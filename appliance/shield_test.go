@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
-// floodMemcache stores twice a small node's memory, in values of several sizes.
+// floodMemcache stores twice as much data as a small node has memory, in values of several sizes.
 func floodMemcache(t *testing.T, n *Node, round int) {
 	t.Helper()
 	var requests strings.Builder
@@ -42,7 +42,7 @@ func TestOpenMemcacheEvictsNoProtectedKeys(t *testing.T) {
 	for _, policy := range []string{"allkeys-lru", "volatile-ttl"} {
 		n, _ := startLogged(t, "maxmemory-policy "+policy, "memory.limit", "16MB")
 		r := redisClient(t, n)
-		fillRedis(r, "early", 2000) // these lie among the cache's items
+		fillRedis(r, "early", 2000) // these keys are interleaved with the cache's items
 		r.Pipeline([]string{"config", "set", "requirepass", "secret"}, []string{"auth", "secret"})
 		for round := range 3 {
 			floodMemcache(t, n, round)
@@ -62,7 +62,7 @@ func TestOpenMemcacheEvictsNoProtectedKeys(t *testing.T) {
 	}
 }
 
-// protectedCache is a client of a node whose memcache port alone has a login.
+// A protectedCache is a client of a node on which only the memcache port requires a login.
 type protectedCache struct {
 	t    *testing.T
 	conn net.Conn
@@ -79,7 +79,7 @@ func startProtectedCache(t *testing.T, policy string) (*Node, protectedCache) {
 	return n, c
 }
 
-// store stores the items with the numbers from first to before end.
+// store stores the items with numbers in the range [first, end).
 func (c protectedCache) store(first, end int) {
 	var requests strings.Builder
 	for i := first; i < end; i++ {
@@ -88,7 +88,7 @@ func (c protectedCache) store(first, end int) {
 	exchange(c.t, c.conn, requests.String()+"mn\r\n", "MN\r\n")
 }
 
-// count returns how many of the items below a number are there.
+// count returns how many of the items below the given number are present.
 func (c protectedCache) count(end int) int {
 	var requests strings.Builder
 	for i := range end {

@@ -47,7 +47,7 @@ func (n *Node) openShards() error {
 // shardServer implements sqlcluster.Server.
 type shardServer struct {
 	*mysqld.Service
-	logDir string // of the query logs, which all replicas share
+	logDir string // the directory of the query logs, which all replicas share
 }
 
 func (s shardServer) Options() sqlcluster.Options { return sqlcluster.Options(s.ClusterOptions()) }
@@ -88,7 +88,8 @@ func (n *Node) compareReplicas(ctx context.Context) (any, error) {
 }
 
 // clusterHandler answers the operator's requests about the cluster. A member can read all tables without a login, so
-// whatever concerns MySQL needs root, the node's user or the admin port's password, whatever admin.cluster_commands says.
+// requests that concern MySQL require root, the node's user or the admin port's password, regardless of
+// admin.cluster_commands.
 func (n *Node) clusterHandler() http.Handler {
 	members, shards := n.member.Handler(), n.shards.Handler()
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

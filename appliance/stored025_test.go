@@ -16,7 +16,7 @@ import (
 	"time"
 )
 
-// contents025 is what a server holds, in the format of the lists in testdata/0.2.5.
+// contents025 returns a server's data in the format of the lists in testdata/0.2.5.
 func contents025(t *testing.T, address string) []string {
 	t.Helper()
 	c, err := net.Dial("tcp", address)
@@ -57,7 +57,7 @@ func contents025(t *testing.T, address string) []string {
 		if _, err := io.ReadFull(r, value); err != nil {
 			t.Fatal(err)
 		}
-		reply = strings.Replace(strings.TrimSpace(reply), " Z X", " X W", 1) // who asks first is to renew what is stale
+		reply = strings.Replace(strings.TrimSpace(reply), " Z X", " X W", 1) // the first client to read a stale item wins the right to refresh it
 		all = append(all, fmt.Sprintf("%s %s %08x", line, reply, crc32.ChecksumIEEE(value[:size])))
 	}
 	slices.Sort(all)

@@ -74,7 +74,7 @@ func launchStoredRedis(t *testing.T, panda, folder string) (*running, *redistest
 	return r, redistest.Connect(t, "tcp", "127.0.0.1:"+port)
 }
 
-// TestRedisStoredBy030: Redis's data opens whole, and accepts changes that survive a restart.
+// TestRedisStoredBy030 checks that Redis data from 0.3.0 loads completely, and accepts changes that survive a restart.
 func TestRedisStoredBy030(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"redis-stopped", "redis-killed", "redis-server-stopped", "redis-server-killed"} {
@@ -116,7 +116,8 @@ func mysqlContents(s *mysqld.Server) (lines []string) {
 	return lines
 }
 
-// TestMySQLStoredBy030: a MySQL directory opens whole, and accepts changes that survive a restart.
+// TestMySQLStoredBy030 checks that a MySQL directory from 0.3.0 opens completely, and accepts changes that survive a
+// restart.
 func TestMySQLStoredBy030(t *testing.T) {
 	t.Parallel()
 	for _, name := range []string{"mysql-stopped", "mysql-killed"} {
@@ -139,8 +140,8 @@ type storedNode struct {
 	redis string
 }
 
-// launchStoredNode starts node i of a stored cluster. The folders hold the nodes' addresses, so those are fixed:
-// each cluster has a part of the loopback network to itself.
+// launchStoredNode starts node i of a stored cluster. The nodes' addresses are fixed, because the folders record them.
+// Each cluster therefore has its own part of the loopback network.
 func launchStoredNode(t *testing.T, panda, folder string, network, i int) storedNode {
 	if runtime.GOOS != "linux" {
 		t.Skip("only Linux routes all of 127.0.0.0/8 to loopback")
@@ -163,7 +164,7 @@ func launchStoredCluster(t *testing.T, panda, folder string, network int) (nodes
 	return nodes
 }
 
-// TestClusterStoredBy030: three nodes form their cluster again from their folders, and serve all keys.
+// TestClusterStoredBy030 checks that three nodes re-form their cluster from their folders, and serve all keys.
 func TestClusterStoredBy030(t *testing.T) {
 	t.Parallel()
 	for name, network := range map[string]int{"cluster-killed": 1, "cluster-stopped": 2} {
@@ -181,8 +182,8 @@ func TestClusterStoredBy030(t *testing.T) {
 	}
 }
 
-// offeredToOperators starts a node that serves everything, and returns the names that monitoring and clients see,
-// by the file of testdata/0.3.0 that lists them.
+// offeredToOperators starts a node that serves everything, and returns the names that monitoring and clients see. The
+// result is keyed by the file in testdata/0.3.0 that lists those names.
 func offeredToOperators(t *testing.T, panda string) map[string]map[string]bool {
 	folder, admin, redis := t.TempDir(), ports.Address(t), ports.Address(t)
 	r := launchProgram(t, exec.Command(panda, "serve", "--listen", ports.Address(t), "--redis-listen", redis, "--admin", admin, "--data", t.TempDir(),

@@ -72,7 +72,7 @@ func (m *manager) signs(p *pulse) {
 	}
 }
 
-// reloading brackets a reload, for Type=notify-reload.
+// reloading notifies systemd before and after a reload, for Type=notify-reload.
 func (m *manager) reloading(reload func()) {
 	if m == nil {
 		reload()

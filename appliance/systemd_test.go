@@ -49,7 +49,7 @@ func (s *supervisor) nextMessage(within time.Duration) string {
 	return string(b[:n])
 }
 
-// expect waits for a message that matches, over signs of life.
+// expect waits for a matching message, and skips watchdog notifications.
 func (s *supervisor) expect(t *testing.T, pattern string) {
 	t.Helper()
 	for {
@@ -63,7 +63,7 @@ func (s *supervisor) expect(t *testing.T, pattern string) {
 	}
 }
 
-// serveCommand is panda serve at a free port and without an admin port.
+// serveCommand returns a panda serve command with a free port and no admin port.
 func serveCommand(t *testing.T, args ...string) *exec.Cmd {
 	all := []string{"serve", "--listen", "127.0.0.1", "--port", "-1", "--admin", "", "--log-format", "text"}
 	return exec.Command(program(t, "panda"), append(all, args...)...)
@@ -81,7 +81,7 @@ func TestSystemdIsTold(t *testing.T) {
 		s.expect(t, `^READY=1\nSTATUS=serving memcache`)
 		for range 2 {
 			if m := s.nextMessage(patience); m != "WATCHDOG=1" {
-				t.Errorf("received %q, want a sign of life", m)
+				t.Errorf("received %q, want a watchdog notification", m)
 			}
 		}
 		r.Process.Signal(syscall.SIGHUP)
@@ -95,8 +95,8 @@ func TestSystemdIsTold(t *testing.T) {
 	}
 }
 
-// TestEnvironmentOfTheStartIsTaken checks that child processes do not inherit the startup variables.
-func TestEnvironmentOfTheStartIsTaken(t *testing.T) {
+// TestStartupVariablesAreNotInherited checks that child processes do not inherit the startup variables.
+func TestStartupVariablesAreNotInherited(t *testing.T) {
 	s := newSupervisor(t, filepath.Join(t.TempDir(), "notify"))
 	t.Setenv("NOTIFY_SOCKET", s.address)
 	t.Setenv("WATCHDOG_USEC", "1000000")
@@ -164,7 +164,7 @@ func TestHungLoop(t *testing.T) {
 		status, body, err := ask(n, "/healthz")
 		return err == nil && status == http.StatusServiceUnavailable && strings.Contains(body, "hangs")
 	})
-	for s.nextMessage(time.Millisecond) != "" { // what was sent before
+	for s.nextMessage(time.Millisecond) != "" { // drain the messages that were sent earlier
 	}
 	if m := s.nextMessage(3 * m.watchdog); m != "" {
 		t.Errorf("received %q while a loop hangs", m)
@@ -172,7 +172,7 @@ func TestHungLoop(t *testing.T) {
 	close(release)
 	untilHealth(t, n, http.StatusOK, "ok\n")
 	if m := s.nextMessage(patience); m != "WATCHDOG=1" {
-		t.Errorf("received %q after the loop came back", m)
+		t.Errorf("received %q after the loop recovered", m)
 	}
 }
 
@@ -220,7 +220,7 @@ func TestSocketActivation(t *testing.T) {
 	}
 	if c, err := net.Dial("tcp", free); err == nil {
 		c.Close()
-		t.Error("the configuration's address is served, too")
+		t.Error("the configured address is served too")
 	}
 	r.Process.Signal(syscall.SIGTERM)
 	if code := r.exit(t); code != 0 {
@@ -287,8 +287,8 @@ func TestActivatedSocketsAreProtected(t *testing.T) {
 	}
 }
 
-// TestNamesOfSocketsGoOver checks that the next process gets all sockets, with any FileDescriptorName unchanged.
-func TestNamesOfSocketsGoOver(t *testing.T) {
+// TestSocketNamesSurviveUpgrade checks that the next process gets all sockets, with any FileDescriptorName unchanged.
+func TestSocketNamesSurviveUpgrade(t *testing.T) {
 	file, err := listenLoopback(t, "tcp", "127.0.0.1:0").(*net.TCPListener).File()
 	if err != nil {
 		t.Fatal(err)
@@ -317,9 +317,9 @@ func TestNamesOfSocketsGoOver(t *testing.T) {
 	}
 }
 
-// TestActivatedSocketsAreWarnedOf checks that warnings concern systemd's addresses, not the configured ones, which are
+// TestWarningsCoverActivatedSockets checks that warnings concern systemd's addresses, not the configured ones, which are
 // not bound.
-func TestActivatedSocketsAreWarnedOf(t *testing.T) {
+func TestWarningsCoverActivatedSockets(t *testing.T) {
 	for address, want := range map[string]string{"127.0.0.1:0": "listening on loopback only, as the socket unit says", "0.0.0.0:0": "socket unit restrict it, not -l"} {
 		l := listenLoopback(t, "tcp4", address)
 		r := activated(t, exec.Command(program(t, "panda"), "serve", "--port", "-1", "--admin", "", "--log-format", "text"), "", l)
@@ -332,8 +332,8 @@ func TestActivatedSocketsAreWarnedOf(t *testing.T) {
 	}
 }
 
-// TestSocketsThatAreNone are refused by name.
-func TestSocketsThatAreNone(t *testing.T) {
+// TestInvalidInheritedSockets checks that passed descriptors that are not usable sockets are refused by name.
+func TestInvalidInheritedSockets(t *testing.T) {
 	null, err := os.Open(os.DevNull)
 	if err != nil {
 		t.Fatal(err)

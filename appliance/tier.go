@@ -28,7 +28,7 @@ const (
 
 var tierBuckets = map[string]tier.Bucket{
 	"": tier.Default, "default": tier.Default, "compact": tier.Compacted, "chunked": tier.Chunked, "lowttl": tier.LowTTL, "low_ttl": tier.LowTTL,
-	"coldcompact": tier.Compacted, "old": tier.Compacted, // compaction moves what is old
+	"coldcompact": tier.Compacted, "old": tier.Compacted, // compaction moves old values
 }
 
 // tierField is the field of the saved state that describes the contents of the flash files.
@@ -76,7 +76,7 @@ func (n *Node) openTier() (err error) {
 	if n.tier, err = tier.Open(c); err != nil {
 		return fmt.Errorf("%w: %w", ErrFlash, err)
 	}
-	memcache.UseTier(n.store, n.tier, &n.config.Memcache.Settings, true) // until sessions do
+	memcache.UseTier(n.store, n.tier, &n.config.Memcache.Settings, true) // applies the settings until the sessions take over
 	s := n.tier.Stats()
 	if names := n.tier.NotKept(); c.Kept != "" && len(names) > 0 {
 		n.log.Warn("[flash] the files have changed since the memory was saved: dropping the values in them", "files", names)
@@ -146,14 +146,14 @@ func readersOf(f *config.Flash) int {
 	return min(max(f.Threads*max(f.Depth, 1), flashReaders), flashReadersMax)
 }
 
-// waking prevents wakeups of loops that have stopped. A read may complete after its connection has closed, and after
-// its loop has ended.
+// waking prevents wakeups of loops that have stopped. A read may complete after its connection has closed, and even
+// after its loop has ended.
 type waking struct {
 	lock  sync.RWMutex
 	ended bool
 }
 
-// wake has a loop resume its parked sessions. Any goroutine may call it.
+// wake makes a loop resume its parked sessions. Any goroutine may call it.
 func (n *Node) wake(loop int) {
 	n.waking.lock.RLock()
 	if !n.waking.ended {
@@ -172,7 +172,7 @@ func (n *Node) stopWaking() {
 	}
 }
 
-// endTierLoops releases the flash reads that the stopped loops have left behind, so that nothing waits for them.
+// endTierLoops releases the flash reads that were still pending when the loops stopped, so that nothing waits for them.
 func (n *Node) endTierLoops() error {
 	if n.tier == nil {
 		return nil

@@ -23,8 +23,8 @@ func flashValue(i int) string {
 	return strings.Repeat(fmt.Sprintf("%d.", i), 1+(300+i*37%5000)/len(fmt.Sprintf("%d.", i)))
 }
 
-// storeOnFlash stores more than memory holds. What a slow disk did not take in time was evicted, and is
-// stored again.
+// storeOnFlash stores more data than fits in memory. It stores again any items that were evicted because the disk was
+// too slow.
 func storeOnFlash(t *testing.T, c net.Conn, count int) {
 	t.Helper()
 	missing := make([]int, count)
@@ -53,8 +53,8 @@ func storeOnFlash(t *testing.T, c net.Conn, count int) {
 	}
 }
 
-// More than memory holds is all there, over real sockets and on a real disk; clients
-// that go away in the middle, and a node that stops, leave nothing behind.
+// Data that exceeds the memory is fully readable, over real sockets and on a real disk. Nothing leaks when clients
+// disconnect in the middle of a request, or when the node stops.
 func TestFlash(t *testing.T) {
 	file := filepath.Join(t.TempDir(), "flash")
 	n := start(t, flashFlags+file+":128m")
@@ -87,7 +87,7 @@ func TestFlash(t *testing.T) {
 					return
 				}
 			}
-			if client%2 == 0 { // what it asks for last, it does not wait for
+			if client%2 == 0 { // the client does not wait for its last reply
 				io.WriteString(c, "get key1 key2 key3 key4 key5 key6 key7\r\n")
 			}
 		})
@@ -120,6 +120,6 @@ func TestFlashRefused(t *testing.T) {
 		}
 	}
 	if _, err := os.Stat(filepath.Join(folder, "none")); err == nil {
-		t.Error("a folder was made")
+		t.Error("a folder was created")
 	}
 }

@@ -17,7 +17,7 @@ import (
 type certificates struct {
 	config  *config.TLS
 	tickets bool
-	suites  []uint16 // of TLS 1.2 and before; nil: Go's
+	suites  []uint16 // for TLS 1.2 and earlier; nil: Go's defaults
 
 	mu          sync.Mutex // serializes reloads
 	current     atomic.Pointer[policies]
@@ -44,7 +44,7 @@ func loadCertificates(c *config.Config) (*certificates, error) {
 		}
 		return os.ReadFile(name)
 	}
-	if _, err := readTLSFiles(c.TLS, read); err != nil { // first, as with memcached
+	if _, err := readTLSFiles(c.TLS, read); err != nil { // check the files first, as memcached does
 		return nil, err
 	}
 	var err error

@@ -27,7 +27,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 )
 
-// authority is who signs, in a folder of files.
+// An authority is a CA with its files in a folder.
 type authority struct {
 	t    *testing.T
 	dir  string
@@ -78,7 +78,7 @@ func (a *authority) write(name, kind string, der []byte) {
 	}
 }
 
-// issue writes name.pem and name.key, and returns what a client shows.
+// issue writes name.pem and name.key, and returns the certificate for a client to present.
 func (a *authority) issue(name string) tls.Certificate {
 	a.t.Helper()
 	key, err := ecdsa.GenerateKey(elliptic.P256(), rand.Reader)
@@ -100,20 +100,20 @@ func (a *authority) issue(name string) tls.Certificate {
 	return tls.Certificate{Certificate: [][]byte{cert.Raw}, PrivateKey: key}
 }
 
-// flags are those of a server with name's certificate.
+// flags returns the flags of a server that uses the named certificate.
 func (a *authority) flags(name string) string {
 	return fmt.Sprintf("-t 1 -p -1 -Z -o ssl_chain_cert=%s,ssl_key=%s", a.file(name+".pem"), a.file(name+".key"))
 }
 
-// trusts is the settings of a client that believes a.
+// trusts returns the TLS settings of a client that trusts the authority a.
 func (a *authority) trusts(own ...tls.Certificate) *tls.Config {
 	pool := x509.NewCertPool()
 	pool.AddCert(a.cert)
 	return &tls.Config{RootCAs: pool, ServerName: "127.0.0.1", Certificates: own, MinVersion: tls.VersionTLS10}
 }
 
-// dialTLS connects to one of a node's addresses, and asks whether it is served:
-// in TLS 1.3 a client that is refused learns it later than its own handshake.
+// dialTLS connects to one of a node's addresses, and sends a request to check that it is served. In TLS 1.3, a client
+// learns of a refusal only after its own handshake has finished.
 func dialTLS(t *testing.T, a net.Addr, c *tls.Config) (*tls.Conn, error) {
 	t.Helper()
 	conn := tls.Client(dial(t, a), c)
@@ -133,7 +133,7 @@ func mustDialTLS(t *testing.T, a net.Addr, c *tls.Config) *tls.Conn {
 	return conn
 }
 
-// shown is the name in the certificate that a server showed.
+// shown returns the name in the certificate that a server presented.
 func shown(c *tls.Conn) string { return c.ConnectionState().PeerCertificates[0].Subject.CommonName }
 
 func TestTLSListeners(t *testing.T) {
@@ -162,7 +162,7 @@ func TestTLSListeners(t *testing.T) {
 		for _, version := range []uint16{tls.VersionTLS12, tls.VersionTLS13} {
 			config := a.trusts()
 			config.MaxVersion = version
-			if len(c.own) > 0 { // shown whatever authorities the server names
+			if len(c.own) > 0 { // present the certificate regardless of which CAs the server lists
 				config.GetClientCertificate = func(*tls.CertificateRequestInfo) (*tls.Certificate, error) { return &c.own[0], nil }
 			}
 			conn, err := dialTLS(t, c.addr, config)
@@ -176,7 +176,7 @@ func TestTLSListeners(t *testing.T) {
 	}
 }
 
-// TestTLSVerifyModes: which clients each ssl_verify_mode lets in.
+// TestTLSVerifyModes checks which clients each ssl_verify_mode admits.
 func TestTLSVerifyModes(t *testing.T) {
 	a := newAuthority(t, "authority")
 	a.issue("server")
@@ -199,7 +199,7 @@ func TestTLSWithoutAuthorities(t *testing.T) {
 	client := a.issue("server")
 	n := start(t, a.flags("server")+",ssl_verify_mode=2")
 	if _, err := dialTLS(t, n.Addrs()[0], a.trusts(client)); err == nil {
-		t.Error("a client is believed although no authority is")
+		t.Error("a client certificate is accepted although no CA is trusted")
 	}
 }
 
@@ -230,7 +230,7 @@ func TestTLSCiphers(t *testing.T) {
 	}
 	config.CipherSuites = []uint16{tls.TLS_ECDHE_ECDSA_WITH_AES_128_GCM_SHA256}
 	if _, err := dialTLS(t, n.Addrs()[0], config); err == nil {
-		t.Error("a cipher that is not listed was taken")
+		t.Error("a cipher that is not listed was accepted")
 	}
 }
 
@@ -243,8 +243,7 @@ func TestNoCipher(t *testing.T) {
 	}
 }
 
-// TestTLSFilesThatAreWrong compares sentences with those that memcached 1.6.18
-// prints, with OpenSSL 3.0.
+// TestTLSFilesThatAreWrong compares the error messages with those of memcached 1.6.18 with OpenSSL 3.0.
 func TestTLSFilesThatAreWrong(t *testing.T) {
 	a := newAuthority(t, "authority")
 	a.issue("server")
@@ -328,7 +327,7 @@ func TestKeysOfAllKinds(t *testing.T) {
 		a.write("kind.der", "", key.der)
 		for _, flags := range []string{a.flags("kind"), strings.Replace(a.flags("kind"), ".key", ".der", 1) + ",ssl_keyformat=2"} {
 			if got := shown(mustDialTLS(t, start(t, flags).Addrs()[0], a.trusts())); got != kind {
-				t.Errorf("%s is shown, want %s", got, kind)
+				t.Errorf("the server presented %s, want %s", got, kind)
 			}
 		}
 	}
@@ -384,11 +383,11 @@ func TestTLSRefresh(t *testing.T) {
 	files("next")
 	exchange(t, old, "refresh_certs\r\n", "OK\r\n")
 	if got := shown(mustDialTLS(t, addr, a.trusts())); got != "next" {
-		t.Errorf("%s is shown, want next", got)
+		t.Errorf("the server presented %s, want next", got)
 	}
 	resumed := mustDialTLS(t, addr, config)
 	if !resumed.ConnectionState().DidResume || shown(resumed) != "server" {
-		t.Errorf("a session of before: resumed %v, of %s", resumed.ConnectionState().DidResume, shown(resumed))
+		t.Errorf("an earlier session: resumed %v, with the certificate %s", resumed.ConnectionState().DidResume, shown(resumed))
 	}
 	if err := os.Remove(a.file("server.key")); err != nil {
 		t.Fatal(err)
@@ -397,12 +396,12 @@ func TestTLSRefresh(t *testing.T) {
 		" : error:80000002:system library::No such file or directory\r\nMN\r\n")
 	n.reload()
 	if got := shown(mustDialTLS(t, addr, a.trusts())); got != "next" {
-		t.Errorf("%s is shown after a failure, want next", got)
+		t.Errorf("after a failed reload the server presented %s, want next", got)
 	}
 	files("third")
 	n.reload()
 	if got := shown(mustDialTLS(t, addr, a.trusts())); got != "third" {
-		t.Errorf("%s is shown, want third", got)
+		t.Errorf("the server presented %s, want third", got)
 	}
 	exchange(t, old, "mn\r\n", "MN\r\n")
 }
@@ -464,7 +463,7 @@ func TestTLSKeyOfRoot(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := certs.refresh(); err == nil {
-		t.Error("what is gone was read again")
+		t.Error("the reload succeeded although the files are gone")
 	}
 }
 

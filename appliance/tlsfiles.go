@@ -202,7 +202,7 @@ func (f *tlsFiles) readAuthorities(name string, read func(string) ([]byte, error
 	return ""
 }
 
-// appendIssuers appends the certificates of list that lead from last to its root.
+// appendIssuers appends the certificates from `list` that form the chain from the certificate `last` to its root.
 func appendIssuers(chain [][]byte, last *x509.Certificate, list []*x509.Certificate) [][]byte {
 	for range chainMax {
 		issuer := issuerOf(last, list)

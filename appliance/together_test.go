@@ -37,14 +37,14 @@ func TestNumbersOfBoth(t *testing.T) {
 	_, m, r := startBoth(t, "")
 	exchange(t, m, "set n 5 0 3\r\n100\r\ndecr n 1\r\nget n\r\n", "STORED\r\n99\r\nVALUE n 5 3\r\n99 \r\nEND\r\n")
 	exchange(t, r, "GET n\r\nSTRLEN n\r\nINCR n\r\nINCR n\r\n", "$2\r\n99\r\n:2\r\n:100\r\n:101\r\n")
-	exchange(t, m, "incr n 1\r\nget n\r\n", "102\r\nVALUE n 0 3\r\n102\r\nEND\r\n") // what Redis writes has no flags
-	exchange(t, m, "set n 0 0 3\r\n99 \r\n", "STORED\r\n")                          // blanks that a client wrote are its own
+	exchange(t, m, "incr n 1\r\nget n\r\n", "102\r\nVALUE n 0 3\r\n102\r\nEND\r\n") // an item that Redis writes has no flags
+	exchange(t, m, "set n 0 0 3\r\n99 \r\n", "STORED\r\n")                          // blanks that a client wrote are part of the value
 	exchange(t, r, "STRLEN n\r\nINCR n\r\n", ":3\r\n-ERR value is not an integer or out of range\r\n")
 	exchange(t, r, "SET n -5\r\n", "+OK\r\n")
 	exchange(t, m, "incr n 1\r\n", "CLIENT_ERROR cannot increment or decrement non-numeric value\r\n")
 }
 
-// TestTokensOfBoth: a cas fails when the other protocol's clients have changed the key, and only then.
+// TestTokensOfBoth checks that a cas fails if, and only if, a client of the other protocol has changed the key.
 func TestTokensOfBoth(t *testing.T) {
 	_, m, r := startBoth(t, "")
 	token := func() (cas int) {
@@ -122,8 +122,8 @@ func TestFlashOfBoth(t *testing.T) {
 	}
 }
 
-// TestLimitsAreEachProtocols checks that Redis's client limits, even if changed at run time, do not affect memcache.
-func TestLimitsAreEachProtocols(t *testing.T) {
+// TestClientLimitsArePerProtocol checks that Redis's client limits, even if changed at run time, do not affect memcache.
+func TestClientLimitsArePerProtocol(t *testing.T) {
 	n, m, r := startBoth(t, "")
 	exchange(t, r, "CONFIG SET maxclients 1 timeout 1\r\n", "+OK\r\n")
 	exchange(t, dial(t, n.Addrs()[1]), "", "-ERR max number of clients reached\r\n")

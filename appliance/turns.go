@@ -15,7 +15,7 @@ type turns struct {
 	net    *netio.Server
 	busy   []atomic.Uint64 // odd while the loop is in a turn
 	asked  atomic.Uint64
-	passed []atomic.Uint64 // by each loop
+	passed []atomic.Uint64 // for each loop, the last value of the field `asked` that the loop has seen
 	idle   [2]*os.File     // a pipe that is never written; loops watch it to get a callback after each batch
 }
 

@@ -26,6 +26,6 @@ func TestTurnsEnd(t *testing.T) {
 	n := startMember(t, "host")
 	before := n.turns.busy[0].Load()
 	if n.turns.woken(); n.turns.busy[0].Load() == before {
-		t.Error("a loop that was woken has not said so")
+		t.Error("a woken loop has not acknowledged its wakeup")
 	}
 }

@@ -89,14 +89,14 @@ type succession struct {
 	child   *child
 	lines   chan string
 	changes config.Carried // what clients had changed when the successor was started
-	carried *os.File       // the same, for the successor
+	carried *os.File       // the file that passes those changes to the successor
 	left    bool           // this node has stopped
 	memory  *slab.Handover // offered to the successor; nil: nothing
 	spare   []*givenSocket // duplicates of the listeners, for a restart of this process
-	waiting syscall.Signal // arrived after the node stopped, and is held for the next process; 0: none
+	waiting syscall.Signal // a signal that arrived after the node stopped, and is held for the next process; 0: none
 
-	takesChanges bool   // the successor has said that it reads carried
-	releaseSlave func() // of checkChanges; may be nil
+	takesChanges bool   // the successor has announced that it reads the file of run-time changes
+	releaseSlave func() // releases the slave, which checkChanges has put on hold; may be nil
 }
 
 // step logs a step and reports it to the requester.
@@ -262,7 +262,7 @@ func (s *succession) keepListeners() error {
 	return nil
 }
 
-// leave stops this node, and logs any error with the text complaint.
+// leave stops this node. If that fails, it logs the error with the message given in `complaint`.
 func (s *succession) leave(complaint string) {
 	s.left = true
 	s.node.drainMySQL()
@@ -393,7 +393,7 @@ func (p *process) awaitMemory() error {
 		return err
 	}
 	p.launch.parent.say(sayChanges)
-	if !exclusive(&p.config) && (p.config.MySQL.DataDir == "" || p.launch.memory != nil) { // with memory, takeMemory asks
+	if !exclusive(&p.config) && (p.config.MySQL.DataDir == "" || p.launch.memory != nil) { // in a memory handover, takeMemory sends the request
 		return nil
 	}
 	p.launch.parent.say(sayMemory)

@@ -20,10 +20,10 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// needUpgrades skips where nodes cannot be asked.
+// needUpgrades skips the test on systems that do not support panda upgrade.
 func needUpgrades(t *testing.T) {
 	if !peersKnown {
-		t.Skip("skipped: panda upgrade is for Linux")
+		t.Skip("skipped: panda upgrade requires Linux")
 	}
 }
 
@@ -33,7 +33,7 @@ func askUpgrade(t *testing.T, args ...string) (code int, printed string) {
 	return runProgram(t, exec.Command(program(t, "panda"), append([]string{"upgrade"}, args...)...))
 }
 
-// upgradeTo asks process pid for an upgrade, and returns the process that serves then.
+// upgradeTo asks process pid for an upgrade, and returns the process that serves afterwards.
 func upgradeTo(t *testing.T, pid int, args ...string) int {
 	t.Helper()
 	next, _ := upgradeWithReport(t, pid, args...)
@@ -49,11 +49,11 @@ func upgradeWithReport(t *testing.T, pid int, args ...string) (next int, printed
 		t.Fatalf("panda upgrade: exit code %d: %s", code, printed)
 	}
 	t.Cleanup(func() { syscall.Kill(next, syscall.SIGKILL) })
-	testenv.Await(t, "the end of the old process", func() bool { return !alive(pid) })
+	testenv.Await(t, "the old process to exit", func() bool { return !alive(pid) })
 	return next, printed
 }
 
-// A visitor connects, stores, reads and leaves, over and over.
+// A visitor is a client that repeatedly connects, stores, reads and disconnects.
 type visitor struct {
 	network, address string
 	visits           int
@@ -91,8 +91,7 @@ func (v *visitor) visit(key string) error {
 	return nil
 }
 
-// whileVisited runs f while clients come and go all the time, and returns the
-// longest that one of them waited.
+// whileVisited runs f while clients constantly connect and disconnect, and returns the longest wait of any client.
 func whileVisited(t *testing.T, addresses [][2]string, f func()) (longest time.Duration) {
 	t.Helper()
 	var done atomic.Bool
@@ -128,7 +127,7 @@ func startNodeProcess(t *testing.T, args ...string) (r *running, folder, address
 	cmd.Env = append(os.Environ(), "MEMCACHED_PORT_FILENAME="+ports)
 	r = launchProgram(t, cmd)
 	port := portOf(t, ports)
-	testenv.Await(t, "a node that can be asked for an upgrade", func() bool {
+	testenv.Await(t, "the node to accept upgrade requests", func() bool {
 		pids, _ := Nodes()
 		return !peersKnown || slices.Contains(pids, r.Process.Pid)
 	})
@@ -145,7 +144,7 @@ func TestUpgradeRefusesNobody(t *testing.T) {
 		for range 3 {
 			next := upgradeTo(t, pid)
 			if got := serverPID("tcp", address); got != next {
-				t.Errorf("process %d serves, not %d", got, next)
+				t.Errorf("process %d is serving, want %d", got, next)
 			}
 			if text, err := os.ReadFile(filepath.Join(folder, "pid")); string(text) != strconv.Itoa(next)+"\n" {
 				t.Errorf("the pid file says %q (%v), not %d", text, err, next)
@@ -166,7 +165,7 @@ func TestUpgradeOfDaemon(t *testing.T) {
 	if err := syscall.Kill(pid, syscall.SIGUSR2); err != nil {
 		t.Fatal(err)
 	}
-	testenv.Await(t, "the end of the old process", func() bool { return !alive(pid) })
+	testenv.Await(t, "the old process to exit", func() bool { return !alive(pid) })
 	next := serverPID("tcp", address)
 	if next == 0 || next == pid {
 		t.Fatalf("process %d serves", next)
@@ -176,7 +175,7 @@ func TestUpgradeOfDaemon(t *testing.T) {
 		t.Errorf("the pid file says %q (%v), not %d", text, err, next)
 	}
 	if folder := openFile(t, next, "cwd"); folder != "/" {
-		t.Errorf("the successor stays in %s", folder)
+		t.Errorf("the successor's working directory is still %s", folder)
 	}
 	endProcess(t, next)
 	if _, err := os.Lstat(pidFile); !os.IsNotExist(err) {
@@ -201,7 +200,7 @@ func TestUpgradeThatFails(t *testing.T) {
 			t.Errorf("%s: exit code %d, and\n%s\nwant %s", args, code, printed, want)
 		}
 		if got := serverPID("tcp", address); got != pid {
-			t.Fatalf("process %d serves, not %d", got, pid)
+			t.Fatalf("process %d is serving, want %d", got, pid)
 		}
 	}
 	check("no such file or directory", "--binary", filepath.Join(folder, "nothing"))
@@ -246,8 +245,8 @@ func testUpgradeWithMemoryFile(t *testing.T, args []string) {
 	endProcess(t, pid)
 }
 
-// TestUpgradeKeepsItems of a plain cache, whatever their size, and a flush_all that is
-// yet to come. A program that cannot take them is refused, unless that is wanted.
+// TestUpgradeKeepsItems checks that an upgrade keeps a plain cache's items of any size, and a pending flush_all. A
+// program that cannot take the items over is refused, unless the request allows the loss.
 func TestUpgradeKeepsItems(t *testing.T) {
 	needUpgrades(t)
 	r, folder, address := startNodeProcess(t)
@@ -317,9 +316,9 @@ func TestUpgradeThatFailsKeepsItems(t *testing.T) {
 	check("the old one restarts", "--binary", script(t, "echo memory items >&3\nread go <&3\nexit 1\n"))
 }
 
-// TestUpgradeToWhatItemsDoNotFit checks that a successor whose settings do not fit the items is refused, unless the
+// TestUpgradeToIncompatibleItemSettings checks that a successor whose settings do not fit the items is refused, unless the
 // request allows an empty start.
-func TestUpgradeToWhatItemsDoNotFit(t *testing.T) {
+func TestUpgradeToIncompatibleItemSettings(t *testing.T) {
 	needUpgrades(t)
 	for _, args := range [][]string{nil, {"--memory-file", filepath.Join(t.TempDir(), "memory")}} {
 		file := filepath.Join(t.TempDir(), "panda.toml")
@@ -382,9 +381,9 @@ func TestUpgradeThatFailsAfterSaving(t *testing.T) {
 		}
 	})
 	if got := serverPID("tcp", address); got != r.Process.Pid {
-		t.Errorf("process %d serves, not %d", got, r.Process.Pid)
+		t.Errorf("process %d is serving, want %d", got, r.Process.Pid)
 	}
-	upgradeTo(t, r.Process.Pid) // and can be upgraded
+	upgradeTo(t, r.Process.Pid) // it can still be upgraded
 }
 
 // successorOf starts a program as the successor of a process that runs the test.
@@ -416,7 +415,7 @@ func script(t *testing.T, text string) string {
 // TestListenersThatCannotBeKept checks that a node that could not restart does not give its memory away.
 func TestListenersThatCannotBeKept(t *testing.T) {
 	n := start(t, "-l 127.0.0.1 -p -1 -e "+filepath.Join(t.TempDir(), "memory")+" -m 16")
-	n.adminSocket = &givenSocket{fd: -1} // the second: it cannot be duplicated
+	n.adminSocket = &givenSocket{fd: -1} // the second listener, which cannot be duplicated
 	s := successorOf(t, &process{node: n}, script(t, "read go <&3\n"))
 	served, err := s.hear(sayMemory)
 	if served || !errors.Is(err, syscall.EBADF) {
@@ -428,8 +427,8 @@ func TestListenersThatCannotBeKept(t *testing.T) {
 	exchange(t, dial(t, n.Addrs()[0]), "set a 0 0 1\r\nx\r\n", "STORED\r\n")
 }
 
-// signalWhileNobodyServes has a node upgraded to a successor that takes the
-// memory, and sends the node a signal before it does what comes then.
+// signalWhileNobodyServes upgrades a node to a successor that takes the memory, and sends the node a signal before the
+// successor continues.
 func signalWhileNobodyServes(t *testing.T, node *running, signal syscall.Signal, then string) (pid int, err error) {
 	t.Helper()
 	seen := filepath.Join(t.TempDir(), "seen")
@@ -446,9 +445,9 @@ func signalWhileNobodyServes(t *testing.T, node *running, signal syscall.Signal,
 	})
 }
 
-// TestSignalWhileTheMemoryGoesOver is for the successor, which is not killed with
-// the memory in its hands.
-func TestSignalWhileTheMemoryGoesOver(t *testing.T) {
+// TestSignalDuringMemoryHandover checks that a signal during the transfer is forwarded to the successor, and that the
+// successor is not killed while it holds the memory.
+func TestSignalDuringMemoryHandover(t *testing.T) {
 	needUpgrades(t)
 	r, folder, _ := startNodeProcess(t, "--memory-file", filepath.Join(t.TempDir(), "memory"))
 	told := filepath.Join(folder, "told")
@@ -460,14 +459,14 @@ func TestSignalWhileTheMemoryGoesOver(t *testing.T) {
 	if code := r.exit(t); code != 0 {
 		t.Errorf("exit code %d", code)
 	}
-	testenv.Await(t, "the end of the successor", func() bool { return !alive(pid) })
+	testenv.Await(t, "the successor to exit", func() bool { return !alive(pid) })
 	if _, err := os.Lstat(told); err != nil {
 		t.Errorf("the successor did not receive the signal: %v", err)
 	}
 }
 
-// TestSignalBeforeTheStartAnew checks that the restarted process handles a pending signal: it saves and exits.
-func TestSignalBeforeTheStartAnew(t *testing.T) {
+// TestSignalBeforeSelfRestart checks that the restarted process handles a pending signal: it saves and exits.
+func TestSignalBeforeSelfRestart(t *testing.T) {
 	needUpgrades(t)
 	file := filepath.Join(t.TempDir(), "memory")
 	r, _, address := startNodeProcess(t, "--memory-file", file)
@@ -486,7 +485,7 @@ func TestSignalBeforeTheStartAnew(t *testing.T) {
 	}
 }
 
-// TestSuccessorPutsTheMemoryBack when it is not to serve any more.
+// TestSuccessorPutsTheMemoryBack checks that a successor saves the memory again if the upgrade is canceled.
 func TestSuccessorPutsTheMemoryBack(t *testing.T) {
 	w := newWarm(t)
 	w.start()
@@ -511,9 +510,9 @@ func TestSuccessorPutsTheMemoryBack(t *testing.T) {
 	w.expect("get kept", keptIsThere)
 }
 
-// TestDaemonThatStartsAnew is the daemon that it was: the process stays, in its
-// session, and in its pid file.
-func TestDaemonThatStartsAnew(t *testing.T) {
+// TestDaemonRestartsItself checks that a daemon that restarts itself keeps its process ID, its session and its pid
+// file.
+func TestDaemonRestartsItself(t *testing.T) {
 	needUpgrades(t)
 	pid, address, pidFile := startDaemon(t, "-e", filepath.Join(t.TempDir(), "memory"))
 	binary := script(t, "echo memory >&3\nread go <&3\nexit 1\n")
@@ -521,7 +520,7 @@ func TestDaemonThatStartsAnew(t *testing.T) {
 		t.Errorf("exit code %d: %s", code, printed)
 	}
 	if got := serverPID("tcp", address); got != pid {
-		t.Errorf("process %d serves, not %d", got, pid)
+		t.Errorf("process %d is serving, want %d", got, pid)
 	}
 	if text, err := os.ReadFile(pidFile); string(text) != strconv.Itoa(pid)+"\n" {
 		t.Errorf("the pid file says %q (%v), not %d", text, err, pid)
@@ -556,12 +555,11 @@ func TestUpgradeIsForTheNodesOwnUser(t *testing.T) {
 		}
 	}()
 	if _, err := RequestUpgrade(4194305, UpgradeOptions{}, func(string) {}); err == nil || !strings.Contains(err.Error(), errNotTheNode.Error()) {
-		t.Errorf("asked a process that is not the node: %v", err)
+		t.Errorf("an upgrade request to a process that is not the node: %v", err)
 	}
 }
 
-// TestUpgradeUnderSystemd: the manager learns which process is the main one,
-// before the old one ends.
+// TestUpgradeUnderSystemd checks that the service manager learns the new main process before the old one exits.
 func TestUpgradeUnderSystemd(t *testing.T) {
 	needUpgrades(t)
 	s := newSupervisor(t, filepath.Join(t.TempDir(), "notify"))
@@ -574,7 +572,7 @@ func TestUpgradeUnderSystemd(t *testing.T) {
 	s.expect(t, fmt.Sprintf(`^MAINPID=%d$`, next))
 	s.expect(t, `^READY=1`)
 	if m := s.nextMessage(patience); m != "WATCHDOG=1" {
-		t.Errorf("received %q, want a sign of life", m)
+		t.Errorf("received %q, want a watchdog notification", m)
 	}
 	if got := serverPID("tcp", tcp.Addr().String()); got != next {
 		t.Errorf("systemd's socket is served by process %d, not %d", got, next)
@@ -583,9 +581,9 @@ func TestUpgradeUnderSystemd(t *testing.T) {
 	s.expect(t, `^STOPPING=1$`)
 }
 
-// TestUpgradeThatWouldEndMore checks that an upgrade is refused at once if the old process's exit would stop the new
+// TestUpgradeRefusedIfExitWouldStopSuccessor checks that an upgrade is refused at once if the old process's exit would stop the new
 // one too: in a container's first process, or in a unit whose manager cannot be notified.
-func TestUpgradeThatWouldEndMore(t *testing.T) {
+func TestUpgradeRefusedIfExitWouldStopSuccessor(t *testing.T) {
 	for want, l := range map[error]*launch{errFirst: {first: true}, errUnit: {unit: true}} {
 		log, _ := newLog(new(safeBuffer), "text", 0)
 		var told upgradeReply

@@ -17,9 +17,9 @@ import (
 	"github.com/pandabeardb/panda/appliance/predecessor"
 )
 
-// requesterPrefix and a node's process id are an abstract Unix socket at which panda upgrade listens, because a node of
-// 1.0.0-rc1 or earlier relays nothing between that command and the successor. The command sends its UpgradeOptions as a
-// line of JSON, and the successor answers with its warnings, one on each line.
+// requesterPrefix, followed by a node's process ID, names the abstract Unix socket on which panda upgrade listens. The
+// socket is needed because a node of 1.0.0-rc1 or earlier relays nothing between that command and the successor. The
+// command sends its UpgradeOptions as a line of JSON, and the successor answers with its warnings, one per line.
 const requesterPrefix = "@panda/requester/"
 
 // warningBytesMax is room for the names of thousands of tables.
@@ -33,13 +33,13 @@ func lossError(verb string, losses []string) error {
 func (s *succession) findLosses() []string {
 	losses := s.node.mysql.UpgradeLosses(s.takesChanges)
 	if names := s.node.runtimeChanges().Names(); !s.takesChanges && len(names) > 0 {
-		losses = append(losses, "the run-time changes of "+strings.Join(names, ", ")+", which the new program does not take")
+		losses = append(losses, "the run-time changes of "+strings.Join(names, ", ")+", which the new program does not accept")
 	}
 	return losses
 }
 
-// checkChanges refuses to lose run-time changes or the rows of MEMORY tables, unless the request allows that. From here on
-// the slave creates no temporary table.
+// checkChanges refuses an upgrade that would lose run-time changes or the rows of MEMORY tables, unless the request
+// allows that. After this call, the slave creates no temporary tables.
 func (s *succession) checkChanges() error {
 	s.releaseSlave = s.node.mysql.HoldSlave(stopTimeout)
 	if losses := s.findLosses(); len(losses) > 0 && !s.request.AllowLoss {
@@ -48,14 +48,15 @@ func (s *succession) checkChanges() error {
 	return nil
 }
 
-// warnOfLosses names what the request allows to be lost, and what the last statements have added since checkChanges.
+// warnOfLosses reports the losses that the request allows, including any that arose after checkChanges.
 func (s *succession) warnOfLosses() {
 	if losses := s.findLosses(); len(losses) > 0 {
 		s.step("WARNING: the upgrade loses %s", strings.Join(losses, "; "))
 	}
 }
 
-// checkPredecessor is checkChanges in the successor, for an old process that passes no changes on.
+// checkPredecessor does the work of checkChanges in the successor, if the old process is too old to pass on its
+// changes.
 func (p *process) checkPredecessor() error {
 	if config.IsCarried() {
 		return nil
@@ -140,7 +141,7 @@ func redisAccess(c *config.Config, isEdited func(file string) bool) (a predecess
 			a.Users = append(a.Users, d.Args)
 		}
 	}
-	text, _ := os.ReadFile(set.Text("aclfile")) // the start reports a file that is named and cannot be read
+	text, _ := os.ReadFile(set.Text("aclfile")) // startup reports a configured file that cannot be read
 	for line := range strings.Lines(string(text)) {
 		if words := strings.Fields(line); len(words) > 1 && words[0] == "user" {
 			a.Users = append(a.Users, words[1:])
@@ -149,7 +150,8 @@ func redisAccess(c *config.Config, isEdited func(file string) bool) (a predecess
 	return a
 }
 
-// dialRequester connects to the panda upgrade that root or this user runs for a process. conn is nil if there is none.
+// dialRequester connects to the panda upgrade command that is upgrading process pid. The command must run as root or as
+// this user. conn is nil if there is no such command.
 func dialRequester(pid int) (conn net.Conn, o UpgradeOptions) {
 	conn, err := net.DialTimeout("unix", requesterPrefix+strconv.Itoa(pid), controlTimeout)
 	if err != nil {
@@ -165,8 +167,8 @@ func dialRequester(pid int) (conn net.Conn, o UpgradeOptions) {
 	return conn, o
 }
 
-// listenAsRequester serves dialRequester for the successor of a process of the user nodeUID. finish ends that, and
-// returns the successor's warnings.
+// listenAsRequester accepts the connection that the successor makes with dialRequester, as the user nodeUID. The
+// returned function stops listening and returns the successor's warnings.
 func listenAsRequester(pid, nodeUID int, o UpgradeOptions) (finish func() []string, err error) {
 	l, err := net.Listen("unix", requesterPrefix+strconv.Itoa(pid))
 	if err != nil {

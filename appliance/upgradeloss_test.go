@@ -89,7 +89,7 @@ func TestUpgradeFromAnEarlierReleaseWithPasswords(t *testing.T) {
 	unchanged := startUpgradedNode(t, old, "max_connections=40\nlong_query_time=0.5\nquery_cache_type=2\n")
 	unchanged.ask("CREATE DATABASE d; CREATE TABLE d.t (a INT); " + lock)
 	if _, printed := upgradeWithReport(t, unchanged.pid, "--binary", current); !strings.Contains(printed, "sql_mode") {
-		t.Errorf("no warning of what was not checked: %s", printed)
+		t.Errorf("no warning about the unchecked changes: %s", printed)
 	}
 
 	n := startUpgradedNode(t, old, "")
@@ -165,7 +165,7 @@ func TestUpgradeOfASlave(t *testing.T) {
 	}
 
 	slave.ask("START SLAVE")
-	launchProgram(t, exec.Command(current, "sql", slave.mysql, "-e", "DO SLEEP(600)")) // the old process gives it some seconds
+	launchProgram(t, exec.Command(current, "sql", slave.mysql, "-e", "DO SLEEP(600)")) // the old process waits a few seconds for it
 	awaitStatus("SHOW PROCESSLIST", "SLEEP(600)")
 	next, err := RequestUpgrade(slave.pid, UpgradeOptions{}, func(step string) {
 		if strings.HasPrefix(step, "transferring the memory") {

@@ -22,11 +22,11 @@ var (
 type UpgradeOptions struct {
 	Binary       string // "": the path under which the node was started
 	WithoutItems bool   // let a new process that cannot take over the items start without them
-	AllowLoss    bool   // likewise for run-time changes and the rows of MEMORY tables
+	AllowLoss    bool   // allow the loss of run-time changes and of the rows of MEMORY tables
 }
 
-// RequestUpgrade asks the node in process pid to hand over to a new process, and returns the new process's id. It calls
-// step for each step.
+// RequestUpgrade asks the node in process pid to hand over to a new process, and returns the new process's id. It
+// reports each step to the callback.
 func RequestUpgrade(pid int, o UpgradeOptions, step func(text string)) (int, error) {
 	if !peersKnown {
 		return 0, errNoPeers

@@ -1,9 +1,10 @@
 #!/bin/sh
 # Starts a cluster of three nodes on this machine in a temporary folder, until Ctrl-C. make cluster
-# runs it: try.sh PANDA PORT NODEPORT [REDISPORT [MYSQLPORT]], where clients' and nodes' ports begin.
+# runs it as: try.sh PANDA PORT NODEPORT [REDISPORT [MYSQLPORT]]
+# Each port argument is the first port of a range, for clients or for the nodes.
 set -eu
 panda=$1 port=$2 nodes=$3 redis=${4:-} mysql=${5:-}
-[ "$(uname)" = Linux ] || mysql= # only there can a node tell that its owner gives a command
+[ "$(uname)" = Linux ] || mysql= # only on Linux can a node verify that a command comes from its own user
 folder=$(mktemp -d "${TMPDIR:-/tmp}/panda-cluster.XXXXXX")
 pids=
 end() {
@@ -15,7 +16,7 @@ end() {
 trap end EXIT
 trap 'exit 0' INT TERM
 
-# The operator's port of a node is the third of its own.
+# A node's admin port is the third of its ports.
 admin() { echo "127.0.0.1:$((nodes + 10 * $1 + 2))"; }
 
 for i in 0 1 2; do
@@ -28,7 +29,7 @@ for i in 0 1 2; do
 	tries=0
 	until "$panda" cluster status --at "$(admin $i)" >/dev/null 2>&1; do
 		tries=$((tries + 1))
-		if [ $tries = 300 ] || ! kill -0 $pids 2>/dev/null; then cat "$folder"/*.log >&2; exit 1; fi # a port is not free, or all is very busy
+		if [ $tries = 300 ] || ! kill -0 $pids 2>/dev/null; then cat "$folder"/*.log >&2; exit 1; fi # a port is in use, or the machine is very busy
 		sleep 0.1
 	done
 done

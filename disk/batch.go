@@ -1,9 +1,9 @@
 package disk
 
-// BatchRows is the most rows that a Batch holds. A byte therefore numbers a row, and needs no bounds check.
+// BatchRows is the maximum number of rows in a Batch. A row number fits in a byte, and so needs no bounds check.
 const BatchRows = 256
 
-// BatchPadding is how many bytes of Batch.Data follow every value, so that a reader can load whole words.
+// BatchPadding is the minimum number of bytes in Batch.Data after any value, so that a reader can load whole words.
 const BatchPadding = 8
 
 // A Batch locates the values of consecutive rows in one buffer, which is usually a page. It is valid until its
@@ -35,8 +35,8 @@ func (c *BatchColumn) Value(data []byte, row uint8) []byte {
 
 // A BatchCursor is a Cursor that can return rows without copying or parsing them one by one.
 type BatchCursor interface {
-	// NextBatch moves over the next rows and returns them. nil means that the next row, or the end, must be read with
-	// Next. The two methods can be mixed freely.
+	// NextBatch returns the next rows and advances past them. nil means that the next row, or the end, must be read
+	// with Next. The two methods can be mixed freely.
 	NextBatch() (*Batch, error)
 }
 

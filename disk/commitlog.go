@@ -20,29 +20,29 @@ func (p LogPosition) Compare(q LogPosition) int {
 // A SourcePosition says how much of its master's binary log a slave has applied.
 type SourcePosition struct {
 	LogPosition
-	Mark uint64 // stored for the applier, which notes work that cannot be atomic with the position
+	Mark uint64 // stored for the applier, which uses it to record work that cannot be committed atomically with the position
 }
 
 // A CommitRecord describes a transaction to a CommitLog, as a sequence of binary log events.
 type CommitRecord interface {
 	io.WriterTo
-	// Atomic reports whether the record counts only if the engine's commit does. The log's end is then stored with
-	// that commit. Other records describe changes that cannot be rolled back.
+	// Atomic reports whether the record is valid only if the engine commits. The log's end is then stored with that
+	// commit. Other records describe changes that cannot be rolled back.
 	Atomic() bool
 	// Placed receives the position at which the record ends.
 	Placed(end LogPosition)
 }
 
-// A CommitLog receives each batch of commits after the engine has checked it, and before the engine makes it
-// durable. The engine makes one call at a time, and follows a successful Append with one of the other three.
+// A CommitLog receives each batch of commits after the engine has checked it, and before the engine makes it durable.
+// The engine makes one call at a time, and follows a successful Append with Publish, Discard or Abandon.
 type CommitLog interface {
 	// Append writes the records and returns the end of the log. After an error none of them is in the log.
 	Append(records []CommitRecord) (end LogPosition, err error)
-	// Publish says that the batch is committed and visible.
+	// Publish tells the log that the batch is committed and visible.
 	Publish()
-	// Discard says that the batch was rolled back.
+	// Discard tells the log that the batch was rolled back.
 	Discard()
-	// Abandon says that only crash recovery can determine whether the batch is committed.
+	// Abandon tells the log that only crash recovery can determine whether the batch is committed.
 	Abandon(cause error)
 }
 
@@ -56,7 +56,7 @@ type ReplicatedLog interface {
 	Index() uint64
 }
 
-// ErrBypassesLog refuses a commit whose rows no record of a ReplicatedLog describes.
+// ErrBypassesLog means that a commit on a replica has changed rows without a record for the ReplicatedLog.
 var ErrBypassesLog = errors.New("a replica's tables can be changed only through its log")
 
 // ErrCommitUnknown means that a batch is or may be in a ReplicatedLog, although the engine has not committed it.
@@ -90,7 +90,7 @@ type CommitPipeline interface {
 	// StoredPositions returns the positions that were committed last. Both are zero if a server that does not
 	// maintain them has used the directory since.
 	StoredPositions() (log LogPosition, source SourcePosition, err error)
-	// Commit commits no rows.
+	// Commit commits only the given options, without any rows.
 	Commit(o CommitOptions) error
 	// Sync makes all commits durable.
 	Sync() error

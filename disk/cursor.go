@@ -91,8 +91,8 @@ type Scan struct {
 	LowOpen, HighOpen bool // the bound itself is excluded
 
 	Reverse bool // read the index in descending order; only for a ReverseScanner
-	WithIDs bool // a consistent read of InnoDB sets Row.ID, too
-	// FromID is the ID of a row, which may be gone. A scan in storage order may leave out the rows before it.
+	WithIDs bool // makes InnoDB set Row.ID in consistent reads, too
+	// FromID is the ID of a row, which may have been deleted. A scan in storage order may skip the rows before it.
 	FromID []byte
 
 	// Parts lists the partitions to read, in ascending order; nil: all. It must not change until Close.
@@ -126,7 +126,8 @@ type ConcurrentInserter interface {
 // An Appender is a ConcurrentInserter that can hide the rows of a whole statement.
 type Appender interface {
 	ConcurrentInserter
-	// BeginAppend starts a statement whose rows CurrentRows leaves out until EndAppend. It fails unless AppendsAtEnd.
+	// BeginAppend starts a statement whose rows CurrentRows omits until EndAppend. It fails unless AppendsAtEnd is
+	// true.
 	BeginAppend() (ok bool)
 	EndAppend()
 }
@@ -160,7 +161,8 @@ type ReverseScanner interface{ ScansInReverse() }
 
 // A Sampler is an OpenTable that can return rows from all over the table without reading all of it.
 type Sampler interface {
-	// Sample passes about n committed rows to each, or all rows if there are fewer. The same table gives the same rows.
+	// Sample calls the function `each` with about n committed rows, or with all rows if there are fewer. The same table
+	// always yields the same rows.
 	Sample(n int, columns []bool, each func(*Row)) error
 }
 

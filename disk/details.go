@@ -2,7 +2,7 @@ package disk
 
 // Details holds what the storage engine knows about a table beyond its definition.
 type Details struct {
-	// MayCompress lets InnoDB create a table as ROW_FORMAT=COMPRESSED or KEY_BLOCK_SIZE ask, as with innodb_file_format=Barracuda.
+	// MayCompress lets InnoDB honour ROW_FORMAT=COMPRESSED and KEY_BLOCK_SIZE, as with innodb_file_format=Barracuda.
 	MayCompress bool
 
 	AutoIncrement uint64 // the next value; 0: unknown
@@ -24,8 +24,8 @@ type ForeignKey struct {
 	Schema, Table      string
 	References         []string
 	OnDelete, OnUpdate string // CASCADE, SET NULL, NO ACTION; "": RESTRICT
-	// Unchanged marks a key of ALTER TABLE's copy whose values are those of the old table. The copied rows are not checked
-	// against it. It is not stored.
+	// Unchanged marks a foreign key in ALTER TABLE's copy whose column values are the same as in the old table. The
+	// copied rows are not checked against it. The flag is not stored.
 	Unchanged bool `json:"-"`
 }
 

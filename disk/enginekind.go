@@ -37,10 +37,10 @@ var engineNumbers = [256]string{
 	16: "ARCHIVE", 17: "CSV", 18: "FEDERATED", 19: "BLACKHOLE", 20: "partition", 28: "PERFORMANCE_SCHEMA",
 }
 
-// EngineName returns the name of the engine that has a number. An unknown number means MyISAM, as in MySQL.
+// EngineName returns the name of the engine with the given number. An unknown number means MyISAM, as in MySQL.
 func EngineName(number byte) string { return cmp.Or(engineNumbers[number], "MyISAM") }
 
-// EngineNumber returns the number of the engine that has a name, or 0.
+// EngineNumber returns the number of the named engine, or 0.
 func EngineNumber(name string) byte {
 	return byte(max(slices.IndexFunc(engineNumbers[:], func(known string) bool { return strings.EqualFold(known, name) }), 0))
 }
@@ -51,7 +51,7 @@ func (k EngineKind) String() string { return engineKinds[k] }
 // Transactional reports whether the engine can roll changes back.
 func (k EngineKind) Transactional() bool { return k == InnoDB }
 
-// EngineNamed returns the engine that has a name, in any letter case.
+// EngineNamed returns the engine with the given name, ignoring case.
 func EngineNamed(name string) EngineKind {
 	for k := range engineKinds {
 		if known := engineKinds[k]; len(known) == len(name) && (known == name || strings.EqualFold(known, name)) {

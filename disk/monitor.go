@@ -61,7 +61,8 @@ type LockOwner struct {
 	Mode       string
 }
 
-// A Deadlock has two transactions of a cycle. The second closed it, and the first waited for the second.
+// A Deadlock describes two transactions of a deadlock cycle. The first was waiting for the second, and the second
+// closed the cycle.
 type Deadlock struct {
 	At           time.Time
 	Transactions [2]TransactionState

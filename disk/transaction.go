@@ -63,8 +63,8 @@ type TransactionOptions struct {
 	Snapshot    bool          // create the read view now, not at the first read
 	DelayedSync bool          // the commit does not wait for the disk: a power failure within a second may undo it
 	LockWait    time.Duration // how long to wait for a row lock before ErrLockWaitTimeout
-	// Killed returns a channel whose closing ends a lock wait with ErrKilled. Each statement may have its own. If nil,
-	// waits cannot be killed.
+	// Killed returns a channel. Closing the channel ends a lock wait with ErrKilled. Each statement may have its own
+	// channel. If Killed is nil, waits cannot be killed.
 	Killed func() <-chan struct{}
 	// Connection identifies the session in a LockWait.
 	Connection uint64
@@ -159,8 +159,8 @@ type PartLocator interface {
 
 // A Rereader is a Transaction whose cascades can change rows that a statement has already read.
 type Rereader interface {
-	// Reread returns the current version of a row that the statement has locked: the row itself if no cascade has reached
-	// its table, and nil if it is gone.
+	// Reread returns the current version of a row that the statement has locked. It returns the row itself if no
+	// cascade has reached its table, and nil if the row was deleted.
 	Reread(r OpenTable, row *Row) (*Row, error)
 }
 
@@ -172,8 +172,8 @@ type CascadedChange struct {
 
 // A CascadeReporter is a Transaction whose foreign keys can change rows.
 type CascadeReporter interface {
-	// TakeCascades returns the changes since the previous call, each before those that it caused. It omits those of an
-	// Update or Delete that failed.
+	// TakeCascades returns the changes since the previous call. Each change precedes the changes that it caused. The
+	// changes of a failed Update or Delete are omitted.
 	TakeCascades() []CascadedChange
 }
 
@@ -192,8 +192,8 @@ func NextAutoIncrement(last, offset, step uint64) uint64 {
 	return math.MaxUint64 // no such value exists
 }
 
-// AutoIncrementAfter returns where a series continues after n values from first on were reserved. With an offset,
-// InnoDB treats all n as one step, so fewer may be reserved.
+// AutoIncrementAfter returns the next value of a series after n values were reserved, starting at `first`. With an
+// offset, InnoDB treats all n as one step, so fewer may be reserved.
 func AutoIncrementAfter(first uint64, n int, offset, step uint64) uint64 {
 	all := uint64(n) * step
 	next := first + all
@@ -237,7 +237,7 @@ type Definer interface {
 	// Create creates an empty table and its definition. It uses AutoIncrement and ForeignKeys of d.
 	Create(t *Table, d *Details) error
 	Drop(t *Table) error
-	// Rename moves a table; to has its new schema, name and path.
+	// Rename moves a table. The definition `to` has its new schema, name and path.
 	Rename(t, to *Table) error
 	// Truncate removes all rows of a table.
 	Truncate(t *Table) error
@@ -245,8 +245,9 @@ type Definer interface {
 
 // A Partitioned is an OpenTable that is stored in several tables with the same definition.
 type Partitioned interface {
-	// Route sets the function that maps a row's values to its partition. finds reports whether it also names the
-	// partition of an existing row with some values, which MySQL may have placed. It may be nil, for never.
+	// Route sets the function `place`, which maps a row's values to its partition. The function `finds` reports whether
+	// `place` also locates an existing row with the given values; MySQL may have stored that row elsewhere. If `finds`
+	// is nil, `place` is never used to locate rows.
 	Route(place func(values [][]byte) (part int, err error), finds func(values [][]byte) bool)
 	Parts() []OpenTable
 }

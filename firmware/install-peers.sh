@@ -10,7 +10,7 @@ set -u
 root=$(cd "$(dirname "$0")/.." && pwd)
 debian=$root/.cache/peers/debian-12.tar
 
-missing() { # what, why
+missing() { # arguments: the missing item, and the reason
 	echo "install-peers: not had: $1 ($2)"
 	exit 0
 }

@@ -47,7 +47,7 @@ func clone(t *testing.T) string {
 	for name := range strings.SplitSeq(strings.Trim(names, "\x00"), "\x00") {
 		data, err := os.ReadFile(filepath.Join("..", name))
 		if os.IsNotExist(err) {
-			continue // removed, and not committed yet
+			continue // the file was deleted, but the deletion is not committed yet
 		}
 		to := filepath.Join(folder, name)
 		if err == nil {
@@ -63,8 +63,7 @@ func clone(t *testing.T) string {
 	return folder
 }
 
-// TestGoInstall checks that go install works in a clone, by the path
-// of the module.
+// TestGoInstall checks that go install works in a clone when it is given the module's path.
 func TestGoInstall(t *testing.T) {
 	testenv.LongOnly(t)
 	folder, bin := clone(t), t.TempDir()

@@ -7,7 +7,8 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// acceptBatch is how many connections a loop accepts before it serves its existing ones again: about 0.5 ms.
+// acceptBatch is how many connections a loop accepts before it serves its existing connections again. A batch takes
+// about 0.5 ms.
 const acceptBatch = 32
 
 // accepted is a connection on its way to the loop that will serve it.
@@ -15,7 +16,7 @@ type accepted struct {
 	fd   int
 	from *listener
 	peer wire.Peer
-	tls  *TLSConn // nil: plain
+	tls  *TLSConn // nil for a plain-text connection
 }
 
 func (l *loop) acceptAll() {
@@ -70,7 +71,8 @@ func (l *loop) handleAcceptError(ln *listener, err error) bool {
 }
 
 // acceptFrom accepts and counts a connection, unless the connection limit has paused the listeners. n is the protocol's
-// new connection count. If the limit must never be exceeded, only one loop at a time checks it and accepts.
+// new connection count. If the limit must never be exceeded, a mutex lets only one loop at a time check the limit and
+// accept.
 func (s *Server) acceptFrom(ln *listener) (fd int, from unix.Sockaddr, n int64, err error) {
 	c := ln.clients
 	if !c.fast && c.maxConns.Load() > 0 {
@@ -81,7 +83,7 @@ func (s *Server) acceptFrom(ln *listener) (fd int, from unix.Sockaddr, n int64, 
 				c.listenDisabled.Add(1)
 			}
 			if !c.full() {
-				s.resume(c) // a connection closed meanwhile and missed the pause
+				s.resume(c) // a connection closed just before the pause, and so did not resume accepting
 			}
 			return 0, nil, 0, errConnLimit
 		}

@@ -10,12 +10,13 @@ import (
 type resumeRequests struct {
 	mu     sync.Mutex
 	closed bool    // the poller is closed
-	list   []int32 // descriptors of the sessions to resume; ^fd resumes one even if it is not parked
+	list   []int32 // descriptors of the sessions to resume; an entry of ^fd resumes the session even if it is not parked
 	spare  []int32
-	taken  bool // the loop is about to process list, so it needs no wake-up
+	taken  bool // the loop is about to process the list, so it needs no wake-up
 }
 
-// collect calls f. Requests made meanwhile do not wake the loop, so the caller must process them afterwards.
+// collect calls f. Resume requests that arrive during the call do not wake the loop, so the caller must process them
+// afterwards.
 func (a *resumeRequests) collect(f func()) {
 	a.mu.Lock()
 	a.taken = true

@@ -2,28 +2,29 @@ package netio
 
 import "github.com/pandabeardb/panda/wire"
 
-// A client of a wire.Buffering session may write a whole pipeline before it reads any reply. If its connection stalled
-// as others do, client and server would deadlock. So when output is blocked and more input is available, the output
-// moves to the connection's backlog and the session continues to be fed. The backlog is written before Conn.out.
+// A client of a wire.Buffering session may write a whole pipeline before it reads any reply. If the server stopped
+// reading when output is blocked, as it does for other sessions, client and server would deadlock. So when output is
+// blocked and more input is available, the output moves to the connection's backlog and the session continues to be
+// fed. The backlog is written before Conn.out.
 //
-// Once the session's budget is used up, the connection does stall. A client that reads continues
-// at its own pace, and one that does not read is disconnected.
+// Once the session's budget is used up, the connection does stall. A client that reads its replies continues
+// at its own pace, and a client that does not is disconnected.
 
 const (
-	backlogChunk = 64 << 10 // a backlog grows without copying, and shrinks as it is written
+	backlogChunk = 64 << 10 // chunks let a backlog grow without copying, and shrink as it is written
 
-	// How long a client may go without reading while the budget is used up. Clients that hold a large share of the
-	// budget are disconnected first, which usually makes room for the others.
+	// These constants set how long a client may go without reading while the budget is used up. Clients that hold a
+	// large share of the budget are disconnected first, which usually makes room for the others.
 	largeBacklogPatienceMS = 2000
 	smallBacklogPatienceMS = 10_000
-	largeBacklogShare      = 4 // a quarter of what is used
+	largeBacklogShare      = 4 // a backlog is large if it holds a quarter of the used budget
 )
 
 // backlog holds the blocked output of a wire.Buffering session. It exists until all output is written.
 type backlog struct {
 	budget    *wire.Budget
 	chunks    [][]byte
-	bytes     int64 // in chunks
+	bytes     int64 // total size of the chunks
 	writtenMS int64 // when the socket last accepted bytes
 }
 
@@ -48,7 +49,7 @@ func (c *Conn) hasInput() bool {
 	return c.flags&closing == 0 && (c.flags&readable != 0 || len(c.rest) > 0 && c.flags&needsInput == 0)
 }
 
-// beginBacklog gives c a backlog if its session wants one.
+// beginBacklog creates a backlog for c if its session has an output budget.
 func (l *Core) beginBacklog(c *Conn) {
 	s, ok := c.session.(wire.Buffering)
 	if !ok {
@@ -126,7 +127,7 @@ func (b *backlog) advance(n int) {
 	}
 }
 
-// writeBacklog writes c's backlog. It returns 0 when that is empty, else Again or Broken.
+// writeBacklog writes c's backlog. It returns 0 once the backlog is empty, and otherwise Again or Broken.
 func (l *Core) writeBacklog(c *Conn) int {
 	for b := c.backlog; b.bytes > 0; {
 		l.vecs = append(l.vecs[:0], b.chunks[:min(len(b.chunks), vectorsMax)]...)
@@ -178,7 +179,7 @@ func (c *Conn) dropBacklog() {
 	c.backlog = nil
 }
 
-// setWaitFlags changes c's flags, and asks for write events while it is stalled or has a backlog.
+// setWaitFlags changes c's flags, and requests write events while c is stalled or has a backlog.
 func (l *Core) setWaitFlags(c *Conn, flags connFlags) {
 	before, now := c.flags&(stalled|backlogged) != 0, flags&(stalled|backlogged) != 0
 	if c.flags = flags; before != now {

@@ -14,7 +14,7 @@ import (
 // expander answers each byte with 1,000 copies of it, and closes at a full stop.
 type expander struct {
 	budget           *wire.Budget
-	most             int64 // bytes that may wait; 0: any
+	most             int64 // limit on the unwritten output; 0: none
 	waiting, dropped int64
 }
 

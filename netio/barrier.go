@@ -14,8 +14,8 @@ import "github.com/pandabeardb/panda/wire"
 // Counts.Barred and then reads the counter again. All four operations are sequentially consistent,
 // so at least one side sees the other's write, and no wake-up is lost.
 
-// passMax is how many connections one call of Passed releases: the size of an event batch, about 1 ms of writes. The
-// rest are released after the events that arrived meanwhile.
+// passMax is how many connections one call of Passed releases. It equals the size of an event batch, and takes about 1
+// ms of writes. The remaining connections are released after the loop has handled any new events.
 const passMax = 256
 
 // bar makes c wait if out.Barrier has not been reached, and reports whether c waits.
@@ -91,7 +91,7 @@ func (l *Core) Passed() {
 func (l *Core) pass(c *Conn) {
 	l.unbar(c)
 	if c.flags&closing != 0 {
-		c.deadlineMS = l.clock.NowMS() + closeStallMSMax // the peer has had nothing to read until now
+		c.deadlineMS = l.clock.NowMS() + closeStallMSMax // start the timeout now, because the peer has had nothing to read so far
 	}
 	if l.drain(c) && (len(c.rest) > 0 || c.flags&(readable|parked) != 0) {
 		l.queue(c)

@@ -139,7 +139,7 @@ func TestBarredYielderLeavesNothingBehind(t *testing.T) {
 // occasion describes how a connection comes to wait for barrier value 5.
 type occasion struct {
 	perTurn int
-	script  string // complete commands, except that more may finish the last one
+	script  string // complete commands, except that occasion.more may finish the last one
 	more    string // what the client sends afterwards
 }
 
@@ -159,7 +159,7 @@ var occasions = []occasion{
 	{0, "big 20000\nafter 5\necho unfini", "shed\n"},
 }
 
-// incident is what happens to a barred connection.
+// An incident is an event that happens to a barred connection.
 type incident struct {
 	name string
 	f    func(l *netiotest.Loop, c *netiotest.Client, o occasion)
@@ -184,9 +184,9 @@ var incidents = []incident{
 	{"abort", func(l *netiotest.Loop, _ *netiotest.Client, _ occasion) { l.Core.Abort() }},
 }
 
-// TestBarredMeetsEverything checks that replies arrive complete and in order, whatever happens while a connection is
+// TestBarredConnectionUnderAllEvents checks that replies arrive complete and in order, whatever happens while a connection is
 // barred and afterwards, unless it is cut.
-func TestBarredMeetsEverything(t *testing.T) {
+func TestBarredConnectionUnderAllEvents(t *testing.T) {
 	for i, o := range occasions {
 		for _, first := range incidents {
 			for _, second := range incidents {
@@ -270,7 +270,7 @@ func TestQuitBehindABarrierDeliversEverything(t *testing.T) {
 	wantInt(t, "sessions", int(l.Core.Counts.Current.Load()), 0)
 	l.Advance(2 * time.Minute)
 	if c.Closed() {
-		t.Fatal("cut while waiting for the barrier")
+		t.Fatal("the connection was cut while waiting for the barrier")
 	}
 	l.Pass(1)
 	wantString(t, "reply", c.Recv(), "after 1\n")
@@ -279,9 +279,9 @@ func TestQuitBehindABarrierDeliversEverything(t *testing.T) {
 	}
 }
 
-// TestBarredCloserThenDeafPeer checks that the deadline for a peer that does not read starts only when the output is
+// TestBarredCloseWithPeerThatDoesNotRead checks that the deadline for a peer that does not read starts only when the output is
 // released.
-func TestBarredCloserThenDeafPeer(t *testing.T) {
+func TestBarredCloseWithPeerThatDoesNotRead(t *testing.T) {
 	l, _ := newBarred(t, 0, netiotest.Options{})
 	c := l.Dial()
 	c.SetWindow(0)
@@ -344,7 +344,7 @@ func TestParkedAndBarred(t *testing.T) {
 		l.Advance(time.Second)
 		wantInt(t, "resumes while barred", s.resumes, 0)
 		s.lines, s.answers, s.barrier = []string{"late"}, []wire.Next{next}, 2
-		l.Pass(1) // resumes it
+		l.Pass(1) // resumes the session
 		wantInt(t, "resumes", s.resumes, 1)
 		wantString(t, "at 1", c.Recv(), "OK\n")
 		l.Wake()
@@ -370,7 +370,7 @@ func TestCrowdBehindABarrier(t *testing.T) {
 	crowd := make([]*netiotest.Client, 2000)
 	for i := range crowd {
 		crowd[i] = l.Dial()
-		crowd[i].Send(fmt.Sprintf("after %d\n", 1+i%2*4)) // every second one keeps waiting
+		crowd[i].Send(fmt.Sprintf("after %d\n", 1+i%2*4)) // every second connection keeps waiting
 	}
 	quiet := l.Dial()
 	l.Run()
@@ -381,7 +381,7 @@ func TestCrowdBehindABarrier(t *testing.T) {
 	l.Step()
 	wantString(t, "the quiet one", quiet.RecvOnce(), "q\n")
 	if n := l.Core.Counts.Barred.Load(); n <= 1000 {
-		t.Errorf("%d are barred, so all were written before the quiet one's reply", n)
+		t.Errorf("%d connections are barred, so all replies were written before the quiet connection's reply", n)
 	}
 	l.Run()
 	wantBarred(t, l, 1000)
@@ -446,11 +446,11 @@ func TestNoWakeUpIsLost(t *testing.T) {
 	barrier := new(atomic.Uint64)
 	core := netio.NewCore(h, netio.CoreConfig{Clock: frozen{}, Barrier: barrier})
 	c := core.Add(7, &numbered{reply: "r"}, true)
-	var begun, seen, unseen atomic.Uint64 // rounds
+	var begun, seen, unseen atomic.Uint64 // numbers of rounds
 	wait := func(n *atomic.Uint64, other *atomic.Uint64, round uint64) {
 		for i := 1; n.Load() < round && other.Load() < round; i++ {
 			if i%1000 == 0 {
-				runtime.Gosched() // there may be one processor
+				runtime.Gosched() // there may be only one processor
 			}
 		}
 	}
@@ -502,7 +502,7 @@ func (s *numbered) Feed(in []byte, out *wire.Out) (int, wire.Next) {
 	return len(in), wire.More
 }
 
-// lateScript generates random commands, some of which wait for barrier values up to most.
+// lateScript generates random commands. Some of them wait for barrier values up to the given maximum.
 func lateScript(r *rand.Rand, commands, most int) string {
 	var s strings.Builder
 	for i := range commands {
@@ -676,7 +676,8 @@ func shuffle(t *testing.T, r *rand.Rand, l *netiotest.Loop, sides []lateSide, ba
 	return quiet && l.Core.Counts.IdleKicks.Load() == 0
 }
 
-// judge compares the received output with the expected. If all is set, every request must have been answered.
+// judge compares the received output with the expected output. If the last parameter is true, every request must have
+// been answered.
 func (s *lateSide) judge(t *testing.T, name string, l *ledger, all bool) {
 	t.Helper()
 	if s.broken || s.c.WasReset() {

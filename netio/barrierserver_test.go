@@ -66,8 +66,8 @@ func (j *journal) writer(s *netio.Server, end chan struct{}) {
 	}
 }
 
-// recorder appends every line to a journal, and answers its number once that
-// is durable. "quit" closes.
+// recorder appends every line to a journal, and replies with the line's number once the line is durable. "quit" closes
+// the connection.
 type recorder struct{ journal *journal }
 
 func (s *recorder) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
@@ -117,10 +117,10 @@ func (j *journal) record(c net.Conn, rounds, depth int) error {
 	return nil
 }
 
-// TestBarrierOnSockets: a goroutine moves the barrier while two loops serve. A
-// wake-up that is lost leaves a client waiting.
+// TestBarrierOnSockets advances the barrier from a goroutine while two loops serve. A lost wake-up would leave a client
+// waiting.
 func TestBarrierOnSockets(t *testing.T) {
-	for _, encrypted := range []int{0, 2, 6} { // of 6
+	for _, encrypted := range []int{0, 2, 6} { // out of 6 connections
 		t.Run(fmt.Sprint(encrypted, " over TLS"), func(t *testing.T) { barrierOnSockets(t, encrypted) })
 	}
 }
@@ -146,18 +146,18 @@ func barrierOnSockets(t *testing.T, encrypted int) {
 	clients.Wait()
 	close(end)
 	writer.Wait()
-	testenv.Await(t, "nothing is barred", func() bool { return s.Transport().BarredConnections == 0 })
+	testenv.Await(t, "no connection to be barred", func() bool { return s.Transport().BarredConnections == 0 })
 }
 
-// barredServer is a server of one loop with a connection that waits for its
-// reply, and another that is quiet.
+// barredServer starts a server with one loop and two connections. One connection waits for its reply, and the other is
+// idle.
 func barredServer(t *testing.T) (j *journal, s *netio.Server, barred, quiet net.Conn) {
 	t.Helper()
 	j = newJournal()
 	s, addr := serve(t, netio.Config{Loops: 1, Barrier: &j.durable}, j.open)
 	barred, quiet = dial(t, "tcp", addr), dial(t, "tcp", addr)
 	send(t, barred, "line\nline\n")
-	testenv.Await(t, "both are connected, and one waits", func() bool {
+	testenv.Await(t, "two connections, one of them barred", func() bool {
 		return s.Transport().BarredConnections == 1 && connections(s) == 2
 	})
 	return j, s, barred, quiet
@@ -170,7 +170,7 @@ func TestStopWaitsForTheBarrier(t *testing.T) {
 			stopped := make(chan error, 1)
 			go func() { stopped <- end(s, timeLimit(t)) }()
 			if b, err := io.ReadAll(quiet); len(b) > 0 || err != nil {
-				t.Errorf("the quiet one got %q, %v", b, err)
+				t.Errorf("the quiet connection got %q, %v", b, err)
 			}
 			select {
 			case err := <-stopped:
@@ -179,7 +179,7 @@ func TestStopWaitsForTheBarrier(t *testing.T) {
 			}
 			j.sync(s)
 			if b, err := io.ReadAll(barred); string(b) != "1\n2\n" || err != nil {
-				t.Errorf("the barred one got %q, %v", b, err)
+				t.Errorf("the barred connection got %q, %v", b, err)
 			}
 			barred.Close()
 			if err := <-stopped; err != nil {
@@ -248,7 +248,7 @@ func TestResetWhileBarredOnSockets(t *testing.T) {
 		c.Close()
 	}
 	j.sync(s)
-	testenv.Await(t, "all have gone", func() bool {
+	testenv.Await(t, "all connections to close", func() bool {
 		return s.Transport().BarredConnections == 0 && connections(s) == 0
 	})
 }

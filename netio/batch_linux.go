@@ -25,12 +25,12 @@ import (
 //     unsent output as it does for its own.
 //  5. No send stays queued while the loop waits, or while a long turn calls Breathe.
 const (
-	windowMax   = uring.Entries // events whose reads and writes are batched; more would delay the first reply for little gain
-	batchMin    = 3             // fewer operations are cheaper as plain calls
-	slotSize    = 4 << 10       // a pipeline of 16 sets of 200 bytes; sockets that send more are read directly
-	slotStride  = slotSize + 64 // so that the slots' first lines are not all in one cache set
+	windowMax   = uring.Entries // number of events whose reads and writes are batched together; a larger window would delay the first reply for little gain
+	batchMin    = 3             // with fewer operations than this, plain system calls are cheaper
+	slotSize    = 4 << 10       // holds a pipeline of 16 sets of 200 bytes; sockets that send more are read directly
+	slotStride  = slotSize + 64 // so that the slots' first cache lines do not all map to one cache set
 	sendCopyMax = 8 << 10       // a larger reply costs more to copy than its own system call does
-	sendsBytes  = 128 << 10     // of all queued sends: they stay in the L2 cache
+	sendsBytes  = 128 << 10     // total size of the queued sends; small enough to stay in the L2 cache
 )
 
 // socketFlags is the batcher's state of a descriptor.
@@ -49,7 +49,7 @@ const (
 
 type socketState struct {
 	flags socketFlags
-	slot  uint8 // with inputInSlot
+	slot  uint8 // valid if inputInSlot is set
 }
 
 // transfer is a socket's part of a submission.
@@ -59,12 +59,12 @@ type transfer struct {
 }
 
 type batcher struct {
-	ring    *uring.Ring // nil: ModeEpoll
+	ring    *uring.Ring // nil in ModeEpoll
 	loop    *loop
 	sockets []socketState // by descriptor
 
 	slots    []byte
-	reads    []transfer // by slot: the input that has not been taken
+	reads    []transfer // for each slot, the input that has not been consumed
 	kept     map[int][]byte
 	sendData []byte
 	sends    []transfer
@@ -103,7 +103,7 @@ func (b *batcher) has(fd int, flags socketFlags) bool {
 	return uint(fd) < uint(len(b.sockets)) && b.sockets[fd].flags&flags != 0
 }
 
-// settle sends what is queued, and frees the slots.
+// settle sends the queued output, and frees the slots.
 func (b *batcher) settle() {
 	if len(b.sends) > 0 {
 		b.submitSends()
@@ -162,7 +162,7 @@ func (b *batcher) readAhead(events []unix.EpollEvent) {
 	}
 }
 
-// keepInput moves the input that no turn took out of the slots.
+// keepInput copies unconsumed input out of the slots.
 func (b *batcher) keepInput() {
 	for _, r := range b.reads {
 		if len(r.data) > 0 {
@@ -173,7 +173,7 @@ func (b *batcher) keepInput() {
 	b.reads = b.reads[:0]
 }
 
-// read is Host.Read.
+// read implements Host.Read.
 func (b *batcher) read(fd int, p []byte) int {
 	s, n := b.socket(fd), 0
 	switch {
@@ -203,7 +203,7 @@ func (b *batcher) read(fd int, p []byte) int {
 	return s.addRead(n, readFD(fd, p[n:]))
 }
 
-// readVectors is Host.ReadVectors.
+// readVectors implements Host.ReadVectors.
 func (b *batcher) readVectors(fd int, v [][]byte) int {
 	s, total := b.socket(fd), 0
 	for ; len(v) > 0 && s.flags&(inputInSlot|inputKept|socketBroken) != 0; v = v[1:] {
@@ -218,7 +218,7 @@ func (b *batcher) readVectors(fd int, v [][]byte) int {
 	return s.noteRead(s.addRead(total, b.loop.readVectorsFD(fd, v)))
 }
 
-// noteRead notes the size of a direct read, and returns it.
+// noteRead records the size of a direct read, and returns it.
 func (s *socketState) noteRead(n int) int {
 	if n >= slotSize {
 		s.flags |= inputLarge
@@ -228,7 +228,7 @@ func (s *socketState) noteRead(n int) int {
 	return n
 }
 
-// addRead combines n bytes already read with more, the result of the following read.
+// addRead combines the n bytes already read with the result of the following read.
 func (s *socketState) addRead(n, more int) int {
 	if n == 0 {
 		return more
@@ -241,7 +241,7 @@ func (s *socketState) addRead(n, more int) int {
 
 // Output.
 
-// write is Host.Write.
+// write implements Host.Write.
 func (b *batcher) write(fd int, p []byte) int {
 	s := b.socket(fd)
 	if s.flags&(sendQueued|outputUnsent|socketBroken) != 0 {
@@ -284,8 +284,8 @@ func (b *batcher) submitSends() {
 	}
 }
 
-// finishSend keeps the bytes that the socket did not accept. After an error it keeps all of them: the next event causes
-// a retry, which distinguishes a full socket from a broken one.
+// finishSend keeps the bytes that the socket did not accept. After an error it keeps all the bytes. The next event then
+// causes a retry, which distinguishes a full socket from a broken one.
 func (b *batcher) finishSend(t transfer, n int) {
 	s := &b.sockets[t.fd]
 	s.flags &^= sendQueued
@@ -320,7 +320,7 @@ func (b *batcher) writeEarlier(fd int) int {
 	return 0
 }
 
-// writeUnsentOn retries unsent output after the events e, and returns the events for the Core.
+// writeUnsentOn retries unsent output when the events e arrive, and returns the events to pass to the Core.
 func (b *batcher) writeUnsentOn(fd int, e Events) Events {
 	if b.has(fd, outputUnsent) && b.writeEarlier(fd) == Broken {
 		return e | Hangup
@@ -328,7 +328,7 @@ func (b *batcher) writeUnsentOn(fd int, e Events) Events {
 	return e
 }
 
-// flush is deferring.Flush. A broken socket has nothing left to wait for.
+// flush implements deferring.Flush. A broken socket counts as flushed.
 func (b *batcher) flush(fd int) bool {
 	b.socket(fd).flags |= flushed
 	return b.writeEarlier(fd) != Again

@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// mirror is a session that returns its input. It closes at a 'Q', and breathes at a 'B'.
+// mirror is a session that echoes its input. It closes at a 'Q', and calls Breathe at a 'B'.
 type mirror struct {
 	rig     *batchRig
 	fd      int
@@ -71,7 +71,7 @@ func newBatchRig(t *testing.T, clients int) *batchRig {
 	for range clients {
 		pair, err := unix.Socketpair(unix.AF_UNIX, unix.SOCK_STREAM|unix.SOCK_NONBLOCK|unix.SOCK_CLOEXEC, 0)
 		if err == nil {
-			err = unix.SetsockoptInt(pair[0], unix.SOL_SOCKET, unix.SO_SNDBUF, 1) // the smallest: sends are often short
+			err = unix.SetsockoptInt(pair[0], unix.SOL_SOCKET, unix.SO_SNDBUF, 1) // the minimum size, so that sends are often short
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -193,7 +193,7 @@ func TestUnsentOutputIsNotIdle(t *testing.T) {
 	r.loop.core.Tick()
 	r.drain()
 	if r.loop.core.Tick(); r.loop.core.Len() != 0 {
-		t.Error("the connection is not idle after its output has gone")
+		t.Error("the connection is not idle after its output was sent")
 	}
 }
 

@@ -30,8 +30,8 @@ func (p *poller) pollNow(into []fdEvent) int {
 
 func (p *poller) tasksFD() int { return p.eventFD }
 
-// takeAccepted removes the new connections from the posted tasks and returns them. The other tasks wait for catchUp,
-// but the next post must raise an event again, since it may bring the client that sends SCRIPT KILL.
+// takeAccepted removes the new connections from the posted tasks and returns them. The other tasks wait for catchUp.
+// The next post must raise an event again, because it may deliver the connection that sends SCRIPT KILL.
 func (p *poller) takeAccepted() (list []*accepted) {
 	p.awake.Store(false)
 	p.mu.Lock()

@@ -27,7 +27,7 @@ func bufferClass(size int) int {
 	return max(bits.Len(uint(size-1)), bufferShiftMin) - bufferShiftMin
 }
 
-// get returns a buffer of at least size bytes, its whole length usable.
+// get returns a buffer whose length is at least size.
 func (p *bufferPool) get(size int) []byte {
 	k := bufferClass(size)
 	if len(p.free[k]) == 0 {

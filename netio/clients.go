@@ -16,8 +16,8 @@ type Limits struct {
 	IdleTimeout time.Duration // for TCP connections; 0: none
 }
 
-// Clients are the connections of one protocol: the listeners that name the same
-// Clients share its limits and are counted together.
+// Clients is the group of connections for one protocol. Listeners that use the same Clients share its limits and
+// counters.
 type Clients struct {
 	fast     bool
 	reject   []byte

@@ -10,8 +10,8 @@ type Clock interface {
 	NowMS() int64
 }
 
-// systemClock adds monotonic time to the Unix time at its start, so it never runs backwards when the system clock is
-// changed. start must carry a monotonic reading, and is used only with time.Since.
+// systemClock adds the elapsed monotonic time to the Unix time at startup, so it never runs backwards when the system
+// clock is changed. The start field must carry a monotonic reading, and is used only with time.Since.
 type systemClock struct {
 	start   time.Time
 	startMS int64

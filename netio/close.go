@@ -94,7 +94,7 @@ func (l *Core) discard(c *Conn) {
 			return
 		}
 		c.discarded = min(c.discarded+int32(n), lingerBytesMax+1)
-		if c.discarded > lingerBytesMax && !l.stopping { // during a stop, the context is the limit
+		if c.discarded > lingerBytesMax && !l.stopping { // during a stop, only Stop's context limits this
 			l.kill(c, wire.BySession)
 			return
 		}
@@ -135,7 +135,7 @@ func (l *Core) kill(c *Conn, why wire.Reason) {
 	l.conns = l.conns[:last]
 	l.host.Close(int(c.fd))
 	if open {
-		c.of.Counts.Current.Add(-1) // last, so that an observer of the count can rely on the slot being free
+		c.of.Counts.Current.Add(-1) // do this last, so that a reader of the count can rely on the slot being free
 	}
 }
 
@@ -168,8 +168,8 @@ func (l *Core) tickClosing(now int64) {
 	l.closing = kept
 }
 
-// tickIdle closes connections that have sent nothing for too long. As in memcached, a connection with pending output is
-// not idle. Neither is one that is barred, parked or in the middle of a body.
+// tickIdle closes connections that have sent nothing for too long. As in memcached, a connection is not idle if it has
+// pending output. It is also not idle if it is barred, parked or in the middle of a body.
 func (l *Core) tickIdle(now int64) {
 	for range min(len(l.conns), idleScanMax) {
 		if l.idleScan >= len(l.conns) {
@@ -183,7 +183,7 @@ func (l *Core) tickIdle(now int64) {
 		if limit > 0 && c.flags&(kickable|stalled|backlogged|barred|queued|closing|parked) == kickable && now-c.activeMS > limit &&
 			!l.inBody(c) && flushDeferred(l.host, int(c.fd)) {
 			c.of.Counts.IdleKicks.Add(1)
-			l.kill(c, wire.ByIdle) // moves another connection to this index
+			l.kill(c, wire.ByIdle) // this moves another connection to the same index
 			continue
 		}
 		l.idleScan++
@@ -211,7 +211,7 @@ func (l *Core) Stop() {
 			quiet := now-c.activeMS >= stopLingerMS && c.backlog == nil
 			l.finish(c, wire.ByStop)
 			if quiet && c.discarded == 0 && c.flags&(stalled|waiting) == 0 {
-				l.kill(c, wire.ByStop) // it has no pending request or reply
+				l.kill(c, wire.ByStop) // the connection has no pending request or reply
 			}
 		}
 	}

@@ -7,8 +7,8 @@ type Conn struct {
 	session wire.Session
 	of      *LoopClients
 	out     *wire.Out // pending output: the socket is full, the barrier is not yet passed, or the session yielded
-	backlog *backlog  // pending output that precedes out; see backlog.go
-	rest    []byte    // input that the session has not consumed; a slice of own
+	backlog *backlog  // pending output that precedes Conn.out; see backlog.go
+	rest    []byte    // input that the session has not consumed; a slice of Conn.own
 	own     []byte    // a buffer of the loop's pool, nil most of the time
 
 	activeMS   int64 // when the last byte arrived
@@ -16,7 +16,7 @@ type Conn struct {
 	discarded  int32 // bytes discarded while closing
 	fd         int32
 	index      int32 // in Core.conns
-	place      int32 // index in Core.sleepers, if timed
+	place      int32 // index in Core.sleepers, if the timed flag is set
 	flags      connFlags
 	heldTurns  uint8 // turns for which a yielding session's output has been held back
 }
@@ -27,8 +27,8 @@ const (
 	readable   connFlags = 1 << iota // the socket may have more input
 	hangup                           // keep reading until the end of the stream
 	ended                            // the end of the stream was read
-	needsInput                       // the session has seen rest and needs more input
-	stalled                          // the socket accepted only part of out
+	needsInput                       // the session has seen Conn.rest and needs more input
+	stalled                          // the socket accepted only part of Conn.out
 	queued                           // on the ready list
 	closing                          // the session is closed; write pending output, then close
 	lingering                        // closing, all output is written, and the write side is shut down
@@ -36,14 +36,14 @@ const (
 	gone                             // closed
 	parked                           // the session is to be resumed
 	waiting                          // the session returned Wait, so it must be resumed before it is fed
-	inParked                         // in Core.parked, though perhaps no longer parked
+	inParked                         // the connection is listed in Core.parked, but may no longer be parked
 	neverFed                         // the session has received no input yet
 	cut                              // close without lingering once all output is written
 	sleeping                         // parked, but skipped by Core.Resume
 	timed                            // in Core.sleepers
-	barred                           // out, which may be empty, waits for the barrier
-	backlogged                       // it has a backlog
-	inBacklogs                       // in Core.backlogs, though perhaps without a backlog now
+	barred                           // Conn.out, which may be empty, waits for the barrier
+	backlogged                       // the connection has a backlog
+	inBacklogs                       // the connection is listed in Core.backlogs, but may no longer have a backlog
 )
 
 // FD is the file descriptor.
@@ -57,8 +57,8 @@ func (c *Conn) readsAtOnce() bool {
 	return c.flags&(stalled|backlogged|barred|queued|closing|gone|waiting) == 0 && len(c.rest) == 0
 }
 
-// keep saves rest as the next input of c's session. rest is a slice of c's own buffer if c has one. Otherwise it is in
-// the loop's buffer, which is valid only for this turn, so keep copies it.
+// keep saves unconsumed input for the next Feed of c's session. If c has its own buffer, the input is already a slice
+// of it. Otherwise the input is in the loop's buffer, which is valid only for this turn, so it is copied.
 func (l *Core) keep(c *Conn, rest []byte) {
 	switch {
 	case len(rest) == 0:
@@ -74,7 +74,7 @@ func (l *Core) keep(c *Conn, rest []byte) {
 	}
 }
 
-// settle moves c.rest to a smaller buffer, since it may stay there for a long time.
+// settle moves c.rest to a smaller buffer, because that input may stay buffered for a long time.
 func (l *Core) settle(c *Conn) {
 	if len(c.own) < 4*len(c.rest) || len(c.own) == 1<<bufferShiftMin {
 		return
@@ -85,7 +85,7 @@ func (l *Core) settle(c *Conn) {
 	l.buffers.put(old)
 }
 
-// grow moves c.rest to the front of a buffer that is at least half empty afterwards.
+// grow moves c.rest to the front of a buffer that is large enough to be at least half empty afterwards.
 func (l *Core) grow(c *Conn) {
 	if 2*len(c.rest) <= len(c.own) {
 		c.rest = c.own[:copy(c.own, c.rest)]

@@ -10,18 +10,18 @@ import (
 
 // Limits of a Core.
 const (
-	readBufferSize  = 16 << 10  // a pipeline of 64 sets of 200 bytes; more of a large value would be copied twice
+	readBufferSize  = 16 << 10  // holds a pipeline of 64 sets of 200 bytes; a larger buffer would copy more of a large value twice
 	outCapDefault   = 256 << 10 // beyond this, another write costs less than buffering more output
 	bodyDirectMin   = 4 << 10   // below this, copying costs less than a second vector
 	bodyReadMax     = 1 << 20   // one read into a body: about 0.2 ms of copying
 	turnSteps       = 4         // reads or feeds per turn, after which other connections run
 	heldTurnsMax    = 8         // turns for which a yielding session's small output is held back
 	heldBytesMax    = 16 << 10  // larger output is written at once even if the session yielded
-	restMax         = 1 << 20   // bytes a session may leave unconsumed; then reading pauses
+	restMax         = 1 << 20   // bytes that a session may leave unconsumed; beyond this, reading pauses
 	vectorsMax      = 64        // pieces per vectored write (the kernel allows 1,024)
 	idleScanMax     = 4096      // connections checked for idleness per tick: about 20 µs
 	lingerMS        = 2000      // how long to wait for the peer to close after the last byte was sent
-	stopLingerMS    = 200       // the same during a stop, restarted by each read: a round trip on any network
+	stopLingerMS    = 200       // like lingerMS during a stop, but restarted by each read; covers a round trip on any network
 	lingerBytesMax  = 16 << 20  // input discarded while a connection closes, except during a stop
 	closeStallMSMax = 60_000    // a closing connection is cut if its peer reads nothing for this long
 )
@@ -94,28 +94,28 @@ type CoreConfig struct {
 // system calls and starts no goroutines. Only one goroutine may call it.
 type Core struct {
 	_           [64]byte // padding against false sharing with other loops
-	LoopClients          // counts the connections that belong to no Clients group, and all that wait for the barrier
+	LoopClients          // counts the connections that belong to no Clients group, and all connections that wait for the barrier
 
 	host  Host
 	clock Clock
 	out   wire.Out // lent to the connection whose turn it is
-	in    []byte   // likewise
+	in    []byte   // also lent to that connection
 	vecs  [][]byte
 
 	outCap  int
 	barrier *atomic.Uint64
 
-	conns    []*Conn        // all, closing ones included
+	conns    []*Conn        // all connections, including closing ones
 	closing  []*Conn        // checked by Tick
 	ready    []*Conn        // waiting for a turn
-	running  []*Conn        // swapped with ready during RunReady
+	running  []*Conn        // swapped with Core.ready during RunReady
 	parked   []*Conn        // visited by Resume; some may no longer be parked
 	sleepers sleepers       // connections that sleep until a deadline
 	backlogs []*Conn        // connections with a backlog; some may no longer have one
 	groups   []*LoopClients // the groups that conns belong to
 	barred   []*Conn        // visited by Passed; some may be closed
 	barBegan bool           // see BeganToWait
-	passing  []*Conn        // swapped with barred during Passed
+	passing  []*Conn        // swapped with Core.barred during Passed
 	passMore bool           // RunReady must call Passed again
 	idleScan int            // index in conns where the next idle check starts
 	stopping bool
@@ -143,8 +143,8 @@ func NewCore(h Host, c CoreConfig) *Core {
 // Len is the number of connections that still have a file descriptor.
 func (l *Core) Len() int { return len(l.conns) }
 
-// Add takes ownership of a connected, non-blocking fd. Nothing is read before the first event. If kick is set, the idle
-// timeout applies.
+// Add takes ownership of a connected, non-blocking fd. Nothing is read before the first event. If `kick` is true, the
+// idle timeout applies.
 func (l *Core) Add(fd int, s wire.Session, kick bool) *Conn {
 	return l.add(fd, s, kick, &l.LoopClients)
 }
@@ -188,7 +188,7 @@ func (l *Core) Event(c *Conn, e Events) {
 	l.eventWhileBusy(c, e)
 }
 
-// eventWhileBusy is Event for a connection that is not simply waiting for input.
+// eventWhileBusy is like Event, for a connection that is not simply waiting for input.
 func (l *Core) eventWhileBusy(c *Conn, e Events) {
 	if c.flags&(gone|barred) != 0 {
 		return // a barred connection's events take effect once the barrier is passed
@@ -241,7 +241,7 @@ func (l *Core) queue(c *Conn) {
 	}
 }
 
-// turn runs at most steps steps for c, and queues c if it has more to do.
+// turn runs c for at most the given number of steps, and queues c if it has more to do.
 func (l *Core) turn(c *Conn, steps int) {
 	now := l.clock.NowMS()
 	l.out.NowMS, l.out.Cap = now, l.outCap
@@ -317,7 +317,7 @@ func (l *Core) read(c *Conn) (in []byte, ok bool) {
 		c.flags &^= readable
 	}
 	if base > 0 && base <= len(l.in)/2 {
-		l.keep(c, nil) // rest has been copied to the loop's buffer
+		l.keep(c, nil) // c.rest has been copied to the loop's buffer
 	}
 	c.of.Counts.BytesRead.Add(int64(n))
 	return buf[:base+n], true
@@ -350,7 +350,7 @@ func (l *Core) handleEmptyRead(c *Conn, n int) {
 	}
 }
 
-// stepBody reads directly into the session's body buffers, which are the first pieces of l.vecs. The same system call
+// stepBody reads directly into the session's body buffers, which are the first elements of l.vecs. The same system call
 // reads any following input into the loop's buffer.
 func (l *Core) stepBody(c *Conn, pieces int, out *wire.Out, now int64) bool {
 	v, body, want := l.cutBody(pieces)
@@ -381,7 +381,7 @@ func (l *Core) stepBody(c *Conn, pieces int, out *wire.Out, now int64) bool {
 }
 
 // cutBody returns the buffers for one read: either bodyReadMax bytes of the body, or the whole body followed by the
-// loop's buffer. body is the number of body bytes in v, and want is the total.
+// loop's buffer. It also returns the number of body bytes in the buffers, and their total size.
 func (l *Core) cutBody(pieces int) (v [][]byte, body, want int) {
 	v = l.vecs[:pieces]
 	for i, p := range v {
@@ -477,8 +477,8 @@ func (l *Core) hold(c *Conn, out *wire.Out) bool {
 	return true
 }
 
-// flush writes out, or moves it to c's backlog. It returns false if c was closed, or if output remains in c.out to wait
-// for the socket or the barrier.
+// flush writes the output, or moves it to c's backlog. It returns false if c was closed, or if output remains in c.out
+// to wait for the socket or the barrier.
 func (l *Core) flush(c *Conn, out *wire.Out) bool {
 	c.heldTurns = 0
 	if out.Barrier > 0 && l.bar(c, out) {
@@ -497,7 +497,7 @@ func (l *Core) flush(c *Conn, out *wire.Out) bool {
 		}
 		return false
 	}
-	out.Advance(0) // empty pieces at the end
+	out.Advance(0) // drop trailing empty pieces
 	if out == c.out {
 		l.releaseOut(c)
 	} else if cap(out.Buf) > 2*l.outCap+heldBytesMax {
@@ -506,7 +506,7 @@ func (l *Core) flush(c *Conn, out *wire.Out) bool {
 	return true
 }
 
-// stall makes c wait until its socket has accepted the backlog and out.
+// stall makes c wait until its socket has accepted the backlog and the given output.
 func (l *Core) stall(c *Conn, out *wire.Out) {
 	if c.out == nil {
 		c.out = l.outs.get(l.outCap)
@@ -515,7 +515,7 @@ func (l *Core) stall(c *Conn, out *wire.Out) {
 	l.setWaitFlags(c, c.flags|stalled)
 }
 
-// write writes c's backlog and out. It returns 0 when both are empty, else Again or Broken.
+// write writes c's backlog and then the given output. It returns 0 once both are empty, and otherwise Again or Broken.
 func (l *Core) write(c *Conn, out *wire.Out) int {
 	if c.backlog != nil {
 		if n := l.writeBacklog(c); n != 0 {

@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// toys opens toys that share a ledger.
+// toys returns a function that opens toy sessions, and the ledger that they share.
 func toys(t testing.TB, perTurn int) (func(wire.Peer) wire.Session, *ledger) {
 	l := newLedger()
 	t.Cleanup(func() {
@@ -25,7 +25,7 @@ func toys(t testing.TB, perTurn int) (func(wire.Peer) wire.Session, *ledger) {
 }
 
 func newToys(t testing.TB, perTurn int, o netiotest.Options) (*netiotest.Loop, *ledger) {
-	open, ledger := toys(t, perTurn) // its check runs after the loop's
+	open, ledger := toys(t, perTurn) // the ledger's check runs after the loop's check
 	return netiotest.New(t, open, o), ledger
 }
 
@@ -165,7 +165,7 @@ func TestQuitAfterBigReplyToSlowReader(t *testing.T) {
 	}
 	wantString(t, "reply", got.String(), expected(script, ledger))
 	if !c.Closed() {
-		t.Error("lingers for ever")
+		t.Error("the connection never stopped lingering")
 	}
 }
 
@@ -255,7 +255,7 @@ func TestResetCleansUp(t *testing.T) {
 	wantInt(t, "total", int(l.Core.Counts.Total.Load()), len(states))
 }
 
-func TestFalseEventsDoNothing(t *testing.T) {
+func TestSpuriousEventsDoNothing(t *testing.T) {
 	l, _ := newToys(t, 1, netiotest.Options{})
 	c := l.Dial()
 	c.SetWindow(10)
@@ -280,7 +280,7 @@ func TestYieldStarvesNobody(t *testing.T) {
 		steps++
 	}
 	if steps < 4000 {
-		t.Errorf("the busy one had its turns in %d batches", steps)
+		t.Errorf("the busy connection had its turns in %d batches", steps)
 	}
 	wantInt(t, "bytes for the busy one", busy.Waiting(), 10000)
 }
@@ -343,7 +343,7 @@ func TestPusherStarvesNobody(t *testing.T) {
 	wantInt(t, "unread", busy.Unread(), 0)
 }
 
-func TestHundredThousandNeverRead(t *testing.T) {
+func TestHundredThousandUnreadReplies(t *testing.T) {
 	l, _ := newToys(t, 20, netiotest.Options{})
 	deaf, other := l.Dial(), l.Dial()
 	deaf.SetWindow(200 << 10)
@@ -426,7 +426,7 @@ func TestStopFinishesWhatWasRead(t *testing.T) {
 	slow.Send("big 1000\necho after\n")
 	half.Send("echo unfini")
 	l.Step()
-	half.Send("shed\n") // comes too late
+	half.Send("shed\n") // this request comes too late
 	l.Stop()
 	l.Run()
 	if !idle.Closed() || slow.Ended() {
@@ -440,7 +440,7 @@ func TestStopFinishesWhatWasRead(t *testing.T) {
 	busy.CloseWrite()
 	l.Run()
 	if !busy.Closed() {
-		t.Error("busy has closed its side, but is still open")
+		t.Error("the busy client has closed its side, but the connection is still open")
 	}
 	var got strings.Builder
 	for !slow.Ended() {

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// One cycle in cycleSample is timed. Reading the clock twice would add a tenth to a short cycle.
+// Only one in every cycleSample cycles is timed, because reading the clock twice would add a tenth to a short cycle.
 const cycleSample = 32
 
 // cycles counts a loop's wake-ups, and estimates its busy time.

@@ -1,5 +1,5 @@
-// Package netio moves bytes between sockets and protocol sessions. It provides the event loops,
-// connections, listeners and timers, and is independent of any protocol.
+// Package netio moves bytes between sockets and protocol sessions. It provides the event loops, connections, listeners
+// and timers, and is independent of any protocol.
 //
 // The appliance builds a Server, calls Listen with a function that opens a wire.Session, and starts
 // it. Sessions do not depend on this package.
@@ -32,30 +32,28 @@
 //
 // # Invariants
 //
-//  1. A wake-up that finds one request costs at most one read, one Feed and one write. A yielding
-//     session's output is held until its input is consumed, within heldTurnsMax and heldBytesMax.
-//  2. A connection with unwritten output is neither read nor fed, which limits its output to
-//     wire.Out.Cap plus one reply. A wire.Buffering session continues to be fed within its budget
-//     (backlog.go).
-//  3. A turn has at most turnSteps reads or feeds, after which other connections run. The ready
-//     list runs once per batch of events.
-//  4. A socket is registered once, edge-triggered, so pausing and resuming reads needs no system
-//     call. An event is only a hint to try the operation.
-//  5. Session.Close is called exactly once, with the reason, and pinned memory is released exactly
-//     once.
+//  1. A wake-up that finds one request costs at most one read, one Feed and one write. A yielding session's output is
+//     held until its input is consumed, within heldTurnsMax and heldBytesMax.
+//  2. A connection with unwritten output is neither read nor fed, which limits its output to wire.Out.Cap plus one
+//     reply. A wire.Buffering session continues to be fed within its budget (backlog.go).
+//  3. A turn has at most turnSteps reads or feeds, after which other connections run. The ready list runs once per
+//     batch of events.
+//  4. A socket is registered once, edge-triggered, so pausing and resuming reads needs no system call. An event is only
+//     a hint to try the operation.
+//  5. Session.Close is called exactly once, with the reason, and pinned memory is released exactly once.
 //  6. An orderly close delivers all output, even if input is unread (close.go).
-//  7. A session that returned Park is resumed until it returns something else: on ticks, on
-//     Server.Wake and when its output has drained (parked.go).
-//  8. A listener that was handed to another process is neither shut down nor removed, and
-//     connections already accepted from it are served (leave.go). Nor is a listener that was
-//     adopted as Foreign (adopt.go).
-//  9. Until wire.Out.Barrier has been passed, the connection is not written, fed, resumed, read,
-//     timed out or cut; its events are only recorded. Server.Passed writes the waiting output, and
-//     nothing waits for a barrier that has been reached (barrier.go).
-//  10. TLS and UDP add no cost to plain connections. They are looked up only if no plain connection
-//     has the descriptor (loop.eventOther).
-//  11. A Core behaves the same in every Mode. To it, the batcher is a few more kilobytes of socket
-//     buffer, which is flushed before a connection is closed in order (batch_linux.go).
+//  7. A session that returned Park is resumed until it returns something else: on ticks, on Server.Wake and when its
+//     output has drained (parked.go).
+//  8. A listener that was handed to another process is neither shut down nor removed, and connections already accepted
+//     from it are served (leave.go). A listener that was adopted as Foreign is not shut down or removed either
+//     (adopt.go).
+//  9. Until wire.Out.Barrier has been passed, the connection is not written, fed, resumed, read, timed out or cut; its
+//     events are only recorded. Server.Passed writes the waiting output, and nothing waits for a barrier that has been
+//     reached (barrier.go).
+//  10. TLS and UDP add no cost to plain connections. They are looked up only if no plain connection has the descriptor
+//     (loop.eventOther).
+//  11. A Core behaves the same in every Mode. To a Core, the batcher looks like a few more kilobytes of socket buffer,
+//     which is flushed before a graceful close (batch_linux.go).
 //
 // PANDA_IO=epoll runs any test, and any panda that it starts, without io_uring.
 //

@@ -11,10 +11,10 @@ import (
 // clients send meanwhile; a few clients that each wait for their reply would just be slowed down. So the loop counts
 // the recently active connections.
 const (
-	gatherPeriodMS = 4  // over which connections and requests are counted
-	gatherConnsMin = 24 // active connections below which a loop never sleeps
-	gatherShare    = 4  // a batch with a quarter of the active connections is large enough
-	gatherBatchMax = 16 // so is a batch of this size, whose wake-up costs little per request
+	gatherPeriodMS = 4  // the period over which connections and requests are counted
+	gatherConnsMin = 24 // a loop never sleeps if it has fewer active connections
+	gatherShare    = 4  // a batch that includes a quarter of the active connections is large enough
+	gatherBatchMax = 16 // a batch of this size is always large enough, because its wake-up costs little per request
 )
 
 // gathering decides when a loop sleeps to gather requests.
@@ -24,7 +24,7 @@ type gathering struct {
 	sinceMS         int64
 	heard           []uint64 // a bit for each descriptor that had an event in this period
 	conns, requests int      // in this period
-	wanted          int      // a smaller batch is followed by a sleep
+	wanted          int      // the loop sleeps after a batch that is smaller than this
 }
 
 // shouldSleep counts a batch of events, and reports whether to sleep after it.

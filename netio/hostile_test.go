@@ -67,7 +67,7 @@ func TestGluttonOnSockets(t *testing.T) {
 		t.Fatal(err)
 	}
 	c.Close()
-	testenv.Await(t, "connection closed", func() bool { return connections(s) == 0 })
+	testenv.Await(t, "the connection to close", func() bool { return connections(s) == 0 })
 }
 
 func TestPipelineNeverRead(t *testing.T) {
@@ -81,7 +81,7 @@ func TestPipelineNeverRead(t *testing.T) {
 	for range 100 {
 		send(t, other, "echo hi\n")
 		if got, err := r.ReadString('\n'); err != nil || got != "hi\n" {
-			t.Fatalf("the other one got %q, %v", got, err)
+			t.Fatalf("the other connection got %q, %v", got, err)
 		}
 	}
 	if grown := heapNow() - before; grown > 4<<20 {
@@ -124,11 +124,11 @@ func TestResetOnSockets(t *testing.T) {
 		}
 		c.Close()
 	}
-	testenv.Await(t, "all connections gone", func() bool { return connections(s) == 0 && s.Transport().TotalConnections == 6 })
+	testenv.Await(t, "all connections to close", func() bool { return connections(s) == 0 && s.Transport().TotalConnections == 6 })
 }
 
-// TestStopInAPipelineOnSockets: a peer has sent a long pipeline and reads
-// nothing, with a small receive buffer, when the server stops.
+// TestStopInAPipelineOnSockets stops the server after a peer has sent a long pipeline. The peer has a small receive
+// buffer and reads nothing.
 func TestStopInAPipelineOnSockets(t *testing.T) {
 	s, addr := serve(t, netio.Config{Loops: 1, TickEvery: 10 * time.Millisecond}, openToys(20))
 	d := net.Dialer{Control: func(_, _ string, c syscall.RawConn) (err error) {
@@ -178,7 +178,7 @@ func TestHalfOpenOnSockets(t *testing.T) {
 		t.Fatal(err)
 	}
 	wantString(t, "replies", readSlowly(t, c, 4000), strings.Repeat("abc\n", 1000))
-	testenv.Await(t, "connection closed", func() bool { return connections(s) == 0 })
+	testenv.Await(t, "the connection to close", func() bool { return connections(s) == 0 })
 }
 
 func TestYielderBesideQuietOne(t *testing.T) {
@@ -217,7 +217,7 @@ func TestThousandsOfIdleConnections(t *testing.T) {
 		t.Fatal(err)
 	}
 	pingPong(t, addr, 1) // excludes one-time allocations
-	testenv.Await(t, "the first one gone", func() bool { return connections(s) == 0 })
+	testenv.Await(t, "the first connection to close", func() bool { return connections(s) == 0 })
 	written := s.Transport().BytesWritten
 	before := heapNow()
 	fds := make([]int, idle)
@@ -232,9 +232,9 @@ func TestThousandsOfIdleConnections(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	testenv.Await(t, "all served", func() bool { return s.Transport().BytesWritten == written+3*idle })
+	testenv.Await(t, "all connections to be served", func() bool { return s.Transport().BytesWritten == written+3*idle })
 	each := (heapNow() - before) / idle
-	t.Logf("%d bytes of heap a connection in the middle of a command", each)
+	t.Logf("%d bytes of heap per connection in the middle of a command", each)
 	if each > 2<<10 && !invariant.On {
 		t.Errorf("%d bytes of heap for each connection", each)
 	}
@@ -243,9 +243,9 @@ func TestThousandsOfIdleConnections(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	testenv.Await(t, "all served", func() bool { return s.Transport().BytesWritten == written+5*idle })
+	testenv.Await(t, "all connections to be served", func() bool { return s.Transport().BytesWritten == written+5*idle })
 	each = (heapNow() - before) / idle
-	t.Logf("%d bytes of heap an idle connection", each)
+	t.Logf("%d bytes of heap per idle connection", each)
 	if each > 2<<10 && !invariant.On { // includes what the pool keeps temporarily
 		t.Errorf("%d bytes of heap for each idle connection", each)
 	}
@@ -362,7 +362,7 @@ func TestOutOfFiles(t *testing.T) {
 	if e := unix.Setrlimit(unix.RLIMIT_NOFILE, &old); e != nil || err != nil {
 		t.Fatal(e, err)
 	}
-	testenv.Await(t, "accepted eventually", func() bool { return connections(s) == 1 })
+	testenv.Await(t, "the connection to be accepted", func() bool { return connections(s) == 1 })
 	if n := log.count(); n != 1 {
 		t.Errorf("logged %d times", n)
 	}

@@ -8,9 +8,9 @@ import (
 )
 
 // idleWait lets a loop without connections wait in the Go runtime's poller, which then watches the loop's epoll
-// descriptor. A thread blocked in a system call keeps the runtime's monitor thread awake (300 wake-ups per second for
-// two loops that only tick), whereas a parked goroutine does not. Waiting this way costs an extra wake-up per event, so
-// it ends with the first connection.
+// descriptor. A thread that is blocked in a system call keeps the runtime's monitor thread awake, whereas a parked
+// goroutine does not. The monitor would wake 300 times per second for two loops that only tick. Waiting in the
+// runtime's poller costs an extra wake-up per event, so the loop stops doing so at its first connection.
 type idleWait struct {
 	file *os.File // a duplicate of the loop's epoll descriptor; nil if not watched
 	raw  syscall.RawConn
@@ -50,7 +50,7 @@ func (w *idleWait) end() {
 	}
 }
 
-// waitIdle is wait for a loop without connections.
+// waitIdle replaces poller.wait for a loop without connections.
 func (p *poller) waitIdle() (n int, e syscall.Errno) {
 	err := p.idle.begin(p.epollFD)
 	if err == nil {

@@ -110,8 +110,8 @@ func TestBarredOnTheReadyList(t *testing.T) {
 	}
 }
 
-// TestBarrierMovesDuringPass advances the barrier while the loop is writing the replies for the previous value, after
-// it has checked the connections that wait for the new one.
+// TestBarrierMovesDuringPass advances the barrier while the loop is writing the replies for the previous value. By then
+// the loop has already checked the connections that wait for the new value.
 func TestBarrierMovesDuringPass(t *testing.T) {
 	barrier := new(atomic.Uint64)
 	s, err := New(Config{Loops: 1, Barrier: barrier, Mode: ModeEpoll}) // the test needs a write that fails at once
@@ -150,7 +150,7 @@ func TestBarrierMovesDuringPass(t *testing.T) {
 	l.poller.runTasks()
 	l.poller.runTasks()
 	if n, err := unix.Read(peers[0], make([]byte, 10)); n != 1 || err != nil {
-		t.Errorf("%d bytes, %v: the reply waits for ever", n, err)
+		t.Errorf("%d bytes, %v: the reply was never written", n, err)
 	}
 	l.core.Abort()
 }

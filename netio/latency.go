@@ -5,11 +5,11 @@ import (
 	"time"
 )
 
-// Latency is measured on one in latencySample event batches, from the moment the poller returns the batch until the
-// connection's turn has ended and its reply is written. It includes the turns of earlier connections in the batch. It
-// excludes the time that the batch waited for the loop, work deferred to the ready list, and waits for the barrier.
+// Latency is measured on one in every latencySample event batches, from the moment the poller returns the batch until
+// the connection's turn has ended and its reply is written. It includes the turns of earlier connections in the batch.
+// It excludes the time that the batch waited for the loop, work deferred to the ready list, and waits for the barrier.
 const (
-	latencySample   = 64 // two clock readings take 0.1 µs and a lone connection's request 6 µs, so the overhead is 0.03%
+	latencySample   = 64 // two clock readings take 0.1 µs, and a request on a single connection takes 6 µs, so the overhead is 0.03%
 	latencyShiftMin = 10 // the first bucket ends at 1 µs
 	latencyShiftMax = 30 // the second-to-last bucket ends at 1 s; the last one is unbounded
 	latencyHalves   = 2  // buckets per power of two
@@ -80,8 +80,8 @@ func latencyBound(bucket int) int64 {
 	return 1 << shift
 }
 
-// Latency is a histogram of how long connections waited for their turn and its
-// replies, measured on one batch of events in 64.
+// Latency is a histogram of the time until a connection's turn has ended and its replies are written. It is measured on
+// one in every 64 batches of events.
 type Latency struct {
 	Buckets []LatencyBucket // in ascending order; the counts are not cumulative
 	SumNS   int64

@@ -12,7 +12,8 @@ const (
 	// client has this long to send its first request.
 	leaveMSMax = 1000
 
-	// A connection that has been served and then quiet for leaveQuietMS is taken to be between requests, and is closed.
+	// A connection that has been served and has then been quiet for leaveQuietMS is assumed to be between requests, and
+	// is closed.
 	leaveQuietMS = 100
 
 	// leaveBatches limits a loop's final round of accepts to the largest listen backlog.
@@ -94,7 +95,8 @@ func (l *Core) leaveAfter(c *Conn) bool {
 	return c.flags&readable != 0
 }
 
-// tickLeaving closes connections that are between requests. One that has not yet sent anything may stay for leaveMSMax.
+// tickLeaving closes connections that are between requests. A connection that has not sent anything yet may stay open
+// for leaveMSMax.
 func (l *Core) tickLeaving(now int64) {
 	for i := len(l.conns) - 1; i >= 0; i-- {
 		c := l.conns[i]

@@ -114,8 +114,8 @@ func TestLeaveRefusesNoConnection(t *testing.T) {
 	}
 }
 
-// TestLeaveAnswersConnectedClients checks that a client that has connected but not yet sent a request is answered before it
-// is closed, and that one between requests is closed at once.
+// TestLeaveAnswersConnectedClients checks that a client that has connected but not yet sent a request is answered
+// before it is closed. A client that is between requests is closed at once.
 func TestLeaveAnswersConnectedClients(t *testing.T) {
 	s, addr := serve(t, netio.Config{}, openEcho)
 	fresh, pooled := dial(t, "tcp", addr), dial(t, "tcp", addr)
@@ -124,7 +124,7 @@ func TestLeaveAnswersConnectedClients(t *testing.T) {
 	if reply, err := pooledReader.ReadString('\n'); reply != "one\n" {
 		t.Fatal(reply, err)
 	}
-	for s.Transport().CurrentConnections < 2 { // fresh is accepted, too
+	for s.Transport().CurrentConnections < 2 { // wait until the fresh connection is accepted too
 		<-time.After(time.Millisecond) // polls, since there is no notification of an accept
 	}
 	successor(t, s)
@@ -141,7 +141,7 @@ func TestLeaveAnswersConnectedClients(t *testing.T) {
 	if err := <-left; err != nil {
 		t.Error(err)
 	}
-	if c := dial(t, "tcp", addr); c != nil { // the successor's
+	if c := dial(t, "tcp", addr); c != nil { // the successor accepts this connection
 		_, _ = c.Write([]byte("three\n"))
 		if reply, err := bufio.NewReader(c).ReadString('\n'); reply != "three\n" {
 			t.Error(reply, err)

@@ -21,8 +21,8 @@ const (
 type Listener struct {
 	Network string // "tcp", "tcp4", "tcp6", "unix"
 	Address string
-	Mode    os.FileMode // permissions of a Unix socket; 0: 0700
-	Backlog int         // 0: 1024
+	Mode    os.FileMode // permissions of a Unix socket; 0 means 0700
+	Backlog int         // 0 means 1024
 	TLS     *tls.Config // nil: plain text
 	Foreign bool        // for Adopt: another process owns the socket and its path
 	Clients *Clients    // supplies the limits; nil: a shared group without limits
@@ -34,7 +34,7 @@ type listener struct {
 	fd       int
 	network  string // "tcp", "unix"
 	local    string
-	wildcard bool // local is a wildcard address, so each connection's own must be looked up
+	wildcard bool // the local address is a wildcard, so each connection's local address must be looked up
 	foreign  bool // owned by another process, so it is neither shut down nor removed
 	adopted  bool // inherited, not bound by this process
 	tls      *tls.Config

@@ -10,8 +10,8 @@ import (
 type Mode string
 
 const (
-	// ModeAuto is the mode that the environment variable PANDA_IO names. Without that, it is
-	// ModeIOUring where the kernel allows it, and otherwise ModeEpoll.
+	// ModeAuto selects the mode that the environment variable PANDA_IO names. If the variable is not set, it selects
+	// ModeIOUring if the kernel allows it, and otherwise ModeEpoll.
 	ModeAuto Mode = ""
 	// ModeIOUring batches the system calls. New fails if the kernel refuses.
 	ModeIOUring Mode = "io_uring"
@@ -22,10 +22,10 @@ const (
 // modeVariable selects the mode even when panda runs with another program's command-line options.
 const modeVariable = "PANDA_IO"
 
-// Mode returns the mode in use. If that is a fallback, refusal says why io_uring is not available.
+// Mode returns the mode in use. If that mode is a fallback, the error says why io_uring is not available.
 func (s *Server) Mode() (mode Mode, refusal error) { return s.mode, s.modeRefusal }
 
-// chooseMode gives all loops a ring, or none.
+// chooseMode selects the mode. Either every loop gets an io_uring ring, or no loop does.
 func (s *Server) chooseMode() error {
 	wanted := s.config.Mode
 	if wanted == ModeAuto {

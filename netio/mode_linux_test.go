@@ -17,10 +17,10 @@ import (
 	"github.com/pandabeardb/panda/netio"
 )
 
-// refusedCall is the variable that names the system call that a copy of this test binary must block.
+// refusedCall is an environment variable. It names the system call that a copy of this test binary must block.
 const refusedCall = "PANDA_TEST_REFUSED_CALL"
 
-// socketTests are those that the gate runs in both modes. The long tier runs all.
+// socketTests lists the tests that the gate runs in both modes. The long tier runs all tests.
 const socketTests = "TestStop|TestGluttonOnSockets|TestPipelineNeverRead|TestQuitOnSockets|TestResetOnSockets|TestHalfOpenOnSockets|" +
 	"TestUnixSocket|TestLeaveAnswersConnectedClients|TestTLSOnSockets|TestBarrierOnSockets"
 
@@ -70,7 +70,7 @@ func TestFallbackUnderSeccomp(t *testing.T) {
 	}
 }
 
-// TestMain installs the filter before any test of the copy runs.
+// TestMain installs the filter in a copy of the test binary, before any test runs.
 func TestMain(m *testing.M) {
 	if number, err := strconv.Atoi(os.Getenv(refusedCall)); err == nil {
 		errFilter = refuseCall(uint32(number))

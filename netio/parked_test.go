@@ -15,8 +15,9 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// sleeper is a session that can be parked. It echoes lines, and parks on "park". Each Resume then writes the next of
-// lines and returns the next of answers. While parked it leaves its input unconsumed, or discards it after "watch".
+// sleeper is a session that can be parked. It echoes lines, and parks on "park". Each Resume then writes the next
+// element of sleeper.lines and returns the next element of sleeper.answers. While parked it leaves its input
+// unconsumed, or discards it after "watch".
 type sleeper struct {
 	asleep  bool
 	drops   bool
@@ -117,7 +118,7 @@ func TestParkedDropsItsInput(t *testing.T) {
 	wantInt(t, "unread", c.Unread(), 0)
 	c.CloseWrite()
 	if s := c.Session().(*sleeper); s.closes != 1 || s.why != wire.ByPeer {
-		t.Errorf("closed %d times, why %d", s.closes, s.why)
+		t.Errorf("closed %d times, reason %d", s.closes, s.why)
 	}
 }
 
@@ -175,7 +176,7 @@ func TestParkedYields(t *testing.T) {
 	wantString(t, "lines", c.Recv(), "1\n2\n3\n")
 	wantInt(t, "signals", l.Signals()-signals, 2)
 	if !c.Ended() || s.closes != 1 || s.why != wire.BySession {
-		t.Errorf("ended %v, closed %d times, why %d", c.Ended(), s.closes, s.why)
+		t.Errorf("ended %v, closed %d times, reason %d", c.Ended(), s.closes, s.why)
 	}
 }
 
@@ -206,7 +207,7 @@ func TestParkedMeetsStop(t *testing.T) {
 		wantString(t, "lines", c.Recv(), "last words\n")
 		l.Advance(10 * time.Second)
 		if !c.Closed() || s.closes != 1 || s.why != wire.ByStop {
-			t.Errorf("window %d: closed %v, %d times, why %d", window, c.Closed(), s.closes, s.why)
+			t.Errorf("window %d: closed %v, %d times, reason %d", window, c.Closed(), s.closes, s.why)
 		}
 		wantInt(t, "connections", l.Core.Len(), 0)
 		l.Wake()
@@ -224,7 +225,7 @@ func TestParkedIsReset(t *testing.T) {
 	if s.resumes != 0 || s.why != wire.ByError {
 		t.Errorf("%d resumes, why %d", s.resumes, s.why)
 	}
-	d := l.Dial() // is reset while its output is pending
+	d := l.Dial() // this connection is reset while its output is pending
 	s = d.Session().(*sleeper)
 	d.Request("park\n")
 	d.SetWindow(0)
@@ -246,7 +247,7 @@ func TestReasons(t *testing.T) {
 	for i, want := range []wire.Reason{wire.BySession, wire.ByPeer, wire.ByError, wire.ByStop} {
 		c := []*netiotest.Client{quits, leaves, breaks, stays}[i]
 		if got := c.Session().(*toy).why; got != want {
-			t.Errorf("connection %d: why %d, want %d", i, got, want)
+			t.Errorf("connection %d: reason %d, want %d", i, got, want)
 		}
 	}
 }
@@ -317,7 +318,7 @@ func (s *teller) Resume(out *wire.Out) wire.Next {
 type waiter struct {
 	sleeper
 	come    bool
-	barrier uint64 // of the first reply
+	barrier uint64 // barrier value of the first reply
 }
 
 func (s *waiter) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {

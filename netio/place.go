@@ -2,8 +2,8 @@ package netio
 
 import "github.com/pandabeardb/panda/netio/numa"
 
-// A loop near the receive queue may have 1/nearSurplus more connections than the emptiest loop. The limit keeps a
-// network card with all its queues on one node from leaving the other nodes idle.
+// A loop on the same NUMA node as the receive queue is preferred until it has 1/nearSurplus more connections than the
+// emptiest loop. The limit keeps a network card with all its queues on one node from leaving the other nodes idle.
 const nearSurplus = 4
 
 // chooseLoop returns the loop for a new connection, and counts the connection there.
@@ -17,8 +17,8 @@ func (l *loop) chooseLoop(a *accepted) *loop {
 	return to
 }
 
-// emptiestNear returns the loop with the fewest connections on a NUMA node, unless that is much fuller
-// than the emptiest of all. With node -1 it returns the latter. Among equals it prefers l.
+// emptiestNear returns the loop with the fewest connections on a NUMA node. If that loop has many more connections than
+// the emptiest loop overall, or if node is -1, it returns the emptiest loop overall. Ties go to l.
 func (l *loop) emptiestNear(node int) *loop {
 	to, fewest := l, l.count.Load()
 	var near *loop

@@ -13,8 +13,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// poller waits for events and tasks with gnet's kqueue. gnet has no hook at the end of a batch, and runs a task posted
-// by another task before it polls sockets again, so a pipe is used to schedule the ready list.
+// poller waits for events and tasks with gnet's kqueue. gnet has no hook at the end of a batch. If one task posts
+// another, gnet runs the second before it polls the sockets again. A pipe is therefore used to schedule the ready list.
 type poller struct {
 	kqueue *netpoll.Poller
 	pipe   [2]int
@@ -119,7 +119,7 @@ func (p *poller) run(l *loop) error {
 			l.latency.batch() // gnet hides kqueue's batches, so each event counts as one
 			l.event(fd, eventsOf(filter, flags))
 		}
-		l.afterBatch() // likewise
+		l.afterBatch() // each event counts as a batch here too
 		return p.end()
 	})
 	if l.done {
@@ -128,7 +128,7 @@ func (p *poller) run(l *loop) error {
 	return err
 }
 
-// end returns the error that makes Polling return once the loop is done, and nil before.
+// end returns the error that makes Polling return if the loop is done, and otherwise nil.
 func (p *poller) end() error {
 	if p.loop.done {
 		return errorx.ErrEngineShutdown

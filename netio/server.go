@@ -24,7 +24,7 @@ type Config struct {
 	OutCap      int                         // wire.Out.Cap of each connection; 0: 256 KiB
 	TickEvery   time.Duration               // 0: 100 ms
 	Tick        func(loop int, nowMS int64) // on the loop's goroutine; may be nil
-	Barrier     *atomic.Uint64              // the counter that stream replies wait for; see Passed; nil: replies never wait
+	Barrier     *atomic.Uint64              // the counter that replies on stream connections wait for (see Passed); if nil, replies never wait
 	BeganToWait func(loop int)              // called by a loop after a batch in which connections began to wait for Barrier; may be nil
 	Mode        Mode                        // how sockets are read and written
 	Gather      time.Duration               // how long a busy loop may wait for more requests (gather_linux.go); 0: not at all
@@ -44,7 +44,7 @@ type Server struct {
 	running   sync.WaitGroup // the loops
 	ticking   sync.WaitGroup // the ticker
 	tickEnd   chan struct{}
-	tickSoon  chan struct{} // signals the first connection to an idle server
+	tickSoon  chan struct{} // signals that an idle server has received its first connection
 
 	mode        Mode  // never ModeAuto
 	modeRefusal error // why ModeAuto did not select ModeIOUring
@@ -183,7 +183,7 @@ func (s *Server) Stop(ctx context.Context) (err error) {
 func (s *Server) close() {
 	for _, ln := range s.listeners {
 		_ = unix.Close(ln.fd)
-		given := ln.foreign || ln.adopted && !s.started // another process continues to serve on it
+		given := ln.foreign || ln.adopted && !s.started // another process continues to serve on this socket
 		if ln.network == "unix" && !given && !s.leaving.Load() {
 			if err := os.Remove(ln.local); err != nil && !errors.Is(err, os.ErrNotExist) {
 				s.log.Warn("could not remove the Unix socket", "path", ln.local, "error", err)

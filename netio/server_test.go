@@ -76,7 +76,7 @@ func serveLimited(t *testing.T, c netio.Config, limits netio.Limits, open func(i
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 		defer cancel()
-		_ = s.Stop(ctx) // a test that stops it itself has checked the result
+		_ = s.Stop(ctx) // a test that stops the server itself has already checked the result
 	})
 	return s, addr.String()
 }
@@ -137,7 +137,7 @@ func TestAddressInUse(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := netio.New(netio.Config{}); err == nil {
-		t.Error("a server without loops")
+		t.Error("a server without loops was created")
 	}
 }
 
@@ -191,7 +191,7 @@ func TestLimitRejects(t *testing.T) {
 	expect(t, first, "a\n")
 	expect(t, second, "b\n")
 	third := dial(t, "tcp", addr)
-	_, _ = io.WriteString(third, "too late\n") // it may be closed already
+	_, _ = io.WriteString(third, "too late\n") // the connection may already be closed
 	if got, err := io.ReadAll(third); string(got) != text {
 		t.Errorf("third connection: %q, %v", got, err)
 	}
@@ -199,7 +199,7 @@ func TestLimitRejects(t *testing.T) {
 		t.Errorf("transport %+v", got)
 	}
 	first.Close()
-	testenv.Await(t, "one gone", func() bool { return connections(s) == 1 })
+	testenv.Await(t, "one connection to close", func() bool { return connections(s) == 1 })
 	expect(t, dial(t, "tcp", addr), "c\n")
 }
 
@@ -210,7 +210,7 @@ func TestLimitWaits(t *testing.T) {
 	expect(t, second, "b\n")
 	third, fourth := dial(t, "tcp", addr), dial(t, "tcp", addr)
 	send(t, third, "c\n")
-	testenv.Await(t, "accepting paused", func() bool { return s.Transport().AcceptingPaused })
+	testenv.Await(t, "accepting to pause", func() bool { return s.Transport().AcceptingPaused })
 	if got := s.Transport(); got.ListenDisabled == 0 || got.CurrentConnections != 2 || got.RejectedConnections != 0 {
 		t.Errorf("transport %+v", got)
 	}
@@ -221,7 +221,7 @@ func TestLimitWaits(t *testing.T) {
 	second.Close()
 	expect(t, fourth, "d\n")
 	third.Close()
-	testenv.Await(t, "one left", func() bool { return connections(s) == 1 })
+	testenv.Await(t, "only one connection to remain", func() bool { return connections(s) == 1 })
 }
 
 func TestManyComeAndGo(t *testing.T) {
@@ -251,7 +251,7 @@ func comeAndGo(t *testing.T, config netio.Config, limits netio.Limits) {
 		})
 	}
 	wg.Wait()
-	testenv.Await(t, "all gone", func() bool { return connections(s) == 0 })
+	testenv.Await(t, "all connections to close", func() bool { return connections(s) == 0 })
 	if got := s.Transport(); got.TotalConnections != 400 {
 		t.Errorf("transport %+v", got)
 	}
@@ -353,7 +353,7 @@ func TestIdleTimeoutOnSockets(t *testing.T) {
 	}
 }
 
-// expect sends a line and reads one back, without "echo " in front.
+// expect sends a line, and expects it back without the "echo " prefix.
 func expect(t *testing.T, c net.Conn, line string) {
 	t.Helper()
 	send(t, c, line)

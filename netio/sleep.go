@@ -6,11 +6,11 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// Ticks do not visit a sleeping session (wire.Sleep), so any number of them costs no processor time. It is resumed by
-// Server.ResumeOne or Server.Nudge, at its deadline, or when its output has drained.
+// Ticks do not visit sleeping sessions (wire.Sleep), so any number of them costs no processor time. A sleeping session
+// is resumed by Server.ResumeOne or Server.Nudge, at its deadline, or when its output has drained.
 
-// dueMax is how many sessions one call of Due resumes: the size of an event batch. The rest are resumed after the
-// events that arrived meanwhile.
+// dueMax is how many sessions one call of Due resumes. It equals the size of an event batch. The remaining sessions are
+// resumed after the loop has handled any new events.
 const dueMax = 256
 
 // sleep marks c's session to be resumed on request, and also at atMS if that is not 0.

@@ -107,12 +107,12 @@ func TestSleepersAreLeftAlone(t *testing.T) {
 	l.ResumeOne(c.FD())
 	wantString(t, "reply", c.Recv(), "served\n")
 	wantString(t, "reply", c.Request("echo\n"), "echo\n")
-	l.ResumeOne(c.FD()) // it is no longer parked
+	l.ResumeOne(c.FD()) // the session is no longer parked
 	wantInt(t, "resumes", s.resumed, 1)
 	l.Advance(2 * time.Minute) // its deadline has been canceled
 	wantInt(t, "resumes", s.resumed, 1)
 	wantInt(t, "resumes without a deadline", d.Session().(*napper).resumed, 0)
-	d.Send("sleep 50\n") // a sleeper whose peer ends
+	d.Send("sleep 50\n") // a sleeping session whose peer closes
 	d.CloseWrite()
 	wantInt(t, "closes", d.Session().(*napper).closes, 1)
 	l.ResumeOne(d.FD())
@@ -181,7 +181,7 @@ func TestResumeOneOfAServer(t *testing.T) {
 	s.Passed()
 }
 
-// expectBytes reads what is expected; "" is the end of the stream.
+// expectBytes reads and checks the expected bytes. An empty string expects the end of the stream.
 func expectBytes(t *testing.T, c net.Conn, want string) {
 	t.Helper()
 	got := make([]byte, max(len(want), 1))

@@ -12,12 +12,12 @@ const (
 	// the delay, and the processor can sleep longer.
 	idleTicks = 25
 
-	// restTicks is how many ticks keep the normal interval after the last connection has closed. They finish deferred
-	// work, such as releasing memory.
+	// restTicks is how many ticks keep the normal interval after the last connection has closed. These ticks finish
+	// deferred work, such as releasing memory.
 	restTicks = 300
 )
 
-// tick posts a tick to every loop periodically. It skips a loop that has not yet run the previous one.
+// tick posts a tick to every loop periodically. It skips a loop that has not yet run the previous tick.
 func (s *Server) tick() {
 	defer s.ticking.Done()
 	p := pace{every: s.config.TickEvery, quietTicks: restTicks}
@@ -60,7 +60,7 @@ type pace struct {
 	quietTicks int // ticks since the server last had a client
 }
 
-// next returns the time until the next tick. busy means that the server has connections or UDP sockets.
+// next returns the time until the next tick. Pass true for `busy` if the server has connections or UDP sockets.
 func (p *pace) next(busy bool) time.Duration {
 	if p.quietTicks++; busy {
 		p.quietTicks = 0
@@ -71,8 +71,9 @@ func (p *pace) next(busy bool) time.Duration {
 	return p.every
 }
 
-// wake is called when a server without connections gets one. It reports whether the timer must be reset, which is true
-// only during a long interval. Otherwise clients that connect and disconnect quickly could postpone the tick forever.
+// wake is called when an idle server accepts a connection. It reports whether the timer must be reset, which is the
+// case only during a long interval. If every connection reset the timer, clients that connect and disconnect quickly
+// could postpone the tick forever.
 func (p *pace) wake() bool {
 	rested := p.quietTicks > restTicks
 	p.quietTicks = 0

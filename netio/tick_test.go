@@ -5,8 +5,8 @@ import (
 	"time"
 )
 
-// TestShortConnectionsDoNotPutTicksOff connects and disconnects clients between two ticks.
-func TestShortConnectionsDoNotPutTicksOff(t *testing.T) {
+// TestShortConnectionsDoNotPostponeTicks connects and disconnects clients between two ticks.
+func TestShortConnectionsDoNotPostponeTicks(t *testing.T) {
 	p := pace{every: time.Second, quietTicks: restTicks}
 	if got := p.next(false); got != idleTicks*time.Second {
 		t.Errorf("a server without clients waits %v", got)

@@ -8,14 +8,14 @@ import (
 
 // Limits of TLS.
 const (
-	recordMax       = 16 << 10            // plaintext of a record, by the standard
+	recordMax       = 16 << 10            // maximum plaintext of a record, according to the standard
 	recordHeader    = 5                   // bytes: type, version, length
-	recordSealedMax = recordMax + 2<<10   // with the largest overhead of any TLS version; a longer record is rejected by its header
+	recordSealedMax = recordMax + 2<<10   // includes the largest overhead of any TLS version; a longer record is rejected based on its header
 	tlsReadMax      = 64 << 10            // bytes per socket read; at this size decryption dominates the cost of a large body
 	tlsSealMax      = 4 * recordMax       // bytes encrypted per write; four records amortize the system call
-	tlsOwedMax      = 4 << 10             // pending replies to key updates at which reading pauses
+	tlsOwedMax      = 4 << 10             // reading pauses when this many bytes of key update replies are pending
 	tlsScanMax      = 4 << 10             // connections checked for idle buffers per tick: about 20 µs
-	tlsInSize       = tlsReadMax + 20<<10 // one read after a partial record
+	tlsInSize       = tlsReadMax + 20<<10 // room for a partial record plus one read
 )
 
 // TLS is the Host of a Core whose connections are encrypted. The Core reads and writes plaintext, and the underlying
@@ -33,13 +33,13 @@ type TLS struct {
 	table []*TLSConn // by file descriptor
 	one   [1][]byte
 
-	// Lent to the connection that reads or writes.
+	// The following fields are lent to the connection that is reading or writing.
 	in      []byte // records read from the socket
 	seal    []byte // outgoing records, when one write carries several
 	stage   []byte // plaintext of one record, joined from several pieces
 	want    int    // plaintext bytes that the current read can accept
 	drained bool   // the socket has no more input
-	gather  bool   // outgoing records are collected in seal
+	gather  bool   // outgoing records are collected in TLS.seal
 	scan    int    // index in Core.conns where the next idle check starts
 }
 
@@ -71,7 +71,7 @@ func (t *TLS) add(fd int, s wire.Session, kick bool, c *TLSConn, of *LoopClients
 	return c.core
 }
 
-// conn is the connection of a descriptor; nil if there is none.
+// conn returns a descriptor's connection, or nil if there is none.
 func (t *TLS) conn(fd int) *TLSConn {
 	if uint(fd) < uint(len(t.table)) {
 		return t.table[fd]
@@ -79,7 +79,7 @@ func (t *TLS) conn(fd int) *TLSConn {
 	return nil
 }
 
-// Event is Core.Event for a TLS connection.
+// Event is like Core.Event, but for a TLS connection.
 func (t *TLS) Event(fd int, e Events) {
 	c := t.conn(fd)
 	if c == nil {
@@ -164,7 +164,7 @@ func (t *TLS) readInto(c *TLSConn, v [][]byte) (total int, err error) {
 				return total, err
 			}
 			if p = p[n:]; len(p) > 0 && t.drained && c.nextRecordLen() == 0 {
-				return total, nil // avoids a read that crypto/tls would only fail
+				return total, nil // avoid a read from crypto/tls that is certain to fail
 			}
 		}
 	}
@@ -322,7 +322,8 @@ func (t *TLS) sealSome(c *TLSConn, from *cursor) (n int, err error) {
 	return n, err
 }
 
-// send writes records to c's socket, and queues what it does not accept. Pending records go first.
+// send writes records to c's socket, and queues the bytes that the socket does not accept. Pending records are written
+// first.
 func (t *TLS) send(c *TLSConn, b []byte) {
 	if c.pendingBytes() == 0 && len(b) > 0 {
 		switch n := t.raw.Write(c.fd, b); {

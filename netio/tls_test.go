@@ -42,8 +42,8 @@ var selfSigned = sync.OnceValue(func() tls.Certificate {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 })
 
-// serverTLS and clientTLS are the settings of both ends. A client's records are
-// as large as a server's, unless a test wants others.
+// serverTLS and clientTLS return the configurations of the two ends. A client's records are as large as a server's,
+// unless a test overrides that.
 func serverTLS() *tls.Config {
 	return &tls.Config{
 		Certificates:                []tls.Certificate{selfSigned()},
@@ -56,7 +56,7 @@ func clientTLS() *tls.Config {
 	return &tls.Config{InsecureSkipVerify: true, MinVersion: tls.VersionTLS10, DynamicRecordSizingDisabled: true}
 }
 
-// newTLSToys is newToys over TLS.
+// newTLSToys is like newToys, over TLS.
 func newTLSToys(t testing.TB, perTurn int, o netiotest.Options) (*netiotest.Loop, *ledger) {
 	o.TLS = serverTLS()
 	return newToys(t, perTurn, o)
@@ -183,7 +183,7 @@ func TestTLSGoodbyes(t *testing.T) {
 	half.Goodbye()
 	wantString(t, "replies", half.Recv(), expected("echo a\nbig 40000\n", ledger))
 	if half.End() != io.EOF || toy.why != wire.ByPeer {
-		t.Errorf("the stream ended with %v, the session with %v", half.End(), toy.why)
+		t.Errorf("the stream ended with %v, and the session with %v", half.End(), toy.why)
 	}
 
 	both := l.DialTLS(clientTLS()) // data and the end in one event
@@ -208,7 +208,7 @@ func TestTLSCloseNotifyWaits(t *testing.T) {
 	}
 	wantString(t, "afterwards", c.Recv(), "")
 	if c.End() != io.EOF || !c.Ended() {
-		t.Errorf("the stream ended with %v, the socket's: %v", c.End(), c.Ended())
+		t.Errorf("the TLS stream ended with %v; socket ended: %v", c.End(), c.Ended())
 	}
 }
 

@@ -15,8 +15,8 @@ const (
 	// handshakeTimeout limits a whole handshake, which normally takes two round trips and a millisecond of computation.
 	handshakeTimeout = 10 * time.Second
 
-	// handshakesMax is how many handshakes may wait for their peers at once. Each uses 20 KB. At the limit, a new one
-	// aborts the one that has waited longest.
+	// handshakesMax is how many handshakes may wait for their peers at once. Each uses 20 KB. At the limit, a new
+	// handshake aborts the handshake that has waited longest.
 	handshakesMax = 1024
 
 	// handshakeTimeoutWhenFull is how long a handshake may wait for its peer while the connection limit is reached, so
@@ -32,7 +32,7 @@ type handshakes struct {
 	timeoutWhenFull time.Duration
 
 	mu      sync.Mutex
-	open    list.List // of *handshake
+	open    list.List // all handshakes in progress, as *handshake
 	waiting list.List // those waiting for their peer, longest wait first
 	stopped bool
 
@@ -42,8 +42,8 @@ type handshakes struct {
 	sessions Counter // full handshakes, which did not resume a session
 }
 
-// init allows one computing handshake for every four loops. The process has one thread more than it has loops, so the
-// loops keep their threads.
+// init allows one handshake to compute at a time for every four loops. The process has one more thread than loops, so
+// handshakes do not take the loops' threads.
 func (h *handshakes) init(loops int) {
 	h.timeout, h.most, h.timeoutWhenFull = handshakeTimeout, handshakesMax, handshakeTimeoutWhenFull
 	h.turns = make(chan struct{}, max(1, loops/4))
@@ -54,8 +54,8 @@ type handshake struct {
 	of       *handshakes
 	file     *os.File // a duplicate descriptor of the socket, polled by the Go runtime
 	deadline time.Time
-	place    *list.Element // in open
-	waits    *list.Element // in waiting; nil if not there
+	place    *list.Element // element in handshakes.open
+	waits    *list.Element // element in handshakes.waiting; nil if it is not waiting
 	since    time.Time     // start of the current wait
 	isCut    atomic.Bool
 	heard    bool // the peer has sent something
@@ -125,8 +125,9 @@ func (h *handshake) run(c *TLSConn) error {
 	return err
 }
 
-// Read implements io.Reader. It releases the semaphore while it waits for the peer. Reacquiring it can take long under
-// load, so Read checks the deadline again: computing for a peer that has given up would delay the other handshakes too.
+// Read implements io.Reader. It releases the semaphore while it waits for the peer. Reacquiring the semaphore can take
+// long under load, so Read then checks the deadline again. Computing for a peer that has timed out would only delay the
+// other handshakes.
 func (h *handshake) Read(p []byte) (int, error) {
 	<-h.of.turns
 	h.of.enter(h)

@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// shaking starts a TLS server whose handshake limits are adjusted by set.
+// shaking starts a TLS server. The callback adjusts its handshake limits.
 func shaking(t *testing.T, c Config, limits Limits, set func(*handshakes)) (*Server, string) {
 	t.Helper()
 	c.Loops = 1
@@ -208,7 +208,7 @@ func TestTLSSocketsThatBreak(t *testing.T) {
 		}
 		h.refusal = Broken
 		if l.Event(0, Writable); !h.closed || l.Core.Len() != 0 || l.Errors.Load() != 0 {
-			t.Errorf("a reply of %d that waits: closed %v, %d errors", reply, h.closed, l.Errors.Load())
+			t.Errorf("a pending reply of %d bytes: closed %v, %d errors", reply, h.closed, l.Errors.Load())
 		}
 	}
 }

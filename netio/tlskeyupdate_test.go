@@ -89,7 +89,7 @@ func (u *updater) update() string {
 	return record
 }
 
-// updates are n key updates.
+// updates returns the records of n key updates.
 func (u *updater) updates(n int) (records string) {
 	for range n {
 		records += u.update()

@@ -54,8 +54,8 @@ func (c *TLSConn) hand() *bytes.Buffer {
 	return (*bytes.Buffer)(unsafe.Add(unsafe.Pointer(c.conn), tlsLayout.hand))
 }
 
-// feedRecord copies the next record into the input buffer of crypto/tls, unless that still holds data. It returns the
-// socket's error if no complete record is available.
+// feedRecord copies the next record into the input buffer of crypto/tls, unless that buffer still holds data. It
+// returns the socket's error if no complete record is available.
 func (c *TLSConn) feedRecord() error {
 	if !tlsLayout.known || c.left > 0 || c.input().Len() > 0 {
 		return nil

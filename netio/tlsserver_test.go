@@ -50,7 +50,7 @@ func serveTLS(t *testing.T, c netio.Config, open func(int, wire.Peer) wire.Sessi
 	t.Cleanup(func() {
 		ctx, cancel := context.WithTimeout(context.Background(), 10*time.Second)
 		defer cancel()
-		_ = s.Stop(ctx) // a test that stops it itself has checked the result
+		_ = s.Stop(ctx) // a test that stops the server itself has already checked the result
 	})
 	return s, addrs[0], addrs[1]
 }
@@ -121,7 +121,7 @@ func TestTLSGarbage(t *testing.T) {
 		"\x15\x03\x01\x00\x02\x02\x28", "\x16\x03\x01\x00\x20\x01\x00\x00\x1c" + strings.Repeat("\xff", 28),
 	} {
 		c := dial(t, "tcp", secure)
-		_, _ = io.WriteString(c, garbage) // it may be closed before the end
+		_, _ = io.WriteString(c, garbage) // the connection may be closed before the write ends
 		if got, _ := io.ReadAll(c); len(got) > 7 {
 			t.Errorf("%.10q: answered %q", garbage, got)
 		} else if garbage[0] >= ' ' && garbage[0] <= '~' && len(got) > 0 { // memcached does not reply either
@@ -187,7 +187,7 @@ func TestTLSRenegotiation(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	send := func(line string) { _, _ = io.WriteString(in, line) } // it may have ended
+	send := func(line string) { _, _ = io.WriteString(in, line) } // the client may have exited
 	send("echo hello\n")
 	for lines := bufio.NewScanner(out); lines.Scan(); {
 		switch lines.Text() {
@@ -204,7 +204,7 @@ func TestTLSRenegotiation(t *testing.T) {
 	expect(t, other, "echo a\n")
 }
 
-// recordedHello is what a client sends first.
+// recordedHello returns a client's first handshake message.
 func recordedHello(t *testing.T) string {
 	t.Helper()
 	near, far := net.Pipe()
@@ -235,7 +235,7 @@ func TestTLSStopInHandshakes(t *testing.T) {
 			t.Error(err)
 		}
 		clients.Wait()
-		testenv.Await(t, "goroutines ended", func() bool { return runtime.NumGoroutine() <= before })
+		testenv.Await(t, "the goroutines to exit", func() bool { return runtime.NumGoroutine() <= before })
 	}
 }
 
@@ -289,7 +289,7 @@ func (s *sealer) Write(b []byte) (int, error) {
 	return len(b), nil
 }
 
-// TestTLSAllocations: a request over a socket allocates nothing.
+// TestTLSAllocations checks that a request over a socket allocates nothing.
 func TestTLSAllocations(t *testing.T) {
 	const requests = 2000
 	alloctest.SkipUnderRace(t)

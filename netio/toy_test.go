@@ -40,7 +40,7 @@ type toy struct {
 	waited  uint64 // the barrier value of the last wait
 	hold    uint64 // the barrier value for the replies of put
 
-	body []byte // of a put in progress
+	body []byte // body of a put in progress
 	got  int
 }
 
@@ -190,7 +190,7 @@ func (s *toy) Close(why wire.Reason) {
 	s.why = why
 }
 
-// expected is what a toy answers to a script of whole commands.
+// expected returns a toy's replies to a script of complete commands.
 func expected(script string, l *ledger) string {
 	var out strings.Builder
 	for len(script) > 0 {
@@ -218,7 +218,7 @@ func expected(script string, l *ledger) string {
 	return out.String()
 }
 
-// glutton consumes nothing, and always wants more.
+// glutton is a session that consumes nothing, and always asks for more input.
 type glutton struct{ most int }
 
 func (g *glutton) Feed(in []byte, _ *wire.Out) (int, wire.Next) {
@@ -229,11 +229,11 @@ func (*glutton) Body(v [][]byte) [][]byte        { return v }
 func (*glutton) Filled(int, *wire.Out) wire.Next { return wire.More }
 func (*glutton) Close(wire.Reason)               {}
 
-const patience = 20 * time.Second // for a condition that comes true at once on an idle machine
+const patience = 20 * time.Second // timeout for a condition that an idle machine meets at once
 
 func connections(s *netio.Server) int { return int(s.Transport().CurrentConnections) }
 
-// heapNow is the bytes that the process has in use.
+// heapNow returns the number of heap bytes in use.
 func heapNow() int64 {
 	runtime.GC()
 	var m runtime.MemStats
@@ -241,7 +241,7 @@ func heapNow() int64 {
 	return int64(m.HeapAlloc)
 }
 
-// openToys opens toys with a ledger each, since loops run side by side.
+// openToys opens toy sessions with separate ledgers, because loops run concurrently.
 func openToys(perTurn int) func(int, wire.Peer) wire.Session {
 	memory := pinnable() // allocated now, so that tests do not count it as heap growth
 	return func(int, wire.Peer) wire.Session {

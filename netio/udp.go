@@ -18,7 +18,7 @@ import (
 // therefore receive the next datagram, and starting two servers on one port fails, as it does with TCP.
 const (
 	sendBufferMax    = 256 << 20 // requested size, as in memcached; the system may grant less
-	receiveBufferMax = 4 << 20   // likewise; holds what arrives while a loop is busy for a few ms
+	receiveBufferMax = 4 << 20   // also only a request; holds the datagrams that arrive while a loop is busy for a few ms
 	bufferMin        = 64 << 10  // the smallest size requested
 )
 
@@ -35,7 +35,7 @@ type DatagramListener struct {
 type datagramListener struct {
 	fds     []int // one for each loop
 	local   netip.AddrPort
-	shown   string // local, with the host that statistics show
+	shown   string // the local address, with the host that statistics show
 	open    func(loop int, peer wire.Peer) wire.Datagrams
 	clients *Clients
 }

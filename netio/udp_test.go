@@ -17,7 +17,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// repeater answers a datagram with itself, as many times as its first byte says.
+// repeater echoes a datagram as many times as its first byte says.
 type repeater struct {
 	in     []byte
 	left   int
@@ -127,7 +127,7 @@ func TestDatagramsOverSockets(t *testing.T) {
 		t.Run(l.Network, func(t *testing.T) {
 			s, address := serveDatagrams(t, 3, l)
 			askAll(t, address, 800)
-			testenv.Await(t, "all of it counted", func() bool { // counting happens after the system call
+			testenv.Await(t, "all datagrams to be counted", func() bool { // counting happens after the system call
 				counts := s.Transport().Datagrams
 				return counts.Read >= 800 && counts.Written >= 1600 && counts.Refused == 0
 			})

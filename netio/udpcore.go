@@ -39,7 +39,7 @@ type datagramHost interface {
 	send(fd int, f []frame) int
 	// wantSend enables or disables Writable events for fd.
 	wantSend(fd int, on bool)
-	// again requests a call of turn after the current batch of events.
+	// again requests a call of datagramCore.turn after the current batch of events.
 	again()
 }
 
@@ -54,7 +54,7 @@ type datagramSocket struct {
 	fd       int
 	port     uint16
 	session  wire.Datagrams
-	readable bool // it may have more input, and is in datagramCore.waiting
+	readable bool // the socket may have more input, and is in datagramCore.waiting
 }
 
 // datagramCore manages the UDP sockets of one loop, and contains all logic between an event and a session. Like a Core,
@@ -73,10 +73,10 @@ type datagramCore struct {
 
 	waiting []*datagramSocket // readable sockets, in the order of their turns
 
-	socket   *datagramSocket // the socket whose datagrams are in batch
+	socket   *datagramSocket // the socket whose datagrams are in the current batch
 	batch    []datagram
-	received int // datagrams in batch
-	next     int // index in batch
+	received int // number of datagrams in the batch
+	next     int // index of the next datagram in the batch
 	replying bool
 	bucket   bucket // the rate limit of the sender being answered
 
@@ -222,8 +222,7 @@ func (d *datagramCore) flush() bool {
 	return true
 }
 
-// receive fills the batch from the socket whose turn it is. It reports false when
-// there is nothing, or the turn is over.
+// receive fills the batch from the next readable socket. It returns false if there is no input or the turn is over.
 func (d *datagramCore) receive() bool {
 	for len(d.waiting) > 0 {
 		if d.left <= 0 {

@@ -62,7 +62,7 @@ type fakeDatagramHost struct {
 	broken map[string]bool
 	wants  bool
 	again_ int
-	calls  int // of receive and send
+	calls  int // number of receive and send calls
 	blind  bool
 }
 
@@ -210,18 +210,18 @@ func TestTurnIsBounded(t *testing.T) {
 	}
 	r.core.event(r.socket, Readable)
 	if r.parrot.asked > datagramsTurn || r.host.again_ != 1 {
-		t.Errorf("%d in a turn, want at most %d; %d more turns asked for", r.parrot.asked, datagramsTurn, r.host.again_)
+		t.Errorf("%d datagrams in one turn, want at most %d; %d more turns were requested", r.parrot.asked, datagramsTurn, r.host.again_)
 	}
 	if turns := r.settle(); turns < 10 || r.parrot.asked != 1000 || len(r.host.went) != 1000 {
-		t.Errorf("%d asked in %d turns, %d answered", r.parrot.asked, turns, len(r.host.went))
+		t.Errorf("%d requests in %d turns, %d answered", r.parrot.asked, turns, len(r.host.went))
 	}
 	r.host.went = nil
 	r.comes(local1, "1000 long")
 	if len(r.host.went) > datagramsTurn {
-		t.Errorf("%d of a reply in a turn", len(r.host.went))
+		t.Errorf("%d datagrams of a reply in one turn", len(r.host.went))
 	}
 	if r.settle(); len(r.host.went) != 1000 {
-		t.Errorf("%d of a reply of 1000", len(r.host.went))
+		t.Errorf("got %d datagrams of a reply of 1000", len(r.host.went))
 	}
 	r.host.went = nil
 	r.comes(local1, "yield 3 y", "1 z")
@@ -328,8 +328,8 @@ func TestBrokenSendIsSkipped(t *testing.T) {
 	}
 }
 
-// TestStopSendsWhatIsMade checks that stop sends the frames already built and discards the rest.
-func TestStopSendsWhatIsMade(t *testing.T) {
+// TestStopSendsBuiltFrames checks that stop sends the frames already built and discards the rest.
+func TestStopSendsBuiltFrames(t *testing.T) {
 	r := newDatagramRig(t)
 	r.comes(local1, "1000 a", "1 b")
 	r.core.stop()
@@ -337,7 +337,7 @@ func TestStopSendsWhatIsMade(t *testing.T) {
 		t.Errorf("%d sent", n)
 	}
 	if r.parrot.drops != 1 || r.core.queued {
-		t.Error("something is left")
+		t.Error("work is left after the stop")
 	}
 }
 

@@ -57,8 +57,8 @@ func takeAll(s *sources, b bucket, n int, nowMS int64) (bytes int) {
 	return bytes
 }
 
-// TestSourceHasItsShare checks the initial burst and the sustained rate.
-func TestSourceHasItsShare(t *testing.T) {
+// TestSourceBurstAndRate checks the initial burst and the sustained rate.
+func TestSourceBurstAndRate(t *testing.T) {
 	s := clientsOf("10.0.0.0/8")
 	b := s.bucketOf(netip.MustParseAddr("10.1.2.3"))
 	const datagram = 1400

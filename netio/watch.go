@@ -4,8 +4,8 @@ package netio
 type Watched struct {
 	FD          int    // polled for input, edge-triggered
 	Ready       func() // called when FD becomes readable; parked sessions are resumed afterwards
-	Names       bool   // resume only the sessions that Ready names with Server.ResumeOne
-	Ended       func() // the last callback, when the loop exits; may be nil
+	Names       bool   // resume only the sessions for which the Ready callback calls Server.ResumeOne
+	Ended       func() // the last callback; called when the loop exits, and may be nil
 	BeforeBatch func() // called after each wait, before any other work; may be nil
 	AfterBatch  func() // called after each batch of events, tasks and turns, before the next wait; may be nil
 }

@@ -7,7 +7,7 @@ import "testing"
 func TestYield(t *testing.T) {
 	for _, test := range []struct {
 		batchesInMS, events int
-		looks               int // in 1,000 batches
+		looks               int // clock readings in 1,000 batches
 	}{{1, 1, 125}, {7, 1, 125}, {100, 1, 125}, {1, 3, 333}, {1, 8, 1000}, {1, 256, 1000}} {
 		c := new(countingClock)
 		y := yielding{clock: c}
@@ -24,7 +24,7 @@ func TestYield(t *testing.T) {
 			yielded, last = yielded+1, c.now
 		}
 		if least := 1000 / test.batchesInMS / int(yieldMS+late+1); yielded < max(least, 1) || c.asked < test.looks-1 || c.asked > test.looks+1 {
-			t.Errorf("%+v: yielded %d times, at least %d; looked %d times", test, yielded, least, c.asked)
+			t.Errorf("%+v: yielded %d times, want at least %d; read the clock %d times", test, yielded, least, c.asked)
 		}
 	}
 }

@@ -8,11 +8,11 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// warmShare is the fraction of a cell's requests that each server serves before a row is measured, so that no round
-// pays for cold caches and buffers.
+// warmShare sizes the warm-up before a row is measured, as a fraction of the requests of one cell (one server in one
+// round). The warm-up ensures that no round runs with cold caches and buffers.
 const warmShare = 0.05
 
-// side is a server in a contest.
+// A side is one of the two servers in a contest.
 type side struct {
 	*peer.Server
 	name  string
@@ -30,7 +30,7 @@ func (s *side) anyKey() bool { return s.Spec.Kind == peer.Floor }
 
 func (s *side) resp() bool { return s.Spec.Kind == peer.Redis }
 
-// contest runs the rows on two servers, in turn.
+// A contest runs the rows on two servers, alternating between them.
 type contest struct {
 	ours, peer side
 	threads    int
@@ -40,7 +40,7 @@ type contest struct {
 	o          *Options
 }
 
-// newContest starts both servers. Its stop must be called.
+// newContest starts both servers. The caller must call the contest's stop method.
 func newContest(o *Options, ours, other peer.Spec, rows []Row, bar func(*Row) float64) (*contest, error) {
 	a, err := peer.Start(ours)
 	if err != nil {
@@ -110,8 +110,9 @@ func (c *contest) readMemory(out *Contest) error {
 	return err
 }
 
-// row measures one row. A round runs half cells in the order A B B A, and the next in the order B A A B, so that
-// disturbances and drift of the machine affect both servers equally.
+// row measures one row. Each server's requests for a round are split into two halves. One round runs the halves in the
+// order A B B A, and the next round in the order B A A B, so that the machine's noise and drift affect both servers
+// equally.
 func (c *contest) row(ctx context.Context, r *Row) (*RowResult, error) {
 	out := &RowResult{Name: r.Name, Bar: c.bar(r)}
 	n := c.o.requests(r.Requests)
@@ -119,7 +120,7 @@ func (c *contest) row(ctx context.Context, r *Row) (*RowResult, error) {
 		return nil, err
 	}
 	for round := range c.o.Rounds {
-		var samples [2]Sample // ours, the peer's
+		var samples [2]Sample // our sample, then the peer's
 		for turn, who := range order(round) {
 			l := r.load()
 			l.Requests, l.Seed = n/2, uint64(2*round+turn/2)
@@ -156,7 +157,7 @@ func (c *contest) warm(ctx context.Context, r *Row, n int64) error {
 	return nil
 }
 
-// fill stores a space in a server.
+// fill stores all keys of a key space in the server.
 func (s *side) fill(ctx context.Context, sp space) error {
 	if s.anyKey() {
 		return nil
@@ -177,7 +178,7 @@ func (s *side) fill(ctx context.Context, sp space) error {
 	return nil
 }
 
-// measure runs a load and reads what it cost the server.
+// measure runs a load and returns the server's resource use.
 func (s *side) measure(ctx context.Context, l load.Config) (Sample, error) {
 	l.Address, l.AnyKey, l.TLS, l.RESP = s.Address, s.anyKey(), s.TLS, s.resp()
 	if l.Network == "" {

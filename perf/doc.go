@@ -1,5 +1,5 @@
-// Package perf benchmarks panda against memcached, Redis and a minimal server (perf/floor), and
-// checks the results against thresholds.
+// Package perf benchmarks panda against memcached, Redis and a minimal server (perf/floor), and checks the results
+// against thresholds.
 //
 // Its command is perf/cmd/pandaperf, which `make compare`, `make durable` and `make tier` run:
 //
@@ -29,7 +29,7 @@
 // # Output
 //
 // WriteTable prints a table, and WriteBench prints benchstat's format. Two builds can be compared
-// in one run, round by round, or with benchstat from two reports taken in one sitting:
+// in one run, round by round, or with benchstat from two reports taken back to back:
 //
 //	go run ./perf/cmd/pandaperf compare -panda NEW -base OLD
 //	go tool benchstat -filter /server:panda old.txt new.txt

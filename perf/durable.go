@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// kept is a server with a persistence setting.
+// A kept value describes a server and its persistence setting.
 type kept struct {
 	kind        peer.Kind
 	mode, fsync string
@@ -31,8 +31,8 @@ var (
 	redisAlways   = kept{peer.Redis, "log", "always"}
 )
 
-// A durableRow is a pair of servers and the thresholds of their ratios: maximums for CPU per request and tail latency,
-// and a minimum for the rate. 0 means none.
+// A durableRow is a pair of servers and the thresholds for their ratios. CPU per request and tail latency have a
+// maximum, and the rate has a minimum. 0 means no threshold.
 type durableRow struct {
 	name       string
 	ours, peer kept
@@ -42,8 +42,8 @@ type durableRow struct {
 	tail       bool // tail latency is measured
 }
 
-// durableRows returns the rows of the durability comparison. Redis receives RESP SET and panda memcached's text set,
-// with the same keys, values, connections and depth.
+// durableRows returns the rows of the durability comparison. Redis receives RESP SET commands, and panda receives set
+// commands in memcached's text protocol. Both get the same keys, values, connections and depth.
 func durableRows() []durableRow {
 	return []durableRow{
 		{name: "everysec/set/depth=16", ours: pandaEverysec, peer: pandaOff, depth: 16, cpu: 1.15, p999: 1.5, tail: true},
@@ -55,8 +55,8 @@ func durableRows() []durableRow {
 	}
 }
 
-// durableTime is the duration of half a cell at scale 1. Each includes an everysec sync, and most include a rewrite or
-// a snapshot.
+// durableTime is the duration of one of a server's two runs in a round, at scale 1. Every such run includes an everysec
+// sync, and most include a rewrite or a snapshot.
 const durableTime = 1500 * time.Millisecond
 
 // againstDurable measures the cost of durability, against no persistence and against Redis.
@@ -89,8 +89,8 @@ func (o *Options) wantsDurable() bool {
 	return false
 }
 
-// keptSpec returns the Spec of a server with its own data directory below dir. after is panda's persist.snapshot_after,
-// or 0 for the default.
+// keptSpec returns the Spec of a server with its own data directory below dir. The parameter `after` is panda's
+// persist.snapshot_after, or 0 for the default.
 func (o *Options) keptSpec(k kept, dir string, after int64) (peer.Spec, error) {
 	folder, err := os.MkdirTemp(dir, k.String())
 	s := peer.Spec{
@@ -144,7 +144,7 @@ func (o *Options) logFigure(f *Figure) {
 	o.logf("%s: %s / %s, %s: %.3f (%.2f-%.2f) %s", f.Row, f.Ours, f.Peer, f.What, q.Median, q.Min, q.Max, f.verdict())
 }
 
-// durable measures a row on both servers, in turns as contest.row does.
+// durable measures a row on both servers, alternating between them as contest.row does.
 func (c *contest) durable(ctx context.Context, r *durableRow) ([]Figure, error) {
 	l := depth(small(1), r.depth)
 	for _, s := range c.sides() {

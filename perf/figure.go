@@ -7,7 +7,7 @@ import (
 	"text/tabwriter"
 )
 
-// Figure compares one thing that was measured on two sides, round by round.
+// A Figure compares one metric on two servers, round by round.
 type Figure struct {
 	Row, What      string // "everysec/set/depth=16", "cpu-ns/op"
 	Ours, Peer     string
@@ -28,7 +28,7 @@ const (
 	ofFlash   = "flash-hits/1000"
 )
 
-// Ratio compares both sides.
+// Ratio summarizes the per-round ratios of the two sides.
 func (f *Figure) Ratio() Ratio { return newRatio(f.OursAt, f.PeerAt) }
 
 // Pass reports whether the median meets the threshold, if there is one.

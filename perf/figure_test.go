@@ -14,20 +14,20 @@ import (
 func TestFigureVerdicts(t *testing.T) {
 	f := Figure{OursAt: []float64{11, 12, 30}, PeerAt: []float64{10, 10, 10}, Bar: 1.2}
 	if !f.Pass() {
-		t.Errorf("%v fails a bar of 1.2", f.Ratio())
+		t.Errorf("%v fails a threshold of 1.2", f.Ratio())
 	}
 	if f.Bar = 1.19; f.Pass() {
-		t.Errorf("%v holds a bar of 1.19", f.Ratio())
+		t.Errorf("%v passes a threshold of 1.19", f.Ratio())
 	}
 	if f.AtLeast = true; !f.Pass() {
-		t.Errorf("%v is not 1.19 at least", f.Ratio())
+		t.Errorf("%v fails a minimum of 1.19", f.Ratio())
 	}
 	if f.Bar = 1.21; f.Pass() {
 		t.Errorf("%v is 1.21 at least", f.Ratio())
 	}
 	r := Report{Figures: []Figure{f, {OursAt: []float64{1}, PeerAt: []float64{1}}}}
 	if r.Failed() != 1 {
-		t.Errorf("%d failed, want one: the other has no bar", r.Failed())
+		t.Errorf("%d figures failed, want one, because the other has no threshold", r.Failed())
 	}
 	var table, bench bytes.Buffer
 	if err := errors.Join(WriteTable(&table, &r), WriteBench(&bench, &r)); err != nil || !strings.Contains(table.String(), ">= 1.21: FAIL") {
@@ -35,7 +35,7 @@ func TestFigureVerdicts(t *testing.T) {
 	}
 }
 
-// The tail of a cell is the mean of its halves.
+// A cell's tail latency is the mean of its two halves.
 func TestAddTail(t *testing.T) {
 	var s Sample
 	for _, half := range tails(100, 300) {
@@ -66,7 +66,7 @@ func durable(t *testing.T, rows string) *Report {
 	return r
 }
 
-// The whole way, beside a server without durability and beside redis.
+// TestDurable runs the comparison end to end, against a server without persistence and against Redis.
 func TestDurable(t *testing.T) {
 	r := durable(t, "^everysec/set/depth=16$|^always/set/depth=1/redis$")
 	var all bytes.Buffer

@@ -8,15 +8,15 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// Before a row is measured, fullKeys keys with fullPrefix fill memoryMB in either server. An item takes 148 bytes in
-// panda and 192 in memcached.
+// Before a row is measured, fullKeys keys with the prefix fullPrefix are stored, enough to fill memoryMB in either
+// server. An item takes 148 bytes in panda and 192 in memcached.
 const (
 	fullPrefix = "new:"
 	fullKeys   = 9_000_000
 )
 
-// FullRows are loads on a full cache, which evicts with every new key. Nine in
-// ten of the keys that they choose are new.
+// FullRows returns loads for a full cache, where every new key causes an eviction. In these loads, nine in ten keys are
+// new.
 func FullRows() []Row {
 	c := small(1)
 	c.KeyPrefix, c.KeyCount = fullPrefix, load.KeysMax

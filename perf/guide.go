@@ -20,7 +20,7 @@ var guideRows = regexp.MustCompile(`^(set|get|ms|mg|binary-.*q)/depth=16|^multig
 // guideRow is the duration of each row's profile, so that all rows have equal weight.
 const guideRow = 3 * time.Second
 
-// Guide writes a CPU profile of panda under the loads of the memcached and Redis rows to a file, for go build -pgo.
+// Guide profiles panda under the memcached and Redis workloads, and writes the CPU profile to a file for go build -pgo.
 func Guide(ctx context.Context, o Options, file string) error {
 	dir, err := os.MkdirTemp("", "pandaguide")
 	if err != nil {
@@ -75,7 +75,7 @@ func (c *contest) profileRedis(ctx context.Context, r *redisRow) error {
 	ended := make(chan struct{})
 	go func() {
 		defer close(ended)
-		c.ours.benchmark(loaded, r, 1<<30) // until it is stopped
+		c.ours.benchmark(loaded, r, 1<<30) // runs until it is stopped
 	}()
 	name := "redis-" + strings.NewReplacer("/", "-", "=", "").Replace(r.name) + ".pprof"
 	err := FetchProfile(ctx, c.ours.Pprof, c.o.profileSeconds(), filepath.Join(c.o.ProfileDir, name))
@@ -84,7 +84,7 @@ func (c *contest) profileRedis(ctx context.Context, r *redisRow) error {
 	return err
 }
 
-// mergeProfiles makes one file of all profiles in a folder.
+// mergeProfiles merges all profiles in a folder into one file.
 func mergeProfiles(ctx context.Context, dir, file string) error {
 	profiles, err := filepath.Glob(filepath.Join(dir, "*.pprof"))
 	if err != nil {

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/perf/load"
 )
 
-// maxRateRounds is how often the peer's maximum rate is measured. The median is used.
+// maxRateRounds is the number of times that the peer's maximum rate is measured. The median is used.
 const maxRateRounds = 3
 
 // latencyLoad returns the load for tail latency: small values at depth 1, with nine reads per write.
@@ -36,7 +36,7 @@ func (c *contest) latency(ctx context.Context) (*LatencyResult, error) {
 	return out, c.tails(ctx, out)
 }
 
-// tails measures the rounds, after one warm-up round.
+// tails measures the tail latency in each round, after one warm-up round.
 func (c *contest) tails(ctx context.Context, out *LatencyResult) error {
 	sides := c.sides()
 	for round := range c.o.Rounds + 1 {

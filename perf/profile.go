@@ -27,8 +27,8 @@ func (o *Options) profileSeconds() int {
 	return max(int(o.ProfileTime/time.Second), 1)
 }
 
-// profile saves a CPU profile of our server under a row's load, in a run of its
-// own, so that profiling disturbs no figure.
+// profile saves a CPU profile of our server under a row's load. It uses a separate run, so that profiling does not
+// affect the measurements.
 func (c *contest) profile(ctx context.Context, r *Row) error {
 	l := r.load()
 	if l.Network == "" {
@@ -81,7 +81,7 @@ func FetchProfile(ctx context.Context, address string, seconds int, path string)
 	return f.Close()
 }
 
-// recordProfile has Linux's perf record a server that serves no profiles.
+// recordProfile profiles a server with Linux's perf. It is for servers that have no profiling endpoint.
 func recordProfile(ctx context.Context, pid, seconds int, path string) error {
 	out, err := exec.CommandContext(ctx, "perf", "record", "-q", "-g", "-p", strconv.Itoa(pid),
 		"-o", path, "--", "sleep", strconv.Itoa(seconds)).CombinedOutput()

@@ -15,8 +15,8 @@ func median(values []float64) float64 {
 	return (v[n/2-1] + v[n/2]) / 2
 }
 
-// Ratio summarizes the per-round ratios of ours to the peer's. Both sides of a round ran consecutively, so the machine
-// affected them alike.
+// Ratio summarizes the per-round ratios of our server's figure to the peer's. Both sides of a round ran consecutively,
+// so the machine affected them alike.
 type Ratio struct{ Median, Min, Max float64 }
 
 func newRatio(ours, peer []float64) Ratio {

@@ -16,7 +16,7 @@ import (
 )
 
 // A redisRow is a command that is compared with Redis. redis-benchmark drives both servers, and replaces __rand_int__
-// with a random number below keys.
+// with a random number below redisRow.keys.
 type redisRow struct {
 	name     string
 	depth    int
@@ -53,7 +53,7 @@ redis.call('HSET', KEYS[1], 'tokens', tokens, 'at', now)
 redis.call('EXPIRE', KEYS[1], 600)
 return {allowed and 1 or 0, tokens}`
 
-// computationScript calls no command: it has arithmetic, calls, tables, strings and a sort.
+// computationScript calls no Redis command. It exercises arithmetic, function calls, tables, strings and a sort.
 const computationScript = `local function fib(n) if n < 2 then return n end return fib(n - 1) + fib(n - 2) end
 local t, sum, words = {}, fib(12), {}
 for i = 1, 500 do t[i] = i * 7919 % 1009 end
@@ -80,7 +80,7 @@ func redisRows() (rows []redisRow) {
 	many("get", barPipeline, barRate, set, get)
 	many("incr", barPipeline, barRate, incr, incr)
 	many("lpush", barContainer, 0, "", "LPUSH list "+redisText)
-	many("lpop", barContainer, 0, "", "LPOP list") // pops what lpush has left
+	many("lpop", barContainer, 0, "", "LPOP list") // pops the elements that the lpush row left
 	many("sadd", barContainer, 0, "", "SADD set member:__rand_int__")
 	many("hset", barContainer, 0, "", "HSET hash field:__rand_int__ "+redisText)
 	many("zadd", barContainer, 0, "", "ZADD board __rand_int__ member:__rand_int__")
@@ -122,7 +122,7 @@ func (o *Options) redisPair() (*contest, error) {
 	return newContest(o, ours, other, nil, nil)
 }
 
-// redisMemoryMB is more than either needs.
+// redisMemoryMB is more memory than either server needs.
 const redisMemoryMB = 2048
 
 // againstRedis measures the Redis commands on both servers, and then the memory that their values take.
@@ -144,7 +144,7 @@ func (o *Options) againstRedis(ctx context.Context, report *Report) error {
 	return o.redisMemory(report)
 }
 
-// redis measures a row on both servers, in turns.
+// redis measures a row on both servers, alternating between them.
 func (c *contest) redis(ctx context.Context, report *Report, r *redisRow) error {
 	if len(r.fill) > 0 {
 		for _, s := range c.sides() {
@@ -170,8 +170,8 @@ func (c *contest) redis(ctx context.Context, report *Report, r *redisRow) error 
 	return nil
 }
 
-// benchmark has redis-benchmark send n requests, and reads what they cost the server. It ends at
-// the first error reply.
+// benchmark runs redis-benchmark with n requests, and returns the server's resource use. It stops at the first error
+// reply.
 func (s *side) benchmark(ctx context.Context, r *redisRow, n int) (Sample, error) {
 	_, port, err := net.SplitHostPort(s.Address)
 	if err != nil {

@@ -22,7 +22,8 @@ const (
 	barStringMemory, barContainerMemory = 0.75, 0.8
 )
 
-// redisItems are strings, then one large container of each kind, then small ones of ten elements.
+// redisItems returns the kinds of values: strings, one large container of each type, and small containers of ten
+// elements.
 func redisItems() []redisItem {
 	const most, scores, small = 2_000_000, 1_000_000, 10
 	key := func(kind string, i int) string { return fmt.Sprintf("%s:%08d", kind, i) }
@@ -108,7 +109,7 @@ func (s *side) store(r *redisItem, first, end int) error {
 			return err
 		case line[0] == '-':
 			return fmt.Errorf("%w: %s: %s: %s", ErrMeasurement, r.name, s.name, line)
-		case line[0] == '$': // XADD's, with the ID on the next line
+		case line[0] == '$': // the reply to XADD; the ID is on the next line
 			if _, err = replies.ReadSlice('\n'); err != nil {
 				return err
 			}

@@ -2,17 +2,17 @@ package perf
 
 import "time"
 
-// Sample is one cell: a load on one server in one round.
+// Sample is one cell of the comparison: the result of a load on one server in one round.
 type Sample struct {
 	Requests int64
 	Hits     int64         // for gets that may miss
-	CPU      time.Duration // of the server
+	CPU      time.Duration // the server's CPU time
 	Elapsed  time.Duration
-	// P50 … are latencies at a fixed rate; zero in a closed loop.
+	// P50, P99 and P999 are latencies at a fixed rate. They are zero in a closed loop.
 	P50, P99, P999 time.Duration
 }
 
-// add adds the second half to a sample. It leaves the latencies unchanged.
+// add adds the results of a round's second half to a sample. It leaves the latencies unchanged.
 func (s *Sample) add(half Sample) {
 	s.Requests += half.Requests
 	s.Hits += half.Hits
@@ -25,7 +25,7 @@ func (s Sample) cpuNS() float64 { return float64(s.CPU) / float64(s.Requests) }
 
 func (s Sample) p999NS() float64 { return float64(s.P999) }
 
-// RowResult is a row's cells, one per round.
+// RowResult holds a row's samples, one per round.
 type RowResult struct {
 	Name       string
 	Bar        float64
@@ -62,7 +62,7 @@ type Contest struct {
 type LatencyResult struct {
 	Ours, Peer string
 	Threads    int
-	MaxRate    float64 // the peer's, closed loop
+	MaxRate    float64 // the peer's maximum rate in a closed loop
 	Rate       float64 // the rate at which both were loaded
 	OursAt     []Sample
 	PeerAt     []Sample
@@ -87,9 +87,9 @@ type Report struct {
 	Rounds   int
 	Contests []Contest
 	Latency  *LatencyResult
-	Figures  []Figure // of durability
-	Flash    []Figure // of second tiers
-	Redis    []Figure // of Redis's commands and values
+	Figures  []Figure // durability comparisons
+	Flash    []Figure // flash tier comparisons
+	Redis    []Figure // comparisons of Redis commands and values
 	Skipped  []string // rows that could not be measured, with their reasons
 }
 
@@ -97,8 +97,8 @@ func (r *Report) skip(row string, why error) {
 	r.Skipped = append(r.Skipped, row+": "+why.Error())
 }
 
-// busyLoad is the load average from which other work distorts the figures. Threads that share one core contend less
-// than threads on separate cores, so a busy machine favors the server whose threads share more data.
+// busyLoad is the lowest load average at which other work distorts the figures. Threads that share one core contend
+// less than threads on separate cores, so a busy machine favors the server whose threads share more data.
 const busyLoad = 1.0
 
 // Failed counts the figures that miss their thresholds.

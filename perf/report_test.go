@@ -42,10 +42,10 @@ func TestRatio(t *testing.T) {
 func TestVerdicts(t *testing.T) {
 	r := sampleReport()
 	if r.Failed() != 2 {
-		t.Fatalf("%d failed, want the second row and the tail", r.Failed())
+		t.Fatalf("%d figures failed, want the second row and the tail latency", r.Failed())
 	}
 	if r.Contests[0].Rows[1].Bar = 0.6; r.Failed() != 1 {
-		t.Fatalf("%d failed, want the tail: the bar itself passes", r.Failed())
+		t.Fatalf("%d figures failed, want only the tail latency, because a ratio equal to the threshold passes", r.Failed())
 	}
 	if r.Contests[0].Rows[1].Peer[0].CPU = 0; !math.IsInf(r.Contests[0].Rows[1].Ratio().Max, 1) {
 		t.Fatalf("%+v", r.Contests[0].Rows[1].Ratio())
@@ -102,7 +102,7 @@ func TestBench(t *testing.T) {
 		t.Fatal(err)
 	}
 	text := b.String()
-	// The golden is the same on every machine.
+	// The golden file is the same on every machine.
 	text = strings.Replace(text, "goos: "+runtime.GOOS, "goos: OS", 1)
 	text = strings.Replace(text, "goarch: "+runtime.GOARCH, "goarch: ARCH", 1)
 	golden(t, "bench.txt", regexp.MustCompile(`-\d+\t`).ReplaceAllString(text, "-N\t"))

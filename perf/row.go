@@ -9,16 +9,16 @@ import (
 // A Row is one line of the comparison: a load, and its maximum cost as a multiple of the peer's.
 type Row struct {
 	Name string
-	Load load.Config // without address and length
-	// Requests is the size of one cell at scale 1. It takes the cheaper server some tenths of a second of CPU time,
-	// because a reading is accurate to about a millisecond.
+	Load load.Config // the load, without its address and its number of requests
+	// Requests is the number of requests in one cell at scale 1. It is chosen so that the faster server needs a few
+	// tenths of a second of CPU time, because a reading is accurate only to about a millisecond.
 	Requests int64
-	BarPeer  float64 // ours / memcached's, with -t 2
-	BarFloor float64 // ours / the floor's, with -t 1; 0: not compared
+	BarPeer  float64 // maximum ratio of our cost to memcached's, with -t 2
+	BarFloor float64 // maximum ratio of our cost to the floor's, with -t 1; 0 if they are not compared
 	Over     Transport
 }
 
-// Transport is what carries a row's requests.
+// Transport is the kind of connection that a row uses.
 type Transport string
 
 // The transports.
@@ -28,7 +28,7 @@ const (
 	OverUDP Transport = "udp"
 )
 
-// load is the row's load, over its transport.
+// load returns the row's load, configured for its transport.
 func (r *Row) load() load.Config {
 	l := r.Load
 	if r.Over == OverUDP {
@@ -37,7 +37,7 @@ func (r *Row) load() load.Config {
 	return l
 }
 
-// over returns the rows of a transport.
+// over returns the rows that use the given transport.
 func over(rows []Row, t Transport) (some []Row) {
 	for _, r := range rows {
 		if r.Over == t {
@@ -50,7 +50,7 @@ func over(rows []Row, t Transport) (some []Row) {
 // Sizes of the key spaces. All are loaded before the first row.
 const (
 	smallKeys, smallValue = 1_000_000, 100
-	// pipelineKeys is the number of small keys, kept as in the earliest measurements.
+	// pipelineKeys is the number of small keys. It is unchanged since the earliest measurements.
 	pipelineKeys        = 100_000
 	mediumKeys, mediumV = 5_000, 10 << 10
 	largeKeys, largeV   = 64, 500 << 10
@@ -58,8 +58,8 @@ const (
 	memoryMB = 1024
 )
 
-// Numbers of connections. Small and medium values use as many as a web server keeps. Large values use fewer, so that
-// their buffers fit the CPU caches.
+// Connection counts. Small and medium values use as many connections as a typical web server keeps open. Large values
+// use fewer, so that their buffers fit in the CPU caches.
 const (
 	connections      = 50
 	largeConnections = 8
@@ -149,7 +149,7 @@ next:
 	return all
 }
 
-// fill is the load that stores a space.
+// fill returns the load that stores all keys of the space.
 func (s space) fill() load.Config {
 	c := load.Config{
 		Connections: largeConnections, Depth: 64, SetShare: 1, Sequential: true,
@@ -161,7 +161,7 @@ func (s space) fill() load.Config {
 	return c
 }
 
-// matching returns the rows whose name an expression matches; nil matches all.
+// matching returns the rows whose names match an expression. A nil expression matches all rows.
 func matching(rows []Row, name *regexp.Regexp) []Row {
 	if name == nil {
 		return rows

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// bars are the acceptance lines of the issues: a row may not leave, nor its bar move.
+// bars holds the acceptance thresholds. No row may be removed, and no threshold may change.
 var bars = map[string][2]float64{
 	"set/depth=1": {1.05, 1.24}, "get/depth=1": {1.05, 1.24},
 	"set/depth=16": {0.60, 2.4}, "get/depth=16": {0.17, 2.4},
@@ -28,7 +28,7 @@ func TestRowsHaveTheirBars(t *testing.T) {
 	}
 	for _, r := range rows {
 		if want, ok := bars[r.Name]; !ok || r.BarPeer != want[0] || r.BarFloor != want[1] {
-			t.Errorf("%s: bars %v and %v, want %v", r.Name, r.BarPeer, r.BarFloor, want)
+			t.Errorf("%s: thresholds %v and %v, want %v", r.Name, r.BarPeer, r.BarFloor, want)
 		}
 	}
 }

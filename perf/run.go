@@ -20,14 +20,14 @@ import (
 // Options say what to measure.
 type Options struct {
 	Subject peer.Kind // what is measured, default peer.Panda
-	// Panda is the path of its binary. If it is empty, panda is built from this module's source.
+	// Panda is the path of the panda binary. If it is empty, panda is built from this module's source.
 	Panda     string
-	Memcached string // its binary; empty: from PATH
+	Memcached string // path of the memcached binary; empty: search PATH
 
 	AgainstMemcached bool
 	AgainstFloor     bool
 	Base             string // a panda binary to compare with, instead of memcached and the floor
-	Latency          bool   // against memcached, or the base
+	Latency          bool   // measure latency, against memcached or Base
 	Durable          bool   // the cost of durability, against no persistence and against Redis
 	Tier             bool   // values on flash, against memcached's extstore
 	Redis            bool   // Redis commands and values, against Redis
@@ -40,7 +40,7 @@ type Options struct {
 	LatencyTime time.Duration // duration of one latency cell
 
 	ProfileDir  string        // empty: no profiles
-	ProfileTime time.Duration // of each row, default 4 s
+	ProfileTime time.Duration // duration of each row's profile, default 4 s
 	Label       string
 	Log         io.Writer // progress, a line per row; nil: none
 }
@@ -57,7 +57,7 @@ func (o *Options) logf(format string, args ...any) {
 	}
 }
 
-// requests scales the requests of a cell, to no fewer than 1000.
+// requests returns the scaled number of requests for a cell. The minimum is 1000.
 func (o *Options) requests(n int64) int64 { return max(int64(float64(n)*o.Scale), 1000) }
 
 func (o *Options) check() error {
@@ -84,7 +84,7 @@ func (o *Options) check() error {
 	return nil
 }
 
-// Run measures what the options say.
+// Run runs the measurements that the options select.
 func Run(ctx context.Context, o Options) (*Report, error) {
 	if o.Subject == "" {
 		o.Subject = peer.Panda
@@ -138,7 +138,8 @@ func (o *Options) subject(threads int) peer.Spec {
 	return s
 }
 
-// againstPeer compares with memcached, or with another build of panda, which the subject must equal in every row.
+// againstPeer compares the subject with memcached or with another build of panda. Against another build, the subject
+// must be at least as fast in every row.
 func (o *Options) againstPeer(ctx context.Context, report *Report) error {
 	other := peer.Spec{Kind: peer.Memcached, Binary: o.Memcached, Threads: peerThreads, MemoryMB: memoryMB}
 	bar := func(r *Row) float64 { return r.BarPeer }

@@ -16,8 +16,8 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// quick measures memcached against itself and the floor in a second or two:
-// what is tested is the whole way, not the figures.
+// quick returns options that measure memcached against itself and the floor in a second or two. The tests check the
+// whole procedure, not the figures.
 func quick() Options {
 	return Options{
 		Subject: peer.Memcached, AgainstMemcached: true, Rounds: 2, Scale: 0.01,
@@ -59,7 +59,7 @@ func TestRunAgainstMemcached(t *testing.T) {
 		t.Errorf("%+v", c)
 	}
 	for _, row := range c.Rows {
-		// The same program twice: a quarter to four times, however busy the machine.
+		// Both sides run the same program, so the ratio is between 0.25 and 4, however busy the machine is.
 		if q := row.Ratio(); len(row.Ours) != 2 || len(row.Peer) != 2 || q.Median < 0.25 || q.Median > 4 {
 			t.Errorf("%s: %+v", row.Name, row)
 		}
@@ -75,7 +75,7 @@ func TestRunAgainstMemcached(t *testing.T) {
 	}
 }
 
-// A get of memcached 1.6.18 in a pipeline costs many times the floor's.
+// A pipelined get costs many times as much in memcached 1.6.18 as in the floor.
 func TestRunAgainstFloor(t *testing.T) {
 	testenv.LongOnly(t)
 	o := quick()

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// WriteTable prints a report for people.
+// WriteTable prints a report as a human-readable table.
 func WriteTable(w io.Writer, r *Report) error {
 	fmt.Fprintf(w, "%s %s, %s\n", r.Label, r.When.UTC().Format(time.DateOnly), r.Machine)
 	for _, v := range r.Versions {

@@ -30,8 +30,8 @@ const (
 	// tierFlags selects small pages and buffers, to suit a small file, and moves values to flash when they have been
 	// idle for a second.
 	tierFlags = "ext_page_size=8,ext_wbuf_size=2,ext_item_age=1,ext_path="
-	// tierTime is the duration of half a cell at scale 1, and of the warm-up before it. The warm-up is needed because
-	// ext_item_age empties memory while the other server is measured.
+	// tierTime is the duration of one of a server's two runs in a round, at scale 1. The warm-up before each run has
+	// the same duration. It is needed because ext_item_age empties memory while the other server is measured.
 	tierTime = 1500 * time.Millisecond
 )
 
@@ -72,7 +72,7 @@ func (o *Options) wantsTier() bool {
 	return false
 }
 
-// againstTier compares second tiers, with the same flags.
+// againstTier compares the two servers' flash tiers, with the same flags.
 func (o *Options) againstTier(ctx context.Context, report *Report) error {
 	for _, r := range tierRows() {
 		if !o.wants(r.name) {
@@ -89,7 +89,7 @@ func (o *Options) againstTier(ctx context.Context, report *Report) error {
 	return nil
 }
 
-// tier measures a row on two servers of its own.
+// tier starts two new servers and measures a row on them.
 func (o *Options) tier(ctx context.Context, report *Report, r *tierRow) error {
 	dir, err := os.MkdirTemp(o.Folder, "pandaperf")
 	if err != nil {
@@ -119,7 +119,7 @@ func (o *Options) tier(ctx context.Context, report *Report, r *tierRow) error {
 	return errors.Join(err, c.stop())
 }
 
-// tier fills both servers, and measures them in turns.
+// tier fills both servers, and measures them alternately.
 func (c *contest) tier(ctx context.Context, r *tierRow) ([]Figure, error) {
 	keys := max(int(tierKeys*min(c.o.Scale, 1)), tierMemoryMB<<20/tierValue)
 	if err := c.fillTiers(ctx, r, keys); err != nil {
@@ -178,7 +178,7 @@ func (c *contest) fillTiers(ctx context.Context, r *tierRow, keys int) error {
 				l := l
 				l.Network, l.Address = s.Network, s.Address
 				got, err := load.Run(ctx, l)
-				if err == nil && got.Errors > 0 && !s.lossy { // memcached refuses some percent while it moves pages
+				if err == nil && got.Errors > 0 && !s.lossy { // memcached refuses a few percent of the sets while it moves pages
 					err = fmt.Errorf("%w: %s refused %d of %d sets", ErrMeasurement, s.name, got.Errors, got.Requests)
 				}
 				errs[i] = errors.Join(errs[i], err)
@@ -189,7 +189,7 @@ func (c *contest) fillTiers(ctx context.Context, r *tierRow, keys int) error {
 	return errors.Join(errs[:]...)
 }
 
-// measureHits is measure for a load that may miss.
+// measureHits is like measure, but allows misses.
 func (s *side) measureHits(ctx context.Context, l load.Config) (Sample, error) {
 	l.Network, l.Address = s.Network, s.Address
 	before, err := s.CPU()

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// Of 100 gets 40 found a value in memory, and 45 one on flash.
+// Of 100 gets, 40 hit in memory and 45 hit on flash.
 func TestFromFlash(t *testing.T) {
 	before := map[string]float64{"cmd_get": 10, "get_hits": 9, "get_extstore": 3, "miss_from_extstore": 1}
 	after := map[string]float64{"cmd_get": 110, "get_hits": 94, "get_extstore": 50, "miss_from_extstore": 3}
@@ -43,8 +43,8 @@ func TestReadStats(t *testing.T) {
 	}
 }
 
-// The whole way, with a tenth of the keys: memory has room for all of them, but those that
-// were not used for a second go.
+// TestTier runs the comparison end to end, with a tenth of the keys. All of them fit in memory, but values that are
+// idle for a second move to flash.
 func TestTier(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("SKIP: measuring needs Linux's /proc and epoll")

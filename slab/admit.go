@@ -11,19 +11,20 @@ import (
 //
 //   1. Eviction for a command runs while the command holds no shard, so it reaches every key.
 //   2. Admit refuses while there is an overdraft that it cannot repay.
-//   3. Admit refuses a command whose arguments exceed arena.reserve. What a script will store is unknown, so the
-//      overdraft itself is bounded only by arena.capacity. A command that needs more searches once, and then fails.
+//  3. Admit refuses a command whose arguments exceed arena.reserve. The amount that a script will store is unknown, so
+//     the overdraft itself is bounded only by arena.capacity. A command that exceeds this capacity makes one search
+//     for memory, and then fails.
 
 const (
 	// reserveMin is the smallest reserve, in runs. In a larger store the reserve equals the limit.
 	reserveMin = 64 << 20 >> runShift
-	// Where Config.CapacityBytes leaves no reserve, Admit keeps 1/marginShare of it free, at most marginMax runs.
+	// If Config.CapacityBytes leaves no reserve, Admit keeps 1/marginShare of the capacity free, up to marginMax runs.
 	marginShare = 32
 	marginMax   = 16 << 20 >> runShift
-	// headroomShare bounds the runs that Admit keeps free so that small commands need no overdraft.
+	// Admit keeps up to 1/headroomShare of the runs free, so that small commands need no overdraft.
 	headroomShare = 64
-	// shardPatience is how long Admit's eviction retries a busy shard's lock. After that it releases its own locks and
-	// blocks on that shard.
+	// shardPatience is how long Admit's eviction retries a busy shard's lock. After that time, eviction releases its
+	// own locks and blocks on that shard.
 	shardPatience = 500 * time.Microsecond
 )
 
@@ -33,7 +34,7 @@ func (a *arena) capacity() int { return min(max(a.capacityMax, a.ceiling), len(a
 // reserve is the largest overdraft that Admit plans for.
 func (a *arena) reserve() int { return min(max(a.limit, reserveMin), a.capacity()-a.ceiling) }
 
-// hasReserve reports whether the reserve is at least as large as the margin that Admit keeps without one.
+// hasReserve reports whether the reserve is at least as large as the margin that Admit would otherwise keep free.
 func (s *Store) hasReserve() bool {
 	a := &s.arena
 	a.mu.Lock()
@@ -41,7 +42,8 @@ func (s *Store) hasReserve() bool {
 	return a.reserve() >= marginMax
 }
 
-// room is the number of runs that commands may be admitted for. It is negative while there is an overdraft.
+// room returns the number of runs that are available to newly admitted commands. It is negative while there is an
+// overdraft.
 func (a *arena) room() int {
 	most := a.capacity()
 	return min(a.ceiling, most-min(most/marginShare, marginMax)) - a.inUse - a.kept()
@@ -71,14 +73,14 @@ func (s *Store) overdraw() bool {
 	return true
 }
 
-// AllowOverdraft declares that the commands that run under x have been admitted. It is called once.
+// AllowOverdraft declares that all commands that run under x have passed Admit. It is called once.
 func (x *Held) AllowOverdraft(h *Handle) { h.admitted = x }
 
 func (h *Handle) runsAdmitted() bool { return h.admitted != nil && h.admitted.h != nil }
 
-// largestValueRuns returns the maximum size of one value. A transaction or script must not fail halfway because a value
-// outgrows the limit. A single-key command such as SETRANGE fails instead of evicting all keys for a value that cannot
-// stay.
+// largestValueRuns returns the maximum size of one value, in runs. The maximum depends on the caller. A transaction or
+// script must not fail halfway because a value outgrows the limit. A single-key command such as SETRANGE does fail,
+// because it would otherwise evict all keys for a value that is too large to keep.
 func (h *Handle) largestValueRuns() int {
 	a := &h.s.arena
 	a.mu.Lock()
@@ -107,7 +109,8 @@ func (h *Handle) findMemory(q queue) bool {
 	return !s.refusesWithoutSearching(q) && (reclaim(false) || s.borrowRun(q)) || h.restoring && s.overdraw()
 }
 
-// findRun is findMemory for the index and for optional item fields. It always searches, even after failed searches.
+// findRun is like findMemory, but for the index and for optional item fields. It always searches, even after failed
+// searches.
 func (h *Handle) findRun() bool {
 	if h.runsAdmitted() {
 		return h.findMemory(queueFixed)
@@ -143,7 +146,7 @@ func (h *Handle) Admit(bytes int) bool {
 			tries = 0
 		}
 		if b = s.balance(need); freed && s.shield() == ShieldKeys && s.covers(false) {
-			b.fixedFull = false // keys that exceed their share when the shield is enabled are evicted gradually
+			b.fixedFull = false // if the keys exceeded their share when the shield was enabled, they are evicted gradually
 		}
 	}
 	if b.room < 0 || !b.fits || b.fixedFull && q == queueFixed || b.overLimit && !freed {
@@ -153,11 +156,11 @@ func (h *Handle) Admit(bytes int) bool {
 	return true
 }
 
-// balance is the state of the arena as one command sees it.
+// balance summarizes the arena's memory for the admission of one command.
 type balance struct {
-	room, wanted int  // runs
+	room, wanted int  // counted in runs
 	fits         bool // the command fits into the room and the reserve
-	fitsEmpty    bool // it would fit if all keys were evicted
+	fitsEmpty    bool // the command would fit if all keys were evicted
 	overLimit    bool // the limit was lowered, and the items still exceed it
 	fixedFull    bool
 	evictable    bool // some run holds items that may be evicted
@@ -181,19 +184,20 @@ func (s *Store) balance(need int) balance {
 		fixedFull: a.fixedFull.Load() && !s.queues(false),
 		evictable: s.evicts && (s.covers(true) || a.queues[queueSmall].runs+a.queues[queueMain].runs > 0),
 	}
-	if s.shield() == ShieldCache && b.room < wanted { // only the keys can make room
+	if s.shield() == ShieldCache && b.room < wanted { // only evicting keys can make room
 		b.fixedFull, b.fitsEmpty = true, b.fitsEmpty && (need == 0 || wanted <= b.room+a.queues[queueFixed].runs)
 	}
 	return b
 }
 
-// wantsSearch reports whether Admit should look for memory. Above a lowered limit each command frees one run, and
-// leaves the rest to the ticks.
+// wantsSearch reports whether Admit should look for memory. While usage exceeds a lowered limit, each command frees one
+// run, and the ticks free the rest.
 func (b *balance) wantsSearch(freed bool) bool {
 	return b.room < 0 || !b.fits || b.fixedFull || b.overLimit && !freed || b.evictable && b.room < b.wanted
 }
 
-// searchUnlocked is reclaim for a caller that holds no shard, and so can wait for any. It reports whether it made progress.
+// searchUnlocked is like reclaim, for a caller that holds no shard and can therefore wait for any shard's lock. It
+// reports whether it made progress.
 func (h *Handle) searchUnlocked(fixed bool) bool {
 	v := &h.victim
 	v.waits, v.busy = true, nil

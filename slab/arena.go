@@ -24,25 +24,25 @@ func (it Item) ref() ref {
 
 func (s *Store) item(r ref) Item { return Item{s.at(r), s} }
 
-// run describes one run. class, domain, queue and the queue links change under the arena lock, and the first three only
-// while no chunk of the run is allocated. The free list of the run's class guards the other fields, except that the
+// run describes one run. The arena lock guards class, domain, queue and the queue links. The first three change only
+// while no chunk of the run is allocated. The lock of the class's free list guards the other fields, except that the
 // arena lock guards next while the run is free.
 type run struct {
 	class  uint8
 	domain uint8
 	queue  queue
-	was    uint8 // 1 + the class it had before it was freed; 0 if never used
+	was    uint8 // 1 + the class that the run had before it was freed; 0 if it was never used
 	// scanned is set while eviction scans the run. The run then keeps its class, and none of its chunks is allocated.
 	scanned bool
-	claimed bool   // a loop has chosen it as its victim; guarded by the arena lock
+	claimed bool   // a loop has chosen the run as its victim; guarded by the arena lock
 	listed  bool   // in the class's list of runs with free chunks
 	idle    bool   // wholly free, but kept for the class
-	free    uint16 // free chunks, the fresh ones included
+	free    uint16 // number of free chunks, including the fresh ones
 	fresh   uint16 // chunks from this index on have never been allocated
 	head    uint16 // 1 + the index of the first chunk in the free chain
-	next    uint32 // in the class's list, or the free list
+	next    uint32 // next run in the class's list or in the free list
 	prev    uint32
-	older   uint32 // in its queue
+	older   uint32 // links to the adjacent runs in the eviction queue
 	newer   uint32
 	owner   uint64 // atomic; the item that owns the run, if it is a piece of a large value
 }
@@ -68,22 +68,23 @@ type arena struct {
 	index  int    // allocated runs that hold index segments
 	limit  int    // runs that may be in use
 	locked int    // runs below this index are locked in RAM
-	// ceiling is the limit or, after the limit was lowered, the number of runs that were in use then. Until ticks have
-	// evicted the excess or clients have deleted it, memory can be reused but not added.
+	// ceiling normally equals the limit. After the limit has been lowered, it is the number of runs that were in use at
+	// that time. Until ticks have evicted the excess or clients have deleted it, memory can be reused but not added.
 	ceiling int
-	// shrunkFrom is the ceiling as of the last SetLimit, until usage is within the limit. See borrowRun.
+	// shrunkFrom is the ceiling at the time of the last SetLimit. It applies until usage is within the limit. See
+	// borrowRun.
 	shrunkFrom   int
 	overdraft    int // runs above the ceiling that may be in use, see admit.go
 	capacityMax  int // Config.CapacityBytes in runs
 	loops        int
 	shieldsCache bool // see shield.go
-	cacheExcess  int  // runs of the keys' part that a shielded cache may still use
+	cacheExcess  int  // runs that a shielded cache may still use beyond its own share
 	queues       [queueCount]runQueue
 	victims      uint32   // number of victims that eviction has requested
-	_            [64]byte // every write reads the next three fields
+	_            [64]byte // padding, because every write reads the next three fields
 	// fixedFull is set when non-evictable items have used up their share of memory. See notePressure.
 	fixedFull atomic.Bool
-	fixedNear atomic.Bool // they are close to that share, or to the whole limit if there is no cache
+	fixedNear atomic.Bool // non-evictable items have nearly used up their share, or the whole limit if there is no cache
 	tight     atomic.Bool // Admit has work to do
 	noCache   bool        // Config.NoCache
 	_         [64]byte
@@ -91,7 +92,7 @@ type arena struct {
 }
 
 // available reports whether a run can be allocated for a queue. A few runs are held back for index growth and for
-// eviction itself; kept allows their use.
+// eviction itself. They count as available only if the parameter `kept` is true.
 func (a *arena) available(q queue, kept bool) bool {
 	n := min(a.ceiling+a.overdraft, a.reach) - a.inUse
 	if !kept {
@@ -100,8 +101,8 @@ func (a *arena) available(q queue, kept bool) bool {
 	return n > 0 && (a.free != 0 || a.bare != 0 || int(a.fresh) < len(a.runs))
 }
 
-// keptForEviction is the number of runs held back so that eviction can copy the survivors of a victim. One is enough,
-// because freeing the victim replaces it.
+// keptForEviction is the number of runs held back so that eviction can copy the survivors of a victim. One run is
+// enough, because the freed victim then takes its place.
 const keptForEviction = 1
 
 // kept returns the number of runs that are held back from items.
@@ -126,7 +127,7 @@ func (s *Store) takeRun(class, domain uint8, q queue, owner ref, kept bool) uint
 	}
 	r := &a.runs[id]
 	r.class, r.domain, r.next, r.prev = class, domain, 0, 0
-	if class < maxClasses && domain == domainMain { // another loop's mainIsIdle may read it as soon as the arena is unlocked
+	if class < maxClasses && domain == domainMain { // another loop's mainIsIdle may read the run as soon as the arena is unlocked
 		s.cleanRun(id, class)
 	}
 	a.enqueue(id, q)
@@ -187,7 +188,7 @@ func (a *arena) give(id uint32) {
 	a.notePressure()
 }
 
-// allocRun allocates a whole run for a piece of owner, evicting if necessary.
+// allocRun allocates a whole run for a piece of the given item, evicting if necessary.
 func (h *Handle) allocRun(owner ref, q queue) (ref, error) {
 	for q == queueFixed && h.s.arena.fixedFull.Load() && !h.runsAdmitted() {
 		if h.s.refusesWithoutSearching(q) || !h.reclaim(true) {

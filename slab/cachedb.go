@@ -6,7 +6,7 @@ import "sync/atomic"
 // CacheDB, which no other client can select. Cache items that were stored before a change of mode move to the current
 // database when they are next used. In database 0, the cache items are the evictable strings.
 
-// CacheDB holds the cache's items while they are separated.
+// CacheDB holds the cache's items while memcache and Redis clients are separated.
 const CacheDB = freshDBs - 1
 
 // cacheState is the Store's state for separating and shielding the cache.
@@ -25,8 +25,8 @@ func (s *Store) SeparateCache(on bool) (changed bool) {
 	return s.cache.separate.Swap(on) != on
 }
 
-// CacheDatabase returns the database of the cache's clients. strays reports that the other database may still hold
-// cache items, in which case the caller must call AdoptItem.
+// CacheDatabase returns the database that the cache's clients use. The strays result is true if the other database may
+// still hold cache items, in which case the caller must call AdoptItem.
 func (s *Store) CacheDatabase() (db uint16, strays bool) {
 	if s.cache.separate.Load() {
 		return CacheDB, true
@@ -46,9 +46,9 @@ func (s *Store) CacheSees(db uint16, evictable bool) bool {
 	return db == CacheDB || db == 0 && (evictable || !s.cache.separate.Load())
 }
 
-// AdoptItem moves the cache item with k's name from the other database to k's database, unless that already holds a
-// newer item or another protocol's key. The item is evicted instead if its value is in the tier or there is no memory
-// for it.
+// AdoptItem moves the cache item with k's name from the other database to k's database, unless k's database already
+// holds a newer item or another protocol's key. If the item's value is in the tier, or there is no memory for the move,
+// the item is evicted instead.
 func (h *Handle) AdoptItem(k *Key, nowMS int64) {
 	other := *k
 	other.DB = CacheDB - k.DB
@@ -77,7 +77,7 @@ func (h *Handle) AdoptItem(k *Key, nowMS int64) {
 	source.Remove(it)
 }
 
-// FlushCache invalidates the cache's items and leaves all other keys. It produces no effect: the caller persists
+// FlushCache invalidates the cache's items and leaves all other keys unchanged. It emits no Effect: the caller persists
 // CacheMarks, and each node of a cluster flushes separately.
 func (s *Store) FlushCache() {
 	for i := range s.shards {

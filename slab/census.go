@@ -9,13 +9,16 @@ import (
 )
 
 // The census is the sum of the shards' key counts. CountKeys visits only the shards whose counts have changed since
-// their last visit. A shard announces that once per visit, so loops share no writes between calls of CountKeys.
+// their last visit. A shard flags only its first change after a visit, so loops do not keep writing to shared memory
+// between calls of CountKeys.
 //
-// As in Redis, an expired key counts until it is removed. Redis removes a few keys sooner than the sweep does, so while
-// few keys can expire, CountKeys reads the shards that may have expired ones, and leaves those out.
+// As in Redis, an expired key counts until it is removed. If only a few keys can expire, Redis removes them sooner
+// than the sweep does. In that case CountKeys reads the shards that may hold expired keys, and excludes those keys
+// from the count.
 const (
 	fewExpiring = 10_000
-	// censusReadsMax bounds the items that one CountKeys reads to find expired keys: about half a millisecond.
+	// censusReadsMax limits the number of items that one call of CountKeys reads to find expired keys. Reading them
+	// takes about half a millisecond.
 	censusReadsMax = 16 << 10
 )
 
@@ -27,13 +30,13 @@ type census struct {
 	shards     []censusEntry
 	totals     map[uint16]KeyCount // by internal database
 	expiring   int64               // keys with an expiry, in all databases
-	firstDueMS int64               // no entry's dueMS is lower
+	firstDueMS int64               // a lower bound on the dueMS of all entries
 }
 
 // censusEntry is what a shard has contributed to the totals.
 type censusEntry struct {
 	counts keyCounts
-	dueMS  int64 // time from which counts may include an expired key
+	dueMS  int64 // the time from which the entry's counts may include an expired key
 }
 
 func (c *census) open(shards int) {
@@ -49,16 +52,16 @@ func (sh *shard) noteCountChange() {
 	}
 }
 
-// CountKeys fills counts for the client databases, starting with first. held holds the caller's locks, or is nil. Any
-// goroutine may call it. exact reports that no command changed a count during the call, so the counts are a consistent
-// snapshot.
+// CountKeys fills counts for consecutive client databases, starting with the database number `first`. held is the set
+// of locks that the caller holds, or nil. Any goroutine may call CountKeys. exact reports that no command changed a
+// count during the call, so the counts are a consistent snapshot.
 func (s *Store) CountKeys(counts []KeyCount, first uint16, nowMS int64, held *Held) (exact bool) {
 	c := &s.census
 	v := censusVisit{store: s, held: held, nowMS: nowMS, flushes: s.flushes.Load()}
 	if c.markDue(nowMS) {
 		v.reads = censusReadsMax
 	}
-	if complete := uint64(v.flushes) + 1; c.complete.Load() != complete { // a shard learns of a flush when it is locked
+	if complete := uint64(v.flushes) + 1; c.complete.Load() != complete { // a shard applies a flush only when it is next locked
 		for id := range s.shards {
 			v.visit(id)
 		}
@@ -100,7 +103,8 @@ func (s *Store) DrawCursors(db uint16) (from, end uint64) {
 	return s.SlotCursors(uint16(id))
 }
 
-// markDue reports whether few keys can expire. If so, it marks the shards in which one may have expired as changed.
+// markDue reports whether only a few keys have an expiry. If so, it marks as changed every shard in which a key may
+// have expired.
 func (c *census) markDue(nowMS int64) (few bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -152,14 +156,14 @@ func (v *censusVisit) visit(id int) {
 		var live keyCounts
 		v.reads -= items
 		v.store.census.enter(sh, &live, sh.recount(&live, v.nowMS))
-	case items <= censusReadsMax: // a later call may read it
+	case items <= censusReadsMax: // a later call may read this shard
 		v.store.census.enter(sh, &sh.keys, sh.firstEndMS)
 	default:
 		v.store.census.enter(sh, &sh.keys, math.MaxInt64)
 	}
 }
 
-// enter replaces the entry of a shard, which is locked.
+// enter replaces a shard's census entry. The shard is locked.
 func (c *census) enter(sh *shard, counts *keyCounts, dueMS int64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()

@@ -77,7 +77,7 @@ func TestCountKeysEqualsScan(t *testing.T) {
 	}
 }
 
-// TestCountKeysSkipsUnchangedShards counts while all shards are locked by another loop.
+// TestCountKeysSkipsUnchangedShards counts keys while another loop holds all shard locks.
 func TestCountKeysSkipsUnchangedShards(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 16 << 20, Shards: 8, Loops: 1})
 	c := clients{t, s.Handle(0)}

@@ -9,7 +9,8 @@ const (
 	cachedClasses = 40      // chunks of up to about 2 KiB
 	cachedChunks  = 32      // maximum chunks per class
 	cachedBytes   = 8 << 10 // maximum bytes per class
-	// cacheLimitMin is the memory limit per loop from which Handles cache chunks. A full cache is 5 % of it.
+	// cacheLimitMin is the smallest memory limit per loop at which Handles cache chunks. A full cache takes 5 % of that
+	// amount.
 	cacheLimitMin = 8 << 20
 )
 
@@ -80,7 +81,7 @@ func (s *Store) putCached(stack *chunkStack, c ref) {
 	stack.count++
 }
 
-// shrinkStack returns all but keep chunks to their free list.
+// shrinkStack returns a stack's chunks to their free list, until only `keep` of them remain.
 func (s *Store) shrinkStack(stack *chunkStack, keep int32) {
 	if stack.count <= keep {
 		return

@@ -13,7 +13,7 @@ import (
 const (
 	compactCandidates = 16  // minimum number of runs compared in each class
 	compactTries      = 8   // runs that one call tries to empty
-	compactEvery      = 64  // searches that skip compaction after one that found no sparse run
+	compactEvery      = 64  // number of searches that skip compaction after it has found no sparse run
 	compactStuckMax   = 256 // runs that are remembered as impossible to empty
 
 	// flushedRunsAtOnce is the number of fixed runs that one search scans for flushed items: about 20 ms.
@@ -22,12 +22,12 @@ const (
 
 // compactor is guarded by Store.reclaiming, except for its atomic fields.
 type compactor struct {
-	held    *Held    // shards that the caller has locked and borrowed nothing from; may be nil
+	held    *Held    // shards that the caller has locked, without borrowing their memory; may be nil
 	stuck   []uint32 // runs with an immovable chunk, such as the head of a large item
 	stuckMS int64    // the tick in which stuck was last shortened
 
 	skip    atomic.Int32 // remaining searches that skip compaction
-	blocked atomic.Bool  // the last attempt met a locked shard, so the next one may succeed
+	blocked atomic.Bool  // the last attempt found a shard locked, so a retry may succeed
 }
 
 // noteFlush makes the next searches for memory scan all fixed runs, because any of them may hold flushed items.
@@ -88,9 +88,9 @@ func (s *Store) skipsCompaction() bool {
 	return c.skip.Load() > 0 && !s.isShortOfFixed() && c.skip.Add(-1) >= 0
 }
 
-// MakeRoomFor compacts runs for a command with these arguments, between two commands under the same locks. A script
-// that has deleted keys holds their shards, so no other search can move items there. Only a store without a reserve
-// needs this. The caller must not hold memory borrowed from the store.
+// MakeRoomFor compacts runs to make room for a command with these arguments. It is called between two commands that run
+// under the same locks. A script that has deleted keys still holds their shards, so no other search can move items in
+// those shards. Only a store without a reserve needs this. The caller must not hold memory borrowed from the store.
 func (x *Held) MakeRoomFor(args [][]byte) {
 	if x.h == nil || !x.h.s.arena.fixedNear.Load() || x.h.s.hasReserve() {
 		return
@@ -109,11 +109,11 @@ func (x *Held) MakeRoomFor(args [][]byte) {
 	s.compactor.held = nil
 }
 
-// isShortOfFixed reports whether a search that finds nothing to compact may end in a refusal.
+// isShortOfFixed reports whether an allocation may be refused if its search finds nothing to compact.
 func (s *Store) isShortOfFixed() bool { return !s.evicts || s.arena.fixedNear.Load() }
 
-// chooseSparseRun makes the run with the fewest used bytes the victim, among the classes whose free
-// chunks add up to a whole run.
+// chooseSparseRun selects the run with the fewest used bytes as the victim. It considers only classes whose free chunks
+// add up to a whole run.
 func (s *Store) chooseSparseRun(v *victim) bool {
 	domains := s.domains
 	if s.evicts && !s.covers(true) {
@@ -160,7 +160,7 @@ type relocation uint8
 const (
 	relocated   relocation = iota
 	unmoved                // the chunk is free, or cannot move
-	shardLocked            // its shard is locked
+	shardLocked            // the chunk's shard is locked
 )
 
 // emptyRun moves the victim's chunks to other runs of its class.
@@ -219,7 +219,7 @@ func (s *Store) relocate(v *victim, c ref) relocation {
 		if owner.loadStamp() != stamp || atomic.LoadUint32(owner.references()) > 1 {
 			return unmoved
 		}
-	case chunk.Large(): // pins and pieces refer to it by address
+	case chunk.Large(): // pins and pieces refer to a large item's head by address
 		return unmoved
 	default:
 		slot = sh.index.locate(hash(s.seed, chunk.DB(), chunk.Key()), c)

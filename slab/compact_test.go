@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// TestCompactionKeepsValues has loops change the size of their values in waves, so that runs are
-// compacted while others read and write.
+// TestCompactionKeepsValues runs loops that change the size of their values in waves, so that runs are compacted while
+// other loops read and write.
 func TestCompactionKeepsValues(t *testing.T) {
 	for _, evicts := range []bool{true, false} {
 		const loops = 3

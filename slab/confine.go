@@ -8,7 +8,7 @@ import "time"
 // own flag, so readers share no cache line. A widening script can therefore wait for any shard without deadlock, because
 // no other script is running.
 
-// LockConfined is LockAll for a long-running command that takes no further locks.
+// LockConfined is like LockAll, but for a long-running command that takes no further locks.
 func (h *Handle) LockConfined(keys []Key, x *Held) bool {
 	x.wantAll(h, keys, false)
 	if x.count <= heldFew {

@@ -114,7 +114,7 @@ func (x *Held) keepDatabases(list []uint16, nowMS int64) error {
 	return nil
 }
 
-// table returns a copy of Databases, extended to cover dbs.
+// table returns a copy of the result of Databases, extended to cover the given databases.
 func (x *Held) table(dbs ...uint16) []uint16 {
 	list := slices.Clone(x.h.s.Databases())
 	for len(list) <= int(slices.Max(dbs)) {
@@ -139,7 +139,7 @@ func (x *Held) SetDatabases(list []uint16, nowMS int64) error {
 // demand and by ticks.
 func (x *Held) FlushDatabases(nowMS int64, dbs ...uint16) error {
 	s, list, plain, changed := x.h.s, x.table(dbs...), false, false
-	logged := s.loggedKinds.Load() != 0 // without a reader, the flush marks need not be logged
+	logged := s.loggedKinds.Load() != 0 // if the log has no reader, the flush marks need not be logged
 	for _, db := range dbs {
 		if list[db] == 0 {
 			plain = true
@@ -147,7 +147,7 @@ func (x *Held) FlushDatabases(nowMS int64, dbs ...uint16) error {
 			list[db], changed = x.emptyDatabase(list), true
 		}
 	}
-	if changed || plain && logged { // the flush must be in a log group with an effect
+	if changed || plain && logged { // the flush must share its log group with an effect
 		if err := x.keepDatabases(list, nowMS); err != nil {
 			return err
 		}
@@ -174,9 +174,9 @@ func (x *Held) FlushDatabases(nowMS int64, dbs ...uint16) error {
 	return nil
 }
 
-// FlushOwn protects replicas of other nodes' keys. FlushDatabases then flushes only the slots for which own returns
-// true. FlushAll flushes each slot up to the owner's sequence, which upTo returns, because the local sequence may be
-// ahead.
+// FlushOwn keeps a flush from removing replicas of other nodes' keys. After the call, FlushDatabases flushes only the
+// slots for which the `own` callback returns true. FlushAll flushes each slot only up to the owner's sequence, because
+// the local sequence may be ahead. The upTo callback returns the owner's sequence.
 func (s *Store) FlushOwn(own func(slot uint16) bool, upTo func(slot uint16, seq uint64) uint64) {
 	s.own, s.flushTo = own, upTo
 }

@@ -35,7 +35,7 @@ func (c clients) want(what string, counts ...int) {
 			c.h.Look(&k, testStartMS, func(Item) { there++ })
 		}
 		if n := c.h.Count(uint16(db)); n != want || there != want {
-			c.t.Errorf("%s: database %d has %d keys and counts %d, not %d", what, db, there, n, want)
+			c.t.Errorf("%s: database %d has %d keys and reports %d, want %d", what, db, there, n, want)
 		}
 	}
 }

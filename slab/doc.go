@@ -1,5 +1,5 @@
-// Package slab is the in-memory keyspace: the shards, their hash index, and the slab allocator for
-// items. It is independent of any protocol.
+// Package slab is the in-memory keyspace: the shards, their hash index, and the slab allocator for items. It is
+// independent of any protocol.
 //
 // Protocol sessions call it from the event loops:
 //
@@ -18,8 +18,8 @@
 //     command has locked.
 //   - Item is an item's memory, valid until Unlock.
 //   - Tier receives values that are moved out of memory.
-//   - Snapshot shows the items of one moment while they change.
-//   - Effect describes a change, and EffectLog receives every one (see slab/effects).
+//   - Snapshot is a point-in-time view of the items, which may change while it is read.
+//   - Effect describes a change, and EffectLog receives every Effect (see slab/effects).
 //
 // admit.go makes room before a Redis command, and sample.go, weights.go and frequency.go evict by Redis's policies.
 // sparse.go finds a few keys among many others.
@@ -74,8 +74,9 @@
 //	    db         2
 //	    key            followed by the value, or by aligned references to its pieces
 //
-// A key of 255 bytes or more is preceded by its length in 4 bytes, and has 255 in the lengths
-// field. One of more than 16,000 bytes is stored outside the item (longkey.go). A container that is too large for its item is stored in nodes (node.go).
+// A key of 255 bytes or more is preceded by its length in 4 bytes, and has 255 in the lengths field. A key of more
+// than 16,000 bytes is stored outside the item (longkey.go). A container that is too large for its item is stored in
+// nodes (node.go).
 //
 // With Config.File the arena is that file: run n is at byte n * 65536, and run 0 is unused. Save
 // writes the remaining state to FILE.meta, whose format is in restart_metadata.go.
@@ -87,7 +88,7 @@
 //
 // # Tests
 //
-// FuzzStore compares operations with a model. FuzzRestartMetadata runs faster with TMPDIR on a
-// tmpfs. In race builds the arena is Go memory, so that the race detector sees every access.
-// Peek declines there, and with a memory file; its own tests run in ordinary builds.
+// FuzzStore compares operations with a model. FuzzRestartMetadata runs faster with TMPDIR on a tmpfs. In race builds
+// the arena is Go memory, so that the race detector sees every access. Peek is disabled in race builds and with a
+// memory file, so its tests run in ordinary builds.
 package slab

@@ -7,8 +7,9 @@ import (
 )
 
 // domain is a set of runs with free chunks, one list per size class. With a limit below sharedBelow, all loops share
-// one domain, so that half-filled runs waste little. Otherwise each loop has its own, or shares one with a few others
-// as idleShare requires. It then uses other domains only to free chunks, or when its own has none.
+// one domain, so that half-filled runs waste little. Otherwise each loop has its own domain, or shares one with a few
+// other loops as idleShare requires. A loop then accesses other domains only to return chunks to them, or when its own
+// domain has no free chunk.
 type domain struct {
 	id      uint8
 	queue   queue
@@ -51,8 +52,8 @@ func (h *Handle) alloc(class uint8, d *domain) (ref, error) {
 	return h.allocFor(class, d, d.queue)
 }
 
-// allocFor is alloc for an item of queue q, which may differ from d's queue: the head of a large item is in a fixed run
-// even if the item is evictable.
+// allocFor is like alloc, but for an item of queue q, which may differ from d's queue. For example, the head of a large
+// item is in a fixed run even if the item is evictable.
 func (h *Handle) allocFor(class uint8, d *domain, q queue) (ref, error) {
 	if r := h.tryAlloc(class, d); r != 0 {
 		return r, nil
@@ -153,7 +154,7 @@ func (s *Store) takeLarger(class uint8, d *domain, q queue) (ref, error) {
 	return 0, s.refuse(q)
 }
 
-// allocForeign allocates a free chunk of class from any domain numbered first or higher.
+// allocForeign allocates a free chunk of the given class from any domain whose number is at least `first`.
 func (s *Store) allocForeign(class uint8, first int) (r ref) {
 	for i := first; i < len(s.domains); i++ {
 		l := &s.domains[i].classes[class]
@@ -169,7 +170,7 @@ func (s *Store) allocForeign(class uint8, first int) (r ref) {
 	return 0
 }
 
-// collect returns all completely free runs to the arena. Each class may have kept one.
+// collect returns all completely free runs to the arena. Each class may have kept one such run.
 func (s *Store) collect() {
 	for d := range s.domains {
 		for class := range uint8(s.classes.Count) {

@@ -14,8 +14,8 @@ const (
 	KindFlush                  // an item that FlushAll had invalidated was removed
 	KindMark                   // the item's marks and CAS token changed; its value did not
 	KindChange                 // parts of the item's value changed; see Effect.Change
-	KindPart                   // in snapshots only: continues the object that a KindSet with this stamp began
-	KindGone                   // a client removed a key that this store lacks; Change is the key
+	KindPart                   // in snapshots only: the next part of an object whose KindSet had the same stamp
+	KindGone                   // a client removed a key that is not in this store; Effect.Change holds the key
 )
 
 // Effect is one change to one key. Slot and Seq form its stamp. Seq increases by one with every effect in the slot and
@@ -48,9 +48,9 @@ type EffectLog interface {
 	BeginAtomic(source uint16, widens bool)
 	EndAtomic(source uint16)
 
-	// AppendFlush receives a FlushAll, after all earlier effects. marks holds sequence << 14 | slot, in slot order, for
-	// every slot that has ever had an effect. The slot's items up to that sequence are invalid. All shards may be
-	// locked, and marks is borrowed.
+	// AppendFlush receives a FlushAll, after all earlier effects. marks has one element, sequence << 14 | slot, for
+	// every slot that has ever had an effect, in slot order. The slot's items up to that sequence are invalid. All
+	// shards may be locked, and marks is borrowed.
 	AppendFlush(marks []uint64)
 }
 
@@ -83,7 +83,7 @@ type Kinds uint32
 // AllKinds selects flushes and all effects except KindGone.
 const AllKinds Kinds = 1<<(KindPart+1) - 1
 
-// LogEffects sends all effects to l. It is called once, before any Handle is used for anything but Restore.
+// LogEffects sends all effects to l. It is called once. Before the call, Handles may be used only for Restore.
 func (s *Store) LogEffects(l EffectLog) {
 	s.log = l
 	s.SetLoggedKinds(AllKinds)

@@ -8,22 +8,24 @@ import (
 )
 
 const (
-	// reclaimLaps bounds one search for memory. Two passes over all runs find every evictable item, because a search
-	// that has used up its patience evicts whole runs.
+	// reclaimLaps limits the passes over all runs in one search for memory. Two passes find every evictable item,
+	// because a search evicts whole runs once it has exceeded reclaimPatience.
 	reclaimLaps = 2
-	// A search may scan reclaimPatience runs, or patienceChunks chunks, that hold only hot items before it evicts hot
-	// items too. That takes about a millisecond.
+	// A search begins to evict hot items after it has scanned reclaimPatience runs, or patienceChunks chunks, and found
+	// only hot items. That takes about a millisecond.
 	reclaimPatience = 16
 	patienceChunks  = 4096
-	// reservePatience is the same bound, in chunks, for all searches of one reservation, since a large value needs
-	// many: two milliseconds. A run counts as at least runChunks, because copying large items also takes time.
+	// reservePatience is the same kind of limit, in chunks, for all searches of one reservation together, since a large
+	// value needs many searches. It corresponds to two milliseconds. Each run counts as at least runChunks chunks,
+	// because copying large items also takes time.
 	reservePatience = 16 << 10
 	runChunks       = 256
-	// The small queue gets 1/smallShare of the runs plus one per class, so that new items stay long enough even with
-	// many classes and few runs.
+	// The small queue gets 1/smallShare of the runs, plus one run per class, so that new items stay long enough even
+	// with many classes and few runs.
 	smallShare = 10
-	// One victim in fixedEvery is a fixed run, from which only dead items are removed, until the search has scanned
-	// fixedChunks chunks there: half a millisecond. The next search continues from that point.
+	// One victim in fixedEvery is a fixed run, from which only dead items are removed. A search stops choosing fixed
+	// runs once it has scanned fixedChunks chunks in them, which takes half a millisecond. The next search continues
+	// from that point.
 	fixedEvery  = 16
 	fixedChunks = 4096
 	// scanAhead is the number of items whose buckets a scan prefetches together.
@@ -75,10 +77,10 @@ func (s *Store) attempts() int {
 	return runs
 }
 
-// reclaim is Store.reclaim for an event loop. It frees nothing if the caller holds all shards.
+// reclaim is the event loop's version of Store.reclaim. It frees nothing if the caller holds all shards.
 //
-// Loops evict in parallel, each with its own victim, and hold Store.reclaiming shared. Compaction, the tier and the
-// last search before a refusal hold it exclusively.
+// Loops evict in parallel, each with its own victim, and hold Store.reclaiming in shared mode. Compaction, the tier
+// and the last search before a refusal hold it exclusively.
 func (h *Handle) reclaim(fixed bool) bool {
 	if h.every {
 		return false
@@ -126,7 +128,7 @@ func (s *Store) reclaim(v *victim, spent *int, fixed bool) bool {
 	return s.compact(v) || s.searchRuns(v, spent, before, fixed)
 }
 
-// searchRuns examines victims until one yields memory, or fewer runs are in use than before.
+// searchRuns examines victims until one yields memory, or the number of runs in use falls below `before`.
 func (s *Store) searchRuns(v *victim, spent *int, before int, fixed bool) bool {
 	if s.shield() != NoShield {
 		return s.searchShielded(v, spent, before, fixed)
@@ -134,7 +136,7 @@ func (s *Store) searchRuns(v *victim, spent *int, before int, fixed bool) bool {
 	return s.evictSampled(v) || s.searchQueues(v, spent, before, fixed)
 }
 
-// searchQueues is searchRuns without a sample.
+// searchQueues is like searchRuns, but takes no sample.
 func (s *Store) searchQueues(v *victim, spent *int, before int, fixed bool) bool {
 	s.evicting.Store(true)
 	most, laps := s.reclaimLimit()
@@ -201,21 +203,21 @@ type victim struct {
 	nowMS  int64
 	tally  *tally
 
-	waits bool   // the search holds no shard, so it waits for busy ones: see victim.lock
+	waits bool   // the search holds no shard, so it may wait for busy shards; see victim.lock
 	busy  *shard // the shard for which the wait timed out
 
-	forKeys bool // the search makes room for keys beside a shielded cache
+	forKeys bool // the search makes room for keys while the cache is shielded
 	metKeys bool // the search has found shielded keys outside the fixed runs
 
 	sample sample
 	random random
 
-	gone  int // chunks that the scan freed; they are marked in freed
+	gone  int // number of chunks that the scan freed; they are marked in victim.freed
 	freed [runSize / minChunk / 64]uint64
 
 	dice, low uint64 // see Store.spares
 
-	now, idleMax uint32 // seconds; an item idle for longer than idleMax has outlived its use, see turnover
+	now, idleMax uint32 // seconds; an item that is idle for longer than idleMax counts as unused, see turnover
 
 	// The stamps and hashes of the items that the scan examines next.
 	stamps [scanAhead]uint64
@@ -242,7 +244,7 @@ func (s *Store) nextVictim(v *victim) bool {
 	switch {
 	case v.only || fixed.runs > 0 && v.fixed < fixedChunks && (total == 0 || a.victims%every == 0):
 		id = fixed.oldest
-	case main.runs == 0 || small.runs > target && (v.all || !s.mainIsIdle(v, main.oldest)): // an idle run may be stuck behind a lock
+	case main.runs == 0 || small.runs > target && (v.all || !s.mainIsIdle(v, main.oldest)): // a held shard lock may prevent an idle run from being freed
 		id = small.oldest
 	default:
 		id = main.oldest
@@ -292,8 +294,8 @@ func (s *Store) reclaimVictim(v *victim) bool {
 	return (!s.evicts || v.only) && free > before
 }
 
-// reclaimPiece is reclaimVictim for a run that is one piece of a large value. The decision for the whole value is made
-// at its first piece.
+// reclaimPiece is like reclaimVictim, but for a run that is one piece of a large value. The decision for the whole
+// value is made at its first piece.
 func (s *Store) reclaimPiece(v *victim) {
 	if s.evictOwner(v, &s.arena.runs[v.run].owner, 0, runRef(v.run)) == gone || v.aging {
 		return
@@ -423,9 +425,9 @@ type evictResult uint8
 
 const (
 	kept    evictResult = iota
-	gone                // it was removed from the index
-	moved               // it was moved to another chunk, and the old one is free
-	spilled             // its value must be written to the tier
+	gone                // the item was removed from the index
+	moved               // the item was moved to another chunk, and the old chunk is free
+	spilled             // the item's value must be written to the tier
 )
 
 // evict evicts, moves or keeps the item with the recorded stamp and hash. It skips busy shards, and the heads of large
@@ -442,7 +444,7 @@ func (s *Store) evict(v *victim, it Item, stamp, hash uint64) evictResult {
 	slot := sh.index.locate(hash, it.ref())
 	if v.keeps(sh, it) {
 		if s.evicts && slot != nil && !it.Evictable() && !v.aging && v.queue != queueFixed && !s.arena.fixedFull.Load() {
-			return s.move(v, slot, it, domainFixed) // it was evictable under the policy when it was stored
+			return s.move(v, slot, it, domainFixed) // the item was evictable under the policy when it was stored
 		}
 		return kept
 	}
@@ -532,8 +534,8 @@ func (s *Store) moveItemTo(slot *uint64, it Item, r ref) {
 	to.setStamp(stamp)
 }
 
-// evictOwner evicts or keeps the large item that owns the piece at c. word holds the owner's reference, combined with
-// mark. A result of moved means that the piece was copied to another chunk.
+// evictOwner evicts or keeps the large item that owns the piece at c. The value at `word` is the owner's reference
+// combined with `mark`. The result is `moved` if the piece was copied to another chunk.
 func (s *Store) evictOwner(v *victim, word *uint64, mark uint64, c ref) evictResult {
 	owner := atomic.LoadUint64(word)
 	if owner&^mark == 0 {
@@ -562,7 +564,7 @@ func (s *Store) evictOwner(v *victim, word *uint64, mark uint64, c ref) evictRes
 	sh.mu.Unlock()
 	if f == spilled {
 		f = s.spillLarge(v, sh, it, stamp)
-		s.dropLarge(it) // the pin
+		s.dropLarge(it) // release the pin
 	}
 	if f == gone {
 		s.dropLarge(it)
@@ -570,8 +572,8 @@ func (s *Store) evictOwner(v *victim, word *uint64, mark uint64, c ref) evictRes
 	return f
 }
 
-// decidePieceEviction is decideEviction for the piece at c of a large item. The decision is made at the first piece.
-// Other pieces move to main runs, unless the item is dead.
+// decidePieceEviction is like decideEviction, but for the piece at c of a large item. The decision is made at the first
+// piece. Other pieces move to main runs, unless the item is dead.
 func (sh *shard) decidePieceEviction(v *victim, it Item, c ref) evictResult {
 	if v.keeps(sh, it) {
 		return kept

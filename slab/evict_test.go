@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// looks returns the runs and chunks that eviction scans during f.
+// looks returns the numbers of runs and chunks that eviction scans during f.
 func looks(s *Store, f func()) (runs, chunks int) {
 	victims, looked := s.arena.victims, s.chunksScanned.Load()
 	f()
@@ -70,8 +70,8 @@ func TestFixedItemsEndSearch(t *testing.T) {
 	}
 }
 
-// TestFewThatMayGo checks that a few evictable items are found among many others.
-func TestFewThatMayGo(t *testing.T) {
+// TestFewEvictableItemsAreFound checks that a few evictable items are found among many others.
+func TestFewEvictableItemsAreFound(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 16 << 20, Loops: 1, Evict: true})
 	h := s.Handle(0)
 	for i := range 90_000 {

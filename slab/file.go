@@ -43,7 +43,7 @@ var (
 	ErrFileInUse = pages.ErrFileInUse
 	// ErrFileSpace means that the file system is too small for the memory limit.
 	ErrFileSpace = pages.ErrFileSpace
-	// ErrMetadata means that the file with the metadata's name is not a metadata file.
+	// ErrMetadata means that a file exists under the metadata file's name, but is not a metadata file.
 	ErrMetadata = errors.New("slab: corrupt metadata file")
 	// ErrMisfit means that Config.MustFit is set and the saved items cannot be restored.
 	ErrMisfit = errors.New("the saved items do not fit this version or its settings")

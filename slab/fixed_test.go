@@ -58,8 +58,8 @@ func TestCacheBesideFixed(t *testing.T) {
 	}
 }
 
-// refuseMore stores non-evictable items after their share is full. After a few failed searches, the rest must be
-// refused without a search until the next tick.
+// refuseMore tries to store non-evictable items after their share is full. After a few failed searches, the rest must
+// be refused without a search until the next tick.
 func refuseMore(t *testing.T, s *Store) {
 	t.Helper()
 	h := s.Handle(0)

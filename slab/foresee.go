@@ -40,8 +40,8 @@ func (h *Handle) Foresee(keys []Key) {
 // foreseeMax is how many keys are prefetched together.
 const foreseeMax = 16
 
-// guessItem looks for a hash from its home bucket to the end of that segment, without the shard's lock. The result may
-// be any address, and is only prefetched.
+// guessItem searches for a hash from its home bucket to the end of that segment, without the shard's lock. The result
+// may be any address, so it must only be prefetched.
 func (s *Store) guessItem(b bucket, hash uint64) unsafe.Pointer {
 	for tag := tagOf(hash); ; {
 		word := *meta(b)
@@ -67,7 +67,7 @@ func ForeseeBytes(p []byte) {
 	}
 }
 
-// foreseeBucket prefetches a bucket and the next one, where most longer probes end.
+// foreseeBucket prefetches a bucket and the next one. Most probes that leave the first bucket end in the second.
 func foreseeBucket(b bucket) {
 	pages.Prefetch(b)
 	pages.Prefetch(unsafe.Add(b, 1<<bucketShift))

@@ -1,13 +1,15 @@
 package slab
 
-// The index counts three uses of a key, which is too few for Redis's LFU policies. Their counter grows logarithmically
-// and loses one step a minute. Under such a policy, further uses move a key's access time into the future instead: a
-// minute of this credit is one step of Redis's counter, and it decays as time passes.
+// The index counts at most three uses of a key, which is too few for Redis's LFU policies. Redis's counter grows
+// logarithmically and loses one step per minute. So under an LFU policy, further uses move a key's access time into the
+// future. The distance into the future is the key's credit. A minute of credit equals one step of Redis's counter, and
+// the credit decays as time passes.
 
 const (
-	// decaySeconds without a use cancel one step, which matches Redis's default lfu-decay-time.
+	// decaySeconds is the idle time that lowers the counter by one step. It matches Redis's default lfu-decay-time.
 	decaySeconds = 60
-	// creditStep is added with a chance of one in 1 + the minutes of credit. That matches the default lfu-log-factor.
+	// A use adds creditStep with a probability of 1/(1 + the credit in minutes). That matches the default
+	// lfu-log-factor.
 	creditStep = decaySeconds / 10
 	// creditMax is reached after about 17,000 uses. It stays within the range that idleSeconds treats as the future.
 	creditMax = 3480
@@ -24,9 +26,10 @@ func creditSeconds(now, accessed uint32) uint32 {
 	return (accessed - now) & accessMask
 }
 
-// creditedAccess returns an item's access time after one more use under an LFU policy. entry is its word in the index.
+// creditedAccess returns an item's access time after one more use under an LFU policy. entry is the item's word in the
+// index.
 func (h *Handle) creditedAccess(it Item, entry uint64, now uint32) uint32 {
-	if entry&freqMask < freqMask-freqOne || it.Evictable() { // the last counted use earns credit too, because Peek skips the update if nothing changes
+	if entry&freqMask < freqMask-freqOne || it.Evictable() { // the last use that the index counts also earns credit, because Peek skips the update if nothing changes
 		return now
 	}
 	credit := creditSeconds(now, it.accessed())
@@ -39,7 +42,8 @@ func (h *Handle) creditedAccess(it Item, entry uint64, now uint32) uint32 {
 // useSeconds is the credit for each use count in the index. As in Redis, the first use is a whole step.
 var useSeconds = [...]int64{0, decaySeconds, decaySeconds + 3, decaySeconds + 6}
 
-// frequencySeconds returns how far an item's counter is above that of a new key, in decaySeconds per step.
+// frequencySeconds returns how far an item's counter is above that of a new key. The result is in seconds, and one step
+// of the counter equals decaySeconds.
 func frequencySeconds(it Item, entry uint64, now uint32) int64 {
 	reads, accessed := entry&freqMask>>freqShift, it.accessed()
 	return useSeconds[reads] + int64(creditSeconds(now, accessed)) - int64(idleSeconds(now, accessed))

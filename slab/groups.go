@@ -30,7 +30,7 @@ const (
 type groups struct {
 	overhead, flagsSize int
 	bounds              []int
-	of                  [groupTableMax>>groupStep + 1]uint8 // by weight, rounded up
+	of                  [groupTableMax>>groupStep + 1]uint8 // the group of each weight, indexed by the rounded-up weight
 }
 
 func newGroups(g Groups) (*groups, error) {
@@ -91,7 +91,7 @@ type Heat uint8
 const (
 	Hot   Heat = iota // stored recently
 	Warm              // read more than once
-	Cold              // neither
+	Cold              // neither hot nor warm
 	Fixed             // not evictable
 )
 
@@ -252,12 +252,12 @@ type GroupStats struct {
 	OldestHotS, OldestWarmS, OldestColdS int64 // longest idle time in seconds, as of the last complete sweep
 
 	Sets                                                     int64 // items put into the index
-	Evicted, EvictedNonzero, EvictedUnfetched, EvictedActive int64 // all; those with an expiry; never read; read recently
+	Evicted, EvictedNonzero, EvictedUnfetched, EvictedActive int64 // evicted items: in total, with an expiry, never read, and recently read
 	EvictedIdleS                                             int64 // idle seconds of the last evicted item
 	OutOfMemory                                              int64 // reservations refused
 	Reclaimed                                                int64 // dead items (expired or flushed) found by requests, by eviction, and by the ticks' sweep
-	CrawlerReclaimed, CrawlerChecked                         int64 // dead items found and items examined by Crawl
-	ExpiredUnfetched                                         int64 // reclaimed items of both kinds that were never read
+	CrawlerReclaimed, CrawlerChecked                         int64 // dead items that Crawl found, and items that it examined
+	ExpiredUnfetched                                         int64 // items in Reclaimed and CrawlerReclaimed that were never read
 	MovesToCold, MovesToWarm                                 int64
 	MovesWithinWarm                                          int64 // warm items that eviction kept because they were read again
 }

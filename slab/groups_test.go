@@ -118,11 +118,11 @@ func checkGroups(t testing.TB, s *Store) {
 		sum.Sets += got.Sets
 	}
 	if items != 0 {
-		t.Errorf("the groups have %d items too few", items)
+		t.Errorf("the groups count %d items too few", items)
 	}
 	if sum.Evicted != st.Evictions || sum.EvictedUnfetched != st.EvictedUnfetched || sum.EvictedActive != st.EvictedActive ||
 		sum.Reclaimed != st.Reclaimed || sum.Sets != st.TotalItems {
-		t.Errorf("the groups' sums %+v, the shards' %+v", sum, st)
+		t.Errorf("the groups add up to %+v, but the shards add up to %+v", sum, st)
 	}
 }
 
@@ -196,7 +196,7 @@ func TestGroupStatsOfEvents(t *testing.T) {
 	set(t, h, "b", value(1, 20), Spec{Evictable: true, ExpiresAtMS: testStartMS + 1})
 	set(t, h, "c", value(1, 1000), Spec{Flags: 9})
 	set(t, h, "c", value(1, 40), Spec{Flags: 9})
-	get(h, "a", testStartMS+1) // found dead
+	get(h, "a", testStartMS+1) // finds a dead item
 	k := h.Key(0, []byte("b")) // replaces a dead item
 	it, _ := s.Handle(1).Reserve(&k, Spec{Evictable: true})
 	l := s.Handle(1).Lock(&k)

@@ -30,8 +30,8 @@ const (
 	reasonNotGiven = "nothing was handed over"
 )
 
-// HandOver moves the store into to. As with Save, no Handle may be used afterwards, and only Close may follow. After an
-// error the data is lost.
+// HandOver moves the store into the files of a Handover. As with Save, no Handle may be used afterwards, and only Close
+// may follow. After an error the data is lost.
 func (s *Store) HandOver(to *Handover, nowMS int64, state []Field, progress func(done, of int64)) error {
 	if err := checkFields(state); err != nil {
 		return err
@@ -39,7 +39,7 @@ func (s *Store) HandOver(to *Handover, nowMS int64, state []Field, progress func
 	m := s.summary(nowMS, state, progress)
 	for id := range m.runs {
 		if m.runs[id].class == classFree {
-			m.runs[id].class = classBare // its memory is not transferred
+			m.runs[id].class = classBare // the run's memory is not transferred
 		}
 	}
 	err := errors.Join(to.Metadata.Truncate(0), to.Arena.Truncate(0), to.Arena.Truncate(int64(len(m.runs))<<runShift))
@@ -90,7 +90,7 @@ func (s *Store) takeOver() error {
 	})
 }
 
-// openTaken is openFirst for an arena that has runs in use.
+// openTaken is like openFirst, but for an arena that has runs in use.
 func (s *Store) openTaken() error {
 	a := &s.arena
 	if !s.system.strict && s.system.open(s.memory.Bytes) == nil {
@@ -130,7 +130,7 @@ func (s *Store) eachMoved(m *metadata, move func(part []byte, at int64) error) e
 	return errors.Join(failures...)
 }
 
-// movePart moves the used runs between from and to, with one call for each contiguous range.
+// movePart moves the used runs in the given range, with one call of the callback for each contiguous stretch.
 func (s *Store) movePart(m *metadata, from, to int, move func(part []byte, at int64) error) error {
 	for from < to {
 		end := from

@@ -15,22 +15,22 @@ type Held struct {
 	low, high int      // the range of words in shards that have bits set
 	count     int
 	widens    bool
-	token     bool // it holds Store.widening
+	token     bool // this Held holds Store.widening
 	confined  bool // see LockConfined
 	exhausted bool // the reserve is used up, and a search has failed
 	logged    bool // effects are being logged
 }
 
 const (
-	// heldTries is the number of attempts to lock a busy shard before all locks are released. Most holders access one
-	// key, which takes less time than that.
+	// heldTries is the number of attempts to lock a busy shard before all locks are released. Most lock holders access
+	// only one key, and finish before the attempts run out.
 	heldTries = 64
-	// More than heldFew shards are seldom free at the same moment, so a command that needs more waits for them one at a
-	// time.
+	// heldFew is the largest number of shards that a command tries to lock at once. A larger set is seldom free at the
+	// same moment, so a command that needs more shards waits for them one at a time.
 	heldFew = 16
 )
 
-// LockOne is LockAll for a single key, which is the common case.
+// LockOne is like LockAll, but for a single key, which is the common case.
 func (h *Handle) LockOne(k *Key, x *Held) bool {
 	sh := &h.s.shards[k.Slot&h.s.shardMask]
 	if !sh.mu.TryLock() && !h.await(&sh.mu) {
@@ -40,7 +40,7 @@ func (h *Handle) LockOne(k *Key, x *Held) bool {
 	return true
 }
 
-// TryLockOne is LockOne that does not wait.
+// TryLockOne is like LockOne, but does not wait.
 func (h *Handle) TryLockOne(k *Key, x *Held) bool {
 	sh := &h.s.shards[k.Slot&h.s.shardMask]
 	if !sh.mu.TryLock() {
@@ -65,8 +65,9 @@ const errHeldInUse = "BUG: slab: a Held was reused while it holds locks"
 // returns false, with nothing locked, if Handle.Patience ends the wait.
 func (h *Handle) LockAll(keys []Key, x *Held) bool { return h.lockAll(keys, x, false) }
 
-// LockWidening is LockAll for a command that may access undeclared keys, such as a script. Held.Lock locks their shards
-// later. Only one such command runs at a time, and other commands continue on the shards that it does not hold.
+// LockWidening is like LockAll, but for a command that may access undeclared keys, such as a script. Held.Lock locks
+// their shards later. Only one such command runs at a time, and other commands continue on the shards that it does not
+// hold.
 func (h *Handle) LockWidening(keys []Key, x *Held) bool { return h.lockAll(keys, x, true) }
 
 func (h *Handle) lockAll(keys []Key, x *Held, widens bool) bool {
@@ -195,7 +196,7 @@ func (x *Held) lockInTurn() bool {
 	return true
 }
 
-// giveUp unlocks the shards numbered below before, empties the set, and returns false.
+// giveUp unlocks the shards whose numbers are less than its argument, empties the set, and returns false.
 func (x *Held) giveUp(before int) bool {
 	for id := x.next(0); id >= 0; id = x.next(id + 1) {
 		if x.shards[id/64] &^= 1 << (id % 64); id < before {
@@ -245,7 +246,7 @@ func (sh *shard) tryLockAgain() bool {
 // InUse reports whether x is between a lock call and Unlock, even if it holds no shard.
 func (x *Held) InUse() bool { return x.h != nil }
 
-// Any reports whether shards are locked, and Every whether all are.
+// Any reports whether any shard is locked. Every reports whether all shards are locked.
 func (x *Held) Any() bool   { return x.h != nil && x.count > 0 }
 func (x *Held) Every() bool { return x.h != nil && x.count == len(x.h.s.shards) }
 

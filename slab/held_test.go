@@ -123,7 +123,7 @@ func TestHeldIsOneStep(t *testing.T) {
 					if sum := sumOf(h, all); sum != accounts*0x64%256 {
 						t.Errorf("the sum is %d", sum)
 					}
-				case 2: // more than heldFew
+				case 2: // more keys than heldFew
 					h.LockAll(all, &x)
 					change(h, a, -1)
 					change(h, b, 1)

@@ -36,9 +36,9 @@ const (
 	// then costs 11 bytes on average, and growth moves an item about nine times in total, in memory order.
 	loadNum, loadDen      = 44, 50
 	growLeast, growSpread = 6, 6
-	// Removals leave items far from their home buckets, and searches in a dense index would then become long. Until
-	// 1/churnShare of its items have been removed, an index fills up to denseNum/loadDen, and grows by half its
-	// share. A slot then costs 10.3 bytes.
+	// Removals leave items far from their home buckets, and searches in a dense index would then become long. An index
+	// is therefore dense only until 1/churnShare of its items have been removed. A dense index fills up to
+	// denseNum/loadDen, and grows by half its usual fraction. A slot then costs 10.3 bytes.
 	denseNum, churnShare = 46, 16
 	// An index accepts no more items at a load of fullNum/loadDen. A non-evicting store starts to refuse them slightly
 	// earlier.
@@ -67,15 +67,15 @@ type index struct {
 	store *Store
 	cur   table
 	old   table    // during a resize, the items not yet moved
-	moved uint32   // home buckets of old below this are in cur
+	moved uint32   // the home buckets of index.old below this number have been migrated to index.cur
 	spare []uint32 // segments reserved for cur, assigned on first use
 	items int
-	// changes grows by two with every item that is added or removed, which may move others.
+	// changes grows by two whenever an item is added or removed, because that may move other items.
 	changes uint32
 	grow    int    // item count at which the index should grow
 	removed int    // items removed since the table was created
 	phase   uint32 // selects the growth fraction
-	// starved is set when a segment was needed and spare was empty.
+	// starved is set when a segment was needed and index.spare was empty.
 	starved bool
 	// expected is the number of buckets that the data being restored will need, or 0 if unknown.
 	expected uint32
@@ -174,7 +174,7 @@ func (x *index) insert(hash, v uint64) bool {
 	return true
 }
 
-// put writes v into the first free slot of the probe sequence that starts at bucket at.
+// put writes v into the first free slot of the probe sequence that starts at the given bucket.
 func (x *index) put(t *table, at uint32, tag, v uint64) bool {
 	from, steps := at, uint32(0)
 	for ; steps < t.n && x.back(t, at); steps++ {
@@ -236,7 +236,7 @@ func (x *index) remove(hash uint64, p *uint64) {
 // churnLimit returns the number of removals after which the index must not be dense.
 func (x *index) churnLimit() int { return int(x.cur.n) * bucketSlots / churnShare }
 
-// take empties slot p, which is in the probe sequence that starts at bucket at.
+// take empties slot p, which is in the probe sequence that starts at the given bucket.
 func (x *index) take(t *table, at uint32, p *uint64) {
 	for range t.n {
 		b := x.bucket(t, at)
@@ -252,8 +252,8 @@ func (x *index) take(t *table, at uint32, p *uint64) {
 	panic("BUG: slab: slot is not in its hash's probe sequence")
 }
 
-// moveStep is the number of old home buckets that each insert migrates, in about a microsecond. A migration then
-// finishes within a tenth of the inserts before the next one.
+// moveStep is the number of old home buckets that each insert migrates, in about a microsecond. A migration therefore
+// finishes within the first tenth of the inserts that lead up to the next resize.
 const moveStep = 16
 
 // move migrates the items of the next home buckets from the old table.
@@ -276,8 +276,8 @@ func (x *index) move(homes int) {
 	}
 }
 
-// releaseEmpty releases segment i of the old table if it is empty. It may not be, because probes wrap around from the
-// last bucket to the first ones.
+// releaseEmpty releases segment i of the old table if it is empty. The segment may still hold items, because probes
+// wrap around from the last bucket to the first ones.
 func (x *index) releaseEmpty(i uint32) {
 	for at := i * segBuckets; at < (i+1)*segBuckets; at++ {
 		if *meta(x.bucket(&x.old, at)) != 0 {
@@ -310,8 +310,8 @@ func (x *index) trim() {
 	}
 }
 
-// moveHome migrates the items whose home in the old table is bucket from. If the new table lacks memory it moves none
-// of them, because a lookup searches only one table.
+// moveHome migrates the items of one home bucket of the old table. If the new table lacks memory it moves none of them,
+// because a lookup searches only one table.
 func (x *index) moveHome(from uint32) bool {
 	n, first, last := x.atHome(from)
 	if n == 0 {
@@ -343,7 +343,7 @@ func (x *index) moveHome(from uint32) bool {
 	}
 }
 
-// atHome counts the items whose home in the old table is bucket from, and returns the lowest and highest of their homes
+// atHome counts the items of one home bucket of the old table, and returns the lowest and highest of their home buckets
 // in the new table.
 func (x *index) atHome(from uint32) (n int, first, last uint32) {
 	at := from
@@ -367,7 +367,7 @@ func (x *index) atHome(from uint32) (n int, first, last uint32) {
 	return n, first, last
 }
 
-// room ensures that the new table has n free slots in the probe sequence that starts at bucket at.
+// room ensures that the new table has n free slots in the probe sequence that starts at the given bucket.
 func (x *index) room(at uint32, n int) bool {
 	for range x.cur.n {
 		if !x.back(&x.cur, at) {
@@ -407,8 +407,8 @@ func (x *index) nextSize() uint32 {
 }
 
 // growSlack is the number of extra segments that a resize may need, beyond the difference in size and the segments that
-// the migration releases. They cover the segment being migrated, the old table's first (where probes wrap around), the
-// new table's last, and one more. If even more are needed, starved is set.
+// the migration releases. The extra segments cover the segment being migrated, the old table's first segment (where
+// probes wrap around), the new table's last segment, and one more. If even more are needed, index.starved is set.
 const growSlack = 4
 
 // growNeeds returns the number of segments needed to start a resize to n buckets, or to continue the current one.

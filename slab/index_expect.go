@@ -35,8 +35,9 @@ const (
 	// A shard may exceed its share of the items by 1/expectMargin. With ten thousand items, that is three standard
 	// deviations.
 	expectMargin = 32
-	// 1/expectShare of memory, plus the runs held back for growth, is less than the sixteenth by which recovery raises
-	// the limit. So items that fitted before fit again, even if the estimate is wrong.
+	// expectShare limits the memory that Expect gives to empty indexes. Recovery raises the limit by a sixteenth, which
+	// is more than 1/expectShare plus the runs held back for growth. So items that fitted before fit again, even if the
+	// estimate is wrong.
 	expectShare = 20
 )
 
@@ -46,7 +47,7 @@ func bucketsFor(items int64) uint32 {
 	return uint32(slots/(bucketSlots*segBuckets)+1) * segBuckets
 }
 
-// Fit leaves an index alone if it is too large by less than 1/fitMargin.
+// Fit does not shrink an index that is oversized by less than 1/fitMargin.
 const fitMargin = 8
 
 // Fit ends the effect of Expect. It shrinks oversized indexes, and packs all segments into as few runs as possible.
@@ -71,7 +72,7 @@ func (s *Store) Fit() {
 	}
 }
 
-// growAtOnce is grow for a store that is being restored.
+// growAtOnce is like grow, but for a store that is being restored.
 func (h *Handle) growAtOnce(sh *shard) {
 	sh.lock()
 	x := &sh.index

@@ -116,7 +116,7 @@ func TestExpectLittleMemory(t *testing.T) {
 		}
 	}
 	st := s.Stats()
-	const most = 9 // with a fifth more than the index needs
+	const most = 9 // allows a fifth more than the index needs
 	if st.Evictions == 0 || st.IndexBytes > st.LimitBytes/most {
 		t.Errorf("%d evictions, %d bytes of index", st.Evictions, st.IndexBytes)
 	}

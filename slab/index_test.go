@@ -47,13 +47,13 @@ func TestIndexThatStarvesLosesNothing(t *testing.T) {
 		}
 	}
 	if starved == 0 {
-		t.Error("no index starved")
+		t.Error("no index ran out of segments")
 	}
 }
 
-// TestWishOfTheSlowerLoop checks that if two loops try to grow the same index, the second does not grow it again at
+// TestIndexIsNotGrownTwice checks that if two loops try to grow the same index, the second does not grow it again at
 // once.
-func TestWishOfTheSlowerLoop(t *testing.T) {
+func TestIndexIsNotGrownTwice(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1, Shards: 4})
 	x := &s.shards[0].index
 	x.items = x.grow

@@ -1,10 +1,10 @@
 package slab
 
 // InPlace is a small string whose shard is locked, so that its value can be changed without changing its length. It is
-// the short way to do Lock, Find, Accessed and Overwrite.
+// a fast path for Lock, Find, Accessed and Overwrite.
 type InPlace struct {
 	Value []byte
-	Bare  bool // as Item.Bare
+	Bare  bool // same as Item.Bare
 
 	sh    *shard
 	entry *uint64
@@ -39,7 +39,8 @@ func (h *Handle) TryInPlace(k *Key, nowMS int64, e *InPlace) bool {
 // Cancel unlocks the shard. The value is unchanged.
 func (e *InPlace) Cancel() { e.sh.mu.Unlock() }
 
-// Commit records the changed value as one effect, and unlocks the shard. fetched says whether the old value was read.
+// Commit records the changed value as one effect, and unlocks the shard. The parameter `fetched` says whether the old
+// value was read.
 func (h *Handle) Commit(e *InPlace, nowMS int64, fetched bool) {
 	sh, it, accessed := e.sh, e.it, h.s.seconds(nowMS)
 	if h.s.countsUses() {

@@ -47,8 +47,8 @@ const (
 	bitStale
 	bitTokenSent
 	bitFetched
-	bitType0      // its value is in a tier (tier.go)
-	bitObject     // its value is a container (node.go)
+	bitType0      // the item's value is in a tier (tier.go)
+	bitObject     // the item's value is a container (node.go)
 	bitPadded     // a number that memcached's decr padded with spaces
 	bitEdited     // a string that was partly modified
 	bitKeyEncoded // the key was sent in base64 and is reported that way (meta flag b)
@@ -259,7 +259,8 @@ func (it Item) CAS() uint64 {
 	return it.stamp()
 }
 
-// Version changes whenever anything but the item's expiry changes, even if clients choose the CAS tokens.
+// Version returns a number that changes with every change to the item except a change of its expiry, even if clients
+// choose the CAS tokens.
 func (it Item) Version() uint64 { return it.stamp() }
 
 // expired reports whether the item has expired by nowMS.
@@ -300,24 +301,25 @@ func (it Item) SetFetched(on bool) { it.setIf(bitFetched, on) }
 // Evictable reports whether the item is a cache item, which may be evicted under any policy.
 func (it Item) Evictable() bool { return it.has(bitEvictable) }
 
-// Stale and TokenSent are the meta protocol's stale and win bits. To change them, the item must be locked or reserved.
+// Stale and TokenSent return the meta protocol's stale and win bits. The bits may be changed only while the item is
+// locked or reserved.
 func (it Item) Stale() bool          { return it.has(bitStale) }
 func (it Item) TokenSent() bool      { return it.has(bitTokenSent) }
 func (it Item) SetStale(on bool)     { it.setIf(bitStale, on) }
 func (it Item) SetTokenSent(on bool) { it.setIf(bitTokenSent, on) }
 
 // KeyEncoded and SetKeyEncoded access the mark of a key that was sent in base64 and is reported that way to all
-// clients. To change it, the item must be locked or reserved.
+// clients. The mark may be changed only while the item is locked or reserved.
 func (it Item) KeyEncoded() bool      { return it.has(bitKeyEncoded) }
 func (it Item) SetKeyEncoded(on bool) { it.setIf(bitKeyEncoded, on) }
 
 // Padded and SetPadded access the mark of a number that became shorter and was padded with spaces. The spaces are not
-// part of the value. To change it, the item must be locked or reserved.
+// part of the value. The mark may be changed only while the item is locked or reserved.
 func (it Item) Padded() bool      { return it.has(bitPadded) }
 func (it Item) SetPadded(on bool) { it.setIf(bitPadded, on) }
 
-// Edited and SetEdited access the mark of a partly modified string, which is not persisted. To change it, the item must
-// be locked or reserved.
+// Edited and SetEdited access the mark of a partly modified string. The mark is not persisted, and may be changed only
+// while the item is locked or reserved.
 func (it Item) Edited() bool      { return it.has(bitEdited) }
 func (it Item) SetEdited(on bool) { it.setIf(bitEdited, on) }
 
@@ -360,7 +362,7 @@ func (it Item) CopyPinned(off int, from Pinned) {
 	}
 }
 
-// CopyValue copies the whole value of from into a reserved item at offset off.
+// CopyValue copies the whole value of another item into a reserved item at offset off.
 func (it Item) CopyValue(off int, from Item) {
 	for at, n := 0, from.ValueLen(); at < n; {
 		seg := from.Segment(at)

@@ -29,7 +29,8 @@ func (c KeyCount) MeanTTLMS(nowMS int64) int64 {
 	return max(0, mean-nowMS)
 }
 
-// addKey counts a key with an expiry time (0: none). by is 1 or -1.
+// addKey adds a key to the count or subtracts it, depending on whether `by` is 1 or -1. endMS is the key's expiry time,
+// or 0 if it has none.
 func (c *KeyCount) addKey(endMS, by int64) {
 	if c.Keys += by; endMS != 0 {
 		c.Expiring += by
@@ -62,7 +63,7 @@ type dbCount struct {
 // them, so that a dropped database's number is not reused while it has items.
 type keyCounts struct {
 	first  KeyCount
-	others []dbCount // none is empty
+	others []dbCount // contains no empty counts
 }
 
 func (k *keyCounts) of(db uint16) KeyCount {
@@ -107,7 +108,8 @@ func (k *keyCounts) reset() { k.first, k.others = KeyCount{}, k.others[:0] }
 // isCounted reports whether an item in the index belongs in keyCounts.
 func (sh *shard) isCounted(it Item) bool { return !sh.flushed || it.has(bitDB) || !sh.isFlushed(it) }
 
-// countKey counts an item that has entered the index (by is 1) or is about to leave it (-1). The item has its stamp.
+// countKey adjusts the counts by 1 for an item that has entered the index, or by -1 for one that is about to leave it.
+// The item's stamp must be set.
 func (sh *shard) countKey(it Item, by int64) {
 	if sh.uncounted || !sh.isCounted(it) {
 		return
@@ -137,8 +139,8 @@ func (sh *shard) restamp(it Item, stamp uint64) {
 	it.setStamp(stamp)
 }
 
-// recount reads all items, and sets the shard's counts. If live is not nil, it receives the counts without the keys
-// that have expired by nowMS, and nextEndMS is the earliest expiry among the remaining keys.
+// recount reads all items, and sets the shard's counts. If the parameter `live` is not nil, it receives the counts
+// without the keys that have expired by nowMS, and nextEndMS is the earliest expiry among the remaining keys.
 func (sh *shard) recount(live *keyCounts, nowMS int64) (nextEndMS int64) {
 	sh.keys.reset()
 	sh.uncounted, sh.firstEndMS, nextEndMS = false, math.MaxInt64, math.MaxInt64

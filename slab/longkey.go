@@ -26,14 +26,14 @@ const (
 	bitWritten = 1 << 31
 )
 
-// SetOldPeers records whether the store is replicated to a node of a release that supports neither keys longer than
-// InlineKeyMax nor hash fields that expire. While it is, clients cannot create them.
+// SetOldPeers records whether the store is replicated to a node that runs an older release. Such a release supports
+// neither keys longer than InlineKeyMax nor hash fields that expire, so clients cannot create either while this is set.
 func (s *Store) SetOldPeers(any bool) { s.oldPeers.Store(any) }
 
 // HasOldPeers returns the value last passed to SetOldPeers.
 func (s *Store) HasOldPeers() bool { return s.oldPeers.Load() }
 
-// reserveWithExternalKey is reserve for a key longer than InlineKeyMax.
+// reserveWithExternalKey is like reserve, but for a key longer than InlineKeyMax.
 func (h *Handle) reserveWithExternalKey(k *Key, spec *Spec) (Item, uint32, error) {
 	if len(k.Bytes) > MaxKeyLen || len(k.Bytes) > h.s.limitRuns()<<runShift {
 		return Item{}, 0, ErrTooLarge
@@ -131,7 +131,7 @@ func (it Item) keyPieces(yield func([]byte) bool) {
 	}
 }
 
-// longKeyBytes is Key for a key of at least longKey bytes.
+// longKeyBytes implements Key for a key of at least longKey bytes.
 func (it Item) longKeyBytes() []byte {
 	if !it.hasExternalKey() {
 		return it.storedKey()

@@ -37,9 +37,9 @@ func procNumber(t *testing.T, file, name string) int64 {
 	return 0
 }
 
-// TestKernelRefusesForReal uses RLIMIT_DATA to imitate overcommit_memory=2 for this process alone. The Go runtime must
+// TestRealKernelRefusesMemory uses RLIMIT_DATA to imitate overcommit_memory=2 for this process alone. The Go runtime must
 // not be starved.
-func TestKernelRefusesForReal(t *testing.T) {
+func TestRealKernelRefusesMemory(t *testing.T) {
 	const room = 128 << 20
 	var old unix.Rlimit
 	if err := unix.Getrlimit(unix.RLIMIT_DATA, &old); err != nil {
@@ -99,7 +99,7 @@ func strictOvercommit(t *testing.T) {
 	for _, c := range []struct{ name, text string }{{"ratio", "10000"}, {"memory", "2"}} {
 		old, err := os.ReadFile(dir + c.name)
 		if c.name == "ratio" && strings.TrimSpace(string(old)) == "0" {
-			t.Skip("skipped: overcommit_kbytes is set, and would be lost") // the kernel keeps one of the two
+			t.Skip("skipped: overcommit_kbytes is set, and would be lost") // the kernel keeps only one of overcommit_kbytes and overcommit_ratio
 		}
 		if err == nil {
 			err = os.WriteFile(dir+c.name, []byte(c.text), 0)
@@ -118,7 +118,7 @@ func strictOvercommit(t *testing.T) {
 // TestStrictOvercommit checks that memory is committed only as it is used.
 func TestStrictOvercommit(t *testing.T) {
 	if os.Getenv("PANDA_STRICT_OVERCOMMIT") == "" {
-		t.Skip("skipped: it changes a setting of the whole machine for seconds; as root, PANDA_STRICT_OVERCOMMIT=1 runs it")
+		t.Skip("skipped: this test changes a machine-wide setting for a few seconds; to run it, set PANDA_STRICT_OVERCOMMIT=1 as root")
 	}
 	strictOvercommit(t)
 	const limit, heap = 256 << 20, 70 << 20 // heap: one arena of the Go runtime, and the run table
@@ -158,8 +158,8 @@ func resident(t *testing.T, b []byte) (n int64) {
 	return n
 }
 
-// TestRunsHaveMemoryBeforeTheyAreHandedOut checks that runs are prefaulted, so that no loop waits for the kernel.
-func TestRunsHaveMemoryBeforeTheyAreHandedOut(t *testing.T) {
+// TestRunsArePrefaulted checks that runs are prefaulted, so that no loop waits for the kernel.
+func TestRunsArePrefaulted(t *testing.T) {
 	for _, strict := range []bool{false, true} {
 		kernel := theSystem()
 		kernel.strict = strict

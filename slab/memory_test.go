@@ -14,11 +14,11 @@ import (
 type stingy struct {
 	mu        sync.Mutex
 	budget    int  // bytes that may be opened
-	opens     int  // calls
+	opens     int  // number of calls that opened memory
 	discarded int  // bytes
-	spares    int  // calls
-	poor      bool // it refuses spare memory
-	refusals  int  // of spare memory
+	spares    int  // number of requests for spare memory
+	poor      bool // the kernel refuses spare memory
+	refusals  int  // number of refused requests for spare memory
 }
 
 var errStingy = errors.New("stingy kernel")
@@ -63,7 +63,7 @@ func (k *stingy) give(bytes int) {
 	k.mu.Unlock()
 }
 
-// await polls until the populator has made ok true.
+// await polls until the populator has made the condition true.
 func await(t *testing.T, s *Store, what string, ok func(a *arena) bool) {
 	t.Helper()
 	for deadline := time.Now().Add(20 * time.Second); ; {
@@ -74,13 +74,13 @@ func await(t *testing.T, s *Store, what string, ok func(a *arena) bool) {
 		case done:
 			return
 		case time.Now().After(deadline):
-			t.Fatalf("not within 20 s: %s", what)
+			t.Fatalf("timed out after 20 s waiting for this condition: %s", what)
 		}
 		s.tickMemory(s.NowMS())
 	}
 }
 
-// TestKernelThatRefusesMemory checks that the store makes do with the memory that the kernel granted, reports the
+// TestKernelThatRefusesMemory checks that the store continues with the memory that the kernel granted, reports the
 // refusal once, and takes more when it becomes available.
 func TestKernelThatRefusesMemory(t *testing.T) {
 	const given = 32 << 20
@@ -115,7 +115,7 @@ func TestKernelThatRefusesMemory(t *testing.T) {
 	}
 	k.mu.Unlock()
 	k.give(given)
-	await(t, s, "asking for spare memory", func(a *arena) bool {
+	await(t, s, "the store requests spare memory", func(a *arena) bool {
 		k.mu.Lock()
 		defer k.mu.Unlock()
 		return k.refusals > 2
@@ -161,7 +161,7 @@ func TestRefusedStoreThatMayNotEvict(t *testing.T) {
 	}
 }
 
-// TestMemoryGoesBackWhenTheLimitShrinks also checks that the memory returns when the limit grows.
+// TestMemoryGoesBackWhenTheLimitShrinks also checks that the store uses the memory again when the limit grows.
 func TestMemoryGoesBackWhenTheLimitShrinks(t *testing.T) {
 	const high, low = 24 << 20, 6 << 20
 	k := &stingy{budget: 1 << 40}
@@ -181,7 +181,7 @@ func TestMemoryGoesBackWhenTheLimitShrinks(t *testing.T) {
 			h.Tick(testStartMS)
 			set(t, h, fmt.Sprint("while", i), value(1, 100), Spec{Evictable: true})
 		}
-		await(t, s, "memory within the smaller limit", func(a *arena) bool { return a.backed() <= low>>runShift })
+		await(t, s, "memory is within the smaller limit", func(a *arena) bool { return a.backed() <= low>>runShift })
 		fill(10_000)
 		checkMemory(t, s)
 		if s.Stats().UsedBytes > low {
@@ -203,7 +203,7 @@ func TestPopulatedMemoryGoesBack(t *testing.T) {
 	if err := s.SetLimit(2 << 20); err != nil {
 		t.Fatal(err)
 	}
-	await(t, s, "memory within the smaller limit", func(a *arena) bool { return a.backed() <= 2<<20>>runShift })
+	await(t, s, "memory is within the smaller limit", func(a *arena) bool { return a.backed() <= 2<<20>>runShift })
 	checkMemory(t, s)
 }
 

@@ -92,15 +92,15 @@ func modelOps(n int) int {
 func (m *mirror) compare(t *testing.T, s *Store) {
 	h := s.Handle(0)
 	if n := s.Stats().Items; n != int64(len(m.values)) {
-		t.Errorf("%d items, the effects leave %d", n, len(m.values))
+		t.Errorf("the store has %d items, but the effects imply %d", n, len(m.values))
 	}
 	for key, sum := range m.values {
 		v := get(h, key, testStartMS)
 		if _, there := m.values[key]; there != (v != nil) { // a flushed item is removed when it is looked up
-			t.Fatalf("%q: found %v, the effects say %v", key, v != nil, there)
+			t.Fatalf("%q: found %v, but the effects imply %v", key, v != nil, there)
 		}
 		if v != nil && crc32.ChecksumIEEE(v) != sum {
-			t.Fatalf("%q: %d bytes differ from the effects'", key, len(v))
+			t.Fatalf("%q: the value of %d bytes differs from the logged value", key, len(v))
 		}
 	}
 	for _, key := range slices.Collect(maps.Keys(m.values)) {

@@ -19,12 +19,12 @@ import (
 //	20  size      2   of the chunk, in bytes
 //	22  content       defined by the container, except for the references
 //
-// The word finds the owner through the index, so an item can move without updating its nodes. In an inner node
-// (level > 0), each reference is the first word of a ChildSize record, starting at ChildrenAt. A leaf stores its
-// references backwards from the end of the chunk. Eviction can therefore move any node: it updates one reference, and
-// the parent field of the node's children.
+// The first word is used to look up the owner in the index, so an item can move without updating its nodes. In an
+// inner node (level > 0), each reference is the first word of a ChildSize record, starting at ChildrenAt. A leaf
+// stores its references backwards from the end of the chunk. Eviction can therefore move any node: it updates one
+// reference, and the parent field of the node's children.
 const (
-	nodeMark    = 3 << 62 // neither a stamp nor a piece of a large value has both bits
+	nodeMark    = 3 << 62 // the first word of an item or of a large value's piece never has both bits set
 	nodeParent  = 8
 	nodeLevel   = 13
 	nodeRefs    = 14
@@ -83,8 +83,8 @@ func (n node) reference(i int) []byte {
 
 func (n node) child(i int) ref { return ref(binary.LittleEndian.Uint64(n.reference(i))) }
 
-// NewNode allocates a node with at least content bytes for the container of the locked key, evicting if necessary. It
-// returns 0 if there is no memory. The content is not cleared.
+// NewNode allocates a node for the container of the locked key, evicting if necessary. The node has room for at least
+// `content` bytes, which are not cleared. NewNode returns 0 if there is no memory.
 func (l *Locked) NewNode(id uint32, level uint8, content int, evictable bool) Node {
 	s := l.h.s
 	class := s.classes.For(content + nodeContent)
@@ -100,7 +100,7 @@ func (l *Locked) NewNode(id uint32, level uint8, content int, evictable bool) No
 	return Node(r)
 }
 
-// allocLocked is alloc while shards are locked. The search for memory only tries their locks.
+// allocLocked is like alloc, but is called while shards are locked. The search for memory only try-locks shards.
 func (h *Handle) allocLocked(class uint8, d *domain) (ref, error) {
 	h.spent = 0
 	return h.alloc(class, d)
@@ -147,11 +147,11 @@ func (s *Store) freeNode(r ref) {
 	s.freeChunk(r)
 }
 
-// freeAtOnce is how many nodes are freed under a shard's lock at a time: 30 us.
+// freeAtOnce is how many nodes are freed at a time under a shard's lock, which takes 30 us.
 const freeAtOnce = 256
 
-// deadBatches is the number of such batches that a search for memory frees, in a quarter of a millisecond. A tick frees
-// deadBatchesTick, which is about 80 MB a second.
+// deadBatches is the number of batches of freeAtOnce nodes that a search for memory frees, in a quarter of a
+// millisecond. A tick frees deadBatchesTick batches, which is about 80 MB a second.
 const (
 	deadBatches     = 8
 	deadBatchesTick = 32

@@ -87,7 +87,7 @@ func (s *Store) moveNodeTo(it Item, n node, r ref) {
 	}
 }
 
-// rename updates the reference to a node that has moved away from address from.
+// rename updates the reference to a node that has moved. The last argument is the node's old address.
 func (s *Store) rename(it Item, n node, from ref) {
 	if p := n.parent(); p != 0 {
 		parent := s.node(p)

@@ -1,10 +1,10 @@
 package slab
 
 // Objects serializes and restores containers. Package object implements it. Append is called with the shard locked, and
-// Restore without.
+// Restore is called with it unlocked.
 type Objects interface {
-	// Append appends about most bytes of an object, starting at position from, or at the beginning if from is nil. It
-	// returns the position of the next part, or nil after the last.
+	// Append appends one part of an object, of about `most` bytes. The part starts at the position `from`, or at the
+	// beginning if that is nil. Append returns the position of the next part, or nil after the last.
 	Append(dst []byte, h *Handle, it Item, from []byte, most int) (packed, next []byte)
 	// Restore applies a KindSet, KindChange or KindPart whose value is packed.
 	Restore(h *Handle, c *Change, nowMS int64) error
@@ -14,12 +14,12 @@ type Objects interface {
 // it, the effects of containers carry no data that could be persisted.
 func (s *Store) UseObjects(o Objects) { s.objects = o }
 
-// LogsChanges reports whether the log wants the details of changes to objects.
+// LogsChanges reports whether the log records the details of changes to objects.
 func (s *Store) LogsChanges() bool {
 	return s.objects != nil && s.loggedKinds.Load()>>KindChange&1 != 0
 }
 
-// AppendPacked is Objects.Append for an object from an effect or a walk.
+// AppendPacked calls Objects.Append for an object from an effect or a walk.
 func (it Item) AppendPacked(dst, from []byte, most int) (packed, next []byte) {
 	return it.s.objects.Append(dst, &it.s.handles[0], it, from, most)
 }
@@ -27,8 +27,8 @@ func (it Item) AppendPacked(dst, from []byte, most int) (packed, next []byte) {
 // Number returns the Handle's loop number.
 func (h *Handle) Number() int { return h.id }
 
-// Changed records the modifications to the object that Find returned as one effect. change describes them in the format
-// of Objects.Restore, or is nil if changes are not logged.
+// Changed records one effect for all modifications to the object that Find returned. The parameter `change` describes
+// them in the format of Objects.Restore, or is nil if changes are not logged.
 func (l *Locked) Changed(it Item, change []byte) {
 	kind := KindSet
 	if change != nil {
@@ -39,7 +39,7 @@ func (l *Locked) Changed(it Item, change []byte) {
 	l.sh.change = nil
 }
 
-// PutObject is Put for an object. packed is the whole serialized object.
+// PutObject is like Put, but for an object. packed is the whole serialized object.
 func (l *Locked) PutObject(it Item, nowMS int64, packed []byte) (ok bool) {
 	l.sh.change = packed
 	ok = l.Put(it, nowMS) != 0
@@ -47,8 +47,8 @@ func (l *Locked) PutObject(it Item, nowMS int64, packed []byte) (ok bool) {
 	return ok
 }
 
-// RestoreFind looks up the key for a change with this stamp. older reports that the key's state is older than the
-// change, so the change must be applied.
+// RestoreFind looks up the key for a change with this stamp. The second result is true if the key's state is older than
+// the change, so that the change must be applied.
 func (l *Locked) RestoreFind(stamp uint64) (it Item, older bool) {
 	l.sh.sawStamp(stamp)
 	notOlder := l.restoreFinds(&l.k, stamp)

@@ -8,15 +8,15 @@ import (
 )
 
 // Peek reads a small string without its shard's lock, so that the readers of a hot key write no shared cache line.
-// Another loop may change or free the memory meanwhile. The arena stays mapped, so that only yields wrong bytes, and
-// the shard's version is checked before any of them is used as an address or a length.
+// Another loop may change or free the memory meanwhile. The arena stays mapped, so at worst Peek reads wrong bytes. It
+// checks the shard's version before it uses any bytes as an address or a length.
 
 // Peeked is a string that Peek has found. The caller copies what it needs and then calls IsValid.
 type Peeked struct {
 	Value []byte
 	Flags uint32
 	CAS   uint64
-	Group int // as Item.Group
+	Group int // same as Item.Group
 	Heat  Heat
 
 	lock    *seqLock
@@ -26,8 +26,8 @@ type Peeked struct {
 // IsValid reports whether the item is unchanged since Peek. If not, the copy must be discarded.
 func (p *Peeked) IsValid() bool { return p.lock.isUnchanged(p.version) }
 
-// Peek is Find and Accessed without a lock. If ok is true, found is Hit or Miss. Otherwise the caller must lock the
-// key, because its shard is busy, or the item is dead or not a small, plain string.
+// Peek does the work of Find and Accessed without a lock. If ok is true, found is Hit or Miss. Otherwise the caller
+// must lock the key, because its shard is busy, or the item is dead or not a small, plain string.
 func (h *Handle) Peek(k *Key, nowMS int64, p *Peeked) (found Lookup, ok bool) {
 	s := h.s
 	if !s.lockFree {
@@ -57,13 +57,14 @@ func (h *Handle) Peek(k *Key, nowMS int64, p *Peeked) (found Lookup, ok bool) {
 	return Miss, false
 }
 
-// bucketAt is index.bucket without the shard's lock.
+// bucketAt is like index.bucket, but does not need the shard's lock.
 func (s *Store) bucketAt(t *table, i uint32) bucket {
 	seg := atomic.LoadUint32(&t.segs[i/segBuckets])
 	return unsafe.Add(s.base, uintptr(seg)<<segShift+uintptr(i%segBuckets)<<bucketShift)
 }
 
-// peekItem fills p from the item of an index entry, whose value was v, and reports whether that is k's live string.
+// peekItem fills p from the item that an index entry refers to. v is the value that was read from the entry. It reports
+// whether the item is a live string with key k.
 func (sh *shard) peekItem(h *Handle, k *Key, entry *uint64, v uint64, nowMS int64, p *Peeked) bool {
 	s := sh.store
 	it := s.item(ref(v & refMask))
@@ -90,7 +91,8 @@ func (sh *shard) peekItem(h *Handle, k *Key, entry *uint64, v uint64, nowMS int6
 	return sh.markPeeked(h, it, entry, nowMS, p)
 }
 
-// readOptional reads the optional fields that flags names, and reports whether the item is in db and has not expired.
+// readOptional reads the optional fields that the flags select, and reports whether the item is in db and has not
+// expired.
 func (p *Peeked) readOptional(it Item, flags uint32, db uint16, nowMS int64) bool {
 	at, itemDB := headerSize, uint16(0)
 	if flags&bitCAS != 0 {
@@ -115,7 +117,7 @@ func (p *Peeked) readOptional(it Item, flags uint32, db uint16, nowMS int64) boo
 	return itemDB == db
 }
 
-// mayBeFlushed is isFlushed without the lock.
+// mayBeFlushed is like isFlushed, but does not need the lock.
 func (sh *shard) mayBeFlushed(db uint16, stamp uint64, flags uint32, p *Peeked) bool {
 	if db != 0 && db != CacheDB {
 		return sh.store.isDropped(db)
@@ -127,7 +129,7 @@ func (sh *shard) mayBeFlushed(db uint16, stamp uint64, flags uint32, p *Peeked) 
 	return cacheMarks != nil && (db == CacheDB || flags&bitEvictable != 0) && seq <= cacheMarks[i]
 }
 
-// markPeeked records the access under the lock. A hot key needs that once a second.
+// markPeeked records the access under the lock. For a hot key this is necessary only once a second.
 func (sh *shard) markPeeked(h *Handle, it Item, entry *uint64, nowMS int64, p *Peeked) bool {
 	accessed := sh.store.seconds(nowMS)
 	if sh.store.countsUses() {

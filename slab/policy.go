@@ -5,7 +5,7 @@ type Scope uint8
 
 const (
 	NoOther       Scope = iota
-	OtherExpiring       // those that have an expiry
+	OtherExpiring       // items that have an expiry
 	EveryOther
 )
 
@@ -28,7 +28,8 @@ func (s *Store) SetPolicy(which Scope, first Order) {
 
 func (s *Store) evictionOrder() Order { return Order(s.policy.Load() >> 8) }
 
-// covers reports whether the policy allows evicting items with an expiry (expires is true) or without one.
+// covers reports whether the policy allows evicting a kind of item: one with an expiry if `expires` is true, and
+// otherwise one without.
 func (s *Store) covers(expires bool) bool {
 	scope := Scope(s.policy.Load())
 	return scope == EveryOther || scope == OtherExpiring && expires
@@ -39,7 +40,8 @@ func (s *Store) mayEvict(it Item) bool {
 	return s.evicts && (it.Evictable() || s.covers(it.ExpiresAtMS() != 0) && it.DB() != tableDB)
 }
 
-// spares reports whether an item of the victim run gets another chance, and lowers its frequency if that is the reason.
+// spares reports whether an item of the victim run gets another chance. If the item is spared because of its frequency,
+// the frequency is lowered.
 func (s *Store) spares(v *victim, slot *uint64, it Item) bool {
 	if !it.Evictable() {
 		if v.sample.active {

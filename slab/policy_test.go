@@ -8,8 +8,8 @@ import (
 // Kinds of keys, by how they are read. A quarter of each kind never expires.
 const (
 	unread = iota
-	often  // but long ago
-	lately // once at first, then repeatedly during eviction
+	often  // read often, but long ago
+	lately // read once at first, then repeatedly during eviction
 	readKinds
 )
 
@@ -20,7 +20,7 @@ func TestPolicies(t *testing.T) {
 		name  string
 		which Scope
 		first Order
-		right func(left func(kind int, ends string) int) bool // in percent; "": all
+		right func(left func(kind int, ends string) int) bool // the argument `left` returns the percentage of surviving keys; if `ends` is "", it covers all expiries
 	}{
 		{"noeviction", NoOther, UnusedFirst, func(left func(int, string) int) bool { return left(unread, "") == 100 && left(often, "") == 100 }},
 		{"allkeys-lru", EveryOther, UnusedFirst, func(left func(int, string) int) bool {
@@ -54,7 +54,7 @@ func TestPolicies(t *testing.T) {
 			v := value(1, size)
 			for i := range keys {
 				set(t, h, fmt.Sprint(i), v, Spec{ExpiresAtMS: ends[names[i/readKinds%4]]})
-				reads := i % readKinds * 3 % 5 // three, or one
+				reads := i % readKinds * 3 % 5 // three reads, or one
 				if c.first == SeldomFirst && i%readKinds == often {
 					reads = 600 // the counter decays as in Redis, and must outlast the test's minutes
 				}
@@ -63,7 +63,7 @@ func TestPolicies(t *testing.T) {
 				}
 			}
 			if c.first == UnusedFirst {
-				now += 600_000 // three reads make idle time count a third, which this outweighs
+				now += 600_000 // three reads reduce the weight of idle time to a third; this delay outweighs that
 			}
 			refused, now := storeMore(h, 3*keys, size, keys, now, ends["late"]/2+ends["soon"]/2)
 			if none := c.which == NoOther; none != (refused > 0) {
@@ -90,7 +90,7 @@ func TestPolicies(t *testing.T) {
 }
 
 // storeMore stores new keys, and returns how many were refused. Meanwhile it advances the time and reads the keys of
-// kind lately.
+// the kind `lately`.
 func storeMore(h *Handle, n, size, keys int, now, expiresAtMS int64) (refused int, endMS int64) {
 	for i := range n {
 		k := h.Key(0, fmt.Appendf(nil, "new %d", i))

@@ -8,10 +8,10 @@ import (
 
 const (
 	hugeRuns = pages.HugePage / runSize
-	// populateAhead is the number of runs populated before they are needed. It lasts 30 ms at the fastest fill rate,
-	// while the kernel needs 0.2 to 4 ms for a huge page.
+	// populateAhead is the number of runs that are populated before they are needed. They last 30 ms at the fastest
+	// fill rate, and the kernel needs 0.2 to 4 ms to populate a huge page.
 	populateAhead = 4 << 20 >> runShift
-	// populateShare caps that at 1/populateShare of a small limit.
+	// populateShare caps the runs that are populated ahead at 1/populateShare of a small limit.
 	populateShare = 16
 )
 
@@ -30,7 +30,7 @@ type populator struct {
 // backing tracks the physical memory behind the arena's runs.
 type backing struct {
 	open      int // runs below this index are accessible
-	reach     int // maximum runs in use; equals open after the kernel has refused more
+	reach     int // maximum number of runs in use; equals backing.open once the kernel has refused more memory
 	refusal   error
 	spare     pages.Mapping // see spareBytes
 	spareHeld bool
@@ -91,7 +91,7 @@ func (s *Store) populateNext() bool {
 		a.mu.Unlock()
 		return s.populateBare(id)
 	}
-	from := max(a.to, int(a.fresh)&^(hugeRuns-1)) // a loop may be ahead
+	from := max(a.to, int(a.fresh)&^(hugeRuns-1)) // a loop may have allocated runs beyond the populated range
 	to := min((from/hugeRuns+1)*hugeRuns, a.open)
 	a.mu.Unlock()
 	if s.system.populate(s.memory.Bytes[from<<runShift:to<<runShift]) != nil {

@@ -5,13 +5,13 @@ import "sync/atomic"
 // Flushing Redis databases only invalidates their keys. Operators expect the memory back soon, so the sweep then runs
 // one fast round, and the populator releases the free runs (release.go).
 
-// sweepWorkFlushed is the work of a tick in that round: about 10 ms, or 300,000 keys per second and loop.
+// sweepWorkFlushed is the work of one tick during the fast round: about 10 ms, or 300,000 keys per second on each loop.
 const sweepWorkFlushed = 32 << 10
 
-// purges counts the requests for such a round.
+// purges counts the requests for a fast round of the sweep.
 type purges struct {
 	asked atomic.Uint32
-	done  atomic.Uint32 // the value of asked when RemoveFlushed last ended
+	done  atomic.Uint32 // the value of purges.asked when RemoveFlushed last ended
 }
 
 // Purge requests a fast sweep for dead items, after which free memory returns to the system.
@@ -25,8 +25,8 @@ func (h *Handle) beginPurge() {
 	}
 }
 
-// RemoveFlushed removes all dead items at once if there was a flush since its last call, and reports whether there
-// was. Until then they count in Stats. The caller holds no lock.
+// RemoveFlushed reports whether there was a flush since its last call, and if so removes all dead items at once. Dead
+// items count in Stats until they are removed. The caller holds no lock.
 func (h *Handle) RemoveFlushed(nowMS int64) bool {
 	p, w := &h.s.purges, &h.sweep
 	asked := p.asked.Load()

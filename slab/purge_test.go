@@ -29,7 +29,7 @@ func TestMemoryGoesBackAfterAFlush(t *testing.T) {
 		if items := s.Stats().Items; items != 0 {
 			t.Fatalf("%d flushed items are left", items)
 		}
-		await(t, s, "free memory released", func(a *arena) bool { return a.backed()<<runShift < 16<<20 })
+		await(t, s, "free memory is released", func(a *arena) bool { return a.backed()<<runShift < 16<<20 })
 	}
 }
 

@@ -1,9 +1,9 @@
 package slab
 
-// queue identifies an eviction queue of runs. New items are stored in small runs. When such a run is the victim, the
-// items that were read move to main runs, and the others are evicted and remembered for a while (ghost.go). This is
-// S3-FIFO (Yang et al., SOSP 2023) applied to runs instead of objects, so items need no links and eviction scans memory
-// sequentially.
+// queue identifies an eviction queue of runs. New items are stored in runs of the small queue. When such a run is the
+// victim, the items that were read move to runs of the main queue, and the others are evicted and remembered for a
+// while (ghost.go). This is S3-FIFO (Yang et al., SOSP 2023) applied to runs instead of objects, so items need no links
+// and eviction scans memory sequentially.
 type queue uint8
 
 const (

@@ -3,8 +3,9 @@ package slab
 import "github.com/pandabeardb/panda/slab/pages"
 
 // The populator returns the memory of free runs to the system in two cases: when the limit has shrunk, and when many
-// runs have stayed free for some seconds. It releases huge pages that are wholly free first, then single runs, for which
-// the kernel has to split huge pages. The kernel must not join those again, or the memory would return.
+// runs have stayed free for some seconds. It releases huge pages that are wholly free first, then single runs, for
+// which the kernel has to split huge pages. The kernel must not merge the split pages again, because that would
+// reallocate the released memory.
 
 const (
 	// unusedMS is how long runs must stay free before they are released.
@@ -18,10 +19,11 @@ const (
 type unusedRuns struct {
 	sinceMS int64 // the start of the period
 	least   int   // the fewest free runs in this period
-	surplus int   // how many are still to be released
+	surplus int   // number of runs that are still to be released
 }
 
-// findUnused ends a period when it is time, and marks the runs that stayed free throughout for release.
+// findUnused ends the current period once it has elapsed, and marks the runs that stayed free throughout it for
+// release.
 func (a *arena) findUnused(nowMS int64) {
 	u := &a.unused
 	if passed := nowMS - u.sinceMS; passed < unusedMS && passed > -unusedMS {
@@ -65,7 +67,7 @@ func (s *Store) adviseHuge() {
 }
 
 // adoptPopulated moves populated but never allocated runs to the free list if they exceed the limit. It reports whether
-// huge pages are safe, which is when all runs ever used fit within the limit.
+// huge pages may be enabled, which requires that all runs ever used fit within the limit.
 func (s *Store) adoptPopulated() (huge bool) {
 	a := &s.arena
 	a.mu.Lock()
@@ -77,14 +79,14 @@ func (s *Store) adoptPopulated() (huge bool) {
 	return max(int(a.fresh), a.to) <= a.hugeLimit()
 }
 
-// highestBlock returns the highest huge page up to block that has ever been used.
+// highestBlock returns the highest-numbered huge page that has ever been used, but at most the given number.
 func (s *Store) highestBlock(block int) int {
 	s.arena.mu.Lock()
 	defer s.arena.mu.Unlock()
 	return min(block, (int(s.arena.fresh)-1)/hugeRuns)
 }
 
-// releaseBlock releases the free runs of one huge page, if it has the minimum number given by least. It reports whether
+// releaseBlock releases the free runs of one huge page, if it has at least the given number of them. It reports whether
 // more memory may need releasing.
 func (s *Store) releaseBlock(block, least int) bool {
 	a := &s.arena
@@ -111,7 +113,7 @@ func (s *Store) releaseBlock(block, least int) bool {
 	a.unused.surplus = max(0, a.unused.surplus-n)
 	for _, id := range ids[:n] {
 		a.takeFree(id)
-		a.runs[id].class = classReserve // in no list until it is bare
+		a.runs[id].class = classReserve // the run stays in no list until its memory has been released
 	}
 	a.mu.Unlock()
 	s.discardRuns(ids[:n])

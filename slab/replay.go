@@ -41,7 +41,7 @@ var markBits = [...]struct {
 
 // Marks returns the item's marks.
 func (it Item) Marks() Marks {
-	bits := it.bits() // the first four are in the same order
+	bits := it.bits() // the first four marks are in the same order as the item's bits
 	return Marks(bits/bitEvictable&15 | bits/bitKeyEncoded<<4&uint32(MarkKeyEncoded) | bits/bitPadded<<5&uint32(MarkPadded))
 }
 
@@ -96,8 +96,8 @@ type Change struct {
 // restoreTries is the number of attempts to make room, since other restoring goroutines may take the freed memory.
 const restoreTries = 16
 
-// restoreBytes bounds the values that are reserved while the items that they replace still exist. A single larger value
-// is allowed.
+// restoreBytes limits the total size of the values that are reserved in advance, because the items that they will
+// replace still use memory. A single larger value is allowed.
 const restoreBytes = 1 << 20
 
 // errRoom means that there is no memory to add an expiry or CAS token to an item. errIndex means that the index is full
@@ -218,7 +218,7 @@ func (h *Handle) discardPast(changes []Change) {
 		case c.item.IsNil():
 		case c.bits&(bitLarge|bitWritten) != 0:
 			h.Discard(c.item)
-		default: // it may not have been written
+		default: // the item may not have been written
 			h.free(c.item.ref())
 		}
 	}
@@ -278,7 +278,7 @@ func (l *Locked) restore(c *Change, nowMS int64) error {
 	return nil
 }
 
-// unlockRestored is Unlock for Restore.
+// unlockRestored is the version of Unlock that Restore uses.
 func (l *Locked) unlockRestored() {
 	grow := l.sh.index.wantsGrow()
 	l.sh.mu.Unlock()
@@ -415,8 +415,8 @@ func (s *Store) bySlot(locked bool, of func(*shard) []uint64) (list []uint64) {
 	return list
 }
 
-// RestoreSequences advances each slot's sequence to at least its value in list, plus ahead. The gap prevents the reuse
-// of CAS tokens that were issued but never logged.
+// RestoreSequences advances each slot's sequence to at least its value in the list plus the gap `ahead`. The gap
+// prevents the reuse of CAS tokens that were issued but never logged.
 func (s *Store) RestoreSequences(list []uint64, ahead uint64) {
 	for i := range s.shards {
 		sh := &s.shards[i]

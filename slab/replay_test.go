@@ -13,10 +13,10 @@ import (
 // change is an effect as a log stores it.
 type change struct {
 	kind  Kind
-	stamp uint64 // of the effect
+	stamp uint64 // the effect's stamp
 	key   string
 	past  Past
-	marks []uint64 // of FlushAll
+	marks []uint64 // the marks of a FlushAll
 }
 
 // keeper is a log that keeps all effects in memory, in order.
@@ -225,9 +225,9 @@ func checkReplayed(t *testing.T, s *Store) {
 	}
 }
 
-// TestRestoreOfWhatIsOver checks that neither an expired item nor the item that it replaced is visible, unless a touch
+// TestRestoreOfExpiredItem checks that neither an expired item nor the item that it replaced is visible, unless a touch
 // follows.
-func TestRestoreOfWhatIsOver(t *testing.T) {
+func TestRestoreOfExpiredItem(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 4 << 20, Loops: 1})
 	h := s.Handle(0)
 	k := h.Key(0, []byte("k"))

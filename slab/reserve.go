@@ -53,8 +53,8 @@ func (h *Handle) Reserve(k *Key, spec Spec) (Item, error) {
 	return it, err
 }
 
-// reserve is Reserve for a caller that writes the item's header itself, with the returned bits. A large item's header
-// is already written.
+// reserve is like Reserve, but the caller writes the item's header itself, using the returned bits. A large item's
+// header is already written.
 func (h *Handle) reserve(k *Key, spec *Spec) (it Item, bits uint32, err error) {
 	h.spent = 0
 	if !h.s.evicts && h.s.shards[k.Slot&h.s.shardMask].full.Load() {
@@ -85,8 +85,8 @@ func (h *Handle) reserve(k *Key, spec *Spec) (it Item, bits uint32, err error) {
 	return h.s.item(r), bits, nil
 }
 
-// reserveLarge allocates an item with every optional field but the database, so
-// that it never has to move, and its pieces.
+// reserveLarge allocates a large item and its pieces. The item gets every optional field except the database, so that
+// it never has to move.
 func (h *Handle) reserveLarge(k *Key, spec *Spec) (Item, error) {
 	if spec.ValueLen > maxValueLen || spec.ValueLen > h.largestValueRuns()<<runShift {
 		if spec.ValueLen <= maxValueLen && h.runsAdmitted() {
@@ -131,7 +131,7 @@ func (h *Handle) Discard(it Item) {
 // Release releases a pin by its token. Any goroutine may call it.
 func (h *Handle) Release(token uint64) { h.s.dropLarge(h.s.item(ref(token))) }
 
-// drop is Store.drop with the Handle's chunk cache.
+// drop is like Store.drop, but uses the Handle's chunk cache.
 func (h *Handle) drop(it Item) {
 	if it.Large() {
 		h.s.dropLarge(it)
@@ -149,8 +149,8 @@ func (s *Store) drop(it Item) {
 	s.freeChunk(it.ref())
 }
 
-// dropLarge drops one reference to a large item, and frees the item if that was the last. Before that it must not read
-// other fields, because the item may still be in the index.
+// dropLarge drops one reference to a large item, and frees the item if that was the last. Until it has dropped the last
+// reference, it must not read the item's other fields, because the item may still be in the index.
 func (s *Store) dropLarge(it Item) {
 	if it.unpin() {
 		_, all := pieceCount(it.ValueLen())

@@ -17,8 +17,9 @@ import (
 // metadata file, and New restores both without visiting any item. Index segments are reused unchanged, because
 // references are offsets. The run lists are rebuilt from the run table in the metadata.
 //
-// Everything in the file is verified. The metadata has its own checksum and holds those of the segments and runs, which
-// New checks on all cores at several gigabytes a second. If any checksum is wrong, the store starts empty.
+// Everything in the file is verified. The metadata has its own checksum, and also holds the checksums of the segments
+// and runs. New checks these on all cores at several gigabytes a second. If any checksum is wrong, the store starts
+// empty.
 //
 // The metadata is removed before the arena changes, so if a process ends without Save, the next one starts empty. If New
 // fails before that point, for example because the file system is too small, nothing changes.
@@ -31,9 +32,10 @@ type Restart struct {
 	Restored bool
 	Items    int64         // number of restored items
 	State    []Field       // the state that was passed to Save
-	Down     time.Duration // between Save and New, on the clock of StartMS
+	Down     time.Duration // time between Save and New, on the clock of Config.StartMS
 
-	// Reason explains why the store started empty. If a field was incompatible, the other three describe it.
+	// Reason explains why the store started empty. If a saved field was incompatible, the next three fields describe
+	// the mismatch.
 	Reason               string
 	Field, Saved, Wanted string
 }
@@ -45,8 +47,8 @@ const (
 	metadataSuffix = ".meta"
 	temporaryName  = ".meta.tmp"
 
-	// clockBackMS is how far the clock may have gone back since the save. It equals the time by which an access may be
-	// in the future; see idleSeconds.
+	// clockBackMS is how far the clock may have gone back since the save. It equals the maximum time by which an access
+	// time may lie in the future; see idleSeconds.
 	clockBackMS = 3600 * 1000
 	// downMaxMS caps the downtime that is added to idle times. The access clock wraps after three days, and items may
 	// already have been idle for two.

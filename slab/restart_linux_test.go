@@ -113,9 +113,9 @@ func fillFile(t *testing.T, name string) {
 	}
 }
 
-// TestSmallerLimitGivesTheFileSystemBack checks that lowering the limit frees file space, and that raising it allocates
+// TestSmallerLimitFreesFileSpace checks that lowering the limit frees file space, and that raising it allocates
 // the space again.
-func TestSmallerLimitGivesTheFileSystemBack(t *testing.T) {
+func TestSmallerLimitFreesFileSpace(t *testing.T) {
 	r, _ := smallTmpfs(t, 128<<20, Config{LimitBytes: 64 << 20, Evict: true, Loops: 1})
 	s := r.open()
 	fill := func(name string) {
@@ -128,7 +128,7 @@ func TestSmallerLimitGivesTheFileSystemBack(t *testing.T) {
 		if err := s.SetLimit(16 << 20); err != nil {
 			t.Fatal(err)
 		}
-		await(t, s, "memory within the smaller limit", func(a *arena) bool {
+		await(t, s, "memory is within the smaller limit", func(a *arena) bool {
 			a.mu.Unlock()
 			s.Handle(0).Tick(testStartMS)
 			a.mu.Lock()

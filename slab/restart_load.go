@@ -71,7 +71,7 @@ func (s *Store) fillHoles(m *metadata) error {
 
 // checksumsMatch verifies all saved runs and segments, on all cores.
 func (s *Store) checksumsMatch(m *metadata) bool {
-	const step = 64 // runs, or shards
+	const step = 64 // runs or shards per unit of work
 	var next atomic.Int64
 	var damaged atomic.Bool
 	var all sync.WaitGroup

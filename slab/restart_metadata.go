@@ -10,11 +10,11 @@ import (
 	"strings"
 )
 
-// The metadata: lines of text, each a name, a space and a value; an empty line;
-// then numbers, low byte first; a CRC32C of all that.
+// metadata is the content of the metadata file. The file begins with lines of text, each consisting of a name, a space
+// and a value. An empty line and little-endian numbers follow. The file ends with a CRC32C of all preceding bytes.
 //
 //	panda-restart 1
-//	NAME VALUE ...            settings, of which a misfit is named
+//	NAME VALUE ...            settings; an incompatible one is reported by name
 //
 //	runs    4 count, each     class 1, domain 1, queue 1, 0; free 2, fresh 2, head 2, 0 2;
 //	                          checksum 4; owner 8

@@ -9,8 +9,8 @@ import (
 )
 
 // Save writes the metadata that New needs to restore the store from the same file, as of nowMS. No Handle may be used
-// afterwards, and only Close may follow. state is returned in Restart. If progress is not nil, it is called
-// periodically with the number of bytes checksummed.
+// afterwards, and only Close may follow. The next process gets the given state back from Restart. If progress is not
+// nil, it is called periodically with the number of bytes checksummed.
 func (s *Store) Save(nowMS int64, state []Field, progress func(done, of int64)) error {
 	if s.file == nil {
 		panic("BUG: slab: Save of a store without a file")
@@ -77,7 +77,7 @@ func (s *Store) ownerLives(owner uint64) bool {
 // sumRuns computes the checksums of all runs in use, on all cores. It first frees chunks whose owner no longer exists,
 // and afterwards frees the runs that have become empty.
 func (s *Store) sumRuns(m *metadata, progress func(done, of int64)) {
-	const step = 64 // runs: 4 MB
+	const step = 64 // runs per unit of work: 4 MB
 	var next, done atomic.Int64
 	var progressMu sync.Mutex
 	of := int64(len(m.runs)) << runShift

@@ -213,7 +213,7 @@ func TestRestartOfReservations(t *testing.T) {
 	r.close(s)
 }
 
-// TestRestartWithAnotherSeed checks that the saved seed wins, because the index depends on it.
+// TestRestartWithAnotherSeed checks that the saved seed takes precedence, because the index depends on it.
 func TestRestartWithAnotherSeed(t *testing.T) {
 	r := newRestarter(t, Config{Evict: true, Seed: 1})
 	s := r.open()
@@ -269,7 +269,7 @@ func TestRestartKeepsFlushes(t *testing.T) {
 	r.save(s)
 	s = r.reopen()
 	if get(s.Handle(0), "a", testStartMS) != nil {
-		t.Error("a flushed item is back")
+		t.Error("a flushed item has reappeared")
 	}
 	if after := set(t, s.Handle(0), "a", []byte("2"), Spec{Evictable: true}); after <= before {
 		t.Errorf("token %d after %d", after, before)
@@ -338,7 +338,7 @@ func TestRestartWithAnotherLimit(t *testing.T) {
 	if st := s.Stats(); st.UsedBytes > 8<<20 || st.Items < 5000 {
 		t.Errorf("%d bytes used, %d items in the smaller store", st.UsedBytes, st.Items)
 	}
-	await(t, s, "memory within the smaller limit", func(a *arena) bool { return a.over() <= 0 })
+	await(t, s, "memory is within the smaller limit", func(a *arena) bool { return a.over() <= 0 })
 	fill("c", 20_000)
 	checkMemory(t, s)
 	r.save(s)
@@ -462,8 +462,8 @@ func TestRestartOfAnotherFormat(t *testing.T) {
 	r.close(s)
 }
 
-// TestMetadataOfOthers checks that an unrelated file with the metadata's name is left alone, and that New fails.
-func TestMetadataOfOthers(t *testing.T) {
+// TestUnrelatedMetadataFileIsLeftAlone checks that an unrelated file with the metadata's name is left alone, and that New fails.
+func TestUnrelatedMetadataFileIsLeftAlone(t *testing.T) {
 	for _, text := range []string{"", "Tmain\nKslab_config 1.25\n"} {
 		r := newRestarter(t, Config{})
 		name := r.config.File + metadataSuffix
@@ -479,8 +479,8 @@ func TestMetadataOfOthers(t *testing.T) {
 	}
 }
 
-// TestMemoryFileIsOneStores checks that only one store can use a memory file.
-func TestMemoryFileIsOneStores(t *testing.T) {
+// TestMemoryFileIsExclusive checks that only one store can use a memory file.
+func TestMemoryFileIsExclusive(t *testing.T) {
 	r := newRestarter(t, Config{})
 	s := r.open()
 	if _, err := New(r.config); !errors.Is(err, ErrFileInUse) {

@@ -7,22 +7,23 @@ import (
 	"slices"
 )
 
-// The queues suit cache items. Keys that are evicted by a policy are chosen from a sample of the index instead, as in
-// Redis. A run's age says nothing about expiry times or last use, and such keys may be scattered among keys that must
-// stay.
+// The eviction queues work well for cache items. Keys that are evicted by a policy are chosen from a sample of the
+// index instead, as in Redis. A run's age says nothing about expiry times or last use, and such keys may be scattered
+// among keys that must stay.
 //
-// The victim is the run of a key in the sample's worst quarter, and its keys that rank within that quarter are evicted.
-// The other keys stay in place, and new keys fill the gaps. A run is emptied only when the gaps in its size class add up
-// to a whole run. If a sample begins with a cache item, the queues are searched instead, so both kinds of items give up
-// memory in proportion to their numbers.
+// Eviction picks a key from the lowest-ranked quarter of the sample, and that key's run becomes the victim. All keys
+// in the run that rank within that quarter are evicted. The other keys stay in place, and new keys fill the gaps. A
+// run is emptied only when the gaps in its size class add up to a whole run. If a sample begins with a cache item, the
+// queues are searched instead, so both kinds of items give up memory in proportion to their numbers.
 
 const (
 	// A sample grows beyond sampleMin while a few large keys make up most of its bytes.
 	sampleMin, sampleMax = 16, 48
-	// sampledBytesMax ends the evictions in one run, whose chunks may be the heads of many large containers.
+	// sampledBytesMax limits the bytes that are evicted from one run, whose chunks may be the heads of many large
+	// containers.
 	sampledBytesMax = 2 * runSize
-	// probeBuckets is the number of buckets searched for a candidate before a sparseMap is used to find keys with an
-	// expiry.
+	// probeBuckets is the number of buckets that are searched for a candidate. If none is found, a sparseMap is used to
+	// find keys with an expiry.
 	probeBuckets = 8
 )
 
@@ -33,10 +34,10 @@ type sample struct {
 	active  bool
 }
 
-// leavesInPlace reports whether a spared item needs no move to a main run.
+// leavesInPlace reports whether a spared item stays where it is, instead of moving to a main run.
 func (v *victim) leavesInPlace(it Item) bool { return v.sample.active && !it.Evictable() }
 
-// candidate is an evictable key, identified by the run in which its eviction is decided.
+// candidate is an evictable key. It is identified by the run in which its eviction is decided; see decidingRun.
 type candidate struct {
 	run   uint32
 	rank  int64
@@ -44,7 +45,8 @@ type candidate struct {
 	cache bool
 }
 
-// idleWeights make a key's idle time count less under LRU for each of its first three uses, down to a third.
+// idleWeights scale a key's idle time under LRU. Each of the key's first three uses lowers the weight. After the third
+// use, it is a third of the initial weight.
 var idleWeights = [...]int64{12, 8, 6, 4}
 
 func weightedIdle(v *victim, slot uint64, it Item) int64 {
@@ -52,10 +54,11 @@ func weightedIdle(v *victim, slot uint64, it Item) int64 {
 }
 
 // Under EndingFirst, LRU decides between keys whose TTLs differ by less than 1/ttlPrecision: each unit of weightedIdle
-// shortens the TTL by ttlIdleMS. If all keys have the same TTL, their expiry times would only reflect their age.
+// shortens the TTL by ttlIdleMS. Without this, keys that are all stored with the same TTL would be evicted by age
+// alone.
 const ttlPrecision, ttlIdleMS = 16, 1000
 
-// rank orders the keys that the policy covers. The lowest is evicted first.
+// rank returns an item's eviction rank under the policy. The item with the lowest rank is evicted first.
 func (s *Store) rank(v *victim, slot uint64, it Item) int64 {
 	switch s.evictionOrder() {
 	case EndingFirst:
@@ -73,7 +76,8 @@ func (s *Store) rank(v *victim, slot uint64, it Item) int64 {
 	return rank
 }
 
-// Rank orders the item that Find returned among those that the policy covers. The lowest should be evicted first.
+// Rank returns the rank of the item that Find returned, among the items that the policy covers. The item with the
+// lowest rank should be evicted first.
 func (l *Locked) Rank(it Item, nowMS int64) int64 {
 	return l.h.s.rank(&victim{nowMS: nowMS, now: l.h.s.seconds(nowMS), dice: l.h.victim.random.Uint64()}, *l.lookupSlot(), it)
 }
@@ -118,7 +122,7 @@ func (s *Store) evictSampled(v *victim) bool {
 	return v.sample.bytes > 0
 }
 
-// joinGaps frees a run of the victim's class, if the others have room for its items.
+// joinGaps frees a run of the victim's class, if the other runs of the class have room for its items.
 func (s *Store) joinGaps(v *victim) {
 	if v.class >= maxClasses {
 		return
@@ -132,10 +136,10 @@ func (s *Store) joinGaps(v *victim) {
 	}
 }
 
-// pickBySize picks a candidate with a probability proportional to the square of its size. One factor compensates for
-// runs of small keys appearing in more samples than runs of large keys. The other favours evicting fewer keys for the
-// same memory. The list is sorted and its first keys weigh more, or a stale key in a run of popular ones would rarely
-// be evicted.
+// pickBySize picks a candidate with a probability proportional to the square of its size. One factor of the size
+// corrects a bias: runs of small keys appear in more samples than runs of large keys. The second factor favours
+// evicting fewer keys for the same memory. The list is sorted, and its first keys have a higher weight. Otherwise a
+// stale key in a run of popular keys would rarely be evicted.
 func pickBySize(list []candidate, r *random) (picked candidate) {
 	total := int64(0)
 	for i, c := range list {
@@ -246,7 +250,8 @@ func (sh *shard) newCandidate(v *victim, slot *uint64) candidate {
 	return c
 }
 
-// decidingRun returns the run of an item's first piece or first node, or else its own.
+// decidingRun returns the run of an item's first piece or first node. If the item has neither, it returns the item's
+// own run.
 func decidingRun(it Item) uint32 {
 	if it.Large() && !it.OnTier() && it.ValueLen() > 0 {
 		return it.pieces().ref(0).run()

@@ -52,11 +52,11 @@ func (sh *shard) scan(db uint16, first uint64, nowMS int64, homes uint32, f func
 type scanQuery struct {
 	class keyClass
 	nowMS int64
-	found bool // the scan has met a counted key of the class, live or not
+	found bool // the scan has seen a counted key of the class, live or dead
 }
 
-// scanRange visits the items whose home bits are in [first, end). It chooses end to be at most limit, and at most homes
-// buckets ahead.
+// scanRange visits the items whose home bits are in [first, end). It chooses the result `end` so that it does not
+// exceed the limit, and so that the range covers at most `homes` buckets.
 func (sh *shard) scanRange(q *scanQuery, first, limit uint64, homes uint32, f func(Item)) (end uint64, scanned int) {
 	x := &sh.index
 	t, at := x.tableOf(first << homeShift)

@@ -85,8 +85,8 @@ func (s *Store) lowerSegment(seg uint32) uint32 {
 	return g.take()
 }
 
-// gather moves a shard's index into lower runs where these have room, so that
-// higher ones become free. The shard is locked.
+// gather moves a shard's index segments into lower runs that have room, so that higher runs become free. The shard is
+// locked.
 func (s *Store) gather(sh *shard) {
 	for i, seg := range sh.index.cur.segs {
 		if seg == s.zeroSeg {

@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 )
 
-// A seqLock is a mutex with a version, which is odd while the mutex is held. A reader that sees the same even version
-// before and after it has read needs no lock (see Handle.Peek).
+// A seqLock is a mutex with a version, which is odd while the mutex is held. A reader needs no lock if it sees the same
+// even version before and after reading (see Handle.Peek).
 type seqLock struct {
 	mu      sync.Mutex
 	version uint64
@@ -36,7 +36,7 @@ func (l *seqLock) beginRead() (version uint64, ok bool) {
 	return version, version&1 == 0
 }
 
-// isUnchanged reports whether all that was read since beginRead is consistent.
+// isUnchanged reports whether everything that was read since beginRead is consistent.
 func (l *seqLock) isUnchanged(version uint64) bool {
 	fence()
 	return atomic.LoadUint64(&l.version) == version

@@ -1,6 +1,7 @@
 package slab
 
-// amd64 keeps stores in order, and loads too, so a seqLock needs neither atomic increments nor fences.
+// amd64 does not reorder stores with other stores, or loads with other loads, so a seqLock needs neither atomic
+// increments nor fences.
 
 const hasFence = true
 

@@ -6,9 +6,9 @@ const hasFence = true
 
 func (l *seqLock) advance() {
 	if atomic.AddUint64(&l.version, 1)&1 != 0 {
-		fence() // the holder's stores must not pass the increment
+		fence() // the holder's stores must not be reordered with the increment
 	}
 }
 
-// fence orders all memory accesses before it and after it.
+// fence is a full memory barrier: no memory access is reordered across it.
 func fence()

@@ -2,7 +2,7 @@
 
 package slab
 
-// Without a memory fence, every read takes its shard's lock.
+// This architecture has no memory fence implementation, so every read takes its shard's lock.
 
 const hasFence = false
 

@@ -10,7 +10,7 @@ type shard struct {
 	bits  uint8  // log2 of the number of shards; slot >> bits indexes the shard's slots
 	// flushed is set after the first flush. From then on, lookups compare items with the marks.
 	flushed    bool
-	flushes    uint32        // the value of Store.flushes that marks reflects
+	flushes    uint32        // the value of Store.flushes when shard.marks was last updated
 	snapshots  *snapshotPart // snapshots that have not finished scanning the shard
 	index      index
 	seqs       []uint64 // last sequence of each of the shard's slots
@@ -23,8 +23,8 @@ type shard struct {
 	// See keycount.go.
 	keys       keyCounts
 	sparse     []sparseMap // see sparse.go
-	firstEndMS int64       // no counted key expires sooner
-	uncounted  bool        // keys is out of date
+	firstEndMS int64       // a lower bound on the expiry times of the counted keys
+	uncounted  bool        // the field `keys` is out of date
 	inCensus   bool        // the census has the current counts
 	_          [64]byte    // prevents false sharing between shards
 }
@@ -87,7 +87,7 @@ type Locked struct {
 	sh      *shard
 	k       Key     // by value: a pointer would force the caller's Key to the heap
 	slot    *uint64 // k's index slot, valid if isSlotCurrent
-	seen    uint32  // index.changes|1 when slot was looked up
+	seen    uint32  // the value of index.changes|1 when Locked.slot was looked up
 	garbage Item    // freed by Unlock
 }
 
@@ -286,9 +286,9 @@ func (sh *shard) unlink(t *tally, hash uint64, slot *uint64, it Item, kind Kind)
 	sh.forget(t, it)
 }
 
-// SetValue overwrites a small item's value with b, which has the same length, as one effect. The CAS token changes, to
-// cas if that is not 0. The item may move to make room for the token, so use the returned item. It returns false, with
-// nothing changed, if there is no memory for that.
+// SetValue overwrites a small item's value with b, which has the same length, as one effect. The CAS token changes; if
+// cas is not 0, it becomes the new token. The item may move to make room for the token, so use the returned item. If
+// there is no memory for that, SetValue returns false and changes nothing.
 func (l *Locked) SetValue(it Item, b []byte, cas uint64) (Item, bool) {
 	l.WillChange()
 	it, ok := l.choose(it, cas)
@@ -337,7 +337,7 @@ func (l *Locked) Touch(it Item, expiresAtMS int64) (Item, bool) {
 	return it, ok
 }
 
-// expireAt is Touch without an effect.
+// expireAt is like Touch, but emits no effect.
 func (l *Locked) expireAt(it Item, expiresAtMS int64) (_ Item, ok bool) {
 	l.sh.countKey(it, -1)
 	switch ok = true; {

@@ -1,7 +1,7 @@
 package slab
 
-// If only one of memcache and Redis requires a login, clients of the other protocol must not be able to evict its data.
-// Under every policy, all keys are then stored in fixed runs, separate from the cache's items.
+// If only one of memcache and Redis requires a login, clients of the other protocol must not be able to evict the data
+// that the login protects. Under every policy, all keys are then stored in fixed runs, separate from the cache's items.
 //
 //   1. Under ShieldKeys, keys are evicted only when they fill their own part of the memory (arena.fixedFull).
 //   2. Under ShieldCache, keys get only free memory, and never cause the eviction of a cache item. The cache leaves
@@ -35,8 +35,8 @@ func (s *Store) SetShield(to Shield) {
 
 func (s *Store) shield() Shield { return Shield(s.cache.shield.Load()) }
 
-// queues reports whether keys are stored in the same eviction queues as the cache's items. expires selects keys with or
-// without an expiry.
+// queues reports whether keys are stored in the same eviction queues as the cache's items. The parameter `expires`
+// selects keys with an expiry or keys without one.
 func (s *Store) queues(expires bool) bool { return s.covers(expires) && s.shield() == NoShield }
 
 // isSampled reports whether a sample may include an item. Tier stubs are included under ShieldKeys, because they can
@@ -64,8 +64,8 @@ func (v *victim) keeps(sh *shard, it Item) bool {
 	return false
 }
 
-// searchShielded is searchRuns under a shield. It samples keys only to make room for other keys. Admit's search also
-// samples them if the queues are empty or still hold keys.
+// searchShielded is the version of searchRuns that is used while a shield is set. It samples keys only to make room for
+// other keys. Admit's search also samples keys if the queues are empty or still hold keys.
 func (s *Store) searchShielded(v *victim, spent *int, before int, fixed bool) bool {
 	if fixed && s.evictSampled(v) {
 		return true
@@ -74,7 +74,7 @@ func (s *Store) searchShielded(v *victim, spent *int, before int, fixed bool) bo
 	return s.searchQueues(v, spent, before, fixed) || v.waits && (v.metKeys || v.only) && s.evictSampled(v)
 }
 
-// reclaimForKeys is reclaim for a key that needs memory.
+// reclaimForKeys is like reclaim, but for a key that needs memory.
 func (h *Handle) reclaimForKeys(fixed bool) bool {
 	if h.s.shield() != ShieldCache {
 		return h.reclaim(fixed)
@@ -84,7 +84,7 @@ func (h *Handle) reclaimForKeys(fixed bool) bool {
 	return h.reclaim(true)
 }
 
-// withheld returns how many free runs a queue may not take, because they are left to the keys.
+// withheld returns how many free runs a queue may not take, because they are reserved for the keys.
 func (a *arena) withheld(q queue) int {
 	if !a.shieldsCache || q != queueSmall && q != queueMain {
 		return 0

@@ -21,7 +21,7 @@ func TestShieldedCacheLeavesItsExcessGradually(t *testing.T) {
 	store(2 * limit / size)
 	s.SetShield(ShieldCache)
 	if full := s.Stats().Items; h.Admit(1<<20) || s.Stats().Items != full {
-		t.Errorf("a key was admitted, or has evicted: %d of %d items are left", s.Stats().Items, full)
+		t.Errorf("a key was admitted, or has caused evictions: %d of %d items are left", s.Stats().Items, full)
 	}
 	for round := range 100 {
 		before := s.Stats().Items

@@ -3,14 +3,14 @@ package slab
 // The tail of a large item is what remains after its whole runs. It is stored in one or two chunks.
 const (
 	markSize = 8                   // bytes of the owner's mark, with which each tail chunk begins
-	maxTail  = maxChunk - markSize // what one chunk holds of a tail
+	maxTail  = maxChunk - markSize // maximum bytes of a tail in one chunk
 	// secondTailChunkCost is the number of bytes that a second chunk must save, to pay for its reference and for another
 	// piece to read and write.
 	secondTailChunkCost = 512
 )
 
-// tailFirsts[n] is the size of the first chunk's part of a tail of n units, both in units of 8 bytes. It is 0 if a
-// single chunk is as good. Large size classes are far apart, so two chunks often fit better than one.
+// tailFirsts[n] is how much of a tail of size n goes into the first chunk. Both sizes are in units of 8 bytes. It is 0
+// if a single chunk is as good. Large size classes are far apart, so two chunks often fit better than one.
 var tailFirsts = func() (firsts [2*maxTail/8 + 1]uint16) {
 	c := newSizeClasses()
 	chunkFor := func(n int) int { return int(c.Size[c.For(n+markSize)]) }
@@ -31,7 +31,7 @@ var tailFirsts = func() (firsts [2*maxTail/8 + 1]uint16) {
 	return firsts
 }()
 
-// splitTail returns what the first and the second chunk hold of a tail.
+// splitTail returns how many bytes of a tail go into the first chunk and into the second.
 func splitTail(tail int) (first, second int) {
 	if tail <= 0 {
 		return 0, 0

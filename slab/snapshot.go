@@ -10,7 +10,7 @@ import (
 //
 //  1. Every change of a key's value, expiry or presence is preceded by shard.preserve, under the same lock.
 //  2. The first such call for a key ahead of the scan records the key in snapshotPart.changed. The scan skips those
-//     keys, so each key is shown at most once, and none that was created later.
+//     keys, so each key is shown at most once, and keys that were created later are not shown.
 //  3. Expiry and flushes are judged as of the snapshot's moment. An item that has died since is still shown.
 type Snapshot struct {
 	store     *Store
@@ -20,14 +20,14 @@ type Snapshot struct {
 	cursor    Cursor
 	handOver  func(Item)
 	goOn      func() bool
-	changed   atomic.Int64 // keys in all parts' sets
+	changed   atomic.Int64 // total number of keys in the sets of all parts
 	ended     atomic.Bool  // writers have stopped recording keys
 }
 
 // snapshotPart is a Snapshot's state in one shard, under that shard's lock.
 type snapshotPart struct {
 	snapshot          *Snapshot
-	next              *snapshotPart // of another snapshot
+	next              *snapshotPart // the next running snapshot's part in this shard
 	scannedBelow      uint64        // keys with a lower hash have been scanned
 	changed           map[keyDigest]struct{}
 	marks, cacheMarks []uint64
@@ -43,7 +43,7 @@ func (s *Store) digest(keyHash uint64, db uint16, name []byte) keyDigest {
 	return keyDigest{keyHash, hash(^s.seed, db, name)}
 }
 
-// WithAllLocked calls f while it holds all shards. It is LockEvery for a goroutine that has no Handle.
+// WithAllLocked calls f while it holds all shards. It replaces LockEvery for a goroutine that has no Handle.
 func (s *Store) WithAllLocked(f func()) {
 	s.widening.Lock()
 	defer s.widening.Unlock()
@@ -59,8 +59,8 @@ func (s *Store) WithAllLocked(f func()) {
 }
 
 // BeginSnapshot starts a Snapshot of the current state. The caller holds all shards. Writers call handOver from any
-// goroutine, under the item's lock, and goOn for each key that they record. Neither may call the store. Once goOn has
-// returned false, the Snapshot stops growing and its contents are invalid.
+// goroutine, under the item's lock. They also call goOn for each key that they record. Neither callback may call the
+// store. Once goOn has returned false, the Snapshot stops growing and its contents are invalid.
 func (s *Store) BeginSnapshot(nowMS int64, handOver func(Item), goOn func() bool) *Snapshot {
 	x := &Snapshot{store: s, nowMS: nowMS, databases: s.databases.Load(), handOver: handOver, goOn: goOn, cursor: Cursor{Whole: true, dead: true}}
 	s.snapshots.Add(1)
@@ -74,8 +74,8 @@ func (s *Store) BeginSnapshot(nowMS int64, handOver func(Item), goOn func() bool
 	return x
 }
 
-// Next calls f with the items of one bucket that no writer has handed over. If the shard is busy, it returns true
-// without visiting anything. locked means that the caller holds all shards.
+// Next calls f with the items of one bucket, except those that a writer has already handed over. If the shard is busy,
+// it returns true without visiting anything. Pass true for `locked` if the caller holds all shards.
 func (x *Snapshot) Next(locked bool, f func(Item)) (busy bool) {
 	sh, p := &x.store.shards[x.cursor.shard], &x.parts[x.cursor.shard]
 	if !locked {
@@ -119,7 +119,7 @@ func (x *Snapshot) Done() bool { return x.cursor.shard == len(x.parts) }
 // MemoryBytes returns the memory that the Snapshot uses to record changed keys.
 func (x *Snapshot) MemoryBytes() int64 { return x.changed.Load() * changedKeyBytes }
 
-// Close abandons a Snapshot. It does not wait, so handOver may be called a little longer.
+// Close abandons a Snapshot. It does not wait for writers, so handOver may still be called shortly after it returns.
 func (x *Snapshot) Close() {
 	x.end()
 	from := x.cursor.shard
@@ -153,7 +153,8 @@ func (p *snapshotPart) forgetChanged() {
 	}
 }
 
-// wasLive is shard.deadKind as of the snapshot's moment. The store's own items are never shown.
+// wasLive reports whether an item was live when the snapshot began, by the same rules as shard.deadKind. The store's
+// internal items are never shown.
 func (p *snapshotPart) wasLive(sh *shard, it Item) bool {
 	db, stamp, x := it.DB(), it.stamp(), p.snapshot
 	flushedBy := func(marks []uint64) bool { return marks != nil && stamp>>slotBits <= marks[stamp&(Slots-1)>>sh.bits] }

@@ -6,12 +6,12 @@ import (
 )
 
 // All databases share one index, as do keys with and without an expiry. A search for the few keys of a small database,
-// or for the few that volatile-* may evict, would have to read all the others. So the first such search of a shard makes
-// a sparseMap, and later ones skip the parts of the index in which it has found none.
+// or for the few that volatile-* may evict, would have to read all other keys too. The first such search of a shard
+// therefore builds a sparseMap. Later searches use it to skip the parts of the index that hold no such key.
 //
-//  1. The cell of every counted key of a map's class is set. shard.countKey sets it, and only a scan of the whole cell
-//     clears it.
-//  2. While shard.uncounted, maps are not used. The recount sets the cells again.
+//  1. If a counted key belongs to a map's class, the key's cell is set. shard.countKey sets the cell, and only a scan
+//     of the whole cell clears it.
+//  2. While shard.uncounted is set, maps are not used. The recount sets the cells again.
 
 // keyClass is the number of an internal database, or expiringKeys.
 type keyClass int32
@@ -33,7 +33,8 @@ type sparseMap struct {
 }
 
 const (
-	// A class gets a map if it has less than 1/sparseShare of a shard's items, and loses the map at twice that share.
+	// A class gets a map if it has less than 1/sparseShare of a shard's items, and loses the map when it reaches twice
+	// that share.
 	sparseShare = 8
 	// sparseMapsMax bounds a shard's maps, which together take less than a byte for each item.
 	sparseMapsMax = 17
@@ -63,7 +64,7 @@ func (sh *shard) sparseMapOf(class keyClass) *sparseMap {
 		i, sh.sparse = len(sh.sparse), append(sh.sparse, sparseMap{class: class})
 	}
 	m := &sh.sparse[i]
-	if cells := uint32(len(m.cells)) * 64; cells < x.cur.n/4 || cells > x.cur.n*4 { // new, or made for another size
+	if cells := uint32(len(m.cells)) * 64; cells < x.cur.n/4 || cells > x.cur.n*4 { // the map is new, or was built for another index size
 		cellBits := min(bits.Len32(x.cur.n)-1, homeBits)
 		m.shift, m.cells = uint8(homeBits-cellBits), slices.Repeat([]uint64{1<<64 - 1}, 1<<cellBits/64)
 	}
@@ -94,7 +95,7 @@ func (m *sparseMap) next(cell uint64) uint64 {
 	return uint64(len(m.cells)) * 64
 }
 
-// scanSparse visits the live items of the next set cell, starting at the home bits first. It returns the end of the
+// scanSparse visits the live items of the next set cell, starting at the home bits `first`. It returns the end of the
 // cell.
 func (sh *shard) scanSparse(m *sparseMap, first uint64, nowMS int64, f func(Item)) (end uint64) {
 	cell := m.next(first >> m.shift)

@@ -49,7 +49,7 @@ func (r sparseRig) remove(db uint16, name string) {
 	l.Unlock()
 }
 
-// scan returns a database's keys, and how many calls of one bucket it took to find them.
+// scan returns a database's keys, and the number of one-bucket Scan calls that it took to find them.
 func (r sparseRig) scan(db uint16) (names map[string]bool, calls int) {
 	names = map[string]bool{}
 	for cursor := uint64(0); calls == 0 || cursor != 0; calls++ {

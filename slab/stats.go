@@ -19,7 +19,8 @@ type Stats struct {
 	LongestHold      time.Duration // longest hold of a shard lock; see NoteHold
 }
 
-// readCounts copies the shard's counts and returns its number of items. It locks only a shard that is changing.
+// readCounts copies the shard's counts and returns its number of items. It takes the lock only if the shard is being
+// changed.
 func (sh *shard) readCounts(c *shardCounts) (items int) {
 	if sh.store.lockFree {
 		if version, ok := sh.mu.beginRead(); ok {

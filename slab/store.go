@@ -92,7 +92,7 @@ type Store struct {
 	objects     Objects
 	databases   atomic.Pointer[databases] // nil: every database maps to itself
 	policy      atomic.Uint32             // Scope and Order
-	own         func(slot uint16) bool    // see FlushOwn; nil: all slots
+	own         func(slot uint16) bool    // see FlushOwn; nil means all slots
 	flushTo     func(slot uint16, seq uint64) uint64
 
 	snapshots  atomic.Int64                     // number of running snapshots
@@ -108,7 +108,7 @@ type Store struct {
 
 	_         [64]byte
 	widening  seqLock     // required to wait for a shard while holding another; see Held
-	widens    atomic.Bool // its holder excludes confined commands, see LockConfined
+	widens    atomic.Bool // the holder of Store.widening excludes confined commands; see LockConfined
 	everyHeld atomic.Bool // one caller holds all shards
 	_         [64]byte
 	arena     arena
@@ -125,7 +125,7 @@ type Store struct {
 	victim         victim                   // used by ticks
 	chunksScanned  atomic.Int64             // total chunks that searches have scanned
 	turnover       turnover                 // guarded by the arena's lock
-	evictTally     tally                    // the tally of victim
+	evictTally     tally                    // counts the evictions made with the field `victim`
 	evictedIdle    evictedIdles
 	weights        shardWeights
 	tiering        tiering
@@ -163,17 +163,17 @@ type Handle struct {
 	// list lock. A tick returns the chunk.
 	spare      ref
 	spareClass uint8
-	cache      *chunkCache // nil: the store is too small
+	cache      *chunkCache // nil if the store is too small for chunk caches
 
 	victim     victim // used by this loop's evictions
-	evictTally tally  // the tally of victim
+	evictTally tally  // counts the evictions made with the field `victim`
 
 	confined atomic.Bool // see LockConfined
 
 	admitted  *Held // see Held.AllowOverdraft
 	restoring bool  // Restore is running
 
-	every bool // it holds all shards; see LockEvery
+	every bool // the Handle holds all shards; see LockEvery
 	spent int  // chunks scanned without success for the current reservation
 
 	longestHold atomic.Int64 // in nanoseconds, see NoteHold

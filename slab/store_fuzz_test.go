@@ -14,7 +14,7 @@ func FuzzStore(f *testing.F) {
 	f.Add(append([]byte{1}, bytes.Repeat([]byte{0, 3, 250, 0, 4, 90, 5, 3, 9, 2}, 60)...))
 	f.Add(append([]byte{0}, bytes.Repeat([]byte{0, 1, 252, 0, 2, 253, 10, 1, 13, 12, 1, 4, 11, 1, 0, 13, 2, 9, 7, 1, 9}, 40)...))
 	f.Fuzz(func(t *testing.T, program []byte) {
-		if len(program) == 0 || len(program) > 900 { // a longer one finds little more
+		if len(program) == 0 || len(program) > 900 { // longer programs find few additional faults
 			return
 		}
 		m := newMachine(t, program[0]&1 == 0)
@@ -34,7 +34,7 @@ type machine struct {
 	seed   uint64
 	want   map[string]wanted
 	pins   []pinned
-	held   []held // reserved, as for a client that is slow to send
+	held   []held // reserved items, like those of a client that is slow to send
 	cursor Cursor
 }
 
@@ -111,7 +111,7 @@ func (m *machine) step(op, a, b byte) {
 	}
 }
 
-// fill stores count keys from first on, but at most machineFill bytes.
+// fill stores count keys, starting with the key number `first`, but at most machineFill bytes.
 func (m *machine) fill(h *Handle, first, n, count int) {
 	for i := range min(count, 1+machineFill/(n+1)) {
 		key := fmt.Sprint(first + i)

@@ -75,8 +75,8 @@ func value(seed uint64, n int) []byte {
 	return b
 }
 
-// brief reports whether single-goroutine tests should do less work. They do in race builds, where the detector can find
-// nothing in them.
+// brief reports whether single-goroutine tests should do less work. It is true in race builds, because the race
+// detector can find nothing in such tests.
 func brief() bool { return testing.Short() || invariant.On }
 
 func TestEverySizeRoundTrips(t *testing.T) {
@@ -141,7 +141,7 @@ func TestIndexGrowsAndFindsEverything(t *testing.T) {
 		}
 	}
 	if st := s.Stats(); st.Items != n || st.TotalItems != n {
-		t.Errorf("stats say %d items, %d in all", st.Items, st.TotalItems)
+		t.Errorf("Stats reports %d items, %d in total", st.Items, st.TotalItems)
 	}
 	for i := range n {
 		k := h.Key(0, []byte(fmt.Sprintf("k%d", i)))
@@ -229,7 +229,7 @@ func TestChosenTokens(t *testing.T) {
 	l.Unlock()
 }
 
-func TestFlushAllSparesWhatComesLater(t *testing.T) {
+func TestFlushAllSparesLaterItems(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 8 << 20, Loops: 1})
 	h := s.Handle(0)
 	for i := range 1000 {
@@ -472,7 +472,7 @@ func TestLoopsWithMemoryOfTheirOwn(t *testing.T) {
 	}
 }
 
-func TestHotItemsStallNobody(t *testing.T) {
+func TestHotItemsDoNotStallEviction(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 16 << 20, Loops: 1, Evict: true})
 	h := s.Handle(0)
 	fillHot(t, h)
@@ -628,11 +628,11 @@ func TestLongKeys(t *testing.T) {
 			l := h.Lock(&k)
 			l.Put(it, testStartMS)
 			if it, ok := l.Touch(it, testStartMS+1000); !ok || size < largeMin && !bytes.Equal(it.Value(), v) {
-				t.Errorf("key of %d bytes, value of %d: a touch changes it", n, size)
+				t.Errorf("key of %d bytes, value of %d: a touch changed the item", n, size)
 			}
 			it, found := l.Find(testStartMS)
 			if found != Hit || !bytes.Equal(it.Key(), name) || it.DB() != k.DB || it.Flags() != 7 || !bytes.Equal(it.AppendValue(nil), v) {
-				t.Errorf("key of %d bytes, value of %d: not as it was stored", n, size)
+				t.Errorf("key of %d bytes, value of %d: the item differs from what was stored", n, size)
 			}
 			if size < largeMin {
 				if both, keyLen := it.KeyValue(); keyLen != n || !bytes.Equal(both, append(name, v...)) {

@@ -9,10 +9,10 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
-// A tick sweeps sweepWork units of about half a microsecond each. A bucket is one unit, and so is a dead item. Two
-// loops then visit 10 million items about every two minutes, at a cost of a few milliseconds per second. The work rises
-// to sweepWorkMost during a crawl, or if one item in sweepRich is dead. Two loops then remove a million expired items
-// in half a minute, and no tick takes a millisecond.
+// A tick does sweepWork units of sweeping, of about half a microsecond each. A bucket is one unit, and so is a dead
+// item. At that rate, two loops visit 10 million items about every two minutes, at a cost of a few milliseconds per
+// second. The work rises to sweepWorkMost during a crawl, or if one in every sweepRich items is dead. At that rate, two
+// loops remove a million expired items in half a minute, and every tick takes less than a millisecond.
 const (
 	sweepWork     = 512
 	sweepWorkMost = 2048
@@ -23,7 +23,7 @@ const (
 	// idleMax caps an item's idle time. The access clock wraps after three days, and the sweep visits every item well
 	// within the remaining day.
 	idleMax = 2 * 24 * 3600
-	// An item stops being hot after hotS idle seconds, and stops being warm after warmS.
+	// An item stops being hot after hotS idle seconds, and stops being warm after warmS idle seconds.
 	hotS      = 1
 	warmS     = 60
 	warmReads = 2 << freqShift
@@ -192,7 +192,7 @@ func (h *Handle) enforceLimit() {
 	for range enforceRuns {
 		over, byKeys := s.overLimit()
 		v := &s.victim
-		if byKeys { // a shielded cache does not repay their overdraft
+		if byKeys { // a shielded cache is not evicted to repay an overdraft by keys
 			v, h.victim.forKeys = &h.victim, true
 		}
 		if s.chunksScanned.Load()-from > enforceChunks || !over || !s.reclaim(v, &spent, byKeys) {

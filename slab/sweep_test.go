@@ -41,7 +41,7 @@ func TestCrawlerOff(t *testing.T) {
 	set(t, h, "lives", []byte("v"), Spec{})
 	tickRound(h, testStartMS+1000)
 	if st := s.Stats(); st.Items != 102 {
-		t.Errorf("%d items: ticks reclaimed", st.Items)
+		t.Errorf("ticks reclaimed items; %d are left", st.Items)
 	}
 	if !s.Crawl(1 << 0) {
 		t.Error("busy")

@@ -5,7 +5,7 @@ import "github.com/pandabeardb/panda/slab/pages"
 // system holds the store's system calls for memory, so that tests can make them fail.
 type system struct {
 	open     func(b []byte) error // makes reserved memory accessible
-	reopen   func(b []byte) error // the same after discard; nil if memory stays accessible
+	reopen   func(b []byte) error // makes memory accessible again after discard; nil if memory stays accessible
 	populate func(b []byte) error // prefaults memory
 	discard  func(b []byte) error // releases memory, which then reads as zero
 	spare    func(n int) (pages.Mapping, error)
@@ -49,7 +49,8 @@ func (s *Store) openFirst() error {
 	return s.opened(s.openFrom(0, a.limit))
 }
 
-// holdSpare maps spareBytes, unless they are already held. Once the populator has started, only it calls holdSpare.
+// holdSpare maps spareBytes, unless they are already held. Once the populator has started, no other goroutine calls
+// holdSpare.
 func (s *Store) holdSpare() error {
 	a := &s.arena
 	a.mu.Lock()
@@ -67,8 +68,8 @@ func (s *Store) holdSpare() error {
 	return err
 }
 
-// openFrom makes the next step of the arena accessible, and returns where that step ends. It stops at limit if from is
-// below limit. Repeating a step is harmless.
+// openFrom makes the next step of the arena accessible, and returns where that step ends. A step that starts below
+// limit does not extend beyond it. Repeating a step is harmless.
 func (s *Store) openFrom(from, limit int) (to int, err error) {
 	for _, step := range [...]int{openStep, openLeast} {
 		to = min(from+step, len(s.arena.runs))

@@ -35,7 +35,7 @@ type TierRules struct {
 	LeastBytes int   // minimum value size; tierLeast applies if it is larger
 	LargeBytes int   // see TierLarge; 0: no value is large
 	ShortMS    int64 // see TierShort
-	AgeS       int64 // values idle for more seconds move even if memory is free; 0: all values; negative: none
+	AgeS       int64 // values that are idle for longer than this move even if memory is free; 0 moves all values, and a negative number moves none
 }
 
 // An item whose value is in a tier is a stub, which keeps its header and key in a fixed run. These fields follow the
@@ -53,13 +53,13 @@ const (
 	_             = uint(bitTier & typeMask)
 	tierLeast     = 64 // shorter values would save nothing, and numbers must stay in memory for incr
 	tierStubsPart = 4  // stubs may use up to 3/4 of the memory
-	// agingChunks and agingBytes bound what one tick scans and moves to the tier because of age: half a millisecond,
-	// and 160 MB/s.
+	// agingChunks and agingBytes limit how much one tick scans, and how much it moves to the tier because of age. They
+	// correspond to half a millisecond per tick, and to 160 MB/s.
 	agingChunks = 4096
 	agingBytes  = 16 << 20
 	agingLeast  = 16 // the fixed cost of a run, in chunks
-	// After recallReads reads, the next read brings a value back into memory. Moving it in and out again costs about as
-	// much as one read.
+	// After recallReads reads, the next read brings a value back into memory. Moving the value into memory and out
+	// again costs about as much as one read from the tier.
 	recallReads = 2
 	// Each value that moves to the tier has a weight of 1/stayPart in the mean idle time.
 	stayPart = 64
@@ -81,8 +81,8 @@ type tiering struct {
 	queue    queue        // the queue of that run
 }
 
-// UseTier makes eviction move values to t. The store must be an evicting one. UseTier is called before any Handle is
-// used for anything but Restore.
+// UseTier makes eviction move values to t. The store must be an evicting one. Before the call, Handles may be used only
+// for Restore.
 func (s *Store) UseTier(t Tier, rules TierRules) {
 	s.tiering.tier = t
 	s.SetTierRules(rules)
@@ -219,7 +219,7 @@ func (rules *TierRules) kind(it Item, nowMS int64) TierKind {
 	return TierPlain
 }
 
-// takeListed is take without adding a run to the list.
+// takeListed is like take, but never adds a run to the list.
 func (s *Store) takeListed(class uint8, d *domain) (r ref) {
 	l := &d.classes[class]
 	l.mu.Lock()
@@ -246,8 +246,8 @@ func (sh *shard) replace(t *tally, slot *uint64, it Item, r ref, at TierRef) {
 	sh.exchange(t, slot, it, to)
 }
 
-// exchange replaces the item it with the unlinked item to, which represents the same state of the key. The caller frees
-// the old item.
+// exchange replaces an item with an unlinked item that represents the same state of the key. The caller frees the old
+// item.
 func (sh *shard) exchange(t *tally, slot *uint64, it, to Item) {
 	stamp := it.stamp()
 	sh.forget(t, it)
@@ -257,8 +257,8 @@ func (sh *shard) exchange(t *tally, slot *uint64, it, to Item) {
 	to.setStamp(stamp)
 }
 
-// spill moves the value of a small item that eviction has chosen to the tier, or else
-// evicts the item. The shard is locked; the chunk is free afterwards.
+// spill moves a small item's value to the tier, after eviction has chosen the item. If that fails, it evicts the item.
+// The shard is locked, and the chunk is free afterwards.
 func (s *Store) spill(v *victim, sh *shard, slot *uint64, it Item, hash uint64) evictResult {
 	s.pack(it, v.nowMS)
 	if r, at := s.send(); r != 0 {
@@ -273,11 +273,11 @@ func (s *Store) spill(v *victim, sh *shard, slot *uint64, it Item, hash uint64) 
 	return gone
 }
 
-// spillLarge is spill for a large item that has been packed and pinned. It copies the value with no shard locked. If
-// the result is gone, the caller must drop the index's reference.
+// spillLarge is like spill, but for a large item that has been packed and pinned. It copies the value with no shard
+// locked. If the result is `gone`, the caller must drop the index's reference.
 func (s *Store) spillLarge(v *victim, sh *shard, it Item, stamp uint64) evictResult {
 	r, at := s.send()
-	p := &s.tiering.write // the item itself is read under the lock only
+	p := &s.tiering.write // the item itself may be read only under the lock
 	if r == 0 && v.aging {
 		return kept
 	}
@@ -307,7 +307,7 @@ func (s *Store) spillLarge(v *victim, sh *shard, it Item, stamp uint64) evictRes
 	return gone
 }
 
-// recordIdleTime adds the idle time of a value that memory pressure has moved to the tier to the running mean.
+// recordIdleTime updates the running mean of idle times when memory pressure has moved a value to the tier.
 func (s *Store) recordIdleTime(v *victim, it Item) {
 	if v.aging {
 		return
@@ -481,8 +481,8 @@ func (l *Locked) Recalls(it Item, nowMS int64) bool {
 // Reads returns the recent read count, from 0 to 3, of the item that Find returned.
 func (l *Locked) Reads() int { return int(*l.lookupSlot() & freqMask / freqOne) }
 
-// Refill replaces a stub with full, a reserved item that holds the whole value. The keyspace and the CAS token do not
-// change. If the stub has gained a field that full lacks, Refill discards full and returns false.
+// Refill replaces a stub with a reserved item that holds the whole value. The keyspace and the CAS token do not change.
+// If the stub has gained a field that the reserved item lacks, Refill discards the reserved item and returns false.
 func (l *Locked) Refill(it, full Item) bool {
 	if !full.has(bitExpiry) && it.ExpiresAtMS() != 0 || !full.has(bitCAS) && it.has(bitCAS) || !full.has(bitFlags) && it.Flags() != 0 {
 		l.discard(full)
@@ -511,7 +511,7 @@ func (l *Locked) Refill(it, full Item) bool {
 // A TierValue describes a value in a tier.
 type TierValue struct {
 	Ref      TierRef
-	Version  uint64 // Item.Version of its item
+	Version  uint64 // the Item.Version of the item that has this value
 	HeadLen  int
 	ValueLen int
 }

@@ -193,7 +193,7 @@ func TestTierRefuses(t *testing.T) {
 }
 
 // Small values and the values of other protocols stay in memory. Stubs use their share of memory, and no more.
-func TestHeadsHaveTheirPart(t *testing.T) {
+func TestTierStubsStayWithinTheirShare(t *testing.T) {
 	s, tier := tierStore(t, 4<<20, 1<<30, quietRules)
 	h := s.Handle(0)
 	for i := range 100_000 {
@@ -284,7 +284,7 @@ func TestAging(t *testing.T) {
 func TestRecalls(t *testing.T) {
 	for _, c := range []struct {
 		age    int64 // TierRules.AgeS
-		idleS  int64 // between the second read and this one
+		idleS  int64 // idle time between the second read and this one
 		stayed int   // seconds that values stay in memory; 0: memory is not full
 		reads  int
 		want   bool
@@ -321,7 +321,8 @@ func TestRecalls(t *testing.T) {
 	}
 }
 
-// The time that values stay in memory is the mean idle time of those that memory pressure moves out.
+// The time that values stay in memory is measured as the mean idle time of the values that memory pressure moves to the
+// tier.
 func TestStay(t *testing.T) {
 	for _, size := range []int{2000, 50_000} {
 		s, _ := tierStore(t, 8<<20, 1<<30, quietRules)

@@ -20,7 +20,7 @@ type DueKey struct {
 	Name []byte
 }
 
-// DueKeys returns the keys that the Handle's last Tick has found. The list is borrowed until the next one.
+// DueKeys returns the keys that the Handle's last Tick has found. The list is borrowed until the next Tick.
 func (h *Handle) DueKeys() []DueKey { return h.sweep.due }
 
 func (it Item) isTimed() bool {
@@ -43,7 +43,7 @@ func (l *Locked) SetTimed(it Item, timed bool) {
 	l.sh.countKey(it, 1)
 }
 
-// noteIfDue adds a live object to the list of DueKeys if a field of it has expired.
+// noteIfDue adds a live object to the list of DueKeys if one of its fields has expired.
 func (w *sweep) noteIfDue(it Item) {
 	if len(w.due) < dueMax && it.IsDue(w.nowMS) {
 		w.due = append(w.due, DueKey{it.DB(), uint16(it.stamp() & (Slots - 1)), append([]byte(nil), it.Key()...)})

@@ -5,9 +5,10 @@ import "sync/atomic"
 const (
 	// The access clock is recorded each time new items have taken 1/turnoverParts of the limit.
 	turnoverParts = 8
-	// An item in a main run has outlived its use if it stayed idle while new items took turnoverIdle parts. A single
-	// queue would evict it after all parts, so with fewer, a changing load recovers at least as fast. With more than
-	// half, a stable load loses less than 1 % of its hits (measured with perf/hits, zipf-0.8 and the minutes).
+	// An item in a main run counts as unused if it stayed idle while new items took turnoverIdle parts of the limit. A
+	// single queue would evict it after turnoverParts parts, so any lower value of turnoverIdle adapts to a changing
+	// load at least as fast. If turnoverIdle is more than half of turnoverParts, a stable load loses less than 1 % of
+	// its hits (measured with perf/hits: zipf-0.8 and the per-minute workload).
 	turnoverIdle = 6
 	// An item that was used within idleMin seconds counts as active, however fast new items arrive.
 	idleMin = 8
@@ -17,13 +18,13 @@ const (
 
 // turnover records how fast new items consume memory.
 type turnover struct {
-	taken int // runs taken since the last note
+	taken int // runs allocated since the last entry in turnover.notes
 	at    int
-	notes [turnoverParts]uint32 // seconds; the oldest is overwritten next
+	notes [turnoverParts]uint32 // recorded access clock values, in seconds; the oldest is overwritten next
 	full  bool                  // at least turnoverIdle notes exist
 }
 
-// take counts one run taken.
+// take counts the allocation of one run.
 func (t *turnover) take(limit int, now uint32) {
 	if t.taken++; t.taken < limit/turnoverParts {
 		return
@@ -34,7 +35,8 @@ func (t *turnover) take(limit int, now uint32) {
 	t.full = t.full || t.at == turnoverIdle
 }
 
-// idleMax returns the seconds in which new items took the last turnoverIdle parts, but at least idleMin.
+// idleMax returns how many seconds new items needed to take the last turnoverIdle parts of the limit. The result is at
+// least idleMin.
 func (t *turnover) idleMax(now uint32) uint32 {
 	if !t.full {
 		return accessMask
@@ -43,8 +45,8 @@ func (t *turnover) idleMax(now uint32) uint32 {
 }
 
 // mainIsIdle reports whether all sampled items of the oldest main run are unused (see isUsed). If so, the load has
-// changed, and they should be evicted before new items. The arena is locked, so the run keeps its class. Shards are
-// only try-locked.
+// changed, and those items should be evicted before new items. The arena is locked, so the run keeps its class. Shards
+// are only try-locked.
 func (s *Store) mainIsIdle(v *victim, id uint32) bool {
 	r := &s.arena.runs[id]
 	if r.class == classPiece {
@@ -58,7 +60,7 @@ func (s *Store) mainIsIdle(v *victim, id uint32) bool {
 		word := (*uint64)(s.at(c))
 		it, stamp := s.item(c), atomic.LoadUint64(word)
 		if stamp&nodeMark == nodeMark {
-			continue // a container is judged at its first root
+			continue // the decision for a container is made at its first root
 		}
 		if stamp&pieceMark != 0 {
 			it = s.item(ref(stamp &^ pieceMark))
@@ -70,8 +72,9 @@ func (s *Store) mainIsIdle(v *victim, id uint32) bool {
 	return true
 }
 
-// isUsed reports whether an item has been used recently, and since eviction last examined it. An item in a busy shard
-// counts as used. word is the stamp or owner reference that led to the item, and was is the value read from it.
+// isUsed reports whether an item has been used both recently and since eviction last examined it. An item in a busy
+// shard counts as used. word points to the stamp or owner reference that led to the item, and `was` is the value that
+// was read there.
 func (s *Store) isUsed(v *victim, it Item, word *uint64, was uint64) bool {
 	stamp := it.loadStamp()
 	if stamp == 0 || stamp&pieceMark != 0 {
@@ -86,7 +89,7 @@ func (s *Store) isUsed(v *victim, it Item, word *uint64, was uint64) bool {
 		return false
 	}
 	if it.Large() && s.arena.runs[it.pieces().ref(0).run()].queue != queueMain {
-		return true // the first piece has not been promoted yet, and it decides for the item
+		return true // the first piece determines the item's eviction, and it is not in a main run yet
 	}
 	slot := sh.index.locate(hash(s.seed, it.DB(), it.Key()), it.ref())
 	return slot != nil && *slot&freqMask != 0

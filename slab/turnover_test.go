@@ -20,7 +20,7 @@ func TestMainYieldsWhenIdle(t *testing.T) {
 		}
 		return found
 	}
-	// scan stores other items, half of the limit, in ten seconds.
+	// scan stores other items that fill half of the limit, over ten seconds.
 	scan := func() {
 		now += 10_000
 		h.Tick(now)
@@ -59,7 +59,7 @@ func TestTurnover(t *testing.T) {
 		for range limit / turnoverParts {
 			v.take(limit, part*each)
 		}
-		// Counting this part, six have been taken since the note.
+		// Including this part, six parts have been taken since the time was recorded.
 		if got := v.idleMax(part * each); part >= turnoverIdle-1 && got != (turnoverIdle-1)*each {
 			t.Errorf("part %d: %d s", part, got)
 		}

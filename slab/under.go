@@ -2,7 +2,7 @@ package slab
 
 import "sync/atomic"
 
-// Under is Lock for a caller that already holds k's shard. Call Settle instead of Unlock.
+// Under is like Lock, but for a caller that already holds k's shard. Call Settle instead of Unlock.
 func (h *Handle) Under(k *Key) Locked {
 	return Locked{h: h, sh: &h.s.shards[k.Slot&h.s.shardMask], k: *k}
 }
@@ -19,7 +19,7 @@ func (l *Locked) Settle() {
 	}
 }
 
-// growLocked is grow while the shard is locked.
+// growLocked is like grow, but is called while the shard is locked.
 func (h *Handle) growLocked(sh *shard) {
 	n := sh.index.nextSize()
 	segs := make([]uint32, 0, sh.index.growNeeds(n))
@@ -45,8 +45,8 @@ func (h *Handle) growLocked(sh *shard) {
 	}
 }
 
-// Overwrite writes p at offset off into the value that Find returned, as one effect. change is as for Changed. It
-// returns false, with nothing changed, if the value is pinned or in a tier.
+// Overwrite writes p at the given offset into the value that Find returned, as one effect. The parameter `change` is
+// the same as for Changed. If the value is pinned or in a tier, Overwrite returns false and changes nothing.
 func (l *Locked) Overwrite(it Item, off int, p, change []byte) bool {
 	if it.OnTier() || it.Large() && atomic.LoadUint32(it.references()) > 1 {
 		return false
@@ -60,8 +60,8 @@ func (l *Locked) Overwrite(it Item, off int, p, change []byte) bool {
 	return true
 }
 
-// Number encodes the cursor for a client, and CursorOf decodes it. It is valid only after a Walk that f did not stop. 0
-// is the beginning.
+// Number encodes the cursor for a client, and CursorOf decodes it. The number is valid only if the last Walk was not
+// stopped by its callback. 0 is the beginning.
 func (c Cursor) Number() uint64 { return uint64(c.shard)<<homeBits | c.hash>>homeShift }
 
 // CursorOf decodes a Number. An invalid number yields an arbitrary position or the end.
@@ -69,7 +69,7 @@ func CursorOf(number uint64) Cursor {
 	return Cursor{shard: int(min(number>>homeBits, Slots)), hash: number << homeShift}
 }
 
-// WalkLocked is Walk for a caller that holds all shards.
+// WalkLocked is like Walk, but for a caller that holds all shards.
 func (h *Handle) WalkLocked(c *Cursor, nowMS int64, buckets int, f func(Item) bool) (done bool) {
 	for ; buckets > 0 && c.shard < len(h.s.shards); buckets-- {
 		if !h.s.shards[c.shard].walkHome(c, nowMS, f) {

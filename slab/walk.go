@@ -49,7 +49,7 @@ func (sh *shard) walkHome(c *Cursor, nowMS int64, f func(Item) bool) bool {
 	}
 	t, at := x.tableOf(c.hash)
 	end := firstHash(at+1, t.n) - 1
-	if t == &x.cur && x.old.n != 0 { // the rest of this home may be in the old table
+	if t == &x.cur && x.old.n != 0 { // the rest of this home bucket's items may be in the old table
 		end = min(end, firstHash(x.moved, x.old.n)-1)
 	}
 	var found [walkMost]walkItem
@@ -78,7 +78,7 @@ func firstHash(i, n uint32) uint64 {
 	return (uint64(i)<<homeBits + uint64(n) - 1) / uint64(n) << homeShift
 }
 
-// gather collects the items with the lowest hashes in [from, last], in order, by probing from bucket at.
+// gather collects the items with the lowest hashes in [from, last], in order. It probes from the given bucket.
 func (sh *shard) gather(found *[walkMost]walkItem, t *table, at uint32, from, last uint64) (n int) {
 	for range t.n {
 		b := sh.index.bucket(t, at)

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-func TestWalkShowsLivingItems(t *testing.T) {
+func TestWalkVisitsLiveItems(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 8 << 20, Shards: 4, Loops: 1})
 	h := s.Handle(0)
 	for i := range 2000 { // some are stored while the indexes grow
@@ -30,12 +30,13 @@ func TestWalkShowsLivingItems(t *testing.T) {
 			t.Errorf("%q seen %d times", key, n)
 		}
 	}
-	if !h.Walk(&c, testStartMS, 1, func(Item) bool { t.Error("an item after the end"); return true }) {
+	if !h.Walk(&c, testStartMS, 1, func(Item) bool { t.Error("an item was visited after the end"); return true }) {
 		t.Error("a finished cursor is no longer at the end")
 	}
 }
 
-// TestWalkThatStops checks that the item at which f stopped is visited again, and that none is lost.
+// TestWalkThatStops checks that the item at which the callback stopped the walk is visited again, and that none is
+// lost.
 func TestWalkThatStops(t *testing.T) {
 	s := newStore(t, Config{LimitBytes: 8 << 20, Shards: 4, Loops: 1})
 	h := s.Handle(0)
@@ -51,7 +52,7 @@ func TestWalkThatStops(t *testing.T) {
 		done := h.Walk(&c, testStartMS, 100, func(it Item) bool {
 			key := string(it.Key())
 			if taken == 0 && refused != "" && key != refused {
-				t.Fatalf("%q was refused, %q came next", refused, key)
+				t.Fatalf("the walk stopped at %q, but continued with %q", refused, key)
 			}
 			if taken == 7 {
 				refused = key
@@ -60,7 +61,7 @@ func TestWalkThatStops(t *testing.T) {
 			refused = ""
 			taken++
 			if seen[key] {
-				t.Fatalf("%q came twice", key)
+				t.Fatalf("%q was visited twice", key)
 			}
 			seen[key] = true
 			return true

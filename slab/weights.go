@@ -6,11 +6,13 @@ import (
 	"sync/atomic"
 )
 
-// Hash tags can put most keys into a few shards. So that every key has the same chance of being sampled for eviction,
-// a shard is drawn in proportion to the keys in it that the policy covers. Commands do not maintain these weights:
-// eviction reads them from the shards periodically, and at once when it draws a shard that has lost half of its keys.
+// Hash tags can put most keys into a few shards. Every key should still have the same chance of being sampled for
+// eviction, so each shard is weighted by its number of keys that the policy covers. Commands do not maintain these
+// weights: eviction reads them from the shards periodically, and at once when it draws a shard that has lost half of
+// its keys.
 
-// drawsPerShard times the number of shards is the number of draws between updates, which makes their cost per draw constant.
+// The weights are updated once there have been drawsPerShard draws per shard, so the cost of the updates per draw is
+// constant.
 const drawsPerShard = 2
 
 // shardWeights is read without a lock. A draw during an update may be biased, but always yields a shard.
@@ -27,7 +29,7 @@ func (w *shardWeights) of(id int) int64 {
 	return w.sums[id].Load() - w.sums[id-1].Load()
 }
 
-// draw returns the number of a shard. Without any weight, all are equally likely.
+// draw returns the number of a random shard. If all weights are 0, all shards are equally likely.
 func (w *shardWeights) draw(r *random) int {
 	last := len(w.sums) - 1
 	total := w.sums[last].Load()
@@ -46,7 +48,7 @@ func (sh *shard) weight() int64 {
 	return sh.keys.expiring()
 }
 
-// updateWeights weighs the shards if that is due. A busy shard keeps its previous weight.
+// updateWeights recomputes the shards' weights if an update is due. A busy shard keeps its previous weight.
 func (s *Store) updateWeights(v *victim) {
 	w := &s.weights
 	if w.drawsLeft.Add(-1) >= 0 || !w.updating.TryLock() {
@@ -75,7 +77,7 @@ func (s *Store) drawShard(v *victim) *shard {
 	return &s.shards[s.weights.draw(&v.random)]
 }
 
-// checkWeight makes an update due if the shard, which is locked, has lost half of its weight.
+// checkWeight schedules an update if the shard has lost half of its weight. The shard is locked.
 func (sh *shard) checkWeight() {
 	if w := &sh.store.weights; 2*sh.weight() < w.of(int(sh.first)) {
 		w.drawsLeft.Store(0)

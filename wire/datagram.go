@@ -10,13 +10,14 @@ const DatagramMax = 1400
 // Session, it does no I/O, starts no goroutine and never blocks. Its methods are called on the loop's goroutine, and do
 // not allocate.
 type Datagrams interface {
-	// Datagram starts a new request, and discards what is left of the previous one. in is borrowed until Reply returns
-	// More or Drop is called.
+	// Datagram starts a new request, and discards what is left of the previous one. The input slice is borrowed until
+	// Reply returns More or Drop is called.
 	Datagram(in []byte, from netip.AddrPort)
 
-	// Reply builds the next datagram of the reply in dst, which has DatagramMax bytes, and returns its length, or 0 if
-	// there is none. If next is Full, the loop calls Reply again at once. If it is Yield, the loop serves its other
-	// sockets first. More means that the reply is complete, and that the memory pinned for it has been released.
+	// Reply builds the next datagram of the reply in dst, which has DatagramMax bytes. It returns the datagram's
+	// length, or 0 if there is none. If it also returns Full, the loop calls Reply again at once. If it returns Yield,
+	// the loop serves its other sockets first. More means that the reply is complete, and that the memory pinned for it
+	// has been released.
 	Reply(dst []byte, nowMS int64) (n int, next Next)
 
 	// Drop discards the rest of the request and of its reply.

@@ -1,5 +1,5 @@
-// Package wire defines what all protocols share: the Session that turns a byte stream into replies,
-// and the Out that carries the replies.
+// Package wire defines what all protocols share: the Session that turns a byte stream into replies, and the Out that
+// carries the replies.
 //
 // netio owns the sockets and event loops and drives a Session. A protocol package such as
 // wire/memcache or wire/redis implements it. The two sides depend only on this package, not on each
@@ -30,8 +30,8 @@
 //  1. Replies are sent in the order in which they were appended.
 //  2. A Session that returned Full, Yield, More or Park is called again. After it returned Close or
 //     Cut, only its Close method is called.
-//  3. Feed makes progress, returns More, or returns Full with an Out.Barrier that has not been
-//     passed, so netio never spins on it.
+//  3. Each call of Feed makes progress, returns More, or returns Full with an Out.Barrier that has not been passed. So
+//     netio never calls Feed in a busy loop.
 //  4. A connection's pending output is at most Out.Cap plus one reply.
 //  5. Datagrams keeps no state from one datagram to the next.
 //  6. Until Out.Barrier has been passed, the connection is neither written nor read, and its

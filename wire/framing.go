@@ -3,14 +3,14 @@ package wire
 import "sync"
 
 const (
-	// recordMax is the most output in one TLS record.
+	// recordMax is the maximum plaintext size of one TLS record.
 	recordMax = 16 << 10
 	// framingEnds is the number of recent writes whose end positions a Framing remembers.
 	framingEnds = 64
 )
 
 // A Framing maps a connection's plaintext output to the bytes of the TLS records that carry it. The connection's loop
-// reports both, and any goroutine may query it.
+// reports both byte counts, and any goroutine may query the Framing.
 type Framing struct {
 	mu     sync.Mutex
 	total  FramingOffset
@@ -18,17 +18,18 @@ type Framing struct {
 	writes uint
 }
 
-// A FramingOffset is a position in a connection's records, and in its output.
+// A FramingOffset is one position in a connection's stream, counted both in bytes of TLS records and in bytes of
+// plaintext output.
 type FramingOffset struct{ Sealed, Output uint64 }
 
-// AddSealed counts the bytes of records, before the socket gets them.
+// AddSealed counts n bytes of TLS records. It is called before they are written to the socket.
 func (f *Framing) AddSealed(n int) {
 	f.mu.Lock()
 	f.total.Sealed += uint64(n)
 	f.mu.Unlock()
 }
 
-// AddOutput counts output whose records have all been counted.
+// AddOutput counts n bytes of plaintext output. AddSealed must already have counted all records that carry them.
 func (f *Framing) AddOutput(n int) {
 	f.mu.Lock()
 	if f.total.Output += uint64(n); f.ends != nil {
@@ -48,8 +49,9 @@ func (f *Framing) Begin() FramingOffset {
 	return f.total
 }
 
-// Readable returns how much output a peer can decrypt after it has received sealed bytes of records. The result is
-// exact at the end of a recent write. Otherwise it is a lower bound, because a partial record yields nothing.
+// Readable returns how much output a peer can decrypt after it has received the given number of bytes of TLS records.
+// The result is exact at the end of a recent write. Otherwise it is a lower bound, because a partial record yields
+// nothing.
 func (f *Framing) Readable(sealed uint64) (output uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

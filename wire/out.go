@@ -17,7 +17,7 @@ const PinMin = 16 << 10
 //
 // The zero value is ready for use, with no cap.
 type Out struct {
-	Buf []byte // copied bytes; pins records where pinned memory is inserted
+	Buf []byte // copied bytes; the field `pins` records where pinned memory is inserted
 
 	// NowMS is the time of this wake-up: milliseconds since the Unix epoch at
 	// process start plus monotonic time, so that it never runs backwards.
@@ -71,8 +71,8 @@ type Mark struct{ buf, pins int }
 // Mark returns the current end of the output.
 func (o *Out) Mark() Mark { return Mark{len(o.Buf), len(o.pins)} }
 
-// Rewind removes everything queued since m, but leaves Barrier unchanged. None of it may have been written, so a mark
-// is valid only until the session returns to netio.
+// Rewind removes everything queued since m, but leaves Barrier unchanged. The removed output must still be unwritten,
+// so a mark is valid only until the session returns to netio.
 func (o *Out) Rewind(m Mark) {
 	for _, p := range o.pins[m.pins:] {
 		o.release(p)

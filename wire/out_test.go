@@ -15,15 +15,15 @@ type owner struct{ released map[uint64]int }
 
 func (o *owner) Release(token uint64) { o.released[token]++ }
 
-// model is an Out together with what it must hold.
+// model is an Out together with its expected content.
 type model struct {
 	t     *testing.T
 	out   *Out
 	want  []byte // all that was queued
-	done  int    // bytes of want that were written
+	done  int    // how many bytes of `want` were written
 	after uint64 // the barrier of the pending output
 	owner *owner
-	ends  []int // by token: where in want the piece ends
+	ends  []int // indexed by token: the offset in `want` at which the piece ends
 }
 
 func newModel(t *testing.T) *model {
@@ -122,7 +122,7 @@ func TestAdvanceAtEveryByte(t *testing.T) {
 				m.advance(second)
 				m.advance(total - first - second)
 				m.allReleased()
-				m.own("again") // an Out that ran empty starts over
+				m.own("again") // an Out that has been emptied can be reused
 				m.pin("and again")
 				m.check()
 			}
@@ -149,13 +149,13 @@ func TestMoveToAtEveryByte(t *testing.T) {
 	}
 }
 
-// moveFrom appends the pending output of from to m.
+// moveFrom appends another model's pending output to m.
 func (m *model) moveFrom(from *model, written int) {
 	m.t.Helper()
 	from.out.MoveTo(m.out)
 	m.want = append(m.want, from.want[written:]...)
 	if from.out.Len() != 0 {
-		m.t.Fatalf("%d bytes stayed behind", from.out.Len())
+		m.t.Fatalf("%d bytes were left behind", from.out.Len())
 	}
 	m.check()
 	from.own("reused")
@@ -254,7 +254,7 @@ func TestPiecesWithOneOwner(t *testing.T) {
 	out.Pin([]byte("last"), o, 7)
 	out.Advance(8)
 	if len(o.released) != 0 {
-		t.Error("released while a byte waits")
+		t.Error("released while a byte is still unwritten")
 	}
 	out.Advance(1)
 	if o.released[7] != 1 {

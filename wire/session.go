@@ -47,9 +47,10 @@ const (
 // A Session is the protocol state of one client connection. It does no I/O, starts no goroutine and never blocks,
 // except briefly on a shard's lock.
 type Session interface {
-	// Feed passes the unconsumed input to the session, and returns how many bytes it consumed. The rest is passed again
-	// later, followed by any new input. in is borrowed until Feed returns. If Feed sets an Out.Barrier that has not
-	// been passed, the action in next is delayed until it is; only the call of Close is not delayed.
+	// Feed passes the unconsumed input to the session, and returns how many bytes the session consumed. The rest is
+	// passed again later, followed by any new input. The input slice is borrowed until Feed returns. If Feed sets an
+	// Out.Barrier that has not been passed, the returned action is delayed until the barrier is passed. The method
+	// Close may still be called meanwhile.
 	Feed(in []byte, out *Out) (n int, next Next)
 
 	// Body appends to dst the buffers that should receive the next input bytes unparsed, in order and up to dst's
@@ -135,10 +136,10 @@ type Interrupting interface {
 type Buffering interface {
 	Session
 	// OutputBudget returns the budget that buffered output is charged to. If it returns nil, the session is not fed
-	// while its output is blocked, like any other.
+	// while its output is blocked, like an ordinary Session.
 	OutputBudget() *Budget
-	// OutputWaits is called with the number of unwritten bytes: when it grows, on ticks, and with 0 once all are
-	// written. If it returns false, the connection is closed at once.
+	// OutputWaits is called with the number of unwritten bytes whenever that number grows, on ticks, and with 0 once
+	// all bytes are written. If it returns false, the connection is closed at once.
 	OutputWaits(bytes, nowMS int64) bool
 	// OutputDropped reports that the connection is being closed because the budget is used up and the
 	// client does not read.

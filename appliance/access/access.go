@@ -25,9 +25,9 @@ type Door struct {
 	Login bool // some of its data or commands need a login
 	Open  bool // a client can administer it without a login, or could have created a login for itself
 
-	// Of memcache and Redis:
+	// These fields apply only to memcache and Redis.
 	PrivateKeys bool // some of its keys need a login
-	PublicKeys  bool // some need none
+	PublicKeys  bool // some of its keys need no login
 }
 
 // Doors describes all ports of a node.
@@ -40,17 +40,17 @@ type Asset uint8
 const (
 	Node  Asset = iota // the process, its memory limit and its settings
 	Items              // memcache's items
-	Keys               // Redis's keys, and those items
+	Keys               // Redis's keys, and memcache's items too
 )
 
 // guardians are the ports whose logins protect each asset.
 var guardians = [...][]Port{Node: {Memcache, Redis, MySQL, Admin}, Items: {Memcache}, Keys: {Memcache, Redis}}
 
-// Check returns an error if a port's clients would get around another port's login by using an asset.
+// Check returns an error if access to the asset would let the clients of port `from` bypass another port's login.
 func (d Doors) Check(from Port, asset Asset) error {
 	for _, other := range guardians[asset] {
 		if d[from].Open && other != from && d[other].Login && (asset == Node || d[other].PrivateKeys) {
-			return fmt.Errorf("%s needs a login, and %s has been open since the start; close what panda status lists as open, for example with panda secure, and restart the node; see docs/security.md", other, from)
+			return fmt.Errorf("%s needs a login, but %s has accepted clients without one since startup; require a login on each port that panda status lists as open, for example with panda secure, and restart the node; see docs/security.md", other, from)
 		}
 	}
 	return nil

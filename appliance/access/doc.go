@@ -6,9 +6,9 @@
 //
 // # Adding a port, a route or an administrative command
 //
-// access.Doors.Check keeps an open port from getting around the logins of the others. A route names its check in
-// admin.Server.routes, and a command is refused until it is declared harmless. appliance/doorlist_linux_test.go fails
-// until it lists the new one.
+// access.Doors.Check keeps an open port from bypassing the logins of the others. Each route declares its check in
+// admin.Server.routes, and a command is refused until it is declared harmless. The test in
+// appliance/doorlist_linux_test.go fails until you add the new port, route or command to its lists.
 //
 // # Invariants
 //
@@ -16,6 +16,7 @@
 //  2. A port is judged as a whole, not by the client that asks: a client that administers an open port can create an
 //     account there, and log in to it. For the same reason a port that strangers could administer counts as open
 //     until the next start.
-//  3. Something new is refused until it is declared harmless. That holds for the routes of appliance/admin and for the
+//  3. A new route or command is refused until it is declared harmless. That holds for the routes of appliance/admin and
+//     for the
 //     administrative commands of wire/memcache and wire/redis.
 package access

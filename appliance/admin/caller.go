@@ -25,7 +25,7 @@ const guessDelay = 100 * time.Millisecond
 
 type (
 	callerKey   struct{} // the function that returns the client's user
-	passwordKey struct{} // the request has the port's password
+	passwordKey struct{} // marks a request that has the port's password
 )
 
 // withCaller prepares the lookup of a connection's user, which is made at most once.
@@ -62,7 +62,8 @@ func (s *Server) identify(r *http.Request) *http.Request {
 	return r.WithContext(context.WithValue(r.Context(), passwordKey{}, true))
 }
 
-// checkUser returns an error, which continues a sentence, unless root or the node's own user has made a request.
+// checkUser returns an error unless the request comes from root or the node's own user. The error's text is meant to
+// complete the caller's sentence.
 func checkUser(r *http.Request) error {
 	user := r.Context().Value(callerKey{}).(func() (int, error))
 	uid, err := user()
@@ -76,8 +77,8 @@ func checkUser(r *http.Request) error {
 	return nil
 }
 
-// CheckOwner returns an error, which continues a sentence, unless a request comes from root or the node's own user, or
-// has the port's password.
+// CheckOwner returns an error unless the request comes from root or the node's own user, or has the port's password.
+// The error's text is meant to complete the caller's sentence.
 func CheckOwner(r *http.Request) error {
 	if r.Context().Value(passwordKey{}) != nil {
 		return nil
@@ -87,7 +88,7 @@ func CheckOwner(r *http.Request) error {
 
 func admitAll(*http.Request) error { return nil }
 
-// admitPrivate guards whatever would get around the login of another port.
+// admitPrivate guards the routes that could bypass another port's login.
 func (s *Server) admitPrivate(r *http.Request) error {
 	if s.source.Commands == Anyone || !s.source.doors().HasLogin() {
 		return nil

@@ -15,7 +15,7 @@ import (
 // collector converts a statistics snapshot to metrics. Each scrape takes one snapshot.
 type collector struct {
 	server  *Server
-	metrics []*prometheus.Desc // of memcached, row by row
+	metrics []*prometheus.Desc // one for each entry of the table memcached
 
 	up, version, build, memory, hold, scrape *prometheus.Desc
 
@@ -28,7 +28,7 @@ type collector struct {
 func (s *Server) metrics() http.Handler {
 	registered := promhttp.HandlerFor(s.registry(), promhttp.HandlerOpts{
 		ErrorHandling:      promhttp.HTTPErrorOnError,
-		DisableCompression: true, // it never leaves the host
+		DisableCompression: true, // the response never leaves the host
 	})
 	scrapes := make(chan struct{}, scrapesMax)
 	return http.TimeoutHandler(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -39,7 +39,7 @@ func (s *Server) metrics() http.Handler {
 			http.Error(w, "too many scrapes at once", http.StatusServiceUnavailable)
 			return
 		}
-		r.Header.Set("Accept", "text/plain") // the format of what follows
+		r.Header.Set("Accept", "text/plain") // Source.Metrics appends text in this format
 		registered.ServeHTTP(w, r)
 		if s.source.Metrics == nil {
 			return

@@ -25,8 +25,8 @@
 //     cannot send.
 //  2. A scrape takes the same short locks as the stats command, on its own thread, so no event loop
 //     waits for it. At most two scrapes run at once.
-//  3. /healthz returns 200 only while the node accepts clients. A node that can still serve reads passes it, so that no
-//     probe restarts or removes one unless the operator has chosen /healthz/writes.
+//  3. /healthz returns 200 only while the node accepts clients. A node that can only serve reads also passes, so that
+//     no probe restarts or removes that node unless the operator has chosen /healthz/writes.
 //  4. Every route names its check (routes.go). Once any port of the node has a login, only figures are public, and
 //     the rest needs root, the node's user or the port's password (caller.go).
 //

@@ -16,6 +16,6 @@ func TestFlashMetrics(t *testing.T) {
 		}
 	}
 	if _, text := get(t, start(t, source()), "/metrics"); strings.Contains(text, "panda_flash") {
-		t.Error("metrics of a tier that is not there")
+		t.Error("there are flash metrics although there is no flash tier")
 	}
 }

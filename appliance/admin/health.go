@@ -8,11 +8,11 @@ import (
 	"time"
 )
 
-// refusalLasts is how long memory counts as full after a reading has shown a new refusal. The console takes a reading at
-// least that often.
+// refusalLasts is how long memory counts as full after the statistics have shown a newly refused write. The console
+// reads the statistics at least that often.
 const refusalLasts = 10 * time.Second
 
-// refusals remembers when the count of writes that found no memory has last risen.
+// refusals records when a write was last refused for lack of memory.
 type refusals struct {
 	mu    sync.Mutex
 	count uint64

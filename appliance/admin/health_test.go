@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-func TestARefusalCountsForAWhile(t *testing.T) {
+func TestRefusedWriteMarksMemoryFullTemporarily(t *testing.T) {
 	var r refusals
 	for _, c := range []struct {
 		second int64

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
-// from identifies the statistics command that reports a metric's row.
+// The type `from` identifies the statistics command that reports a metric's row.
 type from uint8
 
 const (
@@ -31,7 +31,7 @@ type metric struct {
 	name   string // without memcached_
 	kind   prometheus.ValueType
 	from   from
-	key    string // of the row; "-" before another one subtracts it
+	key    string // the row's name; it may be followed by the names of rows to subtract, each prefixed with "-"
 	labels string // the space-separated values of further labels
 	help   string
 }
@@ -231,7 +231,7 @@ func (c classes) add(name, value string) bool {
 	return true
 }
 
-// value returns a metric's value. As in the exporter, a missing row gives none.
+// value returns a metric's value. As in the exporter, a metric has no value if its row is missing.
 func (m *metric) value(r rows) (v float64, ok bool) {
 	for i, key := range strings.Fields(m.key) {
 		sign := 1.0

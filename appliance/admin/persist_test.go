@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/status"
 )
 
-// kept is a source of a keyspace that is kept.
+// kept returns a Source for a node with a persistent keyspace.
 func kept() Source {
 	from := source()
 	from.Persist = func() *status.Persist {
@@ -51,13 +51,13 @@ func TestPersistMetrics(t *testing.T) {
 		}
 	}
 	if !strings.Contains(text, "\npanda_persist_snapshot_age_seconds 1.") {
-		t.Error("a snapshot of 1970 has no age")
+		t.Error("a snapshot from 1970 is reported without an age")
 	}
 	if t.Failed() {
 		t.Log(text)
 	}
 	if _, text := get(t, start(t, source()), "/metrics"); strings.Contains(text, "panda_persist") {
-		t.Error("metrics of a keyspace that is not kept")
+		t.Error("there are persistence metrics although the keyspace is not persistent")
 	}
 	if _, text := get(t, start(t, kept()), "/status"); !strings.Contains(text, `"persist":{"mode":"log","fsync":"always","pending_bytes":1,`) {
 		t.Errorf("%s", text)
@@ -82,7 +82,7 @@ func post(t *testing.T, s *Server, header, value string) *http.Response {
 	return reply
 }
 
-// snapshotLines are those of an answer to the end.
+// snapshotLines reads the lines of a response until it ends.
 func snapshotLines(t *testing.T, reply *http.Response) (list []status.SnapshotLine) {
 	t.Helper()
 	for lines := bufio.NewScanner(reply.Body); lines.Scan(); {
@@ -110,7 +110,7 @@ func TestSnapshot(t *testing.T) {
 		if reply.StatusCode != http.StatusOK {
 			t.Fatal(reply.Status)
 		}
-		first, err := bufio.NewReader(reply.Body).ReadString('\n') // before it is done
+		first, err := bufio.NewReader(reply.Body).ReadString('\n') // this line arrives before the snapshot is done
 		if err != nil || first != `{"done_items":1,"of_items":4}`+"\n" {
 			t.Errorf("%q, %v", first, err)
 		}
@@ -130,8 +130,8 @@ func TestSnapshot(t *testing.T) {
 	}
 }
 
-// TestSnapshotIsRefused to web pages, to who comes while one is taken, and where
-// nothing is kept.
+// TestSnapshotIsRefused checks that a snapshot request is refused if it comes from a web page, if a snapshot is already
+// running, or if persistence is off.
 func TestSnapshotIsRefused(t *testing.T) {
 	busy := kept()
 	busy.TakeSnapshot = func() (<-chan error, error) { return nil, ErrBusy }
@@ -153,7 +153,7 @@ func TestSnapshotIsRefused(t *testing.T) {
 		}
 	}
 	if got, _ := do(t, s, "POST", status.SnapshotPath, "evil.example"); got != 403 {
-		t.Errorf("under another name: %d", got)
+		t.Errorf("with a foreign host name: status %d", got)
 	}
 	s.Detach()
 	check(s, status.SnapshotHeader, 503, "the node is stopping")
@@ -173,14 +173,14 @@ func TestSnapshotOutlivesTimeouts(t *testing.T) {
 	t.Cleanup(func() { s.Close() })
 	reply := post(t, s, status.SnapshotHeader, status.SnapshotValue)
 	r := bufio.NewReader(reply.Body)
-	for range 4 { // four times the bound
+	for range 4 { // four times the timeout
 		if _, err := r.ReadString('\n'); err != nil {
 			t.Fatal(err)
 		}
 	}
 	select {
 	case result <- nil:
-	case <-time.After(patience): // of a failure only
+	case <-time.After(patience): // reached only if the test fails
 		t.Fatal("the handler has stopped waiting for the snapshot")
 	}
 	if last, err := r.ReadString('\n'); err != nil || !strings.Contains(last, `"done":true`) {

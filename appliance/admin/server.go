@@ -18,13 +18,13 @@ import (
 )
 
 const (
-	connectionsMax = 64               // scrapers, a profile or two, and up to six for each browser; each is two goroutines
-	headerMax      = 16 << 10         // a password and a session's token fit
+	connectionsMax = 64               // enough for scrapers, a profile or two, and six per browser; each connection uses two goroutines
+	headerMax      = 16 << 10         // large enough for a password and a session token
 	headerTimeout  = 5 * time.Second  // for a client that connects and sends nothing
 	readTimeout    = 10 * time.Second // of a body
 	writeTimeout   = 2 * time.Minute  // the longest profile
-	idleTimeout    = 2 * time.Minute  // a scraper comes every minute at the latest
-	scrapesMax     = 2                // concurrent: a redundant pair of Prometheus servers
+	idleTimeout    = 2 * time.Minute  // scrapers connect at least once a minute
+	scrapesMax     = 2                // concurrent scrapes; enough for a redundant pair of Prometheus servers
 	readingsMax    = 2                // concurrent requests for /status; further ones wait
 	scrapeTimeout  = 10 * time.Second // Prometheus's own default
 )
@@ -46,7 +46,7 @@ type Server struct {
 	readings chan struct{} // a semaphore for readings in progress
 
 	scraped      atomic.Pointer[status.Reading] // memcache's figures at the last scrape
-	metricsBytes atomic.Int64                   // room for Source.Metrics, from the last scrape
+	metricsBytes atomic.Int64                   // the buffer size for Source.Metrics, based on the last scrape
 
 	refusals refusals
 
@@ -54,7 +54,7 @@ type Server struct {
 	detached bool
 }
 
-// Listen binds a loopback address, host:port. Start makes it answer.
+// Listen binds a loopback address, given as host:port. The server answers requests only after Start.
 func Listen(address string, source Source, logger *slog.Logger) (*Server, error) {
 	return ListenBy(net.Listen, address, source, logger)
 }
@@ -125,7 +125,7 @@ func (s *Server) Close() error {
 	return errors.Join(err, closed(s.listener.Close())) // Serve may never have begun
 }
 
-// closed ignores the error of closing twice.
+// closed returns err, or nil if err only reports a second close.
 func closed(err error) error {
 	if errors.Is(err, net.ErrClosed) {
 		return nil
@@ -171,8 +171,8 @@ func loopback(host string) bool {
 	return host == "localhost" || err == nil && ip.Unmap().IsLoopback()
 }
 
-// whileAttached answers 503 once the node stops. A scrape that comes just before
-// is stopped by the collector.
+// whileAttached answers 503 once the node is stopping. If the node begins to stop just after this check, the collector
+// rejects the scrape.
 func (s *Server) whileAttached(next http.Handler) http.Handler {
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if err := s.ask(func() {}); err != nil {

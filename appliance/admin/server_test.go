@@ -20,7 +20,7 @@ import (
 
 const patience = 20 * time.Second
 
-// full is a snapshot with every row that a metric is made of: the n-th says n.
+// full returns a statistics snapshot with every row that a metric uses. The n-th row has the value n.
 func full() memcache.Snapshot {
 	s := memcache.Snapshot{General: []memcache.Stat{{Name: "version", Value: "1.6.45"}}}
 	n := 0
@@ -51,7 +51,7 @@ func full() memcache.Snapshot {
 	return s
 }
 
-// source is a node that answers.
+// source returns a Source for a running node.
 func source() Source {
 	return Source{
 		Version:  "0.0",
@@ -115,8 +115,8 @@ func TestMemoryWhileItShrinks(t *testing.T) {
 	}
 }
 
-// TestEveryNameOfTheExporter: testdata/exporter-names.txt lists what
-// prometheus/memcached_exporter shows of a server without proxy.
+// TestEveryNameOfTheExporter compares the metric names with testdata/exporter-names.txt, which lists what
+// prometheus/memcached_exporter reports for a server without a proxy.
 func TestEveryNameOfTheExporter(t *testing.T) {
 	list, err := os.ReadFile("testdata/exporter-names.txt")
 	if err != nil {
@@ -142,7 +142,7 @@ func TestEveryNameOfTheExporter(t *testing.T) {
 			continue // which it forgot
 		}
 		if !strings.Contains(known, "\nmemcached_"+memcached[i].name+"\n") {
-			t.Errorf("memcached_%s is no name of the exporter", memcached[i].name)
+			t.Errorf("memcached_%s is not one of the exporter's names", memcached[i].name)
 		}
 	}
 }
@@ -174,7 +174,7 @@ func TestValues(t *testing.T) {
 		}
 	}
 	if strings.Contains(text, "lru_crawler_sleep") {
-		t.Error("settings of a crawler that is off")
+		t.Error("the crawler's settings are shown although the crawler is off")
 	}
 	if t.Failed() {
 		t.Log(text)
@@ -243,10 +243,10 @@ func TestDetachWaits(t *testing.T) {
 	}
 	close(go1)
 	if <-detached {
-		t.Error("Detach returned before the scrape had asked")
+		t.Error("Detach returned before the scrape had read the source")
 	}
 	if status := <-scraped; status != http.StatusOK {
-		t.Errorf("the scrape that was under way: %d", status)
+		t.Errorf("the scrape in progress got status %d", status)
 	}
 }
 
@@ -274,7 +274,7 @@ func TestRefusals(t *testing.T) {
 	}
 }
 
-// TestHealthChecksWithoutHost: load balancers ask in HTTP/1.0, with no Host.
+// TestHealthChecksWithoutHost checks HTTP/1.0 requests without a Host header, which load balancers send.
 func TestHealthChecksWithoutHost(t *testing.T) {
 	c, err := net.Dial("tcp", start(t, source()).Addr().String())
 	if err != nil {
@@ -332,15 +332,15 @@ func TestConnectionLimit(t *testing.T) {
 	first, second := <-accepted, <-accepted
 	select {
 	case <-accepted:
-		t.Fatal("a third connection, though two is the limit")
+		t.Fatal("a third connection was accepted although the limit is two")
 	default:
 	}
 	first.Close()
-	first.Close() // gives no second place back
+	first.Close() // a second Close must not free another slot
 	third := <-accepted
 	l.Close()
 	if err := <-ended; err == nil {
-		t.Error("Accept goes on after Close")
+		t.Error("Accept still blocks after Close")
 	}
 	second.Close()
 	third.Close()
@@ -363,7 +363,7 @@ func TestCloseBeforeStart(t *testing.T) {
 	l.Close()
 }
 
-func TestIndexNamesWhatThereIs(t *testing.T) {
+func TestIndexListsRoutes(t *testing.T) {
 	s := start(t, source())
 	_, page := get(t, s, "/")
 	for _, part := range strings.Split(page, `href="`)[1:] {

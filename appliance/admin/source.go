@@ -15,17 +15,18 @@ import (
 // Source gives the server access to a node. Its functions may be called on any goroutine, until Detach.
 type Source struct {
 	Version    string                   // of panda
-	Snapshot   func() memcache.Snapshot // what the statistics commands say; nil, like Memory, in a process without keys
+	Snapshot   func() memcache.Snapshot // returns the output of the statistics commands; Snapshot and Memory are nil in a process without a keyspace
 	Memory     func() slab.Stats        // of the store
-	Histograms func() []Histogram       // of times; nil: none
+	Histograms func() []Histogram       // latency histograms; may be nil
 	Transport  func() wire.Transport    // TLS and UDP counters, which the exporter lacks; nil: none
 	Status     func(r *status.Reading)  // adds the figures that statistics commands lack
 	Persist    func() *status.Persist   // nil: the keyspace is not persistent
-	Archive    func() []status.Archive  // nil, or empty: there is none
-	Flash      func() Flash             // of a second tier; nil: there is none
-	Health     func() error             // nil: clients are served
+	Archive    func() []status.Archive  // nil or an empty result: there is no archive
+	Flash      func() Flash             // the flash tier's figures; nil without one
+	Health     func() error             // returns nil while clients are served
 
-	// Metrics appends the series that the Prometheus library does not write. r has memcache's figures. nil: none.
+	// Metrics appends the series that the Prometheus library does not write. r has memcache's figures. Metrics may be
+	// nil.
 	Metrics func(dst []byte, r *status.Reading) []byte
 	// History samples the node every few seconds for the console's graphs, even while no console is open.
 	History bool
@@ -36,29 +37,29 @@ type Source struct {
 	// without a cluster.
 	Cluster http.Handler
 
-	// Doors describes the logins of the node's ports; nil: none has one.
+	// Doors describes the logins of the node's ports. If it is nil, no port requires a login.
 	Doors func() access.Doors
 	// Commands is admin.cluster_commands: Anyone, Owner, or anything else for the default.
 	Commands string
-	// Password returns the port's own password. If it is nil, or returns nil, there is none.
+	// Password returns the admin port's password. The port has no password if the function is nil or returns nil.
 	Password func() *string
-	// TLS lets the port answer HTTPS, too; nil: it does not.
+	// TLS lets the port answer HTTPS as well as HTTP. It may be nil.
 	TLS *tls.Config
 
-	// TakeSnapshot starts a snapshot. The channel delivers the result, even if the node stops. It returns ErrBusy if a
-	// snapshot is already running, and is nil without persistence.
+	// TakeSnapshot starts a snapshot, or returns ErrBusy if one is already running. The channel delivers the result,
+	// even if the node stops. TakeSnapshot is nil without persistence.
 	TakeSnapshot func() (<-chan error, error)
 }
 
 // Flash holds the figures of the flash tier that memcached's statistics lack.
 type Flash struct {
-	DebtBytes int64 // of full pages: dead values, padding and gaps
-	DebtPages int64 // that wait for compaction
+	DebtBytes int64 // dead values, padding and gaps in full pages
+	DebtPages int64 // pages that wait for compaction
 }
 
 // Histogram is a distribution of durations since the start.
 type Histogram struct {
-	Name   string    // of the metric, in seconds
+	Name   string    // the metric's name; its unit is seconds
 	Help   string    //
 	Bounds []float64 // upper bounds of the buckets, rising
 	Counts []uint64  // not cumulative; the extra last one counts longer durations

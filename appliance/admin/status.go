@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache"
 )
 
-// readingOf returns what memcache's statistics commands say.
+// readingOf converts the output of memcache's statistics commands to a status.Reading.
 func readingOf(snapshot *memcache.Snapshot) status.Reading {
 	t := status.Tables{General: status.Rows{}, Items: status.Rows{}, Slabs: status.Rows{}, Settings: status.Rows{}}
 	for _, row := range snapshot.General {

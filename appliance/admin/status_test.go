@@ -42,7 +42,7 @@ func TestStatus(t *testing.T) {
 	}
 	s.Detach()
 	if code, text := get(t, s, "/status"); code != http.StatusServiceUnavailable || text != "the node is stopping\n" {
-		t.Errorf("once the node stops: %d %q", code, text)
+		t.Errorf("while the node is stopping: %d %q", code, text)
 	}
 }
 

@@ -18,7 +18,7 @@ import (
 // An Archive is a directory that an Archiver writes or has written.
 type Archive struct {
 	Dir  string
-	text string // of its file ARCHIVE
+	text string // the contents of the file ARCHIVE
 }
 
 // OpenArchive opens an archive. The error wraps fs.ErrNotExist if the directory is not an archive.
@@ -44,7 +44,7 @@ type Period struct {
 	From, Through time.Time
 }
 
-// String names the first and the last whole second.
+// String formats the period as its first and last whole second.
 func (p Period) String() string {
 	from := p.From.Add(time.Second - 1).Truncate(time.Second)
 	if from.After(p.Through) {
@@ -53,8 +53,8 @@ func (p Period) String() string {
 	return formatTime(from) + " to " + formatTime(p.Through)
 }
 
-// choose returns, for each slot, the newest series that covers a time, or nil if some slot has none. For a time during
-// a copy of the tables it prefers the previous series, because only that one records commit times then.
+// choose returns, for each slot, the newest series that covers time t, or nil if some slot has none. If t falls within
+// a copy of the tables, it prefers the previous series, because only that series has commit times for the period.
 func (l *listing) choose(part string, t time.Time) map[*series][]uint16 {
 	chosen, taken, left := map[*series][]uint16{}, make([]bool, slotsOf(part)), slotsOf(part)
 	for i, s := range slices.Backward(l.all) {
@@ -169,8 +169,8 @@ func (a *Archive) Restore(ctx context.Context, to Destination, p *Progress) (_ R
 	return r.Restored, err
 }
 
-// writeOwnerFile lets the restored data continue the archive, except for a part that was not restored. Such a part
-// would be archived as empty, and retention would eventually delete the real data.
+// writeOwnerFile lets a node that runs on the restored data continue the archive. It excludes any part that was not
+// restored, because that part would be archived as empty, and retention would eventually delete the real data.
 func (r *restorer) writeOwnerFile(a *Archive) error {
 	if r.Tables {
 		if err := durable.WriteFile(filepath.Join(r.staging, tablesDir, OwnerFile), []byte(a.text), fileMode); err != nil || r.to.TablesOnTop {
@@ -187,8 +187,8 @@ func (r *restorer) writeOwnerFile(a *Archive) error {
 	return durable.WriteFile(filepath.Join(r.staging, OwnerFile), []byte(text), fileMode)
 }
 
-// RestoreLive is Backup.RestoreLive with the keys of a time, or with the latest ones if that is zero. It needs temporary
-// files.
+// RestoreLive is like Backup.RestoreLive, but restores the keys as of time t, or the latest keys if t is zero. It needs
+// temporary files.
 func (a *Archive) RestoreLive(ctx context.Context, t time.Time, dial Dialer, overwrite bool, p *Progress) (result Restored, err error) {
 	r := &restorer{ctx: ctx, progress: p}
 	keys, t, err := r.find(a, keysPart, t)

@@ -25,7 +25,7 @@ func writeTestFile(t *testing.T, name string, content []byte) {
 	}
 }
 
-// withSums gives each line its checksum, so that the fuzzer gets past those.
+// withSums gives each line its checksum, so that the fuzzer's input passes the checksum test.
 func withSums(text []byte) (journal []byte) {
 	for line := range bytes.SplitSeq(text, []byte("\n")) {
 		journal = fmt.Appendf(journal, "%08x %s\n", crc32.Checksum(line, castagnoli), line)
@@ -83,7 +83,7 @@ func FuzzManifest(f *testing.F) {
 	})
 }
 
-// FuzzChanges splits any log of keys into key files. One record gets a right checksum.
+// FuzzChanges splits an arbitrary log of keys into key files. One record is given a correct checksum.
 func FuzzChanges(f *testing.F) {
 	set := record.Append(nil, &record.Record{Kind: record.KindSet, Stamp: 1 << 14, DB: databaseTable, Key: []byte("k"), Value: []byte{1, 0}})
 	var log bytes.Buffer

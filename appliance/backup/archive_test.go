@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// nextSecond waits until the archive has a second that follows all that was done, and returns it.
+// nextSecond waits until the archive covers a whole second later than all changes so far, and returns that second.
 func (n *node) nextSecond() string {
 	n.awaitArchived(time.Now())
 	at := time.Now().Add(time.Second)
@@ -19,7 +19,7 @@ func (n *node) nextSecond() string {
 	return at.Format(time.DateTime)
 }
 
-func TestArchiveHasAllThatAKeyspaceHas(t *testing.T) {
+func TestArchiveRestoresWholeKeyspace(t *testing.T) {
 	t.Parallel()
 	root := t.TempDir()
 	at := func(name string) string { return filepath.Join(root, name) }
@@ -35,7 +35,7 @@ func TestArchiveHasAllThatAKeyspaceHas(t *testing.T) {
 	before := n.nextSecond()
 	r.Pipeline([]string{"FLUSHALL"}, []string{"SET", "last", "1"}, library("late"), []string{"ACL", "SETUSER", "late"})
 	memcache("flush_all", 1)
-	if !testenv.Long() { // a stop archives the rest, but gives that only two seconds
+	if !testenv.Long() { // a clean stop archives the remaining changes, but allows only two seconds for that
 		n.awaitArchived(time.Now())
 	}
 	n.stop()
@@ -53,7 +53,7 @@ func TestArchiveHasAllThatAKeyspaceHas(t *testing.T) {
 		t.Errorf("the users are %s", users)
 	}
 	if out := panda(t, 0, "restore", at("archive"), "--live", "--overwrite", "--until", "end", "--pid", restored.id); !strings.Contains(out, "restored 1 keys") {
-		t.Errorf("after a clean stop, the end of the archive gives: %s", out)
+		t.Errorf("after a clean stop, a restore to the end of the archive gives: %s", out)
 	}
 	wantRefusal(t, "the nearest that it has", "restore", at("archive"), "--data", at("refused"), "--until", time.Now().Add(time.Hour).Format(time.DateTime))
 	panda(t, 64, "restore", at("archive"), "--data", at("refused"))
@@ -81,7 +81,7 @@ func TestArchiveReportsFailuresAndDamage(t *testing.T) {
 	awaitMetric(`failing{part="tables"} 1`)
 	run("PURGE BINARY LOGS TO 'mysql-bin.000003'; INSERT INTO d.t VALUES (3)")
 	if log, _ := os.ReadFile(n.log); !strings.Contains(string(log), "archiving failed") || !strings.Contains(n.get("/status"), "is a directory") {
-		t.Errorf("the log or the status lacks the failure: %s", n.get("/status"))
+		t.Errorf("the log or the status does not report the failure: %s", n.get("/status"))
 	}
 	must(t, os.Remove(obstacle))
 	n.awaitArchived(time.Now())

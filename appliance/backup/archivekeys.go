@@ -44,7 +44,7 @@ func (a *Archiver) archiveKeys(ctx context.Context, j *job) (err error) {
 		case !r.Through.IsZero():
 			err = w.commit(r.Through)
 		default:
-			if r.Keys != nil && w.from.IsZero() { // it follows the scan
+			if r.Keys != nil && w.from.IsZero() { // the first keyState marks the end of the scan
 				w.from = r.Keys.Time
 			}
 			err = w.add(kind, payload)
@@ -55,8 +55,8 @@ func (a *Archiver) archiveKeys(ctx context.Context, j *job) (err error) {
 	}
 }
 
-// endOfEarlierKeys returns where the previous process stopped archiving. Only the first job gets that time, so that the
-// next job scans instead if the data folder cannot be read.
+// endOfEarlierKeys returns the time at which the previous process stopped archiving. Only the first job gets that time,
+// so if the data folder cannot be read, the next job falls back to a scan.
 func (a *Archiver) endOfEarlierKeys(j *job) time.Time {
 	if a.triedHistory.Swap(true) || a.service.table() != nil {
 		return time.Time{}
@@ -73,7 +73,7 @@ type changesWriter struct {
 	dir       string
 	job       *job
 	from      time.Time
-	through   time.Time // of the last entry
+	through   time.Time // the Through time of the last journal entry
 	file      *os.File  // nil until the first frame
 	out       *bufio.Writer
 	extent    extent
@@ -101,7 +101,7 @@ func (w *changesWriter) commit(through time.Time) error {
 	if w.from.IsZero() {
 		return errProtocol
 	}
-	if through.Before(w.through.Add(-clockStepMin)) { // by the clock of the keys' node
+	if through.Before(w.through.Add(-clockStepMin)) { // the times come from the clock of the node that owns the keys
 		w.job.archiver.clock.endEra(w.job.era)
 	}
 	w.through = through

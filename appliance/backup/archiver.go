@@ -21,10 +21,11 @@ import (
 )
 
 const (
-	// superviseEvery limits how long a slot has no job after its owner has changed.
+	// superviseEvery is the supervisor's interval. It limits how long a slot goes unarchived after its owner has
+	// changed.
 	superviseEvery = 100 * time.Millisecond
 	retryPauseMin  = 500 * time.Millisecond
-	// finishWaitMax is how long a job may take for its last entry.
+	// finishWaitMax is how long a job may take to write its last journal entry.
 	finishWaitMax = 2 * time.Second
 	// behindMax is how long a job may be without progress before that counts as a failure.
 	behindMax  = time.Minute
@@ -43,7 +44,7 @@ const (
 type ArchiveOptions struct {
 	Dir         string
 	DataDir     string // holds OwnerFile
-	TablesDir   string // also holds it, since the tables may be on another disk; "" if a cluster may replace that directory
+	TablesDir   string // also holds an OwnerFile, since the tables may be on another disk; "" if a cluster may replace that directory
 	Parts       Parts
 	BackupEvery time.Duration
 	Keep        time.Duration
@@ -52,10 +53,10 @@ type ArchiveOptions struct {
 // ArchiveStatus describes one part of an archive.
 type ArchiveStatus struct {
 	Part    string
-	Through time.Time // the latest time to which it can be restored; zero: none since the start
-	Backup  time.Time // of the oldest full copy that is being continued
+	Through time.Time // the latest time to which the part can be restored; zero if nothing has been archived since startup
+	Backup  time.Time // the time of the oldest full copy whose log is still being archived
 	Failure string
-	Gaps    uint64 // how often a log has broken off since the start
+	Gaps    uint64 // the number of gaps in the log since the start
 }
 
 // An Archiver keeps an archive of a node or of its whole cluster. It is a client of the node's Service.
@@ -64,7 +65,7 @@ type Archiver struct {
 	service      *Service
 	dial         Dialer
 	lock         *os.File  // of the directory; nil until it is prepared
-	held         time.Time // since when another process has had the lock
+	held         time.Time // when the lock was first found to be held by another process
 	stop         chan struct{}
 	running      sync.WaitGroup
 	clock        eraClock
@@ -79,13 +80,13 @@ type part struct {
 	ArchiveStatus
 	run      func(context.Context, *job) error
 	jobs     []*job                     // oldest first
-	pauses   map[route.NodeID]time.Time // until when a node gets no new job
-	failure  error                      // of the last job that ended, until it is replaced
+	pauses   map[route.NodeID]time.Time // the time before which each node gets no new job
+	failure  error                      // the error of the last job that ended, kept until that job is replaced
 	failed   time.Time                  // when that job ended
 	logged   time.Time                  // when Failure was last logged
 	pruned   time.Time
 	whole    bool          // all slots are being archived
-	backoff  time.Duration // after the last failure of a scheduled copy
+	backoff  time.Duration // the pause after the last failure of a scheduled copy
 	covering []*job        // the jobs that last covered all slots
 	hurried  time.Time     // when a copy was last taken ahead of the schedule
 
@@ -100,17 +101,17 @@ type job struct {
 	part     *part
 	node     route.NodeID
 	slots    []uint16
-	finish   chan struct{} // closed when the job is to write its last entry
+	finish   chan struct{} // closed to make the job write its last entry
 	cancel   context.CancelFunc
 	started  time.Time
 	era      era
 	follows  reach
 
 	// Guarded by the Archiver's mutex.
-	from, through time.Time // of its series; zero until they are known
+	from, through time.Time // the time range of the job's series; zero until it is known
 	failure       error     // the error that the job is retrying
 	finishing     bool
-	outdated      bool // its log lacks changes, so a new copy is due
+	outdated      bool // the job's log lacks changes, so a new full copy is due
 }
 
 // progress is called by a job after each attempt to extend its series.
@@ -120,7 +121,7 @@ func (j *job) progress(from, through time.Time, failure error) {
 	j.from, j.through, j.failure = from, through, failure
 }
 
-// hurry asks for a new copy ahead of the schedule. It reports whether that is granted now.
+// hurry requests a new copy ahead of schedule, and reports whether the request was granted.
 func (j *job) hurry() bool {
 	a, p := j.archiver, j.part
 	a.mu.Lock()
@@ -132,7 +133,7 @@ func (j *job) hurry() bool {
 	return true
 }
 
-// isLive reports whether the job has continued its series.
+// isLive reports whether the job has extended its series since it started.
 func (j *job) isLive() bool { return j.through.After(j.started) && !j.through.Before(j.from) }
 
 func (j *job) end() {
@@ -146,7 +147,7 @@ func (j *job) end() {
 	}
 }
 
-// StartArchiver starts to archive what a Service serves. It reports failures in the Service's log and in Status.
+// StartArchiver starts archiving the data of a Service. It reports failures in the Service's log and in Status.
 func StartArchiver(s *Service, o ArchiveOptions) *Archiver {
 	a := &Archiver{ArchiveOptions: o, service: s, stop: make(chan struct{})}
 	a.dial = func() (net.Conn, error) {
@@ -269,13 +270,13 @@ func (a *Archiver) prepare() error {
 	}
 	a.lock, a.held = lock, time.Time{}
 	var all []*series
-	for _, p := range a.parts { // the jobs report a failure
+	for _, p := range a.parts { // errors are ignored here, because the jobs report them
 		os.Mkdir(filepath.Join(a.Dir, p.Part), dirMode)
 		p.owned = false
 		p.noted, _ = openReach(a.Dir, p.Part)
 		l, _ := listSeries(a.Dir, p.Part)
 		for _, dir := range l.unfinished {
-			removeUnfinished(dir) // it only takes space
+			removeUnfinished(dir) // a failure only wastes space
 		}
 		all = append(all, l.all...)
 	}
@@ -319,10 +320,10 @@ func (a *Archiver) owners(p *part) []route.NodeID {
 
 // A coverage describes how the jobs of a part cover its slots.
 type coverage struct {
-	live            []bool                // by slot: its changes are being archived
-	planned         []bool                // by slot: it has a copy that is not yet due, or is getting one
-	copying         map[route.NodeID]bool // a node makes one full copy at a time
-	through, backup time.Time             // the earliest of the live jobs
+	live            []bool                // indexed by slot: the slot's changes are being archived
+	planned         []bool                // indexed by slot: the slot has a recent enough full copy, or one is being taken
+	copying         map[route.NodeID]bool // the nodes that are making a full copy; each makes one at a time
+	through, backup time.Time             // the earliest such times among the live jobs
 	newest, latest  time.Time             // the latest start of a live job, and the latest start of a live job's series
 	failure         error
 	jobs            []*job // the live ones
@@ -341,7 +342,7 @@ func (a *Archiver) survey(p *part, owners []route.NodeID, now time.Time) *covera
 			}
 		}
 		switch {
-		case replaced && j.through.Before(c.latest) && now.Sub(j.through) < behindMax: // it has not reached the start of its successor yet
+		case replaced && j.through.Before(c.latest) && now.Sub(j.through) < behindMax: // the job has not yet reached the start of its successor
 			continue
 		case !needed:
 			if isLive && !replaced && !j.finishing {

@@ -48,8 +48,8 @@ type shardCopy struct {
 	shard     int
 	settings  string
 	cursor    mysqld.LogCursor
-	last      extent // of the file that the cursor is in
-	unlogging bool   // sessions are changing tables without the log
+	last      extent // the extent of the file that the cursor is in
+	unlogging bool   // sessions are changing tables with binary logging off
 	call      *call  // nil: not connected
 }
 
@@ -176,7 +176,7 @@ func (s *tableSeries) shard(number int) *shardCopy {
 	return s.shards[number]
 }
 
-// advance updates the series with an entry of the journal.
+// advance applies a journal entry to the series.
 func (s *tableSeries) advance(e *entry) {
 	s.through = e.Through
 	for _, f := range e.Files {
@@ -215,7 +215,8 @@ func (a *Archiver) locate(ctx context.Context) (*topology.Layout, map[int]route.
 	return nil, map[int]route.NodeID{topology.HomeShard: s.self()}, nil
 }
 
-// round copies what is new in the logs of all shards, and adds an entry. more says that some log has more to copy.
+// round copies the new events from the logs of all shards, and adds a journal entry. more reports whether any log has
+// more to copy.
 func (s *tableSeries) round(ctx context.Context) (more bool, err error) {
 	began := time.Now()
 	layout, nodes, err := s.archiver.locate(ctx)
@@ -261,8 +262,8 @@ func (s *tableSeries) round(ctx context.Context) (more bool, err error) {
 	return more, err
 }
 
-// pull stores what follows the cursor, and returns the files that have grown. If only the archive's disk fails, the
-// connection stays, so that the server keeps its files.
+// pull stores the events after the cursor, and returns the files that have grown. If only the archive's disk fails, the
+// connection stays open, so that the server does not purge its log files.
 func (c *shardCopy) pull(ctx context.Context, s *tableSeries, q request) (grown []extent, complete bool, err error) {
 	if q.Sharded && q.Node == 0 {
 		return nil, false, errors.New("no live node has it")
@@ -308,7 +309,7 @@ func (c *shardCopy) pull(ctx context.Context, s *tableSeries, q request) (grown 
 type logWriter struct {
 	dir     string
 	shard   int
-	last    extent // what the journal has of the newest file
+	last    extent // the newest file's extent, as recorded in the journal
 	grown   []extent
 	file    *os.File
 	failure error

@@ -62,16 +62,16 @@ func checkKeys(t *testing.T, n *node) {
 	}
 }
 
-// account names a key. Pairs share a slot, as transactions in a cluster need.
+// account returns an account's key. Each pair of accounts shares a slot, as transactions in a cluster require.
 func account(i int) string { return fmt.Sprintf("{%d}account%d", i%accounts/2, i%accounts) }
 
-// A workload is clients that write until they are stopped.
+// A workload is a set of clients that write until they are stopped.
 type workload struct {
 	stopped atomic.Bool
 	running sync.WaitGroup
 }
 
-// run calls step with 1, 2, …, and returns when it has done so once.
+// run calls the function `step` with 1, 2, … in the background, and returns after the first call.
 func (w *workload) run(t *testing.T, step func(i int) error) {
 	if err := step(1); err != nil {
 		t.Fatal(err)
@@ -92,7 +92,8 @@ func (w *workload) stop() {
 	w.running.Wait()
 }
 
-// runKeyBank moves money between keys, and counts in memcache, then in Redis, and then through next.
+// runKeyBank moves money between keys. It also increments a counter in memcache, then one in Redis, and then calls
+// `next`.
 func (w *workload) runKeyBank(t *testing.T, n *node, next func(i int) error) {
 	r, counter, memcache := n.dialRedis(), n.dialRedis(), n.dialMemcache()
 	for i := range accounts {
@@ -182,7 +183,7 @@ func TestBankSurvivesBackupAndRestore(t *testing.T) {
 	counts := numbers(r.Call("MGET", "first", "second"))
 	third, _ := strconv.Atoi(query(t, c, "SELECT n FROM bank.third"))
 	if counts[0] < counts[1] || counts[1] < third || third == 0 {
-		t.Errorf("the three protocols are not of one moment: they counted to %v and %d", counts, third)
+		t.Errorf("the three protocols were not backed up at the same moment: their counters are %v and %d", counts, third)
 	}
 	if r.Call("SELECT", "2"); numbers(r.Call("EXISTS", "swapped"))[0] != 1 {
 		t.Error("database 2 lacks its key")
@@ -229,7 +230,7 @@ func checkDamageIsRefused(t *testing.T, dir string) {
 	}
 }
 
-// startCluster returns when the slots are distributed.
+// startCluster starts a cluster, and waits until the slots are distributed.
 func startCluster(t *testing.T, size int, initFlags ...string) (nodes []*node) {
 	first := ""
 	for i := range size {

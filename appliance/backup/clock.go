@@ -20,11 +20,11 @@ type era struct {
 	Began  time.Time `json:"began"`
 }
 
-// An eraClock notices when the system's clock is set back, by comparing it with the monotonic one.
+// An eraClock detects that the system clock was set back, by comparing it with the monotonic clock.
 type eraClock struct {
 	mu      sync.Mutex
 	current era
-	read    time.Time // when it last looked
+	read    time.Time // the time of the last check
 }
 
 func (c *eraClock) now() era {
@@ -51,7 +51,7 @@ func (c *eraClock) endEra(e era) {
 	}
 }
 
-// resume continues the last era of an archive's series, unless that reaches into the future.
+// resume continues the last era of an archive, unless that era ends later than the current time.
 func (c *eraClock) resume(all []*series) {
 	c.mu.Lock()
 	for _, s := range all {
@@ -79,7 +79,7 @@ func (l *listing) ofEra(number int) *listing {
 	return &listing{all: slices.DeleteFunc(slices.Clone(l.all), func(s *series) bool { return s.Era.Number != number })}
 }
 
-// eras splits a listing, oldest era first.
+// eras splits a listing by era, oldest first.
 func (l *listing) eras() (list []*listing) {
 	for i, s := range l.all {
 		if i == 0 || s.Era.Number != l.all[i-1].Era.Number {

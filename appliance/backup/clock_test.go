@@ -17,7 +17,7 @@ func TestTimesOfAClockThatWasSetBack(t *testing.T) {
 		}
 		writeTestFile(t, filepath.Join(a.Dir, tablesPart, fmt.Sprint(seriesNameLayout, "-", e.Number), journalName), text)
 	}
-	add(era{}, 0, 10, 48, 60, 1000) // it has jumped ahead before it was corrected
+	add(era{}, 0, 10, 48, 60, 1000) // the clock jumped ahead before it was corrected
 	add(era{1, at(45)}, 50, 60, 200)
 	writeTestFile(t, filepath.Join(a.Dir, tablesPart, reachName), reach{1, at(200)}.encode())
 	for when, want := range map[time.Time]string{{}: "-1", at(10): "-0", at(48): "occurred twice", at(60): "occurred twice", at(150): "-1"} {
@@ -47,10 +47,10 @@ func TestErasBeginWhenTheClockIsSetBack(t *testing.T) {
 	}
 	old := &series{seriesHead: seriesHead{Era: era{Number: 4}}, through: time.Now().Add(-time.Hour)}
 	if c.resume([]*series{old}); c.current.Number != 4 {
-		t.Errorf("era %d follows an archive of the past", c.current.Number)
+		t.Errorf("got era %d after an archive that ends in the past", c.current.Number)
 	}
 	old.through = time.Now().Add(time.Hour)
 	if c.resume([]*series{old}); c.current.Number != 5 {
-		t.Errorf("era %d follows an archive of the future", c.current.Number)
+		t.Errorf("got era %d after an archive that ends in the future", c.current.Number)
 	}
 }

@@ -28,16 +28,16 @@
 // # The archive
 //
 // An Archiver is a client of its own node's Service. Each of its jobs writes one series: a full copy, and
-// the log that continues it. A series needs no other, so retention deletes whole directories.
+// the log that continues it. Each series is self-contained, so retention deletes whole directories.
 //
 //	ARCHIVE                         the version, and an id that the data has too; the writing node locks it
 //	keys/REACH, tables/REACH        the latest time that the part has covered, which reveals a lost end
 //	tables/TIME/                    a backup of the tables, with JOURNAL and binlog/shard-NUMBER/
 //	keys/TIME-nodeNUMBER/changes    of some slots: frames 'S', 'T' a group with its time, and 'J' a keyState
-//	keys/TIME-nodeNUMBER/JOURNAL    a line each second: the time up to which all is there, and the files' sizes and sums
+//	keys/TIME-nodeNUMBER/JOURNAL    a line each second: the time up to which the files are complete, and the files' sizes and sums
 //
-// The journal bounds a replay of tables by commit times, and the events' own times decide only between
-// two entries. For keys, a restore picks a series for each slot, and turns those into a temporary backup.
+// A replay of tables stops at a commit time from the journal; event timestamps are used only between two journal
+// entries. For keys, a restore picks a series for each slot, and turns those into a temporary backup.
 // The first series of keys after a restart copies the data folder's snapshot and log, and so begins where the
 // previous one ends (sendhistory.go). A clock that is set back begins a new era of series (clock.go).
 // Each series names a time that its predecessors had reached, so Archive.Verify can tell a lost series from an interrupted log.
@@ -49,7 +49,8 @@
 //  3. Writers never wait for the client. If it falls too far behind, the backup fails.
 //  4. A node's own tables are served only to the local socket. Other members get only the cluster's shards.
 //  5. A backup fails if one of the slots changes its owner meanwhile.
-//  6. A directory without JOURNAL is marked as unfinished, or is damaged. An entry is written after what it names is durable.
+//  6. A directory without JOURNAL is marked as unfinished, or is damaged. An entry is written only after its data is
+//     durable.
 //  7. A series ends only when a newer one is being continued, or when its log cannot go on.
 //  8. A restore that may differ from the server's data goes through restorer.inexact.
 //

@@ -117,7 +117,7 @@ func TestUntilTellsCrashesFromIncompleteCopies(t *testing.T) {
 
 	must(t, os.Truncate(s.at("copy/bin.000001"), int64(crashedAt)))
 	wantRefusal(t, "bin.000001: the file is cut short", fromCopy("end")...)
-	editManifest(t, s.at("backup"), `"complete": true`, `"complete": false`) // 1.0.0-rc1 left its file like that
+	editManifest(t, s.at("backup"), `"complete": true`, `"complete": false`) // this is how 1.0.0-rc1 wrote the file
 	if out := panda(t, 0, fromCopy("end")...); !strings.Contains(out, "bin.000001 has no closing event") {
 		t.Errorf("the restore says:\n%s", out)
 	}

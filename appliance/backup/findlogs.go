@@ -17,7 +17,7 @@ import (
 
 // A Replay says how far a restore applies the logs that were written after the backup.
 type Replay struct {
-	Dir string // holds the home shard's files, and a directory for each spread shard; "": the server's own location
+	Dir string // holds the home shard's log files, and a subdirectory for each spread shard; "" means where the server kept them
 	// The replay stops at the first transaction with a statement at or after Time, or that ends after Position.
 	// If both are zero it applies the whole log.
 	Time     time.Time
@@ -62,7 +62,7 @@ func (r *restorer) findLogs(b *Backup) (map[int]*shardLog, error) {
 	return logs, r.checkLayout(b)
 }
 
-// checkLogged refuses a server that has changed tables without logging it.
+// checkLogged returns an error if the server may have changed tables without logging the changes.
 func (r *restorer) checkLogged(s *mysqld.SnapshotState) error {
 	if s.Binlog == nil {
 		return errors.New("the server had no binary log when the backup was taken")
@@ -73,7 +73,7 @@ func (r *restorer) checkLogged(s *mysqld.SnapshotState) error {
 	return nil
 }
 
-// unlogged says which changes a server does not log, or returns "".
+// unlogged describes the changes that a server does not log, or returns "".
 func unlogged(s *mysqld.SnapshotState) string {
 	switch {
 	case s.Settings.Filtered:
@@ -84,7 +84,7 @@ func unlogged(s *mysqld.SnapshotState) string {
 	return ""
 }
 
-// checkLayout refuses if databases may have gone to shards that the backup lacks.
+// checkLayout returns an error if databases may have moved to shards that the backup lacks.
 func (r *restorer) checkLayout(b *Backup) error {
 	if b.Layout == nil && b.LayoutPath == "" {
 		return nil

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/backup"
 )
 
-// An interruptedConn calls interrupt after it has read some bytes.
+// An interruptedConn calls its function `interrupt` after it has read some bytes.
 type interruptedConn struct {
 	net.Conn
 	left      int
@@ -25,7 +25,7 @@ func (c *interruptedConn) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// TestFlushDuringTheScan checks the removals that are no effects of single keys.
+// TestFlushDuringTheScan checks flushes during the scan, which remove keys without an effect for each key.
 func TestFlushDuringTheScan(t *testing.T) {
 	for _, share := range []string{"on", "off"} {
 		n := startNode(t, "--set", "redis.share_keys="+share)

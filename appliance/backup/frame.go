@@ -19,7 +19,7 @@ const (
 	frameError   = 'E' // text; the last frame of a connection
 	frameScan    = 'S' // records of a scan
 	frameChanges = 'C' // the records of one group
-	frameGroup   = 'T' // when a group was closed, in nanoseconds since 1970, and its records
+	frameGroup   = 'T' // the time at which a group was closed, in nanoseconds since 1970, followed by the group's records
 	frameData    = 'D' // the next bytes of the tables' files, or of the binary log
 	frameItems   = 'I' // items to restore: records whose containers are payloads of Redis's DUMP
 )
@@ -49,7 +49,7 @@ func writeMessage(w io.Writer, message any) error {
 
 type frameReader struct {
 	in      *bufio.Reader
-	payload bytes.Buffer // grows with what arrives, not with what a header claims
+	payload bytes.Buffer // grows as data arrives, so that a header's length need not be trusted
 }
 
 func newFrameReader(r io.Reader) *frameReader {

@@ -22,16 +22,17 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// A script is an endless sequence of atomic steps, whose effect is known for each prefix. A step fails unless it is the next.
+// A script is an endless sequence of atomic steps. The state after any number of steps is known. A step fails if it is
+// run out of order.
 type script interface {
-	// connect returns how many steps are done, and a function that takes the next one.
+	// connect returns the number of completed steps, and a function that runs the next step.
 	connect(n *node) (done int, step func(k int) error, hangUp func() error, err error)
-	// read returns how many steps a restored folder has, and its content. n serves that folder.
+	// read returns the number of steps in a restored folder, and the folder's content. The node n serves that folder.
 	read(n *node, folder string) (done int, content string)
 	content(done int) string
 }
 
-// A client runs a script through whichever node answers, and notes when.
+// A client runs a script through any node that answers, and records the time of each step.
 type client struct {
 	script
 	name  string
@@ -83,7 +84,8 @@ func (c *client) run(t *testing.T, nodes []*node, stop <-chan struct{}) {
 	}
 }
 
-// check compares a restored folder with what the client had seen and begun at a time.
+// check compares a restored folder with the steps that the client had begun, and had seen acknowledged, at the given
+// time.
 func (c *client) check(t *testing.T, n *node, folder string, at time.Time) {
 	least, _ := slices.BinarySearchFunc(c.known, at, time.Time.Compare)
 	most, _ := slices.BinarySearchFunc(c.began, at, time.Time.Compare)
@@ -98,7 +100,7 @@ func (c *client) check(t *testing.T, n *node, folder string, at time.Time) {
 
 const cells = 8 // keys, fields or rows of a script
 
-// draw returns the kind of a step, the cell that it changes, and a value that names both.
+// draw returns the kind of a step, the cell that it changes, and a value that identifies both.
 func draw(seed uint64, k, kinds int) (kind, cell, value int) {
 	r := rand.New(rand.NewPCG(seed, uint64(k)))
 	kind, cell = r.IntN(kinds), r.IntN(cells)
@@ -169,7 +171,7 @@ func (s keyScript) read(n *node, _ string) (int, string) {
 		fmt.Sprint(numbers(r.Call(keys...)), numbers(r.Call(fields...)), numbers(r.Call("LRANGE", s.key("list"), "0", "-1")))
 }
 
-// connectSQL is script.connect for a query that counts the steps, and the statements of a step.
+// connectSQL implements script.connect, given a query that counts the steps and the statements of a step.
 func connectSQL(n *node, count string, statements func(k int) string) (int, func(int) error, func() error, error) {
 	conn, err := mysqld.Dial(n.mysql, "root")
 	if err != nil {
@@ -250,7 +252,8 @@ func (grantScript) read(n *node, _ string) (int, string) {
 	return done, query(n.t, conn, "SELECT COUNT(*) FROM mysql.db JOIN mysql.user USING (User, Host) WHERE Password = PASSWORD('x')")
 }
 
-// A history is clients that write while nodes crash, and the archive that the first node keeps meanwhile.
+// A history is a set of clients that write while nodes crash, together with the archive that the first node writes
+// meanwhile.
 type history struct {
 	t       *testing.T
 	random  *rand.Rand
@@ -282,7 +285,8 @@ func (h *history) addClient(s script, pause time.Duration) {
 	h.running.Go(func() { c.run(h.t, h.nodes, h.stop) })
 }
 
-// awaitProgress returns when each client has taken a step, and the archive reaches the given seconds beyond that.
+// awaitProgress waits until each client has run a step, and the archive extends the given number of seconds past that
+// time.
 func (h *history) awaitProgress(seconds int) {
 	for _, c := range h.clients {
 		before := c.steps()
@@ -292,7 +296,7 @@ func (h *history) awaitProgress(seconds int) {
 	h.nodes[0].awaitArchived(time.Now().Truncate(time.Second).Add(time.Duration(seconds) * time.Second))
 }
 
-// run causes faults, and then restores to random seconds until count of them had keys and tables.
+// run injects faults. It then restores to random seconds until `count` restores have had both keys and tables.
 func (h *history) run(faults, count int, between func(fault int)) {
 	finish := sync.OnceFunc(func() {
 		close(h.stop)
@@ -339,7 +343,7 @@ func (h *history) run(faults, count int, between func(fault int)) {
 		if h.checkAt(first.Add(time.Duration(second)*time.Second), found.Gaps) {
 			whole++
 		} else if withoutKeys++; len(h.nodes) == 1 {
-			h.t.Error("a single node's archive lacks the keys of a second")
+			h.t.Error("a single node's archive lacks the keys for some second")
 		}
 		if whole == count {
 			h.t.Logf("%d restores were exact, and %d more without keys, within %s", whole, withoutKeys, last.Sub(first))
@@ -349,8 +353,8 @@ func (h *history) run(faults, count int, between func(fault int)) {
 	h.t.Errorf("only %d of %d seconds could be restored with their keys", whole, whole+withoutKeys)
 }
 
-// checkAt restores to a time, and reports whether the archive had its keys. It must have the tables of every time.
-// The gaps must predict each refusal.
+// checkAt restores to a time, and reports whether the archive had the keys for that time. The archive must have the
+// tables for every time. The reported gaps must predict each refusal.
 func (h *history) checkAt(at time.Time, gaps []backup.Gap) (withKeys bool) {
 	h.t.Run(at.Format("150405"), func(t *testing.T) {
 		folder := filepath.Join(t.TempDir(), "restored")
@@ -364,7 +368,7 @@ func (h *history) checkAt(at time.Time, gaps []backup.Gap) (withKeys bool) {
 		if inGap(gaps, "keys", at) == withKeys || inGap(gaps, "tables", at) != inexact {
 			t.Errorf("the restore contradicts the gaps that were found: %s", out)
 		}
-		if inexact { // no statement here takes long, so their times are enough
+		if inexact { // no statement here takes long, so the events' timestamps are precise enough
 			t.Log("the restore needs --allow-inexact")
 			panda(t, 0, append(args, "--allow-inexact")...)
 		} else if err != nil {

@@ -18,7 +18,7 @@ import (
 )
 
 const (
-	// databaseTable is the number of the store's own database, which holds slab.Store.Databases.
+	// databaseTable is the number of the store's internal database, which holds slab.Store.Databases.
 	databaseTable = 1<<16 - 1
 	walkBuckets   = 64
 	replayShards  = 16
@@ -116,8 +116,8 @@ func eachFrame(name string, wanted byte, visit func(payload []byte) error) error
 	}
 }
 
-// eachItem calls visit for each key that has not expired. The record has the clients' database number and no value;
-// stored is the database in r.store. Nothing is locked.
+// eachItem calls visit for each key that has not expired. The record has no value, and has the database number that
+// clients use. The argument `stored` is the database number in r.store. No lock is held during the call.
 func (r *replay) eachItem(visit func(item *record.Record, stored uint16) error) error {
 	var items []record.Record
 	nowMS := time.Now().UnixMilli()

@@ -13,10 +13,10 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// itemFrameBytes of items are stored in one task of an event loop, which takes less than a millisecond.
+// itemFrameBytes is the size of the items that one event loop task stores. Such a task takes less than a millisecond.
 const itemFrameBytes = 64 << 10
 
-// ErrIncomplete is part of the error of a RestoreLive that has changed the node.
+// ErrIncomplete is wrapped by the error of a RestoreLive that failed after changing the node.
 var ErrIncomplete = errors.New("only some keys are restored; repeat the restore with --overwrite")
 
 // A target is a node that receives items.

@@ -24,8 +24,8 @@ import (
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
-// FormatVersion is the newest version that Open reads. Take writes it only for a backup with a Layout, whose spread
-// shards a reader of version 1 would silently leave out.
+// FormatVersion is the newest version that Open reads. Take writes this version only for a backup with a Layout,
+// because a reader of version 1 would silently omit the spread shards.
 const FormatVersion = 2
 
 const (
@@ -34,7 +34,7 @@ const (
 	keysDir        = "keys"
 	tablesDir      = "mysql"
 
-	// A backup holds every password hash and all data.
+	// Permissions are restrictive, because a backup holds every password hash and all data.
 	dirMode  = 0o700
 	fileMode = 0o600
 )
@@ -56,7 +56,7 @@ type Manifest struct {
 type Keys struct {
 	Nodes     []NodeKeys `json:"nodes"`
 	Functions [][]byte   `json:"functions,omitempty"` // Redis's libraries
-	Users     []string   `json:"users,omitempty"`     // Redis's, as the lines of an ACL file
+	Users     []string   `json:"users,omitempty"`     // Redis's users, as the lines of an ACL file
 	// Logins names the protocols whose clients had to log in.
 	Logins []string `json:"logins,omitempty"`
 }
@@ -64,7 +64,7 @@ type Keys struct {
 // NodeKeys describes the keys that one node owned.
 type NodeKeys struct {
 	Node       route.NodeID `json:"node"`
-	Scanned    int64        `json:"scanned"` // keys; those that changed meanwhile make the true number differ
+	Scanned    int64        `json:"scanned"` // the number of keys scanned; inexact if keys changed during the scan
 	LimitBytes int64        `json:"limit_bytes"`
 	Databases  []uint16     `json:"databases,omitempty"` // maps the clients' first databases to their numbers in the records
 	Highest    int          `json:"highest_database"`    // the highest client database that has records
@@ -203,7 +203,7 @@ func isUnfinished(dir string) bool {
 	return err == nil && info.IsDir()
 }
 
-// Progress reports how far an operation is. Any goroutine may read it.
+// Progress reports the progress of an operation. Any goroutine may read it.
 type Progress struct {
 	activity    atomic.Pointer[string]
 	Done, Total atomic.Int64 // bytes; Total is an estimate, and 0 if unknown
@@ -259,7 +259,7 @@ func (b *Backup) verifyFiles(ctx context.Context, files []File, p *Progress) err
 
 const copyBytes = 1 << 20
 
-// copyFile writes a file to w, and then fails if it is not as the manifest says.
+// copyFile writes a file to w, and then fails if the file does not match the manifest.
 func (b *Backup) copyFile(ctx context.Context, w io.Writer, f File, buffer []byte, p *Progress) error {
 	name := filepath.Join(b.Dir, f.Name)
 	file, err := os.Open(name)

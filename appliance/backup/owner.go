@@ -15,8 +15,8 @@ import (
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
-// claim checks that the archive belongs to the node's data. It creates an archive if none exists and the data refers to
-// none.
+// claim checks that the archive belongs to the node's data. It creates an archive if none exists and the data does not
+// refer to one.
 func (a *Archiver) claim() error {
 	ownFile := filepath.Join(a.DataDir, OwnerFile)
 	own, err := os.ReadFile(ownFile)
@@ -47,10 +47,12 @@ func (a *Archiver) claim() error {
 	return a.claimPlace(ownFile, string(text))
 }
 
-// placeLine is a further line of OwnerFile, with the path under which a node has last used it. A restore writes none.
+// placeLine matches an extra line of OwnerFile, which holds the path under which a node last used the file. A restore
+// omits the line.
 var placeLine = regexp.MustCompile(`(?m)^at (".*")\n`)
 
-// claimPlace refuses a copy of a data folder whose original is still there, and otherwise notes the place in the text own.
+// claimPlace refuses a copy of a data folder whose original still exists. Otherwise it records the current path in
+// OwnerFile, whose contents are passed in `own`.
 func (a *Archiver) claimPlace(ownFile, own string) error {
 	here, err := filepath.Abs(ownFile)
 	if err != nil {
@@ -86,7 +88,7 @@ func (a *Archiver) claimPart(part string) error {
 	if part == tablesPart && a.TablesDir != "" {
 		name = filepath.Join(a.TablesDir, OwnerFile)
 	}
-	if !archive.has(part) { // so there is nothing to replace
+	if !archive.has(part) { // the archive has no data that could be replaced
 		own, _ := os.ReadFile(name)
 		lacking, known := strings.CutPrefix(string(own), archive.text)
 		if !known {
@@ -114,8 +116,8 @@ func (a *Archiver) claimPart(part string) error {
 // lackingLine returns the extra line of OwnerFile that marks a part as missing from the data.
 func lackingLine(part string) string { return "without " + part + "\n" }
 
-// NoteLostKeys is called before a data folder is opened. If the folder has an archive but no files of keys, the node will not
-// archive its empty keyspace.
+// NoteLostKeys must be called before a data folder is opened. If the folder belongs to an archive but has no keyspace
+// files, it marks the keys as missing, so that the node does not archive an empty keyspace.
 func NoteLostKeys(dir string) error {
 	name := filepath.Join(dir, OwnerFile)
 	own, err := os.ReadFile(name)

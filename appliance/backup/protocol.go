@@ -36,29 +36,30 @@ type request struct {
 	Version   int          `json:"version"`
 	Op        string       `json:"op"`
 	Node      route.NodeID `json:"node,omitempty"`  // the member to relay to; 0: this node
-	Slots     []uint16     `json:"slots,omitempty"` // whose keys are read or written
+	Slots     []uint16     `json:"slots,omitempty"` // the slots whose keys are read or written
 	Tables    bool         `json:"tables,omitempty"`
 	Sharded   bool         `json:"sharded,omitempty"`   // the client knows that a cluster's tables have several shards
-	Shard     int          `json:"shard,omitempty"`     // whose tables
+	Shard     int          `json:"shard,omitempty"`     // the shard whose tables are requested
 	Functions [][]byte     `json:"functions,omitempty"` // Redis's libraries, to restore
 
-	// Since is where the archive of the keys ends. The node then sends its snapshot and log instead of a scan.
+	// Since is the time at which the archive of the keys ends. If it is set, the node sends its snapshot and log
+	// instead of a scan.
 	Since time.Time `json:"since,omitzero"`
 
-	Cursor   mysqld.LogCursor `json:"cursor,omitzero"`    // from where the binary log is wanted
-	Settings string           `json:"settings,omitempty"` // sql.ReplaySettings.Digest of the backup that it continues
+	Cursor   mysqld.LogCursor `json:"cursor,omitzero"`    // where to start reading the binary log
+	Settings string           `json:"settings,omitempty"` // sql.ReplaySettings.Digest of the backup that the log continues
 }
 
-// A description is what a node says of itself.
+// A description is a node's reply to the describe operation.
 type description struct {
 	Release    string         `json:"release"`
 	Node       route.NodeID   `json:"node"`
-	Owners     []route.NodeID `json:"owners"` // by slot; nil: the node has no keyspace
+	Owners     []route.NodeID `json:"owners"` // indexed by slot; nil if the node has no keyspace
 	Items      int64          `json:"items"`
-	Bytes      int64          `json:"bytes"` // of the items, replicas included
+	Bytes      int64          `json:"bytes"` // the size of the items, including replicas
 	LimitBytes int64          `json:"limit_bytes"`
-	Empty      bool           `json:"empty"`     // it has no keys and no functions
-	Databases  int            `json:"databases"` // that Redis's clients can select; 0: Redis is not served
+	Empty      bool           `json:"empty"`     // the node has no keys and no functions
+	Databases  int            `json:"databases"` // how many databases Redis clients can select; 0: Redis is not served
 	DataDir    string         `json:"data_dir"`  // "": MySQL is not served
 	UserTables bool           `json:"user_tables"`
 	Logins     []string       `json:"logins"` // as in Keys
@@ -67,7 +68,7 @@ type description struct {
 	Layout     *topology.Layout `json:"layout,omitempty"`
 	Shards     []ShardSource    `json:"shards,omitempty"`
 	LayoutPath string           `json:"layout_path,omitempty"`
-	Unsure     string           `json:"unsure,omitempty"` // why there may be further shards
+	Unsure     string           `json:"unsure,omitempty"` // the reason why the list of shards may be incomplete
 	// Outside means that the node's cluster has tables, which the node does not serve.
 	Outside bool `json:"outside,omitempty"`
 }
@@ -97,15 +98,15 @@ type report struct {
 	Keys    *keyState `json:"keys,omitempty"`
 	Through time.Time `json:"through,omitzero"` // all groups of changes up to this time have been sent
 
-	File      string            `json:"file,omitempty"` // of the binary log; the following data continues it
-	Log       *mysqld.LogCursor `json:"log,omitempty"`  // after that data
+	File      string            `json:"file,omitempty"` // the binary log file to which the following data belongs
+	Log       *mysqld.LogCursor `json:"log,omitempty"`  // the cursor after that data
 	Complete  bool              `json:"complete,omitempty"`
 	Unlogging bool              `json:"unlogging,omitempty"` // as mysqld.LogTail.IsUnlogging
 	Gap       string            `json:"gap,omitempty"`       // why the log does not continue at the cursor
 }
 
-// A keyState is the state of a keyspace, other than its records, that a restore needs. It is valid from a given time
-// on.
+// A keyState is the keyspace state that a restore needs in addition to the records. It is valid from a given time
+// onward.
 type keyState struct {
 	Time       time.Time `json:"time"`
 	LimitBytes int64     `json:"limit_bytes"`

@@ -71,7 +71,7 @@ func readReach(archive, part string) (r reach, err error) {
 
 // listWhole is like listSeries, but also reports missing newest entries or series as damage.
 func listWhole(archive, part string) (listing, error) {
-	r, lost := readReach(archive, part) // first, since a node may be writing
+	r, lost := readReach(archive, part) // read this first, since a node may be writing
 	l, err := listSeries(archive, part)
 	if lost == nil && !r.Through.IsZero() && !l.reaches(part, r) {
 		lost = fmt.Errorf("the archive had the %s up to %s, but a %s in %s was cut short, or a directory was removed there",

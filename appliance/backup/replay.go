@@ -21,30 +21,30 @@ import (
 // crashed. A file that starts at any other time belongs to another log.
 const rotationSecondsMax = 600
 
-// Replayed is what a restore has applied of the binary logs.
+// Replayed describes the part of the binary logs that a restore has applied.
 type Replayed struct {
 	Transactions int64
-	Last         time.Time       // of the latest of them
+	Last         time.Time       // the time of the latest transaction
 	Position     mysqld.Position // of the home shard
 }
 
 // A shardLog is the part of a shard's binary log that a restore applies.
 type shardLog struct {
 	dir      string
-	files    []string // in order; the first is that of from
+	files    []string // in order, starting with the file of the position `from`
 	from     mysqld.Position
-	original bool // dir is the server's own, so the log ends where its last file does
+	original bool // dir is the server's own log directory, so the last file is the true end of the log
 
 	stop mysqld.Position // no later event is applied; zero: no limit
 	time time.Time       // the first event with this time or a later one ends the replay; zero: no limit
-	// An archive records commit times, which event timestamps only approximate. The events up to position committed
-	// were committed before l.time, and those up to l.stop were committed no later than seen.
+	// An archive records commit times, which event timestamps only approximate. The events up to position l.committed
+	// were committed before l.time, and those up to l.stop were committed no later than l.seen.
 	committed mysqld.Position
 	seen      time.Time
-	unsampled string // why the events after committed may be too late; "": they are not
+	unsampled string // why the events after l.committed may be past the time limit; "" if they are not
 }
 
-// isLate reports whether an event, which ends at a position, has happened at or after the time to stop at.
+// isLate reports whether the event that ends at the given position happened at or after the stop time.
 func (l *shardLog) isLate(h *binlog.Header, end mysqld.Position) bool {
 	when := time.Unix(int64(h.Timestamp), 0)
 	if l.time.IsZero() || !isAfter(end, l.committed) || !isAfter(end, l.from) {
@@ -58,22 +58,22 @@ type logPlayer struct {
 	*restorer
 	log      *shardLog
 	sealed   bool   // the server writes a file's closing event even after a crash
-	digest   string // of the backup's settings, which SET GLOBAL may have changed since the first file began
+	digest   string // the digest of the backup's settings; SET GLOBAL may have changed them since the first file began
 	replayer *sql.Replayer
 	event    []byte
 
-	last    binlog.Header   // of the last event that was read
-	reached mysqld.Position // after it
-	applied mysqld.Position // after the last complete transaction
-	inUse   bool            // the flag of the current file
+	last    binlog.Header   // the timestamp of the last event that was read
+	reached mysqld.Position // the position after that event
+	applied mysqld.Position // the position after the last complete transaction
+	inUse   bool            // the current file's in-use flag
 	next    string          // the file that the last rotate event names
-	stopped bool            // at the limit
-	// passed is set once a file has begun or ended after the time to stop at. The replay continues to read, because a
-	// gap before a restart is only reported after the restart.
+	stopped bool            // the replay has reached its limit
+	// passed is set once a file has begun or ended after the stop time. The replay continues to read, because a gap
+	// before a restart is only reported after the restart.
 	passed  bool
 	origin  binlog.Origin // of the first file
-	changed bool          // the current file was written under other options, and that is not reported yet
-	unsure  bool          // only their timestamps show that the last events were committed before the time to stop at
+	changed bool          // the current file was written with different options, and this has not been reported yet
+	unsure  bool          // only event timestamps indicate that the last events were committed before the stop time
 }
 
 func (r *restorer) replay(s *ShardTables, log *shardLog) error {
@@ -149,7 +149,7 @@ func (l *logPlayer) checkEnd(torn, isLast bool) error {
 	switch {
 	case !torn && (l.last.Type == binlog.RotateEvent || l.last.Type == binlog.StopEvent):
 		return nil
-	case l.inUse && isLast: // a running or killed server's file ends anywhere
+	case l.inUse && isLast: // the file of a running or killed server may end anywhere
 		return nil
 	case l.inUse:
 		return fmt.Errorf("the file was copied while the server wrote it, and ends at offset %d although later files follow; copy it again", l.reached.Offset)
@@ -159,7 +159,7 @@ func (l *logPlayer) checkEnd(torn, isLast bool) error {
 	return fmt.Errorf("the file is cut short at offset %d", l.reached.Offset)
 }
 
-// checkStart checks that a file with this format description follows the last event of the previous one.
+// checkStart checks that a file with this format description continues from the last event of the previous file.
 func (l *logPlayer) checkStart(h *binlog.Header) error {
 	format, err := binlog.ParseFormat(l.event)
 	switch waited := int64(h.Timestamp) - int64(l.last.Timestamp); {
@@ -174,7 +174,7 @@ func (l *logPlayer) checkStart(h *binlog.Header) error {
 	default:
 		l.warn(l.reached.File + " has no closing event. This happens after a crash of this release, but also if a copy was truncated between two transactions")
 	}
-	if format.Created != 0 && l.sealed { // a start has read the options again, and may have undone a SET GLOBAL before the backup
+	if format.Created != 0 && l.sealed { // a restart rereads the options, and may have undone a SET GLOBAL from before the backup
 		l.changed = l.origin.Settings != "" && format.Origin.Settings != "" && format.Origin.Settings != l.digest
 	}
 	if stopped := time.Unix(int64(l.last.Timestamp), 0); format.Origin.Unlogged && (l.last.Type != binlog.StopEvent || l.log.time.IsZero() || stopped.Before(l.log.time)) {
@@ -217,7 +217,7 @@ func (l *logPlayer) isIndexed(name string) bool {
 	return slices.ContainsFunc(strings.Split(string(index), "\n"), func(path string) bool { return filepath.Base(path) == name })
 }
 
-// checkReach is called if the log has ended before any limit.
+// checkReach is called if the log ends before the time or position to stop at.
 func (l *logPlayer) checkReach() error {
 	toEnd, continues := l.log.time.IsZero() && l.log.stop.File == "", l.last.Type == binlog.RotateEvent || l.log.original && l.isIndexed(l.next)
 	switch {
@@ -303,7 +303,7 @@ func isChange(h *binlog.Header) bool {
 	return !slices.Contains([]binlog.EventType{binlog.FormatEvent, binlog.RotateEvent, binlog.StopEvent, binlog.IncidentEvent}, h.Type)
 }
 
-// play applies l.event, which ends at a position, unless it is beyond the limit.
+// play applies l.event, which ends at the given position, unless the event is past the stop time or position.
 func (l *logPlayer) play(h *binlog.Header, end mysqld.Position) (err error) {
 	l.progress.Done.Add(int64(h.Size))
 	l.eventTime = time.Unix(int64(h.Timestamp), 0)
@@ -322,14 +322,14 @@ func (l *logPlayer) play(h *binlog.Header, end mysqld.Position) (err error) {
 	}
 	if changes && isAfter(end, l.log.committed) {
 		l.unsure = true
-	} else if !late && (h.Type == binlog.StopEvent || h.Type == binlog.RotateEvent) { // its time is the server's
+	} else if !late && (h.Type == binlog.StopEvent || h.Type == binlog.RotateEvent) { // these events carry the server's own time
 		l.unsure = false
 	}
 	switch h.Type {
 	case binlog.RotateEvent:
 		l.next, _, err = binlog.ParseRotate(l.event)
 	case binlog.IncidentEvent:
-		message, _ := binlog.ParseIncident(l.event) // its type says enough
+		message, _ := binlog.ParseIncident(l.event) // the message is optional
 		return l.inexact("the server has noted a gap in its log: " + message)
 	}
 	if err == nil {

@@ -37,7 +37,7 @@ const (
 	FunctionsState = "redis functions"
 	// sequenceGap keeps a restored node from issuing CAS tokens that the original issued after the backup.
 	sequenceGap = 1 << 36
-	partBytes   = 4 << 20 // of a container in one record
+	partBytes   = 4 << 20 // the maximum number of a container's bytes in one record
 )
 
 // A Destination says where and how a backup is restored into files.
@@ -47,19 +47,20 @@ type Destination struct {
 	TablesOnTop bool
 	Parts       Parts
 	Replay      *Replay // nil: the tables stay as they were at the backup
-	// Inexact turns the reasons why the result may differ from the server's data into warnings.
+	// Inexact allows a result that may differ from the server's data: the reasons become warnings instead of errors.
 	Inexact bool
-	// OwnerOfParent makes a Dir that root creates belong to its parent's owner, as a service's data folder requires.
+	// OwnerOfParent applies if root creates Dir. Dir then gets the owner of its parent directory, as a service's data
+	// folder requires.
 	OwnerOfParent bool
 }
 
-// Restored is what a restore has done.
+// Restored is the result of a restore.
 type Restored struct {
 	Keys, KeyBytes int64 // KeyBytes is about the memory that they need
-	Evicted        int64 // by a running node, for lack of memory
+	Evicted        int64 // keys that a running node evicted for lack of memory
 	Tables         bool
 	TableBytes     int64
-	Shards         int // beside the home shard
+	Shards         int // not counting the home shard
 	FoldsNames     bool
 	Replayed       Replayed
 	Users          bool // UsersFile was written
@@ -78,7 +79,8 @@ type restorer struct {
 	to       Destination
 	progress *Progress
 	staging  string
-	// onInexact may be nil. It gets each reason that Destination.Inexact accepts, with the time of the last event.
+	// onInexact is called with each problem that Destination.Inexact allows, and with the time of the last event. It
+	// may be nil.
 	onInexact func(reason string, at time.Time)
 	eventTime time.Time
 }
@@ -159,7 +161,7 @@ func (r *restorer) build(fill func() error) (err error) {
 	return publish(staging, r.to.Dir)
 }
 
-// shardsOf returns the shards of a backup that the destination gets.
+// shardsOf returns the shards of a backup that are restored to the destination.
 func (r *restorer) shardsOf(b *Backup) []ShardTables {
 	all := b.allShards()
 	if r.to.TablesOnTop && len(all) > 1 {
@@ -197,8 +199,8 @@ func (s *ShardTables) wrap(err error) error {
 	return fmt.Errorf("shard %d: %w", s.Shard, err)
 }
 
-// prepareDestination creates and locks the staging directory. end removes it; if failed is set, end also removes a
-// newly created destination.
+// prepareDestination creates and locks the staging directory. The returned function removes that directory. After a
+// failure, it also removes the destination if prepareDestination created it.
 func prepareDestination(dir string, ownerOfParent bool) (staging string, end func(failed bool) error, err error) {
 	entries, err := os.ReadDir(dir)
 	created := errors.Is(err, fs.ErrNotExist)
@@ -227,20 +229,20 @@ func prepareDestination(dir string, ownerOfParent bool) (staging string, end fun
 		return "", nil, errors.Join(fmt.Errorf("another restore is writing to %s", dir), lock.Close())
 	}
 	staging = filepath.Join(dir, stagingName)
-	if err := cmp.Or(os.RemoveAll(staging), os.Mkdir(staging, dirMode)); err != nil { // a killed restore leaves one
+	if err := cmp.Or(os.RemoveAll(staging), os.Mkdir(staging, dirMode)); err != nil { // a restore that was killed leaves its staging directory behind
 		return "", nil, errors.Join(err, lock.Close())
 	}
 	return staging, func(failed bool) error {
 		defer lock.Close()
 		err := os.RemoveAll(staging)
 		if failed && created {
-			os.Remove(dir) // it stays if something is in it
+			os.Remove(dir) // fails if the directory is not empty
 		}
 		return err
 	}, nil
 }
 
-// publish moves the result into dir. Under root, the files get the owner of dir.
+// publish moves the result into dir. When run as root, it gives the files to the owner of dir.
 func publish(staging, dir string) error {
 	info, err := os.Stat(dir)
 	if err != nil {
@@ -271,11 +273,12 @@ func publish(staging, dir string) error {
 	return nil
 }
 
-// restoreTables copies the files and runs crash recovery, so that the directory is that of a stopped server.
+// restoreTables copies the files and runs crash recovery, so that the directory looks like that of a cleanly stopped
+// server.
 func (r *restorer) restoreTables(b *Backup, s *ShardTables) error {
 	r.progress.begin("restoring tables", Size(s.Files))
 	dir := filepath.Join(r.staging, folderOfShard(s.Shard))
-	if err := durable.MkdirAll(dir, dirMode); err != nil || s.Files == nil { // without files, the replay initializes it
+	if err := durable.MkdirAll(dir, dirMode); err != nil || s.Files == nil { // if there are no files, the replay initializes the directory
 		return err
 	}
 	buffer, pages := make([]byte, copyBytes), s.checkPages()
@@ -338,7 +341,7 @@ func (r *restorer) restoreFile(b *Backup, f File, check io.Writer, buffer []byte
 	return errors.Join(err, file.Close())
 }
 
-// restoreKeys writes all keys as one snapshot, from which a node starts in any mode of persistence.
+// restoreKeys writes all keys as one snapshot, which a node can load in any persistence mode.
 func (r *restorer) restoreKeys(b *Backup) error {
 	ctx, p := r.ctx, r.progress
 	if err := b.verify(ctx, b.Keys.files(), p); err != nil {

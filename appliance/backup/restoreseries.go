@@ -19,7 +19,8 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// unsampledMax is the longest gap between two journal entries in which the events' own timestamps are exact enough.
+// unsampledMax is the longest gap between two journal entries for which a restore can rely on the events' own
+// timestamps.
 const unsampledMax = 5 * time.Second
 
 // readUpTo verifies the files that a restore to a time needs, and calls visit with their entries.
@@ -104,14 +105,14 @@ func (r *restorer) withKeys(chosen map[*series][]uint16, parent string, use func
 		if err != nil {
 			return err
 		}
-		if b.Keys.Nodes = append(b.Keys.Nodes, node); slots[0] == 0 { // all nodes have the same of these
+		if b.Keys.Nodes = append(b.Keys.Nodes, node); slots[0] == 0 { // these are the same on all nodes
 			b.Keys.Functions, b.Keys.Users, b.Keys.Logins = state.Functions, state.Users, state.Logins
 		}
 	}
 	return use(b)
 }
 
-// splitKeys writes what a series has of some slots up to r.KeysTime into the key files of a backup.
+// splitKeys writes a series' records for the given slots, up to r.KeysTime, into the key files of a backup.
 func (r *restorer) splitKeys(s *series, slots *slotSet, dir string, number int) (node NodeKeys, state keyState, err error) {
 	files, err := r.readUpTo(s, r.KeysTime, func(*entry) {})
 	if err != nil {
@@ -150,15 +151,15 @@ func (r *restorer) splitKeys(s *series, slots *slotSet, dir string, number int) 
 	return w.describe(&cut{Databases: k.state.Databases, CacheMarks: k.state.CacheMarks}), k.state, nil
 }
 
-// A keyReader passes on the frames of a series of keys that are not later than a time.
+// A keyReader reads the frames of a series of keys up to a time limit.
 type keyReader struct {
 	until time.Time
 	slots *slotSet
 	out   *keyWriter
 	state keyState
 	ended bool // a group was past the time limit; later groups are dropped even if their times are earlier
-	// databases is slab.Store.Databases according to the records. Unlike the keyState's copy, it changes with exactly
-	// the right group.
+	// databases is slab.Store.Databases as derived from the records. Unlike the copy in keyState, it changes exactly at
+	// the group that changed it.
 	databases []uint16
 }
 

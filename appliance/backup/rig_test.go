@@ -32,7 +32,8 @@ type node struct {
 	memcache, redis, admin, mysql, id string
 }
 
-// startNode returns when the node offers backups. With --mysql among args, it serves MySQL on a socket.
+// startNode starts a node, and waits until it accepts backup requests. With --mysql among the arguments, the node
+// serves MySQL on a socket.
 func startNode(t *testing.T, args ...string) *node {
 	t.Helper()
 	if runtime.GOOS != "linux" || testing.Short() {
@@ -94,7 +95,7 @@ func (n *node) awaitArchived(t time.Time) {
 				ThroughMS int64 `json:"through_ms"`
 			}
 		}
-		<-time.After(90 * time.Millisecond) // a reading is not cheap
+		<-time.After(90 * time.Millisecond) // reading the status is expensive
 		reached := json.Unmarshal([]byte(n.get("/status")), &reading) == nil && len(reading.Archive) > 0
 		for _, part := range reading.Archive {
 			reached = reached && part.ThroughMS > t.UnixMilli()
@@ -117,7 +118,7 @@ func (n *node) stop() {
 	}
 }
 
-// panda runs a command that must end with the code, and returns its output.
+// panda runs a command that must exit with the given code, and returns its output.
 func panda(t *testing.T, code int, args ...string) string {
 	t.Helper()
 	cmd := exec.Command(testenv.Binary(t), args...)

@@ -36,9 +36,9 @@ type sender struct {
 	slots   *slotSet
 	out     io.Writer
 
-	queue        *timedQueue  // nil: no keys are asked for
-	table        *route.Table // the last one under which the node owned the slots
-	cacheFlushes uint32       // of the store, before the scan
+	queue        *timedQueue  // nil if no keys were requested
+	table        *route.Table // the last routing table in which the node owned the slots
+	cacheFlushes uint32       // the store's count of cache flushes before the scan
 	buffer       []byte
 	failure      error // of the scan's callbacks
 }
@@ -47,7 +47,7 @@ type sender struct {
 type moment struct {
 	cut
 	group    record.Group
-	snapshot *mysqld.Snapshot // nil: no tables are asked for
+	snapshot *mysqld.Snapshot // nil if no tables were requested
 }
 
 func (s *sender) run(ctx context.Context, in *frameReader) error {
@@ -97,7 +97,8 @@ func (s *sender) run(ctx context.Context, in *frameReader) error {
 	return writeMessage(s.out, report{Done: true})
 }
 
-// awaitCut returns a channel that is closed when the client asks for the cut. It calls gone when the client has left.
+// awaitCut returns a channel that is closed when the client asks for the cut. It calls the function `gone` when the
+// client disconnects.
 func awaitCut(in *frameReader, gone func()) <-chan struct{} {
 	asked := make(chan struct{})
 	go func() { // ends with the connection
@@ -182,7 +183,7 @@ func (s *sender) sendChanges() error {
 	}
 }
 
-// awaitMoment sends changes until the client asks for the cut and the tables could be locked.
+// awaitMoment sends changes until the client has asked for the cut and the tables have been locked.
 func (s *sender) awaitMoment(ctx context.Context, asked <-chan struct{}) (m moment, err error) {
 	ticks := time.NewTicker(drainEvery)
 	defer ticks.Stop()

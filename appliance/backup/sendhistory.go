@@ -15,8 +15,8 @@ import (
 type historySender struct {
 	*sender
 	ctx    context.Context
-	from   time.Time         // the series is exact from then on
-	last   time.Time         // of the latest group
+	from   time.Time         // the time from which the series is exact
+	last   time.Time         // the time of the latest group
 	states map[string][]byte // the values of persist.Keyspace.SetState so far
 }
 
@@ -36,7 +36,7 @@ func (s *sender) sendHistory(ctx context.Context, states *stateWatch) error {
 		if err := s.sendOpenGroup(ctx); err != nil {
 			return err
 		}
-		state, states.last = now, &now // it is unknown when that has changed
+		state, states.last = now, &now // the time of the change is unknown
 		state.Time = later(time.Now(), h.last)
 	}
 	return writeMessage(s.out, report{Keys: &state})
@@ -68,7 +68,7 @@ func (h *historySender) Changes(closed time.Time, records []byte) error {
 	return cmp.Or(h.ctx.Err(), h.sendGroup(h.last, records))
 }
 
-// changesState reports whether records change the keyState, which is known only as it is now.
+// changesState reports whether the records change the keyState. Only the current keyState is known, not its history.
 func (h *historySender) changesState(records []byte) (changed bool, err error) {
 	err = eachRecord(records, func(r *record.Record, _ []byte) error {
 		if r.Kind == record.KindState && !bytes.Equal(h.states[string(r.Key)], r.Value) {

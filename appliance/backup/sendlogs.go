@@ -16,9 +16,10 @@ import (
 )
 
 const (
-	// groupEvery is how often a group of changes is closed for an archive, and so the precision of a restore of keys.
+	// groupEvery is how often a group of changes is closed for an archive. It determines the precision of a restore of
+	// keys.
 	groupEvery = 20 * time.Millisecond
-	// stateCostShare limits the reading of functions and users to a hundredth of a core.
+	// stateCostShare limits the time spent reading functions and users to 1% of a core.
 	stateCostShare = 100
 	timeBytes      = 8
 )
@@ -71,7 +72,8 @@ func (s *sender) sendGroup(closed time.Time, records []byte) error {
 	return writeFrame(s.out, frameGroup, append(binary.LittleEndian.AppendUint64(make([]byte, 0, timeBytes+len(records)), uint64(closed.UnixNano())), records...))
 }
 
-// follow sends a scan of the requested slots and then their changes, until the client asks for the cut or a slot leaves.
+// follow sends a scan of the requested slots and then their changes, until the client asks for the cut or a slot moves
+// to another node.
 func (s *sender) follow(ctx context.Context, in *frameReader) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
@@ -117,7 +119,7 @@ func (s *sender) sendCopy(ctx context.Context, states *stateWatch) error {
 	if err := s.scan(ctx); err != nil {
 		return err
 	}
-	return s.sendOpenGroup(ctx) // the scan may have seen a part of it
+	return s.sendOpenGroup(ctx) // the scan may have seen some of the open group's changes
 }
 
 // sendOpenGroup sends all changes that were made before the call.
@@ -177,7 +179,8 @@ func (w *stateWatch) send() error {
 	return writeMessage(w.out, report{Keys: &state})
 }
 
-// sendBinlog answers requests for a shard's binary log. While the client stays connected, the files that it lacks are kept.
+// sendBinlog answers requests for a shard's binary log. While the client is connected, the server keeps the files that
+// the client has not yet received.
 func (s *Service) sendBinlog(ctx context.Context, q *request, in *frameReader, out io.Writer) error {
 	tail, err := s.TailLog(q.Shard, q.Settings)
 	if err == nil {

@@ -51,7 +51,7 @@ type series struct {
 	dir string
 	seriesHead
 	through time.Time // the series can be restored to any time between From and through
-	sampled time.Time // of its first complete entry, if that is more than unsampledMax after From
+	sampled time.Time // the time of the first complete entry, if that is more than unsampledMax after From
 }
 
 // seriesHead is the first line of a journal.
@@ -59,18 +59,19 @@ type seriesHead struct {
 	From  time.Time `json:"from"`
 	Slots slotBits  `json:"slots"` // the tables count as slot 0
 	Era   era       `json:"era,omitzero"`
-	// Follows is a time that the earlier series covered. It distinguishes lost series from an interrupted log.
+	// Follows is a time that the earlier series covered. Verify uses it to distinguish a lost series from an
+	// interrupted log.
 	Follows reach `json:"follows,omitzero"`
 }
 
 // An entry is any line of a journal after the first. It is written once the data that it records is durable.
 type entry struct {
-	At      time.Time `json:"at"`      // nothing in the files up to here happened later
-	Through time.Time `json:"through"` // everything that happened before is in them
+	At      time.Time `json:"at"`      // everything in the files up to this entry happened at or before this time
+	Through time.Time `json:"through"` // the files contain everything that happened before this time
 	Files   []extent  `json:"files,omitempty"`
 }
 
-// An extent is how far a file of a series has grown.
+// An extent records the length and checksum of a series' file at one point in time.
 type extent struct {
 	Name string `json:"name"` // within the series
 	Size int64  `json:"size"`
@@ -165,7 +166,7 @@ func markUnfinished(dir string) error {
 	return durable.SyncDir(filepath.Dir(dir))
 }
 
-// removeUnfinished removes a directory that is marked, and then its mark.
+// removeUnfinished removes a directory that is marked as unfinished, and then its marker file.
 func removeUnfinished(dir string) error {
 	if err := os.RemoveAll(dir); err != nil {
 		return err
@@ -178,7 +179,7 @@ func exists(name string) bool {
 	return err == nil
 }
 
-// add opens the file each time, so that it notices if the archive was removed or unmounted.
+// add appends an entry. It opens the file each time, so that it notices if the archive was removed or unmounted.
 func (j *journal) add(e *entry) error {
 	file, err := os.OpenFile(j.name, os.O_WRONLY, 0)
 	if err != nil {
@@ -208,7 +209,7 @@ func readJournal(dir string) (j *journal, lines [][]byte, err error) {
 	return j, lines, nil
 }
 
-// parseJournal also returns the size of the complete lines.
+// parseJournal returns a journal's complete lines and their total size.
 func parseJournal(text []byte) (lines [][]byte, size int64, err error) {
 	for line := range bytes.Lines(text) {
 		body, complete := bytes.CutSuffix(line[min(lineSumBytes, len(line)):], []byte("\n"))
@@ -298,9 +299,9 @@ func listSeries(archive, part string) (l listing, err error) {
 	return l, err
 }
 
-// expired returns the series that are not needed to restore any time within the retention period, keep. It also retains
-// the last state before that period, so that a long outage does not empty the archive, and the given number of newest
-// copies, regardless of the clock.
+// expired returns the series that are not needed to restore any time within the retention period (`keep`). It always
+// retains the last state before that period, so that a long outage does not empty the archive. It also retains the
+// given number of newest copies, regardless of the clock.
 func (l *listing) expired(part string, now time.Time, keep time.Duration, copies int) (old []*series) {
 	cutoff, horizon := now.Add(-keep), time.Time{}
 	for _, p := range l.periods(part) {

@@ -37,7 +37,7 @@ func TestRetentionKeepsEveryTimeWithinItsPeriod(t *testing.T) {
 	}
 }
 
-func TestALongCopyLeavesItsTimesToTheSeriesBefore(t *testing.T) {
+func TestTimesDuringALongCopyUseThePreviousSeries(t *testing.T) {
 	second := func(n int64) time.Time { return time.Unix(n, 0) }
 	old := &series{seriesHead: seriesHead{From: second(0), Slots: bitsOf([]uint16{0})}, through: second(160)}
 	next := &series{seriesHead: seriesHead{From: second(100), Slots: bitsOf([]uint16{0})}, through: second(300), sampled: second(170)}

@@ -25,10 +25,10 @@ import (
 const (
 	requestTimeout = 10 * time.Second
 	busyWaitMax    = 5 * time.Second
-	// handoverWaitMax is how long an operation waits for a newly moved slot to open. The operation itself reports a
-	// slot that stays closed.
+	// handoverWaitMax is how long an operation waits for a newly moved slot to open. If the slot stays closed, the
+	// operation reports that later.
 	handoverWaitMax = 15 * time.Second
-	// stallTimeout ends an operation whose client takes no data, such as a suspended process.
+	// stallTimeout ends an operation whose client stops reading, for example because its process is suspended.
 	stallTimeout = 5 * time.Minute
 )
 
@@ -71,7 +71,7 @@ type Keyspace struct {
 	// Logins names the protocols whose clients must log in.
 	Logins func() []string
 
-	Databases     int // 0: Redis is not served, and the following are nil
+	Databases     int // 0: Redis is not served, and the following fields are nil
 	Functions     func() [][]byte
 	LoadFunctions func(texts [][]byte) error
 	Users         func() []string // the lines of an ACL file
@@ -109,10 +109,10 @@ func (s *Service) Serve(conn net.Conn, local bool) {
 	err := in.readMessage(&q)
 	conn.SetReadDeadline(time.Time{})
 	if err != nil {
-		return // no client of this protocol
+		return // the peer does not speak this protocol
 	}
 	if err := s.perform(ctx, &q, local, in, out); err != nil {
-		if q.Op != opKeyLog && q.Op != opBinlog { // the Archiver logs those, and does not repeat itself
+		if q.Op != opKeyLog && q.Op != opBinlog { // the Archiver logs these failures itself, without duplicates
 			s.Log.Warn("[backup] an operation failed", "operation", q.Op, "error", err)
 		}
 		writeFrame(out, frameError, []byte(err.Error())) // the client may be gone
@@ -217,7 +217,7 @@ func (w deadlineWriter) Write(p []byte) (int, error) {
 	return w.conn.Write(p)
 }
 
-// relay passes a request, and all that follows in both directions, to another member.
+// relay forwards a request to another member, and then copies data in both directions.
 func (s *Service) relay(ctx context.Context, q *request, in *frameReader, out io.Writer) error {
 	conn, err := s.Cluster.Dial(ctx, q.Node)
 	if err != nil {
@@ -230,10 +230,10 @@ func (s *Service) relay(ctx context.Context, q *request, in *frameReader, out io
 	}
 	go func() { // ends when Serve closes the client's connection
 		if _, err := io.Copy(conn, in.in); err == nil {
-			conn.Close() // after a failed write, the member's error has yet to be read
+			conn.Close() // after a failed write, the member's error message must still be read
 		}
 	}()
-	io.Copy(out, conn) // an error frame might land inside another frame; the client sees the connection end
+	io.Copy(out, conn) // on failure, just close: an error frame might land inside another frame
 	return nil
 }
 
@@ -270,7 +270,7 @@ func (s *Service) checkOwned(slots []uint16) error {
 
 func (s *Service) servesShards() bool { return s.Cluster != nil && s.Cluster.ServesTables() }
 
-// describeShards adds where the cluster's tables are.
+// describeShards adds the locations of the cluster's tables to a description.
 func (s *Service) describeShards(ctx context.Context, d *description) {
 	layout, holders, err := s.Cluster.Holders(ctx)
 	if d.Layout, d.Outside = layout, layout == nil && s.Cluster.HasTables(); err != nil {

@@ -23,7 +23,7 @@ type ShardSource struct {
 	Node  route.NodeID `json:"node"` // 0: no live node has them
 }
 
-// ShardTables describes a spread shard of a backup. Each has its own moment.
+// ShardTables describes a spread shard of a backup. Each shard is copied at a different moment.
 type ShardTables struct {
 	Shard int `json:"shard"`
 	Tables
@@ -37,7 +37,8 @@ func folderOfShard(shard int) string {
 	return shardsDir + "/" + strconv.Itoa(shard)
 }
 
-// planShards returns the sources of the cluster's shards, apart from a local home shard, which goes with the keys.
+// planShards returns the sources of the cluster's shards. It omits a local home shard, which is copied together with
+// the keys.
 func planShards(local *description) (sources []*source, err error) {
 	for _, s := range local.Shards {
 		if s.Node == 0 {

@@ -36,12 +36,12 @@ type source struct {
 	description *description
 	request     request
 	keys        *keyWriter   // nil: it owns no slots
-	tables      *tableWriter // nil: until the cut, or without tables
+	tables      *tableWriter // nil before the cut, and if the node sends no tables
 	cut         *cut
 }
 
-// Take writes a backup of the dialled node, and of the keys and shards of its whole cluster, into dir, which must be new or empty.
-// After an error nothing of it remains.
+// Take writes a backup of the dialled node, and of the keys and shards of its whole cluster, into dir, which must be
+// new or empty. After an error it removes everything that it wrote.
 func Take(ctx context.Context, dial Dialer, dir string, parts Parts, p *Progress, note func(string)) (m *Manifest, err error) {
 	local, err := dial.describe(ctx, 0)
 	if err != nil {
@@ -97,7 +97,7 @@ func checkPlacement(ctx context.Context, dial Dialer, before *topology.Layout) e
 	return err
 }
 
-// plan decides what each node sends. The local one is first, if it sends anything.
+// plan decides what each node sends. The local node comes first, if it sends anything.
 func plan(ctx context.Context, dial Dialer, local *description, parts Parts, note func(string)) (sources []*source, err error) {
 	owners, slots := local.slotsByOwner()
 	if !parts.Keys {
@@ -154,7 +154,7 @@ func prepareTarget(dir, dataDir string) (undo func() error, err error) {
 	if err := durable.MkdirAll(dir, dirMode); err != nil {
 		return nil, err
 	}
-	if err := os.Mkdir(filepath.Join(dir, keysDir), dirMode); err != nil { // fails for the second of two backups at once
+	if err := os.Mkdir(filepath.Join(dir, keysDir), dirMode); err != nil { // if two backups start at once, the second fails here
 		return nil, err
 	}
 	return func() error {
@@ -267,7 +267,7 @@ func (t *taker) askForCut(ctx context.Context, s *source) {
 	writeMessage(s.conn, request{Op: opCut}) // receive reports a broken connection
 }
 
-// ownedBytes estimates how much of a node's items it owns, if each key is stored twice.
+// ownedBytes estimates the size of the items that a node owns, assuming that each key is stored twice.
 func (d *description) ownedBytes() int64 {
 	if slices.ContainsFunc(d.Owners, func(id route.NodeID) bool { return id != d.Node }) {
 		return d.Bytes / 2

@@ -12,7 +12,7 @@ import (
 
 const needsInexact = "; it needs --allow-inexact"
 
-// Findings are the times that an archive covers, and those within its span for which a restore is refused.
+// Findings lists the periods that an archive covers, and the gaps for which a restore is refused.
 type Findings struct {
 	Periods []Period
 	Gaps    []Gap
@@ -24,7 +24,8 @@ type Gap struct {
 	Reason string
 }
 
-// Verify checks all files of an archive, and that none is missing. It also finds what a restore would refuse.
+// Verify checks all files of an archive, and checks that none is missing. It also finds the times to which a restore
+// would be refused.
 func (a *Archive) Verify(ctx context.Context, p *Progress) (f Findings, err error) {
 	listings, end := map[string]*listing{}, time.Time{}
 	parts := slices.DeleteFunc([]string{keysPart, tablesPart}, func(part string) bool { return !a.has(part) })
@@ -48,7 +49,7 @@ func (a *Archive) Verify(ctx context.Context, p *Progress) (f Findings, err erro
 			if failed == nil && err == nil && part == tablesPart {
 				doubts[s], failed = s.findInexact(ctx, p)
 			}
-			if exists(filepath.Join(s.dir, journalName)) { // otherwise it has just expired
+			if exists(filepath.Join(s.dir, journalName)) { // if the series is gone, retention has just removed it
 				err = errors.Join(err, failed)
 			}
 		}
@@ -82,7 +83,7 @@ func (l *listing) findLoss(part string) (err error) {
 		if r.Through.IsZero() || r.compare(first) < 0 || r.compare(last) == 0 || l.ofEra(r.Era).choose(part, r.Through) != nil {
 			continue
 		}
-		if !slices.ContainsFunc(l.all, func(s *series) bool { return !exists(filepath.Join(s.dir, journalName)) }) { // none has just expired
+		if !slices.ContainsFunc(l.all, func(s *series) bool { return !exists(filepath.Join(s.dir, journalName)) }) { // no series has expired during the check
 			last, err = r, errors.Join(err, fmt.Errorf("the archive had the %s as of %s, but a directory before %s was removed, or its %s was cut short",
 				part, formatTime(r.Through), s.dir, journalName))
 		}
@@ -94,8 +95,8 @@ func (r reach) compare(other reach) int {
 	return cmp.Or(cmp.Compare(r.Era, other.Era), r.Through.Compare(other.Through))
 }
 
-// gaps returns the times within a part's span that restorer.find refuses, and the inexact times of the series that it
-// chooses. end is the end of the whole archive.
+// gaps returns the times within a part's span that restorer.find refuses, or that the chosen series cannot restore
+// exactly. The argument `end` is the end of the whole archive.
 func (l *listing) gaps(part string, doubts map[*series][]Gap, end time.Time) []Gap {
 	periods, eras := l.allPeriods(part), l.eras()
 	span := periods[0]
@@ -141,7 +142,7 @@ func findGaps(span Period, times []time.Time, reasonAt func(time.Time) string) (
 	previous := ""
 	for i, t := range seconds {
 		reason := ""
-		if span.contains(t) { // so it is not the last
+		if span.contains(t) { // t is therefore not the last element
 			reason = reasonAt(t)
 		}
 		if reason != "" && reason != previous {

@@ -26,7 +26,8 @@ func inGap(gaps []backup.Gap, part string, at time.Time) bool {
 	return slices.ContainsFunc(gaps, func(g backup.Gap) bool { return g.Part == part && !at.Before(g.From) && !at.After(g.Through) })
 }
 
-// wantGapsAreRefusals restores the tables to each second of an archive.
+// wantGapsAreRefusals restores the tables to each second of an archive, and checks that restores are refused exactly
+// within the reported gaps.
 func wantGapsAreRefusals(t *testing.T, archive string) {
 	t.Helper()
 	found := verify(t, archive)

@@ -30,10 +30,10 @@ type logSurvey struct {
 	shards      map[int]*shardSurvey
 	event       []byte
 	needsReplay bool
-	doubt       Gap // the earliest reason that holds for the rest of the series; Reason is "" if there is none
+	doubt       Gap // the first problem that makes the rest of the series inexact; its Reason is "" if there is none
 }
 
-// A surveyedEntry is an entry of the journal, with the turns of the events that it has added.
+// A surveyedEntry is a journal entry, with the turns (see the type turn) among the events that the entry added.
 type surveyedEntry struct {
 	at, through time.Time
 	turns       []turn
@@ -49,12 +49,13 @@ type turn struct {
 type shardSurvey struct {
 	from     mysqld.Position // of the backup
 	read     mysqld.Position
-	settings string // the digest of the backup's
+	settings string // the digest of the backup's settings
 	file     *os.File
 	in       *bufio.Reader
 }
 
-// findInexact returns the times for which a restore of a series of tables needs Destination.Inexact. Its files are intact.
+// findInexact returns the times for which a restore of a series of tables needs Destination.Inexact. The series' files
+// must be intact.
 func (s *series) findInexact(ctx context.Context, p *Progress) ([]Gap, error) {
 	b, err := Open(s.dir)
 	if err != nil || b.Tables == nil {
@@ -83,7 +84,7 @@ func (s *series) findInexact(ctx context.Context, p *Progress) ([]Gap, error) {
 	return gaps, err
 }
 
-// note records a reason that applies to all times after the given event.
+// note records a problem that makes a restore inexact for all times after the given event.
 func (v *logSurvey) note(reason string, event time.Time) {
 	if from := event.Add(time.Second); v.doubt.Reason == "" || from.Before(v.doubt.From) {
 		v.doubt = Gap{Period{Part: tablesPart, From: from}, reason}
@@ -109,7 +110,7 @@ func (v *logSurvey) readEntries() (err error) {
 
 // readExtent reads the events that an extent has added to a file.
 func (v *logSurvey) readExtent(f extent) (err error) {
-	if v.shards[f.Shard] == nil { // it is newer than the backup
+	if v.shards[f.Shard] == nil { // the shard is newer than the backup
 		v.shards[f.Shard] = &shardSurvey{}
 	}
 	s := v.shards[f.Shard]
@@ -177,7 +178,8 @@ func (v *logSurvey) replay(p *Progress) (err error) {
 	return errors.Join(err, os.RemoveAll(r.staging))
 }
 
-// unsampled returns the times for which restorer.restoreSeries would have to trust the events' own times for too long.
+// unsampled returns the periods in which journal entries are so far apart that restorer.restoreSeries could not rely on
+// the events' timestamps.
 func (v *logSurvey) unsampled() []Gap {
 	var times []time.Time
 	for _, e := range v.entries {

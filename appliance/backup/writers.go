@@ -22,7 +22,8 @@ import (
 const (
 	// keyFileBytes is about the size of a key file, which a restore holds in memory.
 	keyFileBytes = 128 << 20
-	// keyFilesMax bounds a node's key files, which are all open at once. Beyond 128 GB they grow instead.
+	// keyFilesMax limits the number of a node's key files, which are all open at once. Beyond 128 GB of data, the files
+	// become larger instead.
 	keyFilesMax = 1024
 	bufferBytes = 32 << 10
 )
@@ -59,9 +60,9 @@ func (w *fileWriter) finish() (File, error) {
 type keyWriter struct {
 	dir       string
 	files     []*fileWriter
-	pending   [][]byte // of the current frame, by file
+	pending   [][]byte // the records of the current frame, indexed by file
 	node      NodeKeys
-	databases map[uint16]bool // that records have named
+	databases map[uint16]bool // the databases that occur in the records
 }
 
 func newKeyWriter(dir string, id route.NodeID, d *description) (*keyWriter, error) {
@@ -110,7 +111,7 @@ func (w *keyWriter) add(kind byte, records []byte) error {
 	return err
 }
 
-// addFlush gives each file the marks of its slots.
+// addFlush writes a flush record to each file, with the flush marks of that file's slots.
 func (w *keyWriter) addFlush(r *record.Record) {
 	marks := make([][]byte, len(w.files))
 	for mark := range record.Marks(r.Value) {
@@ -137,7 +138,7 @@ func (w *keyWriter) finish() error {
 	return durable.SyncDir(filepath.Join(w.dir, keysDir))
 }
 
-// abandon closes the files that finish has not.
+// abandon closes the files that are still open.
 func (w *keyWriter) abandon() {
 	for _, f := range w.files {
 		f.file.Close()
@@ -154,14 +155,14 @@ func (w *keyWriter) describe(c *cut) NodeKeys {
 	return w.node
 }
 
-// A tableWriter cuts the bytes of a snapshot into its files.
+// A tableWriter splits the byte stream of a snapshot into files.
 type tableWriter struct {
 	dir     string
 	folder  string // within dir
 	files   []File
 	next    int         // index of the file after current
 	current *fileWriter // nil: between files
-	left    int64       // bytes that current lacks
+	left    int64       // bytes still to be written to the current file
 }
 
 func newTableWriter(dir, folder string, files []datadir.SnapshotFile) (*tableWriter, error) {
@@ -211,7 +212,7 @@ func (w *tableWriter) add(data []byte) error {
 	return w.advance()
 }
 
-// finish makes the names durable. It accepts nil.
+// finish syncs the directory entries. The receiver may be nil.
 func (w *tableWriter) finish() error {
 	if w == nil {
 		return nil

@@ -10,7 +10,7 @@ import (
 type tlsCipher struct {
 	name string
 	id   uint16
-	tags string // OpenSSL's words for groups that it is in
+	tags string // the names of the OpenSSL groups that contain the suite
 }
 
 // tlsCiphers lists the suites that Go supports. Those of TLS 1.3 cannot be selected, as with OpenSSL's cipher list.
@@ -39,13 +39,13 @@ var legacyCipherGroups = map[string]string{
 	"EECDH": "ECDHE", "kEECDH": "kECDHE", "ECDH": "ECDHE", "kECDH": "kECDHE", "SSLv3": "TLSv1", "TLSv1.0": "TLSv1",
 }
 
-// ParseCipherList parses a cipher list as OpenSSL does: names and groups separated by colons, commas or spaces. Each
-// is added, or removed by "-", or removed permanently by "!". Names that OpenSSL or Go does not know are ignored, so
-// the result may be empty.
+// ParseCipherList parses a cipher list as OpenSSL does. The list has names and groups, separated by colons, commas or
+// spaces. An entry without a prefix is added, one with "-" is removed, and one with "!" is removed permanently. Names
+// that OpenSSL or Go does not know are ignored, so the result may be empty.
 func ParseCipherList(list string) (chosen []uint16) {
 	var never []uint16
 	for _, word := range strings.FieldsFunc(list, func(r rune) bool { return strings.ContainsRune(":, ;", r) }) {
-		word, _, _ = strings.Cut(word, "@") // @STRENGTH, @SECLEVEL=1: Go orders by itself, and has no levels
+		word, _, _ = strings.Cut(word, "@") // ignore @STRENGTH and @SECLEVEL=1: Go chooses the order itself, and has no levels
 		name := strings.TrimLeft(word, "!-+")
 		for i := range tlsCiphers {
 			c := &tlsCiphers[i]

@@ -39,7 +39,7 @@ func TestCipherLists(t *testing.T) {
 	}
 	for _, c := range append(tls.CipherSuites(), tls.InsecureCipherSuites()...) {
 		found := slices.IndexFunc(tlsCiphers[:], func(o tlsCipher) bool { return o.id == c.ID }) >= 0
-		outdated := strings.Contains(c.Name, "RC4") || strings.Contains(c.Name, "3DES") // OpenSSL has none of them
+		outdated := strings.Contains(c.Name, "RC4") || strings.Contains(c.Name, "3DES") // OpenSSL supports none of these
 		if is13 := c.SupportedVersions[0] == tls.VersionTLS13; found == (is13 || outdated) {
 			t.Errorf("%s: known %v", c.Name, found)
 		}

@@ -7,8 +7,8 @@ import (
 	"testing"
 )
 
-// TestApplianceNeedsWords checks that missing arguments are reported before the command connects.
-func TestApplianceNeedsWords(t *testing.T) {
+// TestApplianceRequiresArguments checks that missing arguments are reported before the command connects.
+func TestApplianceRequiresArguments(t *testing.T) {
 	nowhere := filepath.Join(t.TempDir(), "nothing")
 	for _, one := range []struct {
 		args []string

@@ -44,7 +44,7 @@ func addArgumentHint(c *cobra.Command) {
 	}
 }
 
-// flagError adds the flag or command that the user probably meant to an error.
+// flagError extends an error with the flag or command that the user probably meant.
 func flagError(c *cobra.Command, err error) error {
 	var unknown interface {
 		error

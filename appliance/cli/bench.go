@@ -122,7 +122,7 @@ func (o *benchOptions) bind(c *cobra.Command) {
 	f.StringVar(&o.tls.name, "tls-name", "", "the name that the server's certificate must have (default: the host of ADDRESS)")
 	f.BoolVar(&o.tls.insecure, "tls-insecure", false, "accept any certificate")
 	o.login.flag(c, "auth-file", "log in")
-	f.BoolVar(&o.yes, "yes", false, "confirm load on an address that is not on this host")
+	f.BoolVar(&o.yes, "yes", false, "allow the benchmark to run against another host")
 	f.BoolVar(&o.json, "json", false, "print JSON")
 	for _, flag := range []string{"connections", "threads", "depth", "keys-per-get", "value-size", "keys", "zipf", "ratio", "requests", "duration",
 		"rate", "seed", "tls-name"} {

@@ -29,11 +29,11 @@ func golden(t *testing.T, name, got string) {
 	}
 	want, err := os.ReadFile(path)
 	if err != nil || string(want) != got {
-		t.Errorf("%s differs (%v); if that is meant, go test ./appliance/cli -rewrite\n%s", path, err, got)
+		t.Errorf("%s differs (%v); if the change is intended, run go test ./appliance/cli -rewrite\n%s", path, err, got)
 	}
 }
 
-// parsed are the options of a command line.
+// parsed returns the options of a command line.
 func parsed(t *testing.T, args ...string) (o *benchOptions, err error) {
 	t.Helper()
 	o = &benchOptions{}

@@ -75,7 +75,7 @@ type sqlLoadConn struct {
 	conn      *client.Conn
 	random    *rand.Rand
 	statement []byte
-	value     []byte // begins with the key's 8 digits, so that another row's is noticed
+	value     []byte // begins with the key's 8 digits, so that a value from the wrong row is detected
 	found     bool
 }
 
@@ -131,7 +131,7 @@ func (c *sqlLoadConn) key(n int64) int {
 
 func (c *sqlLoadConn) request(n int64, due time.Time) error {
 	key, set := c.key(n), c.random.Float64() < c.SetShare
-	c.statement = fmt.Appendf(c.statement[:0], "%08d%d", key, n) // n makes a set change its row
+	c.statement = fmt.Appendf(c.statement[:0], "%08d%d", key, n) // n ensures that each set changes the row
 	copy(c.value, c.statement)
 	if set {
 		c.statement = fmt.Appendf(c.statement[:0], "INSERT INTO %s VALUES (%d, '%s') ON DUPLICATE KEY UPDATE value = VALUES(value)", c.table, key, c.value)

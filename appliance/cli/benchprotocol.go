@@ -9,11 +9,11 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// usualPorts are those of the protocols other than memcached's.
+// usualPorts are the default ports of the protocols other than memcached's.
 var usualPorts = map[string]string{"redis": "6379", "mysql": "3306"}
 
-// chooseAddress completes the address and the protocol from each other. The protocol is that of --protocol, of an
-// address such as redis://host, or of the port.
+// chooseAddress derives a missing port from the protocol, or a missing protocol from the address. The protocol comes
+// from --protocol, from a scheme such as redis://, or from the port.
 func (o *benchOptions) chooseAddress(given string) (err error) {
 	if scheme, rest, ok := strings.Cut(given, "://"); ok {
 		given = strings.TrimSuffix(rest, "/")

@@ -69,8 +69,8 @@ type benchSets struct {
 	BytesPerSecond float64 `json:"bytes_per_second"`
 }
 
-// benchLatency is the latency of gets and sets together, in nanoseconds. It is measured until the reply is read, from
-// the write or, with --rate, from the time at which the request was due.
+// benchLatency is the latency of gets and sets together, in nanoseconds. The measurement starts when the request is
+// written or, with --rate, when it was due. It ends when the reply is read.
 type benchLatency struct {
 	Mean int64 `json:"mean_ns"`
 	P50  int64 `json:"p50_ns"`

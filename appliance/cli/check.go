@@ -66,8 +66,8 @@ type checkRun struct {
 	checker *datadir.Checker
 	done    atomic.Int64 // bytes
 
-	problems []error // of the table at hand
-	more     int     // beyond problemsShown
+	problems []error // of the current table
+	more     int     // the number of problems beyond problemsShown
 	tables   int
 	damaged  int
 }
@@ -87,7 +87,7 @@ func (r *checkRun) print(format string, args ...any) {
 	fmt.Fprintf(r.out, format+"\n", args...)
 }
 
-// printProblems prints and forgets the damage that was noted, and reports whether there was any.
+// printProblems prints and clears the recorded problems, and reports whether there were any.
 func (r *checkRun) printProblems(name string) bool {
 	any := len(r.problems) > 0
 	if any {

@@ -24,8 +24,9 @@ var programs = map[string]func(program string, args []string, stdout, stderr io.
 	"mysqld":          mysqlServer,
 }
 
-// imageCommands replace memcached if they are its first argument. The image's entry point is memcached, which would
-// ignore such a word and open a port without a login.
+// imageCommands are the panda commands that run instead of memcached when given as memcached's first argument. The
+// container image's entry point is memcached, which would otherwise ignore the argument and open a port without a
+// login.
 var imageCommands = []string{"redis-server", "mysqld", "serve", "panda"}
 
 // HideArguments removes passwords from the process list, and returns the original command line.

@@ -16,7 +16,8 @@ import (
 	"github.com/pandabeardb/panda/cluster/sqlcluster"
 )
 
-// A check that has missed a shard is made up to checkAttemptsMax times, if that shard gets a leader within leaderWait.
+// If a check misses a shard, and the shard gets a leader within leaderWait, the check is retried, up to
+// checkAttemptsMax attempts in total.
 const (
 	checkAttemptsMax   = 5
 	leaderWait         = 15 * time.Second
@@ -33,9 +34,9 @@ type nodeCheck struct {
 // A clusterCheck is one attempt of `panda cluster slots --check`.
 type clusterCheck struct {
 	reports  []member.NodeReport
-	nodes    []nodeCheck // those that have answered
-	failures []error     // of the others
-	missed   []int       // shards that no node has compared to the end, for lack of a leader
+	nodes    []nodeCheck // the nodes that answered
+	failures []error     // the errors of the other nodes
+	missed   []int       // shards whose comparison did not finish because they had no leader
 }
 
 // check is `panda cluster slots --check`.
@@ -59,7 +60,7 @@ func (o *clusterCommand) check(ctx context.Context, w io.Writer) error {
 	return errors.Join(err, c.print(w))
 }
 
-// awaitLeaders reports whether some shards all have a leader in time.
+// awaitLeaders waits until all the given shards have a leader, and reports whether that happened in time.
 func (o *clusterCommand) awaitLeaders(ctx context.Context, shards []int) bool {
 	for deadline := time.Now().Add(leaderWait); time.Now().Before(deadline); {
 		time.Sleep(leaderPollInterval)
@@ -109,14 +110,15 @@ func (o *clusterCommand) compare(ctx context.Context) (*clusterCheck, error) {
 	return c, nil
 }
 
-// hasFindings reports whether the check has found a difference. A repetition could hide it, since it is being repaired.
+// hasFindings reports whether the check found a difference. A retry could hide the difference, because it is already
+// being repaired.
 func (c *clusterCheck) hasFindings() bool {
 	return slices.ContainsFunc(c.nodes, func(n nodeCheck) bool { return n.Different > 0 || slices.ContainsFunc(n.MySQL, hasDifferences) })
 }
 
 func hasDifferences(c sqlcluster.Comparison) bool { return len(c.Different)+len(c.Unreadable) > 0 }
 
-// print returns what keeps the check from passing.
+// print prints the results, and returns an error if the check did not pass.
 func (c *clusterCheck) print(w io.Writer) error {
 	failed := errors.Join(c.failures...)
 	for _, n := range c.nodes {
@@ -145,7 +147,7 @@ func (c *clusterCheck) print(w io.Writer) error {
 
 // printComparison prints a node's comparison of a shard, and returns its problem or "".
 func printComparison(w io.Writer, c *sqlcluster.Comparison, leader route.NodeID) (problem string) {
-	if c.Leaderless && !hasDifferences(*c) { // another node has compared it, or it counts as missed
+	if c.Leaderless && !hasDifferences(*c) { // either another node has compared the shard, or the shard counts as missed
 		return ""
 	} else if c.Error != "" && hasDifferences(*c) {
 		return fmt.Sprintf("%s; the log of node %d names the tables that differed until then", c.Error, leader)

@@ -17,7 +17,7 @@ func TestCheckOutlastsChangeOfLeader(t *testing.T) {
 		repairing   = `{"shard": 7, "tables": 5, "different": [2], "repaired": [2]}`
 	)
 	for name, c := range map[string]struct {
-		attempts []string // the comparisons of each
+		attempts []string // the comparisons that each attempt returns
 		says     string   // "": it passes
 	}{
 		"the leader changes":          {[]string{interrupted, equal}, ""},

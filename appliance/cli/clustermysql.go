@@ -27,9 +27,9 @@ import (
 const enableTimeout = 24 * time.Hour
 
 const enableLong = `Make this node serve the cluster's MySQL tables. Run it on each node, as root or as the
-node's user, and first on the node whose tables the cluster is to serve: a copy of its data
+node's user. Start with the node that has the tables: a copy of its data
 directory becomes the home shard. No node's own directory is changed.
-A node that joins later does this by itself, unless it has tables of its own.`
+A node that joins later does this automatically, unless it has tables of its own.`
 
 const spreadLong = `Declare that the databases whose names match a LIKE pattern are independent of each
 other, such as one database per tenant. Each is hashed to one of the shards. A statement or
@@ -43,7 +43,7 @@ usable replica, restarts from the most up-to-date copy of its data that remains.
 lost, so without --force the command only prints what it would do.`
 
 const repairLong = `Declare that this node's replica of a shard is correct, after "panda cluster slots --check" has
-found that the replicas disagree. All other replicas are copied from it, and their directories
+found that the replicas disagree. All other replicas are copied from it, and their old directories
 are set aside. Without --force, the command only prints what it would do.`
 
 // mysqlCommands are the subcommands for MySQL in the cluster.
@@ -73,8 +73,8 @@ func (o *clusterCommand) mysqlCommands() []*cobra.Command {
 			}
 			return topology.CheckPattern(args[0])
 		})
-	spread.Flags().BoolVar(&cancel, "cancel", false, "leave the matching databases that have not moved yet in the home shard")
-	spread.Flags().BoolVar(&order.Force, "force", false, "accept that the home shard's slaves get no further changes of the databases that move")
+	spread.Flags().BoolVar(&cancel, "cancel", false, "stop the moves; matching databases that have not moved stay in the home shard")
+	spread.Flags().BoolVar(&order.Force, "force", false, "proceed even though moved databases will no longer replicate to the home shard's slaves")
 	spread.Flags().IntVar(&order.Shards, "shards", 0, "number of shards (initially 32); it cannot change once a database is spread")
 	recovery := command(sqlcluster.OrderRecover, "recover-mysql [NODE...]", "Recover the shards whose majority is permanently lost", recoverLong, cobra.ArbitraryArgs,
 		func(args []string) (err error) { order.Remove, err = parseNodes(args); return err })
@@ -118,7 +118,8 @@ func parseNodes(texts []string) (ids []route.NodeID, err error) {
 	return ids, nil
 }
 
-// orderMySQL sends an order, unless an earlier step of the command has failed, and prints the node's note.
+// orderMySQL sends a change request to the node and prints the note in its reply. It does nothing if an earlier step of
+// the command has failed.
 func (o *clusterCommand) orderMySQL(c *cobra.Command, order sqlcluster.Order) {
 	if *o.code != 0 {
 		return
@@ -172,7 +173,8 @@ func shardsOf(s *member.Status) (m *sqlcluster.Status) {
 
 func joinNodes(ids []route.NodeID) string { return strings.Trim(fmt.Sprint(ids), "[]") }
 
-// stateCellMax is the longest state that the table of shards holds. A table drops a column that does not fit.
+// stateCellMax is the maximum length of a state in the table of shards. The limit is needed because a table drops a
+// column that does not fit.
 const stateCellMax = 30
 
 // printShards adds MySQL's part of `panda cluster status` to a page.
@@ -240,7 +242,7 @@ func printShards(p *console.Page, m *sqlcluster.Status) {
 	}
 }
 
-// printDelayedLeaders names the shards whose MEMORY tables keep the leaders from being balanced.
+// printDelayedLeaders lists the shards whose MEMORY tables prevent the balancing of leaders.
 func printDelayedLeaders(p *console.Page, shards []sqlcluster.ShardStatus) {
 	for _, s := range shards {
 		if r := s.LeaderReplica(); r != nil && r.HoldsMemoryRows && slices.Index(s.Target, r.Node) > 0 {
@@ -249,7 +251,7 @@ func printDelayedLeaders(p *console.Page, shards []sqlcluster.ShardStatus) {
 	}
 }
 
-// printTimeZones warns if the nodes have different ones.
+// printTimeZones warns if the nodes have different time zones.
 func printTimeZones(p *console.Page, nodes []sqlcluster.NodeStatus) {
 	var each []string
 	zones := map[string]bool{}
@@ -264,7 +266,8 @@ func printTimeZones(p *console.Page, nodes []sqlcluster.NodeStatus) {
 	}
 }
 
-// shardHints returns a table of the log that leaders keep for absent replicas, or nil if there is none.
+// shardHints returns a table that shows how much log the leaders retain for absent replicas, or nil if they retain
+// none.
 func shardHints(m *sqlcluster.Status) (t *console.Table) {
 	for i := 0; m != nil && i < len(m.Shards); i++ {
 		r := m.Shards[i].LeaderReplica()

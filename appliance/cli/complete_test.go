@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestCompletion asks as the shells' scripts do.
+// TestCompletion requests completions in the same way as the shell completion scripts.
 func TestCompletion(t *testing.T) {
 	check := func(line, want string) {
 		t.Helper()

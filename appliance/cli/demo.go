@@ -15,11 +15,11 @@ import (
 
 const demoLong = `Start a node with sample data and a light load on memcache, Redis and MySQL, and
 print what to try. It listens on loopback, on the usual ports where they are free.
-Its data is in a temporary directory. Ctrl-C ends it and removes the directory.
+Its data is in a temporary directory. Ctrl-C stops the demo and removes the directory.
 
 With --nodes, several nodes form a cluster, for the keys and for MySQL.
 
-Exit code: 0 interrupted, 1 it did not start or all nodes ended, 64 wrong arguments.`
+Exit code: 0 interrupted, 1 failed to start or all nodes exited, 64 wrong arguments.`
 
 func newDemo(code *int, stderr io.Writer) *cobra.Command {
 	var o demo.Options

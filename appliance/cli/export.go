@@ -85,7 +85,7 @@ func newExport(code *int, stderr io.Writer) *cobra.Command {
 func (o *exportOptions) advice(err error) string {
 	switch {
 	case o.force:
-	case errors.Is(err, myisam.ErrOpen): // a start alone does not close it
+	case errors.Is(err, myisam.ErrOpen): // restarting the server is not enough to close the table
 		return "\nstart that server, run mysqlcheck --all-databases, and stop it; or read its files as they are, with --force: rows may be missing or old"
 	case errors.Is(err, innodb.ErrUnclean):
 		return "\nstart that server once, and stop it; or read its files as they are, with --force: rows may be missing or old"

@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// exported is a database with all sorts of things that a dump has to say.
+// exported creates a database with every kind of object and value that a dump must represent.
 var exported = []string{
 	"create database shop default charset utf8 collate utf8_polish_ci", "use shop",
 	"create table parent (id int auto_increment primary key, name varchar(20) not null) engine=innodb",
@@ -43,7 +43,7 @@ var exported = []string{
 	"create table `odd ``n/ame-ß` (`a b` int) engine=myisam comment 'x''y'; insert into `odd ``n/ame-ß` values (1)",
 }
 
-// runScript runs what the mysql client would, which knows DELIMITER.
+// runScript runs a script as the mysql client would, including DELIMITER.
 func runScript(s *mysqld.Server, script string) {
 	end, statement := ";\n", ""
 	for line := range strings.Lines(script) {
@@ -58,7 +58,7 @@ func runScript(s *mysqld.Server, script string) {
 	}
 }
 
-// state is all that a server has of the database.
+// state returns the database's complete definitions and rows on a server.
 func state(s *mysqld.Server) string {
 	var b strings.Builder
 	for _, row := range s.Query("select table_name, table_type from information_schema.tables where table_schema='shop' order by binary table_name") {
@@ -68,7 +68,7 @@ func state(s *mysqld.Server) string {
 	fmt.Fprintf(&b, "%q\n", s.Query("select trigger_name, action_statement, sql_mode, definer, collation_connection from information_schema.triggers"))
 	for _, program := range []string{"function twice", "procedure p", "procedure noted", "event e", "event latin"} {
 		row := s.Query("use shop; show create " + program)[0]
-		fmt.Fprintf(&b, "%q\n", slices.Delete(row, len(row)-3, len(row)-2)) // but for the client's character set: a dump is in UTF-8
+		fmt.Fprintf(&b, "%q\n", slices.Delete(row, len(row)-3, len(row)-2)) // ignore the client's character set, because a dump is in UTF-8
 	}
 	for _, row := range s.Query("select schema_name, default_collation_name from information_schema.schemata") {
 		fmt.Fprintf(&b, "%q\n", row)
@@ -76,7 +76,7 @@ func state(s *mysqld.Server) string {
 	return b.String()
 }
 
-// TestExport puts a directory into another server, by way of SQL.
+// TestExport exports a data directory as SQL, and loads that into another server.
 func TestExport(t *testing.T) {
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir, "--innodb-file-per-table")
@@ -143,7 +143,7 @@ type fullDisk struct{}
 
 func (fullDisk) Write([]byte) (int, error) { return 0, errors.New("no space") }
 
-// exportPaths names one table in each way that people do.
+// exportPaths selects one table by each kind of path that a user might give.
 func exportPaths(t *testing.T, dir string) {
 	lone := filepath.Join(t.TempDir(), "child.ibd") // without its definition
 	if err := os.Link(filepath.Join(dir, "shop", "child.ibd"), lone); err != nil {
@@ -155,7 +155,7 @@ func exportPaths(t *testing.T, dir string) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		data[len(data)/2+100] ^= 1 // of an .ibd, in its fourth page: the rows
+		data[len(data)/2+100] ^= 1 // in an .ibd file this is in the fourth page, which holds the rows
 		if end == ".frm" {
 			data[len(data)/2+100] ^= 1
 		}
@@ -182,7 +182,7 @@ func exportPaths(t *testing.T, dir string) {
 	}
 	var stdout, stderr bytes.Buffer
 	if code := Main([]string{"panda", "export", "--force", rowless}, &stdout, &stderr); code != 1 || !strings.Contains(stdout.String(), "CREATE TABLE `child`") {
-		t.Errorf("a definition alone: exit code %d, %s%s", code, stdout.String(), stderr.String())
+		t.Errorf("a .frm file without its data: exit code %d, %s%s", code, stdout.String(), stderr.String())
 	}
 	const json = `{"p":1}` + "\n" + `{"p":null}` + "\n" + `{"p":3}` + "\n"
 	for _, c := range []struct{ path, table, want string }{

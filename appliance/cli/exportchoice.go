@@ -13,11 +13,11 @@ import (
 type exportChoice struct {
 	dir     *datadir.Dir
 	schemas []datadir.Name // databases that are exported whole
-	tables  []datadir.Name // their tables and views, and those that were named
+	tables  []datadir.Name // the tables and views of those databases, and those named on the command line
 }
 
 // chooseExport resolves arguments to databases and tables. Without arguments it chooses all but MySQL's system
-// databases. If within is set, only that database is searched.
+// databases. If `within` is set, only that database is searched.
 func chooseExport(dir *datadir.Dir, within string, args []string) (*exportChoice, error) {
 	all, err := dir.SchemaNames()
 	if err != nil {

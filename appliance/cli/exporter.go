@@ -136,8 +136,8 @@ func (e *exporter) table(out *exportStream, t *exportTable) (err error) {
 	return fmt.Errorf("%s: %w", t.name, err)
 }
 
-// definitionOnly reports whether a table is exported without rows, as a MERGE table is, whose rows belong to other
-// tables.
+// definitionOnly reports whether a table is exported without rows. An example is a MERGE table, whose rows belong to
+// other tables.
 func (e *exporter) definitionOnly(t *exportTable) bool {
 	return e.o.format == "sql" && strings.EqualFold(t.table.Engine, "MRG_MYISAM")
 }

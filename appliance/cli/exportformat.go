@@ -66,7 +66,7 @@ func kindOf(c *disk.Column) valueKind {
 
 // value returns a value as UTF-8 text or as raw bytes. The result is valid until the next call.
 func (w *columnWriter) value(value []byte, form disk.Form) []byte {
-	if w.column.Type == disk.TypeFloat && w.column.Decimals() > 30 { // all digits, not the server's six
+	if w.column.Type == disk.TypeFloat && w.column.Decimals() > 30 { // print all digits, whereas the server prints only six
 		w.raw = strconv.AppendFloat(w.raw[:0], float64(math.Float32frombits(uint32(disk.FormRow.Uint(value)))), 'g', -1, 32)
 		return w.raw
 	}
@@ -124,7 +124,8 @@ func (f *csvFormat) row(dst []byte, r *disk.Row) []byte {
 	return append(dst, '\n')
 }
 
-// appendText appends a text field. For a spreadsheet, an apostrophe precedes a text that it would evaluate.
+// appendText appends a text field. In spreadsheet mode, it puts an apostrophe before text that a spreadsheet would
+// evaluate as a formula.
 func (f *csvFormat) appendText(dst, text []byte) []byte {
 	if start := bytes.TrimLeft(text, " \t\r\n"); f.mark && len(start) > 0 && bytes.IndexByte([]byte("=+-@"), start[0]) >= 0 {
 		text = append([]byte{'\''}, text...)
@@ -186,7 +187,7 @@ func (f *jsonFormat) row(dst []byte, r *disk.Row) []byte {
 type sqlFormat struct {
 	columns []columnWriter
 	insert  []byte
-	begun   int // bytes of the open statement; 0: none is
+	begun   int // bytes of the open statement; 0 if none is open
 }
 
 // sqlStatementBytes limits a multi-row statement to less than max_allowed_packet's default of 1 MiB.

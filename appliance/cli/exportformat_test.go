@@ -2,7 +2,7 @@ package cli
 
 import "testing"
 
-func TestSpreadsheetTextIsNoFormula(t *testing.T) {
+func TestSpreadsheetTextIsEscaped(t *testing.T) {
 	for text, want := range map[string]string{
 		"=1+2": "'=1+2", "+49 30": "'+49 30", "-x": "'-x", "@SUM(A1)": "'@SUM(A1)", "\t=1": "'\t=1", "=a,b": `"'=a,b"`, "a=b": "a=b", "": `""`,
 	} {

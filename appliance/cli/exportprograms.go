@@ -23,15 +23,15 @@ type exportProgram struct {
 	zone       string // the time zone of an event
 }
 
-// modesLeft are the SQL modes that MySQL 8 still has. It rejects the others, which do not affect what a program does:
-// the names of other products, and options of SHOW CREATE TABLE and GRANT.
+// modesLeft are the SQL modes that MySQL 8 still has. MySQL 8 rejects the other modes, but they do not affect what a
+// program does: they are the names of other products, and options of SHOW CREATE TABLE and GRANT.
 const modesLeft = 1<<32 - 1 - (0x3ff00 | 1<<28)
 
 func (p *exportProgram) write(out *exportStream) error {
 	_, err := fmt.Fprintf(out, "DELIMITER ;;\n"+
 		"SET @mode = @@sql_mode, @collation = @@collation_connection, @zone = @@time_zone;;\n"+
 		"SET sql_mode = %d /*!80000 & %d */, collation_connection = '%s', time_zone = '%s';;\n"+
-		"%s\n;;\n"+ // it may end with a comment
+		"%s\n;;\n"+ // the statement may end with a comment
 		"SET sql_mode = @mode, collation_connection = @collation, time_zone = @zone;;\n"+
 		"DELIMITER ;\n", p.mode, modesLeft, cmp.Or(p.connection, "utf8_general_ci"), cmp.Or(p.zone, "+00:00"), p.create)
 	return err
@@ -64,13 +64,14 @@ func (e *exporter) addPrograms(chosen *exportChoice) error {
 	}))
 }
 
-// eachKept calls do with the queried columns of each row of a system table. A missing table has no rows.
+// eachKept calls the given function with the queried columns of each row of a system table. A missing table is treated
+// as empty.
 func (e *exporter) eachKept(query string, do func(row []values.Value)) (err error) {
 	columns, from, _ := strings.Cut(strings.TrimPrefix(query, "SELECT "), " FROM mysql.")
 	name := datadir.Name{Schema: "mysql", Table: from, Path: "mysql/" + from}
 	t, err := e.dir.Definition(name)
 	if err != nil {
-		return nil // a folder without them, or a server before 5.0
+		return nil // the folder has no system tables, or is from a server before 5.0
 	}
 	rows, err := e.dir.Open(t)
 	if err != nil {

@@ -28,9 +28,9 @@ const (
 	exitPartly      = 2   // the import finished, but some items were not copied
 	exitInterrupted = 130 // the shell's code for SIGINT
 
-	connectionsMax = 64                     // to each side; the source also has clients to serve
+	connectionsMax = 64                     // per server; the source must also serve its clients
 	barEvery       = 200 * time.Millisecond // on a terminal
-	lineEvery      = 10 * time.Second       // anywhere else
+	lineEvery      = 10 * time.Second       // when the output is not a terminal
 )
 
 // importOptions are the flags of `panda import`.
@@ -58,7 +58,8 @@ Ctrl-C. --to must then be a URL (default redis://127.0.0.1:6379). With --pause, 
 writes on the source for the given time, so that no change is missed. Until the import ends, only
 the source expires keys; expiry times on the target are postponed. If the import is killed,
 --restore-expiry restores them. From a file, such as dump.rdb, it loads the keys and functions of
-that dump. In both cases it refuses a target that has keys, unless you pass --overwrite.
+that dump. An import from Redis or from a dump refuses a target that has keys, unless you pass
+--overwrite.
 
 From mysql://USER@HOST, it copies the databases and accounts of MySQL 5.5, 5.7 or MariaDB from
 one snapshot, and makes the target a slave of the source until Ctrl-C switches over. --to
@@ -106,7 +107,7 @@ func newImport(code *int, stderr io.Writer) *cobra.Command {
 	f.IntVar(&o.rate, "rate", 0, "maximum items or rows per second (0: no limit)")
 	f.StringVar(&o.spool, "spool", "", "folder for spooling a long list of keys (default: the system's temporary folder)")
 	f.BoolVar(&o.redis.once, "once", false, "Redis and MySQL: exit when the copy is complete, without replicating later changes")
-	f.DurationVar(&o.redis.pause, "pause", 0, "Redis and MySQL: at the end, block writes on the source for this long, so that the target gets the last ones")
+	f.DurationVar(&o.redis.pause, "pause", 0, "Redis and MySQL: at the end, block writes on the source for this long, so that the target receives the final writes")
 	f.BoolVar(&o.redis.restoresExpiry, "restore-expiry", false, "Redis: restore the expiry times that a killed import left on the target, and copy nothing")
 	f.BoolVar(&o.mysql.verify, "verify", false, "MySQL: compare every table on both sides by checksums, and copy nothing")
 	f.StringSliceVar(&o.mysql.skip, "skip", nil, "MySQL: leave out this DATABASE, DATABASE.NAME or USER@HOST; may be repeated")
@@ -199,7 +200,7 @@ func (o *importOptions) run(ctx context.Context, stdout, stderr io.Writer) int {
 	started := time.Now()
 	shown := make(chan struct{})
 	showing, stop := context.WithCancel(context.Background())
-	go func() { // ends with showing
+	go func() { // ends when the context `showing` does
 		defer close(shown)
 		show.run(showing)
 	}()

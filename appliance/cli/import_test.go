@@ -15,8 +15,8 @@ import (
 	"github.com/pandabeardb/panda/appliance/warmup"
 )
 
-// serve answers each line of every connection with what replies says for its
-// first word, on a unix socket whose path it returns. A value of ms is read over.
+// serve listens on a Unix socket and returns its path. It answers each line with the entry in `replies` for the line's
+// first word. It skips the value of an ms command.
 func serve(t *testing.T, replies map[string]string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "s")
@@ -61,7 +61,7 @@ func answer(c net.Conn, replies map[string]string) {
 	}
 }
 
-// source is a cache of n items of one byte.
+// source returns a mock cache with n items of one byte each.
 func source(t *testing.T, n int) string {
 	return serve(t, map[string]string{
 		"stats":       fmt.Sprintf("STAT curr_items %d\r\nEND\r\n", n),
@@ -83,7 +83,7 @@ func TestImport(t *testing.T) {
 		t.Helper()
 		code, printed := runImport(t, "--from", source(t, 300), "--to", serve(t, map[string]string{"ms": ms}))
 		if code != wantCode || !regexp.MustCompile(want).MatchString(printed) {
-			t.Errorf("ms is answered %q: exit code %d, want %d, and\n%s\nwant %s", ms, code, wantCode, printed, want)
+			t.Errorf("when ms gets the reply %q: exit code %d, want %d; output:\n%s\nwant %s", ms, code, wantCode, printed, want)
 		}
 	}
 	check("", 0, `^imported 300 items, 300 B of values, in \S+: \d+ items/s, \S+ K?M?B/s\n$`)
@@ -115,7 +115,7 @@ func TestImportFails(t *testing.T) {
 	check(64, "panda: import takes only flags, and \"b\" is not a flag", "--from", "a", "b")
 }
 
-// TestImportInterrupted: ctrl-C cancels the context.
+// TestImportInterrupted checks an import whose context is canceled, as by Ctrl-C.
 func TestImportInterrupted(t *testing.T) {
 	ctx, cancel := context.WithCancel(t.Context())
 	replies := map[string]string{"stats": "END\r\n", "lru_crawler": "key=k exp=-1\n"} // and no more

@@ -94,8 +94,8 @@ func (r *redisImport) restoreExpiry(ctx context.Context, stdout, stderr io.Write
 	return config.ExitOK
 }
 
-// surviveHangup lets an import restore the target's expiry times when its terminal or the reader of its output is gone.
-// A hangup ends the returned context, unless nohup has it ignored.
+// surviveHangup lets an import restore the target's expiry times after its terminal or output pipe has closed. SIGHUP
+// cancels the returned context, unless the signal is ignored, as under nohup.
 func surviveHangup(parent context.Context) (ctx context.Context, stop func()) {
 	ctx, cancel := context.WithCancelCause(parent)
 	signal.Ignore(syscall.SIGPIPE)
@@ -186,7 +186,7 @@ type followDisplay struct {
 	progress  *migration.Progress
 	bar       *progressbar.ProgressBar // nil: lines
 	saidAt    time.Time
-	following bool // the start of replication was announced, or need not be
+	following bool // the start of replication has been announced, or needs no announcement
 	pauses    bool
 }
 

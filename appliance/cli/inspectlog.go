@@ -65,8 +65,8 @@ type logSummary struct {
 	Segments int            `json:"segments"`
 	Frames   int            `json:"frames"`
 	Records  int            `json:"records"`
-	Kinds    map[string]int `json:"kinds,omitempty"` // of records, with --summary
-	Epoch    record.Group   `json:"epoch"`           // the last whole one
+	Kinds    map[string]int `json:"kinds,omitempty"` // record counts by kind, with --summary
+	Epoch    record.Group   `json:"epoch"`           // the last complete epoch
 	Damaged  int            `json:"damaged"`
 	Torn     bool           `json:"torn"`
 }
@@ -222,7 +222,7 @@ var logKinds = map[record.Kind]string{
 	record.KindChange: "change", record.KindPart: "part",
 }
 
-// of a stamp
+// The layout of a stamp: the slot is in the low bits, and the sequence is above it.
 const (
 	slotBits = 14
 	slotMask = 1<<slotBits - 1

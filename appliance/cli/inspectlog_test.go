@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// inspected is a folder with a log, and its writer, which has not closed it.
+// inspected returns a folder with a log, and the log's writer, which is still open.
 func inspected(t *testing.T) (folder string, w *effectlog.Writer) {
 	t.Helper()
 	folder = t.TempDir()
@@ -53,7 +53,7 @@ func inspected(t *testing.T) (folder string, w *effectlog.Writer) {
 	return folder, w
 }
 
-// TestInspectLog: a log that is in use, one that was closed, and one segment.
+// TestInspectLog inspects a log that is in use, a closed log, and a single segment.
 func TestInspectLog(t *testing.T) {
 	folder, w := inspected(t)
 	code, text, notes := run(t, "inspect", "log", folder)
@@ -89,7 +89,7 @@ func TestInspectLog(t *testing.T) {
 	}
 }
 
-// TestInspectDamage: damage is named, the rest is shown, and the exit code is 1.
+// TestInspectDamage checks that damage is reported, the rest of the log is shown, and the exit code is 1.
 func TestInspectDamage(t *testing.T) {
 	folder, w := inspected(t)
 	if err := w.Close(); err != nil {

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/disktest"
 )
 
-// TestInspectMySQL looks into each kind of file, whole and damaged.
+// TestInspectMySQL inspects each kind of file, both intact and damaged.
 func TestInspectMySQL(t *testing.T) {
 	dir := t.TempDir()
 	for name, data := range disktest.Files() {
@@ -82,8 +82,8 @@ func TestInspectMySQL(t *testing.T) {
 	}
 }
 
-// TestInspectNothing is shown what is no file of InnoDB, and no page.
-func TestInspectNothing(t *testing.T) {
+// TestInspectInvalidInput checks the errors for a file that is not InnoDB's, and for a page that does not exist.
+func TestInspectInvalidInput(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "compact.frm")
 	if err := os.WriteFile(name, disktest.Files()["f/compact.frm"], 0o640); err != nil {
 		t.Fatal(err)

@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// inspectedSnapshot is a folder with a snapshot of two frames, and the snapshot.
+// inspectedSnapshot returns a folder that contains a snapshot of two frames, and that snapshot.
 func inspectedSnapshot(t *testing.T) (folder, file string) {
 	t.Helper()
 	folder = t.TempDir()
@@ -68,7 +68,7 @@ func TestInspectSnapshot(t *testing.T) {
 	}
 }
 
-// TestInspectDamagedSnapshot: damage is named, the rest is shown, and the exit code is 1.
+// TestInspectDamagedSnapshot checks that damage is reported, the rest of the snapshot is shown, and the exit code is 1.
 func TestInspectDamagedSnapshot(t *testing.T) {
 	folder, file := inspectedSnapshot(t)
 	b, err := os.ReadFile(file)

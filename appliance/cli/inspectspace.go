@@ -46,7 +46,7 @@ func inspectSpace(f *mysqlFile, l *damageLister) error {
 			return err
 		}
 	}
-	if len(names) == 0 { // also a missing or truncated ibdata1, which opening it reports
+	if len(names) == 0 { // ibdata1 may also be missing or truncated; opening it reports that
 		names = []string{f.name}
 	}
 	in, err := innodb.Inspect(folder, names, f.table)

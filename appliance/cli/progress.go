@@ -29,7 +29,8 @@ func (s progressState) line() string {
 	return fmt.Sprintf("%s: %d of about %d", s.activity, s.done, max(s.total, s.done))
 }
 
-// A progressView shows a bar on a terminal, and a line now and then anywhere else. Any goroutine may call note.
+// A progressView shows a progress bar on a terminal, and otherwise prints a line periodically. Any goroutine may call
+// its note method.
 type progressView struct {
 	w          io.Writer
 	onTerminal bool
@@ -44,7 +45,7 @@ func newProgressView(w io.Writer) *progressView {
 	return &progressView{w: w, onTerminal: console.Terminal(w), shownAt: time.Now()}
 }
 
-// during shows the state while work runs.
+// during displays the progress while the function `work` runs.
 func (v *progressView) during(state func() progressState, work func()) {
 	done := make(chan struct{})
 	go func() {
@@ -95,7 +96,7 @@ func (v *progressView) show(s progressState) {
 		v.clear()
 		io.WriteString(v.w, s.line())
 	default:
-		total := max(s.total, s.done) + 1 // a full bar would end
+		total := max(s.total, s.done) + 1 // a full bar would stop updating
 		if v.bar == nil {
 			v.bar = progressbar.NewOptions64(total, progressbar.OptionSetWriter(v.w), progressbar.OptionSetDescription(s.activity),
 				progressbar.OptionFullWidth(), progressbar.OptionShowCount(), progressbar.OptionShowBytes(s.inBytes))

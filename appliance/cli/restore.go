@@ -154,7 +154,7 @@ func parseUntil(text, dir string) (*backup.Replay, error) {
 		}
 	}
 	if text != "end" {
-		return nil, fmt.Errorf(`--until wants a time such as "2026-05-01 14:30:00", a position such as bin.000007:1234, or end; not %q`, text)
+		return nil, fmt.Errorf(`--until must be a time such as "2026-05-01 14:30:00", a position such as bin.000007:1234, or end; not %q`, text)
 	}
 	return r, nil
 }
@@ -245,7 +245,7 @@ func (o *restoreOptions) describe(r *backup.Restored, note func(string)) string 
 		fmt.Fprintf(&s, "  keys     %d, which take about %s of memory\n", r.Keys, console.Bytes(float64(r.KeyBytes)))
 	}
 	if r.Users {
-		fmt.Fprintf(&s, "  users    Redis's are in %s; name it as aclfile in the file of redis.config\n", filepath.Join(to.Dir, backup.UsersFile))
+		fmt.Fprintf(&s, "  users    Redis's users are in %s; set it as aclfile in the file that redis.config names\n", filepath.Join(to.Dir, backup.UsersFile))
 	}
 	if r.Tables {
 		fmt.Fprintf(&s, "  tables   %s\n", console.Bytes(float64(r.TableBytes)))

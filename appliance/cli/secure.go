@@ -24,9 +24,9 @@ how to connect. They take effect when the node is restarted: from then on, clien
 and Redis need TLS and the password.
 
 The files go into panda.d beside the config file, which is found as panda serve finds it, or
-created as ./panda.toml. Passwords and certificates that exist are kept, so a second run only
-prints them again. If you start the node with flags, give the same ones here. For a
-cluster, copy panda.d to the other nodes before you run it there.`
+created as ./panda.toml. Existing passwords and certificates are kept, so a second run only
+prints them again. If you start the node with flags, pass the same flags here. For a
+cluster, copy panda.d to the other nodes before you run panda secure on them.`
 
 // The package's config file, and the user of its service.
 const (
@@ -85,7 +85,7 @@ func (o *secureOptions) secure(c *cobra.Command) error {
 	own := filepath.Join(folder, secure.SettingsFile)
 	o.parts = slices.DeleteFunc(o.parts, func(f config.File) bool { return filepath.Base(f.Name) == secure.SettingsFile })
 	set := o.set
-	o.set = append(slices.Clone(set), "secure.required=false") // it is not met yet
+	o.set = append(slices.Clone(set), "secure.required=false") // the requirement is not met yet
 	_, before, exit := o.read(c, file)
 	o.set = set
 	if exit != nil {
@@ -117,8 +117,8 @@ func (o *secureOptions) secure(c *cobra.Command) error {
 	return err
 }
 
-// requireLogins sets secure.required at the end of the config file. Without the folder, or with a release that does not
-// read it, the node then refuses to start, where it would serve its data without a login.
+// requireLogins appends secure.required to the config file. If the folder with the secure settings is later missing, or
+// an older release ignores it, the node refuses to start instead of serving its data without a login.
 func requireLogins(file config.File, folder string) error {
 	const off, on = "[secure]\n", "required = true\n"
 	text := string(file.Data)
@@ -131,7 +131,7 @@ func requireLogins(file config.File, folder string) error {
 	if _, exit := config.ReadSettings(config.File{Name: file.Name, Data: []byte(text)}, nil); exit != nil {
 		return nil // the operator has set it to false, or the file has an encoding of its own
 	}
-	f, err := os.OpenFile(file.Name, os.O_WRONLY|os.O_CREATE, 0o644) // in place, which keeps its owner and links; it only grows
+	f, err := os.OpenFile(file.Name, os.O_WRONLY|os.O_CREATE, 0o644) // write in place, to keep the file's owner and links; the file only grows
 	if err != nil {
 		return err
 	}

@@ -25,8 +25,9 @@ disk. The node must have persistence enabled (persist.mode), and continues to se
 A snapshot shortens the log. It contains no tables and stays in the data folder; use
 panda backup to copy everything.
 
-ADDRESS is the admin port, as host:port (127.0.0.1:8088 for panda serve; -o
-panda_admin= for panda memcached). Interrupting this command does not stop the snapshot.
+ADDRESS is the admin port, as host:port. panda serve uses 127.0.0.1:8088; for
+panda memcached, set it with -o panda_admin=ADDRESS.
+Interrupting this command does not stop the snapshot.
 
 Exit code: 0 done, 1 failed, 64 wrong arguments, 130 interrupted.`
 

@@ -121,7 +121,8 @@ func (o *sqlOptions) run(where string, in io.Reader, out, stderr io.Writer) erro
 
 const accessDenied = 1045
 
-// serviceAnswers reports whether the packaged service is at its socket, through which alone root may be able to log in.
+// serviceAnswers reports whether the packaged service listens on its socket, which may be the only way for root to log
+// in.
 func serviceAnswers() bool {
 	c, err := net.DialTimeout("unix", config.ServiceSocket, loginLimit)
 	return err == nil && c.Close() == nil
@@ -167,7 +168,8 @@ func historyFile() string {
 
 const sqlPort = "3306"
 
-// sqlServer resolves the WHERE argument to an address. The caller must call end when it has finished.
+// sqlServer resolves the command's WHERE argument to an address. The caller must call the returned function when it has
+// finished.
 func sqlServer(where string) (network, address string, end func(), err error) {
 	info, err := os.Stat(where)
 	switch {
@@ -188,7 +190,7 @@ func sqlServer(where string) (network, address string, end func(), err error) {
 	return "tcp", net.JoinHostPort(strings.Trim(where, "[]"), sqlPort), func() {}, nil
 }
 
-// serveFolder serves a data directory at a socket that only this user reaches.
+// serveFolder serves a data directory on a socket that only the current user can access.
 func serveFolder(dir string) (network, address string, end func(), err error) {
 	folder, err := os.MkdirTemp("", "panda-sql")
 	if err != nil {

@@ -32,8 +32,9 @@ const statusLong = `Show a running node's problems, the load and latency of each
 memory and hot keys. On a terminal, the tables are refreshed until you interrupt the
 command. Otherwise, or with --once, they are printed once and cover one interval.
 
-ADDRESS is host:port or the path of a Unix socket. panda's admin port (127.0.0.1:8088 for
-panda serve; -o panda_admin= for panda memcached) gives the full report. Any server that
+ADDRESS is host:port or the path of a Unix socket. panda's admin port gives the full
+report. (panda serve uses 127.0.0.1:8088; for panda memcached, set the port with
+-o panda_admin=ADDRESS.) Any server that
 speaks memcached's text protocol gives memcached's statistics, without latency, hot keys,
 loops and queues. The default is 127.0.0.1:8088, or 127.0.0.1:11211 if nothing listens there.
 
@@ -143,8 +144,8 @@ func (o *statusOptions) open(ctx context.Context, stderr io.Writer) (status.Sour
 	return source, nil
 }
 
-// each calls f with a report for each interval. If first is set, it begins with a report that covers the time since the
-// server's start.
+// each calls f with a report for each interval. If `first` is set, it begins with a report that covers the time since
+// the server started.
 func (o *statusOptions) each(ctx context.Context, source status.Source, first bool, f func(*status.Report) error) error {
 	before, err := source.Read(ctx)
 	if err != nil {

@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/status"
 )
 
-// cached is a memcached whose statistics do not change.
+// cached starts a mock memcached whose statistics do not change.
 func cached(t *testing.T) string {
 	return serve(t, map[string]string{
 		"version": "VERSION 1.6.18\r\n",
@@ -40,7 +40,7 @@ func TestStatusOnce(t *testing.T) {
 	}
 }
 
-// lines ends a context with the n-th line.
+// lines is a writer that cancels a context at the n-th line.
 type lines struct {
 	written bytes.Buffer
 	left    int

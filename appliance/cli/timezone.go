@@ -14,13 +14,13 @@ func applyPOSIXZone() {
 	}
 }
 
-// posixZone returns nil unless rule has an offset and is no zone's name.
+// posixZone parses a POSIX TZ rule. It returns nil if the rule has no offset or is the name of a zone.
 func posixZone(rule string) *time.Location {
 	if _, err := time.LoadLocation(rule); err == nil || !strings.ContainsAny(rule, "0123456789") || strings.ContainsAny(rule[:1], ":/") {
 		return nil
 	}
-	// A zone file (RFC 8536) without transitions, whose footer is the rule. Its data block, which has one zone type, comes
-	// once for each version.
+	// Build a zone file (RFC 8536) that has no transitions and has the rule as its footer. The data block has one zone
+	// type, and is repeated for each format version.
 	block := "TZif2" + strings.Repeat("\x00", 15+4*4) + "\x00\x00\x00\x01\x00\x00\x00\x04" + "\x00\x00\x00\x00\x00\x00UTC\x00"
 	zone, _ := time.LoadLocationFromTZData("Local", []byte(block+block+"\n"+rule+"\n"))
 	return zone

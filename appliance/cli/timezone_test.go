@@ -14,7 +14,7 @@ func TestPOSIXZone(t *testing.T) {
 	}
 	for _, name := range []string{"", "UTC", "Etc/GMT-3", ":/etc/localtime"} {
 		if posixZone(name) != nil {
-			t.Errorf("%q is taken for a rule", name)
+			t.Errorf("%q is accepted as a POSIX TZ rule", name)
 		}
 	}
 }

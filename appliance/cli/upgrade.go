@@ -30,7 +30,8 @@ its items, so the cache starts empty.
 An upgrade that would lose settings or MEMORY rows is refused unless you pass --allow-loss.
 This affects a cluster's MEMORY tables, and upgrades from or to 1.0.0-rc1 and earlier.
 
-Only root and the node's own user may upgrade it. SIGUSR2 does the same without a report.
+Only root and the node's own user may upgrade it. Sending SIGUSR2 to the node also upgrades it,
+but reports only to its log.
 
 Exit code: 0 done, 1 failed, 64 wrong arguments.`
 

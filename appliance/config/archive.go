@@ -14,7 +14,7 @@ type Archive struct {
 var archiveSettings = []setting{
 	{name: "archive.folder", kind: text, initial: "", flag: "archive", zero: "none",
 		help:   "Keep backups and logs of this node or its whole cluster in this directory, for `panda restore --until`. The archive covers the tables, and the keys unless persist.mode is off. It implies mysql.binary_log. A relative path is resolved as for persist.folder.",
-		reason: "it belongs on another disk, which you must choose",
+		reason: "the archive should be on another disk, which you must choose",
 		set:    func(p *parser, v value) error { p.c.Archive.Folder = v.text; return nil }},
 	{name: "archive.backup_every", kind: duration, initial: "1d", min: 1, max: secondsMax,
 		help:   "Interval between the archive's full copies.",

@@ -12,11 +12,11 @@ import (
 	"syscall"
 )
 
-// CarriedVariable is the environment variable that names the file with Carried, as "descriptor:process that wrote it".
+// CarriedVariable is the environment variable that names the file with Carried, as "descriptor:PID of the writer".
 const CarriedVariable = "PANDA_CARRIED"
 
-// Carried is what clients have changed at run time. It overrides the configuration of the process that an upgrade starts.
-// It has passwords and arbitrary bytes, so it is passed in a file without a name, in gob format.
+// Carried holds the changes that clients have made at run time. In an upgrade, they override the new process's
+// configuration. They include passwords and arbitrary bytes, so they are passed in an unnamed file, in gob format.
 type Carried struct {
 	Redis      map[string]string // parameters, and the master
 	RedisUsers map[string]string // each as a line of an ACL file; "": deleted
@@ -25,10 +25,10 @@ type Carried struct {
 
 	MemoryTables   map[string][]byte // see mysqld.Service.TableState; only in FinalCarried
 	AutoIncrements map[string]uint64 // likewise
-	DataFolder     string            // that has the items; "": none has, or they may be left behind
+	DataFolder     string            // the folder that holds the items; "" if there is none, or if the items may be left behind
 }
 
-// carriedFile is nil unless the previous process has passed one on. An older release leaves the variable in the
+// carriedFile returns the file that the previous process passed on, or nil. An older release leaves the variable in the
 // environment of later processes, which must not use it.
 var carriedFile = sync.OnceValue(func() *os.File {
 	var fd, from int
@@ -54,7 +54,7 @@ func readCarried() (c Carried, err error) {
 // ReadCarried returns what the previous process passed on when it started this one.
 var ReadCarried = sync.OnceValues(func() (Carried, error) {
 	c, err := readCarried()
-	c.MemoryTables, c.AutoIncrements = nil, nil // the file has them if this program starts again after a failed upgrade
+	c.MemoryTables, c.AutoIncrements = nil, nil // the file contains them if this program is restarted after a failed upgrade
 	return c, err
 })
 
@@ -65,16 +65,16 @@ var FinalCarried = sync.OnceValues(func() (Carried, error) {
 	return readCarried()
 })
 
-// CarriedChanges is ReadCarried for callers that leave its error to the start of the node.
+// CarriedChanges is like ReadCarried, but ignores the error, which the node's startup reports.
 func CarriedChanges() Carried {
 	c, _ := ReadCarried()
 	return c
 }
 
-// Write writes c for ReadCarried, over what the file had.
+// Write overwrites the file with c, for ReadCarried.
 func (c Carried) Write(f *os.File) error { return gob.NewEncoder(io.NewOffsetWriter(f, 0)).Encode(c) }
 
-// HasSameKeyspace reports whether both have the same changes of Redis and memcache.
+// HasSameKeyspace reports whether two Carried values have the same Redis and memcache changes.
 func (c Carried) HasSameKeyspace(other Carried) bool {
 	return maps.Equal(c.Memcache, other.Memcache) && maps.Equal(c.Redis, other.Redis) && maps.Equal(c.RedisUsers, other.RedisUsers)
 }

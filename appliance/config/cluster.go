@@ -9,14 +9,14 @@ import (
 
 // Cluster holds a node's cluster settings.
 type Cluster struct {
-	Listen     string // where other nodes reach this one; "": it is alone
-	Dir        string // of the membership's files
+	Listen     string // the address at which other nodes reach this one; "": no cluster
+	Dir        string // the directory with the membership's files
 	Host       string // "": this machine's id
 	Rack       string
 	DataCenter string
 	TLS        string // auto, on, off
 	Quorum     bool   // replies wait until all replicas have the change
-	MinCopies  int    // writes are refused while fewer nodes have their key
+	MinCopies  int    // a write is refused while fewer nodes than this store its key
 
 	HintWindow time.Duration // how long hints are stored for an unreachable node; 0: not at all
 	HintLimit  int64         // bytes of hints per node
@@ -25,15 +25,15 @@ type Cluster struct {
 
 	MySQLHealthListen string
 
-	MySQLDir     string // of the replicas of shards; "": within Dir
-	MySQLLeaders string // the data center for their leaders; "": any
+	MySQLDir     string // directory of the shard replicas; "": within Dir
+	MySQLLeaders string // preferred data center for shard leaders; "": any
 }
 
 // clusterSettings are the rows of settings that are about the cluster.
 var clusterSettings = []setting{
 	{name: "cluster.listen", kind: text, initial: "", flag: "cluster-listen", zero: "no cluster",
 		help:   "The host:port at which other nodes reach this one. The next port is used too, by TCP and UDP. The node runs alone until `panda cluster init` or `join`.",
-		reason: "a single node needs none, and is faster without it",
+		reason: "a single node does not need this address, and is faster without it",
 		set:    setClusterListen},
 	{name: "cluster.dir", kind: text, initial: "", flag: "cluster-dir", zero: "the subdirectory cluster of persist.folder",
 		help:   "Directory for the node's cluster state. cluster.listen needs it, unless keys are persisted.",
@@ -56,11 +56,11 @@ var clusterSettings = []setting{
 		reason: "without it, anyone on the network could read all values",
 		set:    func(p *parser, v value) error { p.c.Cluster.TLS = v.text; return nil }},
 	{name: "cluster.level", kind: text, initial: "one", choices: []string{"one", "quorum"},
-		help:   "When a write is acknowledged: one waits for the owner, quorum for all live replicas. With persist.fsync = always, it also waits for their disks.",
-		reason: "a cache need not wait, although an owner that dies loses its last milliseconds of writes",
+		help:   "When a write is acknowledged. The level one waits only for the key's owner; quorum waits for all live replicas. With persist.fsync = always, the write also waits for their disks.",
+		reason: "a cache need not wait for replicas, although the last milliseconds of writes are lost if an owner dies",
 		set:    func(p *parser, v value) error { p.c.Cluster.Quorum = v.text == "quorum"; return nil }},
 	{name: "cluster.min_copies", kind: integer, initial: "1", min: 1, max: 5,
-		help:   "The least number of copies, the owner's included, with which a node accepts writes. At level quorum, no write is acknowledged with fewer.",
+		help:   "The minimum number of copies of a key, including the owner's, that must be available for a node to accept writes. At level quorum, no write is acknowledged with fewer copies.",
 		reason: "writes go on while the other replicas are down",
 		set:    func(p *parser, v value) error { p.c.Cluster.MinCopies = int(v.n); return nil }},
 	{name: "cluster.hint_window", kind: duration, initial: "3h", min: 1, max: secondsMax, zero: "no hints",
@@ -68,39 +68,39 @@ var clusterSettings = []setting{
 		reason: "most network failures end sooner",
 		set:    func(p *parser, v value) error { p.c.Cluster.HintWindow = time.Duration(v.n) * time.Second; return nil }},
 	{name: "cluster.hint_limit", kind: size, initial: "1GB", min: 1 << 20, max: 1 << 50,
-		help:   "Maximum size of the stored changes for one node. Beyond it, the node gets a full copy.",
-		reason: "replaying more costs about as much as a full copy",
+		help:   "Maximum size of the changes that are stored for one unreachable node. If it is exceeded, that node gets a full copy when it returns.",
+		reason: "replaying more changes costs about as much as a full copy",
 		set:    func(p *parser, v value) error { p.c.Cluster.HintLimit = v.n; return nil }},
 	{name: "cluster.sentinel_listen", kind: text, initial: "", zero: "none",
 		help:   "The host:port at which the node answers clients of Redis Sentinel, in a cluster with one owner. Sentinel's usual port is 26379.",
-		reason: "other clients can use any node",
+		reason: "only Sentinel clients need it; other clients can use any node",
 		set:    func(p *parser, v value) error { p.c.Cluster.SentinelListen = v.text; return nil }},
 	{name: "cluster.sentinel_master", kind: text, initial: "mymaster",
-		help:   "The name by which those clients ask for the owner. Use the same value on all nodes.",
+		help:   "The master name that Redis Sentinel clients use to look up the owner. Use the same value on all nodes.",
 		reason: "the name in Redis's sample sentinel.conf",
 		set:    func(p *parser, v value) error { p.c.Cluster.SentinelMaster = v.text; return nil }},
 	{name: "cluster.sentinel_password_file", kind: text, initial: "", zero: "no password",
-		help:   "A file with the password that those clients must give, as for requirepass in sentinel.conf.",
-		reason: "the listener shows only the nodes' addresses",
+		help:   "A file with the password that Redis Sentinel clients must give, like requirepass in sentinel.conf.",
+		reason: "the Sentinel port reveals only the nodes' addresses",
 		set:    func(p *parser, v value) error { p.c.Cluster.SentinelPasswordFile = v.text; return nil }},
 	{name: "cluster.sentinel_user", kind: text, initial: "default",
-		help:   "The user name that goes with that password.",
-		reason: "the user of clients that give only a password",
+		help:   "The user name that Redis Sentinel clients must give together with the Sentinel password.",
+		reason: "Redis assumes this user when a client gives only a password",
 		set:    func(p *parser, v value) error { p.c.Cluster.SentinelUser = v.text; return nil }},
 	{name: "cluster.sentinel_tls", kind: text, initial: "auto", choices: []string{"auto", "on", "off"},
-		help:   "Whether that address accepts only TLS, with Redis's certificates. auto follows the Redis port that it announces.",
-		reason: "most clients use the same TLS settings for both",
+		help:   "Whether the Sentinel port accepts only TLS, with Redis's certificates. With auto, it uses TLS if the Redis port that it announces does.",
+		reason: "most clients use the same TLS settings for Sentinel and Redis",
 		set:    func(p *parser, v value) error { p.c.Cluster.SentinelTLS = v.text; return nil }},
 	{name: "cluster.mysql_dir", kind: text, initial: "", zero: "the subdirectory mysql of cluster.dir",
 		help:   "Directory for this node's replicas of MySQL's shards, with their logs.",
 		reason: "one disk serves most nodes",
 		set:    func(p *parser, v value) error { p.c.Cluster.MySQLDir = v.text; return nil }},
 	{name: "cluster.mysql_health_listen", kind: text, initial: "", zero: "none",
-		help:   "The host:port at which load balancers ask over HTTP whether this node serves the cluster's MySQL. It answers 200 or 503, and nothing else.",
-		reason: "the admin port has the same check for this host",
+		help:   "The host:port of an HTTP health check for load balancers. It answers 200 if this node serves the cluster's MySQL, and otherwise 503. It serves nothing else.",
+		reason: "the admin port offers the same check to clients on this host",
 		set:    func(p *parser, v value) error { p.c.Cluster.MySQLHealthListen = v.text; return nil }},
 	{name: "cluster.mysql_leaders", kind: text, initial: "", zero: "any",
-		help:   "The data center that should lead MySQL's shards while it can. Use the same value on all nodes.",
+		help:   "The preferred data center for the leaders of MySQL's shards. Use the same value on all nodes.",
 		reason: "leaders are spread evenly",
 		set:    func(p *parser, v value) error { p.c.Cluster.MySQLLeaders = v.text; return nil }},
 }

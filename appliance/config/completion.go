@@ -5,8 +5,8 @@ import "strings"
 // Word is a shell completion and its description.
 type Word struct{ Name, Help string }
 
-// SettingWords returns the settings whose names have the prefix begin, as NAME=. Once the name is complete, it returns
-// NAME=VALUE for a setting with a fixed set of values.
+// SettingWords returns the settings whose names start with the given prefix, as NAME=. Once the name is complete, it
+// returns NAME=VALUE for a setting with a fixed set of values.
 func SettingWords(begin string) (words []Word) {
 	name, _, named := strings.Cut(begin, "=")
 	for i := range settings {
@@ -45,7 +45,7 @@ func (f *Flag) File() bool {
 	return s.kind == text && s.choices == nil
 }
 
-// MemcachedWords returns memcached's flags that have the prefix begin.
+// MemcachedWords returns memcached's flags that start with the given prefix.
 func MemcachedWords(begin string) (words []Word) {
 	for i := range flags {
 		o := &flags[i]
@@ -62,7 +62,7 @@ func MemcachedWords(begin string) (words []Word) {
 	return beginning(words, begin)
 }
 
-// SuboptionWords returns the names of -o that have the prefix begin.
+// SuboptionWords returns the -o option names that start with the given prefix.
 func SuboptionWords(begin string) (words []Word) {
 	for i := range suboptions {
 		o := &suboptions[i]

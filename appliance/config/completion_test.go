@@ -38,7 +38,7 @@ func TestWords(t *testing.T) {
 	}
 	for _, f := range Flags() {
 		if want := f.Name == "unix-socket" || f.Name == "pid-file"; want && !f.File() {
-			t.Errorf("--%s is completed with no files", f.Name)
+			t.Errorf("--%s does not complete file names", f.Name)
 		}
 	}
 }

@@ -21,7 +21,7 @@ const (
 	threadsWarned  = 64        // a larger -t gives a warning
 	slabClassesMax = 63        // of -o slab_sizes
 	slabClassStep  = 8         // the minimum difference in bytes between slab_sizes
-	reservedFDs    = 5         // per thread, kept back from -c
+	reservedFDs    = 5         // descriptors per thread that are subtracted from -c
 	chunkMax       = 512 << 10 // slab_chunk_max not given
 )
 
@@ -134,7 +134,7 @@ type parser struct {
 	program string // argv[0], for getopt's own messages
 	c       Config
 
-	version        string // what -V and --compat say
+	version        string // the version that -V prints and --compat selects
 	port           int
 	portGiven      bool
 	udpPort        int
@@ -151,7 +151,7 @@ type parser struct {
 	unixMode       int
 	threads        int
 	chunkGiven     bool   // slab_chunk_max
-	chunkMax       int    // slab_chunk_max as given: bytes or kilobytes, as --compat says
+	chunkMax       int    // slab_chunk_max as given; --compat determines whether it is in bytes or kilobytes
 	slabSizes      string // -o slab_sizes
 	slabSizesGiven bool
 	protocolGiven  bool
@@ -179,7 +179,8 @@ func Memcached(program string, args []string) (Config, *Exit) {
 	return p.c, nil
 }
 
-// LogLevel returns the log level for a number of -v flags: problems, then the node's own events, then everything.
+// LogLevel returns the log level for a number of -v flags. With none, only problems are logged; one adds the node's own
+// events, and more add everything.
 func LogLevel(verbosity int) slog.Level {
 	switch {
 	case verbosity <= 0:

@@ -24,7 +24,7 @@ func parse(t *testing.T, args string) Config {
 	return c
 }
 
-// wantExit holds a command line to an exit code and stderr text.
+// wantExit checks the exit code and the stderr text of a command line.
 func wantExit(t *testing.T, args string, code int, stderr string) {
 	t.Helper()
 	_, exit := Memcached("memcached", strings.Fields(args))
@@ -54,8 +54,8 @@ func TestDefaultsAreMemcacheds(t *testing.T) {
 	}
 }
 
-// The lists below are memcached's own: getopt's and getsubopt's of 1.6.18 and
-// 1.6.45, so that none can be forgotten here.
+// The lists below are the getopt and getsubopt options of memcached 1.6.18 and 1.6.45, so that no option can be
+// forgotten.
 const (
 	shortFlags = "aAZpsUmMckhiVrvdluPfntDLRCbBISFXWYeoN"
 	longFlags  = "unix-mask enable-shutdown enable-ssl port unix-socket udp-port memory-limit disable-evictions conn-limit " +
@@ -106,7 +106,7 @@ func TestEveryOptionOfMemcachedHasOneRow(t *testing.T) {
 		}
 	}
 	if n := len(shortFlags) + 1 + len(strings.Fields(suboptionNames)) + 6; len(flags)+len(suboptions) != n {
-		t.Errorf("%d rows, want memcached's and our seven: %d", len(flags)+len(suboptions), n)
+		t.Errorf("%d rows, want memcached's plus panda's seven: %d", len(flags)+len(suboptions), n)
 	}
 }
 
@@ -120,7 +120,7 @@ func TestRefusalsByName(t *testing.T) {
 	refused("-o drop_privileges", ExitFailure, "-o drop_privileges", "dropping system calls")
 	refused("-o sock_cookie_id=3", ExitFailure, "-o sock_cookie_id", "socket ids for firewalls")
 
-	// Each refused row is among the above.
+	// The cases above cover every refused row.
 	named := 0
 	for _, o := range slices.Concat(flags, suboptions) {
 		if o.state == Refused {
@@ -128,11 +128,11 @@ func TestRefusalsByName(t *testing.T) {
 		}
 	}
 	if named != 3 {
-		t.Errorf("%d rows are refused, this test knows 3", named)
+		t.Errorf("%d rows are refused, but this test covers 3", named)
 	}
 }
 
-// The texts and codes are those of memcached 1.6.18, seen live.
+// The texts and exit codes were observed from memcached 1.6.18.
 func TestErrorsAreMemcacheds(t *testing.T) {
 	illegal := "\nIllegal argument \"?\""
 	wantExit(t, "-q", 1, "memcached: invalid option -- 'q'"+illegal)
@@ -213,9 +213,9 @@ func TestValuesWithoutEffectAreChecked(t *testing.T) {
 	}
 }
 
-func TestAcceptedWithoutAWord(t *testing.T) {
+func TestOptionsAcceptedWithoutWarning(t *testing.T) {
 	for _, args := range []string{
-		"-m 64 -p 11211 -u memcache -l 127.0.0.1 -P /run/memcached/memcached.pid", // Debian's conf, -d filtered out by its wrapper
+		"-m 64 -p 11211 -u memcache -l 127.0.0.1 -P /run/memcached/memcached.pid", // Debian's memcached.conf, without the -d that its wrapper removes
 		"-U 0", "-L", "-N 2", "-f 1.08", "-n 96", "-o modern", "-B auto", "-o modern,",
 		"-o no_lru_crawler,no_lru_maintainer,no_slab_reassign,no_slab_automove,no_hashexpand,no_inline_ascii_resp,inline_ascii_resp,no_drop_privileges",
 		"-o slab_sizes=96-192-384,hash_algorithm=xxh3,hashpower=20,tail_repair_time=60,read_buf_mem_limit=64,slab_automove_freeratio=0.02",
@@ -435,7 +435,7 @@ func TestVersionAndLicence(t *testing.T) {
 	}
 }
 
-// The peers' test harness reads -h and runs the tests of what it finds there.
+// memcached's test harness reads -h, and runs the tests for the features listed there.
 func TestHelp(t *testing.T) {
 	_, exit := Memcached("memcached", []string{"-h", "-c", "0"})
 	if exit == nil || exit.Code != 0 || exit.Stderr != "" {
@@ -459,6 +459,6 @@ func TestHelp(t *testing.T) {
 	}
 	want, err := os.ReadFile(golden)
 	if err != nil || string(want) != exit.Stdout {
-		t.Errorf("-h differs from %s (%v); if that is meant, go test ./appliance/config -rewrite\n%s", golden, err, exit.Stdout)
+		t.Errorf("-h differs from %s (%v); if the change is intended, run go test ./appliance/config -rewrite\n%s", golden, err, exit.Stdout)
 	}
 }

@@ -35,7 +35,7 @@ type problem struct {
 // given holds the explicitly set values, by setting name.
 type given map[string]value
 
-// readFile parses a config file. values has only the settings in the file, and lines has their line numbers.
+// readFile parses a config file. It returns only the settings that the file contains, and their line numbers.
 func readFile(data []byte) (values given, lines map[string]int, problems []problem) {
 	if len(data) > fileMax {
 		return nil, nil, []problem{{1, fmt.Sprintf("the file has %d bytes; at most %d are read", len(data), fileMax)}}

@@ -164,7 +164,7 @@ func setUDPPort(p *parser, v string) *Exit {
 	return nil
 }
 
-// setListen collects -l. As in memcached, it skips an address that an earlier -l contains.
+// setListen collects the values of -l. As in memcached, it skips an address that is part of an earlier -l value.
 func setListen(p *parser, v string) *Exit {
 	p.listenGiven = true
 	switch {

@@ -13,7 +13,7 @@ import (
 type Flash struct {
 	Files      []FlashFile // none: there is no flash
 	PageBytes  int
-	WriteBytes int // of a write buffer
+	WriteBytes int // the size of a write buffer
 	Threads    int // ext_threads; there are always at least flashReaders
 	Depth      int // ext_io_depth
 }
@@ -37,7 +37,7 @@ const (
 	flashPartMemcached = 100
 )
 
-// flashBuckets are the names in ext_path. low_ttl is our older name of lowttl.
+// flashBuckets are the bucket names in ext_path. low_ttl is panda's former name for lowttl.
 var flashBuckets = []string{"default", "compact", "chunked", "lowttl", "coldcompact", "old", "low_ttl"}
 
 // setFlashPath is ext_path: file:size[:bucket].
@@ -169,7 +169,7 @@ var flashSettings = []setting{
 		reason: "you must choose the disk",
 		set:    setFlashFiles},
 	{name: "flash.page_size", kind: size, initial: "8MB", min: 1 << 20, max: 1 << 30,
-		help:   "The unit that is evicted when the files are full. A multiple of 1MB, and at least memcache.item_max.",
+		help:   "The size of a flash page, which is the unit of eviction when the flash files are full. It must be a multiple of 1MB, and at least memcache.item_max.",
 		reason: "small enough to be compacted in milliseconds",
 		set:    setFlashPageSize},
 	{name: "flash.value_min", kind: size, initial: "512B", min: 64, max: itemSizeMax,
@@ -178,10 +178,10 @@ var flashSettings = []setting{
 		set:    func(p *parser, v value) error { p.c.Memcache.Settings.ExtItemSize = int(v.n); return nil }},
 	{name: "flash.idle_after", kind: duration, initial: "0s", min: 1, max: secondsMax, zero: "never",
 		help:   "Move values to flash after they have been idle this long, even if memory is not full.",
-		reason: "free memory should be used",
+		reason: "values should stay in memory while there is room",
 		set:    setFlashIdle},
 	{name: "flash.recache_rate", kind: integer, initial: "2000", min: 1, max: 1 << 30, zero: "never",
-		help:   "One in this many flash reads moves its value back to memory. Frequently read values move back too.",
+		help:   "On average, one in this many reads from flash moves the value back to memory. Frequently read values also move back.",
 		reason: "as in memcached",
 		set:    func(p *parser, v value) error { p.c.Memcache.Settings.ExtRecacheRate = int(v.n); return nil }},
 	{name: "flash.reads", kind: integer, initial: "8", min: 1, max: 64,

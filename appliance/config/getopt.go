@@ -95,7 +95,7 @@ func (p *parser) parseShorts(word string, args []string) ([]string, *Exit) {
 	return args, nil
 }
 
-// parseLong handles "name" or "name=value", the dashes gone.
+// parseLong handles "name" or "name=value", without the leading dashes.
 func (p *parser) parseLong(word string, args []string) ([]string, *Exit) {
 	name, value, given := strings.Cut(word, "=")
 	if option, rest, joined := strings.Cut(word, " "); joined && len(option) < len(name) {

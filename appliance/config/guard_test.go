@@ -2,9 +2,9 @@ package config
 
 import "testing"
 
-// TestRedisIsNoWayAround checks that Redis's default address does not expose memcache's items to clients without
+// TestRedisDoesNotBypassMemcacheLogin checks that Redis's default address does not expose memcache's items to clients without
 // access.
-func TestRedisIsNoWayAround(t *testing.T) {
+func TestRedisDoesNotBypassMemcacheLogin(t *testing.T) {
 	for text, served := range map[string]int{
 		"":                                  1,
 		"[memcache]\nauth_file = \"users\"": 0,

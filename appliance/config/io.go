@@ -2,14 +2,14 @@ package config
 
 import "time"
 
-// gatherMaxUS keeps gathering well below the interval at which a loop counts its active connections.
+// gatherMaxUS keeps IO.Gather well below the interval at which a loop counts its active connections.
 const gatherMaxUS = 1000
 
 // IO says how the event loops use the machine. The zero value is the default.
 type IO struct {
 	Mode   string        // "io_uring" or "epoll"; "": io_uring where the kernel allows it
 	Gather time.Duration // how long a busy loop may wait for more requests
-	NUMA   string        // "on" or "off"; "": where panda has the machine to itself
+	NUMA   string        // "on" or "off"; "": on if panda has the machine to itself
 }
 
 var ioSettings = []setting{
@@ -19,11 +19,11 @@ var ioSettings = []setting{
 		set:    func(p *parser, v value) error { p.c.IO.Mode = emptyIfAuto(v.text); return nil }},
 	{name: "io.gather_us", kind: integer, initial: "0", min: 1, max: gatherMaxUS, zero: "no waiting",
 		help:   "Microseconds that a loop with many active connections sleeps between small batches, to save CPU time. Linux only.",
-		reason: "it adds up to that much, and the kernel's timer slack, to each request's latency",
+		reason: "sleeping adds up to that time, plus the kernel's timer slack, to each request's latency",
 		set:    func(p *parser, v value) error { p.c.IO.Gather = time.Duration(v.n) * time.Microsecond; return nil }},
 	{name: "io.numa", kind: text, initial: "auto", choices: []string{"auto", "on", "off"},
 		help:   "On a machine with several NUMA nodes: pin loops to nodes, interleave item memory, and serve a connection near its receive queue.",
-		reason: "only where panda has the machine to itself: all processors, and a loop for each core",
+		reason: "on only if panda has the machine to itself: it may use all processors, and runs a loop for each core",
 		set:    func(p *parser, v value) error { p.c.IO.NUMA = emptyIfAuto(v.text); return nil }},
 }
 

@@ -10,16 +10,16 @@ import (
 
 // MySQL holds the settings of the MySQL server.
 type MySQL struct {
-	Enabled   bool     // it is served even if DataDir is not named
+	Enabled   bool     // serve MySQL even if DataDir is not set
 	DataDir   string   // "": MySQL is not served, or the default within the data folder is not set yet
 	Socket    string   // "": the one that File names, if any
 	Addresses []string // host:port
 	File      string   // a my.cnf
 	ServerID  uint32   // 0: as File says
-	BinaryLog bool     // it is written even if File does not ask for it
+	BinaryLog bool     // write a binary log even if File does not enable it
 	Archived  bool     // the node has an archive, which needs the binary log
 
-	ReadAddresses []string // of a cluster's read-only port
+	ReadAddresses []string // the addresses of a cluster's read-only port
 
 	RootBySocket     bool   // mysql.root_login is socket
 	RootPasswordFile string // "": none
@@ -71,11 +71,11 @@ var mysqlSettings = []setting{
 		set:    func(p *parser, v value) error { p.c.MySQL.RootBySocket = v.text == "socket"; return nil }},
 	{name: "mysql.root_password_file", kind: text, initial: "", zero: "none",
 		help:   "A file with a password. At startup, every root account without a password gets this one. Other passwords are not changed.",
-		reason: "as in MySQL 5.5, root starts without one",
+		reason: "as in MySQL 5.5, root starts without a password",
 		set:    func(p *parser, v value) error { p.c.MySQL.RootPasswordFile = v.text; return nil }},
 	{name: "mysql.binary_log", kind: truth, initial: "false", flag: "mysql-binary-log",
 		help:   "Write a binary log, for slaves and point-in-time recovery. Unless mysql.config says otherwise, it is mysql-bin in the data directory, has the format ROW, is synced at each commit and is kept for 10 days.",
-		reason: "it doubles the writes of each commit",
+		reason: "the binary log doubles the disk writes of each commit",
 		set:    func(p *parser, v value) error { p.c.MySQL.BinaryLog = v.truth; return nil }},
 	{name: "mysql.server_id", kind: integer, initial: "0", min: 1, max: math.MaxUint32, flag: "mysql-server-id", zero: "the one that mysql.config names, or 1 with mysql.binary_log",
 		help:   "The server_id of MySQL. A master and each of its slaves need different ones.",

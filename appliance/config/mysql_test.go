@@ -2,7 +2,8 @@ package config
 
 import "testing"
 
-// TestEmptyMySQLListen: an empty list must stay distinct from nil, which has the server listen on every address.
+// TestEmptyMySQLListen checks that an empty list stays distinct from nil, which would make the server listen on every
+// address.
 func TestEmptyMySQLListen(t *testing.T) {
 	c, exit := read("[mysql]\ndatadir = \"m\"\nsocket = \"s\"\nlisten = []\n")
 	if exit != nil {

@@ -14,9 +14,9 @@ const PersistFolder = "panda-data"
 // Persist holds the persistence settings of the keyspace.
 type Persist struct {
 	Mode          string        // off, snapshot or log
-	Fsync         string        // always, everysec or no: of the log
+	Fsync         string        // when the log is synced: always, everysec or no
 	Folder        string        //
-	SnapshotEvery time.Duration // mode snapshot; 0: only when asked, and at the end
+	SnapshotEvery time.Duration // the interval in mode snapshot; 0 means only on request and at shutdown
 	SnapshotBytes int64         // mode log: the log size that triggers a snapshot
 	Salvage       bool          // load the intact parts of damaged files
 }
@@ -36,7 +36,7 @@ var persistSettings = []setting{
 		set:    func(p *parser, v value) error { p.c.Persist.Fsync = v.text; return nil }},
 	{name: "persist.folder", kind: text, initial: PersistFolder, flag: "data",
 		help:   "The data directory for logs and snapshots, on a local disk. A relative path starts at the current directory, or at a systemd unit's StateDirectory=.",
-		reason: "it works without any setup",
+		reason: "the default directory works without any setup",
 		set:    func(p *parser, v value) error { p.c.Persist.Folder = v.text; return nil }},
 	{name: "persist.snapshot_every", kind: duration, initial: "5m", min: 1, max: secondsMax, zero: "shutdown only",
 		help:   "Interval between snapshots in mode snapshot, if data has changed. `panda snapshot` takes one at any time.",
@@ -44,7 +44,7 @@ var persistSettings = []setting{
 		set:    func(p *parser, v value) error { p.c.Persist.SnapshotEvery = v.period(); return nil }},
 	{name: "persist.snapshot_after", kind: size, initial: "256MB", min: 1 << 20, max: 1 << 50,
 		help:   "In mode log, take a snapshot when the log exceeds both this size and that of the last snapshot.",
-		reason: "one log segment, which takes a second or two to recover",
+		reason: "this is one log segment, which takes a second or two to recover",
 		set:    func(p *parser, v value) error { p.c.Persist.SnapshotBytes = v.n; return nil }},
 	{name: "persist.salvage", kind: truth, initial: "false", flag: "salvage",
 		help:   "If a log or snapshot is damaged, load its intact parts instead of refusing to start.",
@@ -52,7 +52,7 @@ var persistSettings = []setting{
 		set:    func(p *parser, v value) error { p.c.Persist.Salvage = v.truth; return nil }},
 }
 
-// persistSetting is the row of this name.
+// persistSetting returns the persist setting with the given name.
 func persistSetting(name string) *setting {
 	i := slices.IndexFunc(persistSettings, func(s setting) bool { return s.name == name })
 	return &persistSettings[i]
@@ -84,7 +84,7 @@ func setPersist(option, name string) setter {
 	}
 }
 
-// finishPersistOptions is finishPersist of memcached's command line.
+// finishPersistOptions is finishPersist for memcached's command line.
 func (p *parser) finishPersistOptions() *Exit {
 	if p.folderGiven && !p.modeGiven {
 		p.c.Persist.Mode = "log" // naming a folder implies persistence

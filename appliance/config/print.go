@@ -11,7 +11,7 @@ var sections = map[string]string{
 	"persist":  "Persistence of keys; see docs/durability.md.",
 	"flash":    "Values on flash, which memcached calls extstore.",
 	"memcache": "The memcache protocol.",
-	"tls":      "TLS for memcache and the admin port. With redis.tls and mysql.tls, those use the certificate too.",
+	"tls":      "TLS for memcache and the admin port. With redis.tls and mysql.tls, Redis and MySQL use the same certificate.",
 	"secure":   "Logins; see docs/security.md.",
 	"log":      "The log, on stderr.",
 	"admin":    "The admin port.",

@@ -21,11 +21,12 @@ type Redis struct {
 	Listeners []RedisListener
 	Unix      *UnixSocket
 	File      string    // a redis.conf that is read at the start; "": none
-	ShareKeys string    // with memcache: auto, on, off
+	ShareKeys string    // whether Redis shares its keys with memcache: auto, on or off
 	Settings  *conf.Set // redis-server's parameters; nil: read them from File
-	StartDir  string    // the working directory before redis-server entered dir; "": it has not changed
+	StartDir  string    // the working directory before redis-server changed to its `dir`; "" if it has not changed
 
-	// Progress shows the progress of loading a dump, until end is called. If it is nil, progress is logged.
+	// Progress displays the progress of loading a dump, until the returned `end` function is called. If Progress is
+	// nil, the progress is logged.
 	Progress func(what string, total int64) (show func(done int64), end func())
 }
 
@@ -39,22 +40,22 @@ type RedisListener struct {
 
 const (
 	redisPort    = "6379"      // where clients look for Redis
-	redisDefault = "localhost" // redis.listen's default, which is optional; naming the port makes it required
+	redisDefault = "localhost" // the default of redis.listen, which may fail to bind; an address with an explicit port must bind
 )
 
 // redisSettings are the rows of settings that are about Redis.
 var redisSettings = []setting{
 	{name: "redis.listen", kind: list, initial: redisDefault, flag: "redis-listen",
 		help:   "Addresses for Redis: host, host:port, [v6]:port; \"*\" is all, [] is none. The default port is 6379.",
-		reason: "loopback only. It is skipped if the port is taken, or if memcache needs a password, a certificate or the Unix socket, since both can see the same items; localhost:6379 forces it",
+		reason: "loopback only. The default address is skipped if its port is taken. It is also skipped if memcache requires a password, a certificate or the Unix socket, because Redis clients can see memcache's items. Use localhost:6379 to force it",
 		set:    setRedisAddresses},
 	{name: "redis.config", kind: text, initial: "", zero: "none",
 		help:   "A redis.conf with Redis's parameters, among them its password and TLS. Addresses, memory and persistence still come from panda's settings.",
 		reason: "Redis's defaults suit most uses",
 		set:    func(p *parser, v value) error { p.c.Redis.File = v.text; return nil }},
 	{name: "redis.share_keys", kind: text, initial: "auto", choices: []string{"auto", "on", "off"},
-		help:   "Whether memcache items and the strings in Redis's database 0 are the same keys. auto shares them, except while one of the two needs a login and the other does not. Use the same value on all nodes of a cluster.",
-		reason: "neither port may get around the other's password",
+		help:   "Whether memcache items and the strings in Redis's database 0 are the same keys. With auto they are shared, unless only one of the two protocols requires a login. Use the same value on all nodes of a cluster.",
+		reason: "neither protocol's port may bypass the other's password",
 		set:    func(p *parser, v value) error { p.c.Redis.ShareKeys = v.text; return nil }},
 }
 
@@ -138,8 +139,8 @@ func CheckRedisTLS(set *conf.Set) error {
 	return nil
 }
 
-// RefuseRedis rejects the directives of a redis.conf that would leave the server open, or with different data, if they
-// were ignored.
+// RefuseRedis rejects the redis.conf directives that cannot safely be ignored, because ignoring them would leave the
+// server unprotected or change its data.
 func RefuseRedis(set *conf.Set) error {
 	for _, d := range set.Directives {
 		if d.Name == "loadmodule" {
@@ -161,7 +162,7 @@ Examples:
        redis-server /etc/myredis.conf --loglevel verbose
 `
 
-// readRedis reads the file that the command line names, and its parameters after it.
+// readRedis reads the config file named on the command line, and then the parameters that follow the file name.
 func readRedis(set *conf.Set, args []string, stdin io.Reader) *Exit {
 	if len(args) > 0 && !strings.HasPrefix(args[0], "-") {
 		set.File = args[0]
@@ -269,7 +270,7 @@ func (p *parser) finishRedis(set *conf.Set) {
 	if set.On("appendonly") {
 		c.Persist.Mode, c.Persist.Fsync = "log", set.Text("appendfsync")
 		c.Persist.Folder = set.Text("appenddirname")
-		if dir, err := os.Getwd(); err == nil { // dir has been entered
+		if dir, err := os.Getwd(); err == nil { // the process has already changed to the configured dir
 			c.Persist.Folder = filepath.Join(dir, c.Persist.Folder)
 		}
 	}
@@ -280,7 +281,7 @@ func (p *parser) finishRedis(set *conf.Set) {
 	}
 }
 
-// OpenLog opens what logfile names; without one, the log goes to stdout.
+// OpenLog opens the file that the logfile parameter names. If the parameter is empty, the log goes to stdout.
 func (r *Redis) OpenLog(stdout io.Writer) (io.Writer, error) {
 	name := r.Settings.Text("logfile")
 	if name == "" {

@@ -9,7 +9,7 @@ import (
 	"unicode/utf16"
 )
 
-// utf16Of writes a text as Windows does; big: the other byte order.
+// utf16Of encodes a text in UTF-16, as Windows does. If `big` is set, it uses big-endian byte order.
 func utf16Of(text string, big bool) string {
 	var b strings.Builder
 	for _, u := range utf16.Encode([]rune("\ufeff" + text)) {
@@ -22,8 +22,8 @@ func utf16Of(text string, big bool) string {
 	return b.String()
 }
 
-// TestFilesAsPeopleSaveThem give the settings of the clean file.
-func TestFilesAsPeopleSaveThem(t *testing.T) {
+// TestConfigFileEncodings checks that a file gives the same settings whichever editor saved it.
+func TestConfigFileEncodings(t *testing.T) {
 	const clean = "loops = 2\n\n[memory]\nlimit = \"64MB\" # größer?\n[memcache]\nflush = false\nlisten = [\"127.0.0.1\"]\n[persist]\nfsync = \"no\"\n[log]\nlevel = \"info\"\n"
 	want, _, problems := readFile([]byte(clean))
 	if len(problems) > 0 || len(want) != 6 {
@@ -48,7 +48,7 @@ func TestFilesAsPeopleSaveThem(t *testing.T) {
 	}
 }
 
-// TestAmbiguousFilesAreRefused with the line, and what is allowed.
+// TestAmbiguousFilesAreRefused checks that the error names the line and the allowed values.
 func TestAmbiguousFilesAreRefused(t *testing.T) {
 	for text, want := range map[string]string{
 		"[memory]\nlimit = \"64MB\"\nLimit = \"1GB\"\n": "memory.limit is given twice",
@@ -62,8 +62,9 @@ func TestAmbiguousFilesAreRefused(t *testing.T) {
 	}
 }
 
-// TestNoAddressIsNoAddress in every spelling, and a list may be typed as a file has it.
-func TestNoAddressIsNoAddress(t *testing.T) {
+// TestEmptyListenList checks that every spelling of an empty list means no address, and that a flag accepts a list
+// in the file's syntax.
+func TestEmptyListenList(t *testing.T) {
 	for _, text := range []string{"", " ", "[]", "[ ]", " [] ", ",", "[\"\"]x"} {
 		for _, socket := range []string{"", "/run/s"} {
 			s, exit := ReadSettings(File{}, []Override{{"--listen", "memcache.listen", text}, {"--unix-socket", "memcache.unix_socket", socket}})
@@ -105,7 +106,7 @@ func TestMalformedAddressesOpenNothing(t *testing.T) {
 			_, exit = Serve(s)
 		}
 		if exit == nil {
-			t.Errorf("--listen %q was taken", text)
+			t.Errorf("--listen %q was accepted", text)
 		}
 		if c, exit := Memcached("memcached", []string{"-l", text}); exit == nil && slices.ContainsFunc(c.Listeners, func(l Listener) bool { return l.Host == "" }) {
 			t.Errorf("memcached -l %q listens on all addresses", text)
@@ -117,12 +118,12 @@ func TestMalformedAddressesOpenNothing(t *testing.T) {
 		}
 	}
 	if _, exit := read("memcache.listen = []\nmemcache.unix_socket = \"s\"\nmemcache.udp_port = 11211\n"); exit == nil {
-		t.Error("UDP on all addresses, though listen has none")
+		t.Error("UDP listens on all addresses although the listen list is empty")
 	}
 }
 
-// TestModeThatIsNone: a malformed mode does not open the socket to everybody.
-func TestModeThatIsNone(t *testing.T) {
+// TestMalformedSocketMode checks that a malformed mode does not open the socket to everybody.
+func TestMalformedSocketMode(t *testing.T) {
 	for _, mode := range []string{"99999999999999999999", "77777777777777", "-1", "0x1ff", "rwx"} {
 		c, exit := Memcached("memcached", []string{"-s", "/run/s", "-a", mode})
 		if exit == nil && c.Unix.Mode != 0 {
@@ -131,7 +132,8 @@ func TestModeThatIsNone(t *testing.T) {
 	}
 }
 
-// TestOptionAndValueInOneArgument, as pod manifests have them.
+// TestOptionAndValueInOneArgument checks an option and its value in a single argument, as Kubernetes pod manifests
+// often pass them.
 func TestOptionAndValueInOneArgument(t *testing.T) {
 	c, exit := Memcached("memcached", []string{"-l 127.0.0.1", "-p 11311", "-o modern,track_sizes", "-B ascii", "-P /run/p", "-Y /etc/users", "--user nobody", "-D  "})
 	if exit != nil {

@@ -16,7 +16,7 @@ type Secure struct {
 
 var secureRedisSettings = []setting{
 	{name: "redis.password_file", kind: text, initial: "", zero: "none",
-		help:   "A file with a password, which Redis's default user gets at the start unless redis.config gives it one.",
+		help:   "A file with the password for Redis's default user. It is applied at startup, unless redis.config gives that user a password.",
 		reason: "as in Redis",
 		set:    func(p *parser, v value) error { p.c.Secure.RedisPasswordFile = v.text; return nil }},
 	{name: "redis.tls", kind: truth, initial: "false",
@@ -34,7 +34,7 @@ var secureMySQLSettings = []setting{
 
 var secureSettings = []setting{
 	{name: "secure.required", kind: truth, initial: "false",
-		help:   "Refuse to start unless memcache has a login, and redis.password_file and mysql.root_password_file are set, for those that are served. `panda secure` turns it on.",
+		help:   "Refuse to start unless every protocol that is served requires a login: memcache must have authentication, Redis must have redis.password_file, and MySQL must have mysql.root_password_file. `panda secure` turns this on.",
 		reason: "a node on loopback works without logins",
 		set:    func(p *parser, v value) error { p.c.Secure.Required = v.truth; return nil }},
 }

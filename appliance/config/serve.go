@@ -23,7 +23,7 @@ type Flag struct {
 	Initial     string // the default
 	Help        string
 	Wants       string // the value's type in one word, or the allowed values
-	Switch      bool   // true without a value
+	Switch      bool   // a boolean flag, which is true if given without a value
 	Repeats     bool   // repeated flags form one list
 }
 
@@ -36,7 +36,7 @@ func Flags() (flags []Flag) {
 			continue
 		}
 		first, rest, _ := strings.Cut(s.help, " ")
-		if len(first) == 1 || first != strings.ToUpper(first) { // not UDP, TLS
+		if len(first) == 1 || first != strings.ToUpper(first) { // keep abbreviations such as UDP and TLS in capitals
 			first = strings.ToLower(first[:1]) + first[1:]
 		}
 		help := first + " " + strings.TrimSuffix(rest, ".")
@@ -72,7 +72,7 @@ type Override struct {
 type Settings struct {
 	given     given
 	file      string
-	spellings map[string]string // of settings that the command line gave
+	spellings map[string]string // how the command line spelled each setting that it gave
 }
 
 // ReadSettings reads a file and the command line's overrides. It reports all errors at once, each with its line and
@@ -81,8 +81,8 @@ func ReadSettings(file File, overrides []Override, defaults ...Override) (Settin
 	return ReadSettingsOf(nil, file, overrides, defaults...)
 }
 
-// ReadSettingsOf is ReadSettings with further files. A later part overrides an earlier one, and file overrides all
-// parts.
+// ReadSettingsOf is like ReadSettings, but also reads the files in `parts`. A later part overrides an earlier one, and
+// the main file overrides all parts.
 func ReadSettingsOf(parts []File, file File, overrides []Override, defaults ...Override) (Settings, *Exit) {
 	s := Settings{given: given{}, file: file.Name, spellings: map[string]string{}}
 	for _, f := range append(slices.Clone(parts), file) {
@@ -155,8 +155,8 @@ func complaints(file string, problems []problem) string {
 }
 
 // Serve builds the Config of `panda serve`. Unlike memcached, it listens on loopback by default, so that a node without
-// authentication is not open to other hosts. It lets root run without naming a user, and fails if an address is in use
-// even if that of the other family is free.
+// authentication is not open to other hosts. It lets root run without naming a user. It fails if an IPv4 or IPv6
+// address is in use, even if the address of the other family is free.
 func Serve(s Settings) (Config, *Exit) {
 	p := newParser("panda serve")
 	p.c.BindAll = true
@@ -229,8 +229,8 @@ func (s *Settings) itemMaxFits(p *parser) *Exit {
 	return s.conflict(item.name, fmt.Sprintf("%s is more than half of %s, which is %s", shownItem, memory.name, shownLimit))
 }
 
-// conflict returns the error for conflicting settings. It points to the flag or file that gave setting; "" means that
-// any may have.
+// conflict returns the error for conflicting settings. The error points to the flag or file that gave the named
+// setting. Pass "" if no single setting is at fault.
 func (s *Settings) conflict(setting, text string) *Exit {
 	text = strings.TrimRight(text, "\n")
 	if spelling := s.spellings[setting]; spelling != "" {

@@ -35,9 +35,9 @@ type setting struct {
 	name    string // section.name, or a top-level name
 	kind    kind
 	initial string   // the default, in the syntax of a flag
-	flag    string   // of panda serve, without its dashes; "": only --set
+	flag    string   // the flag of panda serve, without its dashes; "" if the setting can only be given with --set
 	short   string   // one letter
-	min     float64  // of numbers, in bytes or seconds for sizes and durations
+	min     float64  // the minimum of a number; in bytes for a size, and in seconds for a duration
 	max     float64  //
 	zero    string   // the meaning of 0 or "", which is then allowed regardless of min; "": none
 	choices []string // the allowed strings; nil: any
@@ -48,17 +48,17 @@ type setting struct {
 
 // The largest values of numbers, each with its reason.
 const (
-	loopsMax       = 1024          // shards and domains are made for fewer cores than that
+	loopsMax       = 1024          // shards and domains are designed for fewer cores than this
 	connectionsMax = 1 << 20       // descriptors: fs.nr_open's default
 	backlogMax     = 1 << 16       // the kernel's limit
-	requestsMax    = 1 << 20       // a turn ends by its work long before
-	secondsMax     = 24000 * 86400 // an int of 32 bits holds it
+	requestsMax    = 1 << 20       // a turn reaches its work limit long before this
+	secondsMax     = 24000 * 86400 // fits in an int32
 	memoryMin      = 1 << 20       // the smallest store
 	memoryMax      = 1 << 42       // 4 TB: more than any machine has
-	watcherMin     = 128 << 10     // memcache's minimum for a watcher: it holds what the loops deliver before it wakes
-	workerMin      = 32 << 10      // memcache's minimum for a loop: twice what a turn delivers
+	watcherMin     = 128 << 10     // memcache's minimum buffer for a watcher; it holds what the loops deliver before the watcher wakes
+	workerMin      = 32 << 10      // memcache's minimum buffer for a loop: twice what one turn delivers
 	bufferMax      = 1 << 30
-	listMax        = 64 // listeners: each loop watches all of them
+	listMax        = 64 // the number of listeners, each of which every loop must poll
 	textMax        = 4096
 )
 

@@ -17,7 +17,7 @@ const AdminAddress = "127.0.0.1:8088"
 // and docs/settings.md are driven by these rows. The rows are grouped by section, in printing order.
 var settings = slices.Concat(nodeSettings, ioSettings, redisSettings, secureRedisSettings, mysqlSettings, secureMySQLSettings, archiveSettings, clusterSettings, secureSettings)
 
-// nodeSettings are those of the node itself, and of memcache.
+// nodeSettings are the settings of the node itself and of memcache.
 var nodeSettings = []setting{
 	{name: "loops", kind: integer, initial: "0", flag: "loops", short: "t", min: 1, max: loopsMax, zero: "one per core",
 		help:   "Number of event loops that serve connections; each is one thread.",
@@ -51,8 +51,8 @@ var nodeSettings = []setting{
 		set:    func(p *parser, v value) error { p.c.LockMemory = v.truth; return nil }},
 
 	{name: "memory.file", kind: text, initial: "", flag: "memory-file", short: "e", zero: "none",
-		help:   "Keep items in this file, so that they survive a stop by SIGUSR1. The file has memory.limit bytes.",
-		reason: "it needs a tmpfs or persistent memory to be fast",
+		help:   "Keep items in this file, so that they survive a stop by SIGUSR1. The file's size is memory.limit.",
+		reason: "the file is fast only on a tmpfs or persistent memory",
 		set:    func(p *parser, v value) error { p.c.MemoryFile = v.text; return nil }},
 
 	persistSettings[0], persistSettings[1], persistSettings[2], persistSettings[3], persistSettings[4], persistSettings[5],
@@ -81,7 +81,7 @@ var nodeSettings = []setting{
 		set:    func(p *parser, v value) error { p.c.Backlog = int(v.n); return nil }},
 	{name: "memcache.connections", kind: integer, initial: "1024", flag: "connections", short: "c", min: 1, max: connectionsMax,
 		help:   "Maximum number of client connections.",
-		reason: "as in memcached; an idle one costs a few hundred bytes",
+		reason: "as in memcached; an idle connection costs a few hundred bytes",
 		set: func(p *parser, v value) error {
 			p.c.Clients, p.c.Memcache.Settings.MaxConns = int(v.n), int(v.n)
 			return nil
@@ -142,7 +142,7 @@ var nodeSettings = []setting{
 		reason: "as in memcached",
 		set:    func(p *parser, v value) error { p.c.Memcache.FlushDisabled = !v.truth; return nil }},
 	{name: "memcache.dump", kind: truth, initial: "true",
-		help:   "Allow commands that list keys: lru_crawler metadump, stats cachedump. Without them, the admin port names no hot keys either.",
+		help:   "Allow commands that list keys: lru_crawler metadump and stats cachedump. If false, the admin port does not show hot keys either.",
 		reason: "as in memcached",
 		set:    func(p *parser, v value) error { p.c.Memcache.DumpDisabled = !v.truth; return nil }},
 	{name: "memcache.watch", kind: truth, initial: "true",
@@ -151,7 +151,7 @@ var nodeSettings = []setting{
 		set:    func(p *parser, v value) error { p.c.Memcache.WatchDisabled = !v.truth; return nil }},
 	{name: "memcache.shutdown", kind: truth, initial: "false",
 		help:   "Allow the shutdown command, which stops the process.",
-		reason: "as in memcached; any client could use it",
+		reason: "as in memcached; any client could stop the server",
 		set:    func(p *parser, v value) error { p.c.Memcache.ShutdownEnabled = v.truth; return nil }},
 	{name: "memcache.temporary_ttl", kind: duration, initial: "0s", min: 1, max: secondsMax, zero: "off",
 		help:   "Items that expire sooner than this are never evicted.",
@@ -252,15 +252,15 @@ var nodeSettings = []setting{
 		set:    setAdminAddress},
 	{name: "admin.data_pages", kind: truth, initial: "true",
 		help:   "Let the console log in to Redis and MySQL, as a client on this host. Turn it off if a proxy exposes the admin port.",
-		reason: "only users of this host reach the port, and they reach Redis and MySQL too",
+		reason: "only users of this host can reach the admin port, and they can reach Redis and MySQL directly anyway",
 		set:    func(p *parser, v value) error { p.c.NoDataPages = !v.truth; return nil }},
 	{name: "admin.cluster_commands", kind: text, initial: "auto", choices: []string{"auto", "anyone", "owner"},
-		help:   "Who may create join tokens, change the cluster, take snapshots and profiles, and see key names. auto: any user of this host until a protocol has a login; after that, root, the node's user (needs Linux) and clients that give the admin port's password. anyone: any user of this host, always. owner: like auto, but only root and the node's user can ever change the cluster.",
+		help:   "Who may create join tokens, change the cluster, take snapshots and profiles, and see key names. With auto, any user of this host may, until a protocol requires a login; from then on only root, the node's user (on Linux) and clients that give the admin port's password may. With anyone, any user of this host always may. The value owner is like auto, except that only root and the node's user can ever change the cluster.",
 		reason: "a node that joins can read all keys, so the admin port must not get around a login",
 		set:    func(p *parser, v value) error { p.c.AdminCommands = v.text; return nil }},
 	{name: "admin.password_file", kind: text, initial: "", zero: "no password",
 		help:   "A file with the admin port's password, for HTTP basic authentication with any user name. Users other than root and the node's user also need it for the console. SIGHUP reloads it.",
-		reason: "root and the node's user need none",
+		reason: "root and the node's user need no password",
 		set:    func(p *parser, v value) error { p.c.AdminPasswordFile = v.text; return nil }},
 }
 
@@ -284,7 +284,8 @@ func setAddresses(p *parser, v value) error {
 	return nil
 }
 
-// portAlone returns the error for an address that is only a port, which leaves open which clients may connect.
+// portAlone returns the error for an address that is only a port. Such an address does not say which clients may
+// connect.
 func portAlone(port string) error {
 	return fmt.Errorf("%s is a port without a host; use localhost:%[1]s for this host only, or *:%[1]s for all addresses", port)
 }

@@ -43,7 +43,8 @@ func FuzzConfig(f *testing.F) {
 	})
 }
 
-// checkComplaint wants "f:LINE: text", or the last line, which counts the rest.
+// checkComplaint checks that a line has the form "f:LINE: text", or is the last line, which counts the remaining
+// errors.
 func checkComplaint(t *testing.T, text string, lines int) {
 	rest, ok := strings.CutPrefix(text, "f:")
 	number, what, cut := strings.Cut(rest, ": ")
@@ -51,6 +52,6 @@ func checkComplaint(t *testing.T, text string, lines int) {
 		return
 	}
 	if line := atoi(number); !ok || !cut || line < 1 || line > lines || len(what) < 2 {
-		t.Fatalf("%q is no complaint about one of %d lines", text, lines)
+		t.Fatalf("%q is not an error about one of the file's %d lines", text, lines)
 	}
 }

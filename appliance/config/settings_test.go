@@ -21,7 +21,7 @@ func read(text string, overrides ...Override) (Config, *Exit) {
 	return Serve(s)
 }
 
-// golden compares with a file of testdata, or rewrites it.
+// golden compares a text with a file in testdata, or rewrites the file.
 func golden(t *testing.T, name, got string) {
 	t.Helper()
 	name = filepath.Join("testdata", name)
@@ -31,7 +31,7 @@ func golden(t *testing.T, name, got string) {
 		}
 	}
 	if want, err := os.ReadFile(name); err != nil || string(want) != got {
-		t.Errorf("differs from %s (%v); if that is meant, make golden\n%s", name, err, got)
+		t.Errorf("differs from %s (%v); if the change is intended, run make golden\n%s", name, err, got)
 	}
 }
 
@@ -115,8 +115,8 @@ func TestPersistConflicts(t *testing.T) {
 	}
 }
 
-// TestWhatAFileSays compares a file that has every setting with the resulting Config.
-func TestWhatAFileSays(t *testing.T) {
+// TestFileWithEverySetting compares a file that has every setting with the resulting Config.
+func TestFileWithEverySetting(t *testing.T) {
 	c, exit := read(`
 loops = 2
 [memory]
@@ -134,7 +134,7 @@ temporary_ttl = "1m"
 log = {level = "warn", format = "json"}
 `)
 	if exit == nil {
-		t.Fatal("log within [memcache] was taken")
+		t.Fatal("log within [memcache] was accepted")
 	}
 	c, exit = read(`
 loops = 2
@@ -203,9 +203,9 @@ func TestFlagHelpKeepsAcronyms(t *testing.T) {
 	}
 }
 
-// TestConflictBlamesWhoGave checks that the error for a conflict between a file and a flag points to the source of the
+// TestConflictErrorNamesItsSource checks that the error for a conflict between a file and a flag points to the source of the
 // named setting.
-func TestConflictBlamesWhoGave(t *testing.T) {
+func TestConflictErrorNamesItsSource(t *testing.T) {
 	check := func(file string, o Override, code int, want string) {
 		t.Helper()
 		if _, exit := read(file, o); exit == nil || exit.Code != code || exit.Stderr != want+"\n" {

@@ -118,9 +118,9 @@ var suboptions = []option{
 		set: setFlash("ext_low_ttl", func(s *memcache.Settings, n uint32) { s.ExtLowTTL = int(n) }), note: "values with a TTL below this many seconds get separate pages"},
 	{long: "ext_recache_rate", state: Effective, want: "Missing ext_recache_rate argument",
 		set: setFlash("ext_recache_rate", func(s *memcache.Settings, n uint32) { s.ExtRecacheRate = int(n) }),
-		help: "   - ext_recache_rate:    one in this many reads moves its value back to memory, as do\n" +
-			"                          frequent reads; 0 turns this off (default: 2000)",
-		note: "one in this many reads moves its value back to memory, as do frequent reads; 0 turns this off"},
+		help: "   - ext_recache_rate:    move a value back to memory on one in N flash reads, or\n" +
+			"                          when it is read often; 0 turns this off (default: 2000)",
+		note: "move a value back to memory on one in N flash reads, or when it is read often; 0 turns this off"},
 	{long: "ext_compact_under", state: Effective, want: "Missing ext_compact_under argument",
 		set: setFlash("ext_compact_under", func(s *memcache.Settings, n uint32) { s.ExtCompactUnder = int(n) }), note: "compact when at most this many pages are free; default 1 % of all pages, or 25 % with `--compat=1.6.18`"},
 	{long: "ext_drop_under", state: Effective, want: "Missing ext_drop_under argument",

@@ -13,7 +13,7 @@ const AnyItems = "any"
 var errItems = errors.New("the items do not fit the settings of the new process; --without-items starts it without them")
 
 // ItemSettings returns the settings that determine the layout of items in memory, for a process that takes them over.
-// Any process can read the items from a data folder, and none can from flash alone.
+// Items in a data folder can be read with any settings. Items that exist only on flash cannot be taken over.
 func (c *Config) ItemSettings() string {
 	if c.Persist.On() || c.Flash.On() && c.MemoryFile == "" {
 		return AnyItems
@@ -21,8 +21,9 @@ func (c *Config) ItemSettings() string {
 	return fmt.Sprint(memcache.RestartSettings(c.Memcache), memcache.Groups(c.Memcache))
 }
 
-// Succeed requires the node to start with the items of a process that has these ItemSettings. An older process passes
-// "". The check runs before the old process gives up its items, because its restart would use the same new settings.
+// Succeed requires the node to take over the items of its predecessor, whose ItemSettings are given. An older
+// predecessor passes "". The check runs before the predecessor releases its items. A later failure could lose them,
+// because the predecessor would restart with the same new settings.
 func (c *Config) Succeed(settings string) error {
 	c.KeepItems = settings != AnyItems
 	if c.KeepItems && settings != "" && settings != c.ItemSettings() {

@@ -8,9 +8,9 @@ func TestSucceed(t *testing.T) {
 	var before, after Config
 	before.Memcache.ItemSizeMax, after.Memcache.ItemSizeMax = 1<<20, 2<<20
 	if err := after.Succeed(before.ItemSettings()); err == nil {
-		t.Error("other settings are taken")
+		t.Error("different settings are accepted")
 	}
-	for _, settings := range []string{after.ItemSettings(), ""} { // an older process says nothing
+	for _, settings := range []string{after.ItemSettings(), ""} { // an older process passes no settings
 		if err := after.Succeed(settings); err != nil || !after.KeepItems {
 			t.Errorf("%q: %v, items must fit: %v", settings, err, after.KeepItems)
 		}

@@ -45,7 +45,7 @@ func TestNumbers(t *testing.T) {
 	check(Span(3*86400+3661), "3 d 01:01:01")
 }
 
-// sample is a page with two tables that may be cut.
+// sample returns a page with two tables that may be cut.
 func sample() *Page {
 	p := &Page{}
 	p.Heading("a heading with a \x1b[2J in it")
@@ -67,11 +67,11 @@ func TestPageFits(t *testing.T) {
 		for height := range 40 {
 			lines := sample().lines(Size{width, height}, false)
 			if height > 0 && len(lines) > height {
-				t.Errorf("%d lines, where %d fit", len(lines), height)
+				t.Errorf("%d lines, but only %d fit", len(lines), height)
 			}
 			for _, line := range lines {
 				if n := utf8.RuneCountInString(line); n > max(width, widthMin) {
-					t.Errorf("%q is %d columns wide, where %d fit", line, n, width)
+					t.Errorf("%q is %d columns wide, but only %d fit", line, n, width)
 				}
 				if strings.ContainsFunc(line, func(r rune) bool { return r < ' ' }) {
 					t.Errorf("%q", line)
@@ -96,7 +96,7 @@ func TestPageOfSize(t *testing.T) {
 	check(Size{Width: 20}, true, sampleAt20)
 }
 
-// The widths of a table are those of the rows that it shows.
+// A table's column widths depend only on the rows that are shown.
 const sampleAt50 = `a heading with a ?[2J in it
 a line
 
@@ -144,17 +144,17 @@ func TestScreen(t *testing.T) {
 	environment := func(string) string { return "xterm" }
 	s := NewScreen(f, environment)
 	if s.Live() || s.Draw(sample()) != nil || s.Close() != nil {
-		t.Error("a file is no terminal")
+		t.Error("a file counts as a terminal")
 	}
 	if text, _ := os.ReadFile(path); strings.Contains(string(text), "\x1b") || !strings.HasPrefix(string(text), "a heading") {
 		t.Errorf("%q", text)
 	}
 	var b strings.Builder
 	if NewScreen(&b, environment).Live() {
-		t.Error("nor is a builder")
+		t.Error("a strings.Builder counts as a terminal")
 	}
 	if null, err := os.OpenFile(os.DevNull, os.O_WRONLY, 0); err != nil || Terminal(null) {
-		t.Error("nor is what drops everything", err)
+		t.Error("an output that discards everything counts as a terminal", err)
 	}
 	live := &Screen{w: &b, fd: -1, live: true}
 	for range 2 {

@@ -14,9 +14,9 @@ type Size struct {
 }
 
 const (
-	widthMin    = 20 // below it nothing can be read
-	wideMin     = 10 // of a column that may be shortened
-	rowsMin     = 3  // of a table, whatever the height
+	widthMin    = 20 // narrower output is unreadable
+	wideMin     = 10 // the minimum width of a column that may be shortened
+	rowsMin     = 3  // minimum rows of a table, regardless of the height
 	columnSpace = 2
 )
 
@@ -97,8 +97,8 @@ func (p *Page) lines(size Size, bold bool) (out []string) {
 	return out
 }
 
-// rowsOf returns how many rows of each table are shown. Tables that may be cut lose their last rows in turn, the
-// longest first.
+// rowsOf returns how many rows of each table are shown. It removes rows one at a time from the end of the longest table
+// that has Cut set.
 func (p *Page) rowsOf(size Size) []int {
 	rows, height := make([]int, len(p.parts)), 0
 	for i, part := range p.parts {

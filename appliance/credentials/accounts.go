@@ -73,7 +73,7 @@ type loaded struct {
 	sum      [sha256.Size]byte // of the text
 	info     fs.FileInfo       // nil: the file did not exist
 	err      error             // the parse error
-	settled  bool              // its modification time reliably shows changes
+	settled  bool              // the file is old enough that its modification time reliably shows changes
 }
 
 // current returns the file's current accounts, rereading it if it has changed.
@@ -85,7 +85,7 @@ func (s *source) current() *accounts {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	if l := s.loaded.Load(); l.fits(info) {
-		return l.accounts // another loop was first
+		return l.accounts // another loop has already reread the file
 	}
 	return s.read()
 }
@@ -121,7 +121,7 @@ func (s *source) read() *accounts {
 	return next.accounts
 }
 
-// understand parses text into next's accounts.
+// understand parses the text and stores the accounts in `next`.
 func (s *source) understand(next *loaded, text []byte) error {
 	next.sum = sha256.Sum256(text)
 	old := s.loaded.Load()

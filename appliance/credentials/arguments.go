@@ -10,8 +10,8 @@ import (
 	"strings"
 )
 
-// secretPatterns find a password within one argument, as their first group: that of a URL, that of an option of Redis or
-// mysqld, and a whole SQL text that sets one.
+// secretPatterns match a password within one argument, and capture it as their first group. They cover a URL's
+// password, a password option of Redis or mysqld, and a whole SQL text that sets a password.
 var secretPatterns = []string{
 	`(?s)\b(?:rediss?|redis\+unix|unix)://(?:[^:/@]*:)?(.*)@`,
 	`(?s)\w://[^:/@]*:(.*)@`,
@@ -23,7 +23,7 @@ var secretPatterns = []string{
 // redisSecrets are the options of redis-server whose next argument is a password.
 var redisSecrets = []string{"--requirepass", "--masterauth", "--primaryauth", "--tls-key-file-pass", "--tls-client-key-file-pass"}
 
-// masked returns a command line with an x for each byte that other users must not see.
+// masked returns a copy of a command line in which each secret byte is replaced by an x.
 func masked(args []string) []string {
 	out := slices.Clone(args)
 	mask := func(i, from, to int) { out[i] = args[i][:from] + strings.Repeat("x", to-from) + args[i][to:] }
@@ -49,14 +49,14 @@ func masked(args []string) []string {
 	return out
 }
 
-// isJoinToken recognizes the token of `panda cluster join` and `replace`, which is longer than any other word there that
-// has neither a colon nor a slash.
+// isJoinToken recognizes the token of `panda cluster join` and `replace`. Among their arguments without a colon or a
+// slash, only the token is this long.
 func isJoinToken(before []string, arg string) bool {
 	const tokenLengthMin = 32
 	return slices.Contains(before, "cluster") && len(arg) >= tokenLengthMin && !strings.ContainsAny(arg, ":/")
 }
 
-// arguments is the command line as it was given, once os.Args no longer is.
+// arguments holds the original command line after HideArguments has overwritten os.Args.
 var arguments []string
 
 // HideArguments overwrites the passwords in the process's command line, where every user of the host could read them.
@@ -73,12 +73,12 @@ func HideArguments() error {
 	if err != nil {
 		return err
 	}
-	const argStart = 48 - 3 // the number of that field in proc(5), counted from the one after the program's name
+	const argStart = 48 - 3 // the field's index in proc(5), counted from the field after the program's name
 	fields := strings.Fields(string(stat[bytes.LastIndexByte(stat, ')')+1:]))
 	if len(fields) <= argStart {
 		return errors.New("/proc/self/stat does not say where the command line is")
 	}
-	address, _ := strconv.ParseInt(fields[argStart], 10, 64) // the comparison below finds a wrong one
+	address, _ := strconv.ParseInt(fields[argStart], 10, 64) // the comparison below detects a wrong address
 	memory, err := os.OpenFile("/proc/self/mem", os.O_RDWR, 0)
 	if err != nil {
 		return err

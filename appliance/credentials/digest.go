@@ -29,7 +29,7 @@ func newDigester() *digester {
 	return d
 }
 
-// of returns the digest of the parts, each hashed with its length.
+// The method `of` returns the digest of the parts, each hashed with its length.
 func (d *digester) of(k kind, parts ...[]byte) (sum digest) {
 	h := hmac.New(sha256.New, d.key[:])
 	h.Write([]byte{byte(k)})

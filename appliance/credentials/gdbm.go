@@ -41,7 +41,7 @@ func gdbmOrder(text []byte) binary.ByteOrder {
 
 // parseGDBM reads the users of a sasldb that is a GDBM file.
 func parseGDBM(d *digester, text []byte, order binary.ByteOrder) (*accounts, error) {
-	part := func(at, n uint64) []byte { // nil: it is not in the file
+	part := func(at, n uint64) []byte { // returns nil if the range is outside the file
 		if size := uint64(len(text)); at > size || n > size-at {
 			return nil
 		}

@@ -87,7 +87,7 @@ func (s *SASL) Mechanisms() string { return s.mechanisms }
 // user is a user name in SASL's canonical form: trimmed, and with a realm.
 type user struct {
 	name, realm []byte
-	given       bool // the realm was the client's
+	given       bool // the client supplied the realm
 }
 
 func (u user) full() []byte { return bytes.Join([][]byte{u.name, u.realm}, []byte{'@'}) }

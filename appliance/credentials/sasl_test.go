@@ -15,7 +15,7 @@ import (
 	"time"
 )
 
-// place is a SASL of a test: its files are where the test puts them.
+// A place is a test's SASL instance, with its files in locations that the test chooses.
 type place struct {
 	*SASL
 	t   *testing.T
@@ -23,7 +23,7 @@ type place struct {
 	log bytes.Buffer
 }
 
-// open opens SASL with these files; "" leaves one out.
+// open opens SASL with the given files. An empty name omits that file.
 func open(t *testing.T, config, passwords string) *place {
 	t.Helper()
 	p := &place{t: t, dir: t.TempDir()}
@@ -62,7 +62,7 @@ func (p *place) write(name, text string) {
 	}
 }
 
-// copy puts one of testdata's databases in place.
+// copy installs one of the databases in testdata.
 func (p *place) copy(database string) {
 	p.t.Helper()
 	text, err := os.ReadFile(filepath.Join("testdata", database))
@@ -79,8 +79,8 @@ func (p *place) plain(identity, user, password string, want bool) {
 	}
 }
 
-// TestPasswords holds MEMCACHED_SASL_PWDB to what memcached 1.6.18 answered on
-// a host named vm, but that users without a realm match lines without one, too.
+// TestPasswords compares MEMCACHED_SASL_PWDB with the answers of memcached 1.6.18 on a host named vm. The one
+// difference is that a user without a realm also matches a line without a realm.
 func TestPasswords(t *testing.T) {
 	p := open(t, "mech_list: plain\n", "bob@vm:secret\nal@vm:pw:extra\ndup@vm:one\ndup@vm:two\nempty@vm:\nat@vm:x\ncr@vm:pw\r\n"+
 		"bare:word\n"+strings.Repeat("l", 300)+":x\nnl@vm:last")
@@ -90,12 +90,12 @@ func TestPasswords(t *testing.T) {
 	}{
 		{"bob", "secret", true}, {"bob@vm", "secret", true}, {"bob@x", "secret", false}, {"at@vm", "x", true},
 		{"al", "pw", true}, {"al", "pw:extra", true}, {"al", "p", false}, {"al:pw", "extra", false}, {"al", "", false},
-		{"dup", "one", true}, {"dup", "two", true}, // 1.6.18 knows the first, 1.6.45 both
+		{"dup", "one", true}, {"dup", "two", true}, // 1.6.18 accepts only the first line, and 1.6.45 both
 		{"empty", "", true}, {"cr", "pw", true}, {"nl", "last", true}, {"nl", "las", false},
 		{"bob", "secret\n", true}, {"bob", "", false}, {" bob", "secret", true}, {"bob\n", "secret", true}, {"BOB", "secret", false},
 		{"bare", "word", true}, {"bare@vm", "word", false}, {"bare@x", "word", false},
 		{"bob", "secret" + strings.Repeat("x", 300), false}, {"", "secret", false}, {" ", "secret", false},
-		{strings.Repeat("l", 45), "x", true}, // the end of a line that is read in two
+		{strings.Repeat("l", 45), "x", true}, // the end of a line that is read in two parts
 	} {
 		p.plain("", c.user, c.password, c.want)
 	}
@@ -110,7 +110,7 @@ func TestPasswords(t *testing.T) {
 func TestDatabase(t *testing.T) {
 	p := open(t, "mech_list: plain cram-md5\nlog_level: 5\nsasldb_path: DIR/db\n", "")
 	p.plain("", "bob", "secret", false)
-	p.copy("debian12.sasldb") // what appears later is there at once
+	p.copy("debian12.sasldb") // a file that appears later takes effect immediately
 	p.plain("", "bob", "secret", true)
 	p.plain("", "bob@vm", "secret", true)
 	p.plain("", "bob", "", false)
@@ -126,7 +126,7 @@ func TestDatabase(t *testing.T) {
 	p.plain("", "bob", "secret", false)
 }
 
-// TestDatabaseOfTheOtherByteOrder turns a database's numbers round.
+// TestDatabaseOfTheOtherByteOrder reads a database whose numbers are byte-swapped.
 func TestDatabaseOfTheOtherByteOrder(t *testing.T) {
 	text := readDatabase(t, "many.sasldb")
 	d := newDigester()
@@ -146,7 +146,7 @@ func TestDatabaseOfTheOtherByteOrder(t *testing.T) {
 	}
 }
 
-// turn reverses the bytes of all numbers of a database that are read.
+// turn byte-swaps all of a database's numbers that the parser reads.
 func turn(text []byte) []byte {
 	text = bytes.Clone(text)
 	swap := func(at, n int) {
@@ -210,8 +210,8 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// TestSpoiledFileKeepsUsers checks that an unparsable file keeps the previous users, and that a missing file has none.
-func TestSpoiledFileKeepsUsers(t *testing.T) {
+// TestInvalidFileKeepsUsers checks that an unparsable file keeps the previous users, and that a missing file has none.
+func TestInvalidFileKeepsUsers(t *testing.T) {
 	p := open(t, "sasldb_path: DIR/db\n", "")
 	p.copy("debian12.sasldb")
 	p.plain("", "bob", "secret", true)
@@ -240,14 +240,14 @@ func TestSettled(t *testing.T) {
 	again("bob:one\n")
 	later(time.Second)
 	p.plain("", "bob", "one", true)
-	again("bob:two\n") // within the same step of the clock
+	again("bob:two\n") // within the same tick of the file system's clock
 	p.plain("", "bob", "two", true)
 	later(3 * time.Second)
 	p.plain("", "bob", "two", true)
 	if reads != 2 {
 		t.Errorf("parsed %d times", reads)
 	}
-	again("bob:six\n") // nothing shows that it has changed
+	again("bob:six\n") // the file's metadata does not show the change
 	p.plain("", "bob", "two", true)
 	p.Reload()
 	p.plain("", "bob", "six", true)
@@ -255,7 +255,7 @@ func TestSettled(t *testing.T) {
 	p.plain("", "bob", "seven", true)
 }
 
-// TestCRAM holds CRAM-MD5 to what memcached 1.6.18 answered.
+// TestCRAM compares CRAM-MD5 with the answers of memcached 1.6.18.
 func TestCRAM(t *testing.T) {
 	p := open(t, "sasldb_path: DIR/db\n", "pw@vm:word:more\n")
 	p.copy("debian12.sasldb")
@@ -338,7 +338,7 @@ func TestConfig(t *testing.T) {
 	}
 }
 
-// TestConfigPlaces: a folder, a file, or a list of them.
+// TestConfigPlaces checks that the configuration's path may be a folder, a file, or a list of them.
 func TestConfigPlaces(t *testing.T) {
 	empty, full := t.TempDir(), t.TempDir()
 	name := filepath.Join(full, configName)
@@ -391,7 +391,7 @@ func FuzzPasswords(f *testing.F) {
 	})
 }
 
-// matches is memcached's search, line by line.
+// matches imitates memcached's line-by-line search.
 func matches(text []byte, line string) bool {
 	for len(text) > 0 {
 		var piece []byte

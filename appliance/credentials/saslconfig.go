@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	configName      = "memcached.conf" // the application's name to SASL, and .conf
+	configName      = "memcached.conf" // the SASL application name, plus .conf
 	configMax       = 64 << 10         // bytes of the configuration file
 	databaseDefault = "/etc/sasldb2"   // SASL_DB_PATH
 
@@ -28,8 +28,8 @@ type saslConfig struct {
 	database   string   // sasldb_path
 }
 
-// findConfig returns the configuration file that memcached would pass to SASL. found is false if there is no directory
-// to search. A directory without the file means all defaults.
+// findConfig returns the configuration file that memcached would pass to SASL. `found` is false if there is no
+// directory to search. If a directory exists but lacks the file, the defaults apply.
 func findConfig(getenv func(string) string) (path string, found bool) {
 	if list, given := getenv("SASL_CONF_PATH"), getenv("SASL_CONF_PATH") != ""; given {
 		for _, place := range strings.Split(list, string(os.PathListSeparator)) {
@@ -57,7 +57,7 @@ func exists(name string) bool {
 	return err == nil && info.Mode().IsRegular()
 }
 
-// readConfig reads the file of that path; "": all defaults.
+// readConfig reads the file at the given path. For an empty path it returns the defaults.
 func readConfig(path string) (saslConfig, error) {
 	if path == "" {
 		return parseConfig(nil)

@@ -10,7 +10,7 @@ import (
 	"testing"
 )
 
-// savedAs are a text's forms as people save it.
+// savedAs returns a text in the forms in which different editors save it.
 func savedAs(text string) map[string]string {
 	wide := func(big bool, text string) string {
 		var b strings.Builder
@@ -31,8 +31,8 @@ func savedAs(text string) map[string]string {
 	}
 }
 
-// TestUsersAsPeopleSaveThem checks that all users can log in, whichever editor saved the file.
-func TestUsersAsPeopleSaveThem(t *testing.T) {
+// TestAuthFileEncodings checks that all users can log in, whichever editor saved the file.
+func TestAuthFileEncodings(t *testing.T) {
 	var text strings.Builder
 	for i := range 12 { // memcached has 8
 		fmt.Fprintf(&text, "user%d:secret%d\n", i, i)
@@ -76,8 +76,8 @@ func TestBlankPasswords(t *testing.T) {
 	}
 }
 
-// TestOddLinesAreTold, with their numbers and without their passwords.
-func TestOddLinesAreTold(t *testing.T) {
+// TestSuspiciousLinesAreReported checks that suspicious lines are reported with their line numbers and without their passwords.
+func TestSuspiciousLinesAreReported(t *testing.T) {
 	for text, want := range map[string]string{
 		"a:b\nuser name:hidden\n":                            "line 2: a user with a blank",
 		"user:password\na:hidden\n":                          "line 1: it looks like a heading",
@@ -95,7 +95,7 @@ func TestOddLinesAreTold(t *testing.T) {
 	}
 }
 
-// TestGDBM: the sasldb of Fedora and Red Hat.
+// TestGDBM reads the sasldb format of Fedora and Red Hat.
 func TestGDBM(t *testing.T) {
 	text, err := os.ReadFile("testdata/fedora.sasldb")
 	if err != nil {
@@ -109,7 +109,7 @@ func TestGDBM(t *testing.T) {
 	for i := range 3 {
 		user, password := fmt.Appendf(nil, "user%d", i), fmt.Appendf(nil, "secret%d", i)
 		if !a.has(d.of(kindDatabase, user, []byte("cache.example"), password)) {
-			t.Errorf("user %d is not there", i)
+			t.Errorf("user %d is missing", i)
 		}
 	}
 	for _, at := range []int{9, 17, 25, 29, 0x1001, 0x2000 + 108} { // places and sizes
@@ -125,6 +125,6 @@ func TestGDBM(t *testing.T) {
 		t.Fatal(err)
 	}
 	if !strings.Contains(logged.String(), "MEMCACHED_SASL_PWDB") {
-		t.Errorf("at the start nothing is said of a database that cannot be read: %s", logged.String())
+		t.Errorf("an unreadable database is not reported at startup: %s", logged.String())
 	}
 }

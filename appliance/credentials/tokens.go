@@ -16,7 +16,7 @@ import (
 // memcached's limits on an authentication file.
 const (
 	memcachedMax = 8   // MAX_ENTRIES: memcached ignores further users
-	recordMax    = 255 // MAX_ENTRY_LEN less the NUL: what fgets reads of a line at once
+	recordMax    = 255 // MAX_ENTRY_LEN minus the NUL: the most that one call of fgets reads
 
 	// tokensMax limits the users. Each login compares all of them, which takes about 5 µs.
 	tokensMax = 256
@@ -33,7 +33,7 @@ type Tokens struct {
 
 // tokenUsers holds the users of the file. It is immutable.
 type tokenUsers struct {
-	digests []digest // of user and password; of some there are two, see entry.meant
+	digests []digest // digests of user and password; some users have two, see entry.meant
 	count   int
 	notes   []string
 }
@@ -200,8 +200,8 @@ func (f *tokenFile) noteOdd(line int, user, password []byte) {
 	}
 }
 
-// meant returns the entry without the invisible blanks that editors leave around its parts. A password of only blanks
-// is kept, because trimming it would admit clients without a password.
+// meant returns the entry without the blanks that editors may leave around the user and the password. A password of
+// only blanks is kept, because trimming it would admit clients without a password.
 func (e entry) meant() entry {
 	if user := bytes.TrimSpace(e.user); len(user) > 0 {
 		e.user = user

@@ -22,13 +22,12 @@ func write(t *testing.T, text string) string {
 	return name
 }
 
-// TestAuthFile holds files to what memcached 1.6.45 made of them, but for empty lines
-// and the ninth user.
+// TestAuthFile compares the parsing of files with that of memcached 1.6.45, except for empty lines and the ninth user.
 func TestAuthFile(t *testing.T) {
 	long := func(c string, n int) string { return strings.Repeat(c, n) }
 	for _, c := range []struct {
 		text string
-		want string // user:password, a bar between; "malformed"
+		want string // user:password pairs separated by |, or "malformed"
 	}{
 		{"foo:bar\nbaaaz:quux\n", "foo:bar|baaaz:quux"},
 		{"foo:bar", "foo:bar"},
@@ -104,18 +103,18 @@ func TestReload(t *testing.T) {
 	bob := func() bool { return tokens.Check([]byte("bob"), []byte("x")) }
 	os.WriteFile(name, []byte("bob:x\n"), 0o600)
 	if !foo() || bob() {
-		t.Error("read without a reload")
+		t.Error("the file was reread without a reload")
 	}
 	if err := tokens.Reload(); err != nil || foo() || !bob() {
-		t.Error("not read by a reload", err)
+		t.Error("a reload did not reread the file", err)
 	}
 	os.WriteFile(name, []byte("foo:bar\nspoiled\n"), 0o600)
 	if err := tokens.Reload(); !errors.Is(err, ErrMalformed) || foo() || !bob() {
-		t.Error("a spoiled file changed something", err)
+		t.Error("an invalid file changed the users", err)
 	}
 	os.Remove(name)
 	if err := tokens.Reload(); !errors.Is(err, os.ErrNotExist) || !bob() {
-		t.Error("a missing file changed something", err)
+		t.Error("a missing file changed the users", err)
 	}
 }
 
@@ -158,9 +157,9 @@ func TestCheckLooksAtEveryUser(t *testing.T) {
 	}
 }
 
-// TestDigestsAreApart checks that digests differ if bytes move between parts, if the kind differs, or in another
+// TestDigestsDiffer checks that digests differ if bytes move between parts, if the kind differs, or in another
 // process.
-func TestDigestsAreApart(t *testing.T) {
+func TestDigestsDiffer(t *testing.T) {
 	a, b := newDigester(), newDigester()
 	seen := map[digest]string{}
 	for name, sum := range map[string]digest{
@@ -177,7 +176,7 @@ func TestDigestsAreApart(t *testing.T) {
 	}
 }
 
-// FuzzAuthFile: users and passwords are pieces of the text, within the limits.
+// FuzzAuthFile checks that users and passwords are substrings of the file, and within the limits.
 func FuzzAuthFile(f *testing.F) {
 	for _, text := range []string{"foo:bar\nbaaaz:quux\n", "a:b\r\nc:d", "a\x00b:c\n", strings.Repeat("u:p\n", 12), "u:" + strings.Repeat("p", 300) + "\nx:y\n", ":\n:\n"} {
 		f.Add([]byte(text))
@@ -234,7 +233,7 @@ func TestCheckWhileReloaded(t *testing.T) {
 	})
 	for range 20_000 {
 		if !tokens.Check([]byte("foo"), []byte("bar")) {
-			t.Fatal("who is in both lists was not known")
+			t.Fatal("a user who is in both lists was rejected")
 		}
 	}
 	over.Store(true)

@@ -41,7 +41,7 @@ type lockWait struct {
 	Kind    string `json:"kind"` // row, table
 }
 
-// locks returns the wait-for graph and the process list that explains its connections.
+// locks returns the wait-for graph, and the process list that describes the connections in it.
 func (c *Console) locks(ctx context.Context, client *sqlClient, _ struct{}) (any, error) {
 	waits := []lockWait{}
 	add := func(kind string, edges []disk.LockWait) {

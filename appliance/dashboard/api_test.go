@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
-// A tab is a browser's tab with a session.
+// A tab imitates a browser tab with a session.
 type tab struct {
 	*testing.T
 	demo  *demotest.Demo
@@ -41,7 +41,7 @@ func (b tab) send(ctx context.Context, name string, request any, change func(*ht
 
 type object = map[string]any
 
-// want posts a request, and checks that the reply contains a text.
+// want posts a request, and checks that the reply contains the given text.
 func (b tab) want(text, name string, request any) string {
 	b.Helper()
 	_, reply := b.send(b.Context(), name, request, nil)
@@ -82,7 +82,7 @@ func TestAPI(t *testing.T) {
 	}
 }
 
-// testPages follows every reference from the first page on.
+// testPages fetches every resource that is reachable from the start page.
 func testPages(t *testing.T, d *demotest.Demo) {
 	reference := regexp.MustCompile(`(?:src|href)="/console/([^"]+)"|from "\./([^"]+)"`)
 	seen := map[string]bool{}
@@ -189,7 +189,7 @@ func testStatements(t *testing.T, d *demotest.Demo) {
 	reply := root.want(`"schema":"shop","text":"SELECT id FROM customers WHERE email = ?","explainable":true,"count":2,"errors":0`, "statements", object{})
 	for _, text := range []string{reply, d.Get(t, "/console/api/overview"), d.Get(t, "/status"), d.Get(t, "/metrics")} {
 		if strings.Contains(text, "-secret") || text != reply && strings.Contains(text, "customers") {
-			t.Errorf("a statement shows in %.2000s", text)
+			t.Errorf("a statement is visible in %.2000s", text)
 		}
 	}
 	if strings.Contains(reply, "INNODB_TRX") {

@@ -25,7 +25,7 @@ const (
 	HeaderValue = "console"
 
 	requestMax = 1 << 20 // a long statement
-	replyMax   = 8 << 20 // more than a browser shows well
+	replyMax   = 8 << 20 // a browser cannot usefully display more
 
 	policy = "default-src 'none'; script-src 'self'; style-src 'self'; img-src 'self'; connect-src 'self'; " +
 		"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'"
@@ -65,7 +65,7 @@ type Console struct {
 	running  sync.WaitGroup
 }
 
-// New returns a Console. read is called every few seconds from Start on.
+// New returns a Console. After Start, the Console calls the function `read` every few seconds.
 func New(read func() (*status.Reading, error), servers Servers, gate Gate) *Console {
 	c := &Console{servers: servers, gate: gate, history: history{read: read}, mux: http.NewServeMux(), stop: make(chan struct{})}
 	files, _ := fs.Sub(assets, "assets") // the name is valid
@@ -145,7 +145,7 @@ func readJSON(w http.ResponseWriter, r *http.Request, v any) bool {
 	return err == nil
 }
 
-// handle adds a path of the API that needs a session whose client has the type C.
+// handle registers an API path that requires a session with a client of type C.
 func handle[C, Request any](c *Console, name string, run func(*http.Request, C, Request) (any, error)) {
 	c.mux.HandleFunc("POST "+APIPath+name, func(w http.ResponseWriter, r *http.Request) {
 		var request Request

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// watch does what a scraper and a console on its Statements page do, until the returned function is called.
+// watch imitates a metrics scraper and a console that shows its Statements page, until the returned function is called.
 func watch(b tab) (stop func()) {
 	ctx, cancel := context.WithCancel(b.Context())
 	var running sync.WaitGroup

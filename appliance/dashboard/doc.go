@@ -14,17 +14,17 @@
 //
 // # Invariants
 //
-//  1. Without a session, the API tells nothing that /status does not.
+//  1. Without a session, the API reveals nothing that /status does not.
 //  2. A session's token travels in a header, never in a cookie, so no other page can use it.
 //  3. Fingerprints and lock waits need the PROCESS privilege, which is checked for each request. Once the node has
-//     logins, they and the names of hot keys also need one, or the operator (gate.go).
+//     logins, these and the names of hot keys are shown only after a login, or to the operator (gate.go).
 //  4. The pages build their content from text nodes. The content security policy forbids inline
 //     code, other origins, and the assignment of markup.
 //
 // # Limits
 //
-// There are at most 32 sessions, each closed after 30 idle minutes. A request has 1 MiB and a reply
-// 8 MiB. A Redis request may take 10 s. A SQL statement is killed after 60 s, and returns 1,000 rows.
+// There are at most 32 sessions, each closed after 30 idle minutes. A request may have 1 MiB and a reply 8 MiB. A Redis
+// request may take 10 s. A SQL statement is killed after 60 s, and returns at most 1,000 rows.
 //
 // assets/uplot is uPlot 1.6.32 (MIT licence), unchanged from its npm package.
 package dashboard

@@ -17,10 +17,10 @@ type event struct {
 	Text   string `json:"text"`
 }
 
-// events are in the order of their times.
+// An events value lists events in chronological order.
 type events []event
 
-// compare adds what has changed. before is nil for the first sample.
+// compare adds an event for each change between two samples. `before` is nil for the first sample.
 func (list *events) compare(before, now *status.Report) {
 	add := func(level, format string, args ...any) {
 		*list = append(*list, event{now.TimeMS, level, fmt.Sprintf(format, args...)})

@@ -25,7 +25,8 @@ func (g Gate) admitLogin(r *http.Request, who credentials) error {
 	return g.Doors().Check(access.MySQL, access.Node)
 }
 
-// overview names hot keys only to the operator, and to a session of a Redis administrator.
+// overview serves the overview. It shows the names of hot keys only to the operator and to a Redis administrator's
+// session.
 func (c *Console) overview(w http.ResponseWriter, r *http.Request) {
 	namesKeys := c.gate.Operator(r) == nil
 	if client, ok := c.sessions.find(r.Header.Get(sessionHeader)).(*redisClient); ok && !namesKeys {

@@ -62,7 +62,7 @@ func (h *history) sample() error {
 	return nil
 }
 
-// serve answers with the last report, the events, and the points after the time in the parameter since.
+// serve answers with the last report, the events, and the points that are newer than the request's `since` parameter.
 func (h *history) serve(w http.ResponseWriter, r *http.Request, namesKeys bool) {
 	if err := h.sample(); err != nil {
 		http.Error(w, err.Error(), http.StatusServiceUnavailable)

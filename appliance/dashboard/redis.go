@@ -17,7 +17,7 @@ import (
 
 const (
 	redisTimeout = 10 * time.Second
-	commandsMax  = 2000 // of one request: three for each key of a page of SCAN
+	commandsMax  = 2000 // commands per request: three for each key on a page of SCAN results
 )
 
 // modalCommands change the state of the connection, which the key browser shares with the command line.
@@ -31,7 +31,7 @@ type redisClient struct {
 	open net.Conn // nil: not logged in
 	db   int
 
-	isOrdinary bool // the account is known to be no administrator
+	isOrdinary bool // the account is known not to be an administrator
 }
 
 func (c *redisClient) connect(ctx context.Context) (account string, err error) {
@@ -40,7 +40,7 @@ func (c *redisClient) connect(ctx context.Context) (account string, err error) {
 	}
 	c.db, account = 0, cmp.Or(c.who.User, "default")
 	login := []string{"AUTH", account, c.who.Password}
-	if c.who.User == "" && c.who.Password == "" { // AUTH would count as a failed login where a password is needed
+	if c.who.User == "" && c.who.Password == "" { // skip AUTH, which would count as a failed login if a password is required
 		login = []string{"PING"}
 	}
 	replies, err := c.exchange(resp.AppendRequest(nil, login...), 1)

@@ -12,7 +12,7 @@ type series struct {
 	value func(*status.Report) float64
 }
 
-// of creates a series from an optional part of the report.
+// The function `of` creates a series from an optional part of the report.
 func of[T any, N int | int64 | float64](name string, part func(*status.Report) *T, value func(*T) N) series {
 	return series{name, func(r *status.Report) float64 {
 		if p := part(r); p != nil {

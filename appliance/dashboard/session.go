@@ -11,7 +11,7 @@ import (
 
 const (
 	sessionHeader = "X-Panda-Session"
-	sessionsMax   = 32               // each has up to two connections; a login beyond it ends the idlest session
+	sessionsMax   = 32               // each session has up to two connections; a login beyond the limit ends the longest-idle session
 	idleMax       = 30 * time.Minute // an open page keeps its session alive
 	loginTimeout  = 10 * time.Second
 )
@@ -26,7 +26,7 @@ type credentials struct {
 // A loginError is a failure to connect or to log in.
 type loginError struct{ error }
 
-// A client is a session's connections. They are opened again when they have broken.
+// A client holds a session's connections, and reopens them if they break.
 type client interface {
 	// connect logs in, and returns the account's name.
 	connect(ctx context.Context) (account string, err error)
@@ -122,7 +122,7 @@ func (c *Console) logout(w http.ResponseWriter, r *http.Request) {
 	writeJSON(w, struct{}{})
 }
 
-// A link is a connection that one request uses at a time, and that any goroutine may close for good.
+// A link is a connection that one request uses at a time. Any goroutine may close it permanently.
 type link struct {
 	dial Dialer
 	busy sync.Mutex // held for a request

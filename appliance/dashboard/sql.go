@@ -16,7 +16,7 @@ import (
 
 const (
 	statementTimeout = time.Minute
-	killTimeout      = 10 * time.Second // after KILL QUERY, until the connection is given up
+	killTimeout      = 10 * time.Second // how long to wait after KILL QUERY before closing the connection
 	rowsMax          = 1000
 	cellMax          = 4 << 10 // bytes of a value that are shown
 	resultsMax       = 100
@@ -26,8 +26,8 @@ const (
 	comSetOption = 27
 )
 
-// An sqlClient is a session's connections to the MySQL server. The SQL box has its own, so that its transaction,
-// variables and long statements do not disturb the pages.
+// An sqlClient holds a session's connections to the MySQL server. The SQL input box has a separate connection, so that
+// its transaction, variables and long statements do not disturb the other pages.
 type sqlClient struct{ pages, box sqlLink }
 
 type sqlLink struct {
@@ -35,7 +35,7 @@ type sqlLink struct {
 	link
 	server func() SQLServer
 	isBox  bool
-	schema string // the last one that a request named; a new connection of the box returns to it
+	schema string // the last database that a request named; the SQL box selects it again after a reconnect
 	socket net.Conn
 	open   *mysql.Conn // nil: not logged in
 }
@@ -74,7 +74,7 @@ func (l *sqlLink) login(ctx context.Context) (err error) {
 	if l.isBox {
 		err = conn.Run(fmt.Appendf(nil, "SET NAMES utf8mb4, sql_select_limit = %d", rowsMax+1), &sqlOutput{})
 	} else {
-		defer l.server().Exclude(uint64(conn.ID))() // the pages would mostly show their own polling
+		defer l.server().Exclude(uint64(conn.ID))() // otherwise the pages would mostly show their own polling
 		if err = conn.Run([]byte("SET NAMES utf8mb4, autocommit = 1, sql_mode = '', lock_wait_timeout = 5"), &sqlOutput{}); err == nil {
 			err = command(conn, comSetOption, "\x01\x00") // one statement at a time, since EXPLAIN is given other users' text
 		}
@@ -160,7 +160,7 @@ type sqlRequest struct {
 	Box       bool   `json:"box"`    // it comes from the SQL box
 }
 
-// runSQL returns the results of the statements that succeeded, also if a later one fails.
+// runSQL returns the results of the statements that succeeded, even if a later one fails.
 func runSQL(ctx context.Context, c *sqlClient, r sqlRequest) (any, error) {
 	l := &c.pages
 	if r.Box {
@@ -191,7 +191,7 @@ type sqlResult struct {
 	Info      string      `json:"info"`
 }
 
-// sqlOutput keeps results within the limits, and reads past the rest.
+// sqlOutput keeps results up to the limits, and discards the rest.
 type sqlOutput struct {
 	Results []*sqlResult `json:"results"`
 	Omitted int          `json:"omitted_results"`
@@ -240,7 +240,7 @@ func (o *sqlOutput) End(s mysql.Status) error {
 	return nil
 }
 
-// cellText returns a value as text, or in hexadecimal if it is not text, and says so if it is cut.
+// cellText returns a value as text, or in hexadecimal if it is binary. It marks a value that is truncated.
 func cellText(v []byte) string {
 	end := min(len(v), cellMax)
 	for end < len(v) && end > cellMax-utf8.UTFMax && !utf8.RuneStart(v[end]) {

@@ -78,7 +78,7 @@ func (c *conn) redis(args ...any) error {
 	return err
 }
 
-// memcache sends a get or a set, and reports whether a value came. Values have one line.
+// memcache sends a get or a set, and reports whether the reply contained a value. A value must be a single line.
 func (c *conn) memcache(format string, args ...any) (found bool, err error) {
 	for err = c.send(fmt.Appendf(nil, format, args...)); err == nil; found = true {
 		var line string

@@ -18,7 +18,7 @@ const NodesMax = 9
 type Options struct {
 	Nodes      int
 	Idle       bool // no load
-	OtherPorts bool // never the usual ports
+	OtherPorts bool // do not use the default ports
 }
 
 // Run serves until ctx ends, or until every node has ended.

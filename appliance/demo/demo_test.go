@@ -47,7 +47,7 @@ func testStatus(t *testing.T, d *demotest.Demo) {
 	}
 }
 
-// testParameters does what monitors and backup scripts for Redis do.
+// testParameters reads the parameters that Redis monitoring tools and backup scripts read.
 func testParameters(t *testing.T, d *demotest.Demo) {
 	redis := redistest.Connect(t, "tcp", d.Addresses["redis"])
 	get := func(name string) string { return string(redis.Value("CONFIG", "GET", name).Values[1].Text) }
@@ -63,7 +63,7 @@ func testParameters(t *testing.T, d *demotest.Demo) {
 	}
 }
 
-// testSlave names a master, and never connects to it.
+// testSlave configures a master, but never connects to it.
 func testSlave(t *testing.T, d *demotest.Demo) {
 	d.SQL(t, "CHANGE MASTER TO MASTER_HOST = '127.0.0.1', MASTER_PORT = 1, MASTER_PASSWORD = 'secret'")
 	r := d.Status(t)
@@ -77,7 +77,7 @@ func testSlave(t *testing.T, d *demotest.Demo) {
 
 func testBench(t *testing.T, d *demotest.Demo) {
 	if runtime.GOOS != "linux" {
-		t.Skip("panda bench is for Linux")
+		t.Skip("panda bench requires Linux")
 	}
 	for _, protocol := range []string{"redis", "mysql"} {
 		out, err := demotest.Run(t, "bench", protocol+"://"+d.Addresses[protocol], "-c", "2", "-k", "20", "-n", "100", "-s", "5,50", "--zipf", "1.2", "--json")
@@ -98,7 +98,7 @@ func testBench(t *testing.T, d *demotest.Demo) {
 	}
 }
 
-// TestCluster: SQL sees every key once, although each has two replicas, and although a scan takes several pages.
+// TestCluster checks that SQL sees every key once, although each key has two replicas and a scan takes several pages.
 func TestCluster(t *testing.T) {
 	d := demotest.Start(t, "--nodes", "3", "--no-load")
 	redis := redistest.Connect(t, "tcp", d.Addresses["redis"])

@@ -20,7 +20,7 @@ const (
 	protocolCount = 3
 	pollEvery     = 50 * time.Millisecond
 
-	sparePorts, spareCount = 22000, 10000 // below those that the system gives to outgoing connections
+	sparePorts, spareCount = 22000, 10000 // below the system's range of ephemeral ports
 )
 
 // A portFinder hands out free ports on loopback, each once.
@@ -93,7 +93,7 @@ func (n *node) wait() {
 	close(n.ended)
 }
 
-// awaitServing waits until the node's own status names all its protocols.
+// awaitServing waits until the node's status lists all its protocols.
 func (n *node) awaitServing(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, startTimeout)
 	defer cancel()
@@ -116,7 +116,7 @@ func (n *node) awaitServing(ctx context.Context) error {
 		case <-ctx.Done():
 		case <-n.ended:
 		}
-		log, _ := os.ReadFile(n.log) // without it, the message is shorter
+		log, _ := os.ReadFile(n.log) // the log only adds detail to the message
 		return errors.New("a node did not start:\n" + strings.TrimSpace(string(log)))
 	}
 }

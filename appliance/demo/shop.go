@@ -134,13 +134,13 @@ func visitMySQL(c *conn) error {
 	case n < 185:
 		return c.query("SELECT id FROM customers WHERE email = 'customer%d@example.com'", customer)
 	case n < 186:
-		return c.query("SELECT COUNT(*) FROM orders WHERE placed > NOW() - INTERVAL 1 DAY") // no index: the console shows that
+		return c.query("SELECT COUNT(*) FROM orders WHERE placed > NOW() - INTERVAL 1 DAY") // this query has no index, so that the console has a problem to show
 	}
 	return errors.Join(c.query("BEGIN"), c.query("UPDATE products SET sold = sold + 1 WHERE id = %d", product),
 		c.query("UPDATE orders SET customer_id = %d, product_id = %d, placed = NOW() WHERE id = %d", customer, product, 1+rand.IntN(orders)), c.query("COMMIT"))
 }
 
-// startLoad starts the shop's visitors. They go on when a node dies or a user drops their data.
+// startLoad starts the shop's visitors. They continue even if a node dies or a user drops their data.
 func startLoad(ctx context.Context, running *sync.WaitGroup, nodes []*node) {
 	for _, n := range nodes {
 		running.Go(func() { visit(ctx, n, "memcache", 150/float64(len(nodes)), visitPage) })

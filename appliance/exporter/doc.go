@@ -11,12 +11,12 @@
 // # Adding a metric
 //
 // For memcache, add a row to its stats command and to admin.memcached; for Redis, a field to INFO and a row to
-// exporter.redisFields. MySQL's status variables are exported by themselves. For panda status and the console, add a
+// exporter.redisFields. MySQL's status variables are exported automatically. For panda status and the console, add a
 // field to status.Reading and a row to dashboard.allSeries, and describe it in docs/status.md.
 //
 // # Invariants
 //
-//  1. The output passes `promtool check metrics`. Where an exporter's name and type would not, the
-//     series is untyped; the few whose name alone would not are left out.
+//  1. The output passes `promtool check metrics`. If an exporter's name and type together would fail that check, the
+//     series is untyped. The few series whose name alone would fail are omitted.
 //  2. No series contains a key, a statement or an error text.
 package exporter

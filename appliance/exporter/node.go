@@ -25,7 +25,7 @@ func (t *Text) Protocols(all []status.Protocol) {
 		if p.Latency == nil {
 			continue
 		}
-		t.family("panda_request_duration_seconds", histogram, "Time in the server. For memcache it is a sample of the event loops' turns.")
+		t.family("panda_request_duration_seconds", histogram, "Time that requests spent in the server. For memcache, it is sampled from the event loops' turns.")
 		total := uint64(0)
 		for _, b := range p.Latency.Buckets {
 			bound := "+Inf"

@@ -6,7 +6,8 @@ import (
 	"github.com/pandabeardb/panda/appliance/status"
 )
 
-// shards appends the series of MySQL's shards: those of the node's replicas, and those of the followers that it leads.
+// shards appends the series of MySQL's shards. They cover this node's replicas, and the followers of the shards that it
+// leads.
 func (t *Text) shards(s *status.Shards) {
 	t.one("panda_mysql_shards", gauge, "Shards of the cluster.", float64(s.Count))
 	t.one("panda_mysql_shards_without_leader", gauge, "Shards for which this node knows no leader.", float64(len(s.Leaderless)))
@@ -35,5 +36,5 @@ func (t *Text) shards(s *status.Shards) {
 	type follower = status.ShardFollower
 	followers("panda_mysql_shard_follower_up", "1 if the follower answers its leader.", func(f follower) float64 { return truth(f.Active) })
 	followers("panda_mysql_shard_lag_seconds", "How far the follower is behind.", func(f follower) float64 { return f.LagSeconds })
-	followers("panda_mysql_shard_hint_bytes", "Log that the leader keeps for the follower.", func(f follower) float64 { return float64(f.HintBytes) })
+	followers("panda_mysql_shard_hint_bytes", "The amount of log that the leader retains for the follower.", func(f follower) float64 { return float64(f.HintBytes) })
 }

@@ -19,7 +19,8 @@ type Text struct {
 	name  string // of the current family
 }
 
-// family begins a family, unless it is the current one. help has no backslash and no line break.
+// family begins a metric family, unless it is the current one. The help text must not contain a backslash or a line
+// break.
 func (t *Text) family(name, kind, help string) {
 	if name == t.name {
 		return
@@ -32,7 +33,7 @@ func (t *Text) family(name, kind, help string) {
 
 var labelEscaper = strings.NewReplacer(`\`, `\\`, `"`, `\"`, "\n", `\n`)
 
-// sample writes a value of the current family. labels are names and values in turn.
+// sample writes a value of the current family. `labels` alternates between names and values.
 func (t *Text) sample(value float64, labels ...string) { t.suffixed("", value, labels...) }
 
 func (t *Text) suffixed(suffix string, value float64, labels ...string) {
@@ -52,7 +53,7 @@ func (t *Text) suffixed(suffix string, value float64, labels ...string) {
 	t.Bytes = append(b, '\n')
 }
 
-// one writes a family with one sample.
+// The method `one` writes a family that has a single sample.
 func (t *Text) one(name, kind, help string, value float64, labels ...string) {
 	t.family(name, kind, help)
 	t.sample(value, labels...)

@@ -11,7 +11,7 @@
 //
 //   - Statement is a statement's text with what is needed to read it, and Statement.ID its fingerprint.
 //   - Table holds the statistics. Its counters are striped by processor and summed on demand.
-//   - Entry is the sum for one fingerprint, and Totals that for all.
+//   - Entry is the sum for one fingerprint, and Totals is the sum for all.
 //
 // # Invariants
 //
@@ -20,6 +20,6 @@
 //
 // # Limits
 //
-// A Table has 2,000 fingerprints of 1,024 bytes, and counts further ones together. Statements that
+// A Table holds up to 2,000 fingerprints of up to 1,024 bytes, and counts further ones together. Statements that
 // agree in their first 1,024 normalized bytes share a fingerprint. An example has at most 4 KiB.
 package fingerprint

@@ -5,8 +5,8 @@ import "strings"
 // exampleMax bounds the statement that is kept for EXPLAIN.
 const exampleMax = 4 << 10
 
-// explainable returns a SELECT that finds its rows as the statement does, or "". MySQL 5.5 explains only SELECT, so an
-// UPDATE or DELETE is rewritten. As with any example, other literals may get a different plan.
+// explainable returns a SELECT that finds rows in the same way as the statement, or "". MySQL 5.5 explains only SELECT,
+// so an UPDATE or DELETE is rewritten. As with any example, other literals may get a different plan.
 func (s *Statement) explainable() string {
 	if len(s.Text) > exampleMax {
 		return ""

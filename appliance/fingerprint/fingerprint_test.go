@@ -109,7 +109,8 @@ func BenchmarkRecord(b *testing.B) {
 	}
 }
 
-// FuzzNormalized: any text can be read, and no string that follows a complete statement shows.
+// FuzzNormalized checks that any text can be normalized, and that a string literal after a complete statement never
+// appears in the result.
 func FuzzNormalized(f *testing.F) {
 	for _, c := range normalized {
 		f.Add(c[0])

@@ -7,7 +7,7 @@ import (
 
 const (
 	textMax  = 1024 // bytes of a normalized statement
-	depthMax = 16   // of parentheses in which repeated rows are found
+	depthMax = 16   // maximum nesting of parentheses at which repeated rows are detected
 	more     = ", ..."
 )
 

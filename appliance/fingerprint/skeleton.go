@@ -18,7 +18,7 @@ func (s *Statement) skeleton() uint64 {
 	h := maphash.String(seed, s.Schema)
 	for i := 0; i < len(text); {
 		c := text[i]
-		if !beginsSpecial[c] || classes[c] == digit && i > 0 && classes[text[i-1]] >= digit { // that is within a word
+		if !beginsSpecial[c] || classes[c] == digit && i > 0 && classes[text[i-1]] >= digit { // the digit is part of a word
 			i++
 			continue
 		}

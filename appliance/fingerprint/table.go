@@ -11,8 +11,8 @@ import (
 	"time"
 )
 
-// entriesMax is several times the number of fingerprints of a typical application. Generated names would exceed any
-// limit.
+// entriesMax is several times the number of fingerprints of a typical application. An application that generates table
+// or column names would exceed any limit.
 const entriesMax = 2000
 
 // Fingerprints that stand for more than one text.
@@ -84,13 +84,13 @@ type recent struct {
 	counts   *Counts
 }
 
-// A description is what a Table knows of a fingerprint besides its counts.
+// A description is what a Table stores about a fingerprint besides its counts.
 type description struct{ schema, text, example string }
 
 // A Table holds statistics by fingerprint. It is safe for concurrent use.
 type Table struct {
 	stripes []stripe
-	local   sync.Pool // of *stripe; it gives a processor the stripe that it used before
+	local   sync.Pool // a pool of *stripe, which returns to each processor the stripe that it used before
 	next    atomic.Uint32
 
 	mu    sync.Mutex
@@ -130,7 +130,8 @@ type Execution struct {
 	Failed   bool
 }
 
-// Record counts an execution of a known ID. It calls statement only for a new fingerprint.
+// Record counts an execution whose ID is already computed. It calls the function `statement` only for a new
+// fingerprint.
 func (t *Table) Record(id ID, e Execution, statement func() Statement) {
 	s := t.local.Get().(*stripe)
 	s.mu.Lock()
@@ -146,7 +147,7 @@ func (t *Table) RecordText(statement Statement, e Execution) {
 	s.mu.Lock()
 	r := &s.recent[skeleton%recentCount]
 	if r.skeleton != skeleton || r.counts == nil {
-		s.mu.Unlock() // a long text takes a while
+		s.mu.Unlock() // normalizing a long text is slow
 		id := statement.ID()
 		s.mu.Lock()
 		counts := t.countsOf(s, id, func() Statement { return statement })
@@ -157,7 +158,8 @@ func (t *Table) RecordText(statement Statement, e Execution) {
 	t.local.Put(s)
 }
 
-// countsOf returns a stripe's counters for a fingerprint. The stripe is locked, except while a new one is admitted.
+// countsOf returns a stripe's counters for a fingerprint. The caller holds the stripe's lock, which is released while a
+// new fingerprint is admitted.
 func (t *Table) countsOf(s *stripe, id ID, statement func() Statement) *Counts {
 	if c := s.counts[id]; c != nil {
 		return c
@@ -204,7 +206,7 @@ func (t *Table) admit(id ID, statement func() Statement) ID {
 	return id
 }
 
-// Entries returns the fingerprints, those with the most time first, and since when they have been counted.
+// Entries returns the fingerprints, sorted by decreasing total time, and the time at which counting began.
 func (t *Table) Entries() (entries []Entry, since time.Time) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

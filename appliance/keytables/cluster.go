@@ -19,7 +19,8 @@ import (
 // QueryName is the name under which a node answers with Keyspace.Answer.
 const QueryName = "keytables"
 
-// A page ends after the batch that exceeds pageBytes, or after pageBatches, so that its node answers in milliseconds.
+// A page ends after the batch that exceeds pageBytes, or after pageBatches batches, so that a node answers within
+// milliseconds.
 const (
 	pageBytes   = 256 << 10
 	pageBatches = 256
@@ -64,7 +65,7 @@ func (k *Keyspace) Answer(text []byte) ([]byte, error) {
 		})
 	}
 	p.Cursor = q.Cursor
-	table, self := k.Cluster.Placement(), k.Cluster.Self() // after the scan: a node drops a slot only once the table says so
+	table, self := k.Cluster.Placement(), k.Cluster.Self() // read after the scan, because a node drops a slot only after the table has changed
 	for slot := range uint16(route.Slots) {
 		if q.hasSlot(slot) && (table == nil || !table.Has(slot, self)) {
 			return nil, errMoved
@@ -108,7 +109,7 @@ func (k *Keyspace) newReader(q request) virtual.Reader {
 type clusterReader struct {
 	cluster Cluster
 	request request
-	nodes   []route.NodeID // that remain; the first is being read
+	nodes   []route.NodeID // the remaining nodes; the first is being read
 	slots   map[route.NodeID][]byte
 }
 

@@ -19,16 +19,16 @@ const (
 		" length BIGINT NOT NULL, expires DATETIME)"
 )
 
-const buckets = 64 // of a scan, between two batches of rows
+const buckets = 64 // hash buckets that a scan reads for each batch of rows
 
 // A Keyspace gives access to a node's keys and to those of other nodes.
 type Keyspace struct {
 	Store     *slab.Store
 	Objects   *object.Shared
-	Databases int     // of Redis; 0: Redis is not served
+	Databases int     // the number of Redis databases; 0 if Redis is not served
 	Cluster   Cluster // nil: the node cannot join one
 
-	MayRead func(onlyItems bool) error // is asked before each scan; nil: SQL's privileges alone decide
+	MayRead func(onlyItems bool) error // called before each scan; nil: SQL's privileges alone decide
 }
 
 // Tables returns the database of tables.
@@ -84,7 +84,8 @@ func (r *row) addTo(add func(cells ...values.Value), item bool) {
 	}
 }
 
-// scan calls each with the next batch of this node's rows, under their shard's lock, and advances the cursor.
+// scan calls the callback `each` for the next batch of this node's rows, under their shard's lock, and advances the
+// cursor.
 func (k *Keyspace) scan(q *request, each func(row)) (more bool) {
 	if q.Items {
 		return k.scanItems(q, each)

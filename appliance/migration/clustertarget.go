@@ -13,9 +13,9 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// clusterTarget is a Redis Cluster that gets the data. Requests go out in batches, each to the owner of
-// its key. A batch is complete, with its redirections, before the next one begins, which keeps the
-// order of each key's changes.
+// clusterTarget is a Redis Cluster that receives the data. Requests are sent in batches, each request to the owner of
+// its key. A batch completes, including its redirections, before the next one begins. This preserves the order of each
+// key's changes.
 //
 // A transaction of the source is applied as single commands, and MSET, DEL and UNLINK are split by key.
 type clusterTarget struct {
@@ -97,7 +97,8 @@ func (t *clusterTarget) readSlots(l *link) error {
 	return nil
 }
 
-// address joins what a node says of another. An empty host is that of the node that the user named.
+// address builds a node's address from the host and port that another node reported. An empty host means the host that
+// the user named.
 func (t *clusterTarget) address(host, port string) string {
 	named, _, _ := net.SplitHostPort(t.endpoint.Address)
 	return net.JoinHostPort(cmp.Or(strings.Trim(host, "[]"), named, "localhost"), port)
@@ -155,7 +156,7 @@ func (t *clusterTarget) ask(about string, request []byte, answer func(resp.Value
 	return nil
 }
 
-// route adds the requests to the batch that a command of the source becomes.
+// route converts a command of the source into requests, and adds them to the batch.
 func (t *clusterTarget) route(p pending, args [][]byte) {
 	row := commandTable.Find(args)
 	var keys []command.KeyRef
@@ -164,7 +165,7 @@ func (t *clusterTarget) route(p pending, args [][]byte) {
 	}
 	switch name := strings.ToLower(string(args[0])); {
 	case name == "multi" || name == "exec" || name == "discard" || name == "select": // the database was checked to be 0
-	case name == "mset" || name == "msetnx": // the source passes on only an MSETNX that succeeded
+	case name == "mset" || name == "msetnx": // the source replicates an MSETNX only if it succeeded
 		for i := 1; i+1 < len(args); i += 2 {
 			t.add(p, int(slots.Of(args[i])), "", []byte("SET"), args[i], args[i+1])
 		}
@@ -174,7 +175,7 @@ func (t *clusterTarget) route(p pending, args [][]byte) {
 		}
 	case len(keys) > 0:
 		t.add(p, int(slots.Of(args[keys[0].Arg])), "", args...)
-	case name == "publish": // the cluster passes it on
+	case name == "publish": // the cluster forwards the message to all nodes
 		t.add(p, noSlot, t.owners[0], args...)
 	default:
 		for _, address := range t.masters() {
@@ -209,7 +210,7 @@ func (t *clusterTarget) settle() (err error) {
 	return nil
 }
 
-// exchange sends a batch and reads its replies. It returns the requests to send again, if mayRetry.
+// exchange sends a batch and reads its replies. If mayRetry is set, it returns the requests that must be retried.
 func (t *clusterTarget) exchange(batch []clusterRequest, mayRetry bool) (again []clusterRequest, err error) {
 	texts := map[string][]byte{}
 	for i := range batch {
@@ -234,7 +235,7 @@ func (t *clusterTarget) exchange(batch []clusterRequest, mayRetry bool) (again [
 			return nil, err
 		}
 	}
-	postponed := map[int]bool{} // slots of which a request waits for the slot to be served
+	postponed := map[int]bool{} // slots that are unavailable and have a request waiting
 	for _, r := range batch {
 		reply, err := t.nodes[r.address].value()
 		if err == nil && r.asking {
@@ -255,7 +256,7 @@ func (t *clusterTarget) exchange(batch []clusterRequest, mayRetry bool) (again [
 	return again, nil
 }
 
-// redirect reports whether a reply asks for the request again, and notes where.
+// redirect reports whether a reply calls for a retry, and records the node to retry on.
 func (t *clusterTarget) redirect(r *clusterRequest, reply resp.Value) bool {
 	if reply.Kind != '-' || r.slot == noSlot {
 		return false

@@ -42,7 +42,7 @@ func TestKeysOfAFileAreLookedUpWithoutInfo(t *testing.T) {
 		expired = "\xfc\x01\x00\x00\x00\x00\x00\x00\x00\x00\x01x\x01v"
 		dump    = "REDIS0009\xfe\x00\x00\x01a\x01v" + expired + "\xfe\x02\x00\x01b\x01v\xff\x00\x00\x00\x00\x00\x00\x00\x00"
 	)
-	for rule, missing := range map[string]int64{"~*": 0, "resetkeys ~a ~x (+type ~*)": 1} { // the second keeps b out
+	for rule, missing := range map[string]int64{"~*": 0, "resetkeys ~a ~x (+type ~*)": 1} { // the second setting denies access to b
 		r := newRig(t)
 		rules, selector, hasSelector := strings.Cut(rule, " (")
 		words := strings.Fields("ACL SETUSER default -info " + rules)
@@ -62,7 +62,7 @@ func TestKeysOfAFileAreLookedUpWithoutInfo(t *testing.T) {
 	}
 }
 
-// CLIENT LIST does not show the first import here, as on another node of a cluster.
+// CLIENT LIST does not show the first import here, as if it were connected to another node of a cluster.
 func TestSecondImportThatIsNotListed(t *testing.T) {
 	r := newRig(t)
 	run(r.targetIs, "ACL SETUSER default -client|list")
@@ -70,7 +70,7 @@ func TestSecondImportThatIsNotListed(t *testing.T) {
 	second.Once = true
 	err := importAround(r.config(t), new(Progress), func() {
 		if err := Run(t.Context(), second, new(Progress)); !errors.Is(err, ErrSecondImport) {
-			t.Errorf("during the first: %v", err)
+			t.Errorf("during the first import: %v", err)
 		}
 	})
 	if err := errors.Join(err, Run(t.Context(), second, new(Progress))); err != nil {

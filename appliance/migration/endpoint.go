@@ -24,7 +24,7 @@ type Endpoint struct {
 	Encryption    func() (*tls.Config, error) // the TLS settings; nil: the system's CAs, and no client certificate
 	LocalIP       net.IP                      // to connect from; nil: any
 	AnnouncedIP   string                      // the address that this replica announces to its master; "": its source address
-	AnnouncedPort int                         // likewise; 0: the port that it serves
+	AnnouncedPort int                         // the port that this replica announces; 0: the port that it serves
 
 	clientName string // in CLIENT LIST
 }
@@ -139,7 +139,7 @@ func (e *Endpoint) dial() (*link, error) {
 	return l, nil
 }
 
-// ask sends a request whose reply is a line, or one string.
+// ask sends a request whose reply is a line or a bulk string.
 func (l *link) ask(words ...string) (reply string, err error) {
 	if err := l.SetDeadline(time.Now().Add(replyTimeout)); err != nil {
 		return "", err

@@ -10,7 +10,7 @@ var (
 	// ErrTarget means that the target cannot be used.
 	ErrTarget = errors.New("the target does not accept the data")
 	// ErrNotEmpty means that the target already has keys.
-	ErrNotEmpty = errors.New("the target has keys already: empty it with FLUSHALL to repeat an import, or add to them with --overwrite, which replaces those of the same name and keeps the others")
+	ErrNotEmpty = errors.New("the target has keys already: empty it with FLUSHALL to repeat an import, or pass --overwrite, which replaces keys of the same name and keeps the others")
 	// ErrNotHeld means that the source has data that the target cannot hold.
 	ErrNotHeld = errors.New("the target cannot hold all of the source's data")
 	// ErrPostponed means that the import could not restore the expiry times that it had postponed.
@@ -23,9 +23,9 @@ var (
 	ErrLastChanges = errors.New("the target may lack the source's last changes")
 	// ErrTargetLost means that the target has lost data during the import.
 	ErrTargetLost = errors.New("the target may have lost what it was sent")
-	// ErrUncounted means that neither the target's INFO nor its number of keys shows whether it has evicted any.
+	// ErrUncounted means that neither the target's INFO nor its key count shows whether it has evicted keys.
 	ErrUncounted = errors.New("cannot confirm that the target has evicted no keys: it does not report all evictions, and the numbers of keys can be compared only with a source that answers INFO and takes no writes; use --pause, or import a dump file")
-	// ErrSecondImport: the target gets the source's changes already.
+	// ErrSecondImport means that another import already sends the source's changes to the target.
 	ErrSecondImport = errors.New("another import from this source is connected to the target, which would get every change twice")
 	// ErrSameServer means that both addresses lead to the same server.
 	ErrSameServer = errors.New("the source and the target are the same server")
@@ -33,7 +33,7 @@ var (
 	ErrPauseOnReplica = errors.New("the source is a replica, so --pause cannot stop the writes: import from its master, or leave --pause out and stop the clients first")
 	// ErrAppendOnlyFile means that a dump file is followed by commands.
 	ErrAppendOnlyFile = errors.New("it is an append-only file, of which only the first part is a dump: start a server on it, and import from that")
-	// ErrAbandoned is a cause for Run's context. It ends the import without Config.Pause.
+	// ErrAbandoned is a cancellation cause for Run's context. It ends the import without applying Config.Pause.
 	ErrAbandoned = errors.New("the import was abandoned")
 	// ErrLost means that changes were missed, so the import must start again.
 	ErrLost = errors.New("the connection was interrupted for too long, and the source no longer has the missed changes: start the import again")

@@ -11,17 +11,18 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// Restoring the expiry times that postpone.go has changed. An import visits only the keys that it has noted, because
-// several imports may fill one target at once. The keys of an import that was killed are found by a scan.
+// This file restores the expiry times that postpone.go has changed. An import visits only the keys that it has
+// recorded, because several imports may fill one target at once. The keys of an import that was killed are found by a
+// scan.
 
 const (
-	sampledKeys = 200 // of each database of a target that has keys; also the size of a scan's steps
+	sampledKeys = 200 // keys sampled from each database of a non-empty target; also the size of a scan's steps
 	noKeyLimit  = math.MaxInt
 )
 
-// The scripts take the postponed range, and 'restore' unless they only look. They return whether they found a postponed
-// time, and a cursor. A script is needed because clients may be changing the key. fieldsScript also visits a part of a
-// hash's fields, from the cursor in its last argument.
+// The scripts' arguments are the range of postponed times and, unless they should only check, the word 'restore'. They
+// return whether they found a postponed time, and a cursor. A script is needed because clients may be changing the key.
+// fieldsScript also visits some of a hash's fields, starting at the cursor in its last argument.
 var (
 	keyCheck = fmt.Sprintf(`local k, found = KEYS[1], 0
 local function real(at)
@@ -58,7 +59,8 @@ if not redis.acl_check_cmd('PEXPIREAT', KEYS[1], '1') then return redis.error_re
 	return m.withNewTarget(func() error { return m.send("EVAL", "EVAL", script, "1", key) })
 }
 
-// warnOfKilledImport looks at a sample of the target's keys. A new import does not replace those that the source no longer has.
+// warnOfKilledImport checks a sample of the target's keys for postponed expiry times. A new import would not replace
+// keys that the source no longer has.
 func warnOfKilledImport(ctx context.Context, c *Config) {
 	m := newMigration(c, &Progress{})
 	err := m.withNewTarget(func() error { return m.findAbandoned(ctx, sampledKeys) })
@@ -67,8 +69,8 @@ func warnOfKilledImport(ctx context.Context, c *Config) {
 	}
 }
 
-// endPostponing restores the times when no more commands come. It uses a new connection, because the old one may be
-// broken, or inside a transaction that closing it has discarded.
+// endPostponing restores the expiry times after the last command. It uses a new connection, because the old one may be
+// broken or in the middle of a transaction.
 func (m *migration) endPostponing() error {
 	n := m.postponed.len()
 	if n == 0 {
@@ -101,11 +103,11 @@ func (m *migration) restorePostponed() error {
 	return m.eachDatabase(func(keys map[string]bool) error { return m.visit(keys, "restore", func(string) {}) })
 }
 
-// eachDatabase selects each database that has noted keys, and calls work with those.
+// eachDatabase selects each database that has recorded keys, and calls work with those keys.
 func (m *migration) eachDatabase(work func(keys map[string]bool) error) error {
 	for db, keys := range m.postponed {
 		err := m.choose(db)
-		if errors.Is(err, ErrNotHeld) { // so the target has refused to move keys there
+		if errors.Is(err, ErrNotHeld) { // the target has also refused to move keys into this database
 			continue
 		}
 		if err == nil {
@@ -118,7 +120,8 @@ func (m *migration) eachDatabase(work func(keys map[string]bool) error) error {
 	return nil
 }
 
-// visit runs the scripts on keys of the selected database, and calls found for those that had postponed times.
+// visit runs the scripts on keys of the selected database, and calls the function `found` for each key that had a
+// postponed time.
 func (m *migration) visit(keys map[string]bool, mode string, found func(key string)) error {
 	fromMS, toMS := m.postponedRange()
 	from, to := strconv.FormatInt(fromMS, 10), strconv.FormatInt(toMS, 10)
@@ -160,7 +163,8 @@ func (m *migration) visit(keys map[string]bool, mode string, found func(key stri
 	}
 }
 
-// prune forgets the noted keys that the target no longer has, each time that their number has doubled.
+// prune forgets the recorded keys that the target no longer has. It runs whenever the number of recorded keys has
+// doubled.
 func (m *migration) prune() error {
 	if m.inTransaction || m.postponed.len() < m.pruneAt {
 		return nil
@@ -208,8 +212,8 @@ func RestoreExpiry(ctx context.Context, c Config) (keys int, err error) {
 	return m.postponed.len(), err
 }
 
-// findAbandoned notes the target's keys that have postponed times, among about keysMax of each database. It returns
-// ErrOtherImport if they may belong to a running import.
+// findAbandoned scans about keysMax keys in each of the target's databases, and records those with postponed times. It
+// returns ErrOtherImport if they may belong to a running import.
 func (m *migration) findAbandoned(ctx context.Context, keysMax int) error {
 	servers := m.target.servers()
 	for _, server := range servers {
@@ -240,7 +244,7 @@ func scanKeys(ctx context.Context, server Endpoint, keysMax int, visit func(db i
 	for db := 0; ; db++ {
 		if db > 0 {
 			_, err := l.ask("SELECT", strconv.Itoa(db))
-			if errors.Is(err, errRefused) { // there are no more
+			if errors.Is(err, errRefused) { // there are no more databases
 				return nil
 			} else if err != nil {
 				return err

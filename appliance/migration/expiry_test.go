@@ -70,7 +70,8 @@ func startScripted(t *testing.T, target *redistest.Original, configure ...func(*
 	return x
 }
 
-// answer serves a connection to the source. It returns the connection if that asks for replication, and otherwise closes it.
+// answer serves a connection to the mock source. It returns the connection if the client requests replication, and
+// otherwise closes it.
 func (x *scriptedImport) answer(c net.Conn) net.Conn {
 	for lines := bufio.NewScanner(c); lines.Scan(); {
 		switch info := fmt.Sprint("master_replid:", x.listener.Addr(), "\r\nmaster_repl_offset:", x.sent.Load(), "\r\n", *x.moreInfo.Load()); lines.Text() {
@@ -97,7 +98,7 @@ func (x *scriptedImport) send(lines ...string) {
 	x.await(func() bool { return x.progress.Offset.Load() == sent })
 }
 
-// sendAndSettle also waits until the target has executed them, in database 0.
+// sendAndSettle is like send, but also waits until the target has executed the commands, in database 0.
 func (x *scriptedImport) sendAndSettle(lines ...string) {
 	mark := fmt.Sprint("mark", x.sent.Load())
 	x.send(append(lines, "SELECT 0", "SET mark "+mark)...)
@@ -138,7 +139,8 @@ func (x *scriptedImport) want(request string, words ...any) {
 	}
 }
 
-// expiryTimes returns a time that outlasts the test and, as words to append to a command, one that has passed and that one.
+// expiryTimes returns a time that outlasts the test. It also returns a past time and that same future time as words to
+// append to a command.
 func expiryTimes() (laterMS int64, passed, later string) {
 	nowMS := time.Now().UnixMilli()
 	return nowMS + 3600_000, fmt.Sprint(" ", nowMS-5000), fmt.Sprint(" ", nowMS+3600_000)
@@ -173,7 +175,7 @@ func TestFieldsWaitForTheSource(t *testing.T) {
 		x.send("HPEXPIREAT h"+later+" FIELDS 1 renewed", "HPERSIST h FIELDS 1 kept", "HINCRBY h counted 1", "HPEXPIREAT h"+later+" GT FIELDS 1 counted",
 			"HPEXPIREAT other"+later+" FIELDS 1 f", "PEXPIREAT other"+later)
 		var large []string
-		for i := range 3000 { // more than one script visits
+		for i := range 3000 { // more fields than one run of the script visits
 			large = append(large, fmt.Sprint("HSETEX large PXAT", []string{passed, later}[i%2], " FIELDS 1 f", i, " v"))
 		}
 		x.send(large...)
@@ -233,7 +235,7 @@ func TestTimesAreRestoredAfterALostTarget(t *testing.T) {
 	x.want("PEXPIRETIME lock", laterMS)
 }
 
-// An import that cannot restore its times leaves the target as one that is killed does.
+// An import that cannot restore its expiry times leaves the target in the same state as a killed import.
 func TestTimesThatAnImportLeftPostponed(t *testing.T) {
 	laterMS, _, later := expiryTimes()
 	server := redistest.Start(t)
@@ -241,7 +243,7 @@ func TestTimesThatAnImportLeftPostponed(t *testing.T) {
 	x.sendAndSettle("SET lock me PXAT"+later, "SELECT 15", "HSET hash f v", "PEXPIREAT hash"+later, "SET plain x")
 	other := Config{Target: x.config.Target}
 	if _, err := RestoreExpiry(t.Context(), other); !errors.Is(err, ErrOtherImport) {
-		t.Errorf("beside a running import: %v", err)
+		t.Errorf("while another import is running: %v", err)
 	}
 	x.want("ACL SETUSER default -eval", "OK")
 	if err := x.end(); !errors.Is(err, ErrPostponed) {
@@ -315,7 +317,7 @@ func TestEndsThatMayMissChanges(t *testing.T) {
 	}
 }
 
-func TestEndWaitsForChangesOnTheirWay(t *testing.T) {
+func TestEndWaitsForChangesInFlight(t *testing.T) {
 	x := startScripted(t, redistest.Start(t))
 	late := resp.AppendRequest(nil, "SET", "late", "v")
 	x.sent.Add(int64(len(late)))

@@ -64,7 +64,8 @@ func (f *Follower) Status() replication.FollowerStatus {
 	return replication.FollowerStatus{Syncing: p.Syncing.Load() && !following, Loading: p.Loading.Load() && !following, Up: following && p.Linked.Load(), Offset: p.Offset.Load()}
 }
 
-// refusedRetryEvery is the pause after a master whose data cannot be held: each attempt costs it a dump.
+// refusedRetryEvery is the retry interval if the target cannot hold the master's data. Each attempt makes the master
+// write a dump.
 const refusedRetryEvery = 30 * time.Second
 
 // run replicates until ctx ends. If the master no longer has the missed changes, it starts a full sync.

@@ -10,7 +10,7 @@ import (
 // infoFields are the fields of a reply to INFO.
 type infoFields map[string]string
 
-// info returns all of INFO. It sends the request before first, if there is one.
+// info returns all fields of INFO. If a request is given in `before`, it is sent first.
 func (e *Endpoint) info(before ...string) (infoFields, error) {
 	l, err := e.dial()
 	if err != nil {
@@ -82,14 +82,15 @@ func (f infoFields) keys() (n int64) {
 	return n
 }
 
-// isPanda reports whether the server is panda, whose offset leaves out the changes that it has not sent yet, and may be
-// that of another replica.
+// isPanda reports whether the server is panda. Its replication offset omits the changes that it has not sent yet, and
+// may belong to another replica.
 func (f infoFields) isPanda() bool { return strings.HasPrefix(f["redis_build_id"], "panda") }
 
 func (f infoFields) isReplica() bool { return f["role"] == "slave" }
 
-// hasWrittenSince reports whether clients have changed data since an earlier INFO. The offset does not tell, because
-// pings and expiry move it. The count of changes also moves with a save, and that of calls with a pop from an empty list.
+// hasWrittenSince reports whether clients have changed data since an earlier INFO. The offset cannot show this, because
+// pings and expiry also advance it. Two counters must therefore agree: the change counter, which a save also affects,
+// and the call counts, which include pops from an empty list.
 func (f infoFields) hasWrittenSince(before infoFields) bool {
 	changed := func(name string) bool { return f[name] != before[name] }
 	if !changed("rdb_changes_since_last_save") && !changed("rdb_last_save_time") {
@@ -100,7 +101,7 @@ func (f infoFields) hasWrittenSince(before infoFields) bool {
 		if !ok || f.part(field, "calls") == before.part(field, "calls") {
 			continue
 		}
-		if f.isReplica() && (name == "del" || name == "unlink" || name == "hdel") { // its master's expiry
+		if f.isReplica() && (name == "del" || name == "unlink" || name == "hdel") { // on a replica, these may be caused by expiry on the master
 			continue
 		}
 		name, subcommand, _ := strings.Cut(name, "|")

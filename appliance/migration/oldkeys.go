@@ -9,8 +9,9 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// With Config.Overwrite the target may have keys that the source lacks. A command of the source would add to such a key
-// where it has created a new one. So the import lists them, and deletes each before the first command that writes it.
+// With Config.Overwrite, the target may have keys that the source lacks. A command that created a new key on the source
+// would append to such a key on the target. The import therefore lists these keys, and deletes each before the first
+// command that writes it.
 
 // listOldKeys notes the names of the target's keys.
 func (m *migration) listOldKeys(ctx context.Context) error {
@@ -31,8 +32,8 @@ func (m *migration) listOldKeys(ctx context.Context) error {
 	return nil
 }
 
-// deleteOldKeys deletes the old keys that a command of the source writes. It fails if the command reads one, which
-// would change its result.
+// deleteOldKeys deletes the old keys that a command of the source writes. It fails if the command reads an old key,
+// because the command would then have a different result than on the source.
 func (m *migration) deleteOldKeys(name string, args [][]byte) error {
 	if len(m.oldKeys) == 0 {
 		return nil
@@ -89,7 +90,7 @@ func (m *migration) deleteOldKey(db int, key []byte) error {
 // noteOldKeys reports the old keys that remain.
 func (m *migration) noteOldKeys() {
 	if n := m.oldKeys.len(); n > 0 && m.lastInfo["cluster_enabled"] != "1" {
-		m.config.Note(fmt.Sprintf("the target keeps %s that the source does not have. If an earlier import of this same source left them, "+
+		m.config.Note(fmt.Sprintf("the target keeps %s that the source does not have. If they are left over from an earlier import of this source, "+
 			"the source has deleted them since", keyCount(int64(n))))
 	}
 }

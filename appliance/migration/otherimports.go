@@ -30,7 +30,8 @@ func (c *Config) sourceID(source infoFields) string {
 	return cmp.Or(source["run_id"], fmt.Sprintf("%x", c.Source.Address))
 }
 
-// otherImport returns the CLIENT ID of another import's connection, or "". With sourceIDs it must have one of them.
+// otherImport returns the CLIENT ID of another import's connection, or "". If sourceIDs are given, the connection's
+// name must contain one of them.
 func otherImport(server Endpoint, sourceIDs ...string) (id string, err error) {
 	l, err := server.dial()
 	if err != nil {
@@ -55,7 +56,7 @@ func otherImport(server Endpoint, sourceIDs ...string) (id string, err error) {
 // checkOnlyImport fails if another import copies the same source to a server, which would get every change twice.
 func (c *Config) checkOnlyImport(server Endpoint, source infoFields) error {
 	for deadline := time.Now().Add(closingTime); ; time.Sleep(closingTime / 10) {
-		id, err := otherImport(server, c.sourceID(source), source["master_replid"], source["master_replid2"]) // also from before a failover
+		id, err := otherImport(server, c.sourceID(source), source["master_replid"], source["master_replid2"]) // master_replid2 is the ID from before a failover
 		switch {
 		case errors.Is(err, errRefused), err == nil && id == "":
 			return nil
@@ -75,7 +76,7 @@ func (m *migration) claimSource(source infoFields) (err error) {
 		return err
 	}
 	channels := []string{clientPrefix + c.sourceID(source)}
-	if id := source["master_replid"]; id != "" { // which a master shares with its replicas
+	if id := source["master_replid"]; id != "" { // a master shares this ID with its replicas
 		channels = append(channels, clientPrefix+id)
 	}
 	for _, channel := range channels {
@@ -97,7 +98,7 @@ func (c *Config) checkOnlySubscriber(channel string) error {
 		return err
 	}
 	defer l.Close()
-	patterns, _ := l.ask("PUBLISH", channel+"-unclaimed", "") // clients that subscribe to * are no imports
+	patterns, _ := l.ask("PUBLISH", channel+"-unclaimed", "") // clients that subscribe to the pattern * are not imports
 	others, _ := strconv.Atoi(patterns)
 	for deadline := time.Now().Add(closingTime); ; time.Sleep(closingTime / 10) {
 		count, err := l.ask("PUBLISH", channel, "")
@@ -110,13 +111,14 @@ func (c *Config) checkOnlySubscriber(channel string) error {
 	}
 }
 
-// checkOtherNodes looks for an import through another node. Only a source that may have one is worth a failure.
+// checkOtherNodes looks for another import that is connected through another node of the target. If the check cannot
+// run, that is an error only if the source may have another import.
 func (m *migration) checkOtherNodes(source infoFields) error {
 	switch err := m.claimSource(source); {
 	case errors.Is(err, ErrSecondImport):
 		return fmt.Errorf("%w: end that one first", err)
 	case err != nil && len(source.importLags()) > 0:
-		return fmt.Errorf("%w: the source has another import, and SUBSCRIBE and PUBLISH must show that it has another target: %w", ErrTarget, err)
+		return fmt.Errorf("%w: the source has another import, and SUBSCRIBE and PUBLISH are needed to check that it has another target: %w", ErrTarget, err)
 	}
 	return nil
 }

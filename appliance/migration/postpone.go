@@ -20,9 +20,9 @@ const (
 	// postponementMS is 206 years. No program is likely to choose the resulting times, so they can be recognized
 	// after an import has been killed.
 	postponementMS = 6_500_000_000_000
-	// Later times than horizonMS from now are left alone, as are those that passed over a year ago.
+	// Expiry times more than horizonMS in the future, or more than a year in the past, are not postponed.
 	horizonMS = 5 * yearMS
-	// pruneMin is the least number of noted keys at which the import forgets those that no longer exist.
+	// pruneMin is the minimum number of recorded keys at which the import prunes the keys that no longer exist.
 	pruneMin = 100_000
 )
 
@@ -31,13 +31,13 @@ type postponement struct {
 	postpones     bool
 	beganMS       int64
 	postponed     keySet // the keys that may have postponed times
-	pruneAt       int    // their number at which to prune
+	pruneAt       int    // prune when postponed has this many keys
 	isRestorable  bool   // the target is known to run the script that restores times
 	postponeErr   error  // ends the import
 	inTransaction bool   // the target queues commands
 }
 
-// keySet maps a database and a key to whether the key's hash fields may have postponed times, too.
+// A keySet is a set of keys by database. For each key it records whether its hash fields may have postponed times too.
 type keySet map[int]map[string]bool
 
 func (s keySet) add(db int, key string, hasFields bool) {
@@ -171,10 +171,10 @@ func setExpiryAt(args [][]byte) int {
 	return 0
 }
 
-// withAbsoluteTime rewrites the commands in which masters before Redis 7.0 send seconds or relative times. Like their
-// replicas, it counts from now. It may change args.
+// withAbsoluteTime rewrites the commands in which masters before Redis 7.0 send seconds or relative times. As a Redis
+// replica does, it adds a relative time to the current time. It may change args.
 func withAbsoluteTime(name string, args [][]byte) (string, [][]byte) {
-	// form is the command or option, whose name tells the unit and the origin.
+	// form is the command or option. Its name determines the unit, and whether the time is relative.
 	absolute := func(form string, i int) []byte {
 		ms := int64(number(args, i))
 		if form[0] != 'P' {
@@ -203,8 +203,9 @@ func withAbsoluteTime(name string, args [][]byte) (string, [][]byte) {
 	return name, args
 }
 
-// compareFieldsScript is HPEXPIREAT with GT or LT on the real times of fields whose times may have been postponed. Its
-// arguments are the postponed range, the condition, the real time, the time that the target gets, and the fields.
+// compareFieldsScript implements HPEXPIREAT with GT or LT for fields whose times may have been postponed. It compares
+// their real times. Its arguments are the postponed range, the condition, the real time, the time to set on the target,
+// and the fields.
 var compareFieldsScript = fmt.Sprintf(`local key, new = KEYS[1], tonumber(ARGV[4])
 for i = 6, #ARGV do
 	local at = redis.call('HPEXPIRETIME', key, 'FIELDS', 1, ARGV[i])[1]
@@ -214,7 +215,8 @@ for i = 6, #ARGV do
 	end
 end`, int64(postponementMS))
 
-// postponeFields is postponeCommand for HPEXPIREAT. A master passes its condition on, which may hold for only some of the fields.
+// postponeFields is postponeCommand for HPEXPIREAT. A master replicates the command with its condition, which may hold
+// for only some of the fields.
 func (m *migration) postponeFields(args [][]byte) [][]byte {
 	key, realAt, first := args[1], args[2], optionAt(args, 3, "FIELDS")+2
 	if first == 2 || first > len(args) {
@@ -234,8 +236,8 @@ func (m *migration) postponeFields(args [][]byte) [][]byte {
 	return args
 }
 
-// trackMoves notes where a command takes keys with postponed times. The old names stay noted, because the target may
-// refuse the command.
+// trackMoves records the new locations of keys with postponed times that a command moves or copies. The old names stay
+// recorded, because the target may refuse the command.
 func (m *migration) trackMoves(name string, args [][]byte) {
 	carry := func(fromDB int, from string, toDB int, to string) {
 		if hasFields, ok := m.postponed[fromDB][from]; ok {

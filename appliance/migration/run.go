@@ -22,10 +22,10 @@ type Config struct {
 	Overwrite      bool          // the target may have keys: those of the same name are replaced
 	Replace        bool          // remove all of the target's data when the source's dump arrives
 	Port           int           // the target's port, announced to the source; 0: none
-	Once           bool          // end when the target has what the source had after its dump
+	Once           bool          // end once the target has caught up with the source's state after the dump
 	Pause          time.Duration // at the end, block the source's writes for this long, so that the target gets all of them; 0: no pause
-	Watch          time.Duration // without Pause, the least time at the end for which the source must take no writes
-	KeysPerSecond  int           // of the dump, at most; 0: no limit
+	Watch          time.Duration // without Pause: how long the source must receive no writes at the end
+	KeysPerSecond  int           // the maximum rate for loading the dump; 0: no limit
 	Spool          string        // folder for the spool files; "": the system's
 	SyncLog        func() error  // returns when the target's log has all its changes on disk; nil: there is none
 	Note           func(string)  // receives messages for the user
@@ -34,20 +34,20 @@ type Config struct {
 // Progress may be read at any time.
 type Progress struct {
 	Bytes, Total atomic.Int64 // of the dump; Total 0: not known
-	Keys         atomic.Int64 // that the target has accepted
+	Keys         atomic.Int64 // keys that the target has accepted
 	Syncing      atomic.Bool  // the dump is being received
 	Loading      atomic.Bool  // the dump is replacing the target's data
 	Following    atomic.Bool  // the dump is loaded, and commands are being applied
 	Linked       atomic.Bool  // the source is connected
-	Complete     atomic.Bool  // at the end: the target has got everything, except what is counted below
+	Complete     atomic.Bool  // set at the end: the target has everything except what is counted below
 	Offset       atomic.Int64 // the source's replication offset
 	Commands     atomic.Int64 // commands applied after the dump
 	Behind       atomic.Int64 // bytes of commands that have arrived and are not applied
-	HeardMS      atomic.Int64 // when the last of them, or the dump, was taken up
+	HeardMS      atomic.Int64 // when the import last processed a command or the dump
 	Refused      atomic.Int64
 	First        atomic.Pointer[string] // the target's first error
 	Evicted      atomic.Int64           // keys that the target has evicted meanwhile; set at the end
-	Missing      atomic.Int64           // how many keys it has fewer than the source, where evictions cannot be counted; likewise
+	Missing      atomic.Int64           // keys that the target lacks, if evictions cannot be counted; set at the end
 	LeftOut      atomic.Int64           // keys with values of modules
 }
 
@@ -74,7 +74,7 @@ func Run(ctx context.Context, c Config, p *Progress) error {
 	}
 	m := newMigration(&c, p)
 	var err error
-	if m.source = s; c.Replace { // a replica's keys wait for their master anyway, and are not evicted
+	if m.source = s; c.Replace { // a replica neither expires nor evicts keys by itself
 		m.target, err = openTarget(&c.Target, true)
 	} else {
 		if err = m.prepareImport(ctx); m.claim != nil {
@@ -140,13 +140,13 @@ type migration struct {
 	source   *source
 	target   sink
 	request  []byte
-	db       int          // of the target's connection
+	db       int          // the database that is selected on the target's connection
 	checked  map[int]bool // databases that the target is known to have
-	// impliedDB is the database of the commands before their first SELECT: a source that is a replica passes on its
-	// master's commands from the middle.
+	// impliedDB is the database of the commands before the first SELECT. It is needed if the source is a replica, which
+	// forwards its master's commands from the middle of the stream.
 	impliedDB   int
 	ackRequests atomic.Int64 // how many REPLCONF GETACK have been applied
-	oldKeys     keySet       // that the target had before, and the source has not replaced
+	oldKeys     keySet       // keys that the target had before the import and that the source has not replaced
 	watch       *targetWatch // nil for a replica
 	claim       *link        // see claimSource; may be nil
 	splitter
@@ -264,7 +264,7 @@ func (m *migration) load(ctx context.Context, dump io.Reader) error {
 	return m.showRefusals()
 }
 
-// pace sends what is queued and waits, if the next key is not due yet.
+// pace flushes the queued requests and waits, if the next key is not due yet.
 func (m *migration) pace(ctx context.Context, due time.Time) error {
 	if time.Until(due) <= 0 {
 		return nil
@@ -277,7 +277,8 @@ func (m *migration) pace(ctx context.Context, due time.Time) error {
 	return err
 }
 
-// checkDump refuses a master whose dump has a key that a replica cannot hold, before the replica gives up its own data.
+// checkDump refuses a dump that contains a key that the replica cannot hold. It runs before the replica discards its
+// own data.
 func (m *migration) checkDump() error {
 	r, err := rdb.NewReader(m.source.dump.peek(), func(int64) {})
 	if err != nil {
@@ -334,7 +335,7 @@ func (m *migration) send(about string, words ...string) error {
 	return m.target.send(about, m.request)
 }
 
-// sendPayload sends words, with a payload in the place of the fourth.
+// sendPayload sends a command that consists of the given words, with the payload inserted as its fourth word.
 func (m *migration) sendPayload(words []string, payload []byte, accepted func(resp.Value)) error {
 	if m.postponeErr != nil {
 		return m.postponeErr
@@ -386,7 +387,7 @@ func (m *migration) follow() error {
 		if buf = buf[:rest+n]; n > 0 {
 			p.HeardMS.Store(time.Now().UnixMilli())
 		}
-		if err == io.EOF { // and not an error that wraps it, of a connection
+		if err == io.EOF { // not errors.Is: a connection error may wrap io.EOF
 			return nil
 		}
 		if err == nil && m.watch != nil {
@@ -398,8 +399,8 @@ func (m *migration) follow() error {
 	}
 }
 
-// flushCommands sends what was applied. A replica also waits for the replies when nothing else has
-// come: a refusal must end the link now, not with the master's next command.
+// flushCommands sends the queued commands. If no further commands have arrived, a replica also waits for the replies,
+// so that a refusal ends the link now instead of at the master's next command.
 func (m *migration) flushCommands() error {
 	send := m.target.flush
 	if m.config.Replace && m.source.commands.empty() {
@@ -477,7 +478,8 @@ func (m *migration) trackDatabase(name string, args [][]byte) error {
 	return nil
 }
 
-// showRefusals publishes what the target has refused. A replica that has lost data must not go on: that is the error.
+// showRefusals reports what the target has refused. It returns an error if the target is a replica and has lost data,
+// because it must not continue.
 func (m *migration) showRefusals() error {
 	n, first, lost := m.target.refusals()
 	if n == 0 {

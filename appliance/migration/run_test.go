@@ -17,7 +17,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
 
-// rig is a source with some keys, and an empty target.
+// A rig is a source with some keys, and an empty target.
 type rig struct {
 	source, target         *redistest.Original
 	sourceClient, targetIs *redistest.Client
@@ -37,7 +37,7 @@ func (r *rig) config(t *testing.T) Config {
 	}
 }
 
-// change does something of each kind.
+// change makes a change of each kind.
 func change(c *redistest.Client, i int) {
 	n := fmt.Sprint(i % 100)
 	for _, words := range [][]string{
@@ -49,7 +49,7 @@ func change(c *redistest.Client, i int) {
 	}
 }
 
-// same compares all keys. What has expired is counted until Redis comes by.
+// same compares all keys. Expired keys are counted until Redis removes them.
 func (r *rig) same(t *testing.T) {
 	t.Helper()
 	for deadline := time.Now().Add(10 * time.Second); ; {
@@ -64,7 +64,7 @@ func (r *rig) same(t *testing.T) {
 	}
 }
 
-// TestFollow: nothing is missed while the source changes all the time, and its connection breaks.
+// TestFollow checks that no change is missed while the source changes constantly and its connection breaks.
 func TestFollow(t *testing.T) {
 	for _, diskless := range []string{"yes", "no"} {
 		r := newRig(t, "--repl-diskless-sync", diskless)
@@ -99,7 +99,7 @@ func TestFollow(t *testing.T) {
 	}
 }
 
-// TestDumpThatBreaks: a replica keeps what it has until it has all of its master's dump.
+// TestDumpThatBreaks checks that a replica keeps its data until it has received its master's whole dump.
 func TestDumpThatBreaks(t *testing.T) {
 	r := newRig(t, "--repl-diskless-sync", "yes", "--rdb-key-save-delay", "5000")
 	value := make([]byte, 50<<10)
@@ -125,7 +125,8 @@ func TestDumpThatBreaks(t *testing.T) {
 	}
 }
 
-// TestKeysThatAreRenewed: a key that gets more time while the dump is on its way is there, and one that does not keeps its end.
+// TestKeysThatAreRenewed checks that a key whose TTL is extended during the dump survives, and that any other key keeps
+// its expiry time.
 func TestKeysThatAreRenewed(t *testing.T) {
 	var r *rig
 	for slowness := 1; r == nil; slowness *= 2 {
@@ -134,7 +135,7 @@ func TestKeysThatAreRenewed(t *testing.T) {
 	r.targetIs.Call("SELECT", "1")
 	for _, key := range []string{"renewed", "there", "other", "new", "visitor"} {
 		if got, want := string(r.targetIs.Call("PEXPIRETIME", key)), string(r.sourceClient.Call("PEXPIRETIME", key)); got != want || want[1] == '-' {
-			t.Errorf("%s ends at %q, not %q", key, got, want)
+			t.Errorf("%s expires at %q, want %q", key, got, want)
 		}
 	}
 }
@@ -204,7 +205,7 @@ func TestFieldsThatAreRenewed(t *testing.T) {
 		for _, key := range keys {
 			ask := []string{"HPEXPIRETIME", key, "FIELDS", "7", "plain", "left", "longer", "renewed", "kept", "greater", "GT"}
 			if got, want := string(target.Call(ask...)), string(source.Call(ask...)); got != want {
-				t.Errorf("%s: the fields of %s end at %q, not %q", peer, key, got, want)
+				t.Errorf("%s: the fields of %s expire at %q, want %q", peer, key, got, want)
 			}
 		}
 	}
@@ -227,11 +228,11 @@ func TestOnce(t *testing.T) {
 	}
 	c.Source, c.Overwrite = Endpoint{Network: "unix", Address: "/nowhere"}, true
 	if err := Run(context.Background(), c, &p); err == nil {
-		t.Error("no source, and no error")
+		t.Error("an import without a source returned no error")
 	}
 }
 
-// TestSourceThatIsGone: a source that says nothing for too long is taken for broken.
+// TestSourceThatIsGone checks that the connection counts as broken if the source is silent for too long.
 func TestSourceThatIsGone(t *testing.T) {
 	silent, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {

@@ -24,7 +24,7 @@ type source struct {
 	dump     *spool
 	commands *spool
 	total    atomic.Int64 // size of the dump; 0: unknown
-	applied  atomic.Int64 // bytes of the commands
+	applied  atomic.Int64 // bytes of commands applied so far
 	port     int
 	linked   *atomic.Bool
 	asked    chan struct{} // the source has requested an acknowledgement
@@ -32,9 +32,9 @@ type source struct {
 	syncLog func() error
 	syncs   struct {
 		sync.Mutex
-		wanted  int64 // an offset that the target has
+		wanted  int64 // the offset to sync the log up to
 		running bool
-		done    atomic.Int64 // the offset that its log has; 0: none
+		done    atomic.Int64 // the offset up to which the log is synced; 0: none
 	}
 }
 
@@ -85,7 +85,8 @@ func (s *source) sync(l *link, id string, from int64) (reply string, err error) 
 			return "", fmt.Errorf("%w: %w", ErrSource, err)
 		}
 	}
-	// Valkey 9 sends hash fields that expire only to a replica of that version. Other servers answer with an error.
+	// Valkey 9 sends expiring hash fields only to a replica that announces that version. Other servers answer the
+	// announcement with an error.
 	_, _ = l.ask("REPLCONF", "version", "9.0.0")
 	if reply, err = l.ask("PSYNC", id, strconv.FormatInt(from, 10)); err != nil {
 		err = fmt.Errorf("%w: %w", ErrSource, err)
@@ -227,8 +228,8 @@ func (s *source) acknowledgeSoon() {
 	}
 }
 
-// syncSoon syncs the target's log in the background and then notifies the source, for its WAITAOF. The target has
-// applied everything so far.
+// syncSoon syncs the target's log in the background and then notifies the source, for its WAITAOF. The target must have
+// applied all commands received so far.
 func (s *source) syncSoon() {
 	x := &s.syncs
 	x.Lock()

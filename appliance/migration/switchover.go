@@ -11,19 +11,21 @@ import (
 	"time"
 )
 
-// An import succeeds only if the target has all that the source has. At its end it therefore receives the source's last
-// changes, checks that the target has lost nothing, and checks that the source has taken no further writes.
+// An import succeeds only if the target has all of the source's data. Before it ends, the import therefore receives the
+// source's last changes, checks that the target has lost nothing, and checks that the source has accepted no further
+// writes.
 
 // switchover is the moment at which an import asked for the source's last changes.
 type switchover struct {
-	pingOffset atomic.Int64 // where in the commands the last PING ends
+	pingOffset atomic.Int64 // the offset at which the last PING ends
 	askedAt    time.Time
-	lastInfo   infoFields // the source's then; nil if it did not answer
+	lastInfo   infoFields // the source's INFO at that moment; nil if it did not answer
 	// Without INFO, only the source's commands show that its clients still write.
 	isWatching, hasLateWrite atomic.Bool
 }
 
-// noteCommand records a write that arrives while the source should have none. Deletions may be the source's own expiry.
+// noteCommand records a write that arrives when the source should be idle. A deletion may only be the source expiring a
+// key.
 func (s *switchover) noteCommand(name string) {
 	switch name {
 	case "SELECT", "MULTI", "EXEC", "PUBLISH", "SPUBLISH", "DEL", "UNLINK", "HDEL":
@@ -61,14 +63,15 @@ func (m *migration) prepareImport(ctx context.Context) error {
 	return m.listOldKeys(ctx)
 }
 
-// openAsOnlyImport opens the target before it looks for another import, so that two that start together do not miss each other.
+// openAsOnlyImport opens the target and then checks for another import. In this order, two imports that start together
+// always detect each other.
 func (m *migration) openAsOnlyImport(source infoFields) (err error) {
 	c := m.config
 	c.nameConnections(source)
 	servers := []Endpoint{c.Target}
 	if m.target, err = openTarget(&c.Target, c.Overwrite); err == nil {
 		servers = m.target.servers()
-	} else if !errors.Is(err, ErrNotEmpty) { // which the other import would explain
+	} else if !errors.Is(err, ErrNotEmpty) { // another import may be the reason for ErrNotEmpty
 		return err
 	}
 	for _, server := range servers {
@@ -101,7 +104,7 @@ func (m *migration) wanted(ctx context.Context) <-chan error {
 	return wanted
 }
 
-// receiveLastChanges pauses the source if that is wanted, and waits for all that it has done so far.
+// receiveLastChanges pauses the source if Config.Pause is set, and waits for all its changes so far.
 func (m *migration) receiveLastChanges() error {
 	c := m.config
 	var before []string
@@ -143,7 +146,7 @@ func (m *migration) receiveLastChanges() error {
 	return nil
 }
 
-// askHowFar returns a test for the arrival of the source's changes up to an INFO.
+// askHowFar returns a function that reports whether the source's changes up to the given INFO have arrived.
 func (m *migration) askHowFar(info infoFields) (hasArrived func() bool, err error) {
 	s := m.source
 	if !info.isPanda() {
@@ -155,8 +158,9 @@ func (m *migration) askHowFar(info infoFields) (hasArrived func() bool, err erro
 		return nil, err
 	}
 	defer l.Close()
-	// WAIT has the source send its changes and a request for an acknowledgement. The latter may also be an older one of
-	// another client, unless all replicas have answered this WAIT, or the import had nothing left to apply before it.
+	// WAIT makes the source send its changes, followed by a request for an acknowledgement. However, a request that
+	// arrives may be an older one that another client caused. That is ruled out if all replicas have answered this
+	// WAIT, or if the import had nothing left to apply before the WAIT.
 	for isCaughtUp, deadline := false, time.Now().Add(replyTimeout); time.Now().Before(deadline); {
 		asked, replicas := m.ackRequests.Load(), info["connected_slaves"]
 		count, err := l.ask("WAIT", replicas, "100")
@@ -172,10 +176,12 @@ func (m *migration) askHowFar(info infoFields) (hasArrived func() bool, err erro
 	return nil, errors.New("the source does not confirm them")
 }
 
-// pingQuiet is how long nothing may follow a ping: one that was held up on the way comes together with later changes.
+// pingQuiet is how long the stream must be silent after a ping. A ping that was delayed arrives together with later
+// changes.
 const pingQuiet = 300 * time.Millisecond
 
-// awaitQuietPing returns a test for the arrival of the last changes of a source that cannot be asked for them.
+// awaitQuietPing returns a function that reports whether the last changes have arrived. It is used for a source that
+// cannot be asked for its offset.
 func (m *migration) awaitQuietPing() (hasArrived func() bool) {
 	commands := m.source.commands
 	from := commands.came()
@@ -188,10 +194,10 @@ func (m *migration) awaitQuietPing() (hasArrived func() bool) {
 	}
 }
 
-// endImport checks both sides unless the import has failed with err, and restores the expiry times.
+// endImport checks both sides, unless err reports that the import has failed. It then restores the expiry times.
 func (m *migration) endImport(err error) error {
 	if err == nil {
-		err = m.watch.finish(m.progress, m.checked) // while nothing expires
+		err = m.watch.finish(m.progress, m.checked) // check while expiry is still postponed
 	}
 	restoreErr := m.endPostponing()
 	if err == nil {
@@ -231,7 +237,7 @@ func (m *migration) checkSource() error {
 		}
 	case m.watch.keys >= 0:
 		copied := m.watch.keys
-		if m.watch.mayMissEvictions() { // old keys must not make up for evicted ones
+		if m.watch.mayMissEvictions() { // otherwise old keys could hide evicted ones in the count
 			copied -= int64(m.oldKeys.len())
 		}
 		p.Missing.Store(max(0, info.keys()-p.LeftOut.Load()-copied))
@@ -244,7 +250,8 @@ func (m *migration) checkSource() error {
 	return nil
 }
 
-// cannotCount returns an error if only the source's number of keys, which is unknown, could reveal the target's evictions.
+// cannotCount returns an error if evictions on the target could only be detected by comparing key counts, and the
+// source's count is unknown.
 func (m *migration) cannotCount() error {
 	if m.watch.mayMissEvictions() {
 		return ErrUncounted

@@ -19,7 +19,7 @@ func run(c *redistest.Client, lines ...string) {
 	}
 }
 
-// importAround runs an import, and calls meanwhile between its dump and its end.
+// importAround runs an import, and calls the function `meanwhile` between the import's dump and its end.
 func importAround(c Config, p *Progress, meanwhile func()) error {
 	ctx, stop := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
@@ -32,7 +32,7 @@ func importAround(c Config, p *Progress, meanwhile func()) error {
 	return <-ended
 }
 
-func TestAccidentsFailTheImport(t *testing.T) {
+func TestTargetFaultsFailTheImport(t *testing.T) {
 	for _, accident := range []struct {
 		onSource, onTarget string
 		want               error
@@ -83,12 +83,13 @@ func TestSourceThatHasChangedItsHistory(t *testing.T) {
 	m := &migration{source: &source{start: 100, commands: &spool{}}}
 	m.source.id.Store(new("before"))
 	if hasArrived, _ := m.askHowFar(infoFields{"master_replid": "restarted", "master_repl_offset": "5"}); hasArrived() {
-		t.Error("the offset of another history counts")
+		t.Error("the offset of another replication history was accepted")
 	}
 }
 
-// A proxy in front of a dead source accepts connections and closes them, which is not the end of the source's commands.
-func TestLostSourceIsNoEnd(t *testing.T) {
+// A proxy in front of a dead source accepts connections and closes them. That must not count as the end of the source's
+// commands.
+func TestLostSourceIsNotEndOfStream(t *testing.T) {
 	commands, err := newSpool(t.TempDir())
 	if err != nil {
 		t.Fatal(err)

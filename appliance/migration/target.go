@@ -15,10 +15,10 @@ import (
 
 // A sink takes the requests that rebuild the source's data.
 type sink interface {
-	// send queues a request, which it may not keep. about names it in errors.
+	// send queues a request, and must not retain the slice. The argument `about` describes the request in errors.
 	send(about string, request []byte) error
-	// ask is send for a request whose reply matters. Unless that is an error, answer gets it before settle returns,
-	// possibly on another goroutine.
+	// ask is like send, but passes the reply to the callback `answer`, unless the reply is an error. The callback runs
+	// before settle returns, possibly on another goroutine.
 	ask(about string, request []byte, answer func(resp.Value)) error
 	// flush sends what is queued; settle also waits for the replies.
 	flush() error
@@ -41,9 +41,9 @@ type refusalCount struct {
 	mu    sync.Mutex
 	count int64
 	first string
-	lost  string // the first that means that the target cannot hold the data
+	lost  string // the first error that shows that the target cannot hold the data
 
-	queued []string // what the commands of the open transaction are about; only look uses it
+	queued []string // descriptions of the open transaction's commands; used only by look
 }
 
 // receive handles the reply to a request.
@@ -53,7 +53,7 @@ func (r *refusalCount) receive(p pending, v resp.Value) {
 	}
 }
 
-// look finds errors, also of commands in a transaction.
+// look counts the errors in a reply, including those of commands within a transaction.
 func (r *refusalCount) look(about string, v resp.Value) {
 	if v.Kind == '+' && string(v.Text) == "QUEUED" {
 		r.queued = append(r.queued, about)
@@ -90,7 +90,7 @@ type target struct {
 	waiting  chan pending
 	ended    chan struct{}
 	sent     int64
-	heard    atomic.Int64 // replies
+	heard    atomic.Int64 // replies received
 
 	refusalCount
 
@@ -123,7 +123,7 @@ func checkEmpty(l *link, overwrite bool) error {
 	if err != nil || overwrite {
 		return err
 	}
-	if info, _ := l.info("keyspace"); size != "0" || info.keys() > info.part("db0", "keys") { // INFO, if it is allowed, has the other databases
+	if info, _ := l.info("keyspace"); size != "0" || info.keys() > info.part("db0", "keys") { // INFO, if permitted, covers the other databases
 		return ErrNotEmpty
 	}
 	return nil

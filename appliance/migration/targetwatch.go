@@ -14,8 +14,8 @@ type targetWatch struct {
 	servers   []Endpoint
 	before    []infoFields // nil for a server that refuses INFO
 	checkedAt time.Time
-	flushes   int64 // how many flushes and swaps of the source the import has passed on
-	keys      int64 // the target's number at the end, if INFO does not cover all of them; otherwise -1
+	flushes   int64 // the source's flushes and swaps that the import has forwarded
+	keys      int64 // the target's key count at the end, if INFO does not cover all keys; otherwise -1
 
 	nodesBefore  map[string]int64 // see evictionsByNode
 	hasEveryNode bool             // the same nodes have reported their evictions at the start and at the end
@@ -48,7 +48,8 @@ func (w *targetWatch) countOtherNodes(p *Progress) {
 	}
 }
 
-// mayMissEvictions reports whether only the target's keys can show that it has evicted none. Call it after finish.
+// mayMissEvictions reports whether the target's eviction counters are incomplete, so that only its keys can show
+// whether it has evicted any. Call it after finish.
 func (w *targetWatch) mayMissEvictions() bool { return w.keys >= 0 && !w.hasEveryNode }
 
 // finish counts evictions, and returns an error if a server has lost its data. databases are those that the import has used.
@@ -124,7 +125,7 @@ func (e *Endpoint) mayHaveOtherOwners(info infoFields) bool {
 	return err != nil
 }
 
-// countKeys returns the number of keys in some databases, among them the first.
+// countKeys returns the total number of keys in the given databases, which must include database 0.
 func (e *Endpoint) countKeys(databases map[int]bool) (keys int64, err error) {
 	l, err := e.dial()
 	if err != nil {

@@ -34,7 +34,8 @@ func TestPointSelectAllocatesNothing(t *testing.T) {
 	}
 	conn.SetDeadline(time.Now().Add(5 * time.Minute))
 	reply := make([]byte, 4096)
-	// asker returns a function that sends a command and reads its reply, which is short enough to come in one piece.
+	// asker returns a function that sends a command and reads its reply. The reply must be short enough to arrive in
+	// one read.
 	asker := func(command, want string) func() {
 		packet, wanted := append([]byte{byte(len(command)), 0, 0, 0}, command...), []byte(want)
 		return func() {
@@ -50,7 +51,8 @@ func TestPointSelectAllocatesNothing(t *testing.T) {
 	}
 	const executeWith7 = "\x17\x01\x00\x00\x00\x00\x01\x00\x00\x00\x00\x01\x03\x00\x07\x00\x00\x00"
 	for name, command := range map[string]string{"as text": "\x03SELECT c FROM t WHERE id = 7", "prepared": executeWith7} {
-		// A pause of the client hands the connection back to the poller, which allocates. One undisturbed run is enough.
+		// If the client pauses, the connection goes back to the poller, which allocates. So one run without allocations
+		// is enough.
 		ask, least := asker(command, "seven"), 1.0
 		for attempt := 0; attempt < 500 && least > 0; attempt++ {
 			least = testing.AllocsPerRun(1, func() {

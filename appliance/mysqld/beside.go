@@ -39,6 +39,6 @@ func ReadBeside(m *config.MySQL) (*Config, error) {
 	}
 	c.Addresses, c.Socket, c.socketOptional = m.Addresses, cmp.Or(m.Socket, c.given["socket"].Value), m.Socket == ""
 	c.ReadAddresses = m.ReadAddresses
-	_, err := (&Config{Variables: c.Variables, given: c.given}).loadTLS() // on a copy, since Open gives the warnings
+	_, err := (&Config{Variables: c.Variables, given: c.given}).loadTLS() // use a copy, because Open logs the warnings
 	return c, err
 }

@@ -20,7 +20,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
-// binaryLogConfig holds the options of the binary log that are no variables.
+// binaryLogConfig holds the binary log options that are not system variables.
 type binaryLogConfig struct {
 	enabled       bool
 	name          string // as log-bin gives it; "": the default
@@ -47,7 +47,7 @@ func (c *Config) setLogBin(value string) error {
 }
 
 func (c *Config) setRowEventBytes(value string) error {
-	text, err := variables.Normalize("innodb_log_file_size", value) // any integer variable reads a size
+	text, err := variables.Normalize("innodb_log_file_size", value) // any integer variable can be used to parse a size
 	if err != nil {
 		return fmt.Errorf("%q is not a number", value)
 	}
@@ -56,7 +56,7 @@ func (c *Config) setRowEventBytes(value string) error {
 	return nil
 }
 
-// loadPlugins handles plugin-load: a list of libraries, each perhaps after "name=".
+// loadPlugins handles plugin-load, which is a list of libraries, each with an optional prefix "name=".
 func (c *Config) loadPlugins(list string) error {
 	c.binlog.plugins = nil
 	for item := range strings.FieldsFuncSeq(list, func(r rune) bool { return r == ';' || r == ':' }) {
@@ -73,8 +73,8 @@ func (c *Config) loadPlugins(list string) error {
 	return nil
 }
 
-// logPath returns a log's path as MySQL writes it into the index: without an extension, and from the data directory
-// unless it is absolute.
+// logPath returns a log's path as MySQL writes it into the index: without an extension, and relative to the data
+// directory unless it is absolute.
 func logPath(name string) string {
 	name = strings.TrimSuffix(filepath.ToSlash(name), path.Ext(name))
 	if !strings.Contains(name, "/") {
@@ -83,7 +83,8 @@ func logPath(name string) string {
 	return name
 }
 
-// binaryLogFiles names the log's files. By default they are called after the PID file, or else after the host.
+// binaryLogFiles returns the names of the log's files. By default they are named after the PID file, or else after the
+// host.
 func (c *Config) binaryLogFiles() logfiles.Options {
 	host, _ := os.Hostname()
 	base := logPath(c.binlog.name)
@@ -125,7 +126,7 @@ func (m *Server) openBinaryLog(c *Config, log *slog.Logger) (err error) {
 		Files: files, Filter: filter, RowEventBytes: cmp.Or(c.binlog.rowEventBytes, rowEventBytesDefault), ShowPasswords: c.isSet("show_slave_auth_info"),
 		Archived: c.binlog.archived, Warn: func(text string) { log.Warn("[mysql] " + text) },
 	}
-	if c.InitFile == "" { // which expects empty tables, on slaves too
+	if c.InitFile == "" { // an init file expects empty tables, on slaves too
 		options.MemoryImages = c.MemoryImages
 	}
 	m.stopReserve, err = withReserve(files, func() error { return tables.OpenBinaryLog(options) })
@@ -146,7 +147,8 @@ func lowerAll(names []string) []string {
 	return names
 }
 
-// servedDefaults apply to the binary log of mysql.binary_log. Unlike MySQL's, they lose nothing and do not fill the disk.
+// servedDefaults are the defaults for mysql.binary_log. Unlike MySQL's defaults, they lose no commits and do not fill
+// the disk.
 var servedDefaults = [][2]string{{"server_id", "1"}, {"binlog_format", "ROW"}, {"sync_binlog", "1"}, {"expire_logs_days", "10"}, {"log_slave_updates", "1"}}
 
 // applyReplicationSettings applies the settings of `panda serve` on top of its my.cnf.

@@ -21,8 +21,8 @@ const (
 	slaveUntil   = "slave's UNTIL"
 )
 
-// RuntimeChanges returns the global variables of the node's own server that clients have set, as encoded assignments.
-// A cluster stores its own. s may be nil.
+// RuntimeChanges returns the global variables that clients have set on the node's own server, as encoded assignments. A
+// cluster stores its variables itself. s may be nil.
 func (s *Service) RuntimeChanges() map[string]string {
 	if s == nil {
 		return nil
@@ -49,8 +49,8 @@ func (s *Service) RuntimeChanges() map[string]string {
 	return changes
 }
 
-// carryVariables applies the RuntimeChanges of the previous process, and notes each later SET GLOBAL. It runs after the
-// init file, which clients have overridden.
+// carryVariables applies the RuntimeChanges of the previous process, and records each later SET GLOBAL. It runs after
+// the init file, because the clients' changes override that file.
 func (m *Server) carryVariables(changes map[string]string) {
 	m.assignCarried(changes, variables.Exists)
 	others := m.engine.OnSetGlobal
@@ -86,8 +86,8 @@ func (m *Server) assignCarried(changes map[string]string, wanted func(name strin
 	}
 }
 
-// UpgradeLosses names what an upgrade would lose. carried says that the next process takes RuntimeChanges and
-// TableState, which a cluster's replicas lack. s may be nil.
+// UpgradeLosses lists what an upgrade would lose. `carried` means that the next process accepts RuntimeChanges and
+// TableState, neither of which covers a cluster's replicas. s may be nil.
 func (s *Service) UpgradeLosses(carried bool) (losses []string) {
 	if s == nil {
 		return nil
@@ -124,8 +124,8 @@ func (s *Service) HoldSlave(patience time.Duration) (release func()) {
 	return release
 }
 
-// EachSettableVariable calls f with the value that the options give each global variable that clients can set, and with
-// whether they name it or make it differ from its default.
+// EachSettableVariable calls f for each global variable that clients can set, with the value that the options give it.
+// isConfigured means that the options name the variable or change it from its default.
 func (c *Config) EachSettableVariable(f func(name, value string, isConfigured bool)) error {
 	g, defaults := variables.NewGlobal(nil), map[string]string{}
 	g.NewSession(0).Each(ast.ScopeGlobal, func(name, value string) { defaults[name] = value })
@@ -150,8 +150,8 @@ func (c *Config) OptionFiles() (files []string) {
 	return files
 }
 
-// TableState returns a function that adds to c what the tables of the node's own server have only in memory. Call that
-// once the server is closed. s may be nil.
+// TableState returns a function that adds the in-memory table state of the node's own server to c. Call the function
+// after the server is closed. s may be nil.
 func (s *Service) TableState() func(c *config.Carried) {
 	if s != nil {
 		s.mu.RLock()

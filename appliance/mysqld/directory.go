@@ -16,9 +16,9 @@ import (
 	"github.com/pandabeardb/panda/internal/textfile"
 )
 
-// checkInnoDBPaths refuses options that put InnoDB's files where the server would not find them: it would make new,
-// empty ones in the data directory. A file that names InnoDB's folder and no data directory, as XAMPP's does, means
-// that folder.
+// checkInnoDBPaths refuses options that put InnoDB's files where the server would not find them, because it would
+// create new, empty files in the data directory. If an option file names InnoDB's folder but no data directory, as
+// XAMPP's does, that folder becomes the data directory.
 func (c *Config) checkInnoDBPaths() error {
 	home, homeGiven := c.text("innodb_data_home_dir")
 	if c.DataDir == "" && filepath.IsAbs(home) {
@@ -72,7 +72,7 @@ func (c *Config) dataFiles() (files []dataFile) {
 		}
 		name, rest, _ := strings.Cut(spec, ":")
 		size, _, _ := strings.Cut(rest, ":")
-		size, _ = variables.Normalize("innodb_log_file_size", size) // any integer variable reads a size
+		size, _ = variables.Normalize("innodb_log_file_size", size) // any integer variable can be used to parse a size
 		bytes, _ := strconv.ParseInt(size, 10, 64)
 		files = append(files, dataFile{name, bytes, strings.Contains(rest, ":max:")})
 	}
@@ -107,7 +107,7 @@ func (c *Config) warnOfRemovedLog() {
 	}
 }
 
-// describeDirectory makes the variables show the files that are there, and warns where the options say otherwise.
+// describeDirectory sets the variables to match the existing files, and warns about options that disagree with them.
 func (c *Config) describeDirectory(dir *datadir.Dir, g *variables.Global) error {
 	var logFiles, logBytes int64
 	for ; ; logFiles++ {
@@ -135,7 +135,7 @@ func (c *Config) describeDirectory(dir *datadir.Dir, g *variables.Global) error 
 	return err
 }
 
-// warnOfUpperCase names the first table that lower_case_table_names=1 puts out of reach.
+// warnOfUpperCase warns about the first table that lower_case_table_names=1 makes inaccessible.
 func (c *Config) warnOfUpperCase(dir *datadir.Dir) {
 	tables, _ := dir.Tables("")
 	for _, t := range tables {
@@ -149,7 +149,7 @@ func (c *Config) warnOfUpperCase(dir *datadir.Dir) {
 // fulltextSettings reads the ft_* variables and the file of stop words.
 func (c *Config) fulltextSettings(g *variables.Global) *fulltext.Settings {
 	s := (*fulltext.Settings)(nil).OrDefault()
-	longest := uint64(s.MaxLength) // what MyISAM's keys hold
+	longest := uint64(s.MaxLength) // the limit of MyISAM's keys
 	s.MinLength = int(min(max(g.Number("ft_min_word_len"), 1), longest))
 	s.MaxLength = int(min(max(g.Number("ft_max_word_len"), 10), longest))
 	s.ExpansionRows = int(min(g.Number("ft_query_expansion_limit"), 1000))

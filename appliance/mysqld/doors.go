@@ -2,8 +2,8 @@ package mysqld
 
 import "github.com/pandabeardb/panda/disk/sql/errno"
 
-// Logins reports whether some account needs a login, and whether one that needs none can administer the server. Only a
-// node with its own tables, or a replica of the home shard, knows. It does not block.
+// Logins reports whether any account requires a login, and whether a client can administer the server without one. The
+// result `known` is false unless the node has its own tables or a replica of the home shard. Logins does not block.
 func (s *Service) Logins() (login, open, known bool) {
 	e := s.accounts.Load()
 	if e == nil {
@@ -16,7 +16,8 @@ func (s *Service) Logins() (login, open, known bool) {
 // Logins is Service.Logins for a server without a node.
 func (m *Server) Logins() (login, open bool) { return m.engine.Logins("") }
 
-// OpenAccounts returns the accounts that admit a client without a password. all is set if no account is checked.
+// OpenAccounts returns the accounts that admit a client without a password. The result `all` is true if the server
+// checks no logins at all.
 func (s *Service) OpenAccounts() (names []string, all bool) {
 	if e := s.accounts.Load(); e != nil {
 		names = s.config.root.unprotected(e)

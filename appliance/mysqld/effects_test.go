@@ -16,7 +16,7 @@ import (
 	driver "github.com/go-sql-driver/mysql"
 )
 
-// template is a data directory that tests copy, since making one takes long.
+// template is a data directory that tests copy, because creating one is slow.
 var template struct {
 	once sync.Once
 	path string
@@ -46,7 +46,7 @@ func newDirectory(t *testing.T) string {
 	return dir
 }
 
-// A testServer has one connection for each name. A name is a user, and may go on with # and anything.
+// A testServer has one connection for each name. A name is a user name, optionally followed by # and any suffix.
 type testServer struct {
 	t      *testing.T
 	config *Config
@@ -74,7 +74,7 @@ func start(t *testing.T, options ...string) *testServer {
 
 func startWith(t *testing.T, args ...string) *testServer {
 	t.Helper()
-	folder, err := os.MkdirTemp("", "s") // a test's own folder may be too long for a socket
+	folder, err := os.MkdirTemp("", "s") // the path of the test's own folder may be too long for a socket
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -101,7 +101,7 @@ func (s *testServer) close() {
 	s.server = nil
 }
 
-// ask returns the values of all results with blanks between them, or E and the number of the error.
+// ask returns the values of all results, separated by blanks, or E followed by the error number.
 func (s *testServer) ask(name, statements string) string {
 	s.t.Helper()
 	if s.pools[name] == nil {
@@ -199,7 +199,7 @@ func TestConnectionLimits(t *testing.T) {
 }
 
 func TestMaxConnectErrors(t *testing.T) {
-	const ip = "192.0.2.7" // only a key of the counts: nothing connects to it
+	const ip = "192.0.2.7" // used only as a key for the counts; nothing connects to this address
 	s := start(t)
 	s.expect("root", "CREATE USER far@'%'", "")
 	e := s.server.engine

@@ -34,7 +34,7 @@ type Engine struct {
 
 func newEngine(c *Config, tables *sql.Server, log *slog.Logger, stop func()) *Engine {
 	e := &Engine{Server: tables, stop: stop, log: log, common: c.common, ignoresHandshake: c.isUnset("character_set_client_handshake")}
-	if c.MayStop != nil { // a new file can change the node's configuration or its keys
+	if c.MayStop != nil { // writing a file could change the node's configuration or its keys
 		tables.MayWriteAnywhere = func() error { return Refusal(c.MayStop()) }
 	}
 	if e.common == nil {
@@ -55,7 +55,7 @@ func (e *Engine) Greet(host, ip string, open int) (mysql.Greeting, error) {
 	for most := e.most.Load(); uint64(open) > most && !e.most.CompareAndSwap(most, uint64(open)); {
 		most = e.most.Load()
 	}
-	if uint64(open) > v.Number("max_connections")+1 { // one more, for an administrator
+	if uint64(open) > v.Number("max_connections")+1 { // allow one extra connection for an administrator
 		return mysql.Greeting{}, errno.New(errno.ConCountError)
 	}
 	return mysql.Greeting{

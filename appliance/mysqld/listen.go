@@ -18,7 +18,7 @@ type ports struct {
 	server *mysql.Server
 	addrs  []net.Addr
 	names  []socketName // of addrs, as configured
-	socket string       // to remove at the end; "": none
+	socket string       // the socket file to remove on close; "": none
 }
 
 type socketName struct{ network, address string }
@@ -88,11 +88,12 @@ func (c *Config) bindOrInherit(network, address string) (net.Listener, error) {
 	if err := os.Chmod(address, 0o777); err != nil {
 		return nil, errors.Join(err, l.Close())
 	}
-	l.SetUnlinkOnClose(false) // Close decides
+	l.SetUnlinkOnClose(false) // Close decides whether to remove the socket file
 	return l, nil
 }
 
-// WithoutLocalhost replaces that name in a TCP address, since a minimal system has no file that defines it.
+// WithoutLocalhost replaces "localhost" in a TCP address with the loopback address, because a minimal system has no
+// hosts file.
 func WithoutLocalhost(address string) string {
 	if port, ok := strings.CutPrefix(address, "localhost:"); ok {
 		return "127.0.0.1:" + port
@@ -141,7 +142,7 @@ func (s sockets) add(network, address string, file *os.File) {
 	s[name] = append(s[name], file)
 }
 
-// duplicate adds copies of the listening sockets to kept. p may be nil.
+// duplicate adds copies of the listening sockets to `kept`. p may be nil.
 func (p *ports) duplicate(kept sockets) error {
 	if p == nil {
 		return nil
@@ -161,7 +162,8 @@ func (p *ports) duplicate(kept sockets) error {
 	return nil
 }
 
-// before returns a Config.Inherited that offers these sockets before those of another, which may be nil.
+// before returns a function for Config.Inherited that tries these sockets first, and then calls the function `other`,
+// which may be nil.
 func (s sockets) before(other func(network, address string) (*os.File, bool)) func(string, string) (*os.File, bool) {
 	return func(network, address string) (*os.File, bool) {
 		name := socketName{network, address}

@@ -20,7 +20,7 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql"
 )
 
-// openLogs opens the general and the slow query log, and makes them follow their variables.
+// openLogs opens the general and the slow query log, and reconfigures them whenever their system variables change.
 func (e *Engine) openLogs(dir string) error {
 	v := e.Variables()
 	if err := e.nameLogs(dir); err != nil {
@@ -58,7 +58,7 @@ func (e *Engine) openLogs(dir string) error {
 	e.OnSetGlobal = func(name string) {
 		switch name {
 		case "general_log", "general_log_file", "slow_query_log", "slow_query_log_file", "log_output":
-			e.nameLogs(dir) // that of DEFAULT
+			e.nameLogs(dir) // SET ... = DEFAULT restores the default name
 			use()
 		}
 	}
@@ -103,7 +103,7 @@ func (s *session) log(command, text string) {
 	}
 }
 
-// charset is that of the client's statements.
+// charset returns the character set of the client's statements.
 func (s *session) charset() string {
 	info, _ := collation.Lookup(s.Variables().Client)
 	return info.Charset

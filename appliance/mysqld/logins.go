@@ -14,8 +14,8 @@ import (
 // countedHostsMax bounds the addresses whose failed handshakes are remembered.
 const countedHostsMax = 1 << 16
 
-// hostErrors counts the handshakes that each address has broken off since its last login (max_connect_errors).
-// A nil *hostErrors counts nothing: as in MySQL, the counts need the host cache.
+// hostErrors counts each address's aborted handshakes since its last login (max_connect_errors). A nil *hostErrors
+// counts nothing; as in MySQL, counting is off without the host cache.
 type hostErrors struct {
 	mu     sync.Mutex
 	counts map[string]uint64
@@ -61,11 +61,11 @@ func (h *hostErrors) flush() {
 	}
 }
 
-// limitsHostErrors says whether max_connect_errors counts. It does only once it has been set: MySQL's default
-// of 10 would lock out every load balancer that checks the port without a login.
+// limitsHostErrors reports whether max_connect_errors is enforced, which requires that it was set explicitly. MySQL's
+// default of 10 would lock out every load balancer that checks the port without a login.
 func (e *Engine) limitsHostErrors() bool { return e.Variables().IsSet("max_connect_errors") }
 
-// refuseBlocked refuses a host that has broken off too many handshakes.
+// refuseBlocked refuses a host that has aborted too many handshakes.
 func (e *Engine) refuseBlocked(host, ip string) error {
 	if e.hostErrors.count(ip) > e.Variables().Number("max_connect_errors") {
 		return errno.New(errno.HostIsBlocked, host)
@@ -96,7 +96,7 @@ func (e *Engine) Aborted(host, ip string, why error) {
 func (e *Engine) LoggedIn(opened mysql.Session) error {
 	s := opened.(*session)
 	e.hostErrors.forget(s.client.IP)
-	if uint64(e.open.Load()) > e.Variables().Number("max_connections") && !s.HasSuper() { // the last one is an administrator's
+	if uint64(e.open.Load()) > e.Variables().Number("max_connections") && !s.HasSuper() { // the last connection is reserved for an administrator
 		return errno.New(errno.ConCountError)
 	}
 	if err := s.RunInitConnect(); err != nil {

@@ -15,22 +15,24 @@ import (
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
-// tailBytesMax is about the most that one call of LogTail.Read passes on, so that an archive stores its progress often.
+// tailBytesMax roughly limits the data that one call of LogTail.Read delivers, so that an archive stores its progress
+// often.
 const tailBytesMax = 16 << 20
 
-// unloggedPause is how long after a change with sql_log_bin = 0 no further one is expected.
+// unloggedPause is how long further unlogged changes are expected after a change with sql_log_bin = 0.
 const unloggedPause = 2 * time.Second
 
-// ErrLogGap means that a binary log does not continue a copy of it, and never will.
+// ErrLogGap means that a copy of a binary log can never be continued from the server's log.
 var ErrLogGap = errors.New("the binary log does not continue the archive")
 
 // A LogCursor says how much of a binary log was copied, and identifies that log.
 type LogCursor struct {
 	Next Position `json:"next"` // zero: the log's very beginning
-	// Mark is MarkOfLog at Marked, or empty.
+	// Mark is the result of MarkOfLog at the position Marked, or empty.
 	Marked Position `json:"marked"`
 	Mark   string   `json:"mark"`
-	// Inexact says that the server has noted, before Next, that its log does not suffice for an exact restore.
+	// Inexact means that the log, before position Next, has a note from the server that an exact restore is not
+	// possible.
 	Inexact bool `json:"inexact,omitempty"`
 }
 
@@ -42,8 +44,8 @@ type LogTail struct {
 	hold     *logfiles.Reader
 }
 
-// TailLog returns a LogTail of the node's own server, or of its replica of a shard. settings is the digest of those of the
-// backup that the log continues.
+// TailLog returns a LogTail for the node's own server, or for its replica of a shard. `settings` is the digest of the
+// settings in the backup that the log continues.
 func (s *Service) TailLog(shard int, settings string) (*LogTail, error) {
 	m := s.server(shard)
 	switch {
@@ -55,8 +57,9 @@ func (s *Service) TailLog(shard int, settings string) (*LogTail, error) {
 	return &LogTail{server: m, settings: settings}, nil
 }
 
-// Read passes the events from a cursor on to write, with the name of their file. A file's first piece is its magic number.
-// complete says that they include every commit that was acknowledged before the call.
+// Read passes the events after a cursor to the callback `write`, with the name of their file. A file's first piece is
+// its magic number. The result `complete` means that the events include every commit that was acknowledged before the
+// call.
 func (t *LogTail) Read(ctx context.Context, from LogCursor, write func(file string, data []byte) error) (next LogCursor, complete bool, err error) {
 	m := t.server
 	if m.closed.Load() {
@@ -109,9 +112,9 @@ func (m *Server) catchUp(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// open checks a cursor, moves the hold to it, and returns a Reader there.
+// open validates a cursor, moves the purge hold to it, and returns a Reader at that position.
 func (t *LogTail) open(files *logfiles.Set, from LogCursor) (*logfiles.Reader, error) {
-	if t.hold != nil && errors.Is(t.hold.MoveTo(logfiles.FirstOffset), logfiles.ErrReset) { // a mark misses that if the log was empty
+	if t.hold != nil && errors.Is(t.hold.MoveTo(logfiles.FirstOffset), logfiles.ErrReset) { // the mark cannot detect a reset if the log was empty
 		return nil, fmt.Errorf("%w: RESET MASTER has removed it", ErrLogGap)
 	}
 	offset := max(from.Next.Offset, logfiles.FirstOffset)
@@ -132,13 +135,14 @@ func (t *LogTail) open(files *logfiles.Set, from LogCursor) (*logfiles.Reader, e
 		if _, unreadable := errors.AsType[*fs.PathError](err); unreadable && !errors.Is(err, fs.ErrNotExist) {
 			return nil, err
 		} else if mark != from.Mark {
-			return nil, fmt.Errorf("%w: it has other events before %s, as after RESET MASTER or a restore", ErrLogGap, from.Marked)
+			return nil, fmt.Errorf("%w: the events before %s have changed, for example because of RESET MASTER or a restore", ErrLogGap, from.Marked)
 		}
 	}
 	return files.NewReader(name, offset)
 }
 
-// copyEvents reads up to end, or about tailBytesMax. It returns LogCursor.Inexact.
+// copyEvents reads events until it reaches the position `end` or has read about tailBytesMax. It returns the value for
+// LogCursor.Inexact.
 func copyEvents(r *logfiles.Reader, from LogCursor, end Position, write func(string, []byte) error) (inexact bool, _ error) {
 	inexact = from.Inexact
 	atStart, ended := from.Next.Offset == 0, false // of a file
@@ -181,7 +185,7 @@ func copyEvents(r *logfiles.Reader, from LogCursor, end Position, write func(str
 	return inexact, nil
 }
 
-// lacksChanges reports whether an event says that the tables were changed in a way that the log does not have.
+// lacksChanges reports whether an event indicates that the log is missing changes to the tables.
 func lacksChanges(h binlog.Header, event []byte) bool {
 	if h.Type != binlog.FormatEvent {
 		return h.Type == binlog.IncidentEvent

@@ -22,7 +22,7 @@ import (
 )
 
 const (
-	// masterLoginLimit bounds the connection and the login, which slave_net_timeout would let take an hour.
+	// masterLoginLimit is the timeout for connecting and logging in. slave_net_timeout alone would allow an hour.
 	masterLoginLimit = 30 * time.Second
 	latin1           = 8
 )
@@ -56,8 +56,8 @@ func (d masterDialer) dial(ctx context.Context, m slave.Master) (slave.Conn, err
 	return c, nil
 }
 
-// tlsConfig returns the settings of MASTER_SSL_*. As in MySQL, a CA makes the slave verify the master's certificate, and
-// MASTER_SSL_VERIFY_SERVER_CERT its name too.
+// tlsConfig builds the TLS configuration from MASTER_SSL_*. As in MySQL, the slave verifies the master's certificate if
+// a CA is given. With MASTER_SSL_VERIFY_SERVER_CERT it also verifies the master's name.
 func (d masterDialer) tlsConfig(m slave.Master) (*tls.Config, error) {
 	resolve := func(name string) string {
 		if filepath.IsAbs(name) {
@@ -66,7 +66,7 @@ func (d masterDialer) tlsConfig(m slave.Master) (*tls.Config, error) {
 		return filepath.Join(d.dataDir, name)
 	}
 	settings := &tls.Config{ServerName: m.Host, MinVersion: tls.VersionTLS10, InsecureSkipVerify: true, CipherSuites: ciphers.ParseCipherList(m.Cipher)}
-	if m.Cipher == "" { // 5.5 has only RSA key exchange in common with us
+	if m.Cipher == "" { // RSA is the only key exchange that both 5.5 and Go support
 		for _, suite := range append(tls.CipherSuites(), tls.InsecureCipherSuites()...) {
 			if !suite.Insecure || suite.ID == tls.TLS_RSA_WITH_AES_256_CBC_SHA || suite.ID == tls.TLS_RSA_WITH_AES_128_CBC_SHA {
 				settings.CipherSuites = append(settings.CipherSuites, suite.ID)
@@ -157,7 +157,7 @@ func (c *masterConn) Close() error {
 	return c.socket.Close()
 }
 
-// serverError gives the errors that have a number in MySQL their usual type.
+// serverError converts errors that have a MySQL error number to the usual error type.
 func serverError(err error) error {
 	if err == nil {
 		return nil

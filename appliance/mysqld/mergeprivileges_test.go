@@ -2,7 +2,8 @@ package mysqld
 
 import "testing"
 
-// A MERGE table reads and changes its members, so each way to name them needs privileges on them.
+// A MERGE table reads and changes its member tables, so every statement that names the members requires privileges on
+// them.
 func TestMergeMembersNeedPrivileges(t *testing.T) {
 	s := start(t)
 	s.expect("root", "CREATE DATABASE own; CREATE TABLE d.secret (n INT) ENGINE=MyISAM; CREATE TABLE d.whole (n INT) ENGINE=MERGE UNION=(d.secret); "+

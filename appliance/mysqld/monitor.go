@@ -41,7 +41,7 @@ func (f Fields) Number(name string) uint64 {
 	return n
 }
 
-// State is what a monitoring client would read of the server, and what only the server knows.
+// State holds the figures that a monitoring client could read, and some that only the server knows.
 type State struct {
 	Status     Fields   // SHOW GLOBAL STATUS
 	Slave      Fields   // SHOW SLAVE STATUS; nil: it has no master
@@ -53,10 +53,10 @@ type State struct {
 	Engine         disk.EngineStats
 	Statements     fingerprint.Totals
 
-	DiskFree, DiskTotal int64 // in bytes, of the data directory or of the binary log, whichever is shorter of space; 0 if unknown
+	DiskFree, DiskTotal int64 // in bytes, for the disk of the data directory or of the binary log, whichever has less space; 0 if unknown
 }
 
-// diskFullBytes is less than InnoDB's files grow by at a time.
+// diskFullBytes is smaller than the increment by which InnoDB's files grow.
 const diskFullBytes = 8 << 20
 
 // DiskFull reports whether writes that need more space fail.
@@ -163,7 +163,8 @@ func (m *Server) LockWaits() (rows, tables []disk.LockWait) {
 // Addrs returns the addresses of the listeners.
 func (m *Server) Addrs() []net.Addr { return m.addrs }
 
-// show returns the rows of a statement. A failure, such as a binary log that was just closed, gives none.
+// show returns the rows of a statement. It returns no rows if the statement fails, for example because the binary log
+// was just closed.
 func (m *monitor) show(statement string) []Fields {
 	var out fieldRows
 	if m.session.Show(statement, &out) != nil {
@@ -197,17 +198,18 @@ func (o *fieldRows) Row(row []values.Value) error {
 	return nil
 }
 
-// clockBase makes a reading of the monotonic clock alone possible, which costs half as much as time.Now.
+// clockBase lets time.Since read only the monotonic clock, which costs half as much as time.Now.
 var clockBase = time.Now()
 
-// exclusions are the connections that are to leave the statistics at their next statement.
+// exclusions are the connections that will be excluded from the statistics at their next statement.
 type exclusions struct {
-	count atomic.Int32 // spares all other statements the lookup
+	count atomic.Int32 // lets other statements skip the lookup
 	ids   sync.Map
 }
 
-// Exclude marks a connection as the console's, if it runs a text statement before done is called. Its statements stay out
-// of the statistics, and its EXPLAIN runs no stored function.
+// Exclude marks a connection as the console's. The mark takes effect if the connection runs a text statement before
+// `done` is called. The connection's statements are omitted from the statistics, and its EXPLAIN runs no stored
+// function.
 func (m *Server) Exclude(connection uint64) (done func()) { return m.engine.exclusions.add(connection) }
 
 // Exclude is Server.Exclude, for a proxy.
@@ -235,11 +237,12 @@ func (s *session) statement(text []byte) fingerprint.Statement {
 	return fingerprint.Statement{Schema: s.Schema(), Text: text, PlainBackslash: s.Flags()&results.StatusNoBackslashEscapes != 0}
 }
 
-// execution describes the statement that has just ended, and counts it if it was slow. began is a reading of clockBase.
+// execution describes the statement that has just ended, and counts it if it was slow. `began` is the statement's start
+// time, relative to clockBase.
 func (s *session) execution(began time.Duration, err error) fingerprint.Execution {
 	_, examined := s.LastStatement()
 	took := time.Since(clockBase) - began
-	if took >= s.Variables().LongQueryTime && !s.engine.logs.Slow() { // the slow log counts its own
+	if took >= s.Variables().LongQueryTime && !s.engine.logs.Slow() { // the slow log counts the statements that it logs
 		s.engine.Status().Add(variables.SlowQueries, 1)
 	}
 	return fingerprint.Execution{Took: took, RowsRead: uint64(examined), Failed: err != nil}

@@ -27,20 +27,20 @@ type Config struct {
 	Admin        string            // the address of the admin port of `panda mysqld`; "": none
 	OpenToAll    bool              // --skip-grant-tables
 	Carried      map[string]string // the RuntimeChanges of the previous process
-	MemoryImages map[string][]byte // from its Service.TableState; the start empties the map
-	Counters     map[string]uint64 // its AUTO_INCREMENT counters, likewise
+	MemoryImages map[string][]byte // from the previous process's Service.TableState; emptied at startup
+	Counters     map[string]uint64 // the previous process's AUTO_INCREMENT counters; emptied at startup
 	NoNetwork    bool
 	Resolves     bool // names of clients are looked up
 	CoreFile     bool
 	Monitored    bool // statements are counted by fingerprint, and Server.State may be called
 	root         rootGuard
-	MayStop      func() error        // is asked before a client shuts the server down; nil: its privilege is enough
+	MayStop      func() error        // called before a client shuts the server down; nil: the client's privilege is enough
 	Variables    []optionfile.Option // system variables, by their names
 	Warnings     []string
 	HelpWanted   bool
 	Verbose      bool // with HelpWanted: the options are checked, and VariableTable is printed
 	Version      bool
-	Defaults     []string // --print-defaults: all options as they are written, which do nothing else
+	Defaults     []string // for --print-defaults: all options as written; they are not applied
 
 	ReadAddresses []string // of a cluster's read-only port
 
@@ -101,8 +101,8 @@ func Read(args []string) (*Config, *config.Exit) {
 	return c, nil
 }
 
-// askedForText looks for --help and --version on the command line. They work whatever the option files hold, unless
-// --verbose asks for their values.
+// askedForText looks for --help and --version on the command line. These work even if the option files have errors,
+// unless --verbose requests the options' values.
 func (c *Config) askedForText(args []string) bool {
 	given, _, _ := optionfile.Read(append([]string{"--no-defaults"}, slices.DeleteFunc(slices.Clone(args), optionfile.ChoosesFiles)...), groups)
 	for _, o := range given {
@@ -251,13 +251,13 @@ func switchText(on bool) string {
 	return "0"
 }
 
-// isSet says whether a switch that is no variable was given and not turned off.
+// isSet reports whether a boolean option that is not a system variable was given and not turned off.
 func (c *Config) isSet(name string) bool {
 	o, ok := c.given[name]
 	return ok && !isOff(o.Value)
 }
 
-// isUnset says whether a switch that is no variable was turned off.
+// isUnset reports whether a boolean option that is not a system variable was turned off.
 func (c *Config) isUnset(name string) bool {
 	o, ok := c.given[name]
 	return ok && isOff(o.Value)
@@ -283,7 +283,7 @@ func (c *Config) text(name string) (value string, given bool) {
 	return "", false
 }
 
-// number is text for an integer variable; 0: it was not given.
+// number is like text, but for an integer variable. It returns 0 if the variable was not given.
 func (c *Config) number(name string) int64 {
 	text, _ := c.text(name)
 	n, _ := strconv.ParseInt(text, 10, 64)

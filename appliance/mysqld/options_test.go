@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
-// debian is what Debian's my.cnf for MySQL 5.5 says, in its own words.
+// debian has the same options as Debian's my.cnf for MySQL 5.5.
 const debian = `[mysqld]
 user		= mysql
 pid-file	= /var/run/mysqld/mysqld.pid
@@ -109,7 +109,7 @@ func TestDoors(t *testing.T) {
 	}
 }
 
-// TestLog: when logrotate has moved the log away, the next line begins a new one.
+// TestLog checks that the next line starts a new log file after logrotate has moved the old one away.
 func TestLog(t *testing.T) {
 	name := filepath.Join(t.TempDir(), "error.log")
 	l, err := OpenLog(name, "")

@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
-// Replay opens a data directory without listening anywhere, and lets apply feed it the events of a binary log.
+// Replay opens a data directory without listening on any port, and calls `apply` to replay binary log events into it.
 func Replay(dataDir string, o sql.ReplayOptions, apply func(*sql.Replayer) error) (err error) {
 	o.Settings.DefaultEngine = cmp.Or(o.Settings.DefaultEngine, "InnoDB")
 	options := []string{"--no-defaults", "--datadir=" + dataDir, "--skip-networking", "--max-allowed-packet=1G", "--innodb-flush-log-at-trx-commit=2"}

@@ -34,7 +34,7 @@ func (s *Service) ClusterOptions() ClusterOptions {
 	return o
 }
 
-// checkForCluster refuses the options that would let replicas differ, or that several of them cannot share.
+// checkForCluster refuses options that would let replicas diverge, or that the replicas on one node cannot share.
 func (c *Config) checkForCluster() (err error) {
 	refuse := func(name, why string) {
 		err = errors.Join(err, fmt.Errorf("%s: a node that serves a cluster's tables cannot have %s: %s", c.given[name].Where, dashed(name), why))
@@ -58,8 +58,8 @@ func (c *Config) checkForCluster() (err error) {
 	return err
 }
 
-// AssembleReplica builds the SQL server of a shard's replica, with the node's options. The caller owns the directory,
-// and closes the server after calling release.
+// AssembleReplica builds the SQL server of a shard's replica, with the node's options. The caller owns the directory.
+// It must call `release` before it closes the server.
 func (s *Service) AssembleReplica(shard int, dir *datadir.Dir, logDir string) (e *Engine, release func(), err error) {
 	c, others := s.config.clone(), s.others
 	c.common, c.DataDir, c.Warnings = s.common, dir.Path(), nil

@@ -10,7 +10,7 @@ import (
 
 func seconds(n uint64) time.Duration { return time.Duration(n) * time.Second }
 
-// hostOf returns the name by which accounts know this host, or the address of another host.
+// hostOf returns a client's host as accounts name it: a name for this host, or the address for another host.
 func hostOf(ip net.IP) string {
 	if ip.IsLoopback() {
 		return "localhost"
@@ -23,7 +23,7 @@ const (
 	resolvedHosts = 1024            // about the size of MySQL 5.5's host cache
 )
 
-// A resolver finds the names of clients, which accounts may have instead of addresses.
+// A resolver looks up the host names of clients, because accounts may specify names instead of addresses.
 type resolver struct {
 	mu     sync.Mutex // not held while a name is looked up
 	names  map[string]string

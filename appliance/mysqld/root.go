@@ -13,16 +13,16 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql"
 )
 
-// A rootGuard closes the root accounts that have no password. It acts at each login, so it also covers a cluster's
-// accounts, and those that were created or restored later.
+// A rootGuard protects the root accounts that have no password. It acts at each login, so it also covers a cluster's
+// accounts, and accounts that are created or restored later.
 type rootGuard struct {
 	bySocket bool   // only the system's root may use them
-	hash     string // of the password that they need; "": none
+	hash     string // hash of the password that they need; "": none
 
 	onOpenLogin func(from mysql.Socket) // may be nil
 }
 
-// Secure supplies what the node's settings ask for and my.cnf has not: a certificate, and a socket for root.
+// Secure adds a certificate and a socket for root, if the node's settings require them and my.cnf has none.
 func (c *Config) Secure(s *config.Secure) error {
 	if cert, _ := c.text("ssl_cert"); s.MySQLTLS && cert == "" {
 		if s.Certificate.ChainCert == "" {
@@ -37,7 +37,7 @@ func (c *Config) Secure(s *config.Secure) error {
 	return nil
 }
 
-// WatchOpenLogins has f called before a client gets any account that needs no credentials.
+// WatchOpenLogins registers f, which is called before a client logs in to an account that needs no credentials.
 func (c *Config) WatchOpenLogins(f func(from mysql.Socket)) { c.root.onOpenLogin = f }
 
 func (g *rootGuard) read(m *config.MySQL) error {
@@ -83,8 +83,8 @@ func (g rootGuard) unprotected(e *Engine) []string {
 	return slices.DeleteFunc(e.Unprotected(), func(account string) bool { return g.user() != "" && isRoot(account) })
 }
 
-// storePassword writes the password to the grant tables, so that backups and other servers of the directory have it.
-// Slaves keep their own.
+// storePassword writes the password to the grant tables, so that it applies to backups and to any other server that
+// opens the directory. The change is not replicated to slaves.
 func (g rootGuard) storePassword(e *Engine) error {
 	if g.hash == "" || !slices.ContainsFunc(e.Unprotected(), isRoot) {
 		return nil

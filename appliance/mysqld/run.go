@@ -39,7 +39,7 @@ func (m *Server) runEvents(log *slog.Logger) {
 	m.engine.RunEvents(func(text string) { log.Info("[mysql] " + text) })
 }
 
-// doors returns warnings about access without a password. beyond means that other hosts can reach the port.
+// doors returns warnings about access without a password. `beyond` means that other hosts can reach the port.
 func doors(all, beyond bool, unprotected []string) (warnings []string) {
 	if all {
 		warnings = append(warnings, "skip-grant-tables: any client that connects has all privileges, without a password")
@@ -53,8 +53,8 @@ func doors(all, beyond bool, unprotected []string) (warnings []string) {
 	return warnings
 }
 
-// Run serves until a signal or a client stops it. attach starts the components that use the open server, and returns a
-// function that stops them.
+// Run serves until a signal or a client stops it. The callback `attach` starts the components that use the open server,
+// and returns a function that stops them.
 func (c *Config) Run(log *slog.Logger, signals chan os.Signal, attach func(*Server) (detach func())) error {
 	s, err := open(c, nil, log, func() {
 		select {

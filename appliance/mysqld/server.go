@@ -30,15 +30,15 @@ type Server struct {
 	slave  *slave.Slave // nil if InnoDB cannot be written
 
 	logLock     io.Closer // see lockBinaryLog
-	stopReserve func()    // of dio.WithReserve; may be nil
+	stopReserve func()    // releases the disk reserve of dio.WithReserve; may be nil
 	monitor     monitor
 	changed     sync.Map      // the names of the variables that were set after the start
 	binlogBase  string        // the binary log's path without its number, if there is one
-	sharers     atomic.Uint64 // replicas that share the process's descriptors; 0: it is no replica
+	sharers     atomic.Uint64 // the number of replicas that share the process's descriptors; 0 if this is not a replica
 	closed      atomic.Bool
 }
 
-// Open opens the data directory, which is made if it is empty, and listens. stop is called
+// Open opens the data directory, initializing it if it is empty, and starts listening. The callback `stop` is called
 // when a client shuts the server down.
 func Open(c *Config, stop func()) (*Server, error) { return open(c, nil, slog.Default(), stop) }
 
@@ -114,8 +114,8 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	return m, err
 }
 
-// exitOnFailure returns what ends the process after a failed sync. Clients then lose their connections, which tells
-// them that the outcome is unknown; an error would make them repeat a commit that recovery may keep.
+// exitOnFailure returns a callback that exits the process after a failed sync. Clients then lose their connections, so
+// they know that the outcome is unknown. An error reply would make them retry a commit that recovery may keep.
 func exitOnFailure(log *slog.Logger) func(error) {
 	return func(err error) {
 		log.Error("[mysql] exiting, because the disk did not store a change; check the disk, and the next start recovers", "error", err)
@@ -174,7 +174,7 @@ func (m *Server) openAccounts() error {
 	return nil
 }
 
-// openLogs begins the query logs in a folder, and follows the variables that SET GLOBAL changes.
+// openLogs opens the query logs in a folder, and applies later changes that SET GLOBAL makes to their variables.
 func (m *Server) openLogs(dir string) error {
 	if err := m.engine.openLogs(dir); err != nil {
 		return err
@@ -188,7 +188,7 @@ func (m *Server) openLogs(dir string) error {
 	return nil
 }
 
-// protocol completes the settings of a listener with TLS and the lookup of host names.
+// protocol adds TLS and host name lookup to a listener's settings.
 func (c *Config) protocol(settings mysql.Config, names *resolver, encryption *tls.Config, log *slog.Logger) mysql.Config {
 	if settings.Host = hostOf; c.Resolves {
 		settings.Host = names.host

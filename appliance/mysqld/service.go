@@ -31,13 +31,13 @@ type Service struct {
 
 	accounts atomic.Pointer[Engine] // a server that has the accounts; nil: none has
 
-	switching sync.Mutex // held while what is served changes
+	switching sync.Mutex // held while switching between the node's own directory and the cluster
 
 	mu        sync.RWMutex // held for reading while one of the servers is used
 	own       *Server      // nil: the node's own directory is not served
-	ports     *ports       // of own, or of the cluster; nil: nothing is served yet
+	ports     *ports       // the listeners of the node's own server or of the cluster; nil if nothing is served yet
 	readPorts *ports
-	proxy     Proxy           // nil unless it gets the clients
+	proxy     Proxy           // nil unless clients go to the proxy
 	replicas  map[int]*Server // by shard; they have no ports
 }
 
@@ -70,7 +70,8 @@ func newCommon(c *Config) *common {
 	return shared
 }
 
-// NewService returns a Service that serves nothing yet. stop is called when a client shuts the server down.
+// NewService returns a Service that serves nothing yet. The callback `stop` is called when a client shuts the server
+// down.
 func NewService(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) *Service {
 	return &Service{
 		config: c, others: others, log: log, stop: stop, common: newCommon(c), replicas: map[int]*Server{},
@@ -104,7 +105,7 @@ func (s *Service) ServeOwn() error {
 	return nil
 }
 
-// ServeProxy closes what was served, and passes new clients to a proxy.
+// ServeProxy closes the current server or proxy, and passes new clients to the given proxy.
 func (s *Service) ServeProxy(proxy Proxy) error {
 	s.switching.Lock()
 	defer s.switching.Unlock()
@@ -145,8 +146,8 @@ func (s *Service) ServeProxy(proxy Proxy) error {
 	return nil
 }
 
-// keepSockets duplicates the listening sockets, and binds the read port if it is new, so that a port that is taken
-// ends nothing.
+// keepSockets duplicates the listening sockets, and binds the read port if it is new. It runs before anything is
+// closed, so that a port conflict does not interrupt the service.
 func (s *Service) keepSockets(read *Config) (sockets, error) {
 	s.mu.RLock()
 	defer s.mu.RUnlock()
@@ -166,7 +167,7 @@ func (s *Service) keepSockets(read *Config) (sockets, error) {
 	return kept, err
 }
 
-// Refuse closes what was served, and turns new clients away.
+// Refuse closes the current server or proxy, and rejects new clients.
 func (s *Service) Refuse(reason string) error { return s.ServeProxy(refusal(reason)) }
 
 // A refusal is a Proxy and an engine that greets every client with an error.
@@ -212,7 +213,7 @@ func (s *Service) Close() error {
 	return s.closePorts(false)
 }
 
-// Drain prepares Close in an upgrade. New connections wait for the next process, running statements may finish
+// Drain is called before Close in an upgrade. New connections wait for the next process, running statements may finish
 // until ctx ends, and the Unix socket keeps its name.
 func (s *Service) Drain(ctx context.Context) {
 	if s == nil {

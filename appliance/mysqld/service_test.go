@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/config"
 )
 
-// Some changes follow each other at once, before the listeners of the first have been polled.
+// Some changes follow each other immediately, before the listeners of the first change have been polled.
 func TestServiceKeepsItsSocketsWhenItChanges(t *testing.T) {
 	dir := t.TempDir()
 	c, err := ReadBeside(&config.MySQL{DataDir: dir, Addresses: []string{"127.0.0.1:0"}, ReadAddresses: []string{"127.0.0.1:0"}, Socket: filepath.Join(dir, "s")})
@@ -32,7 +32,7 @@ func TestServiceKeepsItsSocketsWhenItChanges(t *testing.T) {
 			addrs = append(s.Addrs(), s.readPorts.addrs...)
 		}
 		if i%10 == 0 {
-			runtime.GC() // a finalizer must not be what closes a listener's descriptor
+			runtime.GC() // a finalizer must not close a listener's descriptor
 		}
 		for j := 0; i%10 == 0 && j < 3; j++ {
 			conn, err := net.Dial(addrs[j].Network(), addrs[j].String())

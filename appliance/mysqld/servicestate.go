@@ -24,8 +24,8 @@ func (s *Service) eachServer(f func(shard int, m *Server)) {
 	}
 }
 
-// State reads the state of the node's own server, or the sum over its replicas with the home shard's replication.
-// Config.Monitored must be set.
+// State returns the state of the node's own server, or the sum over its replicas. In the latter case, the replication
+// status is that of the home shard. Config.Monitored must be set.
 func (s *Service) State() (sum *State) {
 	s.eachServer(func(shard int, m *Server) {
 		one := m.state(shard == homeShard)

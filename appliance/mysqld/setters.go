@@ -13,8 +13,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
-// setters handle the options that do more than set the variable of their name. Switches that are no variable are
-// looked up in Config.given where they take effect.
+// setters handle the options that do more than set the variable of the same name. Boolean options that are not system
+// variables are looked up in Config.given where they take effect.
 var setters = map[string]func(c *Config, value string) error{
 	"ansi": func(c *Config, _ string) error {
 		return errors.Join(c.variable("sql_mode", "ANSI"), c.variable("tx_isolation", "SERIALIZABLE"))

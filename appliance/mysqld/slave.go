@@ -15,7 +15,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/slave"
 )
 
-// slaveConfig holds the slave's options that are no system variables, or that may be repeated.
+// slaveConfig holds the slave options that are not system variables, or that may be repeated.
 type slaveConfig struct {
 	filter     applier.Filter
 	skipErrors applier.ErrorSet

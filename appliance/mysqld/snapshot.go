@@ -41,7 +41,7 @@ type Snapshot struct {
 	server *Server
 }
 
-// Check fails if the directory was closed meanwhile, after which what was read of its files means nothing.
+// Check fails if the directory has been closed since the snapshot was taken. Data read from its files is then invalid.
 func (s *Snapshot) Check() error {
 	if s.server.closed.Load() {
 		return errors.New("the data directory was closed or replaced during the backup; try again")
@@ -54,16 +54,16 @@ type SnapshotState struct {
 	Binlog     *Position          `json:"binlog,omitempty"` // nil: there is no binary log
 	BinlogDir  string             `json:"binlog_dir,omitempty"`
 	BinlogMark string             `json:"binlog_mark,omitempty"` // see MarkOfLog
-	Master     *Position          `json:"master,omitempty"`      // how far a slave had applied its master's log; nil: it is no slave
+	Master     *Position          `json:"master,omitempty"`      // how far a slave had applied its master's log; nil if the server is not a slave
 	Settings   sql.ReplaySettings `json:"settings"`
 
-	// The following are missing unless Settings.Complete.
+	// The following fields are set only if Settings.Complete is true.
 	Time time.Time `json:"time,omitzero"`
-	// MemoryTables has the paths of the MEMORY tables with rows. A replica does not know them.
+	// MemoryTables has the paths of the MEMORY tables that have rows. It is not available on a replica.
 	MemoryTables    []string             `json:"memory_tables,omitempty"`
 	Replica         bool                 `json:"replica,omitempty"`
 	TemporaryTables []sql.TemporaryTable `json:"temporary_tables,omitempty"`
-	// UnloggedSlave means that the log lacks what the server applies as a slave.
+	// UnloggedSlave means that the server is a slave, and does not log the changes that it receives from its master.
 	UnloggedSlave bool `json:"unlogged_slave,omitempty"`
 }
 
@@ -72,11 +72,11 @@ func (s *SnapshotState) HadRows(path string) bool {
 	return !s.Settings.Complete || s.Replica || slices.Contains(s.MemoryTables, path)
 }
 
-// Snapshot takes a snapshot under the global read lock, and calls whileLocked at that moment. While a running
-// statement keeps the lock from being granted, it calls waiting often, and ends with its error. A Server has one
-// directory, so it ignores the shard.
+// Snapshot takes a snapshot under the global read lock, and calls whileLocked at that moment. While a running statement
+// blocks the lock, Snapshot calls the callback `waiting` repeatedly, and stops if that returns an error. A Server has
+// only one directory, so the shard argument is ignored.
 func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waiting func() error) (*Snapshot, error) {
-	ctx, hangUp := context.WithCancel(ctx) // a replica that closes waits for this session
+	ctx, hangUp := context.WithCancel(ctx) // a replica waits for this session before it closes
 	defer hangUp()
 	session, err := m.engine.Server.Connect(&sql.Client{User: "backup", Host: "localhost", AccountUser: "root", AccountHost: "localhost",
 		MultiStatements: true, AllPrivileges: true, ReadOnly: m.sharers.Load() > 0}, hangUp)
@@ -116,7 +116,7 @@ func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waitin
 
 func (m *Server) readState(session *sql.Session) (s SnapshotState, err error) {
 	var master, slave statusRow
-	temporary := m.engine.TemporaryTables() // the global lock does not keep them from coming and going
+	temporary := m.engine.TemporaryTables() // the global lock does not prevent creating or dropping them
 	err = errors.Join(session.Run([]byte("SHOW MASTER STATUS"), &master), session.Run([]byte("SHOW SLAVE STATUS"), &slave))
 	s.Binlog, s.Master = master.position("File", "Position"), slave.position("Relay_Master_Log_File", "Exec_Master_Log_Pos")
 	s.Settings, s.MemoryTables, s.Replica = m.engine.ReplaySettings(), m.engine.FilledMemoryTables(), m.sharers.Load() > 0
@@ -130,7 +130,7 @@ func (m *Server) readState(session *sql.Session) (s SnapshotState, err error) {
 			s.TemporaryTables = append(s.TemporaryTables, t)
 		}
 	}
-	if !s.Replica { // which refuses sql_log_bin = 0
+	if !s.Replica { // a replica refuses sql_log_bin = 0
 		if err := m.noteBackup(); err != nil {
 			return s, err
 		}
@@ -140,7 +140,7 @@ func (m *Server) readState(session *sql.Session) (s SnapshotState, err error) {
 	return s, err
 }
 
-// backedUpFile is in a data directory whose binary log may have to continue a backup.
+// backedUpFile marks a data directory that has been backed up, so that a restore may need its binary log.
 const backedUpFile = "panda-backed-up"
 
 func (m *Server) wasBackedUp() bool {
@@ -166,7 +166,7 @@ func (m *Server) binlogDir() string {
 
 // DataDir returns the absolute path of the data directory.
 func (m *Server) DataDir() string {
-	dir, _ := filepath.Abs(m.dir.Path()) // the process could not have opened it without a working directory
+	dir, _ := filepath.Abs(m.dir.Path()) // cannot fail: opening the directory needed a working directory too
 	return dir
 }
 

@@ -14,7 +14,8 @@ import (
 	"github.com/pandabeardb/panda/internal/support"
 )
 
-// otherOptions are those that testdata/mysqld-options.txt lacks: of other releases and builds of 5.5, or left out of its help.
+// otherOptions are the options that testdata/mysqld-options.txt lacks, because they belong to other releases or builds
+// of 5.5, or are missing from its help.
 const otherOptions = `archive blackhole federated des_key_file innodb_file_io_threads innodb_force_load_corrupted innodb_large_prefix innodb_print_all_deadlocks
 	innodb_random_read_ahead innodb_rollback_segments innodb_stats_method max_long_data_size metadata_locks_cache_size ndbcluster
 	slave_max_allowed_packet ssl stored_program_cache`
@@ -49,12 +50,12 @@ func TestWorkingOptionsAreRead(t *testing.T) {
 	for _, e := range Support.Entries() {
 		settable := variables.IsOption(e.Name) || !variables.Exists(e.Name)
 		if e.Class == support.Working && settable && e.Name != "log_slow_admin_statements" && !strings.Contains(source.String(), `"`+e.Name+`"`) {
-			t.Errorf("%s is listed as working, and no code reads it", e.Name)
+			t.Errorf("%s is listed as working, but no code reads it", e.Name)
 		}
 	}
 }
 
-// reportedValue is a value of an unsupported option that panda does not honour.
+// reportedValue returns a value that panda reports as unsupported for the given option.
 func reportedValue(e support.Entry) string {
 	for _, value := range []string{"2", "1", "0", "de_DE"} {
 		if _, err := variables.Normalize(e.Name, value); (err == nil || !variables.Exists(e.Name)) && e.Reported(normalize(e.Name, value)) {
@@ -100,7 +101,7 @@ func TestSetWarnsOfUnsupportedVariables(t *testing.T) {
 		}
 		for _, scope := range []ast.Scope{ast.ScopeGlobal, ast.ScopeSession} {
 			warnings, err := variables.NewGlobal(nil).NewSession(1).Set(e.Name, scope, &value)
-			if err != nil { // it is read-only, or not of this scope
+			if err != nil { // the variable is read-only, or does not have this scope
 				continue
 			}
 			if warned++; len(warnings) != 1 || !strings.Contains(warnings[0].Text, "'"+e.Name+"' is not supported") {
@@ -113,7 +114,7 @@ func TestSetWarnsOfUnsupportedVariables(t *testing.T) {
 	}
 }
 
-// The stock files start, and nothing in them needs a warning.
+// The server starts with the stock option files, and logs no warnings about them.
 func TestStockFiles(t *testing.T) {
 	files, _ := filepath.Glob("testdata/*.cnf")
 	if len(files) != 4 {

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/ciphers"
 )
 
-// loadTLS reads the files that the ssl options name; nil: TLS is not offered.
+// loadTLS reads the files that the ssl options name. It returns nil if TLS is not offered.
 func (c *Config) loadTLS() (*tls.Config, error) {
 	option := func(name string) string { text, _ := c.text(name); return text }
 	cert, key := option("ssl_cert"), option("ssl_key")
@@ -28,7 +28,7 @@ func (c *Config) loadTLS() (*tls.Config, error) {
 	if err != nil {
 		return nil, fmt.Errorf("ssl_cert, ssl_key: %w", err)
 	}
-	settings := &tls.Config{Certificates: []tls.Certificate{own}, MinVersion: tls.VersionTLS10} // what clients of 5.5 speak
+	settings := &tls.Config{Certificates: []tls.Certificate{own}, MinVersion: tls.VersionTLS10} // the version that MySQL 5.5 clients use
 	if list := option("ssl_cipher"); list != "" {
 		if settings.CipherSuites = ciphers.ParseCipherList(list); settings.CipherSuites == nil {
 			c.warn("--ssl-cipher=%s is not supported: none of these ciphers is available, so the default ones are offered", list)

@@ -17,10 +17,11 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// trialOption runs a copy of a data directory beside the original, whose my.cnf it also reads.
+// trialOption is the option that runs a server on a copy of a data directory, alongside the original server and with
+// the same my.cnf.
 const trialOption = "panda_trial"
 
-// ownedByOriginal are the options of a file that name the original's files or ports, or its part in replication.
+// ownedByOriginal lists the my.cnf options that name the original server's files or ports, or its role in replication.
 var ownedByOriginal = strings.Fields(`datadir innodb_data_home_dir innodb_log_group_home_dir port socket bind_address pid_file log_error init_file panda_admin
 	log general_log_file log_slow_queries slow_query_log_file log_bin log_bin_index log_slave_updates
 	relay_log relay_log_index relay_log_info_file master_info_file event_scheduler`)
@@ -29,8 +30,8 @@ func isTrialOption(o optionfile.Option) bool {
 	return strings.TrimPrefix(o.Name, "loose_") == trialOption
 }
 
-// forTrial returns the options of a trial: without those of the original, and with defaults inside the copy. The command
-// line can still override each of them.
+// forTrial returns the options for a trial. It drops those in ownedByOriginal, and adds defaults that point into the
+// copy. The command line can still override each of them.
 func forTrial(given []optionfile.Option) ([]optionfile.Option, error) {
 	if slices.ContainsFunc(given, func(o optionfile.Option) bool { return isTrialOption(o) && o.Given }) {
 		return nil, errors.New("--panda-trial takes no value")
@@ -87,8 +88,8 @@ func checkSelfContained(dir string) error {
 	})
 }
 
-// lockBinaryLog locks a binary log whose path does not depend on the data directory, so that a copy of that directory
-// would write it too. The result is nil for another log.
+// lockBinaryLog locks the binary log if its path does not depend on the data directory, because a server on a copy of
+// that directory would write the same log. For any other log it returns nil.
 func (c *Config) lockBinaryLog(files logfiles.Options) (io.Closer, error) {
 	dir := path.Dir(files.Index)
 	folder, err := files.Folder(dir)
@@ -113,8 +114,8 @@ func (c *Config) lockBinaryLog(files logfiles.Options) (io.Closer, error) {
 
 const trialAdvice = "run a copy of its data directory with panda mysqld --panda-trial, or give it a log-bin of its own"
 
-// claimBinaryLog refuses a log that belongs to another data directory, whose server is stopped. The lock file records
-// that directory, and its own name, since it may have been copied too.
+// claimBinaryLog refuses a log that belongs to another data directory, even if that directory's server is stopped. The
+// lock file records the directory. It also records its own path, because the lock file may have been copied too.
 func (c *Config) claimBinaryLog(lockFile string) error {
 	const format = "%q %q\n"
 	var recordedLock, owner string

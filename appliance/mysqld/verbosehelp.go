@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
-// VariableTable returns what --verbose adds to --help: the values after reading the options, in the form that scripts
-// know from mysqld.
+// VariableTable returns the table that --verbose adds to --help: the variables' values after reading the options, in
+// mysqld's format, which scripts parse.
 func (c *Config) VariableTable() (string, error) {
 	g := variables.NewGlobal(nil)
 	if err := c.configure(g); err != nil {

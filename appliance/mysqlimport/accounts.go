@@ -11,7 +11,7 @@ import (
 // grantTables are the tables of the mysql database that make up an account.
 var grantTables = []string{"user", "db", "tables_priv", "columns_priv", "procs_priv", "proxies_priv"}
 
-// internalUsers belong to the features of newer servers.
+// internalUsers are accounts that newer servers create for their own features.
 var internalUsers = []string{"mysql.sys", "mysql.session", "mariadb.sys"}
 
 // lockedHash is a hash that matches no password. MySQL 5.5 has no other way to lock an account.
@@ -29,7 +29,7 @@ func parseAccountName(text string) accountName {
 func (n accountName) String() string { return n.user + "@" + n.host }
 func (n accountName) quoted() string { return quoteString(n.user) + "@" + quoteString(n.host) }
 
-// An account is the rows of the grant tables with one user and host. It may have none in mysql.user.
+// An account holds the grant table rows of one user and host. It may have no row in mysql.user.
 type account struct {
 	accountName
 	rows    map[string][]record // by grant table
@@ -81,7 +81,7 @@ func (c *conn) readMariaDBAccounts(byName map[accountName]*account) error {
 			a.locked = true
 		}
 	}
-	// The creator of a role gets it with the admin option, and has no use for its privileges.
+	// The creator of a role is granted it with the admin option, but does not need its privileges.
 	members, err := c.records("SELECT m.User, m.Host, m.Role FROM mysql.roles_mapping m JOIN mysql.user u USING (User, Host) " +
 		"WHERE m.Admin_option = 'N' OR u.Super_priv = 'N'")
 	if err != nil && !hasCode(err, codeNoSuchTable) {
@@ -95,7 +95,7 @@ func (c *conn) readMariaDBAccounts(byName map[accountName]*account) error {
 	return nil
 }
 
-// translate puts the password where MySQL 5.5 has it.
+// translate moves the password hash to the column that MySQL 5.5 uses.
 func (a *account) translate() {
 	for _, r := range a.rows["user"] {
 		a.isRole = r["is_role"] == "Y"

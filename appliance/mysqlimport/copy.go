@@ -16,7 +16,7 @@ type copyJob struct {
 	position Position
 }
 
-// run creates and fills everything. There is a writer for each share, and abort closes them all.
+// run creates all objects and copies their rows. There is one writer for each share, and `abort` closes them all.
 func (j *copyJob) run(ctx context.Context, writers []*conn, abort func()) error {
 	c := &creator{conn: writers[0], schema: j.schema, strict: j.source.isNewer(), failed: func(object string, err error) error {
 		return fmt.Errorf("%s: %w", object, err)
@@ -41,7 +41,7 @@ func (j *copyJob) run(ctx context.Context, writers []*conn, abort func()) error 
 	if err := createAccounts(c.conn, j.accounts); err != nil {
 		return err
 	}
-	return c.createPrograms(!j.config.Once) // after the rows, which must not fire triggers
+	return c.createPrograms(!j.config.Once) // these are created after the rows are loaded, so that loading fires no triggers
 }
 
 func estimateRows(tables []*table) (rows int64) {

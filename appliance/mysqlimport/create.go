@@ -12,7 +12,8 @@ type creator struct {
 	conn   *conn
 	schema *schema
 	strict bool // the source is newer, so a definition that MySQL 5.5 would adjust is an error
-	// failed receives the error of an object, and returns nil to go on with the others.
+	// The callback `failed` receives the error for an object. If it returns nil, the remaining objects are still
+	// created.
 	failed func(object string, err error) error
 }
 
@@ -66,7 +67,8 @@ func (c *creator) createPrograms(slaveSide bool) error {
 	return c.createViews(views)
 }
 
-// createViews retries the views that fail as long as others succeed, since a view may read other views.
+// createViews creates the views. Because a view may depend on other views, it retries those that fail for as long as it
+// makes progress.
 func (c *creator) createViews(views []*program) error {
 	errs := map[*program]error{}
 	for before := len(views) + 1; len(views) < before; {
@@ -111,7 +113,7 @@ func (c *creator) createProgram(p *program, create string) (err error) {
 	if err == nil {
 		err = c.conn.exec(create)
 	}
-	if hasCode(err, codeUnsafeRoutine) { // the source has the function, whatever it declares
+	if hasCode(err, codeUnsafeRoutine) { // the source has this function, so create it regardless of its characteristics
 		err = c.conn.withGlobal("log_bin_trust_function_creators", "1", func() error { return c.conn.exec(create) })
 	}
 	return err

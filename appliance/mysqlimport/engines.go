@@ -9,8 +9,8 @@ import (
 // probeDatabase exists while the import finds out which engine the target gives a table.
 const probeDatabase = "panda_import_probe"
 
-// checkEngines names the tables whose engine the target would change. A cluster stores MyISAM, CSV and ARCHIVE tables
-// in InnoDB, which would roll back logged statements whose changes the source keeps.
+// checkEngines reports the tables whose engine the target would change. A cluster stores MyISAM, CSV and ARCHIVE tables
+// in InnoDB. A logged rollback would then undo changes that the source keeps.
 func (im *importer) checkEngines(tables []*table) (err error) {
 	var changed []string
 	stored := map[string]string{} // by the source's engine
@@ -32,7 +32,7 @@ func (im *importer) checkEngines(tables []*table) (err error) {
 	}
 	text := "the target changes the engine of " + strings.Join(changed, ", ")
 	if format := im.source.variables["binlog_format"]; !im.config.Once && format != "ROW" {
-		return fmt.Errorf("%s, so it would lose the rows that rolled-back transactions leave in them while the source's binlog_format is %s; "+
+		return fmt.Errorf("%s. With binlog_format %s, the target would roll back rows that the source's non-transactional tables keep; "+
 			"run SET GLOBAL binlog_format = 'ROW' there and let its clients reconnect, or convert the tables, or use --once", text, format)
 	}
 	im.config.Note(text + "; a rollback will undo their changes too")

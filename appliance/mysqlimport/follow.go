@@ -28,7 +28,7 @@ var ErrSourceBusy = errors.New("the source still takes writes")
 // A slaveStatus is a row of SHOW SLAVE STATUS.
 type slaveStatus record
 
-// slaveStatus returns nil if the server is no slave.
+// slaveStatus returns the row of SHOW SLAVE STATUS, or nil if the server is not a slave.
 func (c *conn) slaveStatus() (slaveStatus, error) {
 	r, err := c.record("SHOW SLAVE STATUS")
 	if r["master_log_file"] == "" && r["slave_io_running"] == "No" { // RESET SLAVE keeps the master's address in 5.5
@@ -105,7 +105,7 @@ func (im *importer) noteLeftOut() {
 
 // follow makes the target a slave, reports its lag until ctx ends, and then switches over.
 func (im *importer) follow(ctx context.Context, s *state) error {
-	im.source.close() // it may restart meanwhile
+	im.source.close() // the source may restart while the target follows it
 	if err := im.startSlave(s); err != nil {
 		return fmt.Errorf("the copy is complete, but replication did not start: %w", err)
 	}
@@ -136,7 +136,7 @@ func (im *importer) startSlave(s *state) error {
 	if source.TLS {
 		ca := source.CAFile
 		if ca != "" {
-			ca, _ = filepath.Abs(ca) // it was read, so there is a working directory
+			ca, _ = filepath.Abs(ca) // cannot fail: the file was read, so there is a working directory
 		}
 		change += ", MASTER_SSL = 1, MASTER_SSL_CA = " + quoteString(ca)
 	}
@@ -261,7 +261,7 @@ func (im *importer) switchWithoutSource(ctx context.Context, cause error) error 
 	if err != nil {
 		return err
 	}
-	if status["slave_io_running"] == "Yes" { // the source lives, and only this program cannot reach it
+	if status["slave_io_running"] == "Yes" { // the source is up, but this program cannot reach it
 		return fmt.Errorf("no switch-over, and the target continues to follow: %w", cause)
 	}
 	at, err := im.target.awaitPosition(ctx, status.received())
@@ -273,8 +273,8 @@ func (im *importer) switchWithoutSource(ctx context.Context, cause error) error 
 	return im.endReplication(at, nil)
 }
 
-// endReplication stops the slave permanently. If source is not nil, it gives each event the status that it has on the
-// source.
+// endReplication stops the slave permanently. If the argument `source` is not nil, each event gets the status that it
+// has on the source.
 func (im *importer) endReplication(at Position, source *server) (err error) {
 	if err := im.confirmLock(); err != nil {
 		return err
@@ -284,7 +284,7 @@ func (im *importer) endReplication(at Position, source *server) (err error) {
 			return err
 		}
 	}
-	if err := im.target.exec("STOP SLAVE; RESET SLAVE ALL; USE mysql"); err != nil { // for the position of a cluster's home shard
+	if err := im.target.exec("STOP SLAVE; RESET SLAVE ALL; USE mysql"); err != nil { // USE selects a cluster's home shard, for its log position
 		return err
 	}
 	im.result.Position, im.result.Switched = at, true
@@ -321,7 +321,7 @@ func (im *importer) checkOneLog() error {
 	return nil
 }
 
-// enableEvents creates the disabled events again. ALTER EVENT would replace their definers and modes.
+// enableEvents enables the disabled events by recreating them. ALTER EVENT would replace their definers and modes.
 func (im *importer) enableEvents(source *server) error {
 	events, err := im.target.records("SELECT e.EVENT_SCHEMA AS db, e.EVENT_NAME AS name, s.DEFAULT_COLLATION_NAME AS c FROM information_schema.EVENTS e " +
 		"JOIN information_schema.SCHEMATA s ON BINARY s.SCHEMA_NAME = BINARY e.EVENT_SCHEMA WHERE e.STATUS = 'SLAVESIDE_DISABLED'")
@@ -333,7 +333,7 @@ func (im *importer) enableEvents(source *server) error {
 		sc := &schema{databases: []database{{n.database, r["c"]}}}
 		const noSuchEvent = 1539
 		if err := source.readProgram(sc, n); hasCode(err, noSuchEvent) {
-			continue // it is the target's own
+			continue // the event did not come from the source
 		} else if err != nil {
 			return fmt.Errorf("%s: %w", n, err)
 		}

@@ -11,7 +11,8 @@ import (
 const (
 	lockName             = "'panda import'"
 	firstLockWaitSeconds = 10
-	// relockWaitSeconds lets the import's own lost session end. It is short, because the import goes on writing meanwhile.
+	// relockWaitSeconds is the time allowed for the import's own lost session to end. It is short, because the import
+	// continues to write meanwhile.
 	relockWaitSeconds = 1
 	// lockCheckInterval is how often a copy confirms that it still holds the lock.
 	lockCheckInterval = 500 * time.Millisecond
@@ -30,8 +31,9 @@ func (im *importer) lockTarget(ctx context.Context, waitSeconds int) error {
 	return nil
 }
 
-// confirmLock fails unless the import may go on changing the target. A failover or KILL ends the lock's connection. The
-// import then takes the lock again, and goes on if no other one has changed the state meanwhile.
+// confirmLock returns an error unless the import may continue to change the target. A failover or KILL ends the
+// connection that holds the lock. The import then takes the lock again, and continues if no other import has changed
+// the state meanwhile.
 func (im *importer) confirmLock() error {
 	if held, _ := im.lockHolder.value("IS_USED_LOCK(" + lockName + ") = CONNECTION_ID()"); held == "1" {
 		return nil
@@ -47,7 +49,7 @@ func (im *importer) lockAgain() error {
 	if err := im.lockTarget(context.Background(), relockWaitSeconds); err != nil {
 		return err
 	}
-	if im.stateOwner == "" { // another import could have come and gone without a trace
+	if im.stateOwner == "" { // another import could have run meanwhile without leaving a trace
 		return errors.New("run it again")
 	}
 	stored, err := readState(im.target.conn)
@@ -57,8 +59,8 @@ func (im *importer) lockAgain() error {
 	return err
 }
 
-// watchLock confirms the lock at intervals, and calls abort when that fails. stop confirms it a last time. Until then
-// nothing else may use the control connections to the target.
+// watchLock confirms the lock at intervals, and calls `abort` if that fails. The returned function confirms the lock a
+// last time. Until that function is called, nothing else may use the control connections to the target.
 func (im *importer) watchLock(abort func()) (stop func() error) {
 	stopped, result := make(chan struct{}), make(chan error, 1)
 	go func() {
@@ -82,7 +84,7 @@ func (im *importer) watchLock(abort func()) (stop func() error) {
 	}
 }
 
-// writeState stores the state as this import's.
+// writeState stores the state, with this import as its owner.
 func (im *importer) writeState(s *state) error {
 	s.run, im.stateOwner = im.run, im.run
 	return s.write(im.target.conn)

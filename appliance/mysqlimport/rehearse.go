@@ -87,9 +87,9 @@ func (im *importer) rehearse(ctx context.Context, sc *schema, accounts []*accoun
 
 var functionCall = regexp.MustCompile(`[^\w$.@\x80-\x{10FFFF}]([A-Za-z_]\w*)\(`)
 
-// missingFunction returns a built-in or loadable function of the source that a program calls and panda lacks. CREATE
-// would not fail, because it would assume a stored function that does not exist yet. harmless caches the names that
-// have passed this check.
+// missingFunction returns the name of a built-in or loadable function that a program calls and panda lacks. CREATE
+// would not report it, but would assume a stored function that does not exist yet. The map `harmless` caches the names
+// that have passed this check.
 func missingFunction(source, scratch *conn, p *program, harmless map[string]bool) (string, error) {
 	for _, match := range functionCall.FindAllStringSubmatch(maskQuoted(p.create), -1) {
 		name := strings.ToUpper(match[1])
@@ -139,7 +139,7 @@ func compareColumns(source, target []column) string {
 	return ""
 }
 
-// startScratch starts a server on an empty data directory, at a socket that only this user reaches.
+// startScratch starts a server on an empty data directory, on a socket that only the current user can access.
 func (im *importer) startScratch(ctx context.Context) (c *conn, stop func(), err error) {
 	dir, err := os.MkdirTemp(im.config.TempDir, "panda-import-")
 	if err != nil {

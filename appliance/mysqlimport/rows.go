@@ -28,7 +28,7 @@ func (c column) String() string {
 	return strings.Join(strings.Fields(strings.Join([]string{c.name, c.sqlType, c.collation, null, c.extra}, " ")), " ")
 }
 
-// An encoding is how a column's values travel without loss.
+// An encoding is how a column's values are transferred without loss.
 type encoding uint8
 
 const (
@@ -36,7 +36,7 @@ const (
 	asNumber                  // unquoted
 	asFloat                   // widened to DOUBLE, since a FLOAT prints only six digits
 	asOrdinal                 // the number of an ENUM or SET, since '' is both a possible member and the error value
-	asJSON                    // its text, since a binary string is no document
+	asJSON                    // as text, because a binary string is not a valid JSON document
 )
 
 func (c column) encoding() encoding {

@@ -15,12 +15,12 @@ import (
 // Config describes an import.
 type Config struct {
 	Source, Target Endpoint
-	Connections    int           // that read tables in parallel; at least 1
+	Connections    int           // connections that read tables in parallel; at least 1
 	RowsPerSecond  int           // 0: no limit
 	Skip           []string      // DATABASE, DATABASE.NAME or USER@HOST
 	Overwrite      bool          // replace the target's databases and accounts of the same names
 	Once           bool          // end after the copy, and do not follow the source
-	Pause          time.Duration // how long the source takes no writes at the switch-over
+	Pause          time.Duration // how long writes on the source are blocked at the switch-over
 	TempDir        string        // "": the system's
 	Note           func(text string)
 }
@@ -60,7 +60,7 @@ func (p *Progress) begin(phase Phase, rowsExpected int64) {
 type Result struct {
 	Databases, Tables, Programs, Accounts int // 0 if the copy was made by an earlier run
 	Rows                                  int64
-	Position                              Position // up to which the target has the source's changes
+	Position                              Position // the position up to which the target has the source's changes
 	TargetPosition                        Position // of the target's own binary log at the switch-over, if that log covers all databases
 	Switched                              bool     // the target followed the source, and no longer does
 	Unconfirmed                           bool     // the source did not answer at the switch-over
@@ -71,13 +71,14 @@ type importer struct {
 	progress       *Progress
 	selected       *selection
 	source, target *server
-	lockHolder     *server // on the target; in a cluster, a session with a named lock cannot reach all databases
+	lockHolder     *server // a separate connection to the target, because in a cluster a session with a named lock cannot reach all databases
 	run            string  // identifies this import in the state
-	stateOwner     string  // the run of the target's state, as last read or written
+	stateOwner     string  // the run named in the target's state, as last read or written
 	result         Result
 }
 
-// Run imports. Cancelling ctx during the copy undoes it; afterwards it switches over.
+// Run performs an import. Canceling ctx during the copy undoes the copy. Canceling it afterwards starts the
+// switch-over.
 func Run(ctx context.Context, c Config, p *Progress) (Result, error) {
 	im := &importer{config: &c, progress: p, selected: newSelection(&c), run: rand.Text()}
 	defer im.close()
@@ -91,7 +92,7 @@ func Run(ctx context.Context, c Config, p *Progress) (Result, error) {
 	return im.result, err
 }
 
-// connect opens the control connections. The target's outlives ctx, to clean up or to switch over.
+// connect opens the control connections. The connection to the target outlives ctx, for the cleanup or the switch-over.
 func (im *importer) connect(ctx context.Context) (err error) {
 	if im.source, err = connect(ctx, "source", &im.config.Source); err != nil {
 		return err
@@ -181,7 +182,7 @@ func (sc *schema) databaseNames() (names []string) {
 	return names
 }
 
-// copyAll checks the source, takes a snapshot and copies it. earlier is the state of an unfinished import, or nil.
+// copyAll checks the source, takes a snapshot and copies it. `earlier` is the state of an unfinished import, or nil.
 func (im *importer) copyAll(ctx context.Context, earlier *state, isSlave bool) (*state, error) {
 	if !im.config.Once {
 		if err := im.checkReplication(); err != nil {
@@ -211,7 +212,7 @@ func (im *importer) copyAll(ctx context.Context, earlier *state, isSlave bool) (
 	}
 	stopWatching := im.watchLock(abort)
 	err = job.run(ctx, writers, abort)
-	if lost := stopWatching(); lost != nil { // the copy may be another import's by now, so it is not removed
+	if lost := stopWatching(); lost != nil { // the copy may belong to another import by now, so it is not removed
 		return nil, lost
 	}
 	if err != nil {
@@ -231,7 +232,8 @@ func (im *importer) copyAll(ctx context.Context, earlier *state, isSlave bool) (
 	return s, im.writeState(s)
 }
 
-// checkContent reads the source's schema, and refuses what would be overwritten or cannot be stored.
+// checkContent reads the source's schema. It fails if the import would overwrite data on the target, or if panda cannot
+// store some object.
 func (im *importer) checkContent(ctx context.Context, earlier *state) (*schema, error) {
 	sc, err := im.source.readSchema(im.selected)
 	if err != nil {
@@ -277,7 +279,8 @@ func (im *importer) checkOccupied(sc *schema, earlier *state) error {
 	return nil
 }
 
-// chooseAccounts returns the accounts to write, those of them that are new, and those that the target keeps.
+// chooseAccounts returns the accounts to write, the names of the new ones among them, and the accounts that the target
+// keeps unchanged.
 func (im *importer) chooseAccounts(all []*account) (written []*account, added []accountName, kept []string, err error) {
 	existing, err := im.target.readAccounts(&selection{})
 	if err != nil {
@@ -329,7 +332,8 @@ func (im *importer) beginCopy(ctx context.Context, checked *schema, shares []*sh
 	return job, nil
 }
 
-// clearTarget makes the first changes to the target. It records what the job will create, and drops what is in its way.
+// clearTarget makes the first changes to the target. It records what the job will create, and drops any conflicting
+// objects.
 func (im *importer) clearTarget(job *copyJob, earlier *state, isSlave bool) (*state, error) {
 	target := im.target.conn
 	if err := im.confirmLock(); err != nil {

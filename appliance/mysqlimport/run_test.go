@@ -42,7 +42,7 @@ func newPair(t *testing.T) *pair {
 	return p
 }
 
-// transfer moves money on the source until stop is called.
+// transfer moves money on the source until the returned function is called.
 func (p *pair) transfer() (stop func()) {
 	c, err := p.source.As("root")
 	if err != nil {

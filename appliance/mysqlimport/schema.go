@@ -39,7 +39,7 @@ type table struct {
 	rows, bytes    int64 // estimates
 }
 
-// hasRows is false for a MERGE table, whose rows are those of other tables.
+// hasRows reports whether the table stores rows. A MERGE table does not: its rows belong to other tables.
 func (t *table) hasRows() bool { return !strings.EqualFold(t.engine, "MRG_MyISAM") }
 
 func (t *table) isTransactional() bool { return strings.EqualFold(t.engine, "InnoDB") }
@@ -72,7 +72,7 @@ func (s *selection) skips(name string) bool {
 	return found
 }
 
-// checkUsed reports a mistyped name.
+// checkUsed returns an error if a name to skip matched nothing, which suggests a typo.
 func (s *selection) checkUsed() error {
 	for _, name := range s.skipped {
 		if !s.used[name] {
@@ -214,7 +214,7 @@ func (c *conn) readColumns(n objectName) (columns []column, err error) {
 }
 
 func (s *server) readProgram(sc *schema, n objectName) error {
-	// SHOW CREATE VIEW omits the names of databases if the view's own is the current one.
+	// SHOW CREATE VIEW omits database names if the view's database is the current one.
 	r, err := s.record("USE information_schema; SHOW CREATE " + n.kind + " " + n.quoted())
 	if err != nil {
 		return err

@@ -76,7 +76,7 @@ func (s *server) checkPrivileges(needed ...string) error {
 	return fmt.Errorf("the %s's account lacks privileges: GRANT %s ON *.* TO %s", s.side, strings.Join(missing, ", "), parseAccountName(user).quoted())
 }
 
-// checkDistinct refuses two addresses of one server, which a named lock reveals.
+// checkDistinct fails if the source and the target are the same server. It detects that with a named lock.
 func checkDistinct(source, target *server) error {
 	name := quoteString("panda import " + rand.Text())
 	if _, err := target.value("GET_LOCK(" + name + ", 0)"); err != nil {
@@ -89,7 +89,7 @@ func checkDistinct(source, target *server) error {
 	return errors.Join(err, target.exec("DO RELEASE_LOCK("+name+")"))
 }
 
-// withGlobal runs do while a global variable has another value.
+// withGlobal temporarily sets a global variable, and calls do.
 func (c *conn) withGlobal(name, value string, do func() error) error {
 	before, err := c.value("@@global." + name)
 	if err != nil {

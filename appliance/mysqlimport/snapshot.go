@@ -36,16 +36,16 @@ func (c *conn) masterPosition() (Position, error) {
 	return parsePosition(r["file"], r["position"]), err
 }
 
-// A share is the tables that one connection to the source reads. Each connection locks its own tables, because a
+// A share is the set of tables that one connection to the source reads. Each connection locks its own tables, because a
 // waiting ALTER TABLE would block any other connection's first access.
 type share struct {
 	conn   *conn
 	tables []*table
-	locked bool // the tables have no snapshots, and are under LOCK TABLES
+	locked bool // the tables do not support snapshots, so LOCK TABLES is used
 	bytes  int64
 }
 
-// divide distributes the transactional tables over n shares by size, and puts all others into one more.
+// divide distributes the transactional tables over n shares by size, and puts all other tables into an extra share.
 func divide(tables []*table, n int) []*share {
 	shares := make([]*share, n+1)
 	for i := range shares {
@@ -135,7 +135,7 @@ func (s *share) begin() error {
 // end releases the share's locks and its snapshot.
 func (s *share) end() error { return s.conn.exec("UNLOCK TABLES; COMMIT") }
 
-// inParallel runs do for 0 to n-1 and returns the first error, at which it calls abort.
+// inParallel calls do concurrently for 0 to n-1. On the first error it calls abort, and it returns that error.
 func inParallel(n int, abort func(), do func(i int) error) (err error) {
 	var running sync.WaitGroup
 	var first sync.Once

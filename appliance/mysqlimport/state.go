@@ -12,7 +12,7 @@ const stateDatabase = "panda_import"
 // The phases of an import.
 const (
 	phaseCopying   = "copying"   // the listed databases and accounts are incomplete
-	phaseCopied    = "copied"    // they are complete as of the position
+	phaseCopied    = "copied"    // the copy is complete as of the recorded position
 	phaseFollowing = "following" // the target is the source's slave
 )
 

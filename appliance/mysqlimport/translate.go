@@ -7,7 +7,7 @@ import (
 
 // The patterns apply to statements whose quoted parts maskQuoted has blanked.
 var (
-	// storageOptions say how a newer InnoDB stores a table, and change no result.
+	// storageOptions matches options that control how a newer InnoDB stores a table. They do not affect query results.
 	storageOptions = regexp.MustCompile(` STATS_(PERSISTENT|AUTO_RECALC|SAMPLE_PAGES)=\w+| /\*!50100 TABLESPACE \S+ \*/| COMPRESSION='\.*'| PAGE_CHECKSUM=\d`)
 	// A TIMESTAMP without a default would get the current time in MySQL 5.5.
 	bareTimestamp = regexp.MustCompile("(?m)^  `\\.*` timestamp(\\(\\d\\))? NOT NULL(,?$| COMMENT| ON UPDATE)")
@@ -18,8 +18,8 @@ var (
 
 func oldCharsetName(name string) string { return strings.Replace(name, "utf8mb3", "utf8", 1) }
 
-// translate rewrites the definition of a newer server's table for MySQL 5.5, and returns what that cannot store.
-// The rehearsal finds whatever else does not parse.
+// translate rewrites a table definition from a newer server for MySQL 5.5, and returns the reasons why 5.5 cannot store
+// it. The rehearsal catches any remaining syntax errors.
 func (t *table) translate() (reasons []string) {
 	for _, c := range t.columns {
 		switch {
@@ -64,7 +64,7 @@ func editUnquoted(statement string, pattern *regexp.Regexp, edit func(match stri
 	return b.String() + statement[done:]
 }
 
-// maskQuoted replaces the content of strings, quoted names and plain comments by as many dots.
+// maskQuoted replaces the content of strings, quoted names and plain comments with dots of the same length.
 func maskQuoted(statement string) string {
 	masked := []byte(statement)
 	for i := 0; i < len(statement); i++ {

@@ -12,7 +12,7 @@ import (
 type Comparison struct {
 	Tables      int
 	Rows        int64
-	Position    Position // at which a following target was compared
+	Position    Position // the position of the comparison, if the target follows the source
 	Differences []string
 }
 
@@ -85,7 +85,7 @@ func (v *verifier) align(ctx context.Context, shares []*share) error {
 	if err := v.source.checkPrivileges(readPrivileges...); err != nil {
 		return err
 	}
-	// The snapshot locks the tables without transactions, so the target catches up first.
+	// Let the target catch up first, because the snapshot locks the non-transactional tables.
 	at, err := v.source.masterPosition()
 	if err == nil {
 		_, err = v.target.awaitPosition(ctx, at)

@@ -40,8 +40,8 @@ type reader struct {
 	includes int
 }
 
-// Read reads the option files that args name, or the default ones, and then args. It uses only the named groups of a
-// file. rest holds the arguments that are not options.
+// Read reads the option files that the arguments name, or the default files, and then the arguments themselves. It uses
+// only the named groups of a file. The result `rest` holds the arguments that are not options.
 func Read(args []string, groups []string) (options []Option, rest []string, err error) {
 	files := []string{"/etc/my.cnf", "/etc/mysql/my.cnf"}
 	if home := os.Getenv("MYSQL_HOME"); home != "" {

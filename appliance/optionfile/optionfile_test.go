@@ -55,14 +55,14 @@ datadir=/var/lib/my\sdata
 		t.Fatal(options[0].Where)
 	}
 	if _, _, err := Read([]string{"--defaults-file=" + file + ".none"}, []string{"mysqld"}); err == nil {
-		t.Fatal("a file that is not there")
+		t.Fatal("a missing file gave no error")
 	}
 	if options, _, err := Read([]string{"--no-defaults", "--port=5"}, []string{"mysqld"}); err != nil || len(options) != 1 {
 		t.Fatal(options, err)
 	}
 }
 
-// TestSaved reads files as people save them.
+// TestSaved reads files in the forms in which different editors save them.
 func TestSaved(t *testing.T) {
 	for _, c := range []struct{ text, want string }{
 		{"\ufeff[mysqld]\r\nport = 1\r\n", "--port=1"},

@@ -7,10 +7,11 @@
 //	Redis      whether a command that changes a role, a user or a setting has run
 //	MySQL      the global variables, the slave's counters and the row counts of MEMORY tables
 //
-// If a server needs a login that the successor lacks, it reads the same from the admin port's metrics. Those have no
-// variables with a text value and no row counts, so it warns of the variables, and assumes that MEMORY tables have rows.
-// Without metrics it can only warn, and look for MEMORY tables. A node that has changed nothing must still upgrade as it
-// did, also by SIGUSR2, so only evidence of a change counts as a loss.
+// If a server needs a login that the successor lacks, it reads the same from the admin port's metrics. The metrics lack
+// text-valued variables and row counts, so the successor warns about those variables, and assumes that MEMORY tables
+// have rows.
+// Without metrics it can only warn, and look for MEMORY tables. A node without run-time changes must remain upgradable,
+// even by SIGUSR2, so only evidence of a change counts as a loss.
 //
 // The package changes nothing, and connects to no other address.
 package predecessor

@@ -31,7 +31,7 @@ func (l Listener) talk(f func(net.Conn) error) error {
 	return f(conn)
 }
 
-// identify returns the listener's protocol, or "" for one with TLS and for the cluster's.
+// identify returns the listener's protocol, or "" for a TLS listener or the cluster's listener.
 func (l Listener) identify() string {
 	const handshakeVersion, errorPacket = 10, 0xff // of MySQL
 	reply := make([]byte, len("HTTP/"))

@@ -36,7 +36,7 @@ type Successor struct {
 
 // Findings describe an upgrade.
 type Findings struct {
-	Losses   []string // what the old process has, or may have, and its successor would lack
+	Losses   []string // what the old process has or may have, and the successor would lack
 	Warnings []string // messages about differences that do not prevent the upgrade
 }
 
@@ -46,10 +46,10 @@ type examination struct {
 	listeners map[string][]Listener // by protocol
 	metrics   metrics
 
-	loginRejected bool // by Redis, although the configuration admits it
+	loginRejected bool // Redis rejected a login that the configuration allows
 }
 
-// Examine asks the process behind the listeners.
+// Examine queries the process behind the listeners, and returns what an upgrade would lose.
 func Examine(listeners []Listener, next Successor) Findings {
 	e := &examination{Successor: next, listeners: byProtocol(listeners)}
 	e.metrics = scrape(e.listeners[httpProtocol])
@@ -77,7 +77,8 @@ func (e *examination) compare(name, now string, next Setting) {
 	}
 }
 
-// ask tries the listeners of a protocol until one answers. question records findings only if it succeeds.
+// ask calls the function `question` on each listener of a protocol until one call succeeds. That function must record
+// findings only if it succeeds.
 func (e *examination) ask(protocol string, question func(net.Conn) error) (answered bool) {
 	for _, l := range e.listeners[protocol] {
 		if l.talk(question) == nil {
@@ -100,7 +101,7 @@ func (e *examination) examineMemcache() {
 
 func (e *examination) askMemcache(conn net.Conn) error {
 	io.WriteString(conn, "stats settings\r\n")
-	conn.(interface{ CloseWrite() error }).CloseWrite() // quit needs the login too
+	conn.(interface{ CloseWrite() error }).CloseWrite() // the quit command would need a login too
 	reply, _ := io.ReadAll(io.LimitReader(conn, replyBytesMax))
 	settings := pairs{}
 	for line := range strings.Lines(string(reply)) {

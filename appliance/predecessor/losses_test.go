@@ -10,8 +10,8 @@ import (
 	"testing/fstest"
 )
 
-// serve returns a listener that answers the probe with greeting, and any other request with reply. Without a reply, it
-// greets every client at once.
+// serve returns a listener that answers the probe with `greeting`, and any other request with `reply`. If there is no
+// reply, it sends the greeting to every client immediately.
 func serve(t *testing.T, greeting, reply string) Listener {
 	l, err := net.Listen("unix", filepath.Join(t.TempDir(), "s"))
 	if err != nil {

@@ -20,7 +20,7 @@ import (
 
 const utf8Collation = 33
 
-// logFiles are the variables whose initial value a server takes from its host, and not only from its options.
+// logFiles are the variables whose initial value depends on the host name, and not only on the options.
 var logFiles = []string{"general_log_file", "slow_query_log_file"}
 
 // shardDir matches the data directory of a cluster's replica.
@@ -103,7 +103,8 @@ func (e *examination) askMySQL(conn net.Conn) error {
 	return err
 }
 
-// filledMemoryTables asks in each database, since a cluster's information_schema shows only the current one's shard.
+// filledMemoryTables lists the MEMORY tables that have rows. It queries each database separately, because a cluster's
+// information_schema shows only the shard of the current database.
 func filledMemoryTables(c *client.Conn) ([]string, error) {
 	const filled = "SELECT CONCAT(table_schema, '.', table_name), table_rows FROM information_schema.tables WHERE table_schema = DATABASE() AND engine = 'MEMORY' AND table_rows > 0"
 	databases, tables := pairs{}, pairs{}

@@ -10,7 +10,7 @@ import (
 	"strings"
 )
 
-// RedisAccess is what the configuration says of logging in to Redis.
+// RedisAccess holds the configured credentials for Redis.
 type RedisAccess struct {
 	Password          string     // requirepass
 	Users             [][]string // the words of each ACL line, from the user's name on
@@ -18,14 +18,14 @@ type RedisAccess struct {
 	Edited            bool       // its files have changed since the old process started
 }
 
-// logins returns the arguments of each AUTH that may succeed. The first is nil, for none.
+// logins returns the arguments of each AUTH that may succeed. The first element is nil, which means no login.
 func (a RedisAccess) logins() [][]string {
 	logins := [][]string{nil}
 	if a.Password != "" && !slices.ContainsFunc(a.Users, func(words []string) bool { return slices.Index(words, "default") == 0 }) {
 		logins = append(logins, []string{a.Password})
 	}
 	for _, words := range a.Users {
-		for _, word := range slices.Backward(words[min(1, len(words)):]) { // resetpass revokes earlier ones
+		for _, word := range slices.Backward(words[min(1, len(words)):]) { // resetpass revokes earlier passwords
 			if password, ok := strings.CutPrefix(word, ">"); (ok || word == "nopass") && slices.Contains(words, "on") && !slices.Contains(words, "off") {
 				logins = append(logins, []string{words[0], password})
 				break
@@ -82,7 +82,8 @@ func (e *examination) askRedis(conn net.Conn, login []string) error {
 	return nil
 }
 
-// redisChanges are the commands whose effect ends with the process. CONFIG RESETSTAT hides the others.
+// redisChanges are the commands whose effects are lost when the process exits. CONFIG RESETSTAT is included because it
+// erases the evidence of the others.
 var redisChanges = []string{"config|set", "config|resetstat", "acl|setuser", "acl|deluser", "replicaof", "slaveof", "failover"}
 
 func (e *examination) findRedisChanges(hasRun func(command string) bool) {

@@ -8,7 +8,8 @@ import (
 	"time"
 )
 
-// StartOf returns when a process started, at most 30 ms too late. If it cannot tell, it returns the present.
+// StartOf returns the start time of a process. The result may be up to 30 ms too late. If the time is unknown, it
+// returns the current time.
 func StartOf(pid int) time.Time {
 	const startField, tick = 19, 10 * time.Millisecond // counted after the program's name; USER_HZ
 	stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))

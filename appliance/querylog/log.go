@@ -19,7 +19,7 @@ type Settings struct {
 // A Client identifies the sender of commands.
 type Client struct {
 	ID          uint64
-	User, Host  string // as it logged in
+	User, Host  string // the user that the client logged in as
 	IP          string
 	AccountUser string
 }

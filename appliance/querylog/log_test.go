@@ -18,7 +18,7 @@ func (*buffer) Close() error { return nil }
 
 var stamps = regexp.MustCompile(`\d{6} [ \d]\d:\d\d:\d\d`)
 
-// TestFiles has both logs as a server 5.5.9 writes them.
+// TestFiles checks that both logs have the format of MySQL 5.5.9.
 func TestFiles(t *testing.T) {
 	files := map[string]*buffer{}
 	l := &Log{Head: "head\n", Failed: func(err error) { t.Error(err) }, Open: func(name string) (io.WriteCloser, error) {
@@ -44,7 +44,7 @@ func TestFiles(t *testing.T) {
 	}
 }
 
-// TestTables goes on when a table cannot take an entry.
+// TestTables checks that logging continues after a log table has rejected an entry.
 func TestTables(t *testing.T) {
 	var stored []string
 	failed := 0

@@ -12,7 +12,7 @@ import (
 )
 
 const (
-	keyBits       = 2048 // RSA, since the clients of MySQL 5.5 know nothing else
+	keyBits       = 2048 // RSA, because MySQL 5.5 clients support no other key type
 	validityYears = 10
 )
 
@@ -22,7 +22,7 @@ func ownNames() []string {
 	if host, err := os.Hostname(); err == nil {
 		names = append(names, host)
 	}
-	addrs, _ := net.InterfaceAddrs() // without them, --host names the addresses
+	addrs, _ := net.InterfaceAddrs() // on failure, the user can list the addresses with --host
 	for _, a := range addrs {
 		if ip, ok := a.(*net.IPNet); ok && ip.IP.IsGlobalUnicast() {
 			names = append(names, ip.IP.String())
@@ -40,11 +40,11 @@ func issue(names []string) (authority, certificate, key []byte, err error) {
 			return nil, nil, nil, err
 		}
 	}
-	from, until := time.Now().Add(-24*time.Hour), time.Now().AddDate(validityYears, 0, 0) // clocks differ
+	from, until := time.Now().Add(-24*time.Hour), time.Now().AddDate(validityYears, 0, 0) // allow for clock skew
 	signer := &x509.Certificate{Subject: pkix.Name{CommonName: "panda authority " + rand.Text()[:8]}, NotBefore: from, NotAfter: until,
 		IsCA: true, BasicConstraintsValid: true, KeyUsage: x509.KeyUsageCertSign}
 	if authority, err = x509.CreateCertificate(rand.Reader, signer, signer, keys[0].Public(), keys[0]); err == nil {
-		signer, err = x509.ParseCertificate(authority) // it has the key's identifier
+		signer, err = x509.ParseCertificate(authority) // the parsed certificate includes the key identifier
 	}
 	if err != nil {
 		return nil, nil, nil, err

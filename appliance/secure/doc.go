@@ -6,6 +6,7 @@
 // # Invariants
 //
 //  1. A password or certificate that exists is kept, whether it is the operator's or that of an earlier run.
-//  2. redis.conf and my.cnf are neither read nor changed. The settings fill in what those leave open at each start.
+//  2. redis.conf and my.cnf are neither read nor changed. At each start, the settings supply whatever those files do
+//     not set.
 //  3. Only the owner and the node's group can read a file with a secret.
 package secure

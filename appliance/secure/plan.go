@@ -22,7 +22,7 @@ type Options struct {
 	Node   config.Config // without SettingsFile
 	Folder string        // absolute
 	Hosts  []string      // further names for the certificate
-	Group  int           // that may read the secrets; -1: only the owner
+	Group  int           // the group that may read the secrets; -1: only the owner
 }
 
 // A Plan holds the files and settings that secure a node. Nothing is written before Apply.
@@ -65,7 +65,8 @@ func (p *Plan) read(path string) string {
 	return string(text)
 }
 
-// password returns the password in a file of the folder, which may have a prefix. A missing file gets a new one.
+// password returns the password in the named file of the folder, without the given prefix. If the file is missing, it
+// generates a new password.
 func (p *Plan) password(name, prefix string) string {
 	text := cmp.Or(p.read(p.path(name)), prefix+rand.Text()+"\n")
 	p.files = append(p.files, file{name, text, true}) // an existing file also gets the group

@@ -93,11 +93,12 @@ func (p *Plan) planPassword(setting, own, name, who, remark string) {
 	p.tell("%s password %s%s", who, p.password(name, ""), remark)
 }
 
-// planRedis also prepares a node that does not serve Redis yet, so that enabling it later opens nothing.
+// planRedis plans Redis's password and TLS. It does so even if the node does not serve Redis yet, so that Redis is
+// protected when it is enabled later.
 func (p *Plan) planRedis() {
 	c, who, remark := &p.Node.Redis, "Redis:", ""
 	if len(c.Listeners) == 0 {
-		p.Settings += "redis.listen = []\n" // a password would turn on the default address
+		p.Settings += "redis.listen = []\n" // setting a password would enable Redis's default address
 		who = "Redis, once redis.listen is set:"
 	}
 	if c.File != "" {
@@ -110,7 +111,7 @@ func (p *Plan) planRedis() {
 	}
 }
 
-// planMySQL does the same for MySQL.
+// planMySQL is like planRedis, for MySQL.
 func (p *Plan) planMySQL() {
 	c, who := &p.Node.MySQL, "MySQL: user root,"
 	if !c.Enabled && c.DataDir == "" {
@@ -131,7 +132,7 @@ func (p *Plan) planConsole() {
 		return
 	}
 	p.planPassword("admin.password_file", c.AdminPasswordFile, adminPasswordFile, "The console: user admin,", " (root and the node's user need none)")
-	if len(c.Listeners) > 0 { // it has memcache's certificate
+	if len(c.Listeners) > 0 { // the admin port uses memcache's certificate
 		p.tell("    https://%s", c.Admin)
 	} else {
 		p.tell("    http://%s", c.Admin)

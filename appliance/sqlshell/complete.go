@@ -73,8 +73,8 @@ func isWord(b byte) bool {
 	return b == '_' || b == '$' || b >= '0' && b <= '9' || b >= 'a' && b <= 'z' || b >= 'A' && b <= 'Z' || b >= 0x80
 }
 
-// matching returns the common prefix of the words that start with begin, ignoring case. A unique match gets a trailing
-// space.
+// matching returns the longest common prefix of the words that start with the given text, ignoring case. A unique match
+// gets a trailing space.
 func matching(words []string, begin string) (common string) {
 	found := 0
 	for _, w := range words {

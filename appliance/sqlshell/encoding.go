@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/internal/textfile"
 )
 
-const byteOrderMark = "\ufeff" // with which some editors begin a file
+const byteOrderMark = "\ufeff" // some editors begin a file with it
 
 // decodeScript returns a script without its byte order mark, and in UTF-8 if it was saved as UTF-16.
 func decodeScript(text io.Reader) (*bufio.Reader, error) {
@@ -35,13 +35,13 @@ func decodeScript(text io.Reader) (*bufio.Reader, error) {
 	return bufio.NewReader(bytes.NewReader(all)), nil
 }
 
-// setsCharset matches the statements with which a script says what its bytes mean.
+// setsCharset matches the statements with which a script declares its character set.
 var setsCharset = regexp.MustCompile(`(?is)^(/\*!\d*\s*)?set\s.*\b(names|charset|character\s+set|character_set_client)\b`)
 
 var errEncoding = errors.New("is not UTF-8: save the script as UTF-8, or, if it is in Windows-1252, begin it with SET NAMES latin1")
 
-// checkEncoding refuses a statement that is not UTF-8, since the server would store other characters than were meant.
-// A script that names its character set is trusted: dumps hold the bytes of BLOBs as they are.
+// checkEncoding refuses a statement that is not UTF-8, because the server would store the wrong characters. A script
+// that declares its character set is trusted, since dumps contain the raw bytes of BLOBs.
 func (s *Shell) checkEncoding(statement []byte) error {
 	s.charsetNamed = s.charsetNamed || setsCharset.Match(statement)
 	if s.charsetNamed || utf8.Valid(statement) || bytes.Contains(statement, []byte("_binary")) {

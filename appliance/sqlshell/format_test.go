@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql/client"
 )
 
-// TestNamesMoveNoCursor checks that column names are escaped, since the table's creator controls them.
-func TestNamesMoveNoCursor(t *testing.T) {
+// TestColumnNamesAreEscaped checks that column names are escaped, since the table's creator controls them.
+func TestColumnNamesAreEscaped(t *testing.T) {
 	for _, f := range []format{&tableFormat{}, &uprightFormat{}} {
 		var out strings.Builder
 		w := bufio.NewWriter(&out)

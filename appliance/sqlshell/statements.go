@@ -9,9 +9,9 @@ import (
 type statements struct {
 	delimiter string
 	plain     bool   // a backslash in a string is not an escape
-	text      []byte // what was not returned so far
+	text      []byte // the text that has not been returned yet
 	at        int    // scanned up to here
-	within    byte   // the context at position at: 0, a quote, '-' for a line comment, '*' for a block comment
+	within    byte   // the context at the scan position: 0, a quote, '-' for a line comment, or '*' for a block comment
 	comment   int    // where the last comment begins
 }
 
@@ -31,7 +31,8 @@ func (s *statements) rest() []byte {
 	return rest
 }
 
-// next returns the next complete statement without its delimiter. upright is true if it ended with \G.
+// next returns the next complete statement without its delimiter. The result `upright` is true if the statement ended
+// with \G.
 func (s *statements) next() (statement []byte, upright, ok bool) {
 	for s.at < len(s.text) {
 		rest := s.text[s.at:]

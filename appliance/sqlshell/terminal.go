@@ -22,7 +22,7 @@ type Terminal struct {
 	history *history
 }
 
-// NewTerminal returns nil unless both in and out are terminals. historyFile may be empty.
+// NewTerminal returns a Terminal, or nil unless both the input and the output are terminals. historyFile may be empty.
 func NewTerminal(in, out *os.File, historyFile string) *Terminal {
 	if !term.IsTerminal(int(in.Fd())) || !term.IsTerminal(int(out.Fd())) {
 		return nil
@@ -39,7 +39,7 @@ func NewTerminal(in, out *os.File, historyFile string) *Terminal {
 	return t
 }
 
-// raw calls do with the terminal in raw mode. Outside it, Ctrl-C raises a signal.
+// raw calls the given function with the terminal in raw mode. Outside raw mode, Ctrl-C raises a signal.
 func (t *Terminal) raw(do func() error) error {
 	before, err := term.MakeRaw(int(t.in.Fd()))
 	if err != nil {
@@ -57,7 +57,7 @@ func (t *Terminal) Password(prompt string) (password string, err error) {
 	return password, err
 }
 
-// Talk runs interactive statements until the user quits. stop interrupts a running statement.
+// Talk runs interactive statements until the user quits. The callback `stop` interrupts a running statement.
 func (s *Shell) Talk(t *Terminal, stop func()) error {
 	s.printsStatus = true
 	interrupts := make(chan os.Signal, 1)

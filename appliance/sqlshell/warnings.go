@@ -7,14 +7,14 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql/client"
 )
 
-// pendingWarnings are those of the last statement, which have not been shown yet.
+// pendingWarnings counts the last statement's warnings that have not been shown yet.
 type pendingWarnings struct{ count, line int }
 
-// readsCounters matches statements whose result SHOW WARNINGS would change if it ran before them.
+// readsCounters matches statements whose result would change if SHOW WARNINGS ran before them.
 var readsCounters = regexp.MustCompile(`(?i)\b(row_count|found_rows)\s*\(`)
 
-// showWarnings writes the pending warnings to Warnings; next is the statement that follows, or nil. Notes, such as
-// that of DROP TABLE IF EXISTS, are shown only to a person.
+// showWarnings writes the pending warnings to Warnings; next is the statement that follows, or nil. Notes, such as that
+// of DROP TABLE IF EXISTS, are shown only in interactive use.
 func (s *Shell) showWarnings(next []byte) error {
 	pending := s.pending
 	s.pending = pendingWarnings{}

@@ -14,8 +14,7 @@ import (
 	"testing"
 )
 
-// cacheOf answers each line with what replies has for it, on a unix socket whose
-// path it returns.
+// cacheOf listens on a Unix socket and returns its path. It answers each line with that line's entry in `replies`.
 func cacheOf(t *testing.T, replies map[string]string) string {
 	t.Helper()
 	path := filepath.Join(t.TempDir(), "s")
@@ -66,7 +65,7 @@ func TestOpenMemcached(t *testing.T) {
 	}
 }
 
-// operator answers /status with a text.
+// operator starts a mock admin port that answers /status with the given text.
 func operator(t *testing.T, status int, text string) string {
 	t.Helper()
 	mux := http.NewServeMux()
@@ -129,7 +128,7 @@ func TestRefused(t *testing.T) {
 	check("http://127.0.0.1:1", "connection refused", nil)
 }
 
-// TestReadEnds: an interrupt ends a reading that waits for the rest of a reply.
+// TestReadEnds checks that an interrupt ends a read that is waiting for the rest of a reply.
 func TestReadEnds(t *testing.T) {
 	mine, theirs := net.Pipe()
 	defer mine.Close()
@@ -137,7 +136,7 @@ func TestReadEnds(t *testing.T) {
 	go func() { // ends with the connection
 		defer theirs.Close()
 		bufio.NewReader(theirs).ReadString('\n')
-		io.WriteString(theirs, "STAT and nothing more\r\n") // it was read when this returns
+		io.WriteString(theirs, "STAT and nothing more\r\n") // the text has been read when this returns
 		cancel()
 		io.Copy(io.Discard, theirs)
 	}()

@@ -22,16 +22,16 @@ type Placement struct {
 	CPUs           int        `json:"cpus"`
 	ThreadsPerCore int        `json:"threads_per_core"`
 	Nodes          []NUMANode `json:"nodes,omitempty"`
-	Memory         string     `json:"memory,omitempty"`   // its policy, in words
+	Memory         string     `json:"memory,omitempty"`   // a description of the memory policy
 	Unplaced       string     `json:"unplaced,omitempty"` // why nothing is placed
-	Failure        string     `json:"failure,omitempty"`  // of a system call that places
+	Failure        string     `json:"failure,omitempty"`  // the error of a placement system call
 }
 
 // NUMANode is a node whose processors the process may use.
 type NUMANode struct {
 	ID          int    `json:"id"`
 	CPUs        string `json:"cpus"`
-	Loops       int    `json:"loops"`       // that are pinned to it
+	Loops       int    `json:"loops"`       // loops pinned to this node
 	Connections int64  `json:"connections"` // of those loops
 }
 

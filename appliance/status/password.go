@@ -11,7 +11,7 @@ import (
 // PasswordVariable names the file with the admin port's password, for users other than root and the node's.
 const PasswordVariable = "PANDA_ADMIN_PASSWORD_FILE"
 
-// Authorize adds that password to a request for an admin port on this host.
+// Authorize adds the password from PasswordVariable's file to a request for an admin port on this host.
 func Authorize(r *http.Request) error {
 	name, host := os.Getenv(PasswordVariable), r.URL.Hostname()
 	if ip, _ := netip.ParseAddr(host); name == "" || host != "localhost" && !ip.IsLoopback() {

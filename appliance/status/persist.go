@@ -10,11 +10,11 @@ import (
 // Persist is the state of a persistent keyspace.
 type Persist struct {
 	Mode  string `json:"mode"`            // log, snapshot
-	Fsync string `json:"fsync,omitempty"` // always, everysec, no; of mode log
+	Fsync string `json:"fsync,omitempty"` // always, everysec or no; only in mode log
 
 	PendingBytes      int64    `json:"pending_bytes"`    // changes that are not in the log yet
 	UndurableBytes    int64    `json:"undurable_bytes"`  // in the log but not synced
-	UndurableEpochs   uint64   `json:"undurable_epochs"` // closed, and not durable
+	UndurableEpochs   uint64   `json:"undurable_epochs"` // epochs that are closed but not yet durable
 	UndurableMS       float64  `json:"undurable_ms"`     // age of the oldest write that is not durable
 	Waiting           int64    `json:"waiting_connections"`
 	Deferred          uint64   `json:"deferred"` // requests that were retried because the log was behind
@@ -22,7 +22,7 @@ type Persist struct {
 	Segments          int64    `json:"segments"`
 	SegmentBytes      int64    `json:"segment_bytes"`
 	Syncs             *Latency `json:"syncs,omitempty"`
-	Waits             *Latency `json:"waits,omitempty"` // of each group's first reply, with fsync always
+	Waits             *Latency `json:"waits,omitempty"` // how long each group's first reply waited, with fsync always
 	DiskFree          int64    `json:"disk_free"`
 	DiskTotal         int64    `json:"disk_total"`
 	DiskLow           bool     `json:"disk_low"`
@@ -40,7 +40,7 @@ type Snapshot struct {
 	Done     int64   `json:"done_items"` // items written by the running snapshot; its estimated total follows
 	Of       int64   `json:"of_items"`
 	TimeMS   int64   `json:"time_ms,omitempty"` // when the newest was taken; missing: there is none
-	Seconds  float64 `json:"seconds"`           // its duration; 0: an earlier process took it
+	Seconds  float64 `json:"seconds"`           // the newest snapshot's duration; 0 if an earlier process took it
 	Bytes    int64   `json:"bytes"`
 	Items    int64   `json:"items"`
 	Taken    uint64  `json:"taken"` // since the start
@@ -60,7 +60,7 @@ type PersistRates struct {
 	LogBytes float64    `json:"log_bytes"` // per second
 	Syncs    float64    `json:"syncs"`     // per second
 	Sync     *Quantiles `json:"sync,omitempty"`
-	Wait     *Quantiles `json:"wait,omitempty"` // of each group's first reply, with fsync always
+	Wait     *Quantiles `json:"wait,omitempty"` // how long each group's first reply waited, with fsync always
 }
 
 // persist compares two readings.

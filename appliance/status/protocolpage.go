@@ -15,7 +15,7 @@ func columns(first string, names ...string) *console.Table {
 	return console.NewTable(all...)
 }
 
-// problemLines shows the problems that no older line of the page shows.
+// problemLines shows the problems that no other line of the page already shows.
 func (p *Report) problemLines(page *console.Page) {
 	for _, problem := range p.Problems {
 		if problem.ID != "disk" {

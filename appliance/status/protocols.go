@@ -51,7 +51,7 @@ type Redis struct {
 	Master        string `json:"master,omitempty"` // host:port, if this server is a replica
 	MasterLinkUp  bool   `json:"master_link_up"`
 	OOMErrors     uint64 `json:"oom_errors"` // commands refused for lack of memory
-	// All writes are refused, by min-replicas-to-write or by stop-writes-on-bgsave-error.
+	// These fields are set if all writes are refused, because of min-replicas-to-write or stop-writes-on-bgsave-error.
 	LacksReplicas bool `json:"lacks_replicas,omitempty"`
 	Unsaved       bool `json:"unsaved,omitempty"`
 }
@@ -63,11 +63,11 @@ type MySQL struct {
 	Transactions     int64                 `json:"transactions"`
 	UncommittedBytes int64                 `json:"uncommitted_bytes"`
 	HistoryLength    int64                 `json:"history_length"`
-	LockWaits        int64                 `json:"lock_waits"` // current ones, for rows
+	LockWaits        int64                 `json:"lock_waits"` // current row lock waits
 	PoolBytes        int64                 `json:"buffer_pool_bytes"`
 	PoolDataBytes    int64                 `json:"buffer_pool_data_bytes"`
 	PoolDirtyBytes   int64                 `json:"buffer_pool_dirty_bytes"`
-	DiskFree         int64                 `json:"disk_free,omitempty"` // of the data directory, or of the binary log if that is low; in bytes
+	DiskFree         int64                 `json:"disk_free,omitempty"` // free bytes on the data directory's disk, or on the binary log's disk if that one is low on space
 	DiskLow          bool                  `json:"disk_low,omitempty"`
 	DiskFull         bool                  `json:"disk_full,omitempty"`  // writes that need more space fail
 	Unwritable       bool                  `json:"unwritable,omitempty"` // InnoDB's change buffer is not empty
@@ -78,7 +78,7 @@ type MySQL struct {
 // MySQLCounters are totals in a Reading, and rates in a Report.
 type MySQLCounters[T uint64 | float64] struct {
 	Selects   T `json:"selects"`
-	Inserts   T `json:"inserts"` // and REPLACE
+	Inserts   T `json:"inserts"` // INSERT and REPLACE
 	Updates   T `json:"updates"`
 	Deletes   T `json:"deletes"`
 	Commits   T `json:"commits"` // COMMIT statements
@@ -114,14 +114,14 @@ type Cluster struct {
 	Epoch      uint64        `json:"epoch"`
 	Copies     int           `json:"copies"`
 	Missing    int           `json:"missing_replicas"`
-	Waiting    int           `json:"waiting_replicas"`        // those of Missing that belong to nodes that are down
-	HintBytes  int64         `json:"hint_bytes"`              // that this node keeps for others
+	Waiting    int           `json:"waiting_replicas"`        // the missing replicas that belong to nodes that are down
+	HintBytes  int64         `json:"hint_bytes"`              // hints that this node stores for other nodes
 	LagSeconds float64       `json:"lag_seconds"`             // of this node's slowest replica
 	Writes     string        `json:"write_problem,omitempty"` // why this node acknowledges no writes
 	Nodes      []ClusterNode `json:"nodes"`
 	MySQL      *Shards       `json:"mysql,omitempty"` // nil: this node does not serve the cluster's tables
 
-	MySQLOutside bool `json:"mysql_outside,omitempty"` // it does not, although both it and the cluster have MySQL
+	MySQLOutside bool `json:"mysql_outside,omitempty"` // this node does not serve the cluster's tables, although MySQL is enabled on the node and in the cluster
 }
 
 // ClusterNode is a member of a cluster.

@@ -31,7 +31,7 @@ type Reading struct {
 	Persist *Persist  `json:"persist,omitempty"`
 	Archive []Archive `json:"archive,omitempty"`
 
-	Protocols []Protocol `json:"protocols,omitempty"` // those that are served
+	Protocols []Protocol `json:"protocols,omitempty"` // the protocols that are served
 	Process   *Process   `json:"process,omitempty"`
 	Redis     *Redis     `json:"redis,omitempty"`
 	MySQL     *MySQL     `json:"mysql,omitempty"`
@@ -52,7 +52,7 @@ type Server struct {
 	Threads       int64  `json:"threads"` // for panda, its event loops
 }
 
-// hasKeys is false for `panda mysqld`.
+// hasKeys reports whether the server has a keyspace, which `panda mysqld` does not.
 func (s *Server) hasKeys() bool { return s.Name != "panda" || s.Memcached != "" }
 
 // Outcome counts a command's hits and misses.
@@ -73,7 +73,7 @@ type Commands struct {
 	Touch  Outcome `json:"touch"`
 	CAS    CAS     `json:"cas"`
 	Flush  uint64  `json:"flush"`
-	Meta   uint64  `json:"meta"` // me
+	Meta   uint64  `json:"meta"` // the meta command "me"
 }
 
 // CAS counts the outcomes of compare-and-swap stores.
@@ -180,7 +180,7 @@ type Class struct {
 	Warm        int64  `json:"warm"`
 	Cold        int64  `json:"cold"`
 	Bytes       int64  `json:"bytes"`
-	ChunksBytes int64  `json:"chunks_bytes"` // of the chunks that they take, or would in memcached
+	ChunksBytes int64  `json:"chunks_bytes"` // size of the chunks that the items occupy, or would occupy in memcached
 	Gets        uint64 `json:"get_hits"`
 	Sets        uint64 `json:"sets"`
 	Evicted     uint64 `json:"evicted"`

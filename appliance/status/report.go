@@ -61,7 +61,7 @@ type Rates struct {
 // Quantiles of the time that connections waited for their replies, in
 // nanoseconds. A histogram's buckets are half a power of two wide.
 type Quantiles struct {
-	Count uint64 `json:"count"` // measured, one batch of events in 64
+	Count uint64 `json:"count"` // the number of measurements; one batch of events in 64 is measured
 	Mean  int64  `json:"mean_ns"`
 	P50   int64  `json:"p50_ns"`
 	P90   int64  `json:"p90_ns"`
@@ -87,8 +87,8 @@ type LoopShare struct {
 	Share       float64 `json:"share"`            // of gets and sets
 }
 
-// Since reports the activity between an earlier reading and r. If before is nil or from another process, the report
-// covers the time since the server's start.
+// Since reports the activity between an earlier reading and r. If the earlier reading is nil or from another process,
+// the report covers the time since the server started.
 func (r *Reading) Since(before *Reading) *Report {
 	p := &Report{
 		Format: Format, TimeMS: r.TimeMS, Server: r.Server, IO: r.IO,
@@ -215,8 +215,8 @@ func (l *Latency) quantiles() *Quantiles {
 	}
 }
 
-// at returns the quantile q, interpolating linearly within a bucket. The last bucket has no upper bound, so its lower
-// bound is used.
+// The method `at` returns the quantile q, interpolating linearly within a bucket. The last bucket has no upper bound,
+// so its lower bound is used.
 func (l *Latency) at(q float64, total uint64) int64 {
 	want, seen, low := q*float64(total), 0.0, int64(0)
 	for _, b := range l.Buckets {

@@ -104,7 +104,7 @@ func classes(t Tables) (list []Class) {
 		}
 	}
 	for i := range list {
-		list[i].ChunksBytes *= list[i].ChunkBytes // it held the number of chunks until now
+		list[i].ChunksBytes *= list[i].ChunkBytes // until here, the field held the number of chunks
 	}
 	slices.SortFunc(list, func(a, b Class) int { return cmp.Compare(a.Class, b.Class) })
 	return list

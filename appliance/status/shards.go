@@ -20,16 +20,16 @@ type ShardReplica struct {
 	Shard     int             `json:"shard"`
 	Leader    int             `json:"leader"` // 0: none
 	Leads     bool            `json:"leads"`
-	Usable    bool            `json:"usable"`            // it has a sound data directory
+	Usable    bool            `json:"usable"`            // its data directory is intact
 	Damaged   bool            `json:"damaged,omitempty"` // a file of a table is damaged or missing
-	Copying   bool            `json:"copying"`           // it receives a copy
-	Copies    int             `json:"copies"`            // received since it was opened
+	Copying   bool            `json:"copying"`           // the replica is receiving a full copy
+	Copies    int             `json:"copies"`            // full copies received since the replica was opened
 	Term      uint64          `json:"term"`
 	Commit    uint64          `json:"commit"`
 	Applied   uint64          `json:"applied"`
 	LogBytes  int64           `json:"log_bytes"`
 	Error     string          `json:"error,omitempty"`
-	Followers []ShardFollower `json:"followers,omitempty"` // if it leads
+	Followers []ShardFollower `json:"followers,omitempty"` // set only on the leader
 }
 
 // ShardFollower is a leader's view of another replica.
@@ -50,7 +50,7 @@ func (s *Shards) Led() (n int) {
 	return n
 }
 
-// shardLagHigh is the lag in seconds from which a leader slows writers down, if all its followers have it.
+// shardLagHigh is a lag in seconds. If all followers lag at least this much, the leader throttles writers.
 const shardLagHigh = 5
 
 func (p *Report) shardProblems(s *Shards) {

@@ -11,7 +11,7 @@ import (
 	"testing"
 )
 
-// answer is an operator's port that answers a snapshot with a code and a text.
+// answer starts a mock admin port that answers a snapshot request with the given status and text.
 func answer(t *testing.T, code int, text string) (address string) {
 	t.Helper()
 	s := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

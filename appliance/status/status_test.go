@@ -29,7 +29,7 @@ func golden(t *testing.T, name, got string) {
 	}
 	want, err := os.ReadFile(path)
 	if err != nil || string(want) != got {
-		t.Errorf("%s differs (%v); if that is meant, go test ./appliance/status -rewrite\n%s", path, err, got)
+		t.Errorf("%s differs (%v); if the change is intended, run go test ./appliance/status -rewrite\n%s", path, err, got)
 	}
 }
 
@@ -45,7 +45,7 @@ func indented(t *testing.T, v any) string {
 	return b.String()
 }
 
-// recorded is what memcached 1.6.18 said, each command behind a line of its name.
+// recorded holds the statistics of memcached 1.6.18. Each command's output follows a line with the command's name.
 func recorded(t testing.TB) map[string]string {
 	t.Helper()
 	text, err := os.ReadFile("testdata/memcached-1.6.18.txt")
@@ -71,14 +71,14 @@ func rowsOf(reply string) Rows {
 	return rows
 }
 
-// original is a reading of memcached.
+// original returns a reading of memcached.
 func original(t testing.TB) Reading {
 	t.Helper()
 	r := recorded(t)
 	return FromTables(Tables{rowsOf(r["stats"]), rowsOf(r["stats items"]), rowsOf(r["stats slabs"]), rowsOf(r["stats settings"])})
 }
 
-// node are two readings of panda, two seconds apart.
+// node returns two readings of panda, two seconds apart.
 func node() (before, after *Reading) {
 	make := func(n uint64) *Reading {
 		r := &Reading{
@@ -114,7 +114,7 @@ func node() (before, after *Reading) {
 	return make(0), make(1)
 }
 
-// persisted is a keyspace of a node, at its reading n.
+// persisted returns a node's persistence state at its n-th reading.
 func persisted(n uint64) *Persist {
 	return &Persist{
 		Mode: "log", Fsync: "everysec", PendingBytes: 3000, UndurableBytes: 1_500_000, UndurableEpochs: 7, UndurableMS: 412.5,
@@ -128,7 +128,7 @@ func persisted(n uint64) *Persist {
 	}
 }
 
-// TestDocumented: docs/status.md names every field of the JSON.
+// TestDocumented checks that docs/status.md names every JSON field.
 func TestDocumented(t *testing.T) {
 	doc, err := os.ReadFile("../../docs/status.md")
 	if err != nil {
@@ -165,7 +165,8 @@ func TestReading(t *testing.T) {
 	}
 }
 
-// TestReport: an interval, a server's whole life, and one whose totals were reset.
+// TestReport checks the reports for an interval, for a server's whole uptime, and for an interval in which the totals
+// were reset.
 func TestReport(t *testing.T) {
 	before, after := node()
 	golden(t, "report-panda.json", indented(t, after.Since(before)))
@@ -231,7 +232,7 @@ func TestResets(t *testing.T) {
 	after.Server.PID--
 	after.Server.UptimeSeconds = 1
 	if p := after.Since(before); !p.SinceStart || p.IntervalSeconds != 1 {
-		t.Errorf("the same number, started again: %v, %v s", p.SinceStart, p.IntervalSeconds)
+		t.Errorf("a restarted process with the same ID: %v, %v s", p.SinceStart, p.IntervalSeconds)
 	}
 	if p := before.Since(before); !p.SinceStart {
 		t.Error("no time passed")
@@ -253,8 +254,8 @@ func TestQuantiles(t *testing.T) {
 		&Quantiles{Count: 10, Mean: 1, P50: 1000, P90: 2000, P99: 2000, P999: 2000, Max: 2000})
 }
 
-// TestNothingButNumbers: JSON has no NaN, so no rate may be one.
-func TestNothingButNumbers(t *testing.T) {
+// TestRatesAreNeverNaN checks that no rate is NaN, which JSON cannot represent.
+func TestRatesAreNeverNaN(t *testing.T) {
 	for name, r := range map[string]*Reading{"empty": {}, "a moment": {TimeMS: 1}, "of nothing": {Loops: make([]Loop, 3), Classes: make([]Class, 2), Latency: &Latency{}}} {
 		p := r.Since(nil)
 		if _, err := json.Marshal(p); err != nil {

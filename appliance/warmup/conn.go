@@ -15,15 +15,15 @@ import (
 
 const (
 	connectLimit = 10 * time.Second
-	stallLimit   = 60 * time.Second // without progress while a peer is expected to read or write
-	dumpLimit    = 5 * time.Minute  // a crawler that finds only expired items sends nothing
+	stallLimit   = 60 * time.Second // the longest time without progress while a peer is expected to read or write
+	dumpLimit    = 5 * time.Minute  // longer, because a crawler that finds only expired items sends nothing
 	bufferBytes  = 64 << 10
 )
 
 // A peer is a connection to the source or the target.
 type peer struct {
 	net.Conn
-	name  string // of the side, and its address
+	name  string // the side (source or target) and its address
 	limit time.Duration
 	r     *bufio.Reader
 	w     *bufio.Writer
@@ -72,7 +72,7 @@ func (p *peer) failure(err error) error {
 	return fmt.Errorf("%s: %w", p.name, err)
 }
 
-// lost names the side whose connection ended.
+// lost returns an error that names the side whose connection ended.
 func (p *peer) lost(err error) error {
 	if err == io.EOF || err == io.ErrUnexpectedEOF {
 		return fmt.Errorf("%s: closed the connection", p.name)

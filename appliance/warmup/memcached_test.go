@@ -23,10 +23,10 @@ import (
 	"github.com/pandabeardb/panda/appliance/warmup"
 )
 
-const patience = 20 * time.Second // for anything, on a busy machine in a race build
+const patience = 20 * time.Second // for any wait; allows for a race build on a busy machine
 
-// memcached starts the original with the flags args until the test ends, and
-// returns its address. Where there is none, the test skips.
+// memcached runs a real memcached with the given flags until the test ends, and returns its address. It skips the test
+// if memcached is not installed.
 func memcached(t *testing.T, args ...string) string {
 	t.Helper()
 	path, err := exec.LookPath("memcached")
@@ -85,7 +85,7 @@ func node(t *testing.T, args string) string {
 	return n.Addrs()[0].String()
 }
 
-// A client speaks to either side.
+// A client is a connection to the source or the target.
 type client struct {
 	t *testing.T
 	net.Conn
@@ -125,7 +125,7 @@ type item struct {
 	binary bool  // set in base64
 }
 
-// name is the key as a command names it, with the flag that says so.
+// name returns the key as it appears in a command, with the base64 flag if needed.
 func (i *item) name() (key, flag string) {
 	if i.binary {
 		return base64.StdEncoding.EncodeToString([]byte(i.key)), " b"
@@ -163,14 +163,14 @@ func (c *client) check(i item) {
 	}
 	never, latest := i.ttlS == 0, i.ttlS
 	if i.ttlS > 30*24*60*60 {
-		latest += 2 // a point in time, counted from each server's clock, which may be a second late
+		latest += 2 // an absolute time, relative to each server's clock, which may lag by a second
 	}
 	if never && ttl != -1 || !never && (ttl > latest || ttl < i.ttlS-int64(2*patience/time.Second)) {
 		c.t.Errorf("%.80q has the TTL %d, had %d", i.key, ttl, i.ttlS)
 	}
 	want := fmt.Sprintf("VA %d t%d f%d k%s%s", len(i.value), ttl, i.flags, key, flag)
 	if got != want || !bytes.Equal(value[:size], i.value) {
-		c.t.Errorf("%.80q is answered %q, want %q; the value is the same: %v", i.key, got, want, bytes.Equal(value[:size], i.value))
+		c.t.Errorf("%.80q got the reply %q, want %q; same value: %v", i.key, got, want, bytes.Equal(value[:size], i.value))
 	}
 }
 
@@ -178,7 +178,7 @@ func (c *client) check(i item) {
 func (c *client) storeBinary(key string) {
 	c.t.Helper()
 	request := make([]byte, 24, 300)
-	request[0], request[1], request[4] = 0x80, 0x01, 8 // a request, set, bytes of flags and expiry
+	request[0], request[1], request[4] = 0x80, 0x01, 8 // the request magic, the set opcode, and the length of flags and expiry
 	binary.BigEndian.PutUint16(request[2:], uint16(len(key)))
 	binary.BigEndian.PutUint32(request[8:], uint32(8+len(key)+1))
 	request = append(append(append(request, make([]byte, 8)...), key...), 'v')
@@ -191,7 +191,7 @@ func (c *client) storeBinary(key string) {
 	}
 }
 
-// everything is items of all kinds.
+// everything returns items of all kinds.
 func everything() (items []item) {
 	pattern := bytes.Repeat([]byte("0123456789abcdefghijklmnop\r\n\x00"), 20_000)
 	for i := range 3_000 {
@@ -215,8 +215,8 @@ func everything() (items []item) {
 	)
 }
 
-// importAll imports until nothing is missing: memcached's crawler leaves out
-// what it finds locked, by its own housekeeping or by us.
+// importAll repeats the import until nothing is missing, because memcached's crawler skips items that are locked,
+// whether by memcached's housekeeping or by the import.
 func importAll(t *testing.T, c warmup.Config, want int64) *warmup.Progress {
 	t.Helper()
 	const passes = 10
@@ -236,7 +236,7 @@ func importAll(t *testing.T, c warmup.Config, want int64) *warmup.Progress {
 	return nil
 }
 
-// items is how many items a server says it has.
+// items returns the number of items that a server reports.
 func (c *client) items() (n int64) {
 	c.t.Helper()
 	line := c.line("stats\r\n")

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// encode is what memcached writes for a key.
+// encode URI-encodes a key as memcached does.
 func encode(key []byte) (encoded []byte) {
 	for _, c := range key {
 		switch {
@@ -30,7 +30,7 @@ func TestParseEntry(t *testing.T) {
 		}
 		for cut := range len(line) {
 			if _, n, err := ParseEntry([]byte(line[:cut])); n != 0 || err != nil {
-				t.Errorf("%q: %d, %v; want more bytes asked for", line[:cut], n, err)
+				t.Errorf("%q: %d, %v; want a request for more bytes", line[:cut], n, err)
 			}
 		}
 	}
@@ -48,7 +48,7 @@ func TestParseEntry(t *testing.T) {
 func TestParseEntryWithoutEnd(t *testing.T) {
 	long := bytes.Repeat([]byte{'k'}, entryMax)
 	if _, n, err := ParseEntry(long[:entryMax-1]); n != 0 || err != nil {
-		t.Errorf("one byte below the limit: %d, %v; want more bytes asked for", n, err)
+		t.Errorf("one byte below the limit: %d, %v; want a request for more bytes", n, err)
 	}
 	if _, _, err := ParseEntry(long); !errors.Is(err, ErrLine) {
 		t.Errorf("at the limit: %v, want ErrLine", err)
@@ -70,7 +70,7 @@ func TestAppendKey(t *testing.T) {
 		}
 	}
 	if got, err := AppendKey(nil, []byte("a%2fb")); string(got) != "a/b" || err != nil {
-		t.Errorf("small hexadecimal digits: %q %v", got, err)
+		t.Errorf("lowercase hexadecimal digits: %q %v", got, err)
 	}
 	for _, bad := range []string{"", "%", "%2", "a%2", "%zz", "%2g", "%g2", strings.Repeat("k", 251), strings.Repeat("%20", 251)} {
 		if got, err := AppendKey([]byte("before"), []byte(bad)); !errors.Is(err, ErrKey) || string(got) != "before" {
@@ -89,7 +89,7 @@ func FuzzMetadump(f *testing.F) {
 			e, n, err := ParseEntry(rest)
 			if err != nil || n == 0 {
 				if head := rest[:min(len(rest), entryMax)]; bytes.IndexByte(head, '\n') >= 0 {
-					t.Fatalf("%q has a whole line, and is answered %d, %v", head, n, err)
+					t.Fatalf("%q has a whole line, but the result is %d, %v", head, n, err)
 				}
 				return
 			}
@@ -99,7 +99,7 @@ func FuzzMetadump(f *testing.F) {
 	})
 }
 
-// checkEntry looks at what a line was taken for.
+// checkEntry checks the result of parsing a line.
 func checkEntry(t *testing.T, line []byte, e Entry) {
 	if line[len(line)-1] != '\n' || bytes.IndexByte(line[:len(line)-1], '\n') >= 0 {
 		t.Fatalf("%q is not one line", line)
@@ -108,10 +108,10 @@ func checkEntry(t *testing.T, line []byte, e Entry) {
 		t.Fatalf("%q became the text %q", line, e.Text)
 	}
 	if _, n, err := ParseEntry(line[:len(line)-1]); n != 0 || err != nil {
-		t.Fatalf("%q without its end: %d, %v", line, n, err)
+		t.Fatalf("%q without its line ending: %d, %v", line, n, err)
 	}
 	if (e.Kind == Listed) != bytes.HasPrefix(line, []byte("key=")) {
-		t.Fatalf("%q was taken for %d", line, e.Kind)
+		t.Fatalf("%q was parsed as kind %d", line, e.Kind)
 	}
 	key, err := AppendKey(nil, e.Key)
 	if err != nil {

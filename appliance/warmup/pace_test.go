@@ -13,13 +13,13 @@ func TestPace(t *testing.T) {
 	check := func(after time.Duration, n int, want time.Duration) {
 		t.Helper()
 		if got := p.reserve(now.Add(after), n).Sub(now); got != want {
-			t.Errorf("%d items at %v may go at %v, want %v", n, after, got, want)
+			t.Errorf("%d items at %v may be sent at %v, want %v", n, after, got, want)
 		}
 	}
 	check(0, 10, 0)
 	check(0, 10, 100*time.Millisecond)
 	check(150*time.Millisecond, 10, 200*time.Millisecond)
-	check(time.Second, 10, time.Second) // what was not used is not made up for
+	check(time.Second, 10, time.Second) // unused time does not allow a later burst
 	check(time.Second, 1, 1100*time.Millisecond)
 }
 
@@ -38,7 +38,7 @@ func TestPaceWaits(t *testing.T) {
 		p.wait(ended, 1_000_000)
 		p.wait(ended, 1)
 		if took := time.Since(started); took != 10*time.Second {
-			t.Errorf("an import that has ended waits: %v", took)
+			t.Errorf("a canceled import still waits: %v", took)
 		}
 	})
 }

@@ -11,7 +11,7 @@ const (
 	Vanished            // gone from the source before it was asked for
 	Expiring            // expires within the current second
 	Stale               // marked stale in the source
-	Unreachable         // no command can carry the key
+	Unreachable         // the key cannot be sent in any command
 	Unreadable          // its line in the dump is malformed
 	Unanswered          // the source answered with an error
 	TooLarge            // for the target

@@ -113,7 +113,7 @@ func (r *Reply) flag(name byte, argument []byte) (ok bool) {
 // number reads decimal digits, and nothing else, up to limit.
 func number(text []byte, limit uint64) (uint64, bool) {
 	if len(text) == 0 || text[0] < '0' || text[0] > '9' {
-		return 0, false // ParseUint takes a sign
+		return 0, false
 	}
 	n, err := strconv.ParseUint(string(text), 10, 64)
 	return n, err == nil && n <= limit

@@ -20,7 +20,7 @@ func TestParseReply(t *testing.T) {
 		}
 		for cut := range len(line) {
 			if _, n, err := ParseReply([]byte(line[:cut])); n != 0 || err != nil {
-				t.Errorf("%q: %d, %v; want more bytes asked for", line[:cut], n, err)
+				t.Errorf("%q: %d, %v; want a request for more bytes", line[:cut], n, err)
 			}
 		}
 	}
@@ -55,7 +55,7 @@ func TestParseReplyRefuses(t *testing.T) {
 	}
 	long := bytes.Repeat([]byte{'V'}, replyMax)
 	if _, n, err := ParseReply(long[:replyMax-1]); n != 0 || err != nil {
-		t.Errorf("one byte below the limit: %d, %v; want more bytes asked for", n, err)
+		t.Errorf("one byte below the limit: %d, %v; want a request for more bytes", n, err)
 	}
 	if _, _, err := ParseReply(long); !errors.Is(err, ErrReply) {
 		t.Errorf("a line without end: %v, want ErrReply", err)
@@ -66,7 +66,7 @@ func TestAppendGet(t *testing.T) {
 	check := func(key, want string) {
 		t.Helper()
 		if got := AppendGet(nil, []byte(key), 3); string(got) != want {
-			t.Errorf("%q is asked for by %q, want %q", key, got, want)
+			t.Errorf("the get request for %q is %q, want %q", key, got, want)
 		}
 	}
 	check("a", "mg a v f t k q u O3\r\n")
@@ -93,7 +93,7 @@ func TestAppendSet(t *testing.T) {
 	check := func(key string, r Reply, want string) {
 		t.Helper()
 		if got := AppendSet(nil, []byte(key), &r, now, 'E'); string(got) != want {
-			t.Errorf("%q is stored by %q, want %q", key, got, want)
+			t.Errorf("the set request for %q is %q, want %q", key, got, want)
 		}
 	}
 	check("a", Reply{SizeBytes: 5, TTLS: -1, Flags: 9}, "ms a 5 T0 F9 ME q\r\n")
@@ -128,7 +128,7 @@ func FuzzReply(f *testing.F) {
 		if r.Kind != ReplyValue || len(key) == 0 || len(key) > keyMax {
 			return
 		}
-		// Whatever a source says and whatever its keys are, the target gets one line.
+		// Whatever the source replies and whatever its keys are, the command sent to the target is a single line.
 		line := AppendSet(nil, key, &r, now, 'E')
 		if bytes.Count(line, []byte{'\n'}) != 1 || bytes.IndexByte(line, 0) >= 0 || !bytes.HasSuffix(line, []byte(" ME q\r\n")) {
 			t.Fatalf("%q, from %q", line, stream[:n])

@@ -14,10 +14,10 @@ const (
 	ttlMaxS = 1<<31 - 1
 )
 
-// end asks a server to reply MN after it has answered all earlier requests.
+// end is the request that makes a server reply MN after it has answered all earlier requests.
 const end = "mn\r\n"
 
-// textual reports whether a command line can carry key as it is.
+// textual reports whether the key can appear in a command line without encoding.
 func textual(key []byte) bool {
 	for _, c := range key {
 		switch c {
@@ -28,7 +28,7 @@ func textual(key []byte) bool {
 	return true
 }
 
-// reachable reports whether a command line can carry key at all.
+// reachable reports whether the key can be sent in a command line, if necessary in base64.
 func reachable(key []byte) bool {
 	return textual(key) || base64.StdEncoding.EncodedLen(len(key)) <= keyMax
 }

@@ -151,7 +151,8 @@ func (r *run) dump(ctx context.Context) error {
 	}
 }
 
-// list requests one dump and spools it. If again is not nil, it is the reason to retry later.
+// list requests one dump and spools it. If the result `again` is not nil, the caller should retry later for that
+// reason.
 func (r *run) list(p *peer) (again, err error) {
 	if err := p.send("lru_crawler metadump all\r\n"); err != nil {
 		return nil, err

@@ -14,10 +14,10 @@ import (
 	"time"
 )
 
-// A script is a peer that answers each line with what the test says.
+// A script is a mock peer that answers each line with a reply that the test specifies.
 type script struct {
 	mu      sync.Mutex
-	answers map[string][]string // by the line or its first word: what it is answered, one after the other, the last for ever
+	answers map[string][]string // the successive replies, keyed by the line or its first word; the last reply repeats forever
 	heard   []string
 }
 
@@ -49,7 +49,7 @@ func (s *script) serve(c net.Conn) {
 	}
 }
 
-// answer finds what is said to a line. $O is the request's number.
+// answer returns the reply to a line. $O stands for the request's number.
 func (s *script) answer(line string, words []string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -73,7 +73,7 @@ func (s *script) answer(line string, words []string) string {
 	return ""
 }
 
-// hear returns the lines that begin so.
+// hear returns the received lines that have the given prefix.
 func (s *script) hear(prefix string) (lines []string) {
 	for _, line := range s.heard {
 		if strings.HasPrefix(line, prefix) {
@@ -83,7 +83,7 @@ func (s *script) hear(prefix string) (lines []string) {
 	return lines
 }
 
-// imports runs an import between two scripts, without a network and in no time.
+// imports runs an import between two scripts, without a network and in simulated time.
 func imports(t *testing.T, source, target *script, c Config) (*Progress, []string, error) {
 	t.Helper()
 	c.Source, c.Target, c.Connections, c.SpoolDir = "source", "target", max(c.Connections, 1), t.TempDir()
@@ -104,7 +104,7 @@ func imports(t *testing.T, source, target *script, c Config) (*Progress, []strin
 
 const metadump = "lru_crawler metadump"
 
-// counts fails t unless outcomes have these counts, and all others 0.
+// counts fails the test unless the given outcomes have the given counts, and all other outcomes have 0.
 func counts(t *testing.T, p *Progress, want map[Outcome]int64) {
 	t.Helper()
 	for o := range outcomes {
@@ -151,14 +151,14 @@ func TestRun(t *testing.T) {
 		"ms kept 1 T5 F0 ME q K", "ms big 4 T5 F0 ME q BBBB", "ms full 1 T5 F0 ME q F", "ms odd 1 T5 F0 ME q O",
 	}
 	if got := target.hear(""); strings.Join(got, "|") != strings.Join(want, "|") {
-		t.Errorf("the target heard\n%q, want\n%q", got, want)
+		t.Errorf("the target received\n%q, want\n%q", got, want)
 	}
 	if p.Refusal() == "" || p.Spill() != nil {
 		t.Errorf("refusal %q, spill %v", p.Refusal(), p.Spill())
 	}
 }
 
-// items is a source of n items of one byte, in the older form of the dump.
+// items returns a source with n items of one byte each, which uses the older dump format.
 func items(n int) *script {
 	var dump strings.Builder
 	for i := range n {
@@ -171,13 +171,13 @@ func TestRunOverwrites(t *testing.T) {
 	target := &script{}
 	p, _, err := imports(t, items(1), target, Config{Overwrite: true})
 	if got := target.hear("ms "); err != nil || len(got) != 1 || got[0] != "ms k0 1 T0 F0 MS q x" {
-		t.Errorf("%v, the target heard %q", err, got)
+		t.Errorf("%v, the target received %q", err, got)
 	}
 	counts(t, p, map[Outcome]int64{Stored: 1})
 }
 
-// TestRunWhereEverythingIsRefused: a target that answers every item, over a
-// connection that buffers nothing, must not bring the import to a halt.
+// TestRunWhereEverythingIsRefused checks that the import does not stall if the target replies to every item over an
+// unbuffered connection.
 func TestRunWhereEverythingIsRefused(t *testing.T) {
 	p, _, err := imports(t, items(3_000), &script{answers: map[string][]string{"ms": {"NS\r\n"}}}, Config{Connections: 3})
 	if err != nil {
@@ -221,12 +221,12 @@ func TestRunWaitsForABusyCrawler(t *testing.T) {
 		source.answers[metadump] = []string{text}
 		_, notes, err := imports(t, source, &script{}, Config{})
 		if asked := len(source.hear("lru_crawler")); !errors.Is(err, want) || asked != int(busyMax/busyEvery)+1 || len(notes) != 1 {
-			t.Errorf("%q for ever: %v after %d attempts, noted %q", text, err, asked, notes)
+			t.Errorf("with %q as every reply: %v after %d attempts, noted %q", text, err, asked, notes)
 		}
 	}
 }
 
-func TestRunSaysWhatIsWrongWithTheSource(t *testing.T) {
+func TestRunReportsSourceErrors(t *testing.T) {
 	check := func(name, answer string, want error) {
 		t.Helper()
 		source := items(1)
@@ -249,7 +249,7 @@ func TestRunSaysWhatIsWrongWithTheSource(t *testing.T) {
 	check(metadump, "", ErrStalled)
 }
 
-func TestRunSaysWhatIsWrongWithTheTarget(t *testing.T) {
+func TestRunReportsTargetErrors(t *testing.T) {
 	check := func(name, answer, want string) {
 		t.Helper()
 		_, _, err := imports(t, items(1), &script{answers: map[string][]string{name: {answer}}}, Config{})
@@ -264,8 +264,8 @@ func TestRunSaysWhatIsWrongWithTheTarget(t *testing.T) {
 	check("ms", "CUT", "target target: closed the connection")
 }
 
-// TestRunEndsWhenToldTo checks that cancellation stops an import at once, at any stage.
-func TestRunEndsWhenToldTo(t *testing.T) {
+// TestRunStopsOnCancel checks that cancellation stops an import at once, at any stage.
+func TestRunStopsOnCancel(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		ctx, cancel := context.WithCancel(t.Context())
 		source, target := items(100_000), &script{}
@@ -284,7 +284,7 @@ func TestRunEndsWhenToldTo(t *testing.T) {
 			t.Errorf("it ended after %v", took)
 		}
 		if n := p.Count(Stored); n < 900 || n > 1_010 {
-			t.Errorf("100 items a second are %d in 10 seconds", n)
+			t.Errorf("at 100 items a second, %d were imported in 10 seconds", n)
 		}
 	})
 }

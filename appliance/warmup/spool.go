@@ -9,8 +9,7 @@ const (
 	// blockBytes is how much is written to the file at once.
 	blockBytes = 64 << 10
 
-	// blocksInMemory bounds the keys in memory: 4 MB, which is all that a source
-	// with fewer than some 100,000 items needs.
+	// blocksInMemory limits the keys in memory to 4 MB, which is enough for a source with up to about 100,000 items.
 	blocksInMemory = 64
 )
 
@@ -27,8 +26,8 @@ type spool struct {
 	written int64 // blocks in the file
 	read    int64 // blocks read back from the file
 	failed  error // why there is no file
-	closed  bool  // no more will be put
-	broken  bool  // neither put nor take waits
+	closed  bool  // no more keys will be added
+	broken  bool  // the spool was stopped, so put and take no longer wait
 	dir     string
 }
 

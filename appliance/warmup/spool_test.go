@@ -8,13 +8,13 @@ import (
 	"testing/synctest"
 )
 
-// keyOf is the key number i: of many lengths and bytes.
+// keyOf returns key number i. The keys vary in length and content.
 func keyOf(i int) []byte {
 	return fmt.Appendf(bytes.Repeat([]byte{byte(i)}, i%200), "%d", i)
 }
 
-// drain takes blocks until it has seen the key before last, and returns the
-// number of the key that comes next. It fails t unless all come in order.
+// drain takes blocks until it has seen all keys below number `last`, and returns the number of the next key. It fails
+// the test unless all keys arrive in order.
 func drain(t *testing.T, s *spool, first, last int) int {
 	t.Helper()
 	i := first
@@ -33,7 +33,7 @@ func drain(t *testing.T, s *spool, first, last int) int {
 	return i
 }
 
-const manyKeys = 100_000 // some 10 MB, of which 4 stay in memory
+const manyKeys = 100_000 // about 10 MB, of which 4 MB stay in memory
 
 func TestSpoolKeepsOrderThroughTheFile(t *testing.T) {
 	dir := t.TempDir()
@@ -43,12 +43,12 @@ func TestSpoolKeepsOrderThroughTheFile(t *testing.T) {
 		s.put(keyOf(i))
 	}
 	if len(s.memory) != blocksInMemory || s.written == 0 || s.failure() != nil {
-		t.Fatalf("%d blocks in memory, %d in the file (%v): the file was to be used", len(s.memory), s.written, s.failure())
+		t.Fatalf("%d blocks in memory, %d in the file (%v); want the file to be used", len(s.memory), s.written, s.failure())
 	}
 	if left, _ := filepath.Glob(filepath.Join(dir, "*")); len(left) != 0 {
-		t.Errorf("the file has a name: %v", left)
+		t.Errorf("the file was not unlinked: %v", left)
 	}
-	next := drain(t, s, 0, manyKeys/2) // into the file, not through it
+	next := drain(t, s, 0, manyKeys/2) // read part of the file
 	for i := range manyKeys {
 		s.put(keyOf(manyKeys + i))
 	}
@@ -58,7 +58,7 @@ func TestSpoolKeepsOrderThroughTheFile(t *testing.T) {
 	}
 	s.close()
 	if drain(t, s, next, 3*manyKeys) != 3*manyKeys || s.read != s.written {
-		t.Errorf("there is more than was put")
+		t.Errorf("the spool returned more keys than were put")
 	}
 	if block, err := s.take(); block != nil || err != nil {
 		t.Errorf("after the end: %d bytes, %v", len(block), err)
@@ -66,7 +66,7 @@ func TestSpoolKeepsOrderThroughTheFile(t *testing.T) {
 }
 
 func TestSpoolOfFewKeys(t *testing.T) {
-	s := newSpool(filepath.Join(t.TempDir(), "nowhere")) // no file can be made, and none is
+	s := newSpool(filepath.Join(t.TempDir(), "nowhere")) // no file can be created, and none is needed
 	s.put(keyOf(0))
 	s.put(keyOf(1))
 	next := drain(t, s, 0, 2) // a block that is not full
@@ -78,7 +78,7 @@ func TestSpoolOfFewKeys(t *testing.T) {
 	}
 }
 
-// TestSpoolWithoutFile: put waits for take, and memory stays bounded.
+// TestSpoolWithoutFile checks that, without a file, put waits for take and memory stays bounded.
 func TestSpoolWithoutFile(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "nowhere")
 	synctest.Test(t, func(t *testing.T) {
@@ -122,7 +122,7 @@ func TestSpoolStop(t *testing.T) {
 		full.stop()
 		empty.stop()
 		if <-wanted || <-taken != nil {
-			t.Error("something came of it")
+			t.Error("a call succeeded after stop")
 		}
 	})
 }

@@ -14,15 +14,15 @@ const batchesUnderWay = 4
 // A batch is a sequence of requests that ends with mn.
 type batch struct{ keys [][]byte }
 
-// A worker copies items over one connection to each side. It has three goroutines: ask writes to the source, carry
-// reads from the source and writes to the target, and confirm reads from the target.
+// A worker copies items over one connection to each side. It has three goroutines: `ask` writes to the source, `carry`
+// reads from the source and writes to the target, and `confirm` reads from the target.
 type worker struct {
 	*run
 	source, target *peer
 	asked          chan batch
 	begun          chan struct{} // a batch is being sent to the target
 	carried        chan int64    // a batch was sent, with this many items
-	head           []byte        // scratch of carry
+	head           []byte        // scratch buffer for carry
 }
 
 func newWorker(r *run, source, target *peer) *worker {
@@ -34,7 +34,7 @@ func newWorker(r *run, source, target *peer) *worker {
 	}
 }
 
-// ask turns keys into requests.
+// ask reads keys from the spool, and requests their values from the source.
 func (w *worker) ask(ctx context.Context) error {
 	defer close(w.asked)
 	for {
@@ -61,7 +61,7 @@ func (w *worker) ask(ctx context.Context) error {
 	}
 }
 
-// request sends a batch, when its turn has come.
+// request sends a batch as soon as the rate limit allows.
 func (w *worker) request(ctx context.Context, b batch) error {
 	w.pace.wait(ctx, len(b.keys))
 	select {
@@ -77,7 +77,7 @@ func (w *worker) request(ctx context.Context, b batch) error {
 	return w.source.w.Flush()
 }
 
-// carry turns values into stores.
+// carry reads values from the source, and stores them in the target.
 func (w *worker) carry(ctx context.Context) error {
 	defer close(w.begun)
 	for b := range w.asked {
@@ -94,7 +94,7 @@ func (w *worker) carry(ctx context.Context) error {
 		if err := w.target.w.Flush(); err != nil {
 			return err
 		}
-		w.carried <- sent // never blocks: it has room for all of begun, and for the batch that confirm holds
+		w.carried <- sent // never blocks: the channel has room for every batch in w.begun, plus the one that confirm holds
 	}
 	return nil
 }
@@ -112,7 +112,7 @@ func (w *worker) answer(b batch) (sent int64, err error) {
 			w.progress.add(Vanished, max(vanished, 0))
 			return sent, nil
 		case ReplyMiss:
-			continue // a source that ignores q
+			continue // the source has ignored the q flag
 		case ReplyError:
 			w.progress.refuse(Unanswered, r.Text)
 		case ReplyValue:
@@ -144,7 +144,7 @@ func (w *worker) value(b batch, r *Reply) (stored bool, err error) {
 		return false, w.source.skip(r.SizeBytes)
 	}
 	w.head = AppendSet(w.head[:0], b.keys[r.Request], r, time.Now(), w.mode)
-	size := r.SizeBytes // r borrows from the reader, which now moves on
+	size := r.SizeBytes // save the size, because r points into the reader's buffer, which is about to be reused
 	w.target.w.Write(w.head)
 	if _, err := io.CopyN(w.target.w, w.source.r, int64(size)+2); err != nil {
 		return false, w.source.lost(err)
@@ -187,7 +187,7 @@ func (w *worker) failures() (failed int64, err error) {
 		case ReplyEnd:
 			return failed, nil
 		case ReplyStored:
-			continue // a target that ignores q
+			continue // the target has ignored the q flag
 		case ReplyKept:
 			w.progress.add(Kept, 1)
 		case ReplyError:

@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// A copy starts with a request of three little-endian u64 (group, lineage, floor) and an answer of one byte. The rest
-// of the stream belongs to the two state machines.
+// A copy starts with a request of three little-endian u64 values (group, lineage, floor) and a one-byte reply. After
+// that, the two state machines use the stream.
 const (
 	copyRequestSize = 3 * 8
 	copyAccepted    = 1
@@ -20,7 +20,7 @@ const (
 	// supplyTimeout is how long a source that is slightly behind may take to reach the requested index.
 	supplyTimeout = time.Second
 
-	// copyIdleTimeout ends a copy whose other side is silent. It allows for a long flush or sync.
+	// copyIdleTimeout aborts a copy when the peer is silent. It allows for a long flush or sync.
 	copyIdleTimeout = 2 * time.Minute
 )
 
@@ -84,7 +84,7 @@ func (h *Host) serveCopy(from route.NodeID, conn net.Conn) {
 	r := copyRequest{GroupID(le.Uint64(request[:])), le.Uint64(request[8:]), le.Uint64(request[16:])}
 	g := h.group(r.group)
 	if g == nil || !g.beginCopy(r) {
-		_, _ = stream.Write([]byte{0}) // the other node tries its next source in any case
+		_, _ = stream.Write([]byte{0}) // on failure, the other node tries its next source anyway
 		return
 	}
 	defer g.running.Done()
@@ -98,7 +98,8 @@ func (h *Host) serveCopy(from route.NodeID, conn net.Conn) {
 	}
 }
 
-// beginCopy reports whether the replica can supply a copy. If so, Close waits for a call of running.Done.
+// beginCopy reports whether the replica can supply a copy. If so, the caller must call running.Done when the copy ends,
+// because Close waits for that call.
 func (g *Group) beginCopy(r copyRequest) bool {
 	for deadline := g.host.now() + supplyTimeout; ; time.Sleep(tickInterval / 2) {
 		g.mu.Lock()

@@ -31,7 +31,7 @@ const (
 	inflightBytes    = 8 << 20
 )
 
-// An environment is everything that a core takes from outside.
+// An environment holds a core's external dependencies.
 type environment struct {
 	node       route.NodeID
 	group      GroupID
@@ -41,24 +41,24 @@ type environment struct {
 	hints      func() HintLimits
 	now        func() time.Duration // monotonic
 	random     func() uint64
-	send       func(to route.NodeID, m *message) // must not block or keep m
+	send       func(to route.NodeID, m *message) // must not block or retain m
 	logger     *slog.Logger
 }
 
-// A core is one replica's logic. It starts no goroutine, and waits for neither the network nor a write. Its driver
-// calls one method at a time, and runs the writes (storage.go) and tasks (task.go) that it asks for.
+// A core is one replica's logic. It starts no goroutines and never waits for the network or for a write. Its driver
+// calls one method at a time, and runs the writes (storage.go) and tasks (task.go) that the core requests.
 type core struct {
 	environment
 	log  *raftlog.Log
 	raft *raft.RawNode
 	id   ID
 
-	state   state  // the newest
-	durable state  // of the last finished write
-	members []ID   // of state.config
+	state   state  // the latest state
+	durable state  // the state as of the last finished write
+	members []ID   // the members in state.config
 	last    uint64 // index of the last entry, written or not
 
-	dirty        bool // queued or state must be written
+	dirty        bool // core.queued or core.state has unwritten changes
 	queued       write
 	writing      *write
 	writingSince time.Duration
@@ -66,7 +66,7 @@ type core struct {
 	outgoing     message
 
 	// awake is a clock that stops while the process is paused. Timeouts use it, so that a replica does not mistake its
-	// own pause for the failure of the others. Leases and promises use now.
+	// own pause for a failure of the other replicas. Leases and promises use the core.now clock.
 	awake    time.Duration
 	lastTick time.Duration
 
@@ -85,7 +85,8 @@ type core struct {
 	stalled  error // why the state machine's disk is considered hung
 }
 
-// newCore opens a replica. It bootstraps the group if the log is unused and its ID equals first.
+// newCore opens a replica. first is the ID of the replica that bootstraps the group. If that is this replica and its
+// log is unused, newCore bootstraps the group.
 func newCore(e environment, first ID, machine StateMachine) (*core, error) {
 	log, err := e.openLog(nil)
 	if err != nil {
@@ -123,7 +124,7 @@ func (c *core) start(log *raftlog.Log) {
 	c.advance()
 }
 
-// halt stops the replica's part in the group, as a crash would.
+// halt stops the replica from participating in the group, as a crash would.
 func (c *core) halt(cause error) {
 	if c.halted == nil && cause != errRecovering && cause != ErrClosed && !c.removed {
 		c.logger.Error("the replica halts", "err", cause)
@@ -140,9 +141,10 @@ func (c *core) needsRestart() bool {
 		(c.halted == errRecovering || c.awake-c.haltedAt >= retryInterval)
 }
 
-// reopen closes and opens the log of a replica that halted for a cause. It needs no exclusive access to the core.
+// reopen closes and reopens the log of a halted replica. cause is the reason for the halt. It needs no exclusive access
+// to the core.
 func (e *environment) reopen(old *raftlog.Log, cause error, machine StateMachine) (*raftlog.Log, error) {
-	_ = old.Close() // what it held is read again
+	_ = old.Close() // the error is ignored, because the log is read again below
 	var discard error
 	if errors.Is(cause, raftlog.ErrDamaged) {
 		discard = cause
@@ -157,7 +159,7 @@ func (e *environment) reopen(old *raftlog.Log, cause error, machine StateMachine
 	return log, err
 }
 
-// restart takes the result of reopen.
+// restart restarts the core with the result of reopen.
 func (c *core) restart(log *raftlog.Log, err error) {
 	if err != nil {
 		c.halted, c.haltedAt = err, c.awake
@@ -185,7 +187,7 @@ func (c *core) recover() error {
 func (c *core) tick() {
 	now := c.now()
 	elapsed := min(now-c.lastTick, 2*tickInterval)
-	beat := now/heartbeatInterval != c.lastTick/heartbeatInterval // the same tick for all groups of a host
+	beat := now/heartbeatInterval != c.lastTick/heartbeatInterval // all groups of a host send heartbeats on the same tick
 	c.awake, c.lastTick = c.awake+elapsed, now
 	if c.halted != nil {
 		return
@@ -301,7 +303,7 @@ func (c *core) contradictsCommitted(r *pb.Message) bool {
 		if !isCommitted(e.GetIndex()) {
 			break
 		}
-		own, err := c.log.Entries(nil, e.GetIndex(), e.GetIndex()+1, math.MaxInt64) // it may be trimmed
+		own, err := c.log.Entries(nil, e.GetIndex(), e.GetIndex()+1, math.MaxInt64) // the entry may have been trimmed
 		if err == nil && len(own) == 1 && (own[0].Term != e.GetTerm() || !bytes.Equal(own[0].Data, fromRaftEntry(e).Data)) {
 			return true
 		}
@@ -419,7 +421,7 @@ func (c *core) transmit(r *pb.Message) {
 
 func (c *core) sendTo(node route.NodeID, m message) {
 	if node == c.node {
-		return // a former id of this node
+		return // the recipient is a former ID of this node
 	}
 	m.group, m.from, m.lineage = c.group, c.id, c.state.lineage
 	m.report = report{applied: c.visible(), configIndex: c.durable.configIndex, unneeded: c.state.unneeded, usable: c.fit()}

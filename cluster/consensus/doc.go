@@ -6,37 +6,39 @@
 //
 // # Structure
 //
-// A core holds a replica's logic and takes its clock, disk, network and random numbers from outside. It hands out
-// writes for the log and tasks for the state machine, and learns their results later. A Group runs these on two
-// goroutines, so that neither a sync nor a long ALTER delays a heartbeat. The simulation runs the same core in virtual
-// time.
+// A core holds a replica's logic and takes its clock, disk, network and random numbers from outside. It produces writes
+// for the log and tasks for the state machine, and receives their results later. A Group runs these on two goroutines,
+// so that neither a sync nor a long ALTER delays a heartbeat. The simulation runs the same core in virtual time.
 //
 //	election.go    timeouts, and the promise not to vote while a leader may hold a lease
 //	leader.go      followers' progress, transfers
 //	proposal.go    proposals and their pieces
 //	read.go        the lease, and read indexes for followers
 //	membership.go  learners, joint consensus, removal
-//	hints.go       the log kept for absent members, its pace, lag
+//	hints.go       log retention for absent members, catch-up rate, lag
 //	task.go        applying, leading, copying, trimming
 //	link.go        the connection to another node
 //
 // # Copies
 //
 // Raft's snapshot carries only a position. Its receiver restarts the log there and acknowledges new entries at once,
-// while it fetches the data from any replica, preferably a follower. A new replica, one that was away for too long
-// and one with damaged data are thus the same case, and the leader keeps no log for a copy that takes hours.
+// while it fetches the data from any replica, preferably a follower. The same mechanism therefore handles a new
+// replica, a replica that was away for too long, and a replica with damaged data. The leader need not retain its log
+// during a copy, which may take hours.
 //
 // # Invariants
 //
-//  1. A proposal enters the log only in the term that it names, and is refused only if it certainly did not.
-//  2. No replica that has confirmed a lease votes before that lease ends, even after a restart. A leader that
-//     transfers gives up its lease for the rest of its term. Clocks may differ in rate by a quarter, but must not stop.
+//  1. A proposal enters the log only in the term that it names, and is refused only if it certainly did not enter the
+//     log.
+//  2. No replica that has confirmed a lease votes before that lease ends, even after a restart. A leader that starts a
+//     transfer gives up its lease for the rest of its term. Clocks may differ in rate by a quarter, but must not stop.
 //  3. Followers learn of a commit only after the leader's readers can see it.
-//  4. A replica's id is created with its log. Without that log it is a new member, and its data is replaced.
+//  4. A replica's id is created with its log. A replica that loses its log is a new member, and its data is replaced.
 //  5. The log is trimmed only behind the index that the state machine has synced.
 //  6. A replica is Removed only by a committed configuration, or by a forced recovery elsewhere.
 //  7. A failure of the log or the state machine halts one replica, which retries. It never ends the process.
-//  8. If a leader contradicts a replica's committed entries, the replica halts until it is closed, and keeps its log and data.
+//  8. If a leader contradicts a replica's committed entries, the replica halts until it is closed, and keeps its log
+//     and data.
 //
 // # Tests
 //

@@ -12,19 +12,19 @@ const (
 	// leaseDuration by a quarter, which is the tolerated difference between the rates of two clocks.
 	promiseDuration = leaseDuration * 5 / 4
 
-	// A follower campaigns after one to two electionTimeouts without a leader.
+	// A follower campaigns after a random delay of one to two electionTimeouts without a leader.
 	electionTimeout = 1500 * time.Millisecond
 
-	// A candidate campaigns again after one to two campaignRetries. Each attempt adds as much again, up to
-	// electionTimeout, so that slow disks have time to store the votes.
+	// A candidate campaigns again after a random delay of one to two times its retry interval. The interval grows by
+	// campaignRetry with each attempt, up to electionTimeout, so that slow disks have time to store the votes.
 	campaignRetry = 300 * time.Millisecond
 
 	// transferContext marks the vote requests that follow a transfer of leadership, in etcd's Raft.
 	transferContext = "CampaignTransfer"
 )
 
-// election holds a follower's timers. etcd's own timers count ticks and use a global random source, so they could
-// neither bound a lease in real time nor be replayed in a simulation.
+// election holds a follower's timers. etcd's own timers count ticks and use a global random source, so they cannot
+// bound a lease in real time or be replayed in a simulation.
 type election struct {
 	promisedUntil time.Duration // measured by the clock c.now
 	campaignAt    time.Duration // measured by the clock c.awake, like helloAt
@@ -50,15 +50,15 @@ func (c *core) hearLeader() {
 func (c *core) resetElectionTimer() {
 	c.campaignAt = c.awake + c.jitter(electionTimeout)
 	if !c.fit() {
-		c.campaignAt += electionTimeout // a replica that could serve should win
+		c.campaignAt += electionTimeout // let a replica that is able to serve win
 	}
 }
 
 // jitter returns a duration from d up to twice d.
 func (c *core) jitter(d time.Duration) time.Duration { return d + time.Duration(c.random()%uint64(d)) }
 
-// mayVote reports whether a vote request may reach Raft. A transfer overrides the promise, because the leader has
-// given up its lease before.
+// mayVote reports whether a vote request may be passed to Raft. A leadership transfer overrides the promise, because
+// the leader has already given up its lease.
 func (c *core) mayVote(request *pb.Message) bool {
 	return string(request.GetContext()) == transferContext || c.leading == nil && c.now() >= c.promisedUntil
 }
@@ -73,13 +73,13 @@ func (c *core) tickFollower(beat bool) {
 	c.campaigns++
 	c.campaignAt = c.awake + c.jitter(min(time.Duration(c.campaigns)*campaignRetry, electionTimeout))
 	if c.state.isVoter(c.id) && c.stalled == nil {
-		_ = c.raft.Campaign() // neither can fail
+		_ = c.raft.Campaign() // neither Campaign nor ForgetLeader can fail
 	} else {
 		_ = c.raft.ForgetLeader()
 	}
 }
 
-// sayHello asks the leader, wherever it is, to add this replica or to confirm that it was removed.
+// sayHello asks the leader, whichever node that is, to add this replica or to confirm that the replica was removed.
 func (c *core) sayHello() {
 	nodes := slices.Clone(c.target)
 	for _, id := range c.members {

@@ -17,16 +17,16 @@ import (
 // Config describes a replica of a group.
 type Config struct {
 	Group GroupID
-	FS    dio.FS // a folder for the Raft log alone
+	FS    dio.FS // a folder that holds only the Raft log
 
 	// First is the ID of the replica that bootstraps the group, as returned by Identify. It bootstraps only if its log
 	// is unused, and its state machine must then be usable at index 0. Every other replica waits to be added.
 	First ID
 
 	Machine StateMachine
-	Hints   func() HintLimits // called often; nil: three hours and 1 GB
-	Changed func()            // called when more than the numbers in Status has changed; must not block or call the Group
-	Log     *slog.Logger      // nil: the host's
+	Hints   func() HintLimits // returns the hint limits, and is called often; if nil, the limits are three hours and 1 GB
+	Changed func()            // called when Status changes, except for its counters and indexes; must not block or call the Group
+	Log     *slog.Logger      // nil: the host's logger
 }
 
 // A Group is the local replica of a Raft group. It drives a core with goroutines, the host's clock and its transport.
@@ -121,14 +121,14 @@ func (g *Group) Close() error {
 	return g.core.log.Close()
 }
 
-// unlock ends a call of the core, and sends its messages.
+// unlock ends a call into the core, and sends the messages that the call produced.
 func (g *Group) unlock() {
 	g.settle()
 	g.mu.Unlock()
 	g.host.flush()
 }
 
-// settle wakes the goroutines that are affected by the last calls of the core. The caller holds mu.
+// settle wakes the goroutines that the preceding calls into the core have affected. The caller holds mu.
 func (g *Group) settle() {
 	c := g.core
 	if c.hasWrite() || c.needsRestart() {
@@ -206,8 +206,8 @@ func (g *Group) runWrites() {
 	}
 }
 
-// writeAndUnlock performs the core's next write, if it has one. The messages go out first, so that the followers
-// write at the same time.
+// writeAndUnlock performs the core's next write, if it has one. It sends the messages first, so that the followers
+// write in parallel.
 func (g *Group) writeAndUnlock() {
 	if w := g.core.takeWrite(); w != nil {
 		g.running.Add(1) // the core is not halted, so Close is not waiting yet
@@ -277,11 +277,11 @@ func (g *Group) receive(m *message) {
 	g.settle()
 }
 
-// Propose replicates data, and returns its index once a majority of disks has it, this replica's among them. The
-// caller then applies it to the state machine, in the order of the indexes, and calls Published.
+// Propose replicates data, and returns its index once the entry is durable on a majority of replicas, including this
+// one. The caller then applies it to the state machine, in index order, and calls Published.
 //
-// There is no timeout, because the outcome would be open. The errors are ErrNotLeader and ErrUnknown, and StepDown
-// follows either. If the proposal is committed after ErrUnknown, it comes through Apply.
+// There is no timeout, because it would leave the outcome unknown. The errors are ErrNotLeader and ErrUnknown; after
+// either, the group calls StepDown. If the proposal commits after ErrUnknown, it is delivered through Apply.
 func (g *Group) Propose(term uint64, data []byte) (index uint64, err error) {
 	if delay := g.delay.Load(); delay > 0 {
 		time.Sleep(time.Duration(delay))
@@ -336,8 +336,8 @@ func (g *Group) Confirm(ctx context.Context, term uint64) error {
 	return err
 }
 
-// ReadIndex returns once the local state machine shows every proposal that was visible anywhere before the call. It
-// works on any replica, and waits through elections.
+// ReadIndex returns once the local state machine reflects every proposal that was visible on any replica before the
+// call. It works on any replica, and keeps waiting during elections.
 func (g *Group) ReadIndex(ctx context.Context) error {
 	if term := g.summary.Load().serving; term != 0 && g.Leased(term) {
 		return nil
@@ -363,16 +363,16 @@ func (g *Group) Resign() {
 	g.core.resign()
 }
 
-// SetStalled records that the state machine's disk hangs; a nil cause clears that. While stalled, the replica yields
-// leadership to any other replica that could lead, and does not campaign.
+// SetStalled records that the state machine's disk is hung. A nil cause clears that state. While stalled, the replica
+// yields leadership to any other replica that could lead, and does not campaign.
 func (g *Group) SetStalled(cause error) {
 	g.mu.Lock()
 	defer g.unlock()
 	g.core.stalled = cause
 }
 
-// SetTarget names the nodes that should hold the voters. Every replica needs it: the leader works towards it, and a
-// new replica asks these nodes to be added.
+// SetTarget names the nodes that should hold the voters. It must be called on every replica: the leader changes the
+// membership to match, and a new replica asks these nodes to add it.
 func (g *Group) SetTarget(nodes []route.NodeID) {
 	g.mu.Lock()
 	defer g.unlock()
@@ -399,8 +399,9 @@ func (g *Group) Transfer(ctx context.Context, to route.NodeID) error {
 	})
 }
 
-// Recover makes this replica the only voter of a group whose majority is gone for good. Commits that it lacks are
-// lost. The group then grows to its target, and former members that meet it are Removed. Call it on one replica only.
+// Recover makes this replica the only voter of a group that has permanently lost its majority. Commits that this
+// replica lacks are lost. The group then grows to its target, and former members that contact it become Removed. Call
+// Recover on one replica only.
 func (g *Group) Recover() error {
 	started := false
 	return g.await(context.Background(), func(c *core) (bool, error) {
@@ -415,7 +416,7 @@ func (g *Group) Recover() error {
 	})
 }
 
-// Leader returns the node that leads as far as this replica knows, or 0, and the replica's term.
+// Leader returns the leader's node, or 0 if this replica knows of no leader. It also returns the replica's term.
 func (g *Group) Leader() (node route.NodeID, term uint64) {
 	s := g.summary.Load()
 	return s.leader.Node(), s.term

@@ -28,8 +28,8 @@ type listMachine struct {
 	copied  uint64
 	usable  bool
 	term    uint64
-	failure error         // of Apply
-	cost    time.Duration // of applying one proposal
+	failure error         // error that Apply returns
+	cost    time.Duration // time to apply one proposal
 }
 
 type listData struct {
@@ -119,7 +119,7 @@ type rig struct {
 type rigNode struct {
 	*Group
 	id      route.NodeID
-	host    *Host // nil while it is stopped
+	host    *Host // nil while the node is stopped
 	fs      *diotest.FS
 	machine *listMachine
 }
@@ -331,7 +331,7 @@ func TestFailoverAndTransferTimes(t *testing.T) {
 			r.Fatalf("transfer: %v after %v", err, time.Since(start))
 		}
 		if err := r.nodes[3].Transfer(r.Context(), 4); !errors.Is(err, errNoSuccessor) {
-			r.Errorf("transfer to a stranger: %v", err)
+			r.Errorf("transfer to a non-member: %v", err)
 		}
 		r.awaitSettled()
 		r.stop(3)
@@ -385,7 +385,7 @@ func TestWipedReplicaCannotVote(t *testing.T) {
 		r.stop(3)
 		r.commit([]byte("only on nodes 1 and 2"))
 		r.stop(1, 2)
-		r.erase(1) // the founder, which must not found the group again
+		r.erase(1) // node 1 bootstrapped the group, and must not bootstrap it again
 		r.start(1, 3)
 		pass(time.Minute)
 		if r.nodes[1].Status().Leader != 0 || r.nodes[3].Status().Leader != 0 {
@@ -454,7 +454,7 @@ func TestForcedRecoveryFencesTheFormerMajority(t *testing.T) {
 		r.commit([]byte("kept"))
 		r.awaitSettled()
 		r.stop(3)
-		for range 20 { // puts the former majority ahead in term and index
+		for range 20 { // advances the former majority's term and index beyond the minority's
 			r.commit([]byte("lost"))
 			r.leader().Resign()
 		}

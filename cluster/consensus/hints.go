@@ -16,10 +16,11 @@ const (
 	defaultHintBytes  = 1 << 30
 	defaultHintPace   = 32 << 20 // bytes per second
 
-	// hintGrace keeps even a log that exceeds the limits long enough for a live follower to receive it.
+	// hintGrace is how long entries are kept even if the log exceeds its limits, so that a live follower can receive
+	// them.
 	hintGrace = 10 * time.Second
 
-	// caughtUpLag is the lag up to which a replica may become a voter or the leader.
+	// caughtUpLag is the maximum lag at which a replica may become a voter or the leader.
 	caughtUpLag = 1500 * time.Millisecond
 
 	// When all followers lag by more than throttleLag, each proposal is delayed by a fiftieth of the excess.
@@ -31,11 +32,12 @@ const (
 	samplesMax = 1024
 )
 
-// HintLimits bound the log that a replica keeps for absent members. A member that needs more fetches a copy.
+// HintLimits bound the log that a replica keeps for absent members. A member that needs older entries fetches a copy of
+// the data instead.
 type HintLimits struct {
 	Window         time.Duration
 	Bytes          int64
-	BytesPerSecond int64 // catch-up rate of a returning member, in addition to new commits; 0: 32 MB
+	BytesPerSecond int64 // catch-up rate of a returning member, in addition to new commits; 0 means 32 MB per second
 }
 
 func defaultHints() HintLimits { return HintLimits{Window: defaultHintWindow, Bytes: defaultHintBytes} }
@@ -63,10 +65,10 @@ func (c *core) refillPacers(elapsed time.Duration) {
 	}
 }
 
-// sendAppend sends an append to a follower, in order, as soon as its pace allows.
+// sendAppend sends an append to a follower as soon as the follower's rate limit allows. Appends stay in order.
 func (c *core) sendAppend(p *peer, r *pb.Message) {
 	if len(p.held) > 2*inflightMessages || p.heldBytes > 2*inflightBytes {
-		return // repeated probes; Raft recovers from the loss
+		return // a repeated probe; Raft recovers if it is dropped
 	}
 	p.held, p.heldBytes = append(p.held, r), p.heldBytes+entryBytes(r.GetEntries())
 	c.releaseAppends(p)
@@ -100,7 +102,7 @@ type sample struct {
 	at    time.Duration
 }
 
-// sampleLag extends the history of commits, and decides how much writers are slowed.
+// sampleLag adds a sample to the commit history, and computes the throttling delay for writers.
 func (c *core) sampleLag() {
 	l := c.leading
 	if n := len(l.samples); n == 0 || l.samples[n-1].index < c.state.applied {
@@ -117,7 +119,7 @@ func (c *core) sampleLag() {
 		if !c.state.isVoter(p.id) || !c.isActive(p) || !p.usable {
 			continue
 		}
-		// A follower without progress is inside one long statement, which slower writers would not shorten.
+		// A follower that makes no progress is applying one long statement. Throttling the writers would not help it.
 		excess := c.lag(p) - throttleLag
 		if excess <= 0 || c.awake-p.progressAt > 2*activeTimeout {
 			l.delay = 0

@@ -26,8 +26,8 @@ type HostConfig struct {
 	Log  *slog.Logger // nil: the default
 }
 
-// A Host is what the groups of a node share: one clock, and one connection to each other node. The heartbeats of all
-// groups therefore cost one wake-up and one packet per node.
+// A Host holds the resources that a node's groups share: one clock, and one connection to each other node. The
+// heartbeats of all groups therefore cost one wake-up and one packet per node.
 type Host struct {
 	config  HostConfig
 	started time.Time
@@ -55,7 +55,7 @@ func NewHost(c HostConfig) *Host {
 	return h
 }
 
-// Close ends the host's connections. Its groups must be closed.
+// Close ends the host's connections. The caller must close the host's groups first.
 func (h *Host) Close() {
 	h.mu.Lock()
 	h.cancel()

@@ -9,8 +9,9 @@ import (
 // A GroupID names a group. All its replicas use the same one.
 type GroupID uint64
 
-// An ID is a replica's Raft id: its node in the top 16 bits, and a random number that is drawn when its log is created.
-// A node that has lost its log is therefore a stranger to the group, and cannot vote twice or forget a commit.
+// An ID is a replica's Raft ID. The top 16 bits are its node, and the rest is a random number that is chosen when its
+// log is created. A node that has lost its log therefore rejoins as a new member, and cannot vote twice or forget a
+// commit.
 type ID uint64
 
 const nodeShift = 48

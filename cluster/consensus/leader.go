@@ -18,7 +18,8 @@ const (
 	// quorumTimeout is how long a leader continues without responses from a majority.
 	quorumTimeout = 2 * electionTimeout
 
-	// A leader steps down when one write takes stallTimeout longer than it would at stallBytesPerSecond.
+	// A leader steps down if a write takes longer than stallTimeout plus the time to write its bytes at
+	// stallBytesPerSecond.
 	stallTimeout        = 10 * time.Second
 	stallBytesPerSecond = 10 << 20
 
@@ -30,7 +31,8 @@ const (
 	transferTimeout = electionTimeout
 )
 
-// leadership is the state of a replica during one term as Raft's leader. The state machine leads for part of it.
+// leadership is a replica's state during one term as Raft's leader. The state machine acts as leader for only part of
+// that term.
 type leadership struct {
 	term        uint64
 	established bool // an entry of this term is committed
@@ -42,14 +44,14 @@ type leadership struct {
 	unpublished []uint64    // indexes of the proposals that the state machine has not yet made visible
 
 	pendingConfig uint64 // index of the last proposed change of members
-	reconciled    bool   // nothing has happened since the last call of reconcile
+	reconciled    bool   // nothing has changed since the last call of reconcile
 	samples       []sample
-	delay         time.Duration // of each proposal, while all followers lag
+	delay         time.Duration // added to each proposal while all followers lag
 
 	rounds
 
-	successor  ID   // set from the start of a transfer
-	leaving    bool // the lease is given up for the rest of the term
+	successor  ID   // the replica that takes over; set when a transfer starts
+	leaving    bool // the leader has given up its lease for the rest of the term
 	leavingAt  time.Duration
 	handedOver bool
 }
@@ -58,13 +60,13 @@ type leadership struct {
 type peer struct {
 	id ID
 	report
-	heardAt    time.Duration // of the last response; the start of the term at first
+	heardAt    time.Duration // time of the last response; initially the start of the term
 	heard      bool
-	progressAt time.Duration // when applied last rose
+	progressAt time.Duration // when its applied index last increased
 	match      uint64
 	sentCommit uint64 // the highest commit index that it was sent
 	wanted     uint64 // the commit index that its readers wait for
-	probing    bool   // it has just sent a response that may call for an empty append
+	probing    bool   // its last response may require an empty append
 	pacer
 }
 
@@ -88,12 +90,13 @@ func (c *core) endLeadership() {
 	c.resetElectionTimer()
 }
 
-// abdicate ends the term. etcd's Raft has no call for that, but it follows any message with a higher term.
+// abdicate ends this replica's term as leader. etcd's Raft has no call for stepping down, so abdicate passes it a
+// message with a higher term, which turns any leader into a follower.
 func (c *core) abdicate(reason string) {
 	c.logger.Warn("this replica stops leading", "term", c.leading.term, "reason", reason)
 	term := c.leading.term
 	c.endLeadership()
-	_ = c.raft.Step(&pb.Message{Type: pb.MsgAppResp.Enum(), From: new(uint64(c.id)), Term: new(term + 1)}) // a leader is a member
+	_ = c.raft.Step(&pb.Message{Type: pb.MsgAppResp.Enum(), From: new(uint64(c.id)), Term: new(term + 1)}) // cannot fail, because the leader is a member
 }
 
 func (c *core) updatePeers() {
@@ -129,7 +132,7 @@ func (c *core) isMajority(voters []uint64, test func(*peer) bool) bool {
 	return count > len(voters)/2 || len(voters) == 0
 }
 
-// isQuorum is isMajority for both halves of a joint configuration.
+// isQuorum is like isMajority, but checks both halves of a joint configuration.
 func (c *core) isQuorum(test func(*peer) bool) bool {
 	return c.isMajority(c.state.config.Voters, test) && c.isMajority(c.state.config.VotersOutgoing, test)
 }
@@ -180,17 +183,18 @@ func (c *core) replicate(r *pb.Message) {
 	switch {
 	case r.GetType() == pb.MsgSnap:
 		c.transmit(r)
-		c.raft.ReportSnapshot(r.GetTo(), raft.SnapshotFinish) // if it is lost, the next append is rejected
+		c.raft.ReportSnapshot(r.GetTo(), raft.SnapshotFinish) // if the snapshot is lost, the follower rejects the next append
 	case r.GetType() == pb.MsgHeartbeat:
 		p.sentCommit = max(p.sentCommit, r.GetCommit())
 		c.transmit(r)
 	case len(r.GetEntries()) > 0 || p.probing:
 		c.sendAppend(p, r)
 	}
-	// Any other append only announces a commit. The next proposal or tick does that, which halves the messages.
+	// Any other append only announces a commit, and is dropped. The next proposal or tick announces the commit instead,
+	// which halves the number of messages.
 }
 
-// announceCommit tells a follower the commit index, unless it knows it.
+// announceCommit sends the commit index to a follower, unless the follower already has it.
 func (c *core) announceCommit(p *peer) {
 	if commit := min(p.match, c.state.commit, c.publishedLimit()); commit > p.sentCommit {
 		c.replicate(&pb.Message{Type: pb.MsgHeartbeat.Enum(), To: new(uint64(p.id)), Term: new(c.leading.term), Commit: &commit})
@@ -241,7 +245,7 @@ func (c *core) hasFitVoter() bool {
 	return slices.ContainsFunc(c.leading.peers, func(p *peer) bool { return c.state.isVoter(p.id) && c.isActive(p) && p.usable })
 }
 
-// advanceLeader does what has become possible through the last event.
+// advanceLeader performs the leader's actions that the last event has made possible.
 func (c *core) advanceLeader() {
 	l := c.leading
 	for _, p := range l.peers {
@@ -265,7 +269,8 @@ func (c *core) advanceLeader() {
 	}
 }
 
-// transfer starts to hand leadership to a node, or to the best successor if node is 0. The term ends in any case.
+// transfer starts to hand leadership to a node, or to the best successor if node is 0. Once the transfer has started,
+// this replica's term as leader ends even if the transfer fails.
 func (c *core) transfer(node route.NodeID) error {
 	l := c.leading
 	switch {
@@ -304,7 +309,7 @@ func (c *core) leave() {
 	c.lease.Store(nil)
 }
 
-// requestTransfer is transfer for the driver.
+// requestTransfer is the driver's entry point to transfer.
 func (c *core) requestTransfer(node route.NodeID) error {
 	if err := c.transfer(node); err != nil {
 		return err

@@ -18,7 +18,8 @@ const (
 	// frameSizeMax is far above the largest message, which holds about one piece.
 	frameSizeMax = 16 << 20
 
-	// queueBytesMax limits the messages that wait for one node. Later ones are dropped, and Raft repeats them.
+	// queueBytesMax limits the messages that are queued for one node. Further messages are dropped, and Raft resends
+	// them.
 	queueBytesMax = 64 << 20
 
 	bufferSize = 64 << 10
@@ -43,8 +44,8 @@ type link struct {
 	mu        sync.Mutex
 	queue     []byte
 	unflushed bool
-	busy      bool                    // run is dialing or writing, and will look at the queue afterwards
-	tryWrite  func([]byte) (sent int) // writes without blocking; nil if the connection cannot
+	busy      bool                    // link.run is dialing or writing, and will check the queue afterwards
+	tryWrite  func([]byte) (sent int) // writes without blocking; nil if the connection does not support that
 }
 
 // send queues a message until the next flush.
@@ -78,7 +79,7 @@ func (h *Host) link(node route.NodeID) *link {
 	return links[node]
 }
 
-// flush sends the queued messages. The caller writes them itself if the socket takes them at once.
+// flush sends the queued messages. It writes them on the calling goroutine if the socket accepts them without blocking.
 func (h *Host) flush() {
 	if h.unflushed.Load() == nil {
 		return
@@ -170,7 +171,8 @@ func (l *link) write(conn net.Conn) {
 	}
 }
 
-// A receiver reads a connection for serveMessages. Before it waits, it sends the responses to what it has read.
+// A receiver reads a connection for serveMessages. Before it blocks, it sends the responses to the messages that it has
+// read.
 type receiver struct {
 	host      *Host
 	conn      net.Conn
@@ -197,7 +199,7 @@ func (h *Host) serveMessages(from route.NodeID, conn net.Conn) {
 			return
 		}
 		size := binary.LittleEndian.Uint32(head[:])
-		frame := make([]byte, min(size, frameSizeMax)) // the log's cache keeps it
+		frame := make([]byte, min(size, frameSizeMax)) // a new buffer, because the log's cache retains it
 		if _, err := io.ReadFull(in, frame); err != nil {
 			return
 		}
@@ -212,8 +214,8 @@ func (h *Host) serveMessages(from route.NodeID, conn net.Conn) {
 	}
 }
 
-// nonblockingWriter returns a function that writes as much as a plain socket takes at once, or nil for other
-// connections. It leaves errors for a blocking write to find.
+// nonblockingWriter returns a function that writes as much as a plain socket accepts without blocking. It returns nil
+// for other connections. The function ignores errors, because a later blocking write reports them.
 func nonblockingWriter(conn net.Conn) func([]byte) int {
 	tcp, ok := conn.(*net.TCPConn)
 	if !ok {

@@ -15,7 +15,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// The sender writes to the socket itself until it is full, and the link's goroutine continues in the middle of a frame.
+// The sender writes directly until the socket is full. The link's goroutine then continues in the middle of a frame.
 func TestLinkKeepsOrderWhenTheSocketFills(t *testing.T) {
 	testenv.LongOnly(t) // a machine that stalls for receiptTimeout would break the connection
 	listener, err := net.Listen("tcp", "127.0.0.1:0")

@@ -9,13 +9,13 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// A sighting is the replica that last sent a message from a node.
+// A sighting records which replica last sent a message from a node.
 type sighting struct {
 	id ID
 	at time.Duration
 }
 
-// settled reports whether the members are one voter on each target node.
+// settled reports whether the group consists of exactly one voter on each target node.
 func (c *core) settled() bool {
 	if len(c.members) != len(c.target) || len(c.state.config.Voters) != len(c.target) || len(c.state.config.VotersOutgoing) > 0 {
 		return false
@@ -28,7 +28,8 @@ func (c *core) settled() bool {
 	return len(c.target) > 0
 }
 
-// isWanted reports whether a replica is on a target node, and is not known to have been replaced there.
+// isWanted reports whether a replica is on a target node, and no newer replica on that node is known to have replaced
+// it.
 func (c *core) isWanted(id ID) bool {
 	if !slices.Contains(c.target, id.Node()) {
 		return false
@@ -116,7 +117,7 @@ func (c *core) proposeConfig(change *pb.ConfChangeV2) {
 	}
 }
 
-// invite looks for replicas on the target nodes that are silent. A new one may not know the leader's node.
+// invite sends an invitation to each silent target node, because a new replica there may not know which node leads.
 func (c *core) invite() {
 	for _, node := range c.target {
 		if s, seen := c.leading.sightings[node]; !seen || c.awake-s.at >= activeTimeout {
@@ -125,8 +126,8 @@ func (c *core) invite() {
 	}
 }
 
-// answerHello tells a former member that it may delete its data. It waits until a majority has stored the
-// configuration without that member, because until then an election might need its vote.
+// answerHello tells a former member that it may delete its data. The answer is sent only after a majority has stored
+// the configuration without that member, because until then an election might need the member's vote.
 func (c *core) answerHello(m *message) {
 	l, index := c.leading, c.state.configIndex
 	if l == nil || slices.Contains(c.members, m.from) {

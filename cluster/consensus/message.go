@@ -11,7 +11,7 @@ type messageKind uint64
 const (
 	kindRaft    messageKind = iota
 	kindHello               // the sender has no leader
-	kindRemoved             // the leader's committed configuration lacks the receiver
+	kindRemoved             // the receiver is not in the leader's committed configuration
 	kindRead                // asks the leader for a read index
 	kindReadIndex
 	kindInvite // the leader asks a target node for a hello
@@ -21,20 +21,20 @@ const (
 type message struct {
 	group    GroupID
 	kind     messageKind
-	from, to ID // to is 0 in a hello and an invitation, which go to whichever replica a node has
+	from, to ID // message.to is 0 in a hello or an invitation, which is for any replica on the node
 	lineage  uint64
 	report
 
-	raft          *pb.Message // of kindRaft
-	ticket, index uint64      // of the other kinds
+	raft          *pb.Message // used by kindRaft
+	ticket, index uint64      // used by the other kinds
 }
 
-// A report is what a replica tells the others about itself.
+// A report is the status that a replica sends to the other replicas.
 type report struct {
 	applied     uint64 // the state machine contains all proposals up to this index
-	configIndex uint64 // of the configuration that the replica would have after a restart
+	configIndex uint64 // index of the configuration that the replica would have after a restart
 	unneeded    uint64 // every member has the log up to this index
-	usable      bool   // it could lead
+	usable      bool   // the replica is able to lead
 }
 
 func appendMessage(dst []byte, m *message) []byte {
@@ -103,7 +103,7 @@ func (d *decoder) raftMessage(from, to ID) *pb.Message {
 	default:
 		d.bad = true
 	}
-	d.bad = d.bad || v.term == 0 // Raft would take it for a local message
+	d.bad = d.bad || v.term == 0 // Raft would treat term 0 as a local message
 	return r
 }
 

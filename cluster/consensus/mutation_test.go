@@ -12,7 +12,8 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// mutations lists the safeguards: the source that implements each, what removes it, and the test that must notice.
+// mutations lists the safeguards. Each entry has the source text of a safeguard, a replacement that disables it, and
+// the test that must then fail.
 var mutations = []struct{ name, file, source, mutant, test string }{
 	{"proposal in a later term", "proposal.go", " || l.term != term {", " {", "TestSimulation"},
 	{"open outcome reported as refused", "leader.go", "p.finish(ErrUnknown)", "p.finish(ErrNotLeader)", "TestSimulation"},
@@ -61,7 +62,7 @@ func TestMutations(t *testing.T) {
 			command.Env = append(os.Environ(), "PANDA_TEST=", "PANDA_TEST_SEED=1", "PANDA_TEST_SCALE=5")
 			output, _ := command.CombinedOutput()
 			if !strings.Contains(string(output), "--- FAIL: "+m.test) {
-				t.Fatalf("%s did not notice:\n%s", m.test, output)
+				t.Fatalf("%s did not detect the mutation:\n%s", m.test, output)
 			}
 			t.Logf("%s", finding.Find(output))
 		})

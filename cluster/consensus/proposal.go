@@ -10,7 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// defaultPieceSize limits an entry and a message, so that heartbeats pass between the pieces of a large proposal.
+// defaultPieceSize limits the size of an entry and of a message, so that heartbeats can be sent between the pieces of a
+// large proposal.
 const defaultPieceSize = 1 << 20
 
 // The last byte of a piece holds these flags.
@@ -22,7 +23,7 @@ const (
 // isPiece reports whether an entry holds part or all of a proposal.
 func isPiece(e raftlog.Entry) bool { return e.Type == byte(pb.EntryNormal) && len(e.Data) > 0 }
 
-// continues reports whether an entry is a piece that is not its proposal's last.
+// continues reports whether an entry is a piece of a proposal and more pieces follow it.
 func continues(e raftlog.Entry) bool { return isPiece(e) && e.Data[len(e.Data)-1]&pieceLast == 0 }
 
 // splitProposal copies a proposal into entries.
@@ -51,7 +52,7 @@ func readProposals(log *raftlog.Log, from, to uint64, countMax int) (proposals [
 		for _, e := range entries {
 			end, bytesMax = e.Index, bytesMax-len(e.Data)
 			if !isPiece(e) {
-				pieces = pieces[:0] // their leader failed before it had replicated the last one
+				pieces = pieces[:0] // discard earlier pieces: their leader failed before it replicated the last piece
 				continue
 			}
 			data := e.Data[:len(e.Data)-1]

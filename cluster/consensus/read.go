@@ -7,10 +7,11 @@ import (
 )
 
 const (
-	// leaseDuration is how long a leader may serve reads after it started a round that a majority confirmed.
+	// leaseDuration is how long a leader may serve reads, counted from the start of a round that a majority has
+	// confirmed.
 	leaseDuration = time.Second
 
-	// renewalMargin is the remaining time at which a lease that is in use is renewed.
+	// A lease that is in use is renewed when only renewalMargin of it remains.
 	renewalMargin = leaseDuration * 6 / 10
 )
 
@@ -30,19 +31,19 @@ func (l *lease) remaining(term uint64, now time.Duration) time.Duration {
 
 // rounds is a leader's state for lease renewal. The leader renews only on demand.
 type rounds struct {
-	round      uint64 // number of the last round
+	round      uint64 // number of the latest round
 	roundStart time.Duration
 	roundOpen  bool
-	askers     []asker // wait for the lease
+	askers     []asker // replicas that wait for the lease
 }
 
-// An asker is a replica that wants a read index.
+// An asker is a replica that has requested a read index.
 type asker struct {
 	id     ID
 	ticket uint64
 }
 
-// renewLease is startRound for the driver.
+// renewLease is the driver's entry point to startRound.
 func (c *core) renewLease() {
 	if c.leading != nil {
 		defer c.catchFault()
@@ -103,7 +104,8 @@ type reads struct {
 	pending                       []readIndex
 }
 
-// A readIndex says that the readers up to a ticket may proceed once an index is applied.
+// A readIndex says that the readers with tickets up to readIndex.ticket may proceed once readIndex.index has been
+// applied.
 type readIndex struct{ ticket, index uint64 }
 
 func (r *reads) start(random uint64) {
@@ -144,7 +146,7 @@ func (c *core) noteReadIndex(ticket, index uint64) {
 	if r.wanted > r.asked {
 		c.askReadIndex()
 	} else if r.wanted <= r.answered {
-		r.answered = r.asked // the repeated requests have no waiters
+		r.answered = r.asked // no reader waits for the resent requests
 	}
 }
 

@@ -48,7 +48,7 @@ func (s *simulation) injectFault() {
 		if leader != nil {
 			leader.after(0, func() { s.transfer(leader, length) })
 		}
-	case "hold": // the last responses arrive when the others have long been without the node
+	case "hold": // the node receives its last responses long after the others have lost contact with it
 		for _, other := range s.nodes {
 			s.sever(s.slow, other, n, 2800*time.Millisecond, false)
 			s.after(500*time.Millisecond, func() { s.sever(s.cut, n, other, 3*time.Second, true) })
@@ -82,7 +82,7 @@ func (s *simulation) sever(links [][]time.Duration, from, to *simNode, length ti
 	}
 }
 
-// transfer hands leadership over, and often keeps the leader from hearing of its successor for a while.
+// transfer transfers leadership. It often delays the messages that tell the old leader about its successor.
 func (s *simulation) transfer(leader *simNode, length time.Duration) {
 	if leader.core.requestTransfer(0) != nil {
 		return
@@ -92,16 +92,16 @@ func (s *simulation) transfer(leader *simNode, length time.Duration) {
 	}
 }
 
-// restartBridge cuts one follower off from the leader, and briefly restarts the nodes that both still reach.
+// restartBridge partitions one follower from the leader, and briefly restarts the nodes that can still reach both.
 func (s *simulation) restartBridge(leader, follower *simNode) {
 	if leader == nil || leader == follower {
 		return
 	}
 	s.sever(s.cut, leader, follower, 6*time.Second, true)
-	s.quietUntil = s.now + 5*time.Second // so that the follower's log stays good enough for a vote
+	s.quietUntil = s.now + 5*time.Second // so that the follower's log stays recent enough to win a vote
 	s.after(3*time.Second+s.upTo(time.Second), func() {
 		if s.IntN(2) == 0 && follower.core != nil {
-			follower.core.campaignAt = follower.core.awake + 100*time.Millisecond // as good a time as any other
+			follower.core.campaignAt = follower.core.awake + 100*time.Millisecond // a campaign may legally start at any time
 		}
 		for _, n := range s.nodes {
 			if n != leader && n != follower && s.faulty {
@@ -112,7 +112,7 @@ func (s *simulation) restartBridge(leader, follower *simNode) {
 	})
 }
 
-// changeTarget picks new nodes for the group. Each node learns of it in its own time.
+// changeTarget picks new nodes for the group. Each node learns of the change at a different time.
 func (s *simulation) changeTarget() {
 	s.target = nil
 	for _, i := range s.Perm(len(s.nodes))[:pick(s, 3, 3, len(s.nodes))] {
@@ -134,7 +134,7 @@ func (s *simulation) loseReplica(n *simNode) {
 	case "data":
 		n.machine.usable = false
 		n.after(0, n.core.resign)
-	case "log": // the data that is left could be anything
+	case "log": // without the log, the remaining data cannot be trusted
 		n.crash(s.upTo(time.Second))
 		n.fs, n.machine.hash = diotest.New(), s.Uint64()
 		n.machine.synced = n.machine.version

@@ -21,16 +21,16 @@ import (
 type simNode struct {
 	s       *simulation
 	id      route.NodeID
-	rate    float64 // of its clock
+	rate    float64 // speed of its clock
 	target  []route.NodeID
 	fs      *diotest.FS
 	machine *simMachine
 
 	down        bool
 	pausedUntil time.Duration
-	syncFailed  bool // on fs
+	syncFailed  bool // a sync has failed on its file system
 
-	// What a crash or the replica's deletion ends.
+	// A crash or the replica's deletion resets these fields.
 	life       int
 	core       *core
 	openedAt   time.Duration
@@ -39,7 +39,7 @@ type simNode struct {
 	readers    []simReader
 }
 
-// A simReader waits for a read index. It must see what any client had seen when it began.
+// A simReader waits for a read index. It must see everything that any client had seen when the read began.
 type simReader struct{ ticket, atLeast uint64 }
 
 func newSimNode(s *simulation, id route.NodeID) *simNode {
@@ -60,7 +60,7 @@ func (n *simNode) environment() environment {
 	return environment{
 		node: n.id, fs: n.fs, pieceSize: 64, hints: func() HintLimits { return s.hints }, now: n.clock, random: s.Uint64,
 		send: func(to route.NodeID, m *message) { s.send(n.id, to, m) }, logger: logger,
-		// The calendar runs fast, so that hints expire within a run.
+		// The wall clock runs fast, so that hints expire within a run.
 		logOptions: raftlog.Options{SegmentSize: 2048, Now: func() time.Time { return time.Unix(0, int64(s.now*8)) }},
 	}
 }
@@ -72,7 +72,7 @@ func (s *simulation) useVirtualTime(_ []string, a slog.Attr) slog.Attr {
 	return a
 }
 
-// found prepares the group's first replica, whose data is not empty.
+// found creates the group's first replica, with some initial data.
 func (n *simNode) found() ID {
 	e := n.environment()
 	log, err := e.openLog(nil)
@@ -85,7 +85,7 @@ func (n *simNode) found() ID {
 	return ID(log.Owner())
 }
 
-// after schedules a step of the node's current life. A pause delays it.
+// after schedules a step for the node's current process. A pause of the node delays the step.
 func (n *simNode) after(delay time.Duration, do func()) {
 	life := n.life
 	n.s.after(delay, func() {
@@ -158,7 +158,7 @@ func (n *simNode) crash(downtime time.Duration) {
 		tear := pick(s, diotest.Tears(s.Uint64())...)
 		tear.Sector = pick(s, 16, tear.Sector) // batches are small here
 		if syncFailed {
-			tear = diotest.Tears(0)[0] // any other would put the data of the failed sync over what was synced later
+			tear = diotest.Tears(0)[0] // any other kind of torn write would put the failed sync's data over data that was synced later
 		}
 		n.fs, n.syncFailed = n.fs.Crash(tear), false
 	}
@@ -194,7 +194,7 @@ func (n *simNode) deleteReplica() {
 	n.after(100*time.Millisecond, n.boot)
 }
 
-// settle starts the work that the core asks for, and notes what it has decided.
+// settle starts the work that the core requests, and records the core's decisions.
 func (n *simNode) settle() {
 	s, c := n.s, n.core
 	if c.halted != nil && (strings.HasPrefix(c.halted.Error(), "BUG") || c.halted == ErrForked || errors.Is(c.halted, raftlog.ErrDamaged)) {
@@ -274,7 +274,7 @@ func (n *simNode) leased() bool {
 	return n.core != nil && n.machine.term != 0 && n.core.lease.Load().remaining(n.machine.term, n.clock()) > 0
 }
 
-// read is a client that reads through this node again and again.
+// read simulates a client that reads repeatedly through this node.
 func (n *simNode) read() {
 	n.after(n.s.upTo(time.Second), n.read)
 	if n.leased() {
@@ -293,7 +293,7 @@ func (n *simNode) finishRead(atLeast uint64) {
 	n.s.counts["reads"]++
 }
 
-// write is a client that runs a transaction now and then, if this node leads.
+// write simulates a client that occasionally runs a transaction, if this node leads.
 func (n *simNode) write() {
 	s, m := n.s, n.machine
 	n.after(s.upTo(2*s.writeGap), n.write)
@@ -305,7 +305,7 @@ func (n *simNode) write() {
 	tx.data = append(tx.data, make([]byte, pick(s, 0, 0, 0, 48, 200, 400))...)
 	m.open = tx
 	n.after(s.latency(time.Millisecond), func() {
-		// StepDown may have rolled it back meanwhile, which its session does not know.
+		// StepDown may have rolled the transaction back meanwhile, without its session knowing.
 		if tx.proposal = n.core.propose(tx.term, splitProposal(tx.data, n.core.pieceSize)); tx.proposal == nil {
 			m.finish(tx, ErrNotLeader)
 		} else if m.open != tx {
@@ -314,10 +314,10 @@ func (n *simNode) write() {
 	})
 }
 
-// A version is a state machine's data: a hash of everything that was applied up to an index.
+// A version identifies a state machine's data by a hash of everything that was applied up to an index.
 type version struct{ index, hash uint64 }
 
-// A simTransaction names the version that it was executed on, as row events depend on the rows before them.
+// A simTransaction records the version that it was executed on, just as row events depend on the preceding rows.
 type simTransaction struct {
 	id, term uint64
 	data     []byte
@@ -333,7 +333,7 @@ type simMachine struct {
 	synced    version
 	copied    uint64
 	fullUntil time.Duration
-	term      uint64 // in which it leads
+	term      uint64 // the term in which the state machine leads
 	open      *simTransaction
 }
 
@@ -363,7 +363,7 @@ func (m *simMachine) apply(index uint64, data []byte) {
 	s.record(m.node.id, m.version)
 }
 
-// poll lets the open transaction go on once its proposal is decided.
+// poll continues the open transaction once the outcome of its proposal is known.
 func (m *simMachine) poll() {
 	if tx := m.open; tx != nil && tx.proposal != nil && !tx.decided {
 		select {
@@ -437,7 +437,7 @@ func (m *simMachine) StepDown() {
 	m.term, m.open = 0, nil
 }
 
-// Sync sometimes makes nothing more durable, like a redo log whose sync began before the last commits.
+// Sync sometimes makes no progress, like a redo log whose sync began before the last commits.
 func (m *simMachine) Sync() (uint64, error) {
 	if m.node.s.IntN(3) > 0 {
 		m.synced = m.version

@@ -14,7 +14,7 @@ import (
 )
 
 const (
-	faultyPeriod = 25 * time.Second // of virtual time
+	faultyPeriod = 25 * time.Second // in virtual time
 	healDeadline = 60 * time.Second
 )
 
@@ -66,16 +66,16 @@ type simulation struct {
 	hints  HintLimits
 	faulty bool
 
-	// The weather of this run.
+	// The random parameters of this run.
 	writeGap, faultGap time.Duration
-	quietUntil         time.Duration // no client writes
+	quietUntil         time.Duration // clients do not write until this time
 	lossRate, lateRate float64
-	cut                [][]time.Duration // until when messages from one node to another are lost
-	slow               [][]time.Duration // until when they are late
+	cut                [][]time.Duration // for each pair of nodes, the time until which messages are lost
+	slow               [][]time.Duration // for each pair of nodes, the time until which messages are delayed
 
-	// What has happened anywhere.
+	// The global history.
 	history     map[uint64]uint64 // the hash of the data at each index
-	newest      version           // that any replica has shown
+	newest      version           // the newest version that has been visible on any replica
 	observed    uint64            // the highest index that a client has seen
 	refused     map[uint64]bool
 	acked       []version
@@ -104,7 +104,7 @@ func (q *eventQueue) Pop() any {
 	return e
 }
 
-// A violation is the panic by which a check ends a run.
+// A violation is the panic value with which a failed check ends a run.
 type violation string
 
 func violate(format string, args ...any) { panic(violation(fmt.Sprintf(format, args...))) }
@@ -139,7 +139,8 @@ func (s *simulation) upTo(limit time.Duration) time.Duration {
 	return time.Duration(s.Int64N(int64(limit)))
 }
 
-// latency is usually below typical, and now and then up to seconds while faults last.
+// latency returns a random delay, usually below the given typical delay. While faults are being injected, it
+// occasionally reaches seconds.
 func (s *simulation) latency(typical time.Duration) time.Duration {
 	if s.faulty && s.Float64() < s.lateRate {
 		return s.upTo(pick(s, 100*time.Millisecond, 500*time.Millisecond, 3*time.Second))
@@ -218,7 +219,7 @@ func (s *simulation) intact() bool {
 	})
 }
 
-// converged reports whether the target nodes hold equal replicas, and the others none.
+// converged reports whether the target nodes hold equal replicas, and the other nodes hold none.
 func (s *simulation) converged() bool {
 	return s.intact() && !slices.ContainsFunc(s.nodes, func(n *simNode) bool {
 		if slices.Contains(s.target, n.id) {
@@ -228,7 +229,7 @@ func (s *simulation) converged() bool {
 	})
 }
 
-// send puts a message on the network, through its encoding.
+// send encodes a message and puts it on the network.
 func (s *simulation) send(from, to route.NodeID, m *message) {
 	frame := appendMessage(make([]byte, 0, 96), m)
 	if s.faulty && (s.now < s.cut[from-1][to-1] || s.Float64() < s.lossRate) {
@@ -253,7 +254,7 @@ func (s *simulation) record(node route.NodeID, v version) {
 	}
 }
 
-// checkLeases fails if any replica that holds a lease could answer a read with old data, even a paused one.
+// checkLeases fails if any replica that holds a lease, even a paused replica, could answer a read with stale data.
 func (s *simulation) checkLeases() {
 	for _, n := range s.nodes {
 		if n.leased() && (n.machine.index < s.newest.index || n.machine.term < s.highestTerm) {
@@ -263,7 +264,8 @@ func (s *simulation) checkLeases() {
 	}
 }
 
-// checkNothingLost relies on the hash chain: each version was built on the newest one before it.
+// checkNothingLost checks that no commit was lost. It relies on the hash chain: each version was built on the previous
+// one.
 func (s *simulation) checkNothingLost() {
 	for _, v := range s.acked {
 		if v.index > s.newest.index || s.history[v.index] != v.hash {

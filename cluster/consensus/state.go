@@ -18,14 +18,14 @@ type state struct {
 	// lineage is 0 until the replica is added. A forced recovery raises it, which fences the former members.
 	lineage uint64
 
-	// applied is the last committed entry that does not lie inside a proposal. config and lastProposal are as of
-	// this entry. The state machine follows at its own pace.
+	// applied is the index of the last committed entry that is not in the middle of a proposal. state.config and
+	// state.lastProposal describe the log at that entry. The state machine may lag behind it.
 	applied      uint64
 	lastProposal uint64
 	configIndex  uint64
 	config       *pb.ConfState
 
-	// The log began after resetIndex. resetProposal is the last proposal up to there.
+	// The log starts after resetIndex. resetProposal is the last proposal at or before that index.
 	resetIndex, resetProposal uint64
 
 	unneeded uint64 // every member has the log up to this index
@@ -70,8 +70,8 @@ func (s *state) members() (ids []ID) {
 	return slices.Compact(ids)
 }
 
-// openLog opens a replica's log. A missing or damaged one, or one of another node, is replaced by an empty log with a
-// new id. The state machine's data stays until a copy replaces it.
+// openLog opens a replica's log. If the log is missing, is damaged or belongs to another node, it is replaced by an
+// empty log with a new ID. The state machine keeps its data until a copy replaces it.
 func (e *environment) openLog(discard error) (*raftlog.Log, error) {
 	log, err := raftlog.Open(e.fs, e.logOptions)
 	if err == nil {
@@ -101,8 +101,8 @@ func bootstrap(log *raftlog.Log) error {
 	return log.Append(raftlog.Batch{Reset: &raftlog.Position{Index: 1, Term: 1}, State: appendState(nil, &s)})
 }
 
-// forceRecovery commits everything in a log and makes its owner the only voter of a new lineage. machineIndex is what
-// the state machine has applied.
+// forceRecovery commits everything in a log and makes its owner the only voter of a new lineage. machineIndex is the
+// state machine's applied index.
 func forceRecovery(log *raftlog.Log, machineIndex, random uint64) error {
 	s, err := readState(log)
 	if err != nil {

@@ -12,18 +12,18 @@ type Status struct {
 	ID      ID
 	Leader  route.NodeID // 0 if unknown
 	Term    uint64
-	Serving bool // it leads, and Lead has returned
-	Usable  bool // it has data from which the log continues
+	Serving bool // the replica is the leader, and StateMachine.Lead has returned
+	Usable  bool // the log can be applied on top of the replica's data
 	Copying bool
-	Empty   bool  // it was never added to the group, and may be deleted
-	Removed bool  // a committed configuration lacks it, so its log and data should be deleted
-	Settled bool  // the members are one voter on each target node
+	Empty   bool  // the replica was never added to the group, and may be deleted
+	Removed bool  // a committed configuration excludes the replica, so its log and data should be deleted
+	Settled bool  // the group has exactly one voter on each target node
 	Err     error // why the log or the state machine cannot continue
 
 	FirstIndex, LastIndex, LastTerm uint64
 	Commit, Applied                 uint64
 	LogBytes                        int64
-	Copies                          int // installed since Open
+	Copies                          int // number of copies installed since Open
 
 	Members []Member
 }
@@ -36,8 +36,8 @@ type Member struct {
 
 	Active, Usable bool
 	Match, Applied uint64
-	Lag            time.Duration // age of the oldest commit that it has not applied
-	HintEntries    uint64        // committed entries that the log keeps for it
+	Lag            time.Duration // age of the oldest commit that the member has not applied
+	HintEntries    uint64        // committed entries that the log keeps for the member
 	HintBytes      int64
 }
 
@@ -60,7 +60,7 @@ func (c *core) status() Status {
 		} else if c.leading != nil {
 			p := c.leading.peer(id)
 			m.Active, m.Usable, m.Match, m.Applied, m.Lag = c.isActive(p), p.usable, p.match, p.applied, c.lag(p)
-			// Until a member has answered this leader, it is only known to have what every member has.
+			// A member that has not answered this leader yet is assumed to have only the entries that all members have.
 			if has := max(p.match, c.state.unneeded); has >= base && has < s.Commit && (!m.Active || m.Lag > caughtUpLag) {
 				m.HintEntries, m.HintBytes = s.Commit-has, c.log.BytesAfter(has)
 			}

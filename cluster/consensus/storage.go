@@ -46,7 +46,7 @@ func (s storage) Entries(low, high, bytesMax uint64) ([]*pb.Entry, error) {
 		}
 		// Only a follower needs these entries, and a snapshot can replace them.
 		if !errors.Is(err, raftlog.ErrTrimmed) {
-			s.c.logger.Error("cannot read the hints for a replica; it will fetch a copy", "err", err)
+			s.c.logger.Error("cannot read the Raft log entries that a follower needs; it will fetch a full copy", "err", err)
 		}
 		return nil, raft.ErrCompacted
 	}
@@ -69,17 +69,18 @@ func (s storage) Snapshot() (*pb.Snapshot, error) {
 	return &pb.Snapshot{Metadata: meta, Data: appendNumbers(nil, state.lastProposal, state.configIndex)}, nil
 }
 
-// A write is the work for the disk: all changes since the previous write.
+// A write is one unit of disk work. It holds all changes since the previous write.
 type write struct {
 	log        *raftlog.Log
 	batch      raftlog.Batch
-	bytes      int // of the entries
+	bytes      int // total size of the entries
 	batchBytes int
 	state      state
 	responses  []*pb.Message // delivered once the batch is durable
 }
 
-// piecesPerBatch splits a large write, so that a segment stays small enough to be indexed quickly.
+// piecesPerBatch limits the pieces in one batch. A larger write is split, so that a segment stays small enough to be
+// indexed quickly.
 const piecesPerBatch = 4
 
 func (w *write) run() error {

@@ -11,7 +11,7 @@ import (
 )
 
 const (
-	// applyBytes is about how much one call of Apply receives.
+	// applyBytes is the approximate number of bytes that one call of Apply receives.
 	applyBytes = 1 << 20
 
 	// applyDuration is about how long one call of Apply should take. Readers and the leader see progress only
@@ -39,9 +39,9 @@ const (
 type task struct {
 	kind     taskKind
 	log      *raftlog.Log
-	term     uint64 // to lead
-	from, to uint64 // the entries to apply; to is also the index to trim at
-	count    int    // of proposals to apply
+	term     uint64 // the term in which to lead
+	from, to uint64 // the range of entries to apply; for a trim, task.to is the index to trim at
+	count    int    // number of proposals to apply
 	started  time.Duration
 	sources  []route.NodeID
 	request  copyRequest
@@ -62,7 +62,7 @@ func positionOf(machine StateMachine) position {
 	return position{index, machine.Copied(), usable}
 }
 
-// A copyRequest says which copy a replica can continue from.
+// A copyRequest states the conditions that a copy must meet for the replica to continue from it.
 type copyRequest struct {
 	group          GroupID
 	lineage, floor uint64
@@ -72,15 +72,15 @@ type copyRequest struct {
 type machineState struct {
 	position
 	stale   bool   // position must be read again
-	scanned uint64 // the log has no proposal between index and here
+	scanned uint64 // the log has no proposal between machineState.index and this index
 
 	running taskKind
-	ledTerm uint64 // from the start of Lead to the end of StepDown
+	ledTerm uint64 // the term in which the state machine leads; set from the start of Lead to the end of StepDown
 	serving bool   // Lead has returned
 	copies  int
 	pace    time.Duration // time per proposal in the last Apply
 
-	failure error // of the last task
+	failure error // error of the last task
 	retryAt time.Duration
 	trimAt  time.Duration
 }
@@ -112,7 +112,7 @@ func (c *core) servingTerm() uint64 {
 	return 0
 }
 
-// visible returns the index up to which the state machine shows all proposals.
+// visible returns the index up to which all proposals are visible in the state machine.
 func (c *core) visible() uint64 {
 	switch {
 	case c.servingTerm() != 0:
@@ -262,7 +262,7 @@ func (c *core) finishApply(t *task) {
 	case t.unreadable && errors.Is(t.err, raftlog.ErrTrimmed):
 		return // a snapshot or a restart has replaced the log
 	case t.unreadable && errors.Is(t.err, raftlog.ErrDamaged):
-		c.state.seeded, c.dirty = false, true // a copy bypasses the damaged entries
+		c.state.seeded, c.dirty = false, true // fetch a copy instead of reading the damaged entries
 	case t.err == nil && t.log == c.log:
 		if c.machine.scanned = max(c.machine.scanned, t.to); t.count > 0 {
 			c.machine.pace = (c.now() - t.started) / time.Duration(t.count)

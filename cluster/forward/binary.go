@@ -4,7 +4,7 @@ import "github.com/pandabeardb/panda/wire/memcache/binary"
 
 const packetMagic = binary.RequestMagic
 
-// parseBinary delimits a request of memcached's binary protocol.
+// parseBinary finds the end of a request in memcached's binary protocol.
 func parseBinary(_ *session, in []byte) (r request, ok bool) {
 	var q binary.Request
 	n, err := q.Parse(in)

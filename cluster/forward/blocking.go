@@ -19,7 +19,7 @@ import (
 
 // A dedicatedLink is a client's private connection to a node.
 type dedicatedLink struct {
-	client *link.Client // nil: there is none
+	client *link.Client // nil if there is no connection
 	node   route.NodeID
 }
 
@@ -155,9 +155,9 @@ func (s *redisSession) hasMoved() bool {
 
 // A watch describes the keys that a client watches, which are all in one slot.
 type watch struct {
-	count int // of WATCH since the last EXEC
+	count int // number of WATCH commands since the last EXEC
 	slot  uint16
-	away  *link.Client // the connection to their owner; nil: this node owns them
+	away  *link.Client // connection to the keys' owner; nil: this node owns them
 	lost  bool         // it is no longer known whether a key has changed
 }
 
@@ -195,7 +195,7 @@ func (r *relay) endWatch() {
 	r.watch = watch{}
 }
 
-// execWatched runs the transaction of a client that watches keys. known is false if it watches none.
+// execWatched runs the transaction of a client that watches keys. The known result is false if the client watches none.
 func (s *redisSession) execWatched(table *route.Table, out *wire.Out) (done, known bool) {
 	r, w := s.relay, s.relay.watch
 	if w.count == 0 {

@@ -12,26 +12,26 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// Env is what a Cluster needs of the node.
+// Env holds the node's services that a Cluster uses.
 type Env struct {
 	Loops  int
 	Router *route.Router
-	Self   func() route.NodeID                                          // 0: the node is in no cluster
+	Self   func() route.NodeID                                          // this node's ID; 0 if the node is not in a cluster
 	Dial   func(ctx context.Context, id route.NodeID) (net.Conn, error) // connects to a node's link.Server, including this node's
 	Others func() []route.NodeID                                        // the other nodes that execute requests
 	Ready  func(slot uint16) bool                                       // reports whether this node already serves a slot that it owns
-	Resume func(loop, fd int)                                           // of netio
-	Nudge  func(loop, fd int)                                           // of netio
-	Watch  func(loop, fd int, ready, after func()) error                // of netio: ready runs when fd is readable, after runs after each batch of events
+	Resume func(loop, fd int)                                           // provided by netio
+	Nudge  func(loop, fd int)                                           // provided by netio
+	Watch  func(loop, fd int, ready, after func()) error                // provided by netio; calls ready when fd is readable, and the other callback after each batch of events
 
 	// Open creates a client's local session.
 	Open func(protocol Protocol, loop int, peer wire.Peer) wire.Session
 
-	// ByLink sends the local parts of multi-node requests through this node's own link, because the local session may
-	// block in the middle of a request, on flash or on the log.
+	// ByLink makes the local parts of multi-node requests go through a link to this node itself. That is needed if the
+	// local session can block in the middle of a request, waiting for flash or for the log.
 	ByLink bool
 
-	OldDialect bool // memcached's old dialect
+	OldDialect bool // the node speaks memcached's old dialect
 	BodyMax    int  // the longest request that is buffered until it is complete
 }
 
@@ -39,9 +39,9 @@ type Env struct {
 type Cluster struct {
 	env     Env
 	loops   []*loop
-	changes atomic.Uint64 // counts calls of Changed, after which refused requests are retried at once
+	changes atomic.Uint64 // counts calls of Changed; after each call, refused requests are retried at once
 
-	owner atomic.Uint32 // of slot 0, at the last call of Changed
+	owner atomic.Uint32 // owner of slot 0 at the last call of Changed
 
 	// Connections lists the client connections.
 	Connections link.Registry
@@ -51,7 +51,8 @@ type Cluster struct {
 	receipts receipts
 }
 
-// Changed announces that slots have new owners or have opened, and resumes the blocked Redis sessions.
+// Changed announces that slots have changed owners or have become ready to serve. It resumes the blocked Redis
+// sessions.
 func (c *Cluster) Changed() {
 	c.changes.Add(1)
 	c.waiting.Each(c.env.Resume)
@@ -59,7 +60,7 @@ func (c *Cluster) Changed() {
 	if table := c.env.Router.Load(); table != nil {
 		owner = table.Owner(0)
 	}
-	if c.owner.Swap(uint32(owner)) != uint32(owner) { // the sessions of oneowner.go end
+	if c.owner.Swap(uint32(owner)) != uint32(owner) { // end the one-owner sessions (oneowner.go)
 		c.Connections.Each(c.env.Nudge)
 	}
 }
@@ -98,7 +99,7 @@ type loop struct {
 	reply   int // size of the largest recent reply
 
 	scripts    sentScripts
-	publishing atomic.Int64   // bytes; see Publish
+	publishing atomic.Int64   // bytes of published messages that are in flight; see Publish
 	unwritten  []*link.Client // clients with unflushed requests
 
 	mu        sync.Mutex // guards the maps: Forget runs on another goroutine
@@ -106,7 +107,7 @@ type loop struct {
 	dedicated map[*link.Client]route.NodeID // connections of single sessions
 }
 
-// flushClients writes what the loop's sessions have sent.
+// flushClients writes the requests that the loop's sessions have queued.
 func (l *loop) flushClients() {
 	for i, c := range l.unwritten {
 		c.Flush()

@@ -16,7 +16,7 @@ import (
 
 // Redis's clients see every node as a master without replicas, since only a slot's owner executes requests.
 
-// readsSlot reports whether a CLUSTER subcommand reads keys, and is therefore the local session's.
+// readsSlot reports whether a CLUSTER subcommand reads keys. Such a subcommand runs in the local session.
 func readsSlot(row *command.Spec) bool {
 	return row.Name == "cluster|countkeysinslot" || row.Name == "cluster|getkeysinslot" || row.Name == "cluster|help"
 }
@@ -107,7 +107,7 @@ func appendSlots(b []byte, ranges []slotRange, cluster string, nodes []RedisNode
 func (s *redisSession) nodesText(cluster string, nodes []RedisNode) (b []byte) {
 	ranges := s.ranges()
 	for _, n := range nodes {
-		if n.Address == "" { // it does not serve Redis
+		if n.Address == "" { // the node does not serve Redis
 			continue
 		}
 		flags, state := "master", "connected"

@@ -1,5 +1,5 @@
-// Package forward routes client requests in a cluster: a client may connect to any node, and each request is
-// executed on the node that owns its key.
+// Package forward routes client requests in a cluster: a client may connect to any node, and each request is executed
+// on the node that owns its key.
 //
 // A session of this package sits between netio and the client's local session. It splits the input into
 // requests and parses only as far as their keys (text.go, binary.go):
@@ -13,7 +13,7 @@
 //
 // Clients that speak Redis Cluster receive MOVED redirections (redis.go). Other Redis clients see one
 // keyspace through a proxy (relay.go, merge.go). Blocking commands and WATCH use a dedicated connection and
-// session on the owner (blocking.go). Where one node owns all slots, such a client has its whole session there
+// session on the owner (blocking.go). If one node owns all slots, such a client's whole session runs on that node
 // (oneowner.go, tunnel.go, receipts.go).
 //
 // # Types
@@ -54,8 +54,8 @@
 //
 // # Invariants
 //
-//  1. Each input byte goes either to the local session or to another node. Both receive only complete
-//     requests, except for the local session's last one, of which session.localBytes remain.
+//  1. Each input byte goes either to the local session or to another node. Both receive only complete requests, except
+//     that the local session's last request may be incomplete; session.localBytes counts its remaining bytes.
 //  2. Replies are written in request order.
 //  3. Input that cannot be parsed goes to the local session, which produces the error.
 //  4. A request is retried only if it was not executed or is read-only.

@@ -14,7 +14,7 @@ import (
 // A multi-key get becomes one request for each node that owns some of the keys, including this node. The values are
 // written in the order of the client's keys.
 
-// listMax is the length in bytes after which a further request to the same node begins.
+// listMax limits the length of a request in bytes. Further keys for the same node go into a new request.
 const listMax = 8 << 10
 
 // multiGet holds the extra state of a part of a multi-key get.
@@ -22,11 +22,11 @@ type multiGet struct {
 	order     []keyRun // in the first part: which parts supply the values, in key order
 	partCount int      // in the first part: the number of parts
 
-	verb    int    // bytes of text before the keys
+	verb    int    // length of the request text before the keys
 	total   int    // number of keys
 	asked   []byte // while values are written: the remaining keys
-	values  []byte // and the remaining reply
-	pinned  bool   // the reply's memory is being written
+	values  []byte // while values are written: the remaining reply
+	pinned  bool   // the output refers to the reply's memory
 	done    int
 	singles []*part // one request per key, after the combined request failed
 }
@@ -37,7 +37,7 @@ type keyRun struct{ part, keys uint16 }
 // sendMultiGet sends one request to each node that has some of the keys.
 func (s *session) sendMultiGet(table *route.Table, r *request, out *wire.Out) {
 	from, byLink := len(s.turn.parts), s.loop.cluster.env.ByLink
-	at, order := math.MaxUint16, []keyRun(nil) // the part of the last key
+	at, order := math.MaxUint16, []keyRun(nil) // at is the index of the previous key's part
 	for list := r.list; ; {
 		key, rest := ascii.Key(list)
 		if len(key) == 0 {

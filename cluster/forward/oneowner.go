@@ -17,7 +17,7 @@ import (
 // nodes pass the client's bytes through a tunnel, unparsed. When the owner changes, the connection is closed, as with
 // Sentinel.
 
-// ownerWaitMS is how long a client waits for an owner: longer than the failover of a silent host.
+// ownerWaitMS is how long a client waits for an owner. It exceeds the failover time for an unresponsive host.
 const ownerWaitMS = 10_000
 
 // receiptWaitMS limits how long awaitReceipt keeps a connection open after the client was killed or this node lost
@@ -26,7 +26,7 @@ const receiptWaitMS = 800
 
 const redisNoOwner = "-CLUSTERDOWN The node that owns all keys cannot be reached\r\n"
 
-// ErrWrongType means that a key holds another type by now.
+// ErrWrongType means that the key now holds a value of another type.
 var ErrWrongType = errors.New("the key has another type")
 
 // PutBack returns popped elements to a key of this node.
@@ -58,16 +58,16 @@ func (a answered) Wake(int) { close(a) }
 
 // wholeState is a redisSession's state in a cluster with one owner.
 type wholeState struct {
-	used        bool         // the local session has had requests
+	used        bool         // the local session has received requests
 	remote      bool         // the client came through a tunnel
-	remoteID    uint64       // its link.ClientID there; 0 if its node is of an older release
-	client      *socketWatch // of a client whose pops are tracked, unless it has a remoteID
+	remoteID    uint64       // the client's link.ClientID on its node; 0 if that node runs an older release
+	client      *socketWatch // watches the socket of a client whose pops are tracked; unused if remoteID is set
 	tunnel      *tunnel      // tunnel to the owner; redisSession.current points to it once it is open
 	waitUntilMS int64        // nonzero while input waits for an owner
 	dialAtMS    int64
 
-	ended     bool  // the session or its input has ended while deliveries were open: see awaitReceipt
-	closeAtMS int64 // when awaitReceipt gives up; 0: never
+	ended     bool  // the session or its input ended while deliveries were unconfirmed; see awaitReceipt
+	closeAtMS int64 // deadline of awaitReceipt; 0: none
 }
 
 // OpenRedisTunnel creates the session for a client of another node.
@@ -205,7 +205,8 @@ func (s *redisSession) resumeWhole(out *wire.Out) wire.Next {
 	return s.localSession.Resume(out)
 }
 
-// leave ends a session whose node is no longer the owner. A blocked command that was served gets its reply.
+// leave ends a session whose node is no longer the owner. If a blocked command has already been served, its reply is
+// still sent.
 func (s *redisSession) leave(out *wire.Out) wire.Next {
 	s.localSession.Abandon()
 	if s.localSession.Resume(out); s.beginReceipt() {
@@ -214,7 +215,8 @@ func (s *redisSession) leave(out *wire.Out) wire.Next {
 	return wire.Close
 }
 
-// findOwner reports whether requests can run now, locally or through the tunnel. If not, the caller must return next.
+// findOwner reports whether requests can run now, locally or through the tunnel. If not, the caller must return the
+// wire.Next result.
 func (s *redisSession) findOwner(out *wire.Out) (next wire.Next, ok bool) {
 	w, table := &s.whole, s.cluster.env.Router.Load()
 	switch {

@@ -18,37 +18,37 @@ type turn struct {
 	used      []*link.Client // clients with unflushed requests
 	sinceMS   int64          // start of the retry period
 	nextMS    int64          // earliest time for the next retry
-	seen      uint64         // Cluster.changes at the last retry; a change overrides nextMS
+	seen      uint64         // value of Cluster.changes at the last retry; if it has changed since, the next retry ignores nextMS
 	askedMS   int64          // when requests were last sent
-	dedicated bool           // one request that may block or needs its own remote session
-	late      bool           // the retry period was restarted after a silent node, see silentMS
+	dedicated bool           // the turn has a single request, which may block or needs its own remote session
+	late      bool           // the retry period was restarted because a node was silent; see silentMS
 }
 
 // A part is a reply, or a piece of one.
 type part struct {
-	call     link.Call // from another node,
-	localOut wire.Out  // or produced here
+	call     link.Call // the reply from another node
+	localOut wire.Out  // the reply if it was produced locally
 	isLocal  bool
-	text     []byte // the request, to send it again
+	text     []byte // the request, kept for retries
 	target   link.Target
-	size     int // of the reply
+	size     int // size of the reply
 
 	list     bool         // the next part continues the reply, so END or OK is omitted
-	mute     bool         // only an error is reported
+	mute     bool         // the reply is suppressed unless it is an error
 	reads    bool         // the request changes nothing
-	quiet    bool         // errors are not reported either
+	quiet    bool         // the reply is suppressed even if it is an error
 	headOnly bool         // only the request's head was sent
 	packet   bool         // a binary request
 	reply    binary.Reply // the fields that its reply echoes
 
 	redis bool      // a Redis request
-	merge mergeKind // how to merge the parts of the reply, of which this is the first
-	skip  int       // lines before the reply
-	once  bool      // never retried; if it was not executed, it is answered like an aborted EXEC
+	merge mergeKind // in a reply's first part: how to merge the parts
+	skip  int       // number of lines to skip before the reply
+	once  bool      // the request is never retried; if it was not executed, the client gets the reply of an aborted EXEC
 	multiGet
-	watch    *watch          // it is a WATCH
-	blocking *blockedCommand // the blocking command; nil: it does not block
-	node     route.NodeID    // for mergeKeys and mergeScan: only keys that this node owns in table are returned
+	watch    *watch          // set if the request is a WATCH
+	blocking *blockedCommand // set if the request is a blocking command
+	node     route.NodeID    // for mergeKeys and mergeScan: only the keys that part.table assigns to this node ID are returned
 	table    *route.Table
 	next     route.NodeID // for mergeScan: the next node; 0: none
 }
@@ -64,7 +64,7 @@ const (
 
 var listEnd = []byte("END\r\n")
 
-// begin returns the session's turn.
+// begin returns the session's current turn, and starts one if necessary.
 func (s *session) begin(out *wire.Out) *turn {
 	if s.turn != nil {
 		return s.turn
@@ -159,15 +159,15 @@ func (s *session) sendPart(p *part, node route.NodeID) {
 	}
 }
 
-// retryEvery, in ms, limits the retry rate while two nodes disagree about a slot's owner.
+// retryEvery is the minimum interval between retries, in ms, while two nodes disagree about a slot's owner.
 const retryEvery = 10
 
 // After silentMS without a reply, a node is assumed to be stalled or partitioned. The retry period then restarts,
 // because a failover begins only when the failure is detected.
 const silentMS = 500
 
-// retryTurn resends the unexecuted requests to their current owners, as long as that may help. It reports whether
-// any is, or will be, in flight.
+// retryTurn resends the unexecuted requests to their current owners, while a retry can still succeed. It reports
+// whether any request is in flight or will be retried.
 func (s *session) retryTurn(nowMS int64) (waits bool) {
 	t, table := s.turn, s.loop.cluster.env.Router.Load()
 	if nowMS-t.askedMS > silentMS && (t.dedicated || !t.late) { // the failure was detected only now
@@ -187,7 +187,7 @@ func (s *session) retryTurn(nowMS int64) (waits bool) {
 		s.retry(table, p, nowMS)
 	}
 	s.flush()
-	if t.batch.End() { // none could be sent
+	if t.batch.End() { // no request could be sent
 		s.wakeLater()
 	}
 	return true
@@ -238,7 +238,7 @@ func (p *part) canRetry() bool {
 
 // write appends all replies to out.
 func (t *turn) write(out *wire.Out) {
-	broken, joined := false, 0 // an error has ended this part's reply; number of parts already merged
+	broken, joined := false, 0 // broken: an error has ended this part's reply; joined: number of parts already merged
 	for i, p := range t.parts {
 		switch {
 		case broken:

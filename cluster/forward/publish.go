@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/cluster/link"
 )
 
-// publishBytesMax bounds the messages of one loop that other nodes have not confirmed. It is twice
-// Redis's default output buffer limit for a subscriber.
+// publishBytesMax limits the total size of the messages that one loop has sent and other nodes have not confirmed yet.
+// It is twice Redis's default output buffer limit for a subscriber.
 const publishBytesMax = 64 << 20
 
 // publication is a message on its way to the other nodes. No session waits for it.
@@ -20,9 +20,9 @@ type publication struct {
 // Wake implements link.Waker: every node has answered or failed.
 func (p *publication) Wake(int) { p.pending.Add(-p.bytes) }
 
-// Publish sends a message of a script or transaction to the subscribers of the other nodes, without
-// waiting for them; command is PUBLISH or SPUBLISH. It must be called on the given loop.
-// It reports false, and sends nothing, if too much is under way already.
+// Publish sends a message from a script or transaction to the subscribers on the other nodes, and does not wait for
+// delivery. command is PUBLISH or SPUBLISH. Publish must be called on the given loop. If too many bytes are already in
+// flight, it sends nothing and returns false.
 func (c *Cluster) Publish(loop int, command string, channel, message []byte) bool {
 	l, others := c.loops[loop], c.env.Others()
 	if l.publishing.Load() > publishBytesMax {

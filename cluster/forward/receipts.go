@@ -11,12 +11,12 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// The owner asks how much of a session's output has reached the client, before it forgets the elements that the client has
-// popped (cluster/replica/receipts.go). The node to which the client is connected answers from the client's socket.
+// Before the owner discards the elements that a client has popped, it asks how much of the session's output has reached
+// the client (cluster/replica/receipts.go). The client's node answers from the state of the client's socket.
 
 const (
-	// The node remembers between closedReceiptsMin and twice as many closed connections. The owner asks within
-	// milliseconds.
+	// The node remembers at least closedReceiptsMin closed connections, and at most twice that number. This is enough,
+	// because the owner asks for a receipt within milliseconds.
 	closedReceiptsMin = 16 << 10
 	// silentMax is how long a client's host may be unresponsive, while the owner asks for receipts, before the client
 	// is disconnected. A client that merely does not read is still responsive, because its host answers window probes.
@@ -31,25 +31,25 @@ type receipts struct {
 	closed, closedBefore map[uint64]link.Receipt
 }
 
-// A socketWatch follows the output to one client.
+// A socketWatch tracks the delivery of output to one client.
 type socketWatch struct {
 	receipts *receipts
 	id       uint64
 	fd       int
-	isTCP    bool   // otherwise the client is on this host
+	isTCP    bool   // if false, the client is on this host
 	before   uint64 // link.BytesWritten when the watch began
 	pending  uint64 // earlier output that was still unwritten when the watch began
 
 	framing       *wire.Framing      // nil: no TLS
-	framingBefore wire.FramingOffset // at before
-	passedBytes   atomic.Uint64      // output bytes handed to the loop; the receipt for a client on this host
+	framingBefore wire.FramingOffset // the framing offset that corresponds to socketWatch.before
+	passedBytes   atomic.Uint64      // output bytes handed to the loop; for a client on this host, this count serves as the receipt
 
-	mu          sync.Mutex // while mu is held the socket stays open, unless last is final
+	mu          sync.Mutex // while mu is held, the socket cannot be closed; it may already be closed if the last receipt is final
 	last        link.Receipt
 	silentSince time.Time
 }
 
-// watch begins to follow a socket. pendingBytes of earlier output have yet to be written to it.
+// watch starts tracking a socket. pendingBytes is the amount of earlier output that has not been written to it yet.
 func (x *receipts) watch(self route.NodeID, client wire.Peer, pendingBytes int) *socketWatch {
 	w := &socketWatch{receipts: x, fd: client.FD, framing: client.Framing, last: link.Receipt{State: link.ClientOpen}}
 	w.before, w.isTCP = link.BytesWritten(w.fd)
@@ -58,7 +58,7 @@ func (x *receipts) watch(self route.NodeID, client wire.Peer, pendingBytes int) 
 	}
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	if x.open == nil { // the IDs differ from those of an earlier process
+	if x.open == nil { // start the IDs at a value that an earlier process has not used
 		x.open, x.closed, x.serial = map[uint64]*socketWatch{}, map[uint64]link.Receipt{}, rand.Uint64()
 	}
 	x.serial++
@@ -105,7 +105,7 @@ func (w *socketWatch) update() {
 		w.last.Bytes = w.passedBytes.Load()
 	case peer.IsBroken:
 		w.end(wire.ByError)
-	case peer.HasEnded: // a reset that follows silence is from a client that has given up meanwhile
+	case peer.HasEnded: // a reset after a silence means that the client has timed out
 	case !peer.IsSilent:
 		w.silentSince = time.Time{}
 	case w.silentSince.IsZero():
@@ -126,8 +126,8 @@ func (w *socketWatch) advance(socketBytes uint64) {
 	w.last.Bytes = max(w.last.Bytes, beyond(output, w.pending))
 }
 
-// endInput records that the client has closed its side. It may have done so before a reply came, so from now on only
-// acknowledgements count.
+// endInput records that the client has closed its side. It may have done so before a reply arrived, so from now on only
+// acknowledged bytes count as received.
 func (w *socketWatch) endInput() {
 	w.mu.Lock()
 	defer w.mu.Unlock()
@@ -136,8 +136,8 @@ func (w *socketWatch) endInput() {
 	}
 }
 
-// end computes the final receipt. Only acknowledged bytes count, unless the client has reset the connection. Then all
-// sent bytes count, because a reset acknowledges nothing and some clients end every connection with one.
+// end computes the final receipt. Normally only acknowledged bytes count. If the client has reset the connection, all
+// sent bytes count, because a reset acknowledges nothing and some clients end every connection with a reset.
 func (w *socketWatch) end(why wire.Reason) {
 	switch {
 	case !w.isTCP && why == wire.ByError: // a write has failed, or the client has left output unread

@@ -12,13 +12,13 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// A client that speaks Redis Cluster gets MOVED and the owner's address for another node's key. Its other requests run
-// in the local session, as on a standalone node.
+// If a client that speaks Redis Cluster asks for another node's key, it gets MOVED with the owner's address. Its other
+// requests run in the local session, as on a standalone node.
 
 // RedisNode describes a member to Redis clients.
 type RedisNode struct {
 	ID      route.NodeID
-	Address string // host:port; "": it does not serve Redis
+	Address string // host:port; empty if the node does not serve Redis
 	Alive   bool
 }
 
@@ -29,10 +29,10 @@ type LocalRedisSession interface {
 	wire.Buffering
 	Known() bool               // the client is authenticated
 	Waits() bool               // a request is blocked; further input is left unread
-	Partial() bool             // it has the beginning of a long request
+	Partial() bool             // the session holds the beginning of a long request
 	Limit(input *resp.Request) // applies the client's current request limits to input
 	May(args [][]byte) bool    // the client is allowed to run the request now
-	GiveUp() bool              // cancels a blocked command without a reply; false: it already has one
+	GiveUp() bool              // cancels a blocked command without a reply; returns false if it already has a reply
 	TrackDeliveries(to command.Deliveries, client uint64)
 	SettleDeliveries()
 	HasOpenDeliveries() bool
@@ -41,7 +41,7 @@ type LocalRedisSession interface {
 	Modern() bool // the client speaks RESP3
 
 	Command(args [][]byte) *command.Spec // the command of a request; nil: unknown
-	Restrictions() (name, rules string)  // of the client's user; no rules: it may do everything
+	Restrictions() (name, rules string)  // the ACL of the client's user; empty rules allow everything
 	RefreshUser()                        // applies ACL changes since the last turn
 	HasPartialKeyspace() bool            // other nodes own some of the keys that the client sees
 
@@ -49,17 +49,17 @@ type LocalRedisSession interface {
 	FindScript(sha []byte) (text string, flushes int64, ok bool)
 }
 
-// RedisEnv is what the sessions need besides Env.
+// RedisEnv holds the services that Redis sessions use in addition to Env.
 type RedisEnv struct {
 	Open  func(loop int, peer wire.Peer) LocalRedisSession
 	Nodes func() (cluster string, nodes []RedisNode)
 
 	Proxy         func() bool // clients do not speak Redis Cluster, so requests are proxied
-	Count         []byte      // a request, in link protocol CountProtocol, for the number of keys that a node owns
+	Count         []byte      // the request that asks a node how many keys it owns; its link protocol is CountProtocol
 	CountProtocol uint8
 
 	OneOwner   func() bool        // one node owns all slots
-	Deliveries command.Deliveries // nil: no reply waits for the replicas
+	Deliveries command.Deliveries // nil if replies never wait for the replicas
 
 	// SentinelMaster returns the address that Sentinel's clients receive while this node is the owner. It is nil if
 	// Sentinel is not served.
@@ -82,7 +82,7 @@ type redisSession struct {
 	multiFailed  bool // a request since MULTI was refused
 	proxy        bool // the client sees one keyspace
 	relay        *relay
-	pending      [][]byte // a request to run once all earlier ones are answered
+	pending      [][]byte // a request that runs once all earlier requests are answered
 	blocked      [][]byte // a request that may be blocked in the local session
 }
 
@@ -167,8 +167,8 @@ func (s *redisSession) runPending(out *wire.Out) (next wire.Next) {
 	return next
 }
 
-// canContinue reports whether the next request can be parsed after the local session returned next. A session that
-// only listens for messages is not blocked.
+// canContinue reports whether another request can be parsed, given the local session's result. A session that only
+// listens for messages is not blocked.
 func (s *redisSession) canContinue(next wire.Next) bool {
 	return (next == wire.More || next == wire.Park || next == wire.Sleep) && len(s.localInput) == 0 && !s.localSession.Waits()
 }
@@ -186,10 +186,10 @@ func (s *redisSession) feedLocal(out *wire.Out) wire.Next {
 	}
 }
 
-// queueLocal encodes a request again for the local session.
+// queueLocal re-encodes a parsed request and queues it for the local session.
 func (s *redisSession) queueLocal(args [][]byte) { s.localInput = appendRequest(s.localInput, args...) }
 
-// Texts of Redis Cluster.
+// Redis Cluster's error replies.
 const (
 	redisCross = "-CROSSSLOT Keys in request don't hash to the same slot\r\n"
 	redisLater = "-TRYAGAIN The slot is on its way to this node\r\n"
@@ -282,8 +282,8 @@ func (s *redisSession) runSilently(text string, out *wire.Out) {
 	out.Rewind(mark)
 }
 
-// redirect returns the MOVED or other error for keys that this node does not serve, or "" if it serves them or there
-// are none.
+// redirect returns MOVED or another error if this node does not serve a request's keys. It returns "" if this node
+// serves them, or if the request has no keys.
 func (s *redisSession) redirect(row *command.Spec, args [][]byte) string {
 	table := s.cluster.env.Router.Load()
 	if table == nil {
@@ -350,7 +350,7 @@ func (s *redisSession) Resume(out *wire.Out) wire.Next {
 	return next
 }
 
-// Killed implements wire.Killable. It is asked only while output waits.
+// Killed implements wire.Killable. It is called only while output is pending.
 func (s *redisSession) Killed() bool {
 	return s.current.Killed() || s.whole.tunnel == nil && s.cluster.Connections.Cutting()
 }

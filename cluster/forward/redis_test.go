@@ -26,7 +26,7 @@ func TestRedisKeysAreStoredOnTheirOwners(t *testing.T) {
 func TestRedisRepliesKeepRequestOrder(t *testing.T) {
 	r := newRig(t)
 	var requests, replies []string
-	for i := range 2 * partsMax { // more than one turn holds
+	for i := range 2 * partsMax { // more requests than fit in one turn
 		requests, replies = append(requests, fmt.Sprintf("INCRBY {%c}%d %d", "abc"[i%3], i, i)), append(replies, fmt.Sprintf(":%d", i))
 	}
 	c := r.connect(r.nodes[1].proxy)
@@ -75,7 +75,7 @@ func TestRedisClusterClientsAreRedirected(t *testing.T) {
 	c.expect(lines("GET {b}"), redisLater)
 }
 
-// A write whose link breaks may have been executed, so it is not repeated. A read is.
+// If a link breaks, a write is not retried, because it may have been executed. A read is retried.
 func TestRedisOverBrokenLink(t *testing.T) {
 	r := newRig(t)
 	c := r.connect(r.nodes[1].proxy)

@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// Redis clients that do not speak Redis Cluster see one keyspace. A request goes to the owner of its keys, some
-// commands are split by key, and those that concern all keys go to all nodes.
+// Redis clients that do not speak Redis Cluster see one keyspace. A request goes to the owner of its keys. Some
+// commands are split by key, and commands that concern all keys go to all nodes.
 
 // Link protocols for forwarded Redis requests.
 const (
@@ -39,10 +39,10 @@ var splitCommands = map[string]mergeKind{"mget": mergeArray, "del": mergeSum, "u
 
 // A relay forwards one Redis client's requests to other nodes.
 type relay struct {
-	*session // for its turn
+	*session // embedded for its turn
 	queue    []byte
 	queued   int          // requests since MULTI
-	node     route.NodeID // the owner of their keys; 0: no keys so far
+	node     route.NodeID // owner of the queued requests' keys; 0: no keys so far
 	slot     uint16
 	local    bool // a queued command concerns this node or this connection
 	watch    watch
@@ -170,7 +170,7 @@ func (s *redisSession) relaySplit(table *route.Table, row *command.Spec, how mer
 // relayAll sends a request to all nodes.
 func (s *redisSession) relayAll(table *route.Table, how mergeKind, args [][]byte, out *wire.Out) {
 	nodes := s.liveNodes()
-	if !s.proxy && command.Equal(args[0], "dbsize") { // clients of Redis Cluster add up all nodes themselves
+	if !s.proxy && command.Equal(args[0], "dbsize") { // a Redis Cluster client adds up the counts of all nodes itself
 		nodes = []route.NodeID{s.cluster.env.Self()}
 	}
 	for i, id := range nodes {
@@ -253,7 +253,7 @@ func (s *redisSession) relayQueued(table *route.Table, row *command.Spec, args [
 		}
 	}
 	if r.node != 0 && s.shareScript(table, row, args, r.node, out) {
-		return false // the request comes again when the owner has the script
+		return false // the request is processed again once the owner has the script
 	}
 	r.local = r.local || len(s.keys) == 0 && !isPortable(row)
 	r.queue, r.queued = s.appendForwarded(r.queue, row, args), r.queued+1

@@ -13,22 +13,22 @@ type action uint8
 const (
 	runLocal        action = iota // in the local session
 	runLocalOrdered               // likewise, once all earlier requests are answered
-	runAtOwner                    // on the owner of key
+	runAtOwner                    // on the owner of the request's key
 	runAtOwners                   // on the owners of a list of keys, not all of them local
 	runOnAll                      // on every node
 )
 
-// A request is what a requestParser found.
+// A request is the result of a requestParser.
 type request struct {
 	n        int // length in bytes
 	head     int // bytes before the value; 0: no value
 	action   action
 	key      []byte
 	verb     []byte // for runAtOwners: the command up to the first key
-	list     []byte // and the keys
-	reads    bool   // it changes nothing
+	list     []byte // for runAtOwners: the keys
+	reads    bool   // the request changes nothing
 	quiet    bool   // noreply
-	headOnly bool   // only its head is sent
+	headOnly bool   // only the request's head is sent
 	packet   bool
 	reply    binary.Reply
 
@@ -36,7 +36,7 @@ type request struct {
 	node route.NodeID
 }
 
-// routeKeys checks whether this node has all keys of a list.
+// routeKeys checks whether this node owns all keys in a request's list.
 func (s *session) routeKeys(table *route.Table, r *request) {
 	r.action = runLocal
 	for list := r.list; ; {
@@ -53,7 +53,7 @@ func (s *session) routeKeys(table *route.Table, r *request) {
 	}
 }
 
-// send sends a request, whose bytes are text, to the nodes that execute it.
+// send sends a request to the nodes that execute it. text holds the request's bytes.
 func (s *session) send(table *route.Table, r *request, text []byte, out *wire.Out) {
 	t, env := s.begin(out), &s.loop.cluster.env
 	switch r.action {

@@ -46,8 +46,8 @@ type rig struct {
 type node struct {
 	router  route.Router
 	cluster *Cluster
-	dial    atomic.Pointer[link.Dialer] // replaces the next connections to this node; nil: they succeed
-	closed  atomic.Bool                 // it serves none of its slots
+	dial    atomic.Pointer[link.Dialer] // replaces the dialer for connections to this node; if nil, connections succeed
+	closed  atomic.Bool                 // the node serves none of its slots
 
 	links                     string // addresses
 	memcache, proxy, redirect string
@@ -193,7 +193,7 @@ func (r *rig) breakNextLink(id route.NodeID) {
 	r.nodes[id].dial.Store(&dial)
 }
 
-// failOver gives a key's slot to another node at the moment when its owner is found unreachable.
+// failOver gives a key's slot to another node as soon as its owner is found to be unreachable.
 func (r *rig) failOver(key string, to route.NodeID) {
 	slot, table := route.Slot([]byte(key)), r.nodes[1].router.Load()
 	next := table.With(table.Epoch+1, []uint16{slot}, func(uint16) []route.NodeID { return []route.NodeID{to} })

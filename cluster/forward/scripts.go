@@ -12,8 +12,8 @@ import (
 // every key, and cannot recover from NOSCRIPT inside a transaction. So the node that the client
 // talks to caches each script, and loads it into a key's owner before the first EVALSHA there.
 
-// sentScripts are the scripts that a loop has loaded into other nodes. The set is valid until a script flush or the
-// next epoch. Every restart of a node begins a new epoch.
+// sentScripts is the set of scripts that a loop has loaded into other nodes. The set is valid until a script flush or
+// the next epoch. Every restart of a node begins a new epoch.
 type sentScripts struct {
 	set     map[sentScript]struct{}
 	epoch   uint64
@@ -35,8 +35,8 @@ func (x *sentScripts) add(script sentScript, epoch uint64, flushes int64) bool {
 	return !sent
 }
 
-// shareScript prepares a request that owner will execute. It reports whether it has sent a script,
-// which adds a part without a reply to the turn.
+// shareScript loads a request's script into the owner, if necessary. It reports whether it sent the script. If so, the
+// turn has an extra part that produces no reply.
 func (s *redisSession) shareScript(table *route.Table, row *command.Spec, args [][]byte, owner route.NodeID, out *wire.Out) bool {
 	switch row.Name {
 	case "eval", "eval_ro":

@@ -9,8 +9,8 @@ import (
 )
 
 const (
-	// partsMax bounds the replies that one turn waits for: all requests of one read, if they are
-	// not shorter than 16 bytes.
+	// partsMax limits the number of replies that one turn waits for. It is enough for all requests of one read,
+	// provided that each request has at least 16 bytes.
 	partsMax = 1024
 
 	// replyBytes is the approximate memory for the replies of one turn: after large replies, turns have fewer parts.
@@ -20,10 +20,11 @@ const (
 	// restMax is the longest incomplete request that stays in netio's buffer; the session collects longer ones.
 	restMax = 8 << 10
 
-	// retryMS is how long a request is retried while its owner is unreachable or changing: longer than a failover takes.
+	// retryMS is how long a request is retried while its owner is unreachable or changing. It exceeds the failover
+	// time.
 	retryMS = 3000
 
-	streamsOf = 16 // sessions on another node that a loop's clients of one protocol share
+	streamsOf = 16 // number of remote sessions per node and protocol, shared by a loop's clients
 )
 
 // Protocol is the protocol of a listener's clients.
@@ -36,7 +37,7 @@ const (
 	Either // detected from the first byte
 )
 
-// A requestParser delimits the request at the start of in and finds its keys. ok is false if more input is needed.
+// A requestParser finds the length and the keys of the first request in its input. ok is false if more input is needed.
 type requestParser func(s *session, in []byte) (r request, ok bool)
 
 // A session routes one memcache client's requests.
@@ -50,13 +51,13 @@ type session struct {
 
 	localBytes      int       // input that belongs to the local session
 	skip            int       // input to discard
-	turn            *turn     // nil: no reply waits
-	waits           bool      // for turn
-	blocked         bool      // the next request runs when turn is over
+	turn            *turn     // nil: no reply is outstanding
+	waits           bool      // the session waits for the turn's replies
+	blocked         bool      // the next request runs after the turn ends
 	unauthenticated bool      // the client has yet to log in
 	then            wire.Next // the local session's result, returned after the turn
 	body            []byte    // the received part of a long request for another node
-	want            int       // its length; 0: there is none
+	want            int       // full length of that request; 0 if there is no such request
 	dedicated       dedicatedLink
 }
 
@@ -111,7 +112,7 @@ func (s *session) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
 			if next != wire.More || s.localBytes > 0 {
 				break
 			}
-			if s.unauthenticated { // it may have just logged in
+			if s.unauthenticated { // the client may have just logged in
 				table = s.table()
 			}
 			continue
@@ -135,8 +136,8 @@ func (s *session) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
 	return n, s.endTurn(next, out)
 }
 
-// request routes the requests at the start of in. It adds local ones to localBytes, or sends a remote one and returns
-// the bytes consumed. If it does neither, it needs more input or the outstanding replies.
+// request routes the requests at the start of the input. It adds local requests to localBytes, or sends a remote
+// request and returns the bytes consumed. If it does neither, it needs more input or the outstanding replies.
 func (s *session) request(table *route.Table, in []byte, out *wire.Out) (used int) {
 	switch {
 	case s.skip > 0:
@@ -199,7 +200,7 @@ func (s *session) routeRequest(table *route.Table, r *request) {
 	}
 }
 
-// isHere reports whether this node executes the requests of a slot that the given node owns.
+// isHere reports whether this node executes a slot's requests. The node parameter is the slot's owner.
 func (s *session) isHere(node route.NodeID, slot uint16) bool {
 	env := &s.loop.cluster.env
 	return node == 0 || node == env.Self() && env.Ready(slot)
@@ -305,8 +306,8 @@ func (s *session) finishTurn(out *wire.Out) wire.Next {
 	return s.then
 }
 
-// wait returns how the session waits for its turn. A dedicated turn may take long, so the session sleeps, which lets
-// netio notice a disconnect.
+// wait returns the wire.Next value with which the session waits for the turn's replies. A dedicated turn may take a
+// long time, so the session sleeps during it, which lets netio notice a disconnect.
 func (s *session) wait(out *wire.Out) wire.Next {
 	if s.turn.dedicated {
 		out.ResumeAtMS = 0
@@ -393,5 +394,5 @@ func (s *session) target(table *route.Table, r *request) link.Target {
 	return t
 }
 
-// cutStreams are the streams of requests of which only the head is sent.
+// cutStreams is the base of the stream numbers for requests that are sent without their value.
 const cutStreams = 1 << 16

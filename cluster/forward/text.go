@@ -6,10 +6,10 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// lineMax is the longest line of a get; netio buffers at most twice that.
+// lineMax is the maximum length of a get command's line. netio buffers at most twice that.
 const lineMax = 512 << 10
 
-// parseText delimits a request of memcached's text protocol.
+// parseText finds the end and the keys of a request in memcached's text protocol.
 func parseText(s *session, in []byte) (r request, ok bool) {
 	line, n := ascii.Line(in)
 	if n == 0 {
@@ -71,8 +71,8 @@ func (r *request) takeKeys(line, verb, list []byte) {
 	r.action, r.verb, r.list = runAtOwners, verb, list
 }
 
-// value reads the length of the data block from the token of rest at position place. If the length is invalid, the
-// protocol expects no data block.
+// value parses the length of the data block. The place parameter is the index of the length among the remaining tokens.
+// If the length is invalid, the protocol expects no data block.
 func (s *session) value(r *request, rest []byte, place int) {
 	r.takeKey(rest)
 	token := rest
@@ -96,7 +96,7 @@ func (s *session) value(r *request, rest []byte, place int) {
 	r.n += int(n) + len("\r\n")
 }
 
-// decode reads a key in base64, which the flag b announces.
+// decode decodes a base64 key if the request has the b flag.
 func (r *request) decode(rest []byte) {
 	if r.action != runAtOwner {
 		return

@@ -22,7 +22,7 @@ func TestTextKeysAreStoredOnTheirOwners(t *testing.T) {
 func TestTextRepliesKeepRequestOrder(t *testing.T) {
 	r := newRig(t)
 	var requests, replies strings.Builder
-	for i := range 2 * partsMax { // more than one turn holds
+	for i := range 2 * partsMax { // more requests than fit in one turn
 		key := fmt.Sprintf("{%c}%d", "abc"[i%3], i)
 		requests.WriteString(set(key, key) + "get " + key + "\r\n")
 		replies.WriteString(stored + value(key, key) + end)
@@ -59,7 +59,7 @@ func TestFlushAllReachesEveryNode(t *testing.T) {
 	c.expect("flush_all\r\nget {a} {b} {c}\r\n", "OK\r\n"+end)
 }
 
-// A write whose link breaks may have been executed, so it is not repeated. A read is.
+// If a link breaks, a write is not retried, because it may have been executed. A read is retried.
 func TestTextOverBrokenLink(t *testing.T) {
 	r := newRig(t)
 	c := r.connect(r.nodes[1].memcache)

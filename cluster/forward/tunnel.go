@@ -14,8 +14,8 @@ import (
 
 const (
 	tunnelRead       = 16 << 10
-	tunnelRepliesMax = 1 << 20 // unwritten replies, beyond which the owner's connection is not read
-	tunnelInputMax   = 8 << 20 // unsent requests, beyond which the client is not read
+	tunnelRepliesMax = 1 << 20 // above this many unwritten reply bytes, reading from the owner pauses
+	tunnelInputMax   = 8 << 20 // above this many unsent request bytes, reading from the client pauses
 
 	// tunnelGrace is how long the owner may take to send its last replies, once it has been replaced or this node stops.
 	tunnelGrace = time.Second
@@ -24,23 +24,22 @@ const (
 	// A client is assumed to be pipelining if one read returns at least tunnelBulkMin bytes. A reply then does not
 	// prove that the owner has read all of the input.
 	tunnelBulkMin = 4 << 10
-	// tunnelQuiet is how long the owner must have sent no replies before the tunnel of a broken client connection is
-	// reset.
+	// When a client's connection breaks, its tunnel is reset once the owner has sent no replies for tunnelQuiet.
 	tunnelQuiet = 100 * time.Millisecond
-	// tunnelWatch is how often the connection of a client that sends no more is checked for a reset.
+	// tunnelWatch is the interval at which a half-closed client connection is checked for a reset.
 	tunnelWatch = 20 * time.Millisecond
 )
 
 // A tunnel passes a client's bytes to the owner of all slots, and the owner's bytes back. Two goroutines serve the
 // connection to the owner; the other methods run on the client's loop.
 //
-// The end of the client's input is passed on after its last request, and the owner then closes as it does for its own
-// clients. A reset tells the owner that its last replies may not have arrived. It follows if the client's connection is
-// broken, and at the death of this process. A reset also discards unread requests, so it waits until the owner has
-// answered the client's last input.
+// The tunnel forwards the client's EOF after its last request, and the owner then closes the connection as it does for
+// its own clients. A TCP reset tells the owner that its last replies may not have arrived. The tunnel is reset if the
+// client's connection breaks or this process dies. A reset also discards unread requests, so the tunnel delays it until
+// the owner has answered the client's last input.
 type tunnel struct {
 	owner  route.NodeID
-	fd     int // the client's
+	fd     int // the client's descriptor
 	wake   func()
 	cancel context.CancelFunc
 	budget *wire.Budget
@@ -48,8 +47,8 @@ type tunnel struct {
 	client *socketWatch
 
 	throttled bool        // input was left unread
-	deposed   bool        // tunnelGrace is running
-	answered  bool        // a reply has followed the last input
+	deposed   bool        // the owner has been replaced, and tunnelGrace has started
+	answered  bool        // a reply has arrived since the last input
 	bulkAt    time.Time   // see tunnelBulkMin
 	watch     *time.Timer // see tunnelWatch
 	broken    bool        // the timer has found a reset
@@ -58,9 +57,9 @@ type tunnel struct {
 	changed    sync.Cond
 	conn       net.Conn // nil until the owner has accepted the tunnel
 	ended      bool     // dialing failed, or the owner's side has ended
-	inputEnded bool     // the client sends no more
+	inputEnded bool     // the client has ended its input
 	closed     bool     // the client has gone
-	resets     bool     // after tunnelQuiet
+	resets     bool     // the connection will be reset after tunnelQuiet
 	requests   []byte
 	replies    []byte
 }
@@ -102,7 +101,7 @@ func plainConn(conn net.Conn) net.Conn {
 
 func resetOnClose(conn net.Conn) {
 	if tcp, ok := plainConn(conn).(*net.TCPConn); ok {
-		_ = tcp.SetLinger(0) // fails if it is closed
+		_ = tcp.SetLinger(0) // fails only if the connection is closed
 	}
 }
 
@@ -162,7 +161,7 @@ func (t *tunnel) awaitEnd() {
 	}
 }
 
-// endInput passes the end of the client's input on, and reports whether replies may still come.
+// endInput forwards the client's EOF, and reports whether replies may still arrive.
 func (t *tunnel) endInput() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -171,9 +170,10 @@ func (t *tunnel) endInput() bool {
 	return !t.ended || len(t.replies) > 0
 }
 
-// stop is endInput for a node that stops. The owner gets tunnelGrace to answer the requests that it has been sent.
+// stop is like endInput, but is called when the node stops. The owner has tunnelGrace to answer the requests that were
+// already sent.
 func (t *tunnel) stop() bool {
-	_ = t.conn.SetDeadline(time.Now().Add(tunnelGrace)) // fails if it is closed
+	_ = t.conn.SetDeadline(time.Now().Add(tunnelGrace)) // fails only if the connection is closed
 	return t.endInput()
 }
 
@@ -186,7 +186,7 @@ func (t *tunnel) readReplies(conn net.Conn) {
 		if !t.closed {
 			t.replies = append(t.replies, b[:n]...)
 		} else if t.resets {
-			_ = conn.SetReadDeadline(time.Now().Add(tunnelQuiet)) // fails if it is closed
+			_ = conn.SetReadDeadline(time.Now().Add(tunnelQuiet)) // fails only if the connection is closed
 		}
 		t.mu.Unlock()
 		if err != nil {
@@ -203,7 +203,7 @@ func (t *tunnel) readReplies(conn net.Conn) {
 	}
 }
 
-// emptied returns b for reuse, unless it has grown large.
+// emptied returns b with length 0 for reuse, unless its capacity has grown large.
 func emptied(b []byte) []byte {
 	if cap(b) > 4*tunnelRead {
 		return nil
@@ -211,12 +211,12 @@ func emptied(b []byte) []byte {
 	return b[:0]
 }
 
-// followOwner ends the tunnel soon if another node owns the slots now. A former owner closes it by itself, but a
-// silent one does not.
+// followOwner ends the tunnel soon if another node now owns the slots. A former owner normally closes the tunnel
+// itself, but not if it is unresponsive.
 func (t *tunnel) followOwner(table *route.Table) {
 	if !t.deposed && (table == nil || table.Owner(0) != t.owner) {
 		t.deposed = true
-		_ = t.conn.SetDeadline(time.Now().Add(tunnelGrace)) // fails if it is closed
+		_ = t.conn.SetDeadline(time.Now().Add(tunnelGrace)) // fails only if the connection is closed
 	}
 }
 
@@ -280,7 +280,7 @@ func (t *tunnel) Close(why wire.Reason) {
 		deadline = time.Now().Add(tunnelQuiet)
 	}
 	if t.closed, t.replies = true, nil; t.conn != nil {
-		_ = t.conn.SetDeadline(deadline) // fails if it is closed
+		_ = t.conn.SetDeadline(deadline) // fails only if the connection is closed
 	}
 	t.changed.Broadcast()
 }

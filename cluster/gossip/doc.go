@@ -1,8 +1,8 @@
-// Package gossip is the failure detector: it reports which nodes are alive and spreads their status, using
-// hashicorp's memberlist.
+// Package gossip is the failure detector: it reports which nodes are alive and spreads their status, using hashicorp's
+// memberlist.
 //
 // cluster/member opens a Gossip with the addresses from the topology and is notified of each change. Gossip
-// never decides slot ownership: a node that is reported dead loses nothing until the voters act.
+// never decides slot ownership: a node that is reported dead keeps its slots until the voters act.
 //
 // A State is a node's metadata, at most 512 bytes, which travels with its liveness. A Peer is a node as this
 // one sees it. Streams use the control port, and datagrams have their own socket (transport.go).
@@ -15,8 +15,8 @@
 // # Invariants
 //
 //  1. All datagrams and streams are encrypted with the first of the cluster's keys; any of the keys decrypts.
-//  2. A known node that is not alive is contacted again indefinitely. memberlist forgets dead nodes after
-//     30 s, so only this heals a long partition.
+//  2. A known node that is not alive is contacted again indefinitely. memberlist forgets dead nodes after 30 s, so a
+//     long partition would not heal without these retries.
 //
 // # Timing
 //

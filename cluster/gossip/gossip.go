@@ -18,15 +18,16 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// The shortest timings that declared no live node dead in tests that killed, stopped and partitioned nodes.
+// These are the shortest timings that caused no false failure detection in tests that killed, stopped and partitioned
+// nodes.
 const (
 	probeEvery    = 500 * time.Millisecond
 	probeTimeout  = 300 * time.Millisecond
-	suspicion     = 5 // probes
+	suspicion     = 5 // counted in probes
 	gossipEvery   = 200 * time.Millisecond
 	exchangeEvery = 10 * time.Second
 	streamTimeout = 3 * time.Second
-	reclaimAfter  = 30 * time.Second // a dead node may then return from another address
+	reclaimAfter  = 30 * time.Second // after this time, a dead node may return with another address
 
 	rejoinMin    = 200 * time.Millisecond
 	rejoinMax    = 5 * time.Second
@@ -40,23 +41,24 @@ const (
 type State struct {
 	Generation int64  `json:"g"` // the process's start time
 	Status     string `json:"s"`
-	Epoch      uint64 `json:"e"` // of the topology that it knows
+	Epoch      uint64 `json:"e"` // epoch of the newest topology that the node knows
 	Release    string `json:"v"`
-	Keyspace   int    `json:"k,omitempty"` // the level of the keyspace's records that it can apply
-	Entries    int    `json:"m,omitempty"` // the level of the entries of MySQL shards that it can apply
+	Keyspace   int    `json:"k,omitempty"` // highest format level of keyspace records that the node can apply
+	Entries    int    `json:"m,omitempty"` // highest format level of MySQL shard entries that the node can apply
 	Items      int64  `json:"i"`
 	Bytes      int64  `json:"b"`
-	LoadPerS   int64  `json:"l"`           // requests a second
-	Leads      bool   `json:"n,omitempty"` // it is the Raft leader
-	Format     int    `json:"f,omitempty"` // the newest topology format that it understands
-	Shards     string `json:"q,omitempty"` // the MySQL shards that it leads, a bit set in base64
+	LoadPerS   int64  `json:"l"`           // requests per second
+	Leads      bool   `json:"n,omitempty"` // the node is the Raft leader
+	Format     int    `json:"f,omitempty"` // the newest topology format that the node understands
+	Shards     string `json:"q,omitempty"` // the MySQL shards that the node leads, as a bit set in base64
 	Address    string `json:"a"`
 	Host       string `json:"h,omitempty"`
 	Rack       string `json:"r,omitempty"`
 	DataCenter string `json:"d,omitempty"`
 }
 
-// encode returns at most 512 bytes. The location can be omitted, because the topology has it too.
+// encode serializes the state in at most 512 bytes. It omits the location if necessary, because the topology has it
+// too.
 func (s State) encode() []byte {
 	b, err := json.Marshal(s)
 	if err != nil {
@@ -77,15 +79,15 @@ type Peer struct {
 	State State
 }
 
-// Config of a Gossip.
+// Config configures a Gossip.
 type Config struct {
 	ID      int
 	Cluster string // separates clusters that share a key
 	Keys    [][]byte
 	State   State
-	Address string // host:port that others reach this node at, by datagrams and streams
+	Address string // host:port at which other nodes reach this node, for both datagrams and streams
 
-	Packets  net.PacketConn  // lent until Close
+	Packets  net.PacketConn  // borrowed until Close
 	Streams  <-chan net.Conn // streams that other nodes opened with Dial
 	Dial     func(ctx context.Context, address string) (net.Conn, error)
 	Known    func() map[int]string // addresses of all nodes
@@ -139,8 +141,8 @@ func Open(c Config) (*Gossip, error) {
 	return g, nil
 }
 
-// join contacts known nodes that are not alive in this node's view. memberlist's result is useless here, because it
-// counts this node as reached.
+// join contacts the known nodes that this node does not see as alive. It ignores memberlist's result, which counts this
+// node itself as reached.
 func (g *Gossip) join(ctx context.Context) {
 	for wait := rejoinMin; ; wait = min(2*wait, rejoinMax) {
 		missing := g.missing()
@@ -177,7 +179,8 @@ func (g *Gossip) Set(s State) {
 	}
 }
 
-// SetKeys changes the cluster's keys. A new key must be known everywhere before it becomes the first.
+// SetKeys changes the cluster's keys. Every node must know a new key before it becomes the first key, which is used for
+// encryption.
 func (g *Gossip) SetKeys(keys [][]byte) error {
 	for _, k := range keys {
 		if err := g.ring.AddKey(k); err != nil {
@@ -204,7 +207,7 @@ func (g *Gossip) Peers() map[int]Peer {
 	return maps.Clone(g.peers)
 }
 
-// Close stops gossiping. With leave it announces the departure first, so that the others need not detect it.
+// Close stops gossiping. If leave is set, it first announces the departure, so that the other nodes need not detect it.
 func (g *Gossip) Close(leave bool) error {
 	g.stop()
 	if leave {
@@ -248,8 +251,8 @@ func (d delegate) NotifyJoin(n *memberlist.Node)   { d.g.updatePeer(n, true) }
 func (d delegate) NotifyUpdate(n *memberlist.Node) { d.g.updatePeer(n, true) }
 func (d delegate) NotifyLeave(n *memberlist.Node)  { d.g.updatePeer(n, false) }
 
-// A logWriter turns memberlist's lines into log records, at most linesMax per linesEvery, because every stray
-// datagram would produce one.
+// A logWriter turns memberlist's lines into log records. It logs at most linesMax lines in each linesEvery interval,
+// because every stray datagram produces a line.
 type logWriter struct {
 	log   *slog.Logger
 	mu    sync.Mutex

@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// pretended is a socket for datagrams, of which a test plays the other end.
+// pretended is a fake datagram socket. The test acts as its peer.
 type pretended struct {
 	in      chan []byte
-	taken   chan struct{} // one for each time that the node wants the next
+	taken   chan struct{} // signaled each time the node reads the next datagram
 	closed  chan struct{}
 	written atomic.Int64
 }
@@ -44,7 +44,7 @@ func (p *pretended) SetDeadline(time.Time) error      { return nil }
 func (p *pretended) SetReadDeadline(time.Time) error  { return nil }
 func (p *pretended) SetWriteDeadline(time.Time) error { return nil }
 
-// FuzzDatagrams: whatever a stranger sends, he gets no answer, and changes nothing.
+// FuzzDatagrams checks that datagrams from a non-member get no reply and change nothing.
 func FuzzDatagrams(f *testing.F) {
 	p := &pretended{in: make(chan []byte), taken: make(chan struct{}), closed: make(chan struct{})}
 	g, err := Open(Config{
@@ -68,7 +68,7 @@ func FuzzDatagrams(f *testing.F) {
 		<-p.taken
 		p.in <- b
 		if n := p.written.Load(); n > 0 || len(g.Peers()) != 1 {
-			t.Errorf("%d bytes are answered, and %d nodes are known", n, len(g.Peers()))
+			t.Errorf("the node replied with %d bytes, and knows %d nodes", n, len(g.Peers()))
 		}
 	})
 }

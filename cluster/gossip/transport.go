@@ -10,7 +10,8 @@ import (
 	"github.com/hashicorp/memberlist"
 )
 
-// transport carries memberlist's messages: datagrams by a socket, streams by whatever Config.Dial opens.
+// transport carries memberlist's messages. Datagrams use a socket, and streams use the connections that Config.Dial
+// opens.
 type transport struct {
 	config  *Config
 	packets chan *memberlist.Packet

@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	batchBytes   = 64 << 10 // records are stored and returned in batches of this size, unless one is longer
-	spillBytes   = 4 << 20  // in memory; then they go to the disk
-	segmentBytes = 16 << 20 // of a file
-	readAheadMax = 8        // batches
+	batchBytes   = 64 << 10 // records are stored and returned in batches of this size; a longer record gets a larger batch
+	spillBytes   = 4 << 20  // records in memory beyond this size spill to disk
+	segmentBytes = 16 << 20 // size of a file
+	readAheadMax = 8        // counted in batches
 )
 
 // ErrFull means that a Log exceeded its size limit and dropped all records.
@@ -40,10 +40,10 @@ type Log struct {
 
 	mu      sync.Mutex // guards the following fields
 	tail    []batch    // the newest records
-	memory  int        // bytes of tail
-	ready   []batch    // the oldest ones
-	stored  int64      // bytes between the two: on disk, or being written
-	bytes   int64      // of all records
+	memory  int        // size of Log.tail
+	ready   []batch    // the oldest records
+	stored  int64      // bytes between Log.ready and Log.tail: on disk, or being written
+	bytes   int64      // size of all records
 	reading bool
 	closed  bool
 	err     error
@@ -51,13 +51,14 @@ type Log struct {
 	// Owned by run.
 	writer  *effectlog.Writer
 	group   record.Group
-	written int // volume of writer
+	written int // the volume that Log.writer appends to
 	oldest  int // the oldest volume with records
 	next    func() (batch, error, bool)
 	stop    func()
 }
 
-// Open creates an empty Log in its own directory of disk. wake is called when Next may have more.
+// Open creates an empty Log in its own directory on the given file system. wake is called when Next may have more
+// records.
 func Open(disk dio.FS, folder string, most int64, wake func()) (*Log, error) {
 	if err := errors.Join(Remove(disk, folder), disk.MakeFolder(folder)); err != nil {
 		return nil, err
@@ -123,8 +124,8 @@ func (l *Log) signal() {
 	}
 }
 
-// Next removes and returns the oldest records. drained reports that there are none. If both results are zero,
-// records are being read from disk.
+// Next removes and returns the oldest records. drained reports that the log is empty. If Next returns no records and
+// drained is false, records are still being read from disk.
 func (l *Log) Next() (records []byte, drained bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -149,7 +150,7 @@ func (l *Log) Next() (records []byte, drained bool) {
 	return b.bytes, false
 }
 
-// PutBack returns count complete records to the front of the log, because they were not delivered.
+// PutBack returns undelivered records to the front of the log. The records must be complete, and count is their number.
 func (l *Log) PutBack(records []byte, count int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -181,7 +182,7 @@ func (l *Log) Close() {
 	l.signal()
 }
 
-// Ended is closed when Close is done.
+// Ended returns a channel that is closed when Close has finished.
 func (l *Log) Ended() <-chan struct{} { return l.ended }
 
 // run spills records to disk and reads them back.
@@ -277,7 +278,8 @@ func (l *Log) fetch() bool {
 	return true
 }
 
-// read returns the next batch of the oldest volume. At the volume's end it removes the volume and returns none.
+// read returns the next batch of the oldest volume. At the volume's end, it removes the volume and returns an empty
+// batch.
 func (l *Log) read() (b batch, err error) {
 	if l.next == nil {
 		if l.oldest == l.written { // further records go to the next volume

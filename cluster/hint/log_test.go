@@ -15,7 +15,7 @@ func hint(i, size int) []byte {
 	return record.Append(nil, &record.Record{Kind: record.KindSet, Stamp: uint64(i) << 14, Key: fmt.Append(nil, i), Value: make([]byte, size)})
 }
 
-// rig is a Log, and what was added and has not come out.
+// A rig holds a Log, and tracks the records that were added but not yet taken.
 type rig struct {
 	t *testing.T
 	*Log
@@ -47,7 +47,7 @@ func (r *rig) add(n, size int) {
 	}
 }
 
-// take takes batches until so many records came, or all; it puts each third batch back once.
+// take takes batches until it has n records or the log is empty. It puts every third batch back once.
 func (r *rig) take(n int) {
 	r.t.Helper()
 	for turn := 1; r.came < n; turn++ {
@@ -71,14 +71,15 @@ func (r *rig) take(n int) {
 		for at := 0; at < len(b); {
 			_, stamp, n := record.Peek(b[at:])
 			if r.came++; stamp>>14 != uint64(r.came) {
-				r.t.Fatalf("record %d comes in place %d", stamp>>14, r.came)
+				r.t.Fatalf("got record %d at position %d", stamp>>14, r.came)
 			}
 			at += n
 		}
 	}
 }
 
-// TestOrder: what goes in comes out once, in its order, while more goes in, and from memory or the disk.
+// TestOrder checks that each record is returned once and in order, from memory or from disk, while more records are
+// being added.
 func TestOrder(t *testing.T) {
 	r := open(t, 1<<30)
 	r.add(10, 100)
@@ -91,7 +92,7 @@ func TestOrder(t *testing.T) {
 	r.add(5, 10)
 	r.take(1 << 30)
 	if r.came != r.added || r.Bytes() != 0 || r.Err() != nil {
-		t.Errorf("%d of %d came, %d bytes are left: %v", r.came, r.added, r.Bytes(), r.Err())
+		t.Errorf("received %d of %d records, and %d bytes are left: %v", r.came, r.added, r.Bytes(), r.Err())
 	}
 	r.Close()
 	<-r.Ended()
@@ -100,7 +101,8 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-// TestTooMuch: a log that is full has nothing, and says why. So has one whose disk is.
+// TestTooMuch checks that a log drops all records and reports the reason when it exceeds its limit, or when its disk is
+// full.
 func TestTooMuch(t *testing.T) {
 	r := open(t, 1<<20)
 	r.add(20, 100_000)

@@ -10,15 +10,15 @@ type Call struct {
 	number uint32
 }
 
-// State is how a Call ended.
+// State is the outcome of a Call.
 type State uint8
 
 const (
 	Answered State = iota
 	Moved          // not executed: the node does not own the slot
 	Unsent         // not executed: the node could not be reached
-	Failed         // the connection broke: it may or may not have been executed
-	Closed         // answered, and the session on the other node is over
+	Failed         // the connection broke, so the request may or may not have been executed
+	Closed         // answered, and the session on the other node has ended
 )
 
 // Waker resumes the session of a connection.
@@ -31,7 +31,8 @@ type Batch struct {
 	left  atomic.Int32
 }
 
-// Begin holds the batch open while the session adds calls. End undoes that, and reports whether all calls are done.
+// Begin keeps the batch from completing while the session adds calls. End undoes Begin, and reports whether all calls
+// are done.
 func (b *Batch) Begin()    { b.left.Add(1) }
 func (b *Batch) End() bool { return b.left.Add(-1) == 0 }
 

@@ -19,9 +19,9 @@ const (
 	answerMax = 5 * time.Second
 
 	dialMax   = time.Second
-	pauseMin  = 20 * time.Millisecond // between two attempts to connect; calls fail at once meanwhile
+	pauseMin  = 20 * time.Millisecond // pause between connection attempts; calls fail at once during it
 	pauseMax  = time.Second
-	callsMax  = 1 << 20 // in flight from one loop to one node
+	callsMax  = 1 << 20 // maximum calls in flight from one loop to one node
 	replyKept = 64 << 10
 )
 
@@ -36,7 +36,7 @@ type Dialer func(ctx context.Context) (net.Conn, error)
 // Client is a connection to one node. Send may be called by any goroutine.
 type Client struct {
 	dial      Dialer
-	dedicated bool          // one stream, whose requests may block for long
+	dedicated bool          // the connection has a single stream, whose requests may block for a long time
 	poller    *Poller       // the poller of the loop that does the I/O; nil if goroutines do it
 	wake      chan struct{} // signals new data in out
 	stop      context.CancelFunc
@@ -48,7 +48,7 @@ type Client struct {
 	closed   bool
 	out      []byte
 	spare    []byte
-	calls    []*Call     // by number
+	calls    []*Call     // indexed by call number
 	free     []uint32    // unused call numbers
 	inFlight int         // number of calls
 	since    time.Time   // when inFlight became nonzero
@@ -59,7 +59,7 @@ type Client struct {
 // NewClient returns a Client that connects when there is something to send.
 func NewClient(dial Dialer) *Client { return newClient(dial, false, nil) }
 
-// NewPolledClient is NewClient for the loop that owns p.
+// NewPolledClient is like NewClient, but the loop that owns p does the I/O.
 func NewPolledClient(p *Poller, dial Dialer) *Client { return newClient(dial, false, p) }
 
 // NewDedicatedClient returns a Client for a single stream whose requests may block indefinitely. It does not
@@ -97,7 +97,7 @@ type Target struct {
 	Epoch    uint32
 	Stream   uint32
 	Slot     uint16
-	Protocol uint8 // an index of Server.Open
+	Protocol uint8 // an index into Server.Open
 	Last     bool  // this is the stream's last request
 	Anywhere bool  // the request is for the node, not for a slot
 	Many     bool  // the request also uses other slots
@@ -151,7 +151,7 @@ func (c *Client) append(number uint32, t Target, parts [][]byte) {
 	}
 }
 
-// End ends a stream that has no request in flight. There is no reply.
+// End ends a stream that has no request in flight. The other node sends no reply.
 func (c *Client) End(t Target) {
 	c.mu.Lock()
 	if !c.down && !c.closed && c.conn != nil {
@@ -179,7 +179,7 @@ func (c *Client) Flush() {
 	}
 }
 
-// run connects whenever there is something to send, until stop.
+// run connects whenever there is something to send, until the Client is closed.
 func (c *Client) run(ctx context.Context) {
 	defer close(c.done)
 	pause := pauseMin
@@ -228,7 +228,7 @@ func disableLinger(conn net.Conn) {
 		conn = t.NetConn()
 	}
 	if t, ok := conn.(*net.TCPConn); ok {
-		_ = t.SetLinger(0) // fails when it is closed
+		_ = t.SetLinger(0) // fails only if the connection is closed
 	}
 }
 
@@ -297,7 +297,7 @@ func (c *Client) takeOutput(conn net.Conn) []byte {
 	c.out, c.spare = c.spare[:0], nil
 	if len(b) > 0 && !c.timed && !c.dedicated {
 		c.timed = true
-		_ = conn.SetReadDeadline(time.Now().Add(answerMax)) // fails when the connection is closed, as Write will
+		_ = conn.SetReadDeadline(time.Now().Add(answerMax)) // fails only if the connection is closed; Write then fails too
 	}
 	return b
 }
@@ -311,8 +311,8 @@ func (c *Client) recycleBuffer(b []byte) {
 	c.mu.Unlock()
 }
 
-// checkTimeout decides whether a read timeout is an error. It is not if no call is in flight, or if the reply is not
-// overdue yet. heard is when data last arrived.
+// checkTimeout decides whether a read timeout is an error. The timeout is ignored if no call is in flight, or if the
+// reply is not overdue yet. heard is the time when data last arrived.
 func (c *Client) checkTimeout(conn net.Conn, heard time.Time, err error) error {
 	if !errors.Is(err, os.ErrDeadlineExceeded) {
 		return err
@@ -365,7 +365,8 @@ type partialReply struct {
 	flags uint8
 }
 
-// dispatchReplies delivers b to its calls and returns the rest, an incomplete header.
+// dispatchReplies delivers the replies in b to their calls. It returns the unconsumed bytes, which are an incomplete
+// header.
 func (c *Client) dispatchReplies(r *partialReply, b []byte) (rest []byte, err error) {
 	for {
 		if r.call == nil {

@@ -1,5 +1,5 @@
-// Package link is the multiplexed transport for requests between nodes. It carries a request from the node
-// that the client is connected to, to the node that owns its key.
+// Package link is the multiplexed transport for requests between nodes. It carries a request from the client's node to
+// the node that owns the request's key.
 //
 // cluster/forward and cluster/replica send requests through a Client. The other node's event loops serve the
 // connection with a Server, and each request runs there in a session of its own protocol:
@@ -14,7 +14,7 @@
 // # Types
 //
 //   - A Client is a connection to one node that reconnects by itself (client.go).
-//   - A Poller lets an event loop read and write its Clients without TLS. Otherwise goroutines do.
+//   - A Poller lets an event loop do the I/O of its plain-text Clients. Goroutines do the I/O of all other Clients.
 //   - A Call is a request in flight with its reply, and a Batch counts the calls that one session waits for.
 //   - A Server creates the sessions for connections from other nodes (session.go).
 //   - A tunnel is a connection that carries one client's bytes unchanged (tunnel.go).

@@ -6,7 +6,7 @@ const (
 	requestHead = 20
 	replyHead   = 12
 
-	// lengthMax is the longest request: memcached's largest item, and its line.
+	// lengthMax is the length of the longest request: memcached's largest item plus its command line.
 	lengthMax = 1<<30 + 1<<16
 )
 
@@ -51,7 +51,7 @@ func parseRequest(b []byte) request {
 	}
 }
 
-// putReply writes the head of a reply over replyHead bytes.
+// putReply writes a reply header into the first replyHead bytes of b.
 func putReply(b []byte, length, call uint32, flags uint8) {
 	_ = b[replyHead-1]
 	binary.LittleEndian.PutUint32(b, length)

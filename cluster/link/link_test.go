@@ -18,7 +18,8 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// echo answers each line by itself, in two pieces if it is long; "bye" ends it, and "wait" waits.
+// echo is a session that echoes each line, in two pieces if the line is long. "bye" ends the session, and "wait" makes
+// it wait.
 type echo struct {
 	closed *int
 	waits  bool
@@ -56,7 +57,8 @@ func echoServer(closed *int) *Server {
 	}
 }
 
-// drive is a loop for one connection: it feeds s what in has, and returns what it wrote, and whether it goes on.
+// drive acts as the event loop of one connection. It feeds the input to s, and returns the output and whether the
+// session is still open.
 func drive(s wire.Session, in []byte, pieces ...int) (out []byte, alive bool) {
 	o := &wire.Out{}
 	var rest []byte
@@ -122,14 +124,14 @@ func TestRequestsInAnyPieces(t *testing.T) {
 		want := map[uint32]string{0: "one\n", 1: "", 2: "wait\n", 3: "", 4: strings.Repeat("long ", 5000) + "\n", 5: "", 6: "last\n"}
 		for call, text := range want {
 			if got[call] != text {
-				t.Errorf("pieces of %v: call %d is answered %.40q, want %.40q", pieces, call, got[call], text)
+				t.Errorf("pieces of %v: the reply to call %d is %.40q, want %.40q", pieces, call, got[call], text)
 			}
 		}
 		if !alive || flags[1] != flagMoved || flags[3] != flagClosed || flags[5] != flagClosed || flags[6] != 0 {
 			t.Errorf("pieces of %v: flags %v, alive %v", pieces, flags, alive)
 		}
 		s.Close(wire.ByPeer)
-		if closed != 4 { // of three streams, one of which was opened again
+		if closed != 4 { // three streams, one of which was opened twice
 			t.Errorf("pieces of %v: %d sessions were closed", pieces, closed)
 		}
 	}
@@ -139,12 +141,12 @@ func TestStrangersAreCut(t *testing.T) {
 	for _, first := range []string{strings.Repeat("x", SecretLen), "get a\r\n" + strings.Repeat(" ", 100)} {
 		closed := 0
 		if out, alive := drive(echoServer(&closed).Session(0, wire.Peer{}), []byte(first)); alive || len(out) > 0 {
-			t.Errorf("%.10q is answered %q, and goes on: %v", first, out, alive)
+			t.Errorf("the reply to %.10q is %q; connection still open: %v", first, out, alive)
 		}
 	}
 }
 
-// TestUnknownProtocol: the other node hears why, and so does this one's log, once.
+// TestUnknownProtocol checks that the other node is told the reason, and that this node logs it once.
 func TestUnknownProtocol(t *testing.T) {
 	var log bytes.Buffer
 	closed := 0
@@ -161,11 +163,11 @@ func TestUnknownProtocol(t *testing.T) {
 		got, flags := replies(t, out)
 		for call := range uint32(2) {
 			if !strings.Contains(got[call], "does not know protocol 3") || flags[call] != flagClosed {
-				t.Errorf("call %d is answered %q, flags %d", call, got[call], flags[call])
+				t.Errorf("the reply to call %d is %q, flags %d", call, got[call], flags[call])
 			}
 		}
 		if !alive || got[2] != "echo\n" {
-			t.Errorf("other protocols are answered %q, alive: %v", got[2], alive)
+			t.Errorf("the reply for other protocols is %q; connection still open: %v", got[2], alive)
 		}
 		if strings.Count(log.String(), "10.0.0.7:1 protocol=3") != 1 {
 			t.Errorf("log: %s", &log)
@@ -265,17 +267,18 @@ func TestClient(t *testing.T) {
 		}
 		up = true
 		synctest.Wait()
-		for range 200 { // it tries again after a while
+		for range 200 { // the client reconnects after a pause
 			if states, _ := ask("g"); states[0] == Answered {
 				return
 			}
 			<-afterRetry()
 		}
-		t.Error("it does not connect again")
+		t.Error("the client did not reconnect")
 	})
 }
 
-// TestSilentNode: one that answers nothing is found out though requests go on, and one that was idle is not blamed.
+// TestSilentNode checks that a node that never answers is detected even while requests continue, and that an idle
+// connection does not time out.
 func TestSilentNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var silent atomic.Bool
@@ -318,7 +321,7 @@ func TestSilentNode(t *testing.T) {
 	})
 }
 
-// afterRetry is virtual time.
+// afterRetry waits, in virtual time, for the pause between connection attempts.
 func afterRetry() <-chan time.Time { return time.After(pauseMin) }
 
 // TestNothingIsSentAfterTheEnd checks that a request is not sent after its connection has closed, because its caller
@@ -339,10 +342,10 @@ func TestNothingIsSentAfterTheEnd(t *testing.T) {
 	}
 	defer there.Close()
 	disableLinger(c)
-	c.SetWriteDeadline(time.Now().Add(100 * time.Millisecond)) // the kernel has what it takes by then
+	c.SetWriteDeadline(time.Now().Add(100 * time.Millisecond)) // by then the kernel's buffer is full
 	sent, _ := c.Write(make([]byte, 64<<20))
 	c.Close()
 	if got, _ := io.Copy(io.Discard, there); got >= int64(sent) {
-		t.Errorf("all %d bytes have come", got)
+		t.Errorf("all %d bytes arrived after the connection was closed", got)
 	}
 }

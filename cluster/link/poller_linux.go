@@ -19,7 +19,7 @@ type Poller struct {
 	clients map[int32]*Client // by descriptor
 }
 
-// NewPoller returns a Poller for a loop to watch, or nil on systems that have none.
+// NewPoller returns a Poller for a loop to watch, or nil on systems that do not support it.
 func NewPoller() (*Poller, error) {
 	fd, err := syscall.EpollCreate1(syscall.EPOLL_CLOEXEC)
 	if err != nil {
@@ -72,7 +72,7 @@ type polledConn struct {
 	broken chan struct{}
 	late   *time.Timer // the reply deadline
 
-	parsing sync.Mutex // held while replies go to their calls
+	parsing sync.Mutex // held while replies are delivered to their calls
 }
 
 // adopt hands a connection to the poller. It returns nil if that is not possible.
@@ -81,7 +81,7 @@ func (p *Poller) adopt(c *Client, conn net.Conn) *polledConn {
 	if p == nil || !ok {
 		return nil
 	}
-	f, err := tcp.File() // Go's own poller would be woken by each reply
+	f, err := tcp.File() // duplicate the descriptor and close the original, or else every reply would wake Go's own poller
 	if err != nil {
 		return nil
 	}
@@ -124,7 +124,7 @@ func (c *Client) closePolled(o *polledConn) {
 	close(o.broken)
 }
 
-// writeNow writes as much queued data as the socket takes; an event signals more room.
+// writeNow writes as much queued data as the socket accepts. An epoll event signals when the socket has room again.
 func (c *Client) writeNow() {
 	c.mu.Lock()
 	o, done := c.polled, 0
@@ -152,7 +152,8 @@ func (c *Client) writeNow() {
 	}
 }
 
-// readNow reads the replies that have arrived. If ended is set, EOF follows them and will raise no further event.
+// readNow reads the replies that have arrived. If ended is set, the peer has closed the connection, and the EOF after
+// the replies will raise no further event.
 func (c *Client) readNow(buf []byte, ended bool) {
 	c.mu.Lock()
 	o := c.polled
@@ -212,7 +213,7 @@ func (c *Client) servePolled(stop <-chan struct{}, o *polledConn) {
 		case <-stop:
 			c.closePolled(o)
 			return
-		case <-c.wake: // from another goroutine
+		case <-c.wake: // another goroutine has woken the client
 			c.writeNow()
 		case <-o.late.C:
 			c.mu.Lock()

@@ -4,7 +4,7 @@ package link
 
 import "net"
 
-// Poller is for Linux: elsewhere each client has goroutines.
+// Poller is implemented only on Linux. On other systems, each client uses goroutines.
 type Poller struct{}
 
 type polledConn struct{}

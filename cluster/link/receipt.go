@@ -22,11 +22,11 @@ const (
 // IsFinal reports whether no further byte can reach the client.
 func (r Receipt) IsFinal() bool { return r.State == ClientClosed || r.State == ClientReset }
 
-// A PeerState is what a TCP socket knows of its peer.
+// A PeerState is the kernel's information about a TCP socket's peer.
 type PeerState struct {
 	AckedBytes  uint64 // comparable with the result of BytesWritten
-	IsSilent    bool   // it has answered neither a retransmission nor a window probe lately
-	HasFinished bool   // it has closed its side, which the event loop may not have read yet
+	IsSilent    bool   // the peer has not answered recent retransmissions or window probes
+	HasFinished bool   // the peer has closed its side; the event loop may not have read the EOF yet
 	HasEnded    bool   // no more data will arrive
 	IsBroken    bool   // the connection has been reset, and no read or write has reported that yet
 }

@@ -5,11 +5,11 @@ import (
 	"sync/atomic"
 )
 
-// A Registry lists connections by descriptor, so that those whose replies must not be sent can be closed. The zero
-// value is empty.
+// A Registry lists connections by descriptor, so that the node can close connections whose replies must not be sent.
+// The zero value is empty.
 type Registry struct {
 	mu      sync.Mutex
-	loops   map[int]int // by descriptor
+	loops   map[int]int // the loop of each connection, by descriptor
 	cutting atomic.Bool
 }
 
@@ -39,8 +39,9 @@ func (r *Registry) Each(f func(loop, fd int)) {
 	}
 }
 
-// Cut closes the connections that have pending output. It calls nudge for each connection, and meanwhile their sessions
-// report that they are killed, so that netio closes them. done must return once the loops have handled the nudges.
+// Cut closes the connections that have pending output. It calls nudge for each connection. While Cut runs, the sessions
+// report that they are killed, so netio closes them. The done callback must wait until the loops have handled the
+// nudges.
 func (r *Registry) Cut(nudge func(loop, fd int), done func()) {
 	r.cutting.Store(true)
 	r.mu.Lock()

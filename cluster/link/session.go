@@ -8,30 +8,30 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// SecretLen is the length of the secret that proves that a connection comes from a node of the cluster.
+// SecretLen is the length of the secret that authenticates a connection from another node of the cluster.
 const SecretLen = 32
 
 // streamsMax limits the sessions of one connection. No loop of the other node has more clients than this.
 const streamsMax = 1 << 20
 
-// Server makes the sessions of connections that other nodes open.
+// A Server creates the sessions for connections from other nodes.
 type Server struct {
-	// Open creates a session of each protocol. The client was authenticated by the node that it is connected to.
+	// Open holds a session constructor for each protocol. The client's own node has already authenticated the client.
 	Open []func(loop int, peer wire.Peer) wire.Session
 
 	// Tunnel creates the session for a client of another node. The client has not logged in yet. It may return nil to
 	// refuse.
 	Tunnel func(loop int, peer wire.Peer, tunnel uint64) TunnelSession
 
-	// Owns reports whether this node executes a slot's requests for a node with the given epoch. A nil Owns accepts all
-	// requests.
+	// Owns reports whether this node executes requests for a slot. epoch is the sending node's epoch. A nil Owns
+	// accepts all requests.
 	Owns func(epoch uint32, slot uint16) bool
 
 	// ServesAll reports whether this node serves all the slots that it owns in this epoch. A nil ServesAll counts as
 	// true.
 	ServesAll func(epoch uint32) bool
 
-	// Secrets returns the accepted secrets. A connection that does not begin with one is cut.
+	// Secrets returns the accepted secrets. A connection that does not begin with one of them is closed.
 	Secrets func() [][]byte
 
 	// Log receives warnings about nodes that use unknown protocols.
@@ -52,8 +52,8 @@ func (s *Server) Session(loop int, peer wire.Peer) wire.Session {
 	return &session{server: s, loop: loop, peer: peer, streams: map[uint32]wire.Session{}}
 }
 
-// open begins a stream, whose session needs a unique descriptor. A connection's only stream uses the connection's
-// descriptor, so that other sessions can wake it.
+// open begins a stream. The stream's session needs a unique descriptor. If the stream is the connection's only one, it
+// uses the connection's descriptor, so that other sessions can wake it.
 func (s *Server) open(c *session, protocol uint8, sole bool) wire.Session {
 	if int(protocol) >= len(s.Open) || s.Open[protocol] == nil {
 		return s.refuse(c, protocol)
@@ -65,7 +65,7 @@ func (s *Server) open(c *session, protocol uint8, sole bool) wire.Session {
 	return s.Open[protocol](c.loop, peer)
 }
 
-// session is another node's connection.
+// A session serves a connection from another node.
 type session struct {
 	server  *Server
 	loop    int
@@ -73,14 +73,14 @@ type session struct {
 	streams map[uint32]wire.Session
 	tunnel  TunnelSession // serves the whole connection
 
-	trusted bool // it began with a secret
+	trusted bool // the connection began with a valid secret
 	refused bool // an unknown protocol was logged
 	head    request
-	busy    bool         // the request in head is in progress
+	busy    bool         // the request in session.head is in progress
 	current wire.Session // executes the request; nil: the request is skipped
 	left    int          // remaining bytes of the request
-	flags   uint8        // of its reply
-	waits   bool         // it is in Server.Waiting
+	flags   uint8        // flags of the request's reply
+	waits   bool         // the connection is registered in Server.Waiting
 
 	mark      wire.Mark // start of the reply piece being built
 	at, start int
@@ -230,7 +230,7 @@ func (s *session) after(next wire.Next, used, unused int, out *wire.Out) (int, w
 	return used, wire.More
 }
 
-// passOn returns the part of a session's result that applies to the connection.
+// passOn converts the result of a stream's session into the result for the connection.
 func passOn(next wire.Next) wire.Next {
 	if next == wire.Close || next == wire.Cut {
 		return wire.More

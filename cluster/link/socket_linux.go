@@ -56,6 +56,6 @@ func BytesUnsent(fd int) uint64 {
 // Abort shuts a connection down, so that its event loop closes it. It sets SO_LINGER to 0, so the close discards unsent
 // bytes.
 func Abort(fd int) {
-	_ = unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}) // both fail if it has ended already
+	_ = unix.SetsockoptLinger(fd, unix.SOL_SOCKET, unix.SO_LINGER, &unix.Linger{Onoff: 1}) // both calls fail if the connection has already ended
 	_ = unix.Shutdown(fd, unix.SHUT_RDWR)
 }

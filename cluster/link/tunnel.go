@@ -11,8 +11,8 @@ import (
 )
 
 // A tunnel is a connection that carries one client's bytes unchanged, in both directions. Its first request has
-// flagTunnel and describes the client. After an empty reply the other node serves the connection like one of its own
-// clients, who has yet to log in.
+// flagTunnel and describes the client. The other node sends an empty reply, and then treats the connection as a direct
+// client that has not logged in yet.
 
 // peerMax bounds the description of a client.
 const peerMax = 1 << 10
@@ -27,13 +27,14 @@ type TunnelSession interface {
 	wire.Buffering
 }
 
-// tunneledPeer describes a client, and its tunnel.
+// tunneledPeer describes a client and its tunnel.
 type tunneledPeer struct {
 	wire.Peer
-	Tunnel uint64 // see TunnelID; 0 from a node that gives no receipts
+	Tunnel uint64 // see TunnelID; 0 if the node does not provide receipts
 }
 
-// OpenTunnel turns a new connection into a tunnel for a client, if the node executes the requests of a slot.
+// OpenTunnel turns a new connection into a tunnel for a client. It fails unless the other node executes requests for
+// the target's slot.
 func OpenTunnel(conn net.Conn, t Target, client wire.Peer, id uint64) error {
 	peer, err := json.Marshal(tunneledPeer{client, id})
 	if err != nil {

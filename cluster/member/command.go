@@ -11,11 +11,11 @@ import (
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
-// CommandTimeout limits an operator's command; busy voters can be slow to agree. A node's own requests have
-// rpcTimeout and are retried.
+// CommandTimeout limits an operator's command. It is long because busy voters can be slow to agree. A node's own
+// requests use rpcTimeout instead, and are retried.
 const CommandTimeout = 30 * time.Second
 
-// noQuorumTimeout applies when too few voters are known to be alive.
+// noQuorumTimeout replaces CommandTimeout when too few voters are known to be alive.
 const noQuorumTimeout = 3 * time.Second
 
 // Errors of commands.
@@ -65,7 +65,7 @@ func (n *Node) Token(ctx context.Context) (token string, err error) {
 	return token, err
 }
 
-// Drain makes a member give its slots away.
+// Drain makes a member hand its slots over to other members.
 func (n *Node) Drain(ctx context.Context, id route.NodeID) error {
 	return n.runCommand(ctx, "drain", id, nil)
 }

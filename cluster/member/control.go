@@ -25,12 +25,12 @@ import (
 )
 
 const (
-	requestMax     = 64 << 20 // bytes: the state of a large cluster
-	joinRequestMax = 16 << 10 // bytes of an unauthenticated request
+	requestMax     = 64 << 20 // in bytes; enough for the state of a large cluster
+	joinRequestMax = 16 << 10 // size limit in bytes for an unauthenticated request
 	dialMax        = time.Second
 	answerMax      = 5 * time.Second
 	headerTimeout  = 5 * time.Second
-	idleMax        = time.Minute // of a connection without a request
+	idleMax        = time.Minute // idle timeout of a connection
 	raftQueueMax   = 256         // messages queued for one node
 	headerNode     = "Panda-Node"
 )
@@ -42,10 +42,10 @@ type control struct {
 	packets net.PacketConn
 	server  http.Server
 	client  http.Client
-	streams chan net.Conn // of gossip
+	streams chan net.Conn // incoming gossip streams
 	serving sync.WaitGroup
 
-	answering sync.RWMutex // held by queries, which read memory that is released after close
+	answering sync.RWMutex // read-locked by running queries, because they read memory that is released after close
 
 	mu         sync.Mutex
 	raftQueues map[route.NodeID]chan raftMessage
@@ -58,7 +58,7 @@ type raftMessage struct {
 	sent    func(ok bool)
 }
 
-// controlAddress returns the address of a node's control port, which follows its link port.
+// controlAddress returns the address of a node's control port, which is the port after its link port.
 func controlAddress(address string) string {
 	host, port, _ := net.SplitHostPort(address)
 	n, _ := strconv.Atoi(port)
@@ -113,7 +113,7 @@ func (c *control) close() {
 	c.serving.Wait()
 }
 
-// deriveSecret derives the proof, for one purpose, that a node has one of the cluster's keys.
+// deriveSecret derives a purpose-specific secret that proves that a node has one of the cluster's keys.
 func deriveSecret(key []byte, purpose string) []byte {
 	m := hmac.New(sha256.New, key)
 	io.WriteString(m, purpose)
@@ -136,7 +136,7 @@ func (c *control) authenticate(next http.HandlerFunc) http.HandlerFunc {
 			known = false
 		}
 		if c.node.config.Secure {
-			missed := r.Pattern == statePattern && id != 0 // the key may have changed while it was away
+			missed := r.Pattern == statePattern && id != 0 // the key may have changed while the sender was away
 			known = (known || missed) && id == nodeOf(r.TLS)
 		}
 		switch {
@@ -175,7 +175,7 @@ func (c *control) call(ctx context.Context, method, address, path string, body [
 	return c.callWithTimeout(ctx, answerMax, method, address, path, body)
 }
 
-// callWithTimeout is call with a given timeout.
+// callWithTimeout is like control.call, with the given timeout.
 func (c *control) callWithTimeout(ctx context.Context, most time.Duration, method, address, path string, body []byte) (reply []byte, err error) {
 	ctx, cancel := context.WithTimeout(ctx, most)
 	defer cancel()
@@ -305,7 +305,8 @@ func (c *control) dialGossip(ctx context.Context, address string) (net.Conn, err
 	return c.dialStream(ctx, address, "/gossip")
 }
 
-// serveState returns the state if it is newer than the caller's. The caller may ask to wait for one.
+// serveState returns the cluster's state if it is newer than the caller's. The caller may ask to wait until a newer
+// state exists.
 func (c *control) serveState(w http.ResponseWriter, r *http.Request) {
 	epoch, err := strconv.ParseUint(r.URL.Query().Get("epoch"), 10, 64)
 	if err == nil && r.URL.Query().Has("wait") {

@@ -1,5 +1,5 @@
-// Package member manages a node's membership in a cluster: joining and leaving, Raft and gossip traffic,
-// failure handling, the lease, and keeping the node's slot table current.
+// Package member manages a node's membership in a cluster: joining and leaving, Raft and gossip traffic, failure
+// handling, the lease, and keeping the node's slot table current.
 //
 // appliance opens a Node and passes its Router to cluster/forward. Operators reach the Node through Handler
 // on the operator's port (status.go). Other nodes use the control port (control.go):
@@ -15,10 +15,10 @@
 //
 // # Failover and the lease
 //
-// The Raft leader marks a member as down when gossip reports it dead, and replaces failed voters
-// (leader.go). Any voter does so sooner for a member whose host refuses connections. The next replica of
-// each of its slots becomes the owner, and cluster/replica completes the failover. Where reads depend on it,
-// an owner holds a lease that expires before gossip can declare it dead (lease.go).
+// The Raft leader marks a member as down when gossip reports it dead, and replaces failed voters (leader.go). If the
+// member's host refuses connections, any voter can mark it as down sooner. The next replica of each of its slots
+// becomes the owner, and cluster/replica completes the failover. If reads require a lease, the owner holds one that
+// expires before gossip can declare the owner dead (lease.go).
 //
 // # Ownership
 //
@@ -34,8 +34,8 @@
 //
 // # Files
 //
-// node.json holds the node's ID, certificate and key (identity.go). topology.db is the Raft log. state is
-// the newest known state, which a non-voter needs. Only their owner can read them.
+// node.json holds the node's ID, certificate and key (identity.go). topology.db is the Raft log. The file named state
+// holds the newest known state, which a non-voter needs. Only the files' owner can read them.
 //
 // # Files of a node
 //

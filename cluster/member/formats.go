@@ -5,8 +5,9 @@ package member
 // 2: popped members of sets and sorted sets, and packs of popped elements, which a failover puts back.
 const keyspaceFormat = 2
 
-// HasOldPeers reports whether a member may be unable to apply some of this release's records. A member that is down,
-// and has not been heard since this process started, does not count: it cannot catch up until it is upgraded.
+// HasOldPeers reports whether a member may be unable to apply some of this release's records. It ignores members that
+// are down and have not been seen since this process started. If such a member runs an old release, it cannot catch up
+// until it is upgraded.
 func (n *Node) HasOldPeers() bool { return n.hasPeersBelow(1) }
 
 // AllKeepMembers reports whether all nodes can restore popped set members and packs of popped elements. It ignores the
@@ -34,7 +35,7 @@ func (n *Node) hasPeersBelow(format int) bool {
 // 1: entries with results.
 const entryFormat = 1
 
-// AllReadResults reports whether every member is known to apply the entries of MySQL shards that have results.
+// AllReadResults reports whether every member is known to support MySQL shard entries that contain results.
 func (n *Node) AllReadResults() bool {
 	peers := n.Peers()
 	for _, m := range n.State().Members {

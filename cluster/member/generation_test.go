@@ -16,9 +16,9 @@ func configOf(t *testing.T) Config {
 	}
 }
 
-// TestWhoJoinsAgainJudgesNobody: a node that has run for long leaves a cluster and joins another one, of which gossip has yet to
-// see the others. It does not take them for dead.
-func TestWhoJoinsAgainJudgesNobody(t *testing.T) {
+// TestRejoinedNodeDeclaresNoMemberDead has a long-running node leave its cluster and join another. It must not declare the new
+// members dead before gossip has seen them.
+func TestRejoinedNodeDeclaresNoMemberDead(t *testing.T) {
 	n, err := Open(configOf(t))
 	if err != nil {
 		t.Fatal(err)
@@ -34,12 +34,12 @@ func TestWhoJoinsAgainJudgesNobody(t *testing.T) {
 	n.initial.Store(&initialState{joined, n.initial.Load().at})
 	n.state.Store(joined)
 	if dead, known := n.deadIncarnations(nil); known {
-		t.Errorf("%v are dead", dead)
+		t.Errorf("nodes %v were declared dead", dead)
 	}
 }
 
-// TestGenerationsRise: a process is a later one than that before it, also after the clock was set back. Else the others would
-// take what it says for old, and give it no copies.
+// TestGenerationsRise checks that each process has a higher generation than its predecessor, even after the clock was
+// set back. Otherwise the other nodes would treat its messages as stale, and give it no replicas.
 func TestGenerationsRise(t *testing.T) {
 	c := configOf(t)
 	open := func() *Node {
@@ -68,14 +68,14 @@ func TestGenerationsRise(t *testing.T) {
 	for last := self.Generation; last < self.Generation+2; last++ {
 		n := open()
 		if n.Generation() != last+1 {
-			t.Errorf("the process after %d is %d", last, n.Generation())
+			t.Errorf("the generation after %d is %d", last, n.Generation())
 		}
 		deadline, tick := time.After(20*time.Second), time.NewTicker(time.Millisecond)
 		for n.State().Member(1).Generation != n.Generation() {
 			select {
 			case <-tick.C:
 			case <-deadline:
-				t.Fatal("the voters do not hear of it")
+				t.Fatal("the voters did not learn of the new generation")
 			}
 		}
 		if err := n.Close(); err != nil {

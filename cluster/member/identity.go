@@ -28,7 +28,8 @@ const (
 	// nodeServerName is the DNS name in every certificate. The common name identifies the node.
 	nodeServerName = "panda-node"
 
-	// certificateYears is long because nothing renews certificates; a node that has left is refused by its ID.
+	// certificateYears is the lifetime of a certificate. It is long because certificates are never renewed. A node that
+	// has left is refused by its ID, so its certificate need not expire.
 	certificateYears = 20
 )
 
@@ -38,9 +39,9 @@ type identity struct {
 	Cluster     string       `json:"cluster"`
 	Secure      bool         `json:"secure"`
 	Certificate []byte       `json:"certificate"`
-	Key         []byte       `json:"key"` // of the certificate, PKCS #8
+	Key         []byte       `json:"key"` // the certificate's private key, in PKCS #8
 	CA          []byte       `json:"ca"`
-	Generation  int64        `json:"generation,omitempty"` // of the node's last process
+	Generation  int64        `json:"generation,omitempty"` // generation of the node's most recent process
 }
 
 // readIdentity reads the identity stored in a directory. It returns nil if the node is in no cluster.
@@ -109,8 +110,8 @@ func certify(id route.NodeID, public ed25519.PublicKey, ca, caKey []byte) ([]byt
 	return x509.CreateCertificate(rand.Reader, template, parent, public, key)
 }
 
-// tlsConfig returns the configuration for both ends of connections between nodes. If must is set, a client certificate
-// is required.
+// tlsConfig returns the configuration for both ends of connections between nodes. The parameter selects whether a
+// client certificate is required.
 func (i *identity) tlsConfig(must bool) (*tls.Config, error) {
 	key, err := x509.ParsePKCS8PrivateKey(i.Key)
 	if err != nil {

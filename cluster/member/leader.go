@@ -90,7 +90,7 @@ func (n *Node) reconcileMembers() {
 	ctx, cancel := context.WithTimeout(context.Background(), rpcTimeout)
 	defer cancel()
 	var vanished []route.NodeID
-	refuses, released := map[route.NodeID]int64{}, map[route.NodeID]bool{} // refuses holds the generation of each dead process
+	refuses, released := map[route.NodeID]int64{}, map[route.NodeID]bool{} // refuses maps each node that refuses connections to the generation of its dead process
 	for _, m := range n.State().Members {
 		if hasDrained(n.State(), &m) {
 			released[m.ID] = n.hasReleased(ctx, &m)
@@ -145,8 +145,8 @@ type incarnation struct {
 }
 
 // isAwaitingGossip reports whether a member's recently registered process has not appeared in gossip yet. A process
-// registers with the voters itself and may be faster than gossip, which still reports its predecessor as dead. Only
-// runLeader calls it.
+// registers directly with the voters, possibly while gossip still reports the previous process as dead. Only runLeader
+// calls this method.
 func (n *Node) isAwaitingGossip(m *topology.Member, p gossip.Peer) bool {
 	if p.Alive || p.State.Generation == m.Generation {
 		return false
@@ -165,13 +165,13 @@ const seenWithin = 10 * time.Second
 
 func reconcileMember(s *topology.State, m topology.Member, alive bool, generation int64, silence time.Duration, released bool, vanished []route.NodeID) {
 	switch {
-	case alive && m.Resigned && generation == m.Generation: // it is stopping
+	case alive && m.Resigned && generation == m.Generation: // the node is stopping
 	case !alive && !m.Down:
 		s.MarkDown(m.ID)
 	case !alive && silence > lostAfter && m.Phase == topology.Serving:
 		s.MarkLost(m.ID)
 	case alive && generation != 0 && generation < m.Generation: // the registered process has not appeared in gossip yet
-	case alive && generation > m.Generation && (m.Keeps || s.HasSurvivor(m.ID, vanished)): // it registers itself, and reports what it has
+	case alive && generation > m.Generation && (m.Keeps || s.HasSurvivor(m.ID, vanished)): // the node registers itself and reports what data it has
 	case alive && (m.Down || generation > m.Generation):
 		rejoin(s, m.ID, generation, generation == m.Generation, vanished)
 	case hasDrained(s, &m) && !slices.Contains(s.Voters, m.ID) && (released || m.Down):
@@ -190,8 +190,8 @@ func hasDrained(s *topology.State, m *topology.Member) bool {
 	return left == 0 && !s.MySQL.NeedsNode(m.ID)
 }
 
-// hasReleased asks a node whether it has delivered all its data. It must do so before its removal, because other nodes
-// ignore what a non-member sends.
+// hasReleased asks a node whether it has delivered all its data. The node must deliver its data before it is removed,
+// because other nodes ignore what a non-member sends.
 func (n *Node) hasReleased(ctx context.Context, m *topology.Member) (all bool) {
 	ctx, cancel := context.WithTimeout(ctx, dialMax)
 	defer cancel()
@@ -206,7 +206,7 @@ func (n *Node) reconcileVoters(l *topology.Log) {
 	add, remove := nextVoters(n.State(), n.Self(), n.downtime)
 	if heir, votes := chooseSuccessor(n.State(), n.Self(), n.downtime); votes {
 		if err := l.TransferLeadership(ctx, heir); err != nil {
-			n.config.Log.Warn("could not transfer the leadership of the voters yet", "error", err)
+			n.config.Log.Warn("could not transfer Raft leadership yet", "error", err)
 		}
 		return
 	} else if heir != 0 {
@@ -222,8 +222,8 @@ func (n *Node) reconcileVoters(l *topology.Log) {
 	n.config.Log.Info("the voters have changed", "added", add, "removed", remove)
 }
 
-// chooseSuccessor returns the node that should replace a leaving leader, or 0. That is a voter, or a member that must
-// first become a voter.
+// chooseSuccessor returns the node that should replace a leaving leader, or 0. The successor is either a voter, or a
+// member that must first become a voter.
 func chooseSuccessor(s *topology.State, self route.NodeID, silence func(route.NodeID) time.Duration) (heir route.NodeID, votes bool) {
 	if m := s.Member(self); m == nil || m.Phase != topology.Leaving {
 		return 0, false

@@ -14,7 +14,7 @@ func TestVoters(t *testing.T) {
 	type ids = []route.NodeID
 	for name, c := range map[string]struct {
 		members     int
-		racks       string // a letter for each member
+		racks       string // the rack of each member, one letter per member
 		dead        ids
 		voters      ids
 		add, remove ids
@@ -41,13 +41,13 @@ func TestVoters(t *testing.T) {
 			return 0
 		})
 		if !slices.Equal(add, c.add) || !slices.Equal(remove, c.remove) {
-			t.Errorf("%s: %v get a vote, and %v lose it; want %v and %v", name, add, remove, c.add, c.remove)
+			t.Errorf("%s: added voters %v and removed %v; want %v and %v", name, add, remove, c.add, c.remove)
 		}
 	}
 }
 
-// TestLeavingNodeHasNoVote checks that a leaving node loses its vote before its membership. Otherwise no majority
-// could remain.
+// TestLeavingNodeHasNoVote checks that a leaving node loses its vote before its membership. Otherwise the cluster could
+// lose its majority.
 func TestLeavingNodeHasNoVote(t *testing.T) {
 	living := func(route.NodeID) time.Duration { return 0 }
 	s := &topology.State{Table: new(route.Table), Voters: []route.NodeID{1, 2, 3}}
@@ -56,20 +56,20 @@ func TestLeavingNodeHasNoVote(t *testing.T) {
 	}
 	s.Members[0].Phase = topology.Leaving
 	if heir, votes := chooseSuccessor(s, 1, living); heir != 2 || !votes {
-		t.Errorf("node %d leads then, a voter: %v", heir, votes)
+		t.Errorf("the successor is node %d; already a voter: %v", heir, votes)
 	}
 	if add, remove := nextVoters(s, 2, living); len(add) > 0 || !slices.Equal(remove, []route.NodeID{1, 3}) {
-		t.Errorf("%v get a vote, and %v lose it", add, remove)
+		t.Errorf("added voters %v and removed %v", add, remove)
 	}
 	none := s.Table
 	s.Table = s.Table.With(1, []uint16{7}, func(uint16) []route.NodeID { return []route.NodeID{1, 2} })
 	if add, remove := nextVoters(s, 2, living); len(add)+len(remove) > 0 {
-		t.Errorf("while it has slots %v get a vote, and %v lose it", add, remove)
+		t.Errorf("while the node still has slots: added voters %v and removed %v", add, remove)
 	}
 	s.Table = none
 	s.Voters = s.Voters[:1]
 	if heir, votes := chooseSuccessor(s, 1, living); heir == 0 || heir == 1 || votes {
-		t.Errorf("node %d is to be a voter, or is one: %v", heir, votes)
+		t.Errorf("the successor is node %d; already a voter: %v", heir, votes)
 	}
 }
 
@@ -84,49 +84,51 @@ func TestTokens(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := takeToken(s, secret, now); err == nil {
-		t.Error("a token serves twice")
+		t.Error("a token was accepted twice")
 	}
 	secret, _, _ = readToken(second)
 	if _, err := takeToken(s, secret, now.Add(2*tokenLife)); err == nil {
-		t.Error("a token serves too late")
+		t.Error("an expired token was accepted")
 	}
 	for _, bad := range []string{"", "x", first[1:], first + "AA"} {
 		if _, _, err := readToken(bad); err == nil {
-			t.Errorf("%q was taken for a token", bad)
+			t.Errorf("%q was accepted as a token", bad)
 		}
 	}
 }
 
-// TestLeavingNodeHandsOverFirst checks the order, because nodes discard what a non-member sends.
+// TestLeavingNodeHandsOverFirst checks that a leaving node hands its data over before it is removed, because nodes
+// discard what a non-member sends.
 func TestLeavingNodeHandsOverFirst(t *testing.T) {
 	s := &topology.State{Table: new(route.Table), Members: []topology.Member{{ID: 1, Phase: topology.Serving, Capacity: 1}, {ID: 2, Phase: topology.Leaving, Capacity: 1}}}
 	reconcileMember(s, s.Members[1], true, 0, 0, false, nil)
 	if s.Member(2) == nil {
-		t.Fatal("it is no member, and has not released its slots")
+		t.Fatal("the node was removed before it had released its slots")
 	}
 	reconcileMember(s, s.Members[1], true, 0, 0, true, nil)
 	if s.Member(2) != nil {
-		t.Error("it is a member yet")
+		t.Error("the node is still a member")
 	}
 }
 
-// TestOldGossipTakesNothing: a process that gossip has yet to see has its copies. That of the process before it may say for
-// seconds that the node lives.
-func TestOldGossipTakesNothing(t *testing.T) {
+// TestStaleGossipRemovesNoReplicas checks that a new process keeps its replicas while gossip still reports its predecessor as
+// alive, which can last for seconds.
+func TestStaleGossipRemovesNoReplicas(t *testing.T) {
 	table := new(route.Table).With(1, []uint16{7}, func(uint16) []route.NodeID { return []route.NodeID{1, 2} })
 	s := &topology.State{Table: table, Target: table, Members: []topology.Member{{ID: 1}, {ID: 2, Phase: topology.Serving, Generation: 7}}}
 	reconcileMember(s, s.Members[1], true, 5, 0, false, nil)
 	if m := s.Member(2); m.Generation != 7 || !s.Table.Has(7, 2) {
-		t.Errorf("the process %d has its copy: %v", m.Generation, s.Table.Has(7, 2))
+		t.Errorf("generation %d; the node still has its replica: %v", m.Generation, s.Table.Has(7, 2))
 	}
 	reconcileMember(s, s.Members[1], true, 9, 0, false, nil)
 	if m := s.Member(2); m.Generation != 9 || s.Table.Has(7, 2) {
-		t.Errorf("the process %d has the copy of the one before: %v", m.Generation, s.Table.Has(7, 2))
+		t.Errorf("generation %d; the node still has the previous process's replica: %v", m.Generation, s.Table.Has(7, 2))
 	}
 }
 
-// TestWhoeverStopsIsNotAlone: it waits as long as another node is to have what only it has, and can.
-func TestWhoeverStopsIsNotAlone(t *testing.T) {
+// TestStoppingNodeWaitsForSoleCopies checks that a stopping node waits while it has the only copy of a slot and another target
+// node can still receive that slot.
+func TestStoppingNodeWaitsForSoleCopies(t *testing.T) {
 	row := func(ids ...route.NodeID) *route.Table {
 		return new(route.Table).With(1, []uint16{7, 8}, func(uint16) []route.NodeID { return ids })
 	}
@@ -135,7 +137,7 @@ func TestWhoeverStopsIsNotAlone(t *testing.T) {
 	check := func(what string, want int) {
 		t.Helper()
 		if got := countSoleCopies(s, 1, peers); got != want {
-			t.Errorf("%s: it waits for %d slots, not %d", what, got, want)
+			t.Errorf("%s: the node waits for %d slots, want %d", what, got, want)
 		}
 	}
 	check("the other one gets a copy", 2)
@@ -151,8 +153,9 @@ func TestWhoeverStopsIsNotAlone(t *testing.T) {
 	check("the other one was just started again, which the voters do not know", 2)
 }
 
-// TestDeadProcessIsNotTheNextOne: who found a node's process gone may say so when the next one is there, and has a lease.
-func TestDeadProcessIsNotTheNextOne(t *testing.T) {
+// TestLateDeathReportSparesNextProcess checks that a late report of a dead process does not affect the node's next process,
+// which may already hold a lease.
+func TestLateDeathReportSparesNextProcess(t *testing.T) {
 	s := &topology.State{Copies: 1, Members: []topology.Member{{ID: 1, Generation: 2, Phase: topology.Serving, Capacity: 1}}}
 	s.Rebalance()
 	for _, generation := range []int64{1, 2} {
@@ -162,9 +165,9 @@ func TestDeadProcessIsNotTheNextOne(t *testing.T) {
 	}
 }
 
-// TestRestartedNodeIsThere: it tells the voters itself that it has begun. The leader's gossip, which knows only that the
-// process before is dead, does not take from it again what it gets.
-func TestRestartedNodeIsThere(t *testing.T) {
+// TestRestartedNodeKeepsReplicasBeforeGossip has a restarted node register with the voters. The leader's gossip knows only that the
+// previous process is dead, and must not cause the new process to lose its replicas.
+func TestRestartedNodeKeepsReplicasBeforeGossip(t *testing.T) {
 	n := &Node{noticed: map[incarnation]time.Time{}}
 	m := &topology.Member{ID: 3, Generation: 2}
 	for _, c := range []struct {
@@ -178,35 +181,36 @@ func TestRestartedNodeIsThere(t *testing.T) {
 		{"gossip has seen it", gossip.Peer{Alive: true, State: gossip.State{Generation: 2}}, false},
 	} {
 		if got := n.isAwaitingGossip(m, c.says); got != c.want {
-			t.Errorf("%s: it is new: %v", c.what, got)
+			t.Errorf("%s: isAwaitingGossip = %v", c.what, got)
 		}
 	}
 	n.noticed[incarnation{3, 2}] = time.Now().Add(-2 * seenWithin)
 	if n.isAwaitingGossip(m, gossip.Peer{State: gossip.State{Generation: 1}}) {
-		t.Error("gossip has never seen it, and it is still taken for new")
+		t.Error("a process that gossip has never seen is still treated as new")
 	}
 }
 
-// TestWhoReturnsLastIsWaitedFor checks that a voter that was long without a majority does not declare other nodes dead
-// as soon as it has one.
-func TestWhoReturnsLastIsWaitedFor(t *testing.T) {
+// TestDowntimeCountsFromNewMajority checks that a voter that has long lacked a majority does not declare other nodes dead
+// as soon as a majority forms.
+func TestDowntimeCountsFromNewMajority(t *testing.T) {
 	n := &Node{started: time.Now().Add(-2 * lostAfter)}
 	if n.downtime(3) < lostAfter {
-		t.Error("it has never been there")
+		t.Error("a node that was never seen does not count as lost")
 	}
 	if n.leaderSince = time.Now(); n.downtime(3) > lostAfter/2 {
-		t.Errorf("it is said to be dead for %v", n.downtime(3))
+		t.Errorf("the node's downtime is %v", n.downtime(3))
 	}
 }
 
-// TestWhoReturnsMeanwhileLives: after a power failure of all two voters may each hear of a node that returns. What the second one
-// found out before the first has agreed says nothing of the new process.
-func TestWhoReturnsMeanwhileLives(t *testing.T) {
+// TestNewlyRegisteredProcessIsNotMarkedDead covers a cluster-wide power failure, after which two voters may each handle a returning
+// node. The second voter's earlier observations must not be applied to the process that the first voter has registered
+// meanwhile.
+func TestNewlyRegisteredProcessIsNotMarkedDead(t *testing.T) {
 	s := &topology.State{Members: []topology.Member{{ID: 1, Generation: 1}, {ID: 2, Generation: 1}, {ID: 3, Generation: 1}}}
 	dead := []incarnation{{1, 1}, {2, 1}, {4, 1}}
 	s.Rebalance()
 	s.MarkUp(1, 2, true)
 	if got := stillRegistered(s, dead); !slices.Equal(got, []route.NodeID{2}) {
-		t.Errorf("%v are dead", got)
+		t.Errorf("nodes %v were declared dead", got)
 	}
 }

@@ -8,7 +8,7 @@ import (
 // While its lease is valid, a node may assume that its state is current: other nodes take over its slots only after the
 // lease has expired or its process is gone. The lease is maintained only where reads depend on it.
 const (
-	leaseFor       = 1500 * time.Millisecond // counted from before the request; gossip needs 2.5 s to declare a node dead
+	leaseFor       = 1500 * time.Millisecond // counted from just before the request is sent; gossip needs 2.5 s to declare a node dead
 	renewEvery     = 400 * time.Millisecond
 	leaseLostAfter = 5 * time.Second // how long a node lacks a lease before the status reports it; longer than an election
 )
@@ -18,7 +18,7 @@ func (n *Node) Leased() bool {
 	return !n.leaseEnded.Load() && time.Since(n.started) < time.Duration(n.lease.Load())
 }
 
-// hasLostLease reports whether a node that needs a lease has long been without one.
+// hasLostLease reports whether the node needs a lease and has had none for leaseLostAfter.
 func (n *Node) hasLostLease() bool {
 	return n.config.Lease && time.Since(n.started)-time.Duration(n.lease.Load()) > leaseLostAfter
 }

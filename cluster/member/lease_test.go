@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
-// TestNoLeaseBeforeTheTable is in force: a node that was cut off knows already who owns its slots now, and its loops do not. What
-// they read then would be old.
+// TestNoLeaseBeforeTheTable checks that a node gets no lease until the new table is in effect. After a partition, the
+// node may know its slots' new owners before its loops do, and their reads would be stale.
 func TestNoLeaseBeforeTheTable(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		goOn := make(chan struct{})
@@ -25,23 +25,24 @@ func TestNoLeaseBeforeTheTable(t *testing.T) {
 		ctx, cancel := context.WithTimeout(t.Context(), time.Second) // virtual time
 		defer cancel()
 		if n.State().Epoch != 2 || n.awaitTable(ctx, 2) {
-			t.Error("a node takes its table for the newest before that is in force")
+			t.Error("awaitTable succeeded before the table was in effect")
 		}
 		close(goOn)
 		if !n.awaitTable(t.Context(), 2) || n.Router.Load() == nil {
-			t.Error("it never does")
+			t.Error("awaitTable did not succeed after the table took effect")
 		}
 	})
 }
 
-// TestNoLeaseWhenItStops: its port is closed before its clients' connections are, and others take that for its death.
-func TestNoLeaseWhenItStops(t *testing.T) {
+// TestStoppingNodeGivesUpLease checks that a stopping node gives up its lease. Its port closes before its client connections
+// do, and other nodes then consider it dead.
+func TestStoppingNodeGivesUpLease(t *testing.T) {
 	n := &Node{started: time.Now()}
 	n.lease.Store(int64(time.Minute))
 	if !n.Leased() {
-		t.Fatal("there is no lease to end")
+		t.Fatal("the node has no lease before EndLease")
 	}
 	if n.EndLease(); n.Leased() {
-		t.Error("a node that stops answers for others' slots")
+		t.Error("a stopping node still holds its lease")
 	}
 }

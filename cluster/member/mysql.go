@@ -40,7 +40,7 @@ func handleChangeMySQL(n *Node, ctx context.Context, args json.RawMessage) (any,
 	}
 	if _, err := handleConfirm(n, ctx, nil); errors.Is(err, topology.ErrNotVoter) {
 		return nil, err
-	} else if err != nil { // a stale state could give a wrong refusal
+	} else if err != nil { // a stale state could cause a wrong refusal
 		return nil, errUnconfirmed
 	}
 	for _, id := range c.Removes() {
@@ -86,11 +86,12 @@ func (n *Node) Refresh(ctx context.Context) error {
 
 type ownerKey struct{}
 
-// AsOwner marks the context of a request to Handler as coming from root or the node's own user. No other user gets a
-// token for a cluster that serves MySQL.
+// AsOwner marks the context of a request to Handler as coming from root or from the user that runs the node. If the
+// cluster serves MySQL, only these users can get a join token.
 func AsOwner(ctx context.Context) context.Context { return context.WithValue(ctx, ownerKey{}, true) }
 
-// A tokenRequest is checked by the voter, since the node that was asked may not know yet that MySQL is enabled.
+// A tokenRequest asks for a join token. The voter checks it, because the node that received the command may not know
+// yet that MySQL is enabled.
 type tokenRequest struct {
 	Owner bool `json:"owner"`
 }

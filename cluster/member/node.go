@@ -22,15 +22,15 @@ import (
 )
 
 const (
-	pollEvery         = 250 * time.Millisecond // unless an event wakes the node
-	isolatedPollEvery = 2 * time.Second        // for a newer state, while gossip sees no other node
-	loadEvery         = 5 * time.Second        // between two reports of load
+	pollEvery         = 250 * time.Millisecond // poll interval; an event wakes the node sooner
+	isolatedPollEvery = 2 * time.Second        // poll interval for a newer state while gossip sees no other node
+	loadEvery         = 5 * time.Second        // interval between load reports
 	rpcTimeout        = 10 * time.Second
 )
 
-// Config is what a Node needs to know of its process.
+// Config holds the settings and callbacks that the process provides to a Node.
 type Config struct {
-	Dir           string        // of the membership's files
+	Dir           string        // directory of the membership files
 	Address       string        // host:port for links from other nodes
 	Clients       func() string // host:port for memcache clients
 	Redis         func() string // host:port for Redis clients
@@ -40,28 +40,28 @@ type Config struct {
 	DataCenter    string
 	Capacity      int64 // bytes of memory
 	Secure        bool  // TLS between nodes
-	Lease         bool  // the lease is needed: Leased will be called
+	Lease         bool  // the node must maintain a lease, because Leased will be called
 	Release       string
 	Load          func() Load
 	Backup        func(net.Conn)                                   // serves another member's DialBackup; may be nil
 	Reports       map[string]func(context.Context) (any, error)    // the reports that operators may request from each node
-	Queries       map[string]func(request []byte) ([]byte, error)  // what other members may ask, see Node.Query
+	Queries       map[string]func(request []byte) ([]byte, error)  // handlers for queries from other members; see Node.Query
 	Databases     func() []uint16                                  // for topology.State.Databases
 	Pause         func() time.Duration                             // the longest time that a slot's requests waited during a handover
 	Copied        func() int64                                     // bytes that this node has copied to others
-	Empty         bool                                             // the process has begun without any key
-	Writes        func() (stalled time.Duration, lacksCopies bool) // why this node acknowledges no writes
-	Serves        func() bool                                      // this node executes the requests of a cluster with one owner; may be nil
-	Lost          func() int64                                     // changes received from nodes that no longer owned their slots
+	Empty         bool                                             // the process started with no keys
+	Writes        func() (stalled time.Duration, lacksCopies bool) // reports the reasons why this node is not acknowledging writes
+	Serves        func() bool                                      // reports whether this node executes the requests of a single-owner cluster; may be nil
+	Lost          func() int64                                     // counts the changes received from nodes that no longer owned their slots
 	SwapDataOwner func(name string) (before string)                // records the membership that owns the data directory, and returns the previous one; nil if the directory stores no replicas
-	Left          func(id route.NodeID)                            // a node has left, died or moved, so its replies will not come
+	Left          func(id route.NodeID)                            // called when a node has left, died or changed its address, which means that its pending replies will never arrive
 	LedShards     func() string                                    // the MySQL shards that this node leads, for gossip; may be nil
 	MySQLStatus   func(context.Context) any                        // the state of the shards, for operators; may be nil
-	OnGossip      func()                                           // another node has died, returned or changed its gossip; may be nil, and must not block
+	OnGossip      func()                                           // called when another node has died, returned or changed its gossip; may be nil, and must not block
 
 	// Opened is called before the node knows any state. It returns a callback, which receives each new state before
-	// anything acts on it. The callback returns published, which is called once the router has the table. Neither may
-	// block.
+	// anything acts on it. That callback returns a second function, which is called once the router has the state's
+	// table. Neither function may block.
 	Opened func(*Node) func(*topology.State) (published func())
 
 	Log *slog.Logger
@@ -96,20 +96,20 @@ type Node struct {
 	services    atomic.Pointer[ServiceHandler]
 	hasResults  atomic.Pointer[func() bool] // see WatchResults
 	dataIntact  bool                        // the data directory holds the previous process's data; guarded by membership
-	describedAt time.Time                   // last check of updateDescription; owned by run
-	lease       atomic.Int64                // its expiry, as a time.Duration since started
+	describedAt time.Time                   // when updateDescription last checked for changes; owned by run
+	lease       atomic.Int64                // lease expiry, as a time.Duration since Node.started
 	leaseEnded  atomic.Bool                 // EndLease was called
 	leaderSince time.Time                   // owned by runLeader
-	noticed     map[incarnation]time.Time   // when the leader first looked for each member that gossip has not seen
+	noticed     map[incarnation]time.Time   // for each process that gossip has not seen, when the leader first noticed it
 	deaths      chan struct{}               // gossip reports a dead node
 
-	membership     sync.Mutex      // joining and leaving
+	membership     sync.Mutex      // serializes joining and leaving
 	stateMu        sync.Mutex      // guards state and Router
 	stateChanged   chan struct{}   // closed when the state changes; guarded by stateMu
-	publishedEpoch atomic.Uint64   // epoch of state, once the loops use its table
+	publishedEpoch atomic.Uint64   // epoch of the latest state whose table the loops use
 	previous       *topology.State // the state before the current one; guarded by stateMu
-	last           Load            // of the last report
-	askedAt        time.Time       // last poll for a state that gossip did not announce
+	last           Load            // the load at the last report
+	askedAt        time.Time       // when this node last polled for a state that gossip had not announced
 	lastAt         time.Time
 	perS           int64
 }
@@ -171,8 +171,8 @@ func Open(c Config) (*Node, error) {
 	return n, nil
 }
 
-// start begins this node's participation in a cluster. For a new cluster, first is the initial state; for an existing
-// cluster, known is the last known state.
+// start begins this node's participation in a cluster. The caller passes either the initial state of a new cluster
+// (first), or the last known state of an existing cluster (known).
 func (n *Node) start(self *identity, first, known *topology.State) error {
 	if b, err := os.ReadFile(filepath.Join(n.config.Dir, stateFile)); err == nil && first == nil && known == nil {
 		known = &topology.State{}
@@ -249,7 +249,8 @@ func (n *Node) Others() (list []route.NodeID) {
 	return list
 }
 
-// Serving returns the other members that execute requests. A dead member is included only if it has a slot's sole copy.
+// Serving returns the other members that execute requests. A dead member is included only if it has the only copy of a
+// slot.
 func (n *Node) Serving() []route.NodeID {
 	s := n.State()
 	return slices.DeleteFunc(n.Others(), func(id route.NodeID) bool {
@@ -290,7 +291,7 @@ func (n *Node) publish(s *topology.State) {
 	n.publishLocked(s)
 }
 
-// publishLocked is publish with stateMu held.
+// publishLocked is like publish, but the caller holds stateMu.
 func (n *Node) publishLocked(s *topology.State) {
 	old := n.State()
 	if s.Epoch <= old.Epoch {
@@ -312,13 +313,13 @@ func (n *Node) publishLocked(s *topology.State) {
 	for _, m := range old.Members {
 		now := s.Member(m.ID) // a resigning node answers the requests in flight and closes the connections itself
 		if (now == nil || now.Address != m.Address || now.Down && !now.Resigned && (!m.Down || m.Resigned)) && n.config.Left != nil {
-			go n.config.Left(m.ID) // it waits for connections to end
+			go n.config.Left(m.ID) // Left waits for connections to close
 		}
 	}
 	n.nudge()
 }
 
-// onGossip receives gossip's news about a node.
+// onGossip handles a gossip update about a node.
 func (n *Node) onGossip(p gossip.Peer) {
 	n.nudge()
 	if n.config.OnGossip != nil {
@@ -417,7 +418,7 @@ func (n *Node) saveState(g *gossip.Gossip, s *topology.State) error {
 	return errors.Join(err, g.SetKeys(s.Keys))
 }
 
-// fetchState asks a node that knows a newer epoch, unless the Raft log will deliver it.
+// fetchState fetches the state from a node that knows a newer epoch, unless the Raft log will deliver that state.
 func (n *Node) fetchState(g *gossip.Gossip) {
 	s, l := n.State(), n.log.Load()
 	if slices.Contains(s.Voters, n.Self()) && l.Leader() != 0 {
@@ -437,7 +438,7 @@ func (n *Node) fetchState(g *gossip.Gossip) {
 		}
 		b, err := n.control.callWithTimeout(context.Background(), most, http.MethodGet, m.Address, fmt.Sprint("/state?epoch=", s.Epoch), nil)
 		if alone && (err != nil && !errors.Is(err, errRemoved) || len(b) == 0) {
-			continue // it is dead or unreachable
+			continue // the node is dead or unreachable
 		}
 		next := &topology.State{}
 		if err == nil && len(b) > 0 {
@@ -501,7 +502,8 @@ func (n *Node) alive(id route.NodeID) bool {
 	return g != nil && g.Peers()[int(id)].Alive
 }
 
-// serverTLS returns the configuration for incoming connections. If must is set, a client certificate is required.
+// serverTLS returns the configuration for incoming connections. The parameter selects whether a client certificate is
+// required.
 func (n *Node) serverTLS(must bool) (*tls.Config, error) {
 	self := n.self.Load()
 	if self == nil {

@@ -42,7 +42,7 @@ var (
 // Init creates a cluster with this node as its first member.
 func (n *Node) Init(copies int) error { return n.initCluster(copies, false) }
 
-// InitOneOwner is Init for a cluster in which one node owns all slots.
+// InitOneOwner is like Init, but one node owns all slots.
 func (n *Node) InitOneOwner(copies int) error { return n.initCluster(copies, true) }
 
 func (n *Node) initCluster(copies int, oneOwner bool) error {
@@ -88,7 +88,7 @@ func (i *identity) certify(public ed25519.PublicKey, private ed25519.PrivateKey,
 	return err
 }
 
-// enter starts a membership and records it on disk. It removes the files of an earlier one.
+// enter starts a membership and records it on disk. It removes the files of any earlier membership.
 func (n *Node) enter(self *identity, first, known *topology.State) error {
 	for _, name := range []string{logFile, stateFile} {
 		if err := os.Remove(filepath.Join(n.config.Dir, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
@@ -139,10 +139,10 @@ func handleDescribe(n *Node, ctx context.Context, args json.RawMessage) (any, er
 // A returnRequest describes a restarted process.
 type returnRequest struct {
 	topology.Member
-	Empty bool `json:"empty,omitempty"` // it has begun without any key
+	Empty bool `json:"empty,omitempty"` // the process started with no keys
 }
 
-// handleReturned records that a member has restarted and lost its predecessor's memory.
+// handleReturned records that a member has restarted and lost the data in its previous process's memory.
 func handleReturned(n *Node, ctx context.Context, args json.RawMessage) (any, error) {
 	var now returnRequest
 	if err := json.Unmarshal(args, &now); err != nil {
@@ -167,8 +167,8 @@ func handleReturned(n *Node, ctx context.Context, args json.RawMessage) (any, er
 }
 
 // deadIncarnations returns the registered processes that have vanished, are silent or were superseded. They are marked
-// down together, so that after a cluster-wide power failure the table still shows which node had the newest data. known
-// reports whether gossip has had time to see all other nodes.
+// down together, so that after a cluster-wide power failure the table still shows which node had the newest data. The
+// second result reports whether gossip has had time to see all other nodes.
 func (n *Node) deadIncarnations(vanished []route.NodeID) (list []incarnation, known bool) {
 	g := n.gossip.Load()
 	if g == nil {
@@ -199,8 +199,8 @@ func (n *Node) deadIncarnations(vanished []route.NodeID) (list []incarnation, kn
 	return list, true
 }
 
-// stillRegistered returns the members whose registered process in s is listed in dead. That leaves out members that
-// have restarted meanwhile.
+// stillRegistered returns the members whose registered process in s is among the given dead processes. It therefore
+// omits members that have restarted meanwhile.
 func stillRegistered(s *topology.State, dead []incarnation) (list []route.NodeID) {
 	for _, p := range dead {
 		if m := s.Member(p.id); m != nil && m.Generation == p.generation {
@@ -213,7 +213,8 @@ func stillRegistered(s *topology.State, dead []incarnation) (list []route.NodeID
 // probeTimeout limits a probe of whether a process exists.
 const probeTimeout = 100 * time.Millisecond
 
-// vanished returns the members whose registered processes are certainly gone, as all are after a power failure.
+// vanished returns the members whose registered processes have certainly exited. After a cluster-wide power failure,
+// all members have vanished.
 func (n *Node) vanished(ctx context.Context) (list []route.NodeID) {
 	g := n.gossip.Load()
 	if g == nil {
@@ -243,7 +244,7 @@ func (n *Node) vanished(ctx context.Context) (list []route.NodeID) {
 	return list
 }
 
-// rejoin makes a returned member receive replicas again.
+// rejoin updates the state so that a member that has returned receives replicas again.
 func rejoin(s *topology.State, id route.NodeID, generation int64, has bool, vanished []route.NodeID) {
 	s.MarkUp(id, generation, has, vanished...)
 	if s.Member(id).Phase == topology.Lost {
@@ -251,7 +252,8 @@ func rejoin(s *topology.State, id route.NodeID, generation int64, has bool, vani
 	}
 }
 
-// announceRestart reports this new process to the voters at once. It executes no requests until they know.
+// announceRestart reports this new process to the voters at once. The process executes no requests until the voters
+// have recorded it.
 func (n *Node) announceRestart() {
 	m := n.State().Member(n.Self())
 	if m == nil || m.Generation == n.Generation() {
@@ -276,7 +278,7 @@ func (n *Node) updateDescription() {
 	n.describedAt = time.Now()
 	if now := n.describe().WithStatusOf(*m); now != *m {
 		if err := n.callVoter(context.Background(), "describe", now, nil); err != nil {
-			n.config.Log.Warn("could not update this node's description at the voters", "error", err)
+			n.config.Log.Warn("could not send this node's updated description to the voters", "error", err)
 		}
 	}
 }
@@ -287,7 +289,7 @@ type joinRequest struct {
 	Public []byte          `json:"public"`
 	Secure bool            `json:"secure"`
 	Member topology.Member `json:"member"`
-	For    route.NodeID    `json:"for,omitempty"` // a dead member that it replaces
+	For    route.NodeID    `json:"for,omitempty"` // the dead member that the new node replaces
 	Format int             `json:"format,omitempty"`
 	// Entries is the node's entryFormat.
 	Entries int `json:"entries,omitempty"`
@@ -339,13 +341,14 @@ func (n *Node) Replace(ctx context.Context, dead route.NodeID, address, token st
 	return n.enter(&identity{ID: a.ID, Cluster: state.Cluster, Secure: n.config.Secure, Certificate: a.Certificate, Key: key, CA: state.CA}, nil, state)
 }
 
-// sendJoin sends a join request. With TLS it goes only to a node whose certificate authority the token names.
+// sendJoin sends a join request. With TLS, it sends the request only if the peer's certificate authority matches the
+// token.
 func (n *Node) sendJoin(ctx context.Context, address string, authority, body []byte) ([]byte, error) {
 	dialer := &net.Dialer{Timeout: answerMax} // includes the TLS handshake
 	dial := dialer.DialContext
 	if n.config.Secure {
 		dial = (&tls.Dialer{NetDialer: dialer, Config: &tls.Config{
-			MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, // only the authority's fingerprint is known yet
+			MinVersion: tls.VersionTLS13, InsecureSkipVerify: true, // at this point, only the fingerprint of the certificate authority is known
 			VerifyConnection: func(s tls.ConnectionState) error { return checkAuthority(s, authority) },
 		}}).DialContext
 	}
@@ -405,7 +408,7 @@ func (n *Node) callVoter(ctx context.Context, name string, args, result any) err
 	return json.Unmarshal(reply, result)
 }
 
-// hasMoved reports whether the other voters know this one by an outdated address, and so cannot reach it.
+// hasMoved reports whether the other voters have an outdated address for this node, and so cannot reach it.
 func (n *Node) hasMoved() bool {
 	s := n.State()
 	m := s.Member(n.Self())
@@ -474,7 +477,7 @@ func (n *Node) execute(ctx context.Context, o voterRPC) ([]byte, error) {
 	return json.Marshal(result)
 }
 
-// update changes the state, on a voter.
+// update changes the state. It must run on a voter.
 func (n *Node) update(ctx context.Context, f func(*topology.State) error) (*topology.State, error) {
 	l := n.log.Load()
 	if l == nil {
@@ -483,7 +486,7 @@ func (n *Node) update(ctx context.Context, f func(*topology.State) error) (*topo
 	return l.Update(ctx, f)
 }
 
-// handleAdmit adds a node. A member that had the same address has lost its data and is removed.
+// handleAdmit adds a node. If an existing member has the same address, that member has lost its data and is removed.
 func handleAdmit(n *Node, ctx context.Context, args json.RawMessage) (any, error) {
 	var a joinRequest
 	if err := json.Unmarshal(args, &a); err != nil {
@@ -523,8 +526,8 @@ func handleAdmit(n *Node, ctx context.Context, args json.RawMessage) (any, error
 	return r, err
 }
 
-// addMember makes the joining node a member and returns its ID. It is idempotent, because the request is repeated
-// with another voter if the first is slow or loses its vote.
+// addMember makes the joining node a member and returns its ID. It is idempotent, because the request is retried on
+// another voter if the first one is slow or stops being a voter.
 func (a *joinRequest) addMember(s *topology.State, now time.Time) (route.NodeID, error) {
 	if s.Secure != a.Secure {
 		return 0, fmt.Errorf("cluster.tls of the new node does not match the cluster (TLS between nodes: %v)", s.Secure)
@@ -578,12 +581,13 @@ func handleToken(n *Node, ctx context.Context, args json.RawMessage) (any, error
 	return token, err
 }
 
-// handleDrain makes a node give its slots away.
+// handleDrain makes a node hand its slots over to other members.
 func handleDrain(n *Node, ctx context.Context, args json.RawMessage) (any, error) {
 	return n.changeMember(ctx, args, topology.Draining)
 }
 
-// handleLeave makes a node give its slots away and then removes it. A dead node is removed at once.
+// handleLeave makes a node hand its slots over to other members, and then removes the node. A dead node is removed at
+// once.
 func handleLeave(n *Node, ctx context.Context, args json.RawMessage) (any, error) {
 	return n.changeMember(ctx, args, topology.Leaving)
 }
@@ -610,7 +614,7 @@ func (n *Node) changeMember(ctx context.Context, args json.RawMessage, phase top
 		if m == nil {
 			return errNoSuchNode
 		}
-		if phase == topology.Serving && m.Phase == topology.Lost { // it gets its slots back when it returns
+		if phase == topology.Serving && m.Phase == topology.Lost { // the node gets its slots back when it returns
 			return nil
 		}
 		if err := s.CheckDeparture(id, dead); phase == topology.Leaving && err != nil {
@@ -630,7 +634,7 @@ func (n *Node) changeMember(ctx context.Context, args json.RawMessage, phase top
 	return nil, err
 }
 
-// handleCopied and handleMissed apply what owners report about their followers.
+// handleCopied and handleMissed apply the owners' reports about their followers.
 func handleCopied(n *Node, ctx context.Context, args json.RawMessage) (any, error) {
 	return n.changeCopies(ctx, args, (*topology.State).AddReplicas)
 }
@@ -651,14 +655,14 @@ func (n *Node) changeCopies(ctx context.Context, args json.RawMessage, f func(*t
 	return s.Epoch, nil
 }
 
-// ReportSynced reports that this node has brought another up to date on some slots.
+// ReportSynced reports to the voters that this node has brought a follower up to date on some slots.
 func (n *Node) ReportSynced(ctx context.Context, c *topology.Copy) error {
 	return n.callVoter(ctx, "copied", c, nil)
 }
 
 // ReportStale reports that a follower has missed changes. When it returns, this node's table includes that report.
 func (n *Node) ReportStale(ctx context.Context, c *topology.Copy) error {
-	var epoch uint64 // 0: the voter runs an older version, which returns no epoch
+	var epoch uint64 // stays 0 if the voter runs an older version, which returns no epoch
 	if err := n.callVoter(ctx, "missed", c, &epoch); err != nil {
 		return err
 	}
@@ -690,8 +694,8 @@ func handleSuspect(n *Node, ctx context.Context, args json.RawMessage) (any, err
 	return nil, err
 }
 
-// markRefusing marks a node's process as certainly dead, and others as down. It checks the generation, because a new
-// process may already hold a lease.
+// markRefusing marks a node's process as certainly dead, and marks the other given nodes as down. It checks the
+// generation, because a new process may already hold a lease.
 func markRefusing(s *topology.State, id route.NodeID, generation int64, others ...route.NodeID) {
 	if m := s.Member(id); m != nil && m.Generation == generation {
 		s.MarkDown(append(others, id)...)
@@ -735,14 +739,16 @@ func handleResign(n *Node, ctx context.Context, args json.RawMessage) (any, erro
 }
 
 const (
-	// agreeMax is how long a stopping node waits for the voters if no majority is alive. Otherwise it waits coverMax.
+	// agreeMax is how long a stopping node waits for the voters if no majority is alive. If a majority is alive, the
+	// node waits up to coverMax.
 	agreeMax = 2 * time.Second
 
 	// coverMax is how long a stopping node waits for its sole copies to be replicated. Container runtimes kill a
 	// process after 30 s.
 	coverMax = 20 * time.Second
 
-	// knownMax is how long a stopping node keeps serving nodes that do not know the new owners of its slots yet.
+	// knownMax is how long a stopping node keeps serving other nodes until they have learned the new owners of its
+	// slots.
 	knownMax = 2 * time.Second
 )
 
@@ -753,7 +759,7 @@ func (n *Node) awaitReplicas(ctx context.Context) {
 	defer cancel()
 	for {
 		s, g := n.State(), n.gossip.Load()
-		if g == nil { // it has just left
+		if g == nil { // this node has just left the cluster
 			return
 		}
 		alone := countSoleCopies(s, n.Self(), g.Peers())
@@ -770,7 +776,7 @@ func (n *Node) awaitReplicas(ctx context.Context) {
 	}
 }
 
-// countSoleCopies counts the slots that only this node has and that another live node should have.
+// countSoleCopies counts the slots that exist only on this node although they are assigned to another live node too.
 func countSoleCopies(s *topology.State, self route.NodeID, peers map[int]gossip.Peer) (slots int) {
 	if s.Table == nil || s.Target == nil {
 		return 0
@@ -800,14 +806,14 @@ func (n *Node) AwaitPropagation(ctx context.Context) {
 	}
 }
 
-// requestResign has the voters record that this node stops.
+// requestResign asks the voters to record that this node is stopping.
 func (n *Node) requestResign(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, agreeMax)
 	defer cancel()
 	return n.callVoter(ctx, "resign", n.Self(), nil)
 }
 
-// hasQuorum reports whether a majority of the voters is alive, so that a slow one is merely busy.
+// hasQuorum reports whether a majority of the voters is alive. If so, a slow answer only means that a voter is busy.
 func (n *Node) hasQuorum() bool {
 	voters, living := n.State().Voters, 0
 	for _, v := range voters {
@@ -818,7 +824,7 @@ func (n *Node) hasQuorum() bool {
 	return 2*living > len(voters)
 }
 
-// Resign announces that this node stops. If it is the Raft leader, it transfers leadership.
+// Resign announces that this node is stopping. If this node is the Raft leader, it transfers leadership.
 func (n *Node) Resign(ctx context.Context) error {
 	n.awaitReplicas(ctx)
 	ctx, cancel := context.WithTimeout(ctx, coverMax)
@@ -874,8 +880,8 @@ func (n *Node) Suspect(id route.NodeID) {
 	}
 }
 
-// handleRotateKeys replaces the cluster key in three steps: all nodes know the new key before it is used, and use it
-// before the old one is dropped.
+// handleRotateKeys replaces the cluster key in three steps. First all nodes learn the new key, then they start using
+// it, and finally they drop the old key.
 func handleRotateKeys(n *Node, ctx context.Context, _ json.RawMessage) (any, error) {
 	key := make([]byte, sha256.Size)
 	rand.Read(key)
@@ -899,7 +905,7 @@ func handleRotateKeys(n *Node, ctx context.Context, _ json.RawMessage) (any, err
 func (n *Node) awaitAllKnow(ctx context.Context, epoch uint64) error {
 	for {
 		late, g := false, n.gossip.Load()
-		if g == nil { // it has left
+		if g == nil { // this node has left the cluster
 			return ErrAlone
 		}
 		peers := g.Peers()

@@ -11,16 +11,17 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// A query is a request with a body that one member answers for another, such as a page of its keys.
+// A query is a request that one member sends to another, for example for a page of its keys. Unlike a report, it has a
+// request body.
 
-// ErrUnknownQuery is the answer of a member of an older release.
+// ErrUnknownQuery means that the member runs an older release that does not support the query.
 var ErrUnknownQuery = errors.New("its version is too old for this")
 
 // IsUnanswered reports whether a query has failed because the member could not be reached.
 func IsUnanswered(err error) bool { return errors.Is(err, errSilent) }
 
-// Query sends a query to a member, which may be this node, and returns its answer. Members of releases before
-// Config.Queries answer with an error.
+// Query sends a query to a member, which may be this node, and returns its answer. Members whose release predates
+// Config.Queries return an error.
 func (n *Node) Query(ctx context.Context, id route.NodeID, name string, request []byte) ([]byte, error) {
 	if id == n.Self() {
 		return n.answerQuery(name, request)
@@ -31,7 +32,7 @@ func (n *Node) Query(ctx context.Context, id route.NodeID, name string, request 
 	}
 	reply, err := n.control.call(ctx, http.MethodPost, m.Address, "/query/"+name, request)
 	if _, unreachable := errors.AsType[*url.Error](err); unreachable || errors.Is(err, io.ErrUnexpectedEOF) || err != nil && err.Error() == errSilent.Error() {
-		err = errSilent // also what a stopping node replies
+		err = errSilent // a stopping node sends the same reply
 	} else if err != nil && strings.HasPrefix(err.Error(), "404 ") { // net/http's reply for an unknown path
 		err = ErrUnknownQuery
 	}

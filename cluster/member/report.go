@@ -13,15 +13,17 @@ import (
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
-// A report contains data that only one node has. The node that an operator asks collects it from all members.
+// A report contains data that only one node has. The node that receives the operator's request collects the reports of
+// all members.
 
-// reportTimeout limits a node's report, for which it may have to scan all its keys.
+// reportTimeout limits the time for a node's report. The node may have to scan all its keys.
 const reportTimeout = 2 * time.Minute
 
 // CheckTimeout limits the comparison of replicas, which reads all tables.
 const CheckTimeout = 6 * time.Hour
 
-// hintsTimeout limits the report on hints, which is in memory, so that a stalled node does not delay operators.
+// hintsTimeout limits the time for the report on hints. That report comes from memory, so the timeout can be short, and
+// a stalled node does not delay operators.
 const hintsTimeout = time.Second
 
 // eventEvery is how often the status page receives an update.
@@ -99,7 +101,7 @@ func (n *Node) CollectReports(ctx context.Context, what string) []NodeReport {
 	return list
 }
 
-// untilDead calls f when a node dies, unless ctx ends first.
+// untilDead waits until a node dies and then calls f. It returns without calling f if ctx ends first.
 func (n *Node) untilDead(ctx context.Context, id route.NodeID, f func()) {
 	tick := time.NewTicker(pollEvery)
 	defer tick.Stop()

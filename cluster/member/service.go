@@ -14,8 +14,8 @@ import (
 // A ServiceHandler serves a stream that another member opened with DialService. It owns conn.
 type ServiceHandler func(from route.NodeID, service string, conn net.Conn)
 
-// HandleServices sets the handler of all services. Each stream calls it on its own goroutine. If serve is nil, streams
-// are refused.
+// HandleServices sets the handler for all services. The handler is called on a new goroutine for each stream. If it is
+// nil, streams are refused.
 func (n *Node) HandleServices(serve ServiceHandler) { n.services.Store(&serve) }
 
 // DialService opens an authenticated stream to another member's ServiceHandler.

@@ -15,23 +15,23 @@ import (
 
 // Status is one node's view of the cluster, for operators.
 type Status struct {
-	Cluster string       `json:"cluster"` // "": the node is in no cluster
+	Cluster string       `json:"cluster"` // empty if the node is not in a cluster
 	Self    route.NodeID `json:"self"`
 	Leader  route.NodeID `json:"leader"` // as far as this node knows
 	Epoch   uint64       `json:"epoch"`
 	Copies  int          `json:"copies"`
 	TLS     bool         `json:"tls"`
-	Owner   route.NodeID `json:"one_owner,omitempty"` // of all slots, in a cluster with one owner
-	Missing int          `json:"missing_replicas"`    // being copied, or waiting for a dead node
-	Waiting int          `json:"waiting_replicas"`    // those of Missing that belong to dead nodes
-	PauseMS float64      `json:"longest_pause_ms"`    // of a slot handed over by a live node
+	Owner   route.NodeID `json:"one_owner,omitempty"` // owner of all slots, in a single-owner cluster
+	Missing int          `json:"missing_replicas"`    // replicas that are being copied, or are waiting for a dead node
+	Waiting int          `json:"waiting_replicas"`    // the missing replicas that belong to dead nodes
+	PauseMS float64      `json:"longest_pause_ms"`    // longest pause of a slot during a handover from a live node
 	Copied  int64        `json:"copied_bytes"`        // sent by this node in full syncs
-	Lost    int64        `json:"lost_changes"`        // rejected because this node already owned their slots
+	Lost    int64        `json:"lost_changes"`        // changes rejected because this node already owned their slots
 	Nodes   []NodeStatus `json:"nodes"`
 
-	StalledS    float64 `json:"stalled_seconds,omitempty"` // for which this node's replies have waited for replicas
+	StalledS    float64 `json:"stalled_seconds,omitempty"` // how long this node's replies have been waiting for replicas
 	LacksCopies bool    `json:"lacks_copies,omitempty"`    // this node refuses writes: see cluster.min_copies
-	NoMajority  bool    `json:"no_majority,omitempty"`     // at level quorum, this node serves no keys
+	NoMajority  bool    `json:"no_majority,omitempty"`     // at level quorum: this node cannot reach a majority of the voters, so it serves no keys
 
 	MySQL json.RawMessage `json:"mysql,omitempty"` // from Config.MySQLStatus; only in Handler's replies
 }
@@ -48,7 +48,7 @@ type NodeStatus struct {
 	Capacity   int64        `json:"capacity_bytes"`
 	Phase      string       `json:"phase"`
 	Alive      bool         `json:"alive"`
-	SinceS     int64        `json:"since_seconds"` // since it became alive or dead
+	SinceS     int64        `json:"since_seconds"` // seconds since the node became alive or dead
 	Voter      bool         `json:"voter"`
 	Owned      int          `json:"owned_slots"`
 	Replicas   int          `json:"replicas"`
@@ -162,19 +162,19 @@ const (
 	ReportLag       = "lag"
 	ReportCheck     = "check"
 	ReportReleased  = "released"  // whether the node has delivered all its data
-	ReportMySQL     = "mysql"     // its replicas of shards
+	ReportMySQL     = "mysql"     // the node's replicas of MySQL shards
 	ReportFunctions = "functions" // Redis's function libraries
 )
 
 // An Order is an operator's command.
 type Order struct {
 	Name     string       `json:"name"`                // init, join, replace, token, drain, resume, leave, copies, keys
-	Copies   int          `json:"copies"`              // init, copies
-	Address  string       `json:"address"`             // join, replace
-	Token    string       `json:"token"`               // join, replace
-	Node     route.NodeID `json:"node"`                // replace, drain, resume, leave; 0: the node that receives the order
-	OneOwner bool         `json:"one_owner,omitempty"` // init
-	Force    bool         `json:"force"`               // leave
+	Copies   int          `json:"copies"`              // for init and copies
+	Address  string       `json:"address"`             // for join and replace
+	Token    string       `json:"token"`               // for join and replace
+	Node     route.NodeID `json:"node"`                // for replace, drain, resume and leave; 0 means the node that receives the order
+	OneOwner bool         `json:"one_owner,omitempty"` // for init
+	Force    bool         `json:"force"`               // for leave
 }
 
 // An OrderReply answers an Order that has succeeded.

@@ -26,7 +26,7 @@ func hijack(w http.ResponseWriter) net.Conn {
 	}
 	conn.SetDeadline(time.Time{})
 	if _, err := io.WriteString(conn, switching); err != nil || buffered.Reader.Buffered() > 0 {
-		conn.Close() // a node sends nothing before the reply
+		conn.Close() // protocol error: a node must not send data before it has the reply
 		return nil
 	}
 	return conn

@@ -13,9 +13,9 @@ import (
 )
 
 const (
-	tokenHalf = 16 // bytes of its secret, and of the authority's fingerprint after it
+	tokenHalf = 16 // length of a token's secret, and of the authority fingerprint that follows it
 	tokenLife = time.Hour
-	tokensMax = 100 // unused tokens
+	tokensMax = 100 // maximum number of unused tokens
 )
 
 // Errors of joining.
@@ -24,11 +24,11 @@ var (
 	errTokenForm = errors.New("this is not a token; `panda cluster token` on a member makes one")
 )
 
-// newToken adds a token to the state, and returns what the operator gives to the new node.
+// newToken adds a token to the state, and returns the text that the operator passes to the new node.
 func newToken(s *topology.State, now time.Time) string {
 	secret := make([]byte, tokenHalf)
 	rand.Read(secret)
-	secret[0] &= 0x7f // no token begins with "-", which commands would take for a flag
+	secret[0] &= 0x7f // a token must not begin with "-", which would be parsed as a flag
 	hash := sha256.Sum256(secret)
 	s.Tokens = slices.DeleteFunc(s.Tokens, func(t topology.Token) bool { return t.UntilS < now.Unix() })
 	if len(s.Tokens) >= tokensMax {

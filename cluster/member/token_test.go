@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
-// TestTokensAreNoFlags: a token is an argument of a command.
-func TestTokensAreNoFlags(t *testing.T) {
+// TestTokensDoNotLookLikeFlags checks that no token looks like a flag, because tokens are passed as command-line arguments.
+func TestTokensDoNotLookLikeFlags(t *testing.T) {
 	for range 300 {
 		if token := newToken(&topology.State{}, time.Now()); strings.HasPrefix(token, "-") {
 			t.Fatal(token)
@@ -18,9 +18,9 @@ func TestTokensAreNoFlags(t *testing.T) {
 	}
 }
 
-// TestApplicationsMayComeTwice repeats an application at another voter, as after a timeout. No other node may use the
-// token.
-func TestApplicationsMayComeTwice(t *testing.T) {
+// TestJoinRequestIsIdempotent repeats a join request on another voter, as happens after a timeout. No other node may
+// use the token.
+func TestJoinRequestIsIdempotent(t *testing.T) {
 	s := &topology.State{Copies: 1}
 	secret, _, err := readToken(newToken(s, time.Now()))
 	if err != nil {
@@ -32,15 +32,15 @@ func TestApplicationsMayComeTwice(t *testing.T) {
 		t.Fatal(err)
 	}
 	if second, err := a.addMember(s, time.Now()); second != first || err != nil || len(s.Members) != 1 {
-		t.Errorf("the node is number %d, then %d: %v; there are %d", first, second, err, len(s.Members))
+		t.Errorf("the node got ID %d, then %d: %v; the cluster has %d members", first, second, err, len(s.Members))
 	}
 	a.Public = []byte("another key")
 	if _, err := a.addMember(s, time.Now()); !errors.Is(err, ErrToken) {
-		t.Errorf("another node joins with the same token: %v", err)
+		t.Errorf("another node tried to join with the same token: %v", err)
 	}
 	s.Remove(first)
 	a.Public = []byte("a key")
 	if _, err := a.addMember(s, time.Now()); !errors.Is(err, ErrToken) {
-		t.Errorf("a node that has left joins again with its token: %v", err)
+		t.Errorf("a node that has left tried to join again with its token: %v", err)
 	}
 }

@@ -10,8 +10,9 @@ import (
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
-// Voters learn of a new state at once, and other nodes long-poll a voter for it. Gossip would take some tenths of a
-// second, and a slot that changes owner is not served until both nodes know.
+// Voters learn of a new state at once, and other nodes long-poll a voter for it. Gossip would be too slow: it takes
+// some tenths of a second, and a slot that changes owner is not served until both the old and the new owner know of the
+// change.
 
 // longPollMax is how long a voter keeps a long poll open.
 const longPollMax = 20 * time.Second
@@ -86,11 +87,11 @@ func (n *Node) pollState(ctx context.Context) bool {
 			return false // syncState reports the error
 		}
 		n.stateMu.Lock()
-		if n.State().Cluster == s.Cluster { // it has not left meanwhile
+		if n.State().Cluster == s.Cluster { // this node has not left the cluster meanwhile
 			n.publishLocked(next)
 		}
 		n.stateMu.Unlock()
-		return next != s || time.Since(from) > pollEvery // a stopping voter answers at once
+		return next != s || time.Since(from) > pollEvery // avoid a busy loop, because a stopping voter answers at once
 	}
 	return false
 }

@@ -13,26 +13,26 @@ const (
 	// needs no commit of the file system's journal.
 	zeroStep = 256 << 10
 
-	// bufferSize is where a large batch is split into several writes.
+	// bufferSize is the size at which a large batch is split into several writes.
 	bufferSize = 1 << 20
 
-	// cacheBytesMax limits the newest entries that stay in memory until Release.
+	// cacheBytesMax limits the size of the newest entries, which stay in memory until Release.
 	cacheBytesMax = 8 << 20
 )
 
 var zeros [zeroStep]byte
 
-// A Batch is what one Append stores.
+// A Batch is the data of one Append call.
 type Batch struct {
 	Reset   *Position // if set, the log is first emptied and continues after this position
-	Entries []Entry   // consecutive; they replace the entries from their first index on
+	Entries []Entry   // consecutive; they replace any existing entries from their first index on
 	State   []byte
 }
 
 // writer is the state of appending to the last segment.
 type writer struct {
-	batches uint64 // in the last segment
-	zeroed  int64  // size of its file
+	batches uint64 // number of batches in the last segment
+	zeroed  int64  // file size of the last segment
 	buffer  []byte
 	spans   []span
 	failure error
@@ -128,7 +128,7 @@ func (l *Log) createSegment(sequence uint64, h header, b Batch) (s *segment, end
 	return s, end, nil
 }
 
-// writeBatch writes and syncs a batch at an offset, and leaves the places of its entries in l.spans.
+// writeBatch writes and syncs a batch at an offset, and stores the locations of its entries in l.spans.
 func (l *Log) writeBatch(s *segment, offset int64, number uint64, b Batch) (end int64, err error) {
 	start, buffer := offset, l.buffer[:0]
 	l.spans = l.spans[:0]
@@ -161,7 +161,7 @@ func (l *Log) writeBatch(s *segment, offset int64, number uint64, b Batch) (end 
 	return end, s.file.Sync()
 }
 
-// publish shows a durable batch to readers. The caller holds mu.
+// publish makes a durable batch visible to readers. The caller holds mu.
 func (l *Log) publish(s *segment, end int64, b Batch) {
 	s.size, l.state = end, append(l.state[:0], b.State...)
 	if len(b.Entries) == 0 {

@@ -13,15 +13,17 @@ import (
 )
 
 const (
-	// DefaultSegmentSize is the unit of trimming. A segment is indexed in a few milliseconds.
+	// DefaultSegmentSize is the default size of a segment, which is the unit of trimming. A segment of this size is
+	// indexed in a few milliseconds.
 	DefaultSegmentSize = 16 << 20
 
-	// loadedMax limits the older segments that stay open: enough for the local applier and four replicas.
+	// loadedMax limits the number of older segments that stay open. It is enough for the local applier and four
+	// replicas.
 	loadedMax = 5
 )
 
 var (
-	// ErrDamaged means that data which was durable cannot be read back.
+	// ErrDamaged means that durable data cannot be read back.
 	ErrDamaged = errors.New("the Raft log is damaged")
 	// ErrTrimmed means that an index is outside the log.
 	ErrTrimmed = errors.New("the entry is not in the Raft log")
@@ -37,10 +39,10 @@ type Entry struct {
 // Options configure a Log.
 type Options struct {
 	SegmentSize int64            // 0: DefaultSegmentSize
-	Now         func() time.Time // dates the segments; nil: time.Now
+	Now         func() time.Time // timestamps the segments; nil: time.Now
 }
 
-// A Log is a sequence of entries with consecutive indexes, and the state that was appended last.
+// A Log is a sequence of entries with consecutive indexes, together with the most recently appended state.
 type Log struct {
 	fs      dio.FS
 	options Options
@@ -51,7 +53,7 @@ type Log struct {
 	removing sync.Mutex // held while files are removed; taken before mu
 
 	mu         sync.Mutex
-	segments   []*segment // the last one is appended to; empty after Close
+	segments   []*segment // appends go to the last segment; empty after Close
 	loaded     []*segment // older segments that are open, the least recently loaded first
 	terms      terms
 	last       uint64
@@ -132,8 +134,8 @@ func Open(folder dio.FS, o Options) (*Log, error) {
 	return l, nil
 }
 
-// settleTail removes the remains of a torn batch and makes the last complete one durable. That batch is written
-// again, because after a failed sync the page cache may hold data that the kernel will never write.
+// settleTail removes the remains of a torn batch and makes the last complete batch durable. It rewrites that batch,
+// because after a failed sync the page cache may hold data that the kernel will never write.
 func settleTail(s *segment, lastBatch []byte) error {
 	if _, err := s.file.WriteAt(lastBatch, s.size-int64(len(lastBatch))); err != nil {
 		return err

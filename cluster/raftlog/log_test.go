@@ -34,7 +34,7 @@ func (m model) with(b Batch) model {
 	return m
 }
 
-// check compares a log with the model. The log may have trimmed entries up to an index.
+// check compares a log with the model. The log is allowed to have trimmed the entries up to the given index.
 func (m model) check(l *Log, trimmed uint64) error {
 	base, last := l.Bounds()
 	if base < m.base.Index || base > max(m.base.Index, trimmed) || last != m.last() || !bytes.Equal(l.State(), m.state) {
@@ -69,7 +69,7 @@ func must[T any](value T, err error) T {
 	return value
 }
 
-// randomBatch appends, overwrites a suffix above the index kept, or resets the log.
+// randomBatch returns a batch that appends, overwrites entries after the given index, or resets the log.
 func randomBatch(r *rand.Rand, m model, kept, step uint64) Batch {
 	b, next := Batch{State: fmt.Append(nil, "state ", step)}, m.last()+1
 	switch kept = max(kept, m.base.Index); r.IntN(12) {
@@ -173,7 +173,7 @@ func TestOpenMakesTheBatchOfAFailedSyncDurable(t *testing.T) {
 func TestRetention(t *testing.T) {
 	now := time.Unix(0, 0)
 	l := must(Create(diotest.New(), 1, Options{SegmentSize: 1000, Now: func() time.Time { return now }}))
-	for range 4 { // a segment of seven entries each minute
+	for range 4 { // writes one segment of seven entries per minute
 		fill(t, l, 7)
 		now = now.Add(time.Minute)
 	}

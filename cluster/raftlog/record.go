@@ -26,7 +26,7 @@ var (
 	castagnoli = crc32.MakeTable(crc32.Castagnoli)
 )
 
-// beginRecord appends a record's head, which sealRecord completes once the payload follows it.
+// beginRecord appends a record header. After the payload has been appended, sealRecord completes the header.
 func beginRecord(dst []byte, kind byte) []byte { return append(dst, 0, 0, 0, 0, 0, 0, 0, 0, kind) }
 
 func sealRecord(record []byte, seed uint32) {
@@ -77,7 +77,8 @@ func parseEnd(src []byte, seed uint32) (number uint64, state []byte, size int) {
 	return le.Uint64(payload[len(endMagic):]), payload[endHeadSize:], size
 }
 
-// holdsBatchAfter reports whether src contains, at any offset, the end of a batch with a higher number.
+// holdsBatchAfter reports whether src contains, at any offset, the end record of a batch whose number is higher than
+// the given one.
 func holdsBatchAfter(src []byte, number uint64, seed uint32) bool {
 	for at := recordHeadSize; at < len(src); at++ {
 		skip := bytes.Index(src[at:], []byte(endMagic))

@@ -19,19 +19,19 @@ const (
 	headerSizeMax = 16 << 20
 )
 
-// A segment is one file of the log. It is loaded while file is set.
+// A segment is one file of the log. It counts as loaded while its file field is set.
 type segment struct {
 	sequence uint64
 	seed     uint32
 	first    uint64
 	created  time.Time
-	size     int64 // size of the records, or of the file for an older segment that was never loaded
+	size     int64 // total size of the records; for an older segment that was never loaded, the file size
 
 	file  dio.File
-	spans []span // of the entries from first on
+	spans []span // locations of the entries, starting with the segment's first index
 }
 
-// A span is the place of an entry's record.
+// A span is the byte range of an entry's record.
 type span struct{ start, end int64 }
 
 func newSegment(sequence uint64, h header) *segment {

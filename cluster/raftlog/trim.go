@@ -8,9 +8,9 @@ import (
 // Retention says which entries the log keeps for other replicas.
 type Retention struct {
 	Unneeded uint64        // no replica needs the entries up to this index
-	Window   time.Duration // later entries are kept for this long,
-	Bytes    int64         // and while the log is no larger than this,
-	Grace    time.Duration // but for at least this long
+	Window   time.Duration // maximum age of the entries after Unneeded
+	Bytes    int64         // maximum size of the log
+	Grace    time.Duration // minimum age before Window or Bytes applies
 }
 
 // Trimmable returns the highest index, up to limit, to which Trim can cut the log without violating r. It returns 0 if
@@ -62,7 +62,7 @@ func (l *Log) dropSegments(count int) (sequences []uint64) {
 	return sequences
 }
 
-// removeFiles needs no sync: Open accepts or removes a segment that reappears.
+// removeFiles deletes segment files. It needs no sync, because Open accepts or removes a segment that reappears.
 func (l *Log) removeFiles(sequences []uint64) error {
 	for _, sequence := range sequences {
 		if err := l.fs.Remove(segmentName(sequence)); err != nil {

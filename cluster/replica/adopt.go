@@ -20,7 +20,7 @@ func (snd *sender) adoptLatest() {
 	}
 	latest, pass := o.latest, o.mustHandOver
 	var later []*topology.State
-	if latest != o.published { // the loops may still use the previous table, whose changes need its routes
+	if latest != o.published { // the loops may still use the previous table, and their changes need that table's routes
 		latest = snd.state
 	}
 	if latest != nil && latest != snd.state {
@@ -35,8 +35,8 @@ func (snd *sender) adoptLatest() {
 	}
 }
 
-// adopt switches to a new state. It first sends the changes that the loops made under the previous state and those in
-// between, using the routes of all of them.
+// adopt switches to a new state. It first sends the changes that the loops made under the previous state and any
+// intermediate states, using the routes of all these states.
 func (snd *sender) adopt(s *topology.State, between ...*topology.State) {
 	old := snd.state
 	if s.Table == nil {
@@ -52,7 +52,7 @@ func (snd *sender) adopt(s *topology.State, between ...*topology.State) {
 	snd.promoteHintBackups(old, s)
 	snd.inheritHints(old, s)
 	snd.buildRoutes(append([]*topology.State{old, s}, between...)...)
-	for _, f := range snd.followers { // they may have had another owner meanwhile
+	for _, f := range snd.followers { // the followers may have received another owner's list of deliveries meanwhile
 		f.hasDeliveries = false
 	}
 	snd.sendDeliveries()
@@ -85,10 +85,11 @@ func (snd *sender) adopt(s *topology.State, between ...*topology.State) {
 	snd.env.Wake()
 }
 
-// leaveCluster stops replicating after this node has left its cluster. No reply waits for other nodes any more.
+// leaveCluster stops replicating after this node has left its cluster. From then on, replies do not wait for other
+// nodes.
 func (snd *sender) leaveCluster(s *topology.State) {
 	snd.state, snd.epoch, snd.early, snd.handovers = s, 0, nil, nil
-	snd.adopted.Store(0) // another cluster's epochs are lower
+	snd.adopted.Store(0) // another cluster may have lower epochs
 	for id, f := range snd.followers {
 		f.fail()
 		f.client.Close()
@@ -106,7 +107,7 @@ func (snd *sender) leaveCluster(s *topology.State) {
 		delete(o.hintBackups, name)
 	}
 	for i := range o.mine {
-		if o.latest == s { // otherwise it has already joined another cluster
+		if o.latest == s { // otherwise this node has already joined another cluster
 			o.mine[i].Store(0)
 		}
 	}
@@ -125,8 +126,9 @@ func (snd *sender) leavingBy(s *topology.State, before []*topology.State) *[rout
 	return last
 }
 
-// affectsReplication reports whether s differs from old in slot placement or in member liveness. Other changes
-// (tokens, keys, voters) are skipped, because moving slots would wait until all nodes had processed them.
+// affectsReplication reports whether s differs from the old state in slot placement or in member liveness. Other
+// changes (tokens, keys, voters) are skipped; otherwise moving slots would have to wait until all nodes had processed
+// those changes.
 func affectsReplication(old, s *topology.State) bool {
 	return old.Table == nil || old.Target == nil || s.Target == nil || old.Table.Epoch != s.Table.Epoch || old.Target.Epoch != s.Target.Epoch ||
 		!slices.EqualFunc(old.Members, s.Members, func(a, b topology.Member) bool {
@@ -134,8 +136,8 @@ func affectsReplication(old, s *topology.State) bool {
 		})
 }
 
-// anyMemberReturned reports whether a partitioned or stalled node is back. Its unacknowledged changes may have
-// reached some replicas of slots that other nodes own by now.
+// anyMemberReturned reports whether a partitioned or stalled node has returned. That node's unacknowledged changes may
+// have reached some replicas of its former slots.
 func anyMemberReturned(old, s *topology.State) bool {
 	return slices.ContainsFunc(s.Members, func(m topology.Member) bool {
 		before := old.Member(m.ID)
@@ -159,7 +161,7 @@ func (snd *sender) buildRoutes(states ...*topology.State) {
 	copies := slices.DeleteFunc(slices.Collect(maps.Values(snd.syncs)), func(c *syncJob) bool { return c.stage == stageReset || c.hints != nil && !c.hints.drained })
 	var ids []route.NodeID
 	var name []byte
-	var lately [32]struct { // a cache: map lookups would take most of the time, and requests may be waiting
+	var lately [32]struct { // cache recent results: map lookups would dominate the run time, and requests may be waiting
 		name  string
 		group *recipients
 	}

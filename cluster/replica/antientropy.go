@@ -14,18 +14,18 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// A slot's checksum is the sum of a keyed hash of each item's key, expiry and stamp, which is unique to a change. An
-// owner compares its checksums with those of its replicas at the same sequence. Slots that change during the comparison
-// are left for the next one.
+// A slot's checksum is the sum of a keyed hash over each item's key, expiry and stamp. A stamp is unique to one change.
+// An owner compares its checksums with those of its replicas at the same sequence. Slots that change during a
+// comparison are left for the next comparison.
 
 const (
-	checkEvery      = 10 * time.Minute // between background checks
-	checkAgain      = time.Second      // before a difference is checked again: a change may have been in progress
+	checkEvery      = 10 * time.Minute // interval between background checks
+	checkAgain      = time.Second      // delay before a difference is rechecked, because a change may have been in progress
 	checkMax        = time.Minute      // timeout for a reply
-	checksumBuckets = 64               // per step
+	checksumBuckets = 64               // buckets per step
 	checksumPause   = 200 * time.Microsecond
-	expiryMargin    = 30 * time.Second // items that expire this soon are skipped: one node may have removed them
-	checksumBytes   = 24               // per slot in a reply: its sequence and its checksum
+	expiryMargin    = 30 * time.Second // items that expire within this time are skipped, because one node may have removed them
+	checksumBytes   = 24               // bytes per slot in a reply: the slot's sequence and checksum
 )
 
 // A checksummer computes the checksums of some slots incrementally.
@@ -51,7 +51,7 @@ func (r *Replicator) newChecksummer(slots *slotSet, untilMS int64) *checksummer 
 	return s
 }
 
-// walk adds the next few items and reports whether they were the last.
+// walk adds the next few items to the checksums and reports whether it has finished.
 func (s *checksummer) walk(h *slab.Handle) (done bool) {
 	return h.Walk(&s.cursor, 0, checksumBuckets, func(it slab.Item) bool {
 		slot, expiry := it.Stamp()&slotMask, it.ExpiresAtMS()
@@ -87,16 +87,17 @@ const seqChanged = 1<<64 - 1
 
 // A Comparison is the result of an anti-entropy check of a node's slots.
 type Comparison struct {
-	Equal     int            `json:"equal"`     // counts of slot replicas
+	Equal     int            `json:"equal"`     // this field and the next two count slot replicas
 	Changing  int            `json:"changing"`  // changed during the comparison
-	Different int            `json:"different"` // they get a full sync
+	Different int            `json:"different"` // these replicas get a full sync
 	Evicting  []route.NodeID `json:"evicting"`  // nodes that have evicted items, and so cannot be compared
 }
 
-// Check runs anti-entropy: it compares this node's slots with their replicas and has those that differ copied again.
+// Check runs anti-entropy: it compares this node's slots with their replicas, and schedules a full sync for replicas
+// that differ.
 func (r *Replicator) Check(ctx context.Context) (Comparison, error) { return r.check(ctx, nil) }
 
-// check is Check for the given slots, or for all if only is nil.
+// check is like Check, but compares only the given slots. A nil set selects all slots.
 func (r *Replicator) check(ctx context.Context, only *slotSet) (Comparison, error) {
 	table := r.env.Router.Load()
 	if table == nil {
@@ -279,7 +280,7 @@ func (r *Replicator) runAntiEntropy() {
 	}
 }
 
-// recheckMax is how often inherited slots are compared, until none changes during the comparison.
+// recheckMax limits the comparisons of inherited slots. They are repeated until no slot changes during a comparison.
 const recheckMax = 5
 
 // checkSome runs check, logs the result, and reports whether all the slots could be compared.
@@ -311,6 +312,6 @@ func (snd *sender) verifyInherited() {
 func (r *Replicator) compareSoon(slots slotSet) {
 	select {
 	case r.suspectSlots <- slots:
-	default: // they wait for the next periodic check
+	default: // the slots wait for the next periodic check
 	}
 }

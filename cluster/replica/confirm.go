@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
-// Redis's WAIT asks how many replicas have the changes made so far.
+// This file supports Redis's WAIT, which returns the number of replicas that have all changes made so far.
 
 // confirmMax is how long Confirm waits before it reports fewer replicas than were asked for.
 const confirmMax = 200 * time.Millisecond
@@ -20,18 +20,18 @@ const confirmMax = 200 * time.Millisecond
 type confirmation struct {
 	enough int
 	until  time.Time
-	after  map[*follower]uint64 // the frames that each must have acknowledged
+	after  map[*follower]uint64 // for each follower, the number of frames that it must acknowledge
 	result chan Confirmed
 }
 
-// Confirmed lists the replicas that have confirmed, for each distinct replica set of a node's slots.
+// Confirmed holds, for each distinct replica set of a node's slots, the replicas that have acknowledged the changes.
 type Confirmed [][]route.NodeID
 
 // unconfirmed is the result when no replica is known to have the changes.
 var unconfirmed = Confirmed{nil}
 
-// Least counts the nodes that satisfy a condition in each set, and returns the smallest count. Without sets it returns
-// math.MaxInt32.
+// Least counts, in each set, the nodes that satisfy a condition, and returns the smallest count. If there are no sets,
+// it returns math.MaxInt32.
 func (c Confirmed) Least(counts func(route.NodeID) bool) int {
 	least := math.MaxInt32
 	for _, set := range c {
@@ -46,7 +46,7 @@ func (c Confirmed) Least(counts func(route.NodeID) bool) int {
 	return least
 }
 
-// Count is Least for all nodes.
+// Count is like Least, but counts every node.
 func (c Confirmed) Count() int { return c.Least(func(route.NodeID) bool { return true }) }
 
 // confirmations holds the pending calls of Confirm.
@@ -54,10 +54,10 @@ type confirmations struct {
 	mu      sync.Mutex
 	arrived []*confirmation
 
-	// These belong to the sender.
+	// The following fields belong to the sender's goroutine.
 	waiting []*confirmation
 	table   *route.Table
-	sets    [][]route.NodeID // the distinct replica sets of this node's slots in table
+	sets    [][]route.NodeID // the distinct replica sets of this node's slots in confirmations.table
 }
 
 // Confirm returns the replicas that have all of this node's changes so far. It returns as soon as each slot has the
@@ -82,7 +82,7 @@ func (r *Replicator) Confirm(ctx context.Context, enough int) Confirmed {
 	return unconfirmed
 }
 
-// markConfirmations sends the changes that new calls ask about.
+// markConfirmations sends the changes that new Confirm calls are waiting for.
 func (snd *sender) markConfirmations() {
 	all := &snd.confirmations
 	all.mu.Lock()
@@ -105,7 +105,7 @@ func (snd *sender) markConfirmations() {
 	all.waiting = append(all.waiting, arrived...)
 }
 
-// answerConfirmations answers the calls that need not wait longer.
+// answerConfirmations completes the Confirm calls that are satisfied or have timed out.
 func (snd *sender) answerConfirmations() {
 	all := &snd.confirmations
 	all.waiting = slices.DeleteFunc(all.waiting, func(c *confirmation) bool {
@@ -130,7 +130,7 @@ func (snd *sender) answerConfirmations() {
 // replicaSets returns the replicas that can confirm now.
 func (snd *sender) replicaSets() [][]route.NodeID {
 	all, table := &snd.confirmations, snd.state.Table
-	if table == nil || !snd.isCurrent() || len(snd.handovers) > 0 { // the last changes of such slots are under way
+	if table == nil || !snd.isCurrent() || len(snd.handovers) > 0 { // the last changes of slots that are being handed over are still in flight
 		return unconfirmed
 	}
 	if all.table != table {
@@ -165,8 +165,8 @@ func (r *Replicator) noteFailovers(old, s *topology.State) {
 	}
 }
 
-// LastFailover returns when this node last learned that any owner had been declared dead, and when it last learned that
-// of itself. The dead owner's last changes may be lost.
+// LastFailover returns two times: when this node last learned that any owner had been declared dead, and when it last
+// learned that it had been declared dead itself. The dead owner's last changes may be lost.
 func (r *Replicator) LastFailover() (anyNode, self time.Time) {
 	return time.Unix(0, r.failedOver.Load()), time.Unix(0, r.deposed.Load())
 }

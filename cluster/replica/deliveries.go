@@ -13,17 +13,18 @@ import (
 )
 
 // A popped job would be lost if a node died before the client had recorded it. So in a cluster with one owner at level
-// quorum, each such delivery is replicated before its pop. The replicas keep it until the owner reports it as settled
-// (deliverycopies.go), and the next owner puts unsettled deliveries back. The current owner puts a delivery back if the
-// connection ends before the reply arrives, or if the client's node goes down.
+// quorum, each pop is tracked as a delivery, and the delivery is replicated before the pop itself. The replicas keep
+// the delivery until the owner reports it as settled (deliverycopies.go), and the next owner puts unsettled deliveries
+// back. The current owner puts a delivery back if the connection ends before the reply arrives, or if the client's node
+// goes down.
 //
 // A delivery is never settled before a receipt from the client's node shows that the reply has reached the client's
 // host (receipts.go). A non-blocking pop is settled at that point. A blocking pop is settled by the client's next
 // request, by the end of its connection, or by a timeout that runs only while writes are being confirmed.
 //
-// An element that a client has read is therefore put back only if a node or the network fails or appears to fail
-// (openDelivery.mayBeAbandoned), or if the server closes the connection before the receipt arrives. A delivery that is
-// put back is settled once the replicas have the element in its key again.
+// An element that a client has read is therefore put back in only two cases: a node or the network fails or appears to
+// fail (openDelivery.mayBeAbandoned), or the server closes the connection before the receipt arrives. A delivery that
+// is put back is settled once the replicas have the element in its key again.
 
 const (
 	// settleAfter is how long a delivery stays unsettled if its client sends no further request. Celery records a job on
@@ -33,22 +34,23 @@ const (
 	// unsettled for settleLate, so that the client has time to close the connection.
 	lateAfter  = time.Second
 	settleLate = 5 * time.Second
-	// returnUnheard is how long a client's node may send no receipts before the client's deliveries are put back.
+	// A client's deliveries are put back if its node sends no receipts for returnUnheard.
 	returnUnheard = 10 * time.Second
-	// returnDown replaces returnUnheard for a node that is marked down. A node that has just restarted is still marked
-	// down, but serves clients.
+	// returnDown replaces returnUnheard for a node that is marked down. It is not zero, because a node that has just
+	// restarted is still marked down but already serves clients.
 	returnDown = time.Second
 	// reviewEvery is how often the unsettled deliveries are reviewed. A gap longer than reviewGapMax means that this
-	// process was paused, and does not count.
+	// process was paused; such a gap does not count towards any timeout.
 	reviewEvery  = 20 * time.Millisecond
 	reviewGapMax = 100 * time.Millisecond
-	// An owner that hands over waits up to handoverReceiptsMax for receipts. A host may delay its acknowledgement by 200 ms.
+	// During a handover, the owner waits up to handoverReceiptsMax for receipts. A host may delay its TCP
+	// acknowledgement by 200 ms.
 	handoverReceiptsMax, handoverReviewEvery = 400 * time.Millisecond, 2 * time.Millisecond
 	// At most spareMax settled deliveries, with buffers of up to spareBytesMax, are kept for reuse.
 	spareMax, spareBytesMax = 1024, 4 << 10
-	// pushRetry is the delay after a key has refused an element.
+	// pushRetry is the delay before a failed attempt to put an element back is retried.
 	pushRetry = 200 * time.Millisecond
-	// One request puts back at most pushElementsMax elements. It ends after the element that takes it over
+	// One request puts back at most pushElementsMax elements. It takes no more elements once its size exceeds
 	// pushBytesMax.
 	pushElementsMax, pushBytesMax = 1024, 1 << 20
 )
@@ -64,22 +66,22 @@ type deliveries struct {
 	mu sync.Mutex
 
 	// On the owner:
-	owning     bool // unsettled includes what earlier owners left
+	owning     bool // deliveries.unsettled includes the deliveries that earlier owners left
 	last       uint64
 	unsettled  map[uint64]*openDelivery
 	spare      []*openDelivery
-	unsent     []byte // entries
+	unsent     []byte // encoded entries that have not been sent yet
 	reviewedAt time.Time
 	pushing    bool
-	refusedAt  time.Time // zero: the last push succeeded
+	refusedAt  time.Time // when a push was refused; zero if the last push succeeded
 	pollers    map[route.NodeID]*receiptPoller
 
-	keepsMembers   bool // Env.AllKeepMembers, as of keepsMembersAt
+	keepsMembers   bool // the result of Env.AllKeepMembers, cached at keepsMembersAt
 	keepsMembersAt time.Time
 
 	// On a replica:
 	kept       map[uint64]Delivery
-	keptEpoch  uint64 // frames of earlier epochs are late
+	keptEpoch  uint64 // frames of earlier epochs are stale
 	superseded bool   // another owner has sent its list since this node was the owner
 }
 
@@ -87,26 +89,26 @@ type deliveries struct {
 type openDelivery struct {
 	Delivery
 	client   uint64 // a link.ClientID
-	endBytes uint64 // of the client's output
+	endBytes uint64 // offset in the client's output at which the reply ends
 	blocking bool
 	poppedAt time.Time
-	// A request can survive a partition in the kernel of a client that has already closed its socket. The reply then
-	// triggers a reset, just as if the client had read it and reset the connection. Only the pause before the request
-	// distinguishes the two cases.
+	// A client's kernel can deliver a request after a partition, even though the client has already closed its socket.
+	// The reply then triggers a reset, just as if the client had read the reply and reset the connection. Only the
+	// pause before the request distinguishes the two cases.
 	mayBeAbandoned bool
 
 	replied  bool
 	barrier  uint64
 	late     bool          // see lateAfter
 	taken    bool          // the client has sent its next request
-	age      time.Duration // since the reply arrived
-	unheard  time.Duration // since the last receipt
+	age      time.Duration // time since the reply reached the client
+	unheard  time.Duration // time since the last receipt
 	dueAt    time.Time     // when age reached its limit
 	returned bool
 }
 
 // applyReceipt reports whether a receipt settles a delivery whose reply has been released. It sets d.returned if the
-// delivery can no longer be settled. askedAt is when the receipt was requested.
+// delivery can no longer be settled. askedAt is the time at which the receipt was requested.
 func (d *openDelivery) applyReceipt(receipt link.Receipt, askedAt time.Time, v *review) bool {
 	if d.unheard += v.passed; v.now.Sub(askedAt) < receiptTimeout {
 		d.unheard = 0
@@ -114,7 +116,7 @@ func (d *openDelivery) applyReceipt(receipt link.Receipt, askedAt time.Time, v *
 	switch {
 	case receipt.Bytes < d.endBytes:
 		d.returned = receipt.IsFinal()
-	case receipt.State == link.ClientReset && (d.late || d.mayBeAbandoned) && !d.taken: // the client may have given up
+	case receipt.State == link.ClientReset && (d.late || d.mayBeAbandoned) && !d.taken: // the client may have timed out
 		d.returned = true
 	case d.taken || receipt.State != link.ClientOpen || !d.blocking && !d.late:
 		return true
@@ -179,9 +181,9 @@ func (r *Replicator) Replied(ids []uint64, barrier, endBytes uint64) {
 	}
 }
 
-// Settle implements command.Deliveries. The client's next request also needs a receipt, because a request sent while
-// the reply was held back is read just after the reply is written. A former owner leaves its deliveries to the next
-// owner.
+// Settle implements command.Deliveries. Even the client's next request does not settle a delivery without a receipt:
+// the client may have sent that request while the reply was held back, and the server then reads it just after writing
+// the reply. A former owner leaves its deliveries to the next owner.
 func (r *Replicator) Settle(ids []uint64) (n int) {
 	x := &r.deliveries
 	x.mu.Lock()
@@ -236,7 +238,7 @@ func (x *deliveries) settle(id uint64) {
 	}
 	delete(x.unsettled, id)
 	x.unsent = appendSettled(x.unsent, id)
-	if !d.returned && len(x.spare) < spareMax && cap(d.Key) <= spareBytesMax { // putBack reads a returned one without the mutex
+	if !d.returned && len(x.spare) < spareMax && cap(d.Key) <= spareBytesMax { // putBack reads returned deliveries without the mutex
 		x.spare = append(x.spare, d)
 	}
 }
@@ -255,7 +257,8 @@ func (snd *sender) cut() {
 
 // settleForHandover is called when the loops have stopped executing requests under the given states. In an orderly
 // handover this node still writes all replies and waits for their receipts, so that the next owner does not undo the
-// pops. It does not wait for blocking pops, because their workers lose the connections on which they record their jobs.
+// pops. It does not wait for blocking pops, because the handover also closes the connections on which those clients
+// would record their jobs.
 func (snd *sender) settleForHandover(states []*topology.State) {
 	self := snd.env.Self()
 	hasFailed := func(s *topology.State) bool { m := s.Member(self); return m != nil && m.Down && !m.Resigned }
@@ -272,7 +275,8 @@ func (snd *sender) settleForHandover(states []*topology.State) {
 	}
 }
 
-// settleReceived is a review in which no time passes. It reports whether a non-blocking pop still awaits its receipt.
+// settleReceived reviews the deliveries without advancing their timeouts. It reports whether a non-blocking pop still
+// awaits its receipt.
 func (snd *sender) settleReceived() (awaits bool) {
 	x := &snd.r.deliveries
 	x.mu.Lock()
@@ -296,12 +300,12 @@ func (snd *sender) isStalled(now time.Time) bool {
 	return len(snd.commitPoints) > 0 && now.Sub(snd.commitPoints[0].at) > settleAfter/2
 }
 
-// A review is one pass over the unsettled deliveries. Thousands of them can share a connection, so it asks for each
-// client's receipt only once.
+// A review is one pass over the unsettled deliveries. Thousands of deliveries can share a connection, so a review asks
+// for each client's receipt only once.
 type review struct {
 	now    time.Time
 	passed time.Duration
-	own    map[uint64]link.Receipt // of this node's clients
+	own    map[uint64]link.Receipt // receipts of this node's clients
 	others map[uint64]bool         // the clients whose nodes must be asked
 }
 
@@ -328,7 +332,7 @@ func (snd *sender) reviewDeliveries(now time.Time) {
 		}
 	}
 	snd.r.askReceipts(v.others)
-	x.reviewedAt = time.Now() // the loops need the mutex between two reviews, however long one takes
+	x.reviewedAt = time.Now() // read the clock after the review, so that the loops can take the mutex between reviews even if a review is slow
 	if len(lost) > 0 && !snd.r.LacksCopies() {
 		x.pushing = true
 		snd.r.running.Go(func() { snd.r.putBack(lost) })
@@ -337,7 +341,7 @@ func (snd *sender) reviewDeliveries(now time.Time) {
 
 // reviewDelivery reports whether a delivery is settled. It sets d.returned if the delivery can no longer be settled.
 func (snd *sender) reviewDelivery(d *openDelivery, v *review) bool {
-	receipt, askedAt := snd.readReceipt(d.client, v) // also while the reply is held back, to notice a client that gives up
+	receipt, askedAt := snd.readReceipt(d.client, v) // read it even while the reply is held back, to notice a client that disconnects
 	m := snd.state.Member(route.NodeID(link.ClientNode(d.client)))
 	if (m == nil || m.Down && !m.Resigned) && v.now.Sub(askedAt) > returnDown && v.now.Sub(d.poppedAt) > returnDown {
 		d.returned = true
@@ -350,7 +354,7 @@ func (snd *sender) reviewDelivery(d *openDelivery, v *review) bool {
 	return d.applyReceipt(receipt, askedAt, v)
 }
 
-// readReceipt returns the newest receipt of a client that this review can have.
+// readReceipt returns the client's newest receipt that is available to this review.
 func (snd *sender) readReceipt(client uint64, v *review) (receipt link.Receipt, askedAt time.Time) {
 	if !snd.r.isOwnClient(client) {
 		v.others[client] = true
@@ -364,7 +368,7 @@ func (snd *sender) readReceipt(client uint64, v *review) (receipt link.Receipt, 
 	return receipt, v.now
 }
 
-// nextPush returns the first deliveries of a list that one request can put back.
+// nextPush returns as many deliveries from the start of a list as one request can put back.
 func nextPush(ids []uint64, lost map[uint64]Delivery) (batch []Delivery) {
 	first, size := lost[ids[0]], 0
 	for _, id := range ids {
@@ -377,7 +381,7 @@ func nextPush(ids []uint64, lost map[uint64]Delivery) (batch []Delivery) {
 	return batch
 }
 
-// putBack returns deliveries to their keys, the last one first, until one is refused.
+// putBack returns deliveries to their keys in reverse order. It stops at the first failure.
 func (r *Replicator) putBack(lost map[uint64]Delivery) {
 	x, ids := &r.deliveries, slices.Sorted(maps.Keys(lost))
 	slices.Reverse(ids)

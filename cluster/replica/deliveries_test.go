@@ -13,7 +13,7 @@ func TestReceiptsDecideDeliveries(t *testing.T) {
 		name     string
 		delivery openDelivery
 		receipt  link.Receipt
-		passed   time.Duration // at each of three reviews
+		passed   time.Duration // time that passes before each of three reviews
 		isFresh  bool          // the node still answers
 		want     string
 	}{

@@ -8,18 +8,18 @@ import (
 	"slices"
 )
 
-// The replicas' copies of the owner's unsettled deliveries (deliveries.go).
+// This file maintains the replicas' copies of the owner's unsettled deliveries (deliveries.go).
 //
-// A follower first gets the whole list, and then its changes. It keeps that list until an owner sends another, so the
-// list outlasts any number of failovers. After a failover the new owner takes the last pops from whichever replica has
-// them, so it also collects all replicas' lists.
+// A follower first receives the whole list, and then updates to it. It keeps that list until an owner sends a new
+// one, so the list survives any number of failovers. After a failover, the new owner takes the last pops from
+// whichever replica has them, so it also collects the lists of all replicas.
 
 // In a frameDeliveries each entry starts with an ID (u64) and a kind (u8), which is deliverySettled or a
 // Delivery.Source. For a source, the database (u16), the key and the element follow. The key and the element each have
 // a length prefix (u32).
 const (
 	deliverySettled = 0
-	lastListSource  = 2 // release 1.0.0-rc1 takes any other source for a list's
+	lastListSource  = 2 // release 1.0.0-rc1 would treat any other source as a list
 )
 
 // unsentKeptMax bounds the buffer of entries that is kept for reuse.
@@ -40,7 +40,8 @@ func appendDelivery(b []byte, id uint64, d Delivery) []byte {
 	return b
 }
 
-// parseDeliveries calls f for each entry, with nil for a settlement, and reports whether all are well-formed.
+// parseDeliveries calls f for each entry, passing a nil Delivery for a settlement. It reports whether all entries are
+// well-formed.
 func parseDeliveries(b []byte, f func(id uint64, d *Delivery)) bool {
 	for len(b) >= 9 {
 		id, kind := binary.LittleEndian.Uint64(b), b[8]
@@ -119,7 +120,8 @@ func (x *deliveries) inherit() {
 	x.kept = nil
 }
 
-// resign turns a former owner's list into a replica's, unless the next owner has sent its own. mu is held.
+// resign converts this node's list from an owner's list into a replica's copy, unless the next owner has already sent
+// its own list. mu is held.
 func (x *deliveries) resign() {
 	for id, d := range x.unsettled {
 		if !x.superseded {
@@ -129,7 +131,7 @@ func (x *deliveries) resign() {
 	x.owning, x.unsettled = false, nil
 }
 
-// add keeps a delivery from another list, whose IDs may be those of another owner. mu is held.
+// add stores a delivery from another node's list. That list may use another owner's IDs. mu is held.
 func (x *deliveries) add(id uint64, d Delivery) {
 	if x.kept == nil {
 		x.kept = map[uint64]Delivery{}
@@ -178,7 +180,7 @@ func (r *Replicator) collectDeliveries(ctx context.Context, epoch uint64, replic
 		if err != nil {
 			return err
 		}
-		if entries, ok := bytes.CutPrefix(reply, []byte(replyApplied)); ok { // an earlier version has no answer
+		if entries, ok := bytes.CutPrefix(reply, []byte(replyApplied)); ok { // older versions do not support the query
 			x.mu.Lock()
 			x.keptEpoch = max(x.keptEpoch, epoch)
 			parseDeliveries(entries, func(id uint64, d *Delivery) {

@@ -1,5 +1,5 @@
-// Package replica replicates each slot from its owner to its other nodes. It implements the change stream,
-// full syncs, hinted handoff, slot handover, failover and anti-entropy.
+// Package replica replicates each slot from its owner to its other nodes. It implements the change stream, full syncs,
+// hinted handoff, slot handover, failover and anti-entropy.
 //
 // # Design
 //
@@ -21,10 +21,10 @@
 //	       v
 //	      commitPoint --> Log releases the replies at level quorum (quorum.go)
 //
-// One goroutine, sender.run, takes groups of changes from the queue and sends each change to the nodes
-// that have its slot. On the replica a session applies the frames (frame.go) on an event loop. It discards
-// late and duplicate frames by sequence, epoch and round (rounds.go). Data of slots that continued without
-// this node is stale and is purged (stale.go).
+// One goroutine, sender.run, takes groups of changes from the queue and sends each change to the nodes that have its
+// slot. On the replica a session applies the frames (frame.go) on an event loop. It discards late and duplicate frames
+// by sequence, epoch and round (rounds.go). If other nodes have served a slot without this node, its local data is
+// stale and is purged (stale.go).
 //
 // # Types
 //
@@ -44,9 +44,9 @@
 //
 // # Hinted handoff
 //
-// While a node is down, its changes go to a hint.Log instead of its follower. When it returns, the owner asks
-// for its sequence of each slot (frameQuery). Slots whose sequence the hints cover get the hints, and the
-// others get a full sync. Once the log is drained, changes go to the follower again.
+// While a node is down, its changes go to a hint.Log instead of its follower. When it returns, the owner asks for its
+// sequence number in each slot (frameQuery). Slots whose sequence the hints cover get the hints, and the others get a
+// full sync. Once the log is drained, changes go to the follower again.
 //
 // # Handover and failover
 //
@@ -54,36 +54,36 @@
 // loops to end their turns, sends their changes, and releases the slot. Until then the slot is closed on the
 // new owner (handover.go, ownership.go).
 //
-// If the old owner is dead, the new one proceeds without a release. It skips far ahead in the slot's
-// sequence, so that no CAS token is issued twice. At level quorum it first waits out the lease of an owner
-// that may still be running, and reconciles the replicas: it fetches the dead owner's last changes that it
-// lacks, and sends the others those that they lack (failover.go).
+// If the old owner is dead, the new one proceeds without a release. It skips far ahead in the slot's sequence, so that
+// no CAS token is issued twice. At level quorum it first waits out the lease of an owner that may still be running, and
+// reconciles the replicas: it fetches any of the dead owner's last changes that it lacks, and sends the other replicas
+// the changes that they lack (failover.go).
 //
 // Where one node owns all slots, a failover keeps each command whole (oneowner.go), and puts back the
 // jobs that clients have just popped (deliveries.go, deliverycopies.go, receipts.go).
 //
 // # Anti-entropy
 //
-// Every ten minutes, and after a failover, the owner compares per-slot checksums with its replicas and has
-// those that differ synced again (antientropy.go).
+// Every ten minutes, and after a failover, the owner compares per-slot checksums with its replicas and resyncs the
+// replicas that differ (antientropy.go).
 //
 // # Invariants
 //
-//  1. An owner's changes to a slot are applied once and in sequence order, whichever connection delivers
-//     them. The items of a full sync are applied once, in the order in which the owner read them.
+//  1. An owner's changes to a slot are applied once and in sequence order, whichever connection delivers them. The
+//     items of a full sync are applied once, in the order in which the owner read them.
 //  2. A replica that may have missed a change is not in sync until it has been synced again.
 //  3. At any time, at most one live node that knows the epoch executes a slot's requests.
 //  4. A node does not process a frame from a sender with a newer table until it has that table, too.
-//  5. A follower's own changes, such as evictions, are not replicated. An owner therefore replicates even a
-//     delete that found nothing, since a replica may have the key.
+//  5. A follower's own changes, such as evictions, are not replicated. An owner therefore replicates even a delete that
+//     found nothing, since a replica may have the key.
 //  6. Once a replica has applied a change from a slot's owner, it applies none from an earlier owner.
-//  7. At level quorum, all in-sync replicas have the owner's data before it executes its first request. A
-//     flush has no sequence: if only some replicas have an unacknowledged one, anti-entropy finds it.
-//  8. A restarted process takes over no slot until the voters know that its predecessor's memory is gone.
-//  9. Data that a node had of a slot before others continued without it is never served again, except where
-//     no other copy is left.
-//  10. Where replies wait for the disk at level quorum, every acknowledged change is on the disks of all
-//     in-sync replicas.
+//  7. At level quorum, all in-sync replicas have the owner's data before it executes its first request. A flush has no
+//     sequence: if an unacknowledged flush reached only some replicas, anti-entropy finds the difference.
+//  8. A restarted process takes over no slot until the voters know that it has lost its memory.
+//  9. Once other nodes have served a slot without this node, this node's old data for the slot is never served again,
+//     unless no other copy is left.
+//  10. Where replies wait for the disk at level quorum, every acknowledged change is on the disks of all in-sync
+//     replicas.
 //
 // # What can be lost
 //

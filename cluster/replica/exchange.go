@@ -13,7 +13,7 @@ func (r *Replicator) newClient(id route.NodeID) *link.Client {
 	return link.NewDedicatedClient(func(ctx context.Context) (net.Conn, error) { return r.env.Dial(ctx, id) })
 }
 
-// exchange sends a frame and waits for its answer. The client is of no further use after an error.
+// exchange sends a frame and waits for its reply. After an error, the client must not be used again.
 func exchange(ctx context.Context, client *link.Client, epoch uint64, frame []byte) ([]byte, error) {
 	finishFrame(frame, epoch)
 	done := make(doneSignal)

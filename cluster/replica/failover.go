@@ -14,10 +14,11 @@ import (
 )
 
 // Each replica may have received a different part of a dead owner's last changes. At level quorum the next owner first
-// brings all replicas up to the most advanced one, so that whatever it returns to a client survives its own failure.
+// brings all replicas up to the state of the most advanced one. Any data that it then returns to a client will survive
+// even if it fails, too.
 
 const (
-	reconcileTimeout = time.Second // for a reply; a silent node may be dead, which the voters then decide
+	reconcileTimeout = time.Second // timeout for a reply; the voters decide whether a silent node is dead
 	reconcileRetry   = 5 * time.Millisecond
 )
 
@@ -37,7 +38,8 @@ func (o *ownership) failOver(slots []uint16) {
 	}
 }
 
-// reconcileAll reconciles the replicas of failed-over slots and then opens the slots, until none is left.
+// reconcileAll reconciles the replicas of failed-over slots and then opens the slots. It repeats until no such slot is
+// left.
 func (r *Replicator) reconcileAll() {
 	ctx, cancel := r.stopContext()
 	defer cancel()
@@ -47,7 +49,7 @@ func (r *Replicator) reconcileAll() {
 			return
 		}
 		if err := r.reconcile(ctx, s, &slots); err != nil {
-			r.env.Log.Debug("replicas of a dead node's slots are not equal yet", "error", err)
+			r.env.Log.Debug("the replicas of a dead node's slots are not reconciled yet", "error", err)
 		} else {
 			opened := r.ownership.openReconciled(s, &slots)
 			if r.wakeAll(); opened {
@@ -61,13 +63,14 @@ func (r *Replicator) reconcileAll() {
 	}
 }
 
-// nextReconcile returns the newest state and the slots to reconcile. If more is false, reconcileAll must return.
+// nextReconcile returns the newest state and the slots to reconcile. If the last result is false, reconcileAll must
+// return.
 func (o *ownership) nextReconcile(ctx context.Context) (s *topology.State, slots slotSet, more bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	s = o.latest
 	for slot := range o.reconcileSlots.all {
-		if s.Table == nil || s.Table.Owner(slot) != o.env.Self() { // its next owner waits, and then reconciles it
+		if s.Table == nil || s.Table.Owner(slot) != o.env.Self() { // the slot's next owner will wait and then reconcile it
 			o.reconcileSlots.remove(slot)
 		}
 	}

@@ -21,8 +21,8 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// nodes are replicators that reach each other, at level quorum and in virtual time. Node 1 is none: the test says what
-// came of its frames.
+// nodes is a set of connected replicators, at level quorum and in virtual time. Node 1 has no replicator; the test
+// delivers its frames.
 type nodes struct {
 	t     *testing.T
 	state *topology.State
@@ -34,10 +34,10 @@ type node struct {
 	store  *slab.Store
 	server link.Server
 	loop   sync.Mutex
-	disk   *disk // nil: it keeps no log
+	disk   *disk // nil if the node keeps no log
 }
 
-// newNodes are three nodes, each of which has one slot: that of the key "a". The first one owns it.
+// newNodes returns three nodes that all replicate one slot, the slot of the key "a". Node 1 owns it.
 func newNodes(t *testing.T, disks ...*disk) *nodes {
 	all := &nodes{t: t, list: map[route.NodeID]*node{}}
 	row := func(uint16) []route.NodeID { return []route.NodeID{1, 2, 3} }
@@ -104,7 +104,7 @@ func (all *nodes) dial(_ context.Context, id route.NodeID) (net.Conn, error) {
 	return here, nil
 }
 
-// serve is the node's loop for one connection.
+// serve acts as the node's event loop for one connection.
 func (n *node) serve(c net.Conn) {
 	defer c.Close()
 	s := n.server.Session(0, wire.Peer{})
@@ -140,7 +140,7 @@ func (n *node) serve(c net.Conn) {
 	}
 }
 
-// publish has all nodes hear of a state.
+// publish delivers a state to all nodes.
 func (all *nodes) publish(s *topology.State) {
 	all.state = s
 	for _, n := range all.list {
@@ -154,7 +154,7 @@ func (all *nodes) publish(s *topology.State) {
 	}
 }
 
-// ownerDies has the voters agree that the first node's process is gone, and returns when the next one serves its slot.
+// ownerDies publishes a state in which node 1 is dead, and returns once the next owner serves the slot.
 func (all *nodes) ownerDies() {
 	all.t.Helper()
 	next := all.state.Clone()
@@ -168,9 +168,10 @@ func (all *nodes) ownerDies() {
 	}
 }
 
-// TestTakeoverLevelsReplicas: of a dead owner's last changes each replica may have others. Once the next owner tells a
-// client of one, the other replica has it, too: else it is gone when that owner dies as well.
-func TestTakeoverLevelsReplicas(t *testing.T) {
+// TestFailoverReconcilesReplicas gives each replica a different part of a dead owner's last changes. Before the next owner
+// shows such a change to a client, the other replica must have it too. Otherwise the change would be lost if that owner
+// also died.
+func TestFailoverReconcilesReplicas(t *testing.T) {
 	for _, ahead := range []route.NodeID{2, 3} {
 		synctest.Test(t, func(t *testing.T) {
 			all := newNodes(t)
@@ -193,8 +194,8 @@ func TestTakeoverLevelsReplicas(t *testing.T) {
 	}
 }
 
-// TestLateFramesChangeNothing: the network may bring what was sent by a connection that is gone, or by an owner that is.
-// What was deleted since does not come back.
+// TestLateFramesChangeNothing delivers frames from a closed connection and from a dead owner. Items that were deleted
+// since must not reappear.
 func TestLateFramesChangeNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := newNodes(t)
@@ -210,25 +211,26 @@ func TestLateFramesChangeNothing(t *testing.T) {
 			}
 		}
 		if got, _ := value(third.store, "a"); got != "" {
-			t.Errorf("it is %q again", got)
+			t.Errorf("the deleted item has reappeared with value %q", got)
 		}
 		all.ownerDies()
 		if got := play(third.Replicator, frameOf(frameRecords, 1, set(third.store, 3, "a", "late")), 1<<20); got != replyRejected {
-			t.Errorf("the dead owner's last change is answered %q", got)
+			t.Errorf("the reply to the dead owner's last change is %q", got)
 		}
 		if got, _ := value(third.store, "a"); got != "" {
-			t.Errorf("it is %q after the takeover", got)
+			t.Errorf("the value is %q after the failover", got)
 		}
 	})
 }
 
-// TestRestartedNodeTakesNothingOver while others take it for the process that it was: its memory is empty.
+// TestRestartedNodeTakesNothingOver checks that a restarted node takes over no slot while other nodes still mistake it
+// for its previous process, because its memory is empty.
 func TestRestartedNodeTakesNothingOver(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := newNodes(t)
 		slot := route.Slot([]byte("a"))
 		second, third := all.list[2], all.list[3]
-		synctest.Wait() // its goroutines read the field
+		synctest.Wait() // the node's goroutines read the field
 		second.env.Generation = 22
 		if got := play(third.Replicator, frameOf(frameRecords, 1, set(third.store, 1, "a", "x")), 1<<20); got != replyApplied {
 			t.Fatal(got)
@@ -238,7 +240,7 @@ func TestRestartedNodeTakesNothingOver(t *testing.T) {
 		next.Member(1).Refuses, next.Epoch = true, 2
 		all.publish(next)
 		if <-time.After(time.Minute); second.Ready(slot) { // virtual time
-			t.Error("it serves a slot of which it has nothing")
+			t.Error("the restarted node serves a slot for which it has no data")
 		}
 		next = next.Clone()
 		next.MarkUp(2, 22, false)
@@ -250,8 +252,8 @@ func TestRestartedNodeTakesNothingOver(t *testing.T) {
 	})
 }
 
-// TestEvictionBeforeRelease: a node that waits for a slot removes an item of it, since memory is needed or its time is over.
-// That must not hide what the owner before has changed last, neither here nor at another replica.
+// TestEvictionBeforeRelease has a node evict or expire an item while it waits for the item's slot. That must not hide
+// the previous owner's last changes, on this node or on another replica.
 func TestEvictionBeforeRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := newNodes(t)
@@ -268,7 +270,7 @@ func TestEvictionBeforeRelease(t *testing.T) {
 		send(set(second.store, 1, "a", "old"))
 		all.give(2, 1, 3)
 		if second.Ready(slot) {
-			t.Fatal("it does not wait for the release")
+			t.Fatal("the node does not wait for the release")
 		}
 		second.lose("a")
 		<-time.After(time.Second) // virtual time
@@ -281,8 +283,8 @@ func TestEvictionBeforeRelease(t *testing.T) {
 	})
 }
 
-// TestAnotherCluster has lower epochs: what was released in the one before, and what this node owned there, says nothing of
-// its slots.
+// TestAnotherCluster has a node join a cluster with lower epochs. Releases and ownership from the previous cluster must
+// not affect the new cluster's slots.
 func TestAnotherCluster(t *testing.T) {
 	for _, next := range []route.NodeID{2, 3} {
 		synctest.Test(t, func(t *testing.T) {
@@ -307,14 +309,14 @@ func TestAnotherCluster(t *testing.T) {
 			all.publish(first)
 			all.give(next, 1)
 			if <-time.After(time.Second); all.list[next].Ready(slot) { // virtual time
-				t.Errorf("node %d does not wait for who has the slot", next)
+				t.Errorf("node %d does not wait for the slot's previous owner", next)
 			}
 			release(all.list[next])
 		})
 	}
 }
 
-// give has the voters give the slot to another owner, while all live.
+// give publishes a state in which the slot has another owner, while all nodes are alive.
 func (all *nodes) give(row ...route.NodeID) {
 	next := all.state.Clone()
 	next.Epoch++
@@ -323,7 +325,7 @@ func (all *nodes) give(row ...route.NodeID) {
 	all.publish(next)
 }
 
-// lose has a node evict an item.
+// lose makes a node evict an item.
 func (n *node) lose(key string) {
 	h := n.store.Handle(0)
 	k := h.Key(0, []byte(key))
@@ -337,8 +339,9 @@ func (n *node) lose(key string) {
 	source.EndTurn()
 }
 
-// TestRestartedOwnerKnowsWhereItIs: it goes on with what its data folder has, and its replicas can be compared with that.
-func TestRestartedOwnerKnowsWhereItIs(t *testing.T) {
+// TestRestartedOwnerResumesSequences checks that a restarted owner resumes at the sequences in its data directory, so
+// that its replicas can be compared with it.
+func TestRestartedOwnerResumesSequences(t *testing.T) {
 	a := newAway(t, 1<<20)
 	slot := route.Slot([]byte("a"))
 	at := make([]uint64, route.Slots)
@@ -357,12 +360,13 @@ func TestRestartedOwnerKnowsWhereItIs(t *testing.T) {
 		a.sender.adopt(s)
 	}
 	if got := a.last[slot].Load(); !a.ownership.isOpen(slot) || got != 7 {
-		t.Errorf("it is open: %v, and at %d", a.ownership.isOpen(slot), got)
+		t.Errorf("slot open: %v, sequence %d", a.ownership.isOpen(slot), got)
 	}
 }
 
-// TestOwnerThatReturnsHoldsNothing: it was called dead before it had got the slot itself, and has nothing to release when it is back.
-func TestOwnerThatReturnsHoldsNothing(t *testing.T) {
+// TestReturnedOwnerHasNothingToRelease covers an owner that was declared dead before it had received the slot. When it
+// returns it has nothing to release, so the slot must not wait for it.
+func TestReturnedOwnerHasNothingToRelease(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := newNodes(t)
 		next := all.state.Clone()
@@ -378,7 +382,7 @@ func TestOwnerThatReturnsHoldsNothing(t *testing.T) {
 		next.Epoch = 3
 		all.publish(next)
 		if <-time.After(2 * time.Second); !all.list[2].Ready(route.Slot([]byte("a"))) {
-			t.Error("the slot waits for who has been called dead")
+			t.Error("the slot waits for a node that was declared dead")
 		}
 	})
 }

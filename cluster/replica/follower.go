@@ -15,12 +15,12 @@ import (
 )
 
 const (
-	frameBytes          = 64 << 10 // takes the receiving loop about 0.3 ms; a single record may be longer
+	frameBytes          = 64 << 10 // the receiving loop applies this much in about 0.3 ms; a single record may be longer
 	copyBytes           = 16 << 10 // frames of a sync are smaller, so that they delay clients less
-	flightMax           = 4 << 20  // unacknowledged bytes
-	waitingMax          = 64 << 20 // bytes queued for an unreachable node, besides the longest value; beyond it the node needs a full copy
+	flightMax           = 4 << 20  // limit on unacknowledged bytes
+	waitingMax          = 64 << 20 // limit on the bytes queued for an unreachable node, excluding the longest value; beyond it the node needs a full copy
 	resendWait          = 50 * time.Millisecond
-	incompatibleBackoff = 10 * time.Second // before a node of another version is tried again
+	incompatibleBackoff = 10 * time.Second // delay before retrying a node that runs another version
 )
 
 // A follower is a node to which this one replicates changes.
@@ -30,28 +30,28 @@ type follower struct {
 	client *link.Client
 
 	building      []byte
-	epoch         uint64   // of building
+	epoch         uint64   // epoch of the frame being built
 	waiting       [][]byte // frames, in order
 	inFlight      []sentFrame
-	bytes         int // of waiting
+	bytes         int // total size of the waiting frames
 	longest       int // bytes of the longest frame so far
 	inFlightBytes int
 	probe         lagProbe
 
 	sealed          uint64  // number of frames queued so far
-	lastChange      uint64  // the last frame with a change, or with late data of a copy
+	lastChange      uint64  // number of the last frame that holds a change, or late data of a full sync
 	acked           uint64  // frames that the node has applied
-	failed          bool    // it has missed changes
-	staleSlots      slotSet // slots whose changes it missed, while the voters may still consider it in sync
+	failed          bool    // the follower has missed changes
+	staleSlots      slotSet // slots whose changes the follower has missed, although the voters may still consider it in sync
 	checkedTables   [2]*route.Table
-	inTables        bool          // it is a replica in one of checkedTables
-	failures        uint64        // how often it has failed
-	reportedFailure atomic.Uint64 // the value of failures that the voters know of
-	unsentReleases  [][]byte      // frameRelease frames that it has not received
+	inTables        bool          // one of checkedTables lists the follower as a replica
+	failures        uint64        // number of times that the follower has failed
+	reportedFailure atomic.Uint64 // the failure count that was last reported to the voters
+	unsentReleases  [][]byte      // frameRelease frames that the follower has not received
 	reportAt        time.Time     // when to report the failure, or to repeat the report
 	retryAt         time.Time
 	ackedAt         time.Time
-	hasDeliveries   bool // it has been sent the whole list
+	hasDeliveries   bool // the follower has been sent the complete list of deliveries
 }
 
 type sentFrame struct {
@@ -74,7 +74,7 @@ func (f *follower) connect() {
 	f.client = link.NewClient(func(ctx context.Context) (net.Conn, error) { return f.sender.env.Dial(ctx, f.id) })
 }
 
-// reconnect ends the calls in flight.
+// reconnect replaces the follower's connection, which ends the calls in flight.
 func (f *follower) reconnect() {
 	f.client.Close()
 	f.connect()
@@ -83,12 +83,13 @@ func (f *follower) reconnect() {
 // add appends a change to the frame being built.
 func (f *follower) add(record []byte) { f.addAs(f.sender.epoch, record) }
 
-// addAs is add for a change made under the table of the given epoch.
+// addAs is like add, for a change that was made under the table of the given epoch.
 func (f *follower) addAs(epoch uint64, record []byte) {
 	f.append(frameRecords, 0, epoch, record, frameBytes)
 }
 
-// addSyncRecord is add for a record of a round (frameItems or frameMissed), for which no other node waits.
+// addSyncRecord is like add, for a record of a sync round (frameItems or frameMissed). No other node waits for such a
+// record.
 func (f *follower) addSyncRecord(kind byte, round uint64, record []byte) {
 	f.append(kind, round, f.sender.epoch, record, copyBytes)
 }
@@ -172,7 +173,7 @@ func (f *follower) mayCountAsInSync() bool {
 	return f.inTables
 }
 
-// recordStaleSlots records the slots whose changes the node misses from now on.
+// recordStaleSlots records the slots whose changes the node will miss from now on.
 func (f *follower) recordStaleSlots() {
 	f.failures++
 	for slot := range uint16(route.Slots) {
@@ -340,7 +341,7 @@ func (snd *sender) dropFollowers(old, s *topology.State) {
 			if m != nil && !f.failed {
 				snd.startHints(f, m, old, s)
 			}
-			f.fail() // no reply waits for it any more
+			f.fail() // replies no longer wait for this follower
 			f.staleSlots = slotSet{}
 			f.client.Close()
 			delete(snd.followers, id)

@@ -19,8 +19,9 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// TestMissedIsToldAgain: while the voters cannot decide, a replica that lacks something still counts.
-func TestMissedIsToldAgain(t *testing.T) {
+// TestStaleReplicaReportIsRepeated checks that the report of a stale replica is repeated. Until the voters decide, the replica
+// still counts as in sync.
+func TestStaleReplicaReportIsRepeated(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		gotReport := 0
 		r := newReplicator(Env{
@@ -38,30 +39,31 @@ func TestMissedIsToldAgain(t *testing.T) {
 			f.reportFailure()
 			synctest.Wait()
 			if gotReport != want {
-				t.Errorf("it was notified %d times, want %d", gotReport, want)
+				t.Errorf("the stale replica was reported %d times, want %d", gotReport, want)
 			}
 			<-time.After(reportRetry) // virtual time
 		}
 	})
 }
 
-// TestLongValueWaits: it alone, and changes after it, are not too much; a node that is away for long is.
+// TestLongValueWaits checks that one long value, followed by a few changes, does not exceed a follower's queue limit,
+// but that a long absence does.
 func TestLongValueWaits(t *testing.T) {
 	f := &follower{sender: &sender{ownership: &ownership{}}}
 	f.add(make([]byte, waitingMax+1))
 	f.add(make([]byte, frameBytes))
 	if f.failed {
-		t.Error("one long value is too much for a node")
+		t.Error("one long value exceeded the follower's queue limit")
 	}
 	for range waitingMax / frameBytes {
 		f.add(make([]byte, frameBytes))
 	}
 	if !f.failed {
-		t.Errorf("%d bytes wait", f.bytes)
+		t.Errorf("the follower has not failed, although %d bytes are queued", f.bytes)
 	}
 }
 
-// TestNodeOfAnotherVersion: the log says once that it refuses what is copied to it, which it gets again later.
+// TestNodeOfAnotherVersion checks that a node's refusal of a copy is logged once, and that the copy is retried later.
 func TestNodeOfAnotherVersion(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
@@ -77,13 +79,14 @@ func TestNodeOfAnotherVersion(t *testing.T) {
 		}
 		<-time.After(incompatibleBackoff) // virtual time
 		if f.pump(); f.failed || !r.sender.replan {
-			t.Error("it is never tried again")
+			t.Error("the copy was never retried")
 		}
 	})
 }
 
-// TestDeposedOwnerCutsItsClients before it takes for done what the next owner has passed over.
-func TestDeposedOwnerCutsItsClients(t *testing.T) {
+// TestDeposedOwnerDisconnectsClients checks that a deposed owner closes its client connections before it counts rejected
+// changes as acknowledged.
+func TestDeposedOwnerDisconnectsClients(t *testing.T) {
 	cut := false
 	r := newReplicator(Env{Log: slog.New(slog.DiscardHandler), Cut: func() { cut = true }, WaitWoken: func() {}})
 	f := &follower{sender: &r.sender, id: 2, sealed: 1, client: link.NewClient(func(context.Context) (net.Conn, error) { return nil, errors.New("connection refused") })}
@@ -94,7 +97,8 @@ func TestDeposedOwnerCutsItsClients(t *testing.T) {
 	}
 }
 
-// TestPartsOfAContainer bear one sequence. They are sent in their order, and played though they come in several frames.
+// TestPartsOfAContainer checks that the parts of a container, which share one sequence, are sent in order and are
+// applied even if they arrive in several frames.
 func TestPartsOfAContainer(t *testing.T) {
 	a := newAway(t, 1<<20)
 	var records, mixed []byte
@@ -110,25 +114,26 @@ func TestPartsOfAContainer(t *testing.T) {
 	}
 	a.sender.send(mixed)
 	if got := a.gone.building[frameHead:]; !bytes.HasPrefix(got, records) {
-		t.Error("they are sent in another order")
+		t.Error("the parts were sent out of order")
 	}
 	to, _ := newReceiver(t)
 	for b := records; len(b) > 0; {
 		_, _, n := record.Peek(b)
 		f, err := to.filterRecords(frameRecords, 0, bytes.Clone(b[:n]))
 		if err != nil || !bytes.Equal(f.records, b[:n]) {
-			t.Fatalf("%d bytes before the end: it is not played, %v", len(b), err)
+			t.Fatalf("the record %d bytes before the end was not applied: %v", len(b), err)
 		}
 		to.advanceByRecords(f.records)
 		b = b[n:]
 	}
 	if f, _ := to.filterRecords(frameRecords, 0, bytes.Clone(records)); bytes.Contains(f.records, records[:record.Head]) {
-		t.Error("a container is begun again")
+		t.Error("the container's first part was applied twice")
 	}
 }
 
-// TestAloneAgain: a node has left a cluster whose other nodes are gone. It sends them nothing any more, and no reply waits for them.
-func TestAloneAgain(t *testing.T) {
+// TestLeftNodeStopsReplicating has a node leave a cluster whose other nodes are gone. It must send them nothing more, and no reply
+// may wait for them.
+func TestLeftNodeStopsReplicating(t *testing.T) {
 	a := newAway(t, 1<<20)
 	a.env.Confirmed, a.env.OnConfirmed = new(atomic.Uint64), func() {}
 	a.Follow(a.state)
@@ -146,11 +151,12 @@ func TestAloneAgain(t *testing.T) {
 		t.Error("a reply waits for a node that is in another cluster")
 	}
 	if a.sender.send(set(a.store, 2, "a", "x")); len(a.sender.followers)+len(a.sender.early) != 0 {
-		t.Error("changes are still kept for it")
+		t.Error("changes are still queued for the former cluster's node")
 	}
 }
 
-// TestAnotherClusterAtOnce: its nodes have the numbers of those before, and changes do not go to these.
+// TestAnotherClusterAtOnce has a node join a cluster that uses the same node IDs as its previous cluster. Changes must
+// not go to the previous cluster's nodes.
 func TestAnotherClusterAtOnce(t *testing.T) {
 	a := newAway(t, 1<<20)
 	a.env.WaitWoken = func() {}
@@ -158,14 +164,14 @@ func TestAnotherClusterAtOnce(t *testing.T) {
 		a.Follow(s)()
 	}
 	if a.sender.adoptLatest(); a.sender.followers[2] == nil || a.sender.followers[2] == a.gone {
-		t.Error("changes go to a node of the cluster before")
+		t.Error("changes go to a node of the previous cluster")
 	}
 }
 
-// TestVotersMayCountWhoLacksSomething fails a node while its copy is being reported to the voters as complete. Replies
-// wait until the report is corrected. The node receives its slots only when no change that it lacks can still be
-// acknowledged.
-func TestVotersMayCountWhoLacksSomething(t *testing.T) {
+// TestFollowerFailsDuringSyncReport makes a follower fail while its copy is being reported to the voters as complete.
+// Replies must wait until the report is corrected. The follower may take over its slots only once no change that it
+// lacks can still be acknowledged.
+func TestFollowerFailsDuringSyncReport(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAway(t, 1<<20)
 		defer a.gone.client.Close()
@@ -194,12 +200,12 @@ func TestVotersMayCountWhoLacksSomething(t *testing.T) {
 			<-time.After(reportRetry) // virtual time
 		}
 		if c := gotReport.Load(); c == nil || !slices.Equal(c.Slots, []uint16{7}) || a.env.Confirmed.Load() != 0 || len(a.sender.handovers) != 1 {
-			t.Fatalf("reported %+v, confirmed %d, %d slots are kept back", c, a.env.Confirmed.Load(), len(a.sender.handovers))
+			t.Fatalf("reported %+v, confirmed %d, %d handovers are pending", c, a.env.Confirmed.Load(), len(a.sender.handovers))
 		}
 		agree <- struct{}{}
 		synctest.Wait()
 		if a.sender.pumpFollowers(); cut != 1 || a.env.Confirmed.Load() != 1 || len(a.sender.handovers) != 0 {
-			t.Errorf("cut %d times, confirmed %d, %d slots are kept back", cut, a.env.Confirmed.Load(), len(a.sender.handovers))
+			t.Errorf("connections were cut %d times, confirmed %d, %d handovers are pending", cut, a.env.Confirmed.Load(), len(a.sender.handovers))
 		}
 		agree <- struct{}{} // the report was sent twice
 		synctest.Wait()
@@ -207,7 +213,7 @@ func TestVotersMayCountWhoLacksSomething(t *testing.T) {
 		a.gone.fail()
 		a.sender.pumpFollowers()
 		if synctest.Wait(); gotReport.Load() == nil {
-			t.Error("they do not hear that it has missed something again")
+			t.Error("the voters received no report that the follower had missed changes again")
 		}
 		agree <- struct{}{}
 	})

@@ -7,7 +7,8 @@ import (
 )
 
 // Protocol is the index of the replication protocol in link.Server.Open. Any change to the meaning of frames needs a
-// new number, so that nodes of different versions refuse each other: 3 had shorter headers, 6 had no rounds.
+// new number, so that nodes of different versions refuse each other. Protocol 3 had shorter headers, and protocol 6 had
+// no rounds.
 const Protocol = 7
 
 // Frame kinds. A frame consists of its length (u32, excluding this field), its kind (u8), the epoch of the sender's
@@ -16,23 +17,23 @@ const (
 	frameRecords    = 'r' // the change stream: records
 	frameItems      = 'i' // part of a full sync: the round, an increasing frame number, and records
 	frameMissed     = 'm' // changes that the node has missed: the round, and records
-	frameReset      = 'x' // a round; the node deletes its data of the round's slots
+	frameReset      = 'x' // carries a round; the node deletes its data for the round's slots
 	frameRelease    = 'o' // an epoch, the slots whose changes have all been sent, and their sequences
 	framePositions  = 'p' // a set of slots, and the sequence that the node has reached in each
-	frameHintsBegin = 'k' // slots whose changes an absent node misses from now on: see hintbackup.go
+	frameHintsBegin = 'k' // the slots whose changes an absent node will miss from now on; see hintbackup.go
 	frameHints      = 'h' // hints for those slots
 	frameChecksum   = 's' // a time in ms, and the slots whose checksums are requested
-	framePurge      = 'l' // to this node itself: stale slots to remove
+	framePurge      = 'l' // sent by a node to itself: stale slots to remove
 	frameCount      = 'c' // asks how many keys of database 0 the node owns; the reply is a RESP integer
 	frameDeliveries = 'd' // popped elements: see deliveries.go
 	frameKeptQuery  = 'e' // asks for the deliveries that the node keeps
-	frameReceipts   = 'R' // asks what has reached the clients of tunnels: see receipts.go
-	frameQuery      = 'a' // an epoch and a round; a node that knows the epoch returns its sequence of each slot
+	frameReceipts   = 'R' // asks how much output has reached the clients of tunnels; see receipts.go
+	frameQuery      = 'a' // an epoch and a round; a node that knows the epoch returns its sequence for each slot
 )
 
 const (
 	frameHead = 13
-	frameMax  = 1<<31 - 1 // one record may have 1 GiB
+	frameMax  = 1<<31 - 1 // one record may be as large as 1 GiB
 )
 
 // newFrame returns a frame with no payload and epoch 0.

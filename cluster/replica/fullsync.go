@@ -15,11 +15,11 @@ import (
 )
 
 const (
-	walkBuckets  = 64                     // per step: about 400 items, 50 µs
+	walkBuckets  = 64                     // buckets per step: about 400 items, or 50 µs
 	walkFor      = 500 * time.Microsecond // how long a scan runs before pending changes are sent
 	reportRetry  = time.Second
 	resetTimeout = 10 * time.Minute
-	partBytesMax = 4 << 20 // of a container in one record; a list is not split
+	partBytesMax = 4 << 20 // limit on the container data in one record; a list is not split
 )
 
 // A syncJob brings a node up to date on some slots, by a full copy or by hinted handoff.
@@ -29,9 +29,9 @@ type syncJob struct {
 	slots      slotSet
 	round      uint64
 	stage      syncStage
-	reset      chan error // result of emptying the slots on the node; nil: not requested
+	reset      chan error // receives the result of emptying the slots on the node; nil if that has not been requested
 	resetAt    time.Time  // earliest time for the next attempt
-	failedAt   time.Time  // the first failure, or the last one logged
+	failedAt   time.Time  // time of the first failure, or of the last logged failure
 	before     uint64     // the last frame before the copy
 	last       uint64     // the copy's last frame
 	cursor     slab.Cursor
@@ -41,7 +41,7 @@ type syncJob struct {
 	bytes      int64
 	reportAt   time.Time
 	reporting  atomic.Bool // a report to the voters is in progress
-	hints      *hintSet    // hints that suffice to catch up; nil: a full copy
+	hints      *hintSet    // the hints with which the node can catch up; nil for a full copy
 	throttle   syncThrottle
 }
 
@@ -50,7 +50,7 @@ type syncStage uint8
 const (
 	stageReset       syncStage = iota
 	stageQuery                 // asks which sequences the node has
-	stageReplayHints           // sends the changes that it has missed
+	stageReplayHints           // sends the changes that the node has missed
 	stageScan
 	stageAwaitAck
 	stageReport
@@ -61,12 +61,12 @@ func (snd *sender) planSyncs(s *topology.State) {
 	snd.replan, snd.unplanned = false, 0
 	snd.recheckHints()
 	if m := s.Member(snd.env.Self()); m != nil && m.Generation != snd.env.Generation {
-		return // a restarted process may be empty, and the voters have yet to decide whether another node's copy is better
+		return // a restarted process may be empty, and the voters have not yet decided whether another node's copy is better
 	}
 	closed := snd.ownership.closedCount.Load() // read first: slots may open during the scan
 	missing := map[route.NodeID]*slotSet{}
 	s.EachMissing(snd.env.Self(), func(slot uint16, to route.NodeID) {
-		if !snd.ownership.isOpen(slot) { // its last changes have yet to arrive
+		if !snd.ownership.isOpen(slot) { // the slot's last changes have not arrived yet
 			snd.unplanned = closed
 			return
 		}
@@ -104,7 +104,7 @@ func (snd *sender) stepSync(c *syncJob) bool {
 	f := c.to
 	if c.stage == stageReplayHints || c.stage == stageScan {
 		if c.throttle.isPaused(f, time.Now()) {
-			return !c.throttle.until.IsZero() // otherwise an acknowledgement wakes run
+			return !c.throttle.until.IsZero() // otherwise an acknowledgement wakes sender.run
 		}
 		defer c.throttle.endBurstIfFull(f)
 	}
@@ -140,15 +140,16 @@ func (snd *sender) stepSync(c *syncJob) bool {
 	return false
 }
 
-// isSyncing reports whether a follower is still receiving a slot and is not yet in sync for it, so that no reply
-// waits for it.
+// isSyncing reports whether a follower is still receiving a slot and is not yet in sync for it. No reply waits for such
+// a follower.
 func (snd *sender) isSyncing(f *follower, slot uint16) bool {
 	c := snd.syncs[f.id]
 	return c != nil && c.stage != stageReport && c.slots.has(slot)
 }
 
-// resetReplica makes the node delete its data of the slots. That scans its whole store, so it uses a separate
-// connection and does not delay changes or handovers of other slots. Changes of these slots are sent afterwards.
+// resetReplica makes the node delete its data for the slots. The deletion scans the node's whole store, so it uses a
+// separate connection in order not to delay changes or handovers of other slots. Changes to the reset slots are sent
+// afterwards.
 func (snd *sender) resetReplica(c *syncJob) (done bool) {
 	switch {
 	case c.reset == nil && (c.to.acked < c.before || time.Now().Before(c.resetAt)):
@@ -188,13 +189,13 @@ func (snd *sender) resetReplica(c *syncJob) (done bool) {
 			break
 		}
 		c.failedAt = time.Now()
-		snd.env.Log.Warn("a replica does not accept its data", "node", c.to.id, "error", err)
+		snd.env.Log.Warn("a replica does not accept the reset that starts a full sync", "node", c.to.id, "error", err)
 	default:
 	}
 	return done
 }
 
-// copyItems sends the next few items of a full copy and reports whether they were the last.
+// copyItems sends the next few items of a full copy and reports whether the copy is complete.
 func (snd *sender) copyItems(c *syncJob) (done bool) {
 	now := time.Now().UnixMilli()
 	done = snd.env.Store.Handle(0).Walk(&c.cursor, now, walkBuckets, func(it slab.Item) bool {
@@ -232,7 +233,7 @@ func (snd *sender) copyItems(c *syncJob) (done bool) {
 	return done
 }
 
-// reportSynced reports a finished sync to the voters, repeatedly until a new state reflects it.
+// reportSynced reports a finished sync to the voters. It repeats the report until a new state reflects it.
 func (snd *sender) reportSynced(c *syncJob) {
 	if time.Now().Before(c.reportAt) || !c.reporting.CompareAndSwap(false, true) {
 		return
@@ -249,6 +250,6 @@ func (snd *sender) reportSynced(c *syncJob) {
 			return
 		}
 		snd.copied.Add(bytes)
-		snd.env.Log.Info("another node has a copy", "node", report.To, "slots", len(report.Slots), "items", items, "bytes", bytes)
+		snd.env.Log.Info("a replica now has a copy and is in sync", "node", report.To, "slots", len(report.Slots), "items", items, "bytes", bytes)
 	}()
 }

@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// TestCopyIsRefused by a node of another version: the log says so, and it is asked again later.
+// TestCopyIsRefused checks that a refusal by a node of another version is logged, and that the copy is retried later.
 func TestCopyIsRefused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
@@ -24,11 +24,11 @@ func TestCopyIsRefused(t *testing.T) {
 			c.reset = make(chan error, 1)
 			c.reset <- err
 			if r.sender.resetReplica(c) || c.stage != stageReset {
-				t.Errorf("%v: it goes on", err)
+				t.Errorf("%v: the sync continued after the refusal", err)
 			}
 		}
 		if got := strings.Count(log.String(), `error="another version"`); got != 1 || strings.Contains(log.String(), "answer") || time.Until(c.resetAt) != incompatibleBackoff {
-			t.Errorf("%d warnings, asked again in %s", got, time.Until(c.resetAt))
+			t.Errorf("%d warnings, next attempt in %s", got, time.Until(c.resetAt))
 		}
 		<-time.After(incompatibleBackoff) // virtual time
 		c.reset = make(chan error, 1)
@@ -39,7 +39,8 @@ func TestCopyIsRefused(t *testing.T) {
 	})
 }
 
-// TestClosedSlotsAreCopiedLater: their last changes are still to come from who had them before.
+// TestClosedSlotsAreCopiedLater checks that a closed slot is not copied yet, because its previous owner's last changes
+// have not arrived.
 func TestClosedSlotsAreCopiedLater(t *testing.T) {
 	a := newAway(t, 1<<20)
 	s := a.state.Clone()
@@ -51,15 +52,15 @@ func TestClosedSlotsAreCopiedLater(t *testing.T) {
 	}
 	a.ownership.openSlot(7)
 	if a.sender.unplanned <= a.ownership.closedCount.Load() {
-		t.Error("nothing says that it is open")
+		t.Error("the sender cannot tell that the slot has opened")
 	}
 	if a.sender.planSyncs(s); len(a.sender.syncs) != 1 {
-		t.Error("it is not copied")
+		t.Error("the slot was not copied after it opened")
 	}
 }
 
-// TestCopyIsSentAgain: the connection breaks, and all that was on its way comes once more, and some of it by the old
-// connection after that. What was deleted while the slot was copied stays so.
+// TestCopyIsSentAgain breaks the connection during a copy. All frames in flight are resent, and some arrive again later
+// over the old connection. Items that were deleted during the copy must stay deleted.
 func TestCopyIsSentAgain(t *testing.T) {
 	r, store := newReceiver(t)
 	var slots slotSet
@@ -78,15 +79,16 @@ func TestCopyIsSentAgain(t *testing.T) {
 			t.Fatal(got)
 		}
 		if got, _ := value(store, "a"); i == 1 && got != "" {
-			t.Errorf("it is %q again", got)
+			t.Errorf("the deleted item has reappeared with value %q", got)
 		}
 	}
 	if got, _ := value(store, "a"); got != "" {
-		t.Errorf("it is %q again, by a frame that came late", got)
+		t.Errorf("a late frame restored the deleted item with value %q", got)
 	}
 }
 
-// TestLateResetRemovesNothing of a later copy: its connection was given up, and its loop is slow.
+// TestLateResetRemovesNothing checks that a reset from an abandoned connection, running on a slow loop, removes nothing
+// from a later copy.
 func TestLateResetRemovesNothing(t *testing.T) {
 	r, store := newReceiver(t)
 	var slots slotSet
@@ -96,7 +98,7 @@ func TestLateResetRemovesNothing(t *testing.T) {
 	defer late.Close(wire.ByPeer)
 	used, next := late.Feed(in, out)
 	if in = in[used:]; next != wire.Yield {
-		t.Fatal("it does not begin")
+		t.Fatal("the reset did not start")
 	}
 	if got := play(r, frame(frameReset, r.appendRound(nil, 2, &slots)), 1<<20); got != replyApplied {
 		t.Fatal(got)
@@ -111,13 +113,13 @@ func TestLateResetRemovesNothing(t *testing.T) {
 		_, next = late.Feed(in, out)
 	}
 	if got, _ := value(store, "a"); got != "copied" {
-		t.Errorf("it is %q", got)
+		t.Errorf("the copied item has the value %q", got)
 	}
 }
 
-// TestCopyBeforeTheReturnIsKnown: a node that was started again gets a copy before it hears that the voters know of it. What
-// was copied stays when it counts.
-func TestCopyBeforeTheReturnIsKnown(t *testing.T) {
+// TestCopyBeforeRestartIsRegistered has a restarted node receive a copy before it learns that the voters have registered
+// it. The copied data must still be there when the node becomes a replica.
+func TestCopyBeforeRestartIsRegistered(t *testing.T) {
 	r, store := newReceiver(t)
 	self, slot := r.env.Self(), route.Slot([]byte("a"))
 	state := func(generation int64, row ...route.NodeID) *topology.State {
@@ -141,13 +143,13 @@ func TestCopyBeforeTheReturnIsKnown(t *testing.T) {
 	r.markStale(before, back)
 	r.markStale(back, counts)
 	if got, _ := value(store, "a"); got != "copied" {
-		t.Errorf("it is %q", got)
+		t.Errorf("the copied item has the value %q", got)
 	}
 }
 
-// TestLapsedSlotWaitsForItsState: a slot that this node has given away by a newer state is not emptied while it still tells the
-// slot's replicas of its changes. They would remove each key, too.
-func TestLapsedSlotWaitsForItsState(t *testing.T) {
+// TestStaleSlotPurgeWaitsForAdoptedState checks that a slot lost in a newer state is not emptied while this node still sends
+// the slot's changes. Otherwise the replicas would delete every key too.
+func TestStaleSlotPurgeWaitsForAdoptedState(t *testing.T) {
 	r, _ := newReceiver(t)
 	self, slot := r.env.Self(), route.Slot([]byte("a"))
 	state := func(epoch uint64, row ...route.NodeID) *topology.State {
@@ -159,15 +161,16 @@ func TestLapsedSlotWaitsForItsState(t *testing.T) {
 	r.ownership.purging = true // prevents a concurrent sweep
 	r.markStale(adopted, newer)
 	if r.schedulePurge(adopted); r.ownership.unwanted != (slotSet{}) {
-		t.Error("it is emptied too early")
+		t.Error("the slot was emptied too early")
 	}
 	if r.schedulePurge(newer); !r.ownership.unwanted.has(slot) {
-		t.Error("it stays")
+		t.Error("the stale slot was not scheduled for purging")
 	}
 }
 
-// TestCopyCountsWhenTheLogHasIt: its source may have nothing of it a moment later, and all hosts may lose their power then.
-func TestCopyCountsWhenTheLogHasIt(t *testing.T) {
+// TestCopyIsAcknowledgedOnceLogged checks that a copy is acknowledged only once it is logged. A moment later, the source
+// may have deleted its data and all hosts may lose power.
+func TestCopyIsAcknowledgedOnceLogged(t *testing.T) {
 	r, store := newReceiver(t, func(env *Env) { env.HasLog = true })
 	if got := play(r, frame(frameRecords, set(store, 1, "a", "x")), 1<<20); got != replyApplied {
 		t.Fatal(got)
@@ -179,7 +182,7 @@ func TestCopyCountsWhenTheLogHasIt(t *testing.T) {
 	defer s.Close(wire.ByPeer)
 	used, next := s.Feed(end, out)
 	if next != wire.Wait || len(out.Buf) > 0 {
-		t.Fatalf("it is answered %q at once", out.Buf)
+		t.Fatalf("got the reply %q before the copy was logged", out.Buf)
 	}
 	r.env.Stream.Cut()
 	r.env.Stream.Done()
@@ -187,6 +190,6 @@ func TestCopyCountsWhenTheLogHasIt(t *testing.T) {
 		s.Feed(end[used:], out)
 	}
 	if string(out.Buf) != replyApplied {
-		t.Errorf("it is answered %q in the end", out.Buf)
+		t.Errorf("got the reply %q after the copy was logged", out.Buf)
 	}
 }

@@ -23,9 +23,9 @@ func (snd *sender) handOverHeld(s *topology.State) {
 	}
 }
 
-// handOver releases slots to their new owner once the other followers have acknowledged all changes; otherwise an
-// old change could reach one of them after a new one. The new owner itself receives the changes before the release.
-// Syncs of other slots do not delay it.
+// handOver releases slots to their new owner. It waits until the other followers have acknowledged all changes;
+// otherwise a follower could receive an old change after a new one. The new owner itself receives the changes before
+// the release. Syncs of other slots do not delay the release.
 func (snd *sender) handOver(to route.NodeID, slots *slotSet, epoch uint64) {
 	frame := snd.r.appendPositions(binary.LittleEndian.AppendUint64(newFrame(frameRelease), epoch), slots)
 	h := &handover{to: to, frame: frame, after: map[*follower]uint64{}}
@@ -46,7 +46,7 @@ func (snd *sender) handOver(to route.NodeID, slots *slotSet, epoch uint64) {
 // handOverFirst gives pending handovers priority over all other work for up to handoverPriorityMax, because requests
 // wait for them.
 func (snd *sender) handOverFirst() {
-	defer snd.r.nudge() // this loop may consume nudges meant for run
+	defer snd.r.nudge() // this loop may consume nudges meant for sender.run
 	timeout := time.NewTimer(handoverPriorityMax)
 	defer timeout.Stop()
 	for snd.pumpFollowers(); len(snd.handovers) > 0; snd.pumpFollowers() {
@@ -87,11 +87,12 @@ func (snd *sender) endHandovers() {
 // Resigned reports whether this node has handed over everything that other nodes wait for.
 func (r *Replicator) Resigned() bool { return r.hasHandedOver(2) }
 
-// Released is Resigned for a leaving node, which must also have given up the slots that have no other replica.
+// Released is like Resigned, but is for a leaving node, which must also have handed over the slots that have no other
+// replica.
 func (r *Replicator) Released() bool { return r.hasHandedOver(1) }
 
-// hasHandedOver reports whether this node owns no slot with at least copies replicas, and has delivered all its
-// changes.
+// hasHandedOver reports whether this node has delivered all its changes and owns no slot that has at least the given
+// number of replicas.
 func (r *Replicator) hasHandedOver(copies int) bool {
 	latest := r.ownership.latestState()
 	t := r.env.Router.Load()

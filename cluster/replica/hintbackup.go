@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// A slot's next owner stores the same hints as its owner, so that the absent node can still catch up if the owner dies,
-// too.
+// A slot's next owner stores the same hints as its current owner, so that the absent node can still catch up if the
+// current owner also dies.
 
 // A backupID identifies a hintSet of another owner.
 type backupID struct {
@@ -20,7 +20,7 @@ type backupID struct {
 
 const (
 	backupHead  = 2 + 8 + 2 + 4              // the target node, its generation, the owner, and the set's number
-	backupFirst = setBytes + 2*8*route.Slots // then the slots, and the range of sequences that the node has of each
+	backupFirst = setBytes + 2*8*route.Slots // followed by the slots, and the node's range of sequences for each slot
 )
 
 // startHintBackups makes the slots' next owners store the present and future contents of h.
@@ -144,8 +144,8 @@ func (snd *sender) promoteHintBackups(old, s *topology.State) {
 	}
 }
 
-// recheckHints checks the hints of slots that were closed when the hints were started or inherited. Until a slot
-// opened, its dead owner's last changes may have arrived, and no hint holds them.
+// recheckHints checks the hints for slots that were closed when the hints were started or inherited. While such a slot
+// was closed, its dead owner's last changes may have arrived, and the hints do not contain those changes.
 func (snd *sender) recheckHints() {
 	o := snd.ownership
 	o.mu.Lock()

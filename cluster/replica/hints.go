@@ -16,28 +16,28 @@ import (
 )
 
 // Hinted handoff: the changes that an absent node misses are stored as hints. When the same process returns, it reports
-// its sequence of each slot. It receives the hints for the slots that they cover, and a full sync of the others.
+// its sequence for each slot. It receives hints for the slots that the hints cover, and a full sync of the other slots.
 
 const queryRetry = 50 * time.Millisecond
 
-// A hintSet holds the changes of this node's slots that an absent node misses, for hinted handoff.
+// A hintSet holds the changes to this node's slots that an absent node has missed.
 type hintSet struct {
 	id         route.NodeID
-	generation int64 // of the absent process
+	generation int64 // generation of the absent process
 	slots      slotSet
 	since      time.Time
 	log        *hint.Log
 
-	// The hints suffice if the node's sequence of a slot is in from..upTo, the range of changes that may or may not
-	// have reached it. Later sequences may come from another owner, and may have gaps.
+	// The hints suffice if the node's sequence for a slot is in the range from..upTo. Changes in that range may or may
+	// not have reached the node. Later sequences may come from another owner, and may have gaps.
 	from, upTo []uint64
 
 	backup       [route.Slots]*follower // per slot, the next owner, which stores the same hints
 	backupFrames map[*follower][]byte   // frames being built for the backups
 	number       uint32
 
-	inherited bool // from a dead owner
-	drained   bool // all were sent, and the node gets changes directly
+	inherited bool // the hints were taken over from a dead owner
+	drained   bool // all hints were sent, and the node now gets changes directly
 	call      *link.Call
 	retryAt   time.Time
 }
@@ -71,7 +71,7 @@ func (r *Replicator) openHints(m *topology.Member) *hintSet {
 	}
 }
 
-// addSlot adds a slot that the node has at least up to seq.
+// addSlot adds a slot for which the node has at least the changes up to seq.
 func (h *hintSet) addSlot(slot uint16, seq uint64) {
 	h.slots.add(slot)
 	h.from[slot], h.upTo[slot] = seq, seq
@@ -94,7 +94,7 @@ func (h *hintSet) add(b []byte) {
 	h.log.Add(b)
 }
 
-// covers reports whether the hints suffice for a node that has a slot up to seq.
+// covers reports whether the hints suffice for a node whose sequence for the slot is seq.
 func (h *hintSet) covers(slot uint16, seq uint64) bool {
 	return h.from[slot] <= seq && seq <= h.upTo[slot]
 }
@@ -182,7 +182,7 @@ func (snd *sender) startHints(f *follower, m *topology.Member, old, s *topology.
 	}
 }
 
-// recordsOf returns the records in frames that belong to slots, and their number.
+// recordsOf extracts the records of the given slots from frames, and counts them.
 func recordsOf(frames [][]byte, slots *slotSet) (b []byte, count int) {
 	for _, frame := range frames {
 		switch frame[4] {
@@ -240,8 +240,9 @@ func (snd *sender) dropHints(h *hintSet) {
 	snd.replan = true
 }
 
-// useHints turns a sync job into a hinted handoff for the slots that have hints; the others follow in a later job.
-// Slots that the node will own come last, because its clients would otherwise wait while it receives the rest.
+// useHints turns a sync job into a hinted handoff for the slots that have hints. The other slots follow in a later job.
+// Slots that the node will own come last, because their clients would otherwise wait while the node receives the
+// remaining slots.
 func (snd *sender) useHints(c *syncJob) {
 	fewest := route.Slots + 1
 	for _, h := range snd.hints {
@@ -270,7 +271,8 @@ func (snd *sender) useHints(c *syncJob) {
 
 var errAnswer = errors.New("unexpected reply")
 
-// queryPositions asks a returned node for its sequences and leaves the slots that hints do not cover to a full copy.
+// queryPositions asks a node that has returned for its sequences. Slots that the hints do not cover are left for a full
+// copy.
 func (snd *sender) queryPositions(c *syncJob) bool {
 	h := c.hints
 	switch {
@@ -361,7 +363,7 @@ type Hint struct {
 	Slots  int          `json:"slots"`
 	Bytes  int64        `json:"bytes"`
 	SinceS int64        `json:"since_seconds"`
-	Sends  bool         `json:"sends"` // the node is back and is receiving them
+	Sends  bool         `json:"sends"` // the node has returned and is receiving the hints
 }
 
 const hintStatusEvery = 200 * time.Millisecond

@@ -19,22 +19,22 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// TestHintsSuffice only if the node has what was before them: a slot that another one has changed since, or of
-// which a part never arrived, is copied.
+// TestHintsSuffice checks that hints are used only if the node has all changes that precede them. A slot gets a full
+// copy if another owner has changed it since, or if some of its changes never arrived.
 func TestHintsSuffice(t *testing.T) {
 	h := &hintSet{log: openLog(t, 1<<20), from: make([]uint64, route.Slots), upTo: make([]uint64, route.Slots)}
 	h.addSlot(7, 10)
-	for _, seq := range []uint64{11, 12, 1 << 20, 1<<20 + 1} { // then its owner was another one
+	for _, seq := range []uint64{11, 12, 1 << 20, 1<<20 + 1} { // for the last two, the slot had another owner
 		h.add(record.Append(nil, &record.Record{Kind: record.KindDelete, Stamp: seq<<slotBits | 7, Key: []byte("a")}))
 	}
 	for seq, want := range map[uint64]bool{9: false, 10: true, 11: true, 12: true, 13: false, 1 << 20: false} {
 		if got := h.covers(7, seq); got != want {
-			t.Errorf("a node that has the slot to %d: %v", seq, got)
+			t.Errorf("for a node at sequence %d, covers = %v", seq, got)
 		}
 	}
 }
 
-// away is an owner, node 1, whose replica, node 2, is away.
+// away is a fixture with an owner, node 1, whose replica, node 2, is absent.
 type away struct {
 	*Replicator
 	store *slab.Store
@@ -45,7 +45,7 @@ type away struct {
 func newAway(t *testing.T, most int64) *away {
 	t.Helper()
 	r, store := newReceiver(t)
-	r.Close() // the test does what its goroutine does
+	r.Close() // the test takes the place of the sender's goroutine
 	r.stop = make(chan struct{})
 	a := &away{Replicator: r, store: store}
 	r.env.Hints, r.env.HintsMaxBytes, r.env.HintsMaxAge = diotest.New(), most, time.Hour
@@ -66,7 +66,7 @@ func newAway(t *testing.T, most int64) *away {
 	return a
 }
 
-// down has the topology say that the replica is dead.
+// down marks the replica as dead in the topology.
 func (a *away) down() {
 	old, next := a.state, a.state.Clone()
 	next.Epoch++
@@ -77,7 +77,7 @@ func (a *away) down() {
 	a.sender.buildRoutes(next)
 }
 
-// missed plays what was kept to another store, and returns that.
+// missed applies the stored hints to a new store, and returns that store.
 func (a *away) missed(t *testing.T) (*Replicator, *slab.Store) {
 	t.Helper()
 	to, store := newReceiver(t)
@@ -107,7 +107,8 @@ func value(store *slab.Store, key string) (value string, expiryMS int64) {
 	return value, expiryMS
 }
 
-// TestHintsAreEffects: absolute expiry, flushes, and what was not confirmed before the node was called dead.
+// TestHintsAreEffects checks that hints include absolute expiry times, flushes, and changes that were unacknowledged
+// when the node was declared dead.
 func TestHintsAreEffects(t *testing.T) {
 	a := newAway(t, 1<<20)
 	slot := route.Slot([]byte("a"))
@@ -121,15 +122,15 @@ func TestHintsAreEffects(t *testing.T) {
 	a.sender.send(set(a.store, 1, "b", "other"))
 	_, store := a.missed(t)
 	if got, expiry := value(store, "a"); got != "after" || expiry != nowMS+5000 {
-		t.Errorf("a is %q until %d", got, expiry)
+		t.Errorf("key a has the value %q and the expiry %d", got, expiry)
 	}
 	if got, _ := value(store, "b"); got != "other" {
 		t.Errorf("b is %q", got)
 	}
 }
 
-// TestTooMuchIsCopied, or what is too old.
-func TestTooMuchIsCopied(t *testing.T) {
+// TestOversizedHintsFallBackToFullSync checks that hints that are too large or too old are dropped in favor of a full copy.
+func TestOversizedHintsFallBackToFullSync(t *testing.T) {
 	a := newAway(t, 100)
 	a.down()
 	if len(a.sender.hints) != 1 {
@@ -146,7 +147,7 @@ func TestTooMuchIsCopied(t *testing.T) {
 	}
 }
 
-// TestNextOwnerHasTheHints that the dead owner had.
+// TestNextOwnerHasTheHints checks that the next owner has the dead owner's hints.
 func TestNextOwnerHasTheHints(t *testing.T) {
 	a := newAway(t, 1<<20)
 	h := a.openHints(&topology.Member{ID: 9, Generation: 4})
@@ -180,12 +181,13 @@ func TestNextOwnerHasTheHints(t *testing.T) {
 	select {
 	case <-before.log.Ended():
 	case <-time.After(10 * time.Second):
-		t.Error("what its earlier process had kept stays")
+		t.Error("the hints of the owner's earlier process were not removed")
 	}
 }
 
-// TestChangesBeforeTheirRoutes: a loop executes requests of a dead owner's slot as soon as the table is in force,
-// and run may send a group before it has adopted that state. The other replica, and who is away, get it later.
+// TestChangesBeforeTheirRoutes covers changes to a dead owner's slot. A loop executes requests as soon as the table is
+// in effect, so sender.run may send a group before it has adopted that state. The other replica and the absent node
+// must receive those changes later.
 func TestChangesBeforeTheirRoutes(t *testing.T) {
 	a := newAway(t, 1<<20)
 	slot := route.Slot([]byte("a"))
@@ -209,14 +211,15 @@ func TestChangesBeforeTheirRoutes(t *testing.T) {
 		t.Errorf("the other replica gets %d of 2 changes", count)
 	}
 	if _, store := a.missed(t); !a.sender.hasHints(2, slot) {
-		t.Error("nothing is kept for the dead owner")
+		t.Error("no hints are kept for the dead owner")
 	} else if got, _ := value(store, "a"); got != "x" {
 		t.Errorf("the dead owner gets %q", got)
 	}
 }
 
-// TestHintsOutliveTheShare of a node that is away: others get that after a while, and it may return after that.
-func TestHintsOutliveTheShare(t *testing.T) {
+// TestHintsSurviveSlotReassignment checks that an absent node's hints are kept after its slots have been reassigned, because it
+// may still return.
+func TestHintsSurviveSlotReassignment(t *testing.T) {
 	a := newAway(t, 1<<20)
 	for i := range a.state.Members {
 		m := &a.state.Members[i]
@@ -232,12 +235,13 @@ func TestHintsOutliveTheShare(t *testing.T) {
 	a.state.RestoreLost(2)
 	a.sender.pruneHints(a.state)
 	if len(a.sender.hints) != 1 || a.sender.hints[0].slots.count() != route.Slots {
-		t.Errorf("%d hints after its return", len(a.sender.hints))
+		t.Errorf("%d hint sets after the node returned", len(a.sender.hints))
 	}
 }
 
-// TestChangesOfASlotThatCameAndWent before run has adopted either state: its next owner, and who else has it, get them.
-func TestChangesOfASlotThatCameAndWent(t *testing.T) {
+// TestChangesOfBrieflyOwnedSlot has a node gain and lose a slot before sender.run has adopted either state. The
+// next owner and the other replicas must still receive its changes.
+func TestChangesOfBrieflyOwnedSlot(t *testing.T) {
 	a := newAway(t, 1<<20)
 	slot := route.Slot([]byte("a"))
 	states := []*topology.State{a.state}
@@ -265,7 +269,8 @@ func TestChangesOfASlotThatCameAndWent(t *testing.T) {
 	}
 }
 
-// TestReplicasOfADeadOwnerAreCompared: each may have got others of its last changes. What the new owner has counts.
+// TestReplicasOfADeadOwnerAreCompared checks that replicas are compared after a failover, because each may have
+// received a different part of the last changes. The new owner's data is authoritative.
 func TestReplicasOfADeadOwnerAreCompared(t *testing.T) {
 	a := newAway(t, 1<<20)
 	slot := route.Slot([]byte("a"))
@@ -292,20 +297,21 @@ func TestReplicasOfADeadOwnerAreCompared(t *testing.T) {
 	frames := a.sender.follower(3).unacked()
 	last := frames[len(frames)-1]
 	if last[4] != framePositions {
-		t.Fatalf("the replica does not hear where the slot is, in %d frames", len(frames))
+		t.Fatalf("the replica was not sent the slot's sequence in any of %d frames", len(frames))
 	}
 	to, _ := newReceiver(t)
 	finishFrame(last, 0)
 	if play(to, last, 1<<20); to.last[slot].Load() != a.last[slot].Load() || a.last[slot].Load() < sequencesAhead {
-		t.Errorf("the replica is at %d, its owner at %d", to.last[slot].Load(), a.last[slot].Load())
+		t.Errorf("the replica is at sequence %d, and its owner at %d", to.last[slot].Load(), a.last[slot].Load())
 	}
 }
 
-// TestSlotsThatANodeWillOwnComeLast: its clients would wait while it gets the others.
+// TestSlotsThatANodeWillOwnComeLast checks that a hinted handoff sends the slots that the node will own last. If they
+// came first, the node's clients would wait while it received the other slots.
 func TestSlotsThatANodeWillOwnComeLast(t *testing.T) {
 	a := newAway(t, 1<<20)
 	a.state.Target = a.state.Table.With(2, []uint16{1, 2}, func(uint16) []route.NodeID { return []route.NodeID{2, 1} })
-	for _, slot := range []uint16{1, 3} { // it will own the first one
+	for _, slot := range []uint16{1, 3} { // the node will own the first slot
 		h := a.openHints(&topology.Member{ID: 2, Generation: 5})
 		h.addSlot(slot, 0)
 		a.sender.hints = append(a.sender.hints, h)
@@ -314,6 +320,6 @@ func TestSlotsThatANodeWillOwnComeLast(t *testing.T) {
 	c.slots.add(1)
 	c.slots.add(3)
 	if a.sender.useHints(c); !c.slots.has(3) || c.slots.has(1) || c.stage != stageQuery {
-		t.Errorf("it begins with %d slots, slot 1 among them: %v", c.slots.count(), c.slots.has(1))
+		t.Errorf("the handoff begins with %d slots; includes slot 1: %v", c.slots.count(), c.slots.has(1))
 	}
 }

@@ -6,22 +6,22 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// Where one node owns all slots, a command may change any of them, and a failover must keep all of its changes or
-// none. A command's changes are in one group, so:
+// If one node owns all slots, a command may change any of them, and a failover must keep either all of the command's
+// changes or none. A command's changes are in one group, so:
 //
 //   - a frame holds whole groups, however long it gets, and is applied or rejected as a whole;
-//   - a new owner serves no slot until all are open, and no frame is being applied;
-//   - a new owner takes all the changes that another replica is ahead by, or none.
+//   - a new owner serves no slot until all slots are open and no frame is being applied;
+//   - if another replica is ahead, a new owner takes either all of its additional changes or none.
 
 // OneOwner reports whether the cluster has one owner for all slots.
 func (r *Replicator) OneOwner() bool { return r.ownership.whole.Load() }
 
-// servesWhole reports whether the owner of all slots may begin to execute requests.
+// servesWhole reports whether this node, as the owner of all slots, may begin to execute requests.
 func (r *Replicator) servesWhole() bool {
 	return r.ownership.closedCount.Load() == 0 && !r.applying.Load()
 }
 
-// beginWhole reports whether a frame is applied, and holds back requests until endWhole. applyMu is held.
+// beginWhole reports whether a frame may be applied, and blocks requests until endWhole. applyMu is held.
 func (r *Replicator) beginWhole() bool {
 	executes := func() bool {
 		t := r.env.Router.Load()
@@ -40,7 +40,8 @@ func (r *Replicator) endWhole() {
 	}
 }
 
-// adoptDatabases makes this node store each of Redis's databases where the owner does, before it gets a copy.
+// adoptDatabases makes this node use the owner's mapping of Redis databases to storage. It is called before the node
+// receives a copy.
 func (r *Replicator) adoptDatabases(loop int, nowMS int64) error {
 	s := r.ownership.latestState()
 	if s == nil || !s.OneOwner || slices.Equal(s.Databases, r.env.Store.Databases()) {

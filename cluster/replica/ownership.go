@@ -20,36 +20,36 @@ type ownership struct {
 	// Written under mu, and read without it.
 	whole       atomic.Bool   // one node owns all slots; see oneowner.go
 	closedCount atomic.Int64  // number of closed slots
-	closed      atomicSlotSet // owned, and not served yet
+	closed      atomicSlotSet // slots that are owned, but not served yet
 	mine        atomicSlotSet // owned in the adopted state or in a later one
 	pause       atomic.Int64  // the longest time that a slot was closed during a handover, in ns
 
 	mu            sync.Mutex // guards the following fields
 	latest        *topology.State
-	published     *topology.State   // latest, once the loops use its table
+	published     *topology.State   // set to the latest state once the loops use its table
 	pendingStates []*topology.State // states with a new table that the sender has yet to adopt, newest last
-	standalone    *topology.State   // the state after leaving a cluster, until it is adopted; another may follow at once
-	restarted     bool              // the voters do not know yet that this process lost its predecessor's memory
+	standalone    *topology.State   // the state after leaving a cluster; kept here until it is adopted, because a newer state may follow at once
+	restarted     bool              // the voters do not know yet that this process has restarted and lost its memory
 
 	closedAt           [route.Slots]time.Time
-	previousOwner      [route.Slots]route.NodeID // must release the slot; this node itself after a restart
-	previousGeneration [route.Slots]int64        // of that owner's process; a newer process has nothing to release
+	previousOwner      [route.Slots]route.NodeID // the node that must release the slot; after a restart, this node itself
+	previousGeneration [route.Slots]int64        // generation of that owner's process; a newer process has nothing to release
 	lastForeignEpoch   [route.Slots]uint64       // the last epoch in which another node owned the slot
 	released           [route.Slots]uint64       // the epoch in which the slot was released to this node
-	silent             slotSet                   // slots whose previous owner has since been declared dead; it may have returned without them
+	silent             slotSet                   // slots whose previous owner has since been declared dead; that node may have returned without their data
 	ownedSince         [route.Slots]uint64       // epoch of the first known table in which this node owns the slot
-	opened             slotSet                   // since the last recheckHints
+	opened             slotSet                   // slots opened since the last recheckHints
 	openedAt           [route.Slots]uint64       // the slot's sequence when it opened; this node's own changes follow
 
-	// holds is the set of slots for which this node has all changes and no other node executes requests. If this node
-	// holds a slot but does not own it, it hands the slot over to the owner.
+	// holds is the set of slots for which this node has all changes, and for which no other node executes requests. If
+	// this node holds a slot but does not own it, it hands the slot over to the owner.
 	holds        slotSet
-	mustHandOver bool // a release brought slots that this node does not own
+	mustHandOver bool // a release included slots that this node does not own
 
 	reconcileSlots slotSet             // slots of dead owners whose replicas are being reconciled, see failover.go
 	reconciling    bool                // reconcileAll is running
-	inherited      slotSet             // from a dead owner, not yet seen by verifyInherited
-	inheritedAt    [route.Slots]uint64 // the sequence from which such a slot's changes are this node's
+	inherited      slotSet             // slots taken over from a dead owner that verifyInherited has not processed yet
+	inheritedAt    [route.Slots]uint64 // for an inherited slot, the sequence at which this node's own changes begin
 
 	unwanted slotSet // stale slots that this node will not get again
 	purged   slotSet // stale slots with no data left
@@ -76,8 +76,8 @@ func (o *ownership) latestState() *topology.State {
 	return o.latest
 }
 
-// acquireSlots closes newly owned slots until their previous owner releases them, and opens those that no longer
-// wait for one. mu is held.
+// acquireSlots closes newly owned slots until their previous owner releases them. It opens the slots that no longer
+// need a release. mu is held.
 func (o *ownership) acquireSlots(old, s *topology.State) {
 	self, now := o.env.Self(), time.Now()
 	m := s.Member(self)
@@ -108,14 +108,15 @@ func (o *ownership) acquireSlots(old, s *topology.State) {
 			o.holds.add(slot)
 		case who == nil || who.Generation != o.previousGeneration[slot] || who.Down && !who.Resigned && (who.Refuses || o.env.Leased == nil):
 			dead = append(dead, slot)
-		case who.Down && !who.Resigned: // it may be alive and still hold a lease: see failOverOverdue
+		case who.Down && !who.Resigned: // the previous owner may be alive and still hold a lease; see failOverOverdue
 			o.silent.add(slot)
 		}
 	}
 	o.failOver(dead)
 }
 
-// closeSlot closes an owned slot if it belonged to another node or process, and reports whether it did.
+// closeSlot closes a slot that this node now owns if another node or process owned it before. It reports whether it
+// closed the slot.
 func (o *ownership) closeSlot(old, s *topology.State, slot uint16, now time.Time) bool {
 	before, epoch := route.NodeID(0), uint64(0)
 	if old != nil && old.Table != nil {
@@ -143,8 +144,8 @@ func (o *ownership) closeSlot(old, s *topology.State, slot uint16, now time.Time
 	return true
 }
 
-// inherit opens slots whose owner is dead. Its last changes are lost; the sequences skip ahead so that their CAS
-// tokens are not issued again.
+// inherit opens slots whose previous owner is dead. That owner's last changes are lost, so the sequences skip ahead to
+// avoid reissuing the CAS tokens of those changes.
 func (o *ownership) inherit(slots []uint16) {
 	if len(slots) == 0 {
 		return
@@ -163,7 +164,7 @@ func (o *ownership) inherit(slots []uint16) {
 	o.env.Log.Info("this node has taken over slots of a dead node", "slots", len(slots))
 }
 
-// takeInherited returns the slots inherited since the last call, provided that adopted is the newest state.
+// takeInherited returns the slots inherited since the last call, provided that the given state is the newest one.
 func (o *ownership) takeInherited(adopted *topology.State) (slots slotSet) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -186,15 +187,15 @@ func (o *ownership) openSlot(slot uint16) {
 	}
 }
 
-// acceptRelease handles the previous owner's notice that it has sent all changes of slots, up to the given
-// sequences. epoch is the one in which it noticed the new owner. applyMu is held.
+// acceptRelease handles the previous owner's notice that it has sent all changes of the slots, up to the given
+// sequences. epoch is the epoch in which the previous owner learned of the new owner. applyMu is held.
 func (o *ownership) acceptRelease(slots *slotSet, upTo []uint64, epoch uint64, changes *backlog) {
 	o.env.Store.RestoreSequences(upTo, 0) // this node's changes continue from there
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	self := o.env.Self()
 	for slot := range uint16(route.Slots) {
-		if !slots.has(slot) || o.reconcileSlots.has(slot) || o.restarted { // too late, or meant for the previous process
+		if !slots.has(slot) || o.reconcileSlots.has(slot) || o.restarted { // the release came too late, or was meant for this node's previous process
 			continue
 		}
 		if upTo[slot] > o.last[slot].Load() {
@@ -229,7 +230,7 @@ func (o *ownership) failOverOverdue() {
 	if len(slots) == 0 {
 		return
 	}
-	o.env.Log.Warn("slots were not released in time by the node that had them", "slots", len(slots))
+	o.env.Log.Warn("the previous owner did not release its slots in time", "slots", len(slots))
 	o.failOver(slots)
 }
 
@@ -246,7 +247,7 @@ func (o *ownership) releaseTimeout(slot uint16) time.Duration {
 	return silentMax
 }
 
-// resetMine reduces mine to the slots owned in s and in the states after it.
+// resetMine reduces o.mine to the slots that this node owns in s or in a later state.
 func (o *ownership) resetMine(s *topology.State) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -263,7 +264,8 @@ func (o *ownership) resetMine(s *topology.State) {
 	}
 }
 
-// takeHandovers gives up the held slots that other nodes own in s, and returns them by owner.
+// takeHandovers finds the slots that this node holds but other nodes own in s. It gives them up and returns them,
+// grouped by owner.
 func (o *ownership) takeHandovers(s *topology.State) map[route.NodeID]*slotSet {
 	self, lost := o.env.Self(), map[route.NodeID]*slotSet{}
 	o.mu.Lock()

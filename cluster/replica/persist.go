@@ -10,8 +10,8 @@ import (
 )
 
 // The data directory's log holds replicated changes as well as this node's own, so each node recovers its replicas
-// after a cluster-wide power failure. Where replies wait for the disk at level quorum, they wait for the disks of all
-// replicas, so any next owner has every acknowledged change.
+// after a cluster-wide power failure. If replies are configured to wait for the disk at level quorum, they wait for the
+// disks of all replicas, so every possible next owner has every acknowledged change.
 
 // logApplied appends applied records to the data directory's log, in the order of application.
 func (r *Replicator) logApplied(lists ...[]byte) {
@@ -22,15 +22,16 @@ func (r *Replicator) logApplied(lists ...[]byte) {
 	}
 }
 
-// logClosesGroups reports whether replies wait for other nodes and there is a log, whose writer then closes the
-// groups.
+// logClosesGroups reports whether the log's writer closes the groups. It does so if there is a log and replies wait for
+// other nodes.
 func (r *Replicator) logClosesGroups() bool { return r.env.HasLog && r.env.Confirmed != nil }
 
-// batchWaitMax limits how long changes are batched: a follower that takes longer may be partitioned.
+// batchWaitMax limits how long changes are batched. A follower that takes longer to acknowledge may be partitioned.
 const batchWaitMax = 100 * time.Millisecond
 
-// isBatching reports whether new changes wait for those in flight and are then sent together. Each frame waits for
-// the follower's disk, so one frame per group of a faster disk would queue up there.
+// isBatching reports whether new changes are held until those in flight are acknowledged, and then sent together. Each
+// frame waits for the follower's disk. If the owner's disk is faster, sending one frame per group would build up a
+// queue on the follower.
 func (snd *sender) isBatching() bool {
 	return snd.env.Logged != nil && len(snd.commitPoints) > 0 && len(snd.syncs) == 0 && time.Since(snd.commitPoints[0].at) < batchWaitMax
 }
@@ -63,7 +64,7 @@ func (r *Replicator) waitLogged(ctx context.Context) error {
 	}
 }
 
-// logFlush logs that slots are empty up to the given sequences. Sequence 0 restarts a slot.
+// logFlush logs that slots are empty up to the given sequences. A sequence of 0 resets the slot's numbering.
 func (r *Replicator) logFlush(slots *slotSet, upTo *[route.Slots]uint64) {
 	var marks []uint64
 	for slot := range slots.all {

@@ -13,10 +13,10 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// disk is where a node's log is. A power failure leaves what it has by then.
+// A disk simulates the storage of a node's log. Whatever it has written survives a power failure.
 type disk struct {
-	takes time.Duration // for a group
-	group atomic.Uint64 // that it has
+	takes time.Duration // time to write one group
+	group atomic.Uint64 // the last group that has been written
 	asked chan struct{}
 	mu    sync.Mutex
 	has   []byte
@@ -66,17 +66,17 @@ func TestPowerFailsWhenASlotHasMoved(t *testing.T) {
 			owner.change(t, "a", "answered")
 			barrier := log.EndTurn()
 			if owner.FlushNow(); barrier == 0 {
-				t.Fatal("a reply waits for nothing")
+				t.Fatal("the reply has no barrier to wait for")
 			}
 			for from := time.Now(); owner.env.Confirmed.Load() < barrier; <-time.After(time.Millisecond) { // virtual time
 				if time.Since(from) > time.Minute {
-					t.Fatal("a reply waits for ever")
+					t.Fatal("the reply was never released")
 				}
 			}
-			for id, n := range all.list { // the slot may be either's
+			for id, n := range all.list { // either node may own the slot
 				n.disk.mu.Lock()
 				if !bytes.Contains(n.disk.has, []byte("answered")) {
-					t.Errorf("node %d has not on its disk what was answered", id)
+					t.Errorf("node %d does not have the acknowledged change on its disk", id)
 				}
 				n.disk.mu.Unlock()
 			}
@@ -84,7 +84,8 @@ func TestPowerFailsWhenASlotHasMoved(t *testing.T) {
 	}
 }
 
-// TestManyWaitForASlowDisk of a replica: for a group that is on its way, and for their own, however many come.
+// TestManyWaitForASlowDisk checks that replies wait for at most two writes of a replica's slow disk, however many
+// clients there are: the group in flight, and their own group.
 func TestManyWaitForASlowDisk(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		const slow, clients, rounds = 50 * time.Millisecond, 20, 10
@@ -108,12 +109,12 @@ func TestManyWaitForASlowDisk(t *testing.T) {
 			})
 		}
 		if running.Wait(); time.Since(from) > 3*rounds*slow {
-			t.Errorf("%d replies, one after the other, take %v", rounds, time.Since(from))
+			t.Errorf("%d consecutive replies took %v", rounds, time.Since(from))
 		}
 	})
 }
 
-// change is a client's change.
+// change stores a value as a client would.
 func (n *node) change(t *testing.T, key, value string) {
 	t.Helper()
 	h := n.store.Handle(0)
@@ -128,9 +129,9 @@ func (n *node) change(t *testing.T, key, value string) {
 	l.Unlock()
 }
 
-// TestChangesAreAnsweredWhenTheLogHasThem: their slot may be this node's a moment later, and all hosts may lose their power
-// then. What goes on with a slot waits for the log as well.
-func TestChangesAreAnsweredWhenTheLogHasThem(t *testing.T) {
+// TestChangesAreAcknowledgedOnceLogged checks that a replica acknowledges changes only once they are logged. A
+// moment later, it may own their slot and all hosts may lose power. The release of a slot also waits for the log.
+func TestChangesAreAcknowledgedOnceLogged(t *testing.T) {
 	var woken atomic.Bool
 	r, store := newReceiver(t, func(env *Env) {
 		env.Stream.Log(func() {})
@@ -143,14 +144,14 @@ func TestChangesAreAnsweredWhenTheLogHasThem(t *testing.T) {
 	changes := frame(frameRecords, set(store, 1, "a", "x"))
 	used, next := s.Feed(changes, out)
 	if next != wire.Wait || len(out.Buf) > 0 {
-		t.Fatalf("changes are answered %q at once", out.Buf)
+		t.Fatalf("got the reply %q before the changes were logged", out.Buf)
 	}
 	release := frame(frameRelease, r.appendPositions(make([]byte, 8), slots))
 	other, otherOut := r.Open(0, wire.Peer{}), &wire.Out{NowMS: nowMS}
 	defer other.Close(wire.ByPeer)
 	begun, next := other.Feed(release, otherOut)
 	if next != wire.Wait || r.ownership.holds.has(route.Slot([]byte("a"))) {
-		t.Fatal("a slot is released to a node whose log has not all of it")
+		t.Fatal("the slot was released before the node's log had all its changes")
 	}
 	r.env.Stream.Cut()
 	r.env.Stream.Done()
@@ -166,12 +167,12 @@ func TestChangesAreAnsweredWhenTheLogHasThem(t *testing.T) {
 			w.s.Feed(w.left, w.out)
 		}
 		if string(w.out.Buf) != replyApplied {
-			t.Errorf("the answer is %q in the end", w.out.Buf)
+			t.Errorf("got the reply %q after the changes were logged", w.out.Buf)
 		}
 	}
 }
 
-// TestRepliesWaitForTheDiskToo at level quorum.
+// TestRepliesWaitForTheDiskToo checks that, at level quorum, replies also wait for the owner's own disk.
 func TestRepliesWaitForTheDiskToo(t *testing.T) {
 	r := newReplicator(Env{Confirmed: new(atomic.Uint64), Logged: new(atomic.Uint64), OnConfirmed: func() {}})
 	if r.sender.advanceCommitPoint(1); r.env.Confirmed.Load() != 0 {
@@ -179,6 +180,6 @@ func TestRepliesWaitForTheDiskToo(t *testing.T) {
 	}
 	r.env.Logged.Store(1)
 	if r.sender.advanceCommitPoint(0); r.env.Confirmed.Load() != 1 {
-		t.Error("a reply waits for what is on the disk")
+		t.Error("a reply still waits after its change is on disk")
 	}
 }

@@ -10,9 +10,9 @@ type purged struct {
 	key []byte
 }
 
-// newPurge returns a function that removes the items of the slots that the predicate selects, a few buckets per call.
-// It collects the keys first, because the walk holds the shard lock. It checks the predicate again under each key's
-// lock, because a newer sync may have stored the item meanwhile.
+// newPurge returns a function that removes the items of the selected slots, a few buckets per call. The predicate
+// selects the slots. The function collects the keys first, because the walk holds the shard lock. It checks the
+// predicate again under each key's lock, because a newer sync may have stored the item meanwhile.
 func (r *Replicator) newPurge(loop int, goes func(slot uint16) bool) func(*wire.Out) (done bool) {
 	var cursor slab.Cursor
 	var keys []purged

@@ -7,15 +7,15 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// Log delays a loop's replies until all in-sync replicas have the changes that they reveal, whether made by the same
-// request or by another. If the owner then dies, no client has seen a lost change. It implements worker.Log: the
-// barrier is a group number, which sender.run releases. If replies also wait for the disk, the barrier covers
-// this node's log and those of the replicas.
+// Log delays a loop's replies until all in-sync replicas have the changes that the replies reveal. That includes
+// changes made by other requests. So if the owner dies, no client has seen a change that is lost. Log implements
+// worker.Log: the barrier is a group number, which sender.run releases. If replies also wait for the disk, the barrier
+// covers this node's log and the replicas' logs.
 type Log struct {
 	r      *Replicator
 	source *effects.Source
 	loop   int
-	seen   record.Group // in this turn
+	seen   record.Group // the latest group observed in this turn
 }
 
 // Log returns a loop's Log. The stream must track slots.
@@ -70,7 +70,8 @@ type commitPoint struct {
 	at    time.Time
 }
 
-// advanceCommitPoint releases the replies whose changes all replicas have. group is the last one sent.
+// advanceCommitPoint releases the replies whose changes have reached all replicas. The parameter is the last group that
+// was sent.
 func (snd *sender) advanceCommitPoint(group record.Group) {
 	if snd.env.Confirmed == nil {
 		return

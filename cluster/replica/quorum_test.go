@@ -14,10 +14,11 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// TestReadsWaitForWhatTheyTell: what a client has read must not be lost with the owner, though another client changed it.
-func TestReadsWaitForWhatTheyTell(t *testing.T) {
+// TestReadsWaitForReplication checks that a read waits until the value that it returns is replicated, even if another
+// client wrote it. Otherwise the value could be lost with the owner.
+func TestReadsWaitForReplication(t *testing.T) {
 	r, store := newReceiver(t)
-	r.Close() // the test does what its goroutine does
+	r.Close() // the test takes the place of the sender's goroutine
 	r.stop = make(chan struct{})
 	r.env.Confirmed = new(atomic.Uint64)
 	r.env.Stream.TrackSlots()
@@ -39,10 +40,10 @@ func TestReadsWaitForWhatTheyTell(t *testing.T) {
 	}
 	waits := read("a")
 	if waits == 0 || read("b") != 0 {
-		t.Errorf("a waits for %d, b for %d", waits, read("b"))
+		t.Errorf("the read of key a waits for barrier %d, and the read of key b for %d", waits, read("b"))
 	}
 	if r.env.Confirmed.Store(waits); read("a") != 0 {
-		t.Error("a waits for what all have")
+		t.Error("the read of key a waits for a change that all replicas have")
 	}
 }
 
@@ -65,13 +66,13 @@ func TestRepliesDoNotWaitForCopies(t *testing.T) {
 	f.seal()
 	f.acked = 2
 	if r.sender.advanceCommitPoint(0); r.env.Confirmed.Load() != 2 {
-		t.Error("a reply waits for what was copied after its change")
+		t.Error("a reply waits for data that was copied after its change")
 	}
 }
 
-// TestNoReplyWaitsForWhoHasYetToCount: the disk of a node that gets a copy may be full. What was answered before it counts is
-// confirmed before the voters hear of the copy.
-func TestNoReplyWaitsForWhoHasYetToCount(t *testing.T) {
+// TestRepliesDoNotWaitForSyncingReplica checks that no reply waits for a node that is still receiving a copy, because its
+// disk may be full. That node must acknowledge all answered changes before the copy is reported to the voters.
+func TestRepliesDoNotWaitForSyncingReplica(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAway(t, 1<<20)
 		defer a.gone.client.Close()
@@ -89,20 +90,20 @@ func TestNoReplyWaitsForWhoHasYetToCount(t *testing.T) {
 			t.Helper()
 			a.sender.send(setOf(uint64(group), 7, 1))
 			if a.sender.advanceCommitPoint(group); waits != (a.env.Confirmed.Load() < uint64(group)) {
-				t.Errorf("in stage %d a reply waits: %v", c.stage, !waits)
+				t.Errorf("in stage %d, reply waits: %v", c.stage, !waits)
 			}
 		}
 		change(1, false)
 		a.sender.stepSync(c)
 		if synctest.Wait(); gotReport {
-			t.Error("a copy counts that lacks what was answered")
+			t.Error("a copy that lacks an acknowledged change was reported as complete")
 		}
 		change(2, true)
 		a.gone.acked = a.gone.sealed
 		a.sender.advanceCommitPoint(0)
 		a.sender.stepSync(c)
 		if synctest.Wait(); !gotReport {
-			t.Error("a copy never counts")
+			t.Error("the copy was never reported as complete")
 		}
 		c.stage = stageScan
 		a.gone.fail()
@@ -110,7 +111,8 @@ func TestNoReplyWaitsForWhoHasYetToCount(t *testing.T) {
 	})
 }
 
-// A replica that acknowledges nothing is given up. If the voters do not remove it, the waiting clients are cut off.
+// A replica that acknowledges nothing is marked as stale. If the voters do not remove it, the waiting clients are
+// disconnected.
 func TestStalledRepliesEnd(t *testing.T) {
 	cuts := 0
 	r := newReplicator(Env{Confirmed: new(atomic.Uint64), OnConfirmed: func() {}, Cut: func() { cuts++ }, Log: slog.New(slog.DiscardHandler)})
@@ -120,7 +122,7 @@ func TestStalledRepliesEnd(t *testing.T) {
 	f.add([]byte("a change"))
 	snd.advanceCommitPoint(1)
 	began := snd.commitPoints[0].at
-	f.ackedAt = began.Add(ackTimeout / 2) // of an earlier frame
+	f.ackedAt = began.Add(ackTimeout / 2) // the follower acknowledged an earlier frame
 	for _, step := range []struct {
 		after           time.Duration
 		stalled, failed bool

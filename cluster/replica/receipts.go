@@ -13,18 +13,18 @@ import (
 )
 
 // The owner cannot see the socket of a client that is connected to another node. While such a client has unsettled
-// deliveries, the owner asks that node at each review how much of its output the client's host has acknowledged.
+// deliveries, the owner asks that node at each review how many output bytes the client's host has acknowledged.
 //
-// A frameReceipts lists IDs of clients (u64). The reply has a number of bytes (u64) and a link.ClientState (u8) for each.
+// A frameReceipts lists client IDs (u64). For each client, the reply has a byte count (u64) and a link.ClientState (u8).
 
 const (
 	receiptBytes = 8 + 1
-	// receiptTimeout bounds one query. Its connection is closed after that, and after receiptIdle without a query.
+	// receiptTimeout limits one query. The connection is closed after a timeout, or after receiptIdle without a query.
 	receiptTimeout = 2 * time.Second
 	receiptIdle    = time.Minute
 )
 
-// A receiptPoller asks one node. deliveries.mu guards its last answer.
+// A receiptPoller queries one node for receipts. deliveries.mu guards its last answer.
 type receiptPoller struct {
 	wanted   chan []uint64 // capacity 1
 	askedAt  time.Time
@@ -41,7 +41,8 @@ func (x *deliveries) receipt(client uint64) (receipt link.Receipt, askedAt time.
 	return link.Receipt{State: link.ClientOpen}, askedAt
 }
 
-// askReceipts has the clients' nodes asked, unless a query is still waiting. deliveries.mu is held.
+// askReceipts requests receipts from the clients' nodes. It skips a node that still has a query pending. deliveries.mu
+// is held.
 func (r *Replicator) askReceipts(clients map[uint64]bool) {
 	x, byNode := &r.deliveries, map[route.NodeID][]uint64{}
 	for client := range maps.Keys(clients) {
@@ -64,7 +65,8 @@ func (r *Replicator) askReceipts(clients map[uint64]bool) {
 	}
 }
 
-// pollReceipts answers a poller's queries until one fails or none comes. The next review starts another poller.
+// pollReceipts sends a poller's queries until one fails or the poller becomes idle. The next review starts another
+// poller.
 func (r *Replicator) pollReceipts(node route.NodeID, p *receiptPoller) {
 	ctx, cancel := r.stopContext()
 	defer cancel()

@@ -19,41 +19,43 @@ import (
 )
 
 const (
-	// flushEvery is the longest that a change waits to be sent, or idleEvery after an idle period.
+	// flushEvery is the longest time that a change waits to be sent. After an idle period, the limit is idleEvery.
 	flushEvery = 2 * time.Millisecond
 	idleEvery  = 50 * time.Millisecond
-	aloneEvery = time.Minute // without replicas, where nudges suffice
+	aloneEvery = time.Minute // interval when there are no replicas; nudges suffice then
 
-	queueMax     = 64 << 20 // bytes of changes queued for run; beyond it followers need a full copy
+	queueMax     = 64 << 20 // limit on the bytes of changes queued for sender.run; beyond it, followers need a full copy
 	voterTimeout = 5 * time.Second
 
-	// silentMax is how long a new owner waits for a silent old owner; it is longer than that node's lease. A live old
-	// owner gets livingMax, because its last changes are lost after the timeout.
+	// silentMax is how long a new owner waits for a silent old owner. It is longer than the old owner's lease. If the
+	// old owner is alive, the new owner waits for livingMax instead, because a timeout loses the old owner's last
+	// changes.
 	silentMax = 2 * time.Second
 	livingMax = 15 * time.Second
 
-	// restartMax is how long a restarted process waits for the voters to learn that it lost its predecessor's memory.
-	// After that it serves what it has, except at level quorum.
+	// restartMax is how long a restarted process waits for the voters to record that it has lost its memory. After that
+	// it serves the data that it has, except at level quorum.
 	restartMax = 15 * time.Second
 
-	// sequencesAhead bounds the changes of one slot that a dead owner may have made without replicating them.
+	// sequencesAhead is an upper bound on the number of changes that a dead owner may have made to one slot without
+	// replicating them.
 	sequencesAhead = 1 << 20
 
-	flushTimeout        = time.Second // a log on a full disk closes no group
+	flushTimeout        = time.Second // needed because a log on a full disk never closes a group
 	handoverPriorityMax = 50 * time.Millisecond
 
 	slotMask = route.Slots - 1
 	slotBits = 14
 )
 
-// Env is what a Replicator needs of its node.
+// Env holds the node's services that a Replicator uses.
 type Env struct {
 	Store      *slab.Store
 	Stream     *effects.Stream
 	Loops      int
 	Router     *route.Router
 	Self       func() route.NodeID
-	Generation int64 // of this process, as in topology.Member
+	Generation int64 // generation of this process, as in topology.Member
 	HasLog     bool  // the stream has a log, which also stores replicated changes
 	Dial       func(ctx context.Context, id route.NodeID) (net.Conn, error)
 
@@ -63,7 +65,7 @@ type Env struct {
 
 	WakeLoop func(loop int) // resumes a loop's sessions that wait for the log
 
-	DatabasesChanged func() // Store.Databases has changed
+	DatabasesChanged func() // called when Store.Databases has changed
 
 	// Redeliver puts back elements that have the same database, key and source; after an error it is called again.
 	Redeliver func([]Delivery) error
@@ -72,17 +74,18 @@ type Env struct {
 	Receipt        func(tunnel uint64) link.Receipt
 	AllKeepMembers func() bool
 
-	// Logged is the last group that the log has on disk; nil if no reply waits for that. Full reports to a loop that the
-	// log has no room, as worker.Log does; nil if there is no log.
+	// Logged is the last group that the log has on disk. It is nil if no reply waits for the disk. Full tells a loop
+	// whether the log is out of room, as in worker.Log. It is nil if there is no log.
 	Logged *atomic.Uint64
 	Full   func(loop int) (barrier uint64, full bool)
 
-	// Leased reports whether this node holds its lease, so that its view of its slots is current. nil: no lease is
-	// needed.
+	// Leased reports whether this node holds its lease, which guarantees that its view of its slots is current. It is
+	// nil if no lease is needed.
 	Leased func() bool
 
-	// Confirmed is the barrier for replies that wait for all replicas, and OnConfirmed is called when it advances. Cut
-	// closes the connections whose replies wait, after other nodes took over the changed slots. nil: no reply waits.
+	// Confirmed is the barrier for replies that wait for all replicas. It is nil if no reply waits. OnConfirmed is
+	// called when the barrier advances. Cut closes the connections with waiting replies after other nodes have taken
+	// over the changed slots.
 	Confirmed   *atomic.Uint64
 	OnConfirmed func()
 	Cut         func()
@@ -99,7 +102,7 @@ type Env struct {
 	HintsMaxAge   time.Duration
 
 	ReportSynced func(context.Context, *topology.Copy) error // reports replicas that are in sync
-	ReportStale  func(context.Context, *topology.Copy) error // reports replicas that no longer are
+	ReportStale  func(context.Context, *topology.Copy) error // reports replicas that are no longer in sync
 	Log          *slog.Logger
 }
 
@@ -119,7 +122,7 @@ type Replicator struct {
 
 	last         sequences
 	stale        atomicSlotSet // see stale.go
-	rounds       atomic.Uint32 // begun by this node
+	rounds       atomic.Uint32 // number of rounds begun by this node
 	attached     atomic.Bool   // changes are being replicated
 	lost         atomic.Int64  // changes received from nodes that no longer owned their slots
 	applying     atomic.Bool   // see beginWhole
@@ -127,10 +130,10 @@ type Replicator struct {
 	lacksCopies  atomic.Bool
 	failedOver   atomic.Int64 // see LastFailover
 	deposed      atomic.Int64
-	suspectSlots chan slotSet // for anti-entropy to compare soon
+	suspectSlots chan slotSet // slots that anti-entropy should compare soon
 }
 
-// New returns a Replicator that does nothing before Follow.
+// New returns a Replicator. It is idle until Follow is called.
 func New(env Env) *Replicator {
 	r := newReplicator(env)
 	env.Stream.Own(func(slot uint16) bool { return env.Router.Load() == nil || r.ownership.executes(slot) })
@@ -191,13 +194,13 @@ func (r *Replicator) Ready(slot uint16) bool {
 	return r.ownership.isOpen(slot) && (!r.OneOwner() || r.servesWhole()) && (r.env.Leased == nil || r.env.Leased())
 }
 
-// Owns reports whether this node executes a slot's requests for a node whose table has the given epoch.
+// Owns reports whether this node executes requests for a slot. epoch is the epoch of the sending node's table.
 func (r *Replicator) Owns(epoch uint32, slot uint16) bool {
 	t := r.env.Router.Load()
 	return t != nil && t.Owner(slot) == r.env.Self() && epoch <= uint32(t.Epoch) && r.Ready(slot)
 }
 
-// knowsEpoch reports whether this node uses the table of an epoch or a later one.
+// knowsEpoch reports whether this node's table has at least the given epoch.
 func (r *Replicator) knowsEpoch(epoch uint64) bool {
 	t := r.env.Router.Load()
 	return epoch == 0 || t != nil && t.Epoch >= epoch
@@ -209,9 +212,10 @@ func (r *Replicator) ServesAll(epoch uint32) bool {
 	return t != nil && uint32(t.Epoch) == epoch && r.ownership.closedCount.Load() == 0
 }
 
-// Follow receives a new state before its table takes effect. The caller calls published once the table is in effect.
+// Follow receives a new state before its table takes effect. The caller must call the returned function once the table
+// is in effect.
 func (r *Replicator) Follow(s *topology.State) (published func()) {
-	if s.Table == nil { // it may join another cluster, whose epochs are lower
+	if s.Table == nil { // the node may join another cluster, whose epochs may be lower
 		r.resetRounds()
 		r.deliveries.forget()
 	}

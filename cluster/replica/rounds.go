@@ -11,21 +11,22 @@ import (
 )
 
 // A frame may arrive late: over an abandoned connection, or from an owner that has been replaced. Stamps protect
-// existing items from old changes, but not deleted ones. A node therefore applies a change only if it comes from the
-// slot's owner and follows the last applied sequence. Each sync begins a round, which names the sequences and epochs
-// that are over; frames of earlier rounds are discarded.
+// existing items from old changes, but not deleted items. A node therefore applies a change only if it comes from the
+// slot's owner and follows the last applied sequence. Each sync begins a round, which states the sequences and epochs
+// that are obsolete. Frames of earlier rounds are discarded.
 
-// receiverState records what this node has received from owners, apart from Replicator.last.
+// receiverState, together with Replicator.last, records what this node has received from owners.
 type receiverState struct {
-	// applyMu is held while changes are applied: the same ones may arrive over two connections, on two loops.
+	// applyMu is held while changes are applied, because the same changes may arrive over two connections, on two
+	// loops.
 	applyMu    sync.Mutex
 	round      [route.Slots]atomic.Uint64 // the newest round, whose frameItems and frameMissed are applied
-	items      [route.Slots]uint64        // the number of the round's last frameItems with items of the slot
-	copiedUpTo [route.Slots]uint64        // sequences up to here are in the running copy, or deleted
+	items      [route.Slots]uint64        // number of the round's last frameItems that had items of the slot
+	copiedUpTo [route.Slots]uint64        // changes up to this sequence are covered by the running copy, or concern items that were deleted
 	minEpoch   [route.Slots]uint64        // first epoch of the owner that began the round; older changes are rejected
 	backlog    backlog
 
-	acceptsFrame bool // with one owner: the frame at hand is applied
+	acceptsFrame bool // in single-owner mode: whether the current frame is applied
 }
 
 // A round is one attempt of an owner to bring a node up to date. Its number fences off earlier attempts.
@@ -33,13 +34,13 @@ type round struct {
 	number uint64
 	slots  slotSet
 	since  [route.Slots]uint64 // the epoch since which the owner has had each slot
-	from   [route.Slots]uint64 // the owner's sequence of each slot
+	from   [route.Slots]uint64 // the owner's sequence for each slot
 }
 
 // errStaleRound means that another owner, or a later attempt, is syncing this node.
 var errStaleRound = errors.New("a copy that was given up")
 
-// newRound returns a round number that is higher than this node's earlier ones and than those of earlier owners.
+// newRound returns a round number that exceeds all earlier round numbers of this node and of previous owners.
 func (r *Replicator) newRound(epoch uint64) uint64 {
 	return epoch<<32 | uint64(uint32(r.rounds.Add(1)))
 }
@@ -101,8 +102,9 @@ func (r *Replicator) resetRounds() {
 	r.ownership.resetReleases()
 }
 
-// beginCopy is beginRound for a full copy: it invalidates this node's data of the round's slots. It skips slots that
-// the node executes, since the requester has an older table, and those of which it is an in-sync replica.
+// beginCopy is like beginRound, but for a full copy: it invalidates this node's data for the round's slots. It skips
+// slots that this node executes, because the requester then has an older table. It also skips slots for which this node
+// is an in-sync replica.
 func (r *Replicator) beginCopy(n *round) bool {
 	table, self := r.env.Router.Load(), r.env.Self()
 	for slot := range uint16(route.Slots) {
@@ -116,7 +118,7 @@ func (r *Replicator) beginCopy(n *round) bool {
 	for slot := range n.slots.all {
 		r.copiedUpTo[slot] = n.from[slot]
 		r.last[slot].Store(0)
-		r.env.Store.RestoreFlush(uint64(slot)) // the old data has the sequences of another owner, or of a standalone node
+		r.env.Store.RestoreFlush(uint64(slot)) // the old data uses the sequences of another owner, or of a standalone node
 	}
 	return true
 }
@@ -133,11 +135,11 @@ func (r *Replicator) advanceByRecords(b []byte) {
 	}
 }
 
-// shouldApply decides whether a record of a frame is applied. number is that of a frameItems. lost means that its
-// sender no longer owns the slot.
+// shouldApply decides whether a record of a frame is applied. For a frameItems, the number parameter is the frame's
+// number. The lost result is true if the sender no longer owns the slot.
 func (r *Replicator) shouldApply(kind byte, epoch, round, number uint64, what record.Kind, stamp uint64) (plays, lost bool) {
 	slot, seq := uint16(stamp&slotMask), stamp>>slotBits
-	if what == record.KindPart { // its container has the same sequence, and came before it
+	if what == record.KindPart { // a part follows its container, which has the same sequence
 		seq++
 	}
 	switch {
@@ -208,7 +210,7 @@ func (r *Replicator) filterRecords(kind byte, epoch uint64, b []byte) (f applica
 	return f, nil
 }
 
-// appendFlush appends a flush of those slots whose owner made it.
+// appendFlush appends a flush record that covers only the slots owned by the node that issued the flush.
 func (r *Replicator) appendFlush(dst, b []byte, epoch uint64) []byte {
 	all, _ := record.ParseChecked(b)
 	var marks []byte
@@ -221,7 +223,7 @@ func (r *Replicator) appendFlush(dst, b []byte, epoch uint64) []byte {
 }
 
 const (
-	backlogBytes = 4 << 20 // of changes that a dead owner's other replicas may lack
+	backlogBytes = 4 << 20 // limit on the changes kept in case their owner fails and its other replicas lack them
 	backlogPiece = 64 << 10
 )
 
@@ -234,8 +236,8 @@ type backlog struct {
 	gone   [route.Slots]uint64 // sequence of the last change that was dropped or never stored
 }
 
-// add stores complete records, none of which is a flush. A batch larger than the backlog could take longer than a
-// failover may, so a replica that lacks it gets a full copy.
+// add stores complete records, none of which may be a flush. A batch that is larger than the backlog is not stored,
+// because sending it could delay a failover too long. A replica that lacks such a batch gets a full copy.
 func (c *backlog) add(b []byte) {
 	long := len(b) > backlogBytes
 	for at := 0; at < len(b); {
@@ -267,7 +269,7 @@ func (c *backlog) add(b []byte) {
 	c.bytes += len(b)
 }
 
-// skip advances a slot to seq without adding records. If all is set, the skipped range had no changes.
+// skip advances a slot to seq without adding records. The last parameter is true if the skipped range had no changes.
 func (c *backlog) skip(slot uint16, seq uint64, all bool) {
 	if c.upTo[slot] = seq; !all {
 		c.gone[slot] = seq
@@ -288,8 +290,8 @@ func (c *backlog) dropOldest() []byte {
 	return piece[:0]
 }
 
-// appendSince appends the changes of the given slots that follow the sequences in from. It omits a slot if some of
-// those changes have been dropped, because the receiver would assume that the rest is complete.
+// appendSince appends the changes of the given slots that follow the given sequences. It omits a slot if some of those
+// changes have been dropped, because the receiver would mistake the remaining changes for the complete set.
 func (c *backlog) appendSince(dst []byte, slots *slotSet, from *[route.Slots]uint64) []byte {
 	for _, b := range c.pieces {
 		for len(b) > 0 {

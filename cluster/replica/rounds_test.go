@@ -11,8 +11,8 @@ func setOf(seq uint64, slot uint16, size int) []byte {
 	return record.Append(nil, &record.Record{Kind: record.KindSet, Stamp: seq<<slotBits | uint64(slot), Key: []byte("a"), Value: make([]byte, size)})
 }
 
-// TestNothingFromBehindAGap: of what another replica lacks either all is at hand, or it gets none.
-func TestNothingFromBehindAGap(t *testing.T) {
+// TestBacklogReturnsNothingAfterGap checks that the backlog returns either all the changes that a replica lacks, or none.
+func TestBacklogReturnsNothingAfterGap(t *testing.T) {
 	var c backlog
 	var slots slotSet
 	var from [route.Slots]uint64
@@ -21,15 +21,16 @@ func TestNothingFromBehindAGap(t *testing.T) {
 		c.add(setOf(seq+1, 7, backlogPiece))
 	}
 	if got := c.appendSince(nil, &slots, &from); len(got) != 0 {
-		t.Errorf("%d bytes of the last changes, though the first is gone", len(got))
+		t.Errorf("got %d bytes of later changes, although the first change was dropped", len(got))
 	}
 	from[7] = 199
 	if got := c.appendSince(nil, &slots, &from); len(got) < backlogPiece {
-		t.Error("the last change is not there")
+		t.Error("the last change is missing")
 	}
 }
 
-// TestLongChangesAreNotKept for other replicas: a slot would stay closed while one of 1 GB is sent to them.
+// TestLongChangesAreNotKept checks that the backlog does not keep very large changes. A slot would stay closed while a
+// 1 GB change was sent to the other replicas.
 func TestLongChangesAreNotKept(t *testing.T) {
 	var c backlog
 	var slots slotSet
@@ -38,17 +39,18 @@ func TestLongChangesAreNotKept(t *testing.T) {
 	for seq, size := range []int{1, backlogBytes, 1} {
 		c.add(setOf(uint64(seq+1), 7, size))
 		if got := c.appendSince(nil, &slots, &from); seq > 0 && (len(got) != 0 || c.gone[7] != 2) {
-			t.Errorf("%d bytes are sent, and all to %d is gone", len(got), c.gone[7])
+			t.Errorf("%d bytes would be sent, and changes up to sequence %d were dropped", len(got), c.gone[7])
 		}
 	}
 	from[7] = 2
 	if got := c.appendSince(nil, &slots, &from); len(got) == 0 {
-		t.Error("what came after it is not there")
+		t.Error("the changes after the long change are missing")
 	}
 }
 
-// TestRecentTakesNoMoreMemory than it counts: long changes leave none behind for short ones.
-func TestRecentTakesNoMoreMemory(t *testing.T) {
+// TestBacklogMemoryMatchesItsCount checks that the backlog uses no more memory than it counts. Large buffers must not be
+// kept for small changes.
+func TestBacklogMemoryMatchesItsCount(t *testing.T) {
 	var c backlog
 	for i := range uint64(1000) {
 		size := backlogPiece
@@ -62,6 +64,6 @@ func TestRecentTakesNoMoreMemory(t *testing.T) {
 		memory += cap(piece)
 	}
 	if memory > 2*backlogBytes {
-		t.Errorf("%d bytes take %d", c.bytes, memory)
+		t.Errorf("the backlog counts %d bytes, but uses %d", c.bytes, memory)
 	}
 }

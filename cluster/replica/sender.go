@@ -18,12 +18,12 @@ type sender struct {
 	env       *Env
 	ownership *ownership
 
-	state          *topology.State // the adopted state, from which routes is built
-	epoch          uint64          // of its table, or of the table being adopted
+	state          *topology.State // the adopted state, from which sender.routes is built
+	epoch          uint64          // epoch of that state's table, or of the table being adopted
 	routes         [route.Slots]*recipients
-	owned          slotSet              // in the states from which routes is built
+	owned          slotSet              // slots owned in the states from which sender.routes is built
 	early          []byte               // changes of slots owned in a state that is not adopted yet
-	leaving        *[route.Slots]uint64 // during adopt: the last epoch in which this node owned a slot; 0: it still does
+	leaving        *[route.Slots]uint64 // set during adopt: for each slot, the last epoch in which this node owned it, or 0 if this node still owns it
 	followers      map[route.NodeID]*follower
 	syncs          map[route.NodeID]*syncJob
 	hints          []*hintSet
@@ -41,7 +41,7 @@ type sender struct {
 	cutAt time.Time // see endStalls
 
 	stalled    atomic.Int64  // see Replicator.Stalled
-	adopted    atomic.Uint64 // epoch of state
+	adopted    atomic.Uint64 // epoch of sender.state
 	hintStatus atomic.Pointer[[]Hint]
 	lagStatus  atomic.Pointer[[]Lag]
 	copied     atomic.Int64 // bytes of completed full syncs
@@ -87,7 +87,7 @@ func (snd *sender) run() {
 			wait = flushEvery
 		case !attached && snd.ownership.closedCount.Load() == 0:
 			wait = aloneEvery
-			if snd.r.OneOwner() { // deliveries settle with time
+			if snd.r.OneOwner() { // some deliveries settle by timeout
 				wait = reviewGapMax
 			}
 		}
@@ -174,11 +174,11 @@ func (snd *sender) send(records []byte) {
 		if a.order != b.order {
 			return cmp.Compare(a.order, b.order)
 		}
-		return a.from - b.from // parts of a container
+		return a.from - b.from // keep the parts of a container in their original order
 	})
 	for _, c := range snd.changes {
 		slot, epoch := c.order>>(64-slotBits), snd.epoch
-		if snd.leaving != nil && snd.leaving[slot] != 0 { // the old epoch lets a next owner that did not wait reject the change
+		if snd.leaving != nil && snd.leaving[slot] != 0 { // send the old epoch, so that the next owner can reject the change if it did not wait for the release
 			epoch = snd.leaving[slot]
 		}
 		g := snd.routes[slot]
@@ -199,15 +199,15 @@ func (snd *sender) send(records []byte) {
 	}
 }
 
-// isLocalChange reports whether a change is one that each replica makes by itself, such as an eviction, in a slot that
-// another node may execute. Such a change must not be sent. The other node assigns the same sequence to its own change,
-// and a replica would then discard that change as a duplicate.
+// isLocalChange reports whether a change is local to this replica, such as an eviction, and is in a slot that another
+// node may execute. Such a change must not be sent. The other node assigns the same sequence to its own change, and a
+// replica would then discard that change as a duplicate.
 func (snd *sender) isLocalChange(kind record.Kind, slot uint16) bool {
 	return (kind == record.KindEvict || kind == record.KindExpire || kind == record.KindFlush) && !snd.ownership.executes(slot)
 }
 
-// isEarly reports whether this node owns a slot, or briefly did, while run has no route for it yet. Loops execute
-// requests as soon as the table takes effect.
+// isEarly reports whether this node owns a slot, or briefly owned it, but sender.run has no route for it yet. This can
+// happen because loops execute requests as soon as the table takes effect.
 func (snd *sender) isEarly(slot uint16) bool {
 	return snd.ownership.mine.has(slot) && !snd.owned.has(slot)
 }
@@ -219,7 +219,7 @@ func (snd *sender) sendEarly() {
 	snd.send(records)
 }
 
-// sendFlush sends each follower a flush of those slots that it replicates from this node.
+// sendFlush sends each follower a flush record for the slots that the follower replicates from this node.
 func (snd *sender) sendFlush(b []byte) {
 	all, _ := record.ParseChecked(b)
 	marks, early := map[interface{ add([]byte) }][]byte{}, false
@@ -245,13 +245,13 @@ func (snd *sender) sendFlush(b []byte) {
 // flushAll sends all changes made so far.
 func (snd *sender) flushAll() {
 	if !snd.env.Stream.Settle(flushTimeout) {
-		snd.env.Log.Warn("timed out waiting for the log to close its group; the latest changes will be sent when it does")
+		snd.env.Log.Warn("timed out waiting for the log to finish its current batch of changes; they will be replicated when it does")
 	}
 	snd.drain()
 }
 
-// abortUnconfirmed closes the connections that wait for changes that the new owner has rejected, so that no client sees
-// those changes acknowledged.
+// abortUnconfirmed closes the connections that wait for changes rejected by the new owner, so that no client sees those
+// changes acknowledged.
 func (snd *sender) abortUnconfirmed() {
 	snd.env.Log.Warn("the latest changes are lost, because other nodes now own their slots")
 	if snd.env.Cut != nil {

@@ -36,9 +36,9 @@ func (snd *sender) initOwnedSequences(old, s *topology.State) {
 	}
 }
 
-// FlushTo returns the sequence up to which flush_all empties a slot whose sequence in the store is seq. For another
-// node's slot that is the last replicated sequence: evictions put the store ahead of it, and later changes would be
-// taken for flushed ones.
+// FlushTo returns the sequence up to which flush_all empties a slot. seq is the slot's sequence in the store. For
+// another node's slot, the result is the last replicated sequence instead. Local evictions can advance the store's
+// sequence beyond the replicated one, so with seq, later changes would be mistaken for flushed ones.
 func (r *Replicator) FlushTo(slot uint16, seq uint64) uint64 {
 	if r.env.Router.Load() == nil || r.ownership.mine.has(slot) {
 		return seq
@@ -46,7 +46,7 @@ func (r *Replicator) FlushTo(slot uint16, seq uint64) uint64 {
 	return min(seq, r.last[slot].Load())
 }
 
-// appendPositions appends a set of slots and this node's sequence of each.
+// appendPositions appends a set of slots and this node's sequence for each.
 func (r *Replicator) appendPositions(b []byte, slots *slotSet) []byte {
 	b = appendSet(b, slots)
 	for slot := range slots.all {
@@ -74,7 +74,8 @@ func parsePositions(b []byte) (slots slotSet, list []uint64) {
 	return slots, list
 }
 
-// positionsFrame ends a sync with the slots' sequences, since the last changes may have left no item to copy.
+// positionsFrame returns the frame that ends a sync. It carries the slots' sequences, because the last changes may have
+// left no item to copy.
 func (r *Replicator) positionsFrame(slots *slotSet) []byte {
 	return r.appendPositions(newFrame(framePositions), slots)
 }
@@ -91,14 +92,14 @@ func (r *Replicator) applyPositions(epoch uint64, b []byte) {
 			r.backlog.skip(slot, list[slot], table != nil && table.Has(slot, self))
 		}
 	}
-	r.env.Store.RestoreSequences(list, 0) // this node may own them next
+	r.env.Store.RestoreSequences(list, 0) // this node may become the slots' next owner
 }
 
 // notYet answers a frameQuery whose epoch this node does not know yet.
 const notYet = "not yet"
 
-// answerQuery answers a frameQuery with this node's sequence of each slot, followed by the changes of the round's
-// slots that the sender lacks. applyMu is held.
+// answerQuery answers a frameQuery. The reply has this node's sequence for each slot, followed by any changes to the
+// round's slots that the sender lacks. applyMu is held.
 func (r *Replicator) answerQuery(b, ask []byte) []byte {
 	var n *round
 	if len(ask) > 8 {

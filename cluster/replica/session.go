@@ -22,11 +22,11 @@ const (
 const (
 	frameKept = 2 * frameBytes
 
-	tableWaitMS  = 3000 // timeout for learning a frame's table; the sender would cut the connection soon after
+	tableWaitMS  = 3000 // timeout for learning a frame's table; the sender would close the connection soon after
 	purgeBuckets = 64
-	playersAge   = 1000 // ms after which a loop's Players is replaced, because it caches the time
+	playersAge   = 1000 // a loop's Players is replaced after this many ms, because it caches the time
 
-	unloggedMax = 16 << 20 // applied bytes that a slow disk has not written yet
+	unloggedMax = 16 << 20 // limit on the applied bytes that a slow disk has not written yet
 )
 
 // loop holds the state shared by the sessions of one event loop.
@@ -41,18 +41,19 @@ type session struct {
 	r     *Replicator
 	loop  int
 	frame []byte                      // the bytes received so far
-	work  func(*wire.Out) (done bool) // an operation that takes many turns; nil: none
+	work  func(*wire.Out) (done bool) // an operation that takes many turns, or nil
 
-	waits       bool // for the frame's table, or for the log
+	waits       bool // the session waits for the frame's table, or for the log
 	waitUntilMS int64
 	logged      int64  // bytes of replicated changes that must be logged before the frame is answered
-	answer      string // to an applied frame; "": none was applied
+	answer      string // the reply to an applied frame; empty if no frame was applied
 }
 
 // Open creates the session for another node's stream.
 func (r *Replicator) Open(loop int, _ wire.Peer) wire.Session { return &session{r: r, loop: loop} }
 
-// Feed implements wire.Session. in never extends past a frame's end. The last byte is consumed when the frame is done.
+// Feed implements wire.Session. The input never extends past the end of a frame. A frame's last byte is consumed only
+// when the frame has been processed.
 func (s *session) Feed(in []byte, out *wire.Out) (n int, next wire.Next) {
 	switch {
 	case s.work != nil:
@@ -88,23 +89,23 @@ func (s *session) isComplete() bool {
 	return len(s.frame) >= frameHead && len(s.frame) == int(binary.LittleEndian.Uint32(s.frame))+4
 }
 
-// canApply reports whether this node uses the frame's table and its log has room. A frameQuery also waits until run
-// has adopted that table and flushed this node's own changes.
+// canApply reports whether this node uses the frame's table and its log has room. A frameQuery also waits until
+// sender.run has adopted that table and flushed this node's own changes.
 func (s *session) canApply() bool {
 	epoch := frameEpoch(s.frame)
 	given, logged := s.r.env.Stream.Kept()
 	return given-logged < unloggedMax && s.r.knowsEpoch(epoch) && (s.frame[4] != frameQuery || s.r.sender.adopted.Load() >= epoch)
 }
 
-// needsDurability reports whether the changes applied before this frame must be logged first. The end of a sync
-// always needs that, because the replica then counts and its source may go. Releases and queries need it where
-// replies wait for the disk.
+// needsDurability reports whether the changes applied before this frame must be logged first. The end of a sync always
+// requires that, because the replica then counts as in sync and its source may leave. Releases and queries require it
+// if replies wait for the disk.
 func (s *session) needsDurability() bool {
 	kind := s.frame[4]
 	return kind == framePositions || s.r.env.Logged != nil && (kind == frameRelease || kind == frameQuery)
 }
 
-// isLogged reports whether the log has what the frame waits for.
+// isLogged reports whether the changes that the frame waits for have been logged.
 func (s *session) isLogged() bool {
 	if s.logged == 0 {
 		return true
@@ -130,7 +131,7 @@ func (s *session) Resume(out *wire.Out) wire.Next {
 	return wire.More
 }
 
-// dispatch executes a frame, or starts to. in ends with its last byte.
+// dispatch executes a frame, or starts executing it. The input ends with the frame's last byte.
 func (s *session) dispatch(in []byte, out *wire.Out) (n int, next wire.Next) {
 	switch b := s.frame[frameHead:]; {
 	case s.answer != "" && s.isLogged():
@@ -170,7 +171,7 @@ func (s *session) dispatch(in []byte, out *wire.Out) (n int, next wire.Next) {
 	return len(in) - 1, wire.Yield
 }
 
-// reset handles a frameReset: it starts deleting this node's data of the round's slots.
+// reset handles a frameReset: it starts deleting this node's data for the round's slots.
 func (s *session) reset(b, in []byte, out *wire.Out) (n int, next wire.Next) {
 	if !s.r.applyMu.TryLock() {
 		return len(in) - 1, wire.Yield
@@ -185,7 +186,7 @@ func (s *session) reset(b, in []byte, out *wire.Out) (n int, next wire.Next) {
 	purge := s.r.newPurge(s.loop, func(slot uint16) bool { return round.slots.has(slot) && s.r.round[slot].Load() == round.number })
 	s.work = func(out *wire.Out) (done bool) {
 		if done = purge(out); done {
-			s.r.logFlush(&round.slots, new([route.Slots]uint64)) // the copy has another store's sequences
+			s.r.logFlush(&round.slots, new([route.Slots]uint64)) // the copy uses another store's sequences
 		}
 		return done
 	}
@@ -227,8 +228,8 @@ func (s *session) stepWork(in []byte, out *wire.Out) (int, wire.Next) {
 	return len(in), wire.More
 }
 
-// apply executes a frame and acknowledges it; where replies wait for the disk, only once it is logged. applyMu is
-// held.
+// apply executes a frame and acknowledges it. If replies wait for the disk, the acknowledgement waits until the frame
+// is logged. applyMu is held.
 func (s *session) apply(in []byte, out *wire.Out) (n int, next wire.Next) {
 	kind, b := s.frame[4], s.frame[frameHead:]
 	answer := replyApplied

@@ -16,7 +16,7 @@ import (
 
 const nowMS = 1_800_000_000_000
 
-// newReceiver is a node that owns nothing, and its store.
+// newReceiver returns a node that owns nothing, and its store.
 func newReceiver(t testing.TB, configure ...func(*Env)) (*Replicator, *slab.Store) {
 	t.Helper()
 	store, err := slab.New(slab.Config{LimitBytes: slab.MinLimit, Loops: 1, StartMS: nowMS, Evict: true})
@@ -54,7 +54,7 @@ func frameOf(kind byte, epoch uint64, b []byte) []byte {
 	return b
 }
 
-// play gives a frame to a session in pieces, and returns what it says.
+// play feeds a frame to a session in pieces, and returns the reply.
 func play(r *Replicator, b []byte, piece int) string {
 	s, out := r.Open(0, wire.Peer{}), &wire.Out{NowMS: nowMS}
 	defer s.Close(wire.ByPeer)
@@ -67,7 +67,7 @@ func play(r *Replicator, b []byte, piece int) string {
 		switch next {
 		case wire.Close:
 			return "closed"
-		case wire.Wait: // for a table that no node has
+		case wire.Wait: // the session waits for a table that will never arrive
 			out.NowMS += tableWaitMS
 		}
 	}
@@ -94,11 +94,11 @@ func TestFramesArePlayed(t *testing.T) {
 	var slots slotSet
 	slots.add(route.Slot([]byte("a")))
 	if got := play(r, frame(frameReset, r.appendRound(nil, 1, &slots)), 100); got != replyApplied || has("a") != "" || has("b") != "other" {
-		t.Errorf("a reset says %q and leaves %q and %q", got, has("a"), has("b"))
+		t.Errorf("the reset replied %q and left the values %q and %q", got, has("a"), has("b"))
 	}
 	b[len(b)-1]++
 	if got := play(r, frame(frameRecords, b), 100); got == replyApplied {
-		t.Error("a damaged record was played")
+		t.Error("a damaged record was applied")
 	}
 }
 
@@ -116,13 +116,14 @@ func FuzzFrames(f *testing.F) {
 	f.Fuzz(func(_ *testing.T, b []byte, piece int) { play(r, b, max(piece&1023, 1)) })
 }
 
-// ownedBy is a table in which a node owns one slot.
+// ownedBy returns a table in which a node owns one slot.
 func ownedBy(slot uint16, epoch uint64, id route.NodeID) *route.Table {
 	return new(route.Table).With(epoch, []uint16{slot}, func(uint16) []route.NodeID { return []route.NodeID{id} })
 }
 
-// TestFramesWaitForTheirTable: a node that still takes a slot for its own neither passes over what the next owner has
-// changed there, nor empties it. When it does not hear of the table it says so, and its copy does not count.
+// TestFramesWaitForTheirTable covers a node that still believes that it owns a slot. It must neither discard the next
+// owner's changes nor empty the slot. If the new table never arrives, the node reports that, and its copy does not
+// count as in sync.
 func TestFramesWaitForTheirTable(t *testing.T) {
 	slot := route.Slot([]byte("a"))
 	var slots slotSet
@@ -142,7 +143,7 @@ func TestFramesWaitForTheirTable(t *testing.T) {
 			s := r.Open(0, wire.Peer{}).(*session)
 			used, next := s.Feed(in, out)
 			if in = in[used:]; next != wire.Wait || s.Resume(out) != wire.Wait || len(in) == 0 {
-				t.Fatal("it does not wait")
+				t.Fatal("the frame does not wait for its table")
 			}
 			answer := replyLagging
 			if learns {
@@ -153,27 +154,28 @@ func TestFramesWaitForTheirTable(t *testing.T) {
 				out.NowMS += tableWaitMS
 			}
 			if next := s.Resume(out); next != wire.More {
-				t.Fatal("it waits for ever")
+				t.Fatal("the frame is still waiting")
 			}
 			for len(in) > 0 {
 				used, _ := s.Feed(in, out)
 				in = in[used:]
 			}
 			if v, _ := value(store, "a"); string(out.Buf) != answer || v != want {
-				t.Errorf("%c: it answers %q, and a is %q", kind, out.Buf, v)
+				t.Errorf("frame %c: the reply is %q, and key a is %q", kind, out.Buf, v)
 			}
 			s.Close(wire.ByPeer)
 		}
 	}
 }
 
-// TestDeposedOwnerHearsOfIt: who was away when others took a slot over must not tell a client that its change is done.
-func TestDeposedOwnerHearsOfIt(t *testing.T) {
+// TestDeposedOwnerChangesAreRejected checks that a deposed owner's changes are rejected, so that it does not acknowledge them to
+// a client.
+func TestDeposedOwnerChangesAreRejected(t *testing.T) {
 	r, store := newReceiver(t)
 	r.env.Router.Store(ownedBy(route.Slot([]byte("a")), 2, 1))
 	b := append(set(store, 9, "a", "late"), set(store, 1, "b", "other")...)
 	if got := play(r, frameOf(frameRecords, 1, b), 1<<20); got != replyRejected || r.Lost() != 1 {
-		t.Errorf("it answers %q, and %d changes are lost", got, r.Lost())
+		t.Errorf("the reply is %q, and %d changes count as lost", got, r.Lost())
 	}
 	if a, _ := value(store, "a"); a != "" {
 		t.Errorf("a is %q", a)
@@ -183,8 +185,9 @@ func TestDeposedOwnerHearsOfIt(t *testing.T) {
 	}
 }
 
-// TestKeepingWaitsForNobody: hints of other nodes' slots have nothing to do with what another loop plays.
-func TestKeepingWaitsForNobody(t *testing.T) {
+// TestStoringHintsDoesNotWaitForApply checks that storing another owner's hints does not wait for a loop that is applying
+// changes.
+func TestStoringHintsDoesNotWaitForApply(t *testing.T) {
 	r, _ := newReceiver(t)
 	r.applyMu.Lock()
 	defer r.applyMu.Unlock()
@@ -192,6 +195,6 @@ func TestKeepingWaitsForNobody(t *testing.T) {
 	s := r.Open(0, wire.Peer{})
 	defer s.Close(wire.ByPeer)
 	if used, _ := s.Feed(in, out); used < len(in) || string(out.Buf) != replyApplied {
-		t.Errorf("it waits, and says %q", out.Buf)
+		t.Errorf("the session waited, or replied %q", out.Buf)
 	}
 }

@@ -9,16 +9,16 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// A slot becomes stale on this node when other nodes continue without it. A full sync or hinted handoff makes it
-// current again. If the node regains the slot without either, because no other replica is left, the slot starts empty,
-// unless the voters have chosen this node for its older copy (topology.State.PreferSurvivor).
+// A slot becomes stale on this node when other nodes continue to serve it without this node. A full sync or hinted
+// handoff makes the slot current again. If no other replica is left, the node may regain the slot without either. The
+// slot then starts empty, unless the voters have chosen this node for its older copy (topology.State.PreferSurvivor).
 // Stale slots that the node will not get again are purged to free their memory.
 
 // purgeRetry is the delay before a failed purge of stale slots is retried.
 const purgeRetry = time.Second
 
-// markStale records the slots that a new table makes stale, and empties stale slots that this node gets back without
-// a sync. mu is held.
+// markStale records the slots that a new table makes stale. It also empties any stale slots that this node regains
+// without a sync. mu is held.
 func (r *Replicator) markStale(old, s *topology.State) {
 	self, regained := r.env.Self(), []uint16(nil)
 	first, m := old == nil || old.Table == nil, s.Member(self)
@@ -78,9 +78,9 @@ func (r *Replicator) emptyStale() {
 	r.emptySlots(slots)
 }
 
-// schedulePurge starts removing the data of stale slots that this node will not get again. It uses an adopted state,
-// whose earlier changes are already being sent. Slots made stale by a newer state must wait, or their replicas would
-// receive the deletions.
+// schedulePurge starts removing the data of stale slots that this node will not get again. s must be an adopted state,
+// so that the changes made before it are already being sent. Slots that became stale in a newer state are not purged
+// yet, because their replicas would receive the deletions.
 func (r *Replicator) schedulePurge(s *topology.State) {
 	m := s.Member(r.env.Self())
 	if m == nil || m.Down || m.Generation != r.env.Generation {

@@ -8,13 +8,14 @@ import (
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
-// At level quorum no reply waits for ever. A replica that is alive but acknowledges nothing is reported as stale, and
-// the writes go on without it. If that does not help either, the waiting connections are closed.
+// At level quorum, no reply waits forever. A replica that is alive but acknowledges nothing is reported as stale, and
+// writes continue without it. If that does not help, the waiting connections are closed.
 
 const (
-	// stallAfter is how long replies wait before the status says so.
+	// stallAfter is how long replies must wait before the status reports a stall.
 	stallAfter = 2 * time.Second
-	// ackTimeout is how long a replica may acknowledge nothing, plus a second for each ackBytesPerSecond in flight.
+	// ackTimeout is how long a replica may go without acknowledging anything. It is extended by one second for every
+	// ackBytesPerSecond bytes in flight.
 	ackTimeout        = 10 * time.Second
 	ackBytesPerSecond = 10 << 20
 	// cutAfter is the additional time that the voters get to remove a silent replica before the waiting client
@@ -25,8 +26,8 @@ const (
 // Stalled returns how long replies have been waiting for the replicas, or 0 if that is less than stallAfter.
 func (r *Replicator) Stalled() time.Duration { return time.Duration(r.sender.stalled.Load()) }
 
-// endStalls handles a group that has been unconfirmed for too long. It first drops the silent replicas, and later the
-// waiting clients.
+// endStalls handles a group that has been unconfirmed for too long. It first drops the silent replicas, and later
+// disconnects the waiting clients.
 func (snd *sender) endStalls(now time.Time) {
 	if len(snd.commitPoints) == 0 {
 		snd.stalled.Store(0)

@@ -7,14 +7,14 @@ const (
 	restMax    = 20 * time.Millisecond
 )
 
-// A syncThrottle keeps a sync from monopolizing the receiving node, whose clients wait. After each burst it pauses
-// for twice the time that the node took to apply it, but at most restMax, since the node may be slow for other
-// reasons.
+// A syncThrottle keeps a sync from monopolizing the receiving node and delaying its clients. After each burst it pauses
+// for twice the time that the node took to apply the burst. The pause is at most restMax, because the node may be slow
+// for other reasons.
 type syncThrottle struct {
 	before uint64    // the last frame before the burst
-	burst  uint64    // its last frame; 0: the burst is still being sent
-	began  time.Time // of the burst
-	until  time.Time // end of the pause; zero: the burst is not acknowledged yet
+	burst  uint64    // the burst's last frame; 0 while the burst is still being sent
+	began  time.Time // start of the burst
+	until  time.Time // end of the pause; zero until the burst is acknowledged
 }
 
 // isPaused reports whether nothing may be sent now.

@@ -10,17 +10,17 @@ func TestCopiesRest(t *testing.T) {
 	f, now := &follower{sealed: 100, acked: 100}, time.Now()
 	for range 3 {
 		if p.isPaused(f, now) {
-			t.Fatal("it rests before it has done anything")
+			t.Fatal("the sync paused before it had sent anything")
 		}
 		f.sealed += burstBytes / copyBytes
 		p.endBurstIfFull(f)
 		now = now.Add(time.Millisecond)
 		if !p.isPaused(f, now) {
-			t.Error("it goes on before the node has played what it has got")
+			t.Error("the sync continued before the node had applied the burst")
 		}
 		f.acked = f.sealed
 		if !p.isPaused(f, now) || !p.isPaused(f, now.Add(time.Millisecond)) {
-			t.Error("it does not rest")
+			t.Error("the sync did not pause after the burst")
 		}
 		now = now.Add(2 * time.Millisecond)
 	}

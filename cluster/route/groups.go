@@ -11,13 +11,13 @@ type Candidate struct {
 	Host       string
 	Rack       string
 	DataCenter string
-	Reserve    bool // it gets a replica only if the group would otherwise have fewer
+	Reserve    bool // the node gets a replica only if the group would otherwise have too few
 	LeaderRank int  // the group's leader is chosen among the replicas with the lowest rank
 }
 
-// PlaceGroups assigns the replicas of a few consensus groups to nodes, changing old as little as possible. Each row
-// starts with the group's leader. It is idempotent. exists reports whether a replica of old has been copied yet; one
-// that has not is cheaper to move.
+// PlaceGroups assigns the replicas of a few consensus groups to nodes, changing the old placement as little as
+// possible. Each row starts with the group's leader. PlaceGroups is idempotent. The exists callback reports whether a
+// replica in the old placement has been copied yet; a replica that has not is cheaper to move.
 //
 // Place is unsuitable here, because it only balances 16,384 slots approximately. Here each replica is a whole data
 // directory, and each group must survive the loss of a rack.
@@ -65,8 +65,8 @@ func (p *groupPlan) fits(g, but, n int) bool {
 	return true
 }
 
-// penalty scores node n as a replica of group g, ignoring the replica at index `but`. A reserve node scores worse than
-// any sharing of locations, and a shared data center scores worse than any shared rack.
+// penalty scores node n as a replica of group g, ignoring the replica at index `but`. The penalty for a reserve node
+// exceeds that for any shared location, and the penalty for a shared data center exceeds that for a shared rack.
 func (p *groupPlan) penalty(g, but, n int) (score int) {
 	const rack, center, reserve = 1, CopiesMax + 1, (CopiesMax + 2) * CopiesMax
 	node := &p.nodes[n]
@@ -132,9 +132,9 @@ func (p *groupPlan) resize(g, replicas int) {
 // whether it moved a replica.
 func (p *groupPlan) moveReplica() bool {
 	group, column, target := -1, 0, 0
-	bestSafety, bestBalance, bestIsFree := 0, 1, true // a move between loads that differ by one gains nothing
+	bestSafety, bestBalance, bestIsFree := 0, 1, true // a move gains nothing if the two loads differ by only one
 	for g, row := range p.rows {
-		for c := len(row) - 1; c >= 0; c-- { // among equal moves, the leader's comes last
+		for c := len(row) - 1; c >= 0; c-- { // among equally good moves, prefer not to move the leader
 			from, to := row[c], p.best(g, c)
 			safety, balance := p.penalty(g, c, from)-p.penalty(g, c, to), p.loads[from]-p.loads[to]
 			gain, isFree := cmp.Or(safety-bestSafety, balance-bestBalance), !p.exists(g, p.nodes[from].ID)

@@ -16,7 +16,7 @@ func inRacks(racks string) (list []Candidate) {
 	return list
 }
 
-// placeOneByOne adds groups as shards are created.
+// placeOneByOne adds groups one at a time, as happens when shards are created.
 func placeOneByOne(groups int, nodes []Candidate) (rows [][]NodeID) {
 	for range groups {
 		rows = placeFrom(append(rows, nil), nodes, 3)
@@ -73,15 +73,15 @@ func TestGroupsMoveOnlyWhatTheyMust(t *testing.T) {
 	}
 }
 
-func TestReserveOnlyFillsUp(t *testing.T) {
+func TestReserveNodeIsUsedOnlyIfNeeded(t *testing.T) {
 	nodes := inRacks("aaaa")
 	rows := placeOneByOne(8, nodes[:3])
 	nodes[0].Reserve, nodes[0].LeaderRank = true, 1
 	if replicas, leaders := countGroups(placeFrom(rows, nodes[:3], 3), 3); replicas[0] != 8 || leaders[0] != 0 {
-		t.Errorf("without a spare node, the reserve has %d replicas and leads %d", replicas[0], leaders[0])
+		t.Errorf("without a spare node, the reserve node has %d replicas and leads %d groups", replicas[0], leaders[0])
 	}
 	if replicas, _ := countGroups(placeFrom(rows, nodes, 3), 4); replicas[0] != 0 {
-		t.Errorf("with a spare node, the reserve keeps %d replicas", replicas[0])
+		t.Errorf("with a spare node, the reserve node keeps %d replicas", replicas[0])
 	}
 }
 
@@ -131,7 +131,7 @@ func TestReplacementTakesTheDeadNodesGroups(t *testing.T) {
 		before := placeOneByOne(33, nodes[:last])
 		after := PlaceGroups(placeFrom(before, nodes[1:last], 3), nodes[1:], 3, func(g int, id NodeID) bool { return slices.Contains(before[g], id) })
 		if replicas, _ := countGroups(before, last); countMoved(before, after) > replicas[0]+1 {
-			t.Errorf("racks %s: %d replicas move for %d that were lost", racks, countMoved(before, after), replicas[0])
+			t.Errorf("racks %s: %d replicas moved to replace %d lost replicas", racks, countMoved(before, after), replicas[0])
 		}
 	}
 }

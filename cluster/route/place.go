@@ -5,17 +5,17 @@ import (
 	"slices"
 )
 
-// Member is a node as placement sees it.
+// A Member holds the properties of a node that placement uses.
 type Member struct {
 	ID         NodeID
-	Capacity   int64 // its weight, in any unit; 0: it gets no slots
+	Capacity   int64 // the member's weight, in any unit; a member with capacity 0 gets no slots
 	Host       string
 	Rack       string
 	DataCenter string
 }
 
-// Place computes the table for these members with copies replicas of each slot, changing old as little as possible.
-// old may be nil. The result has old's epoch; the publisher sets a new one.
+// Place computes the table for these members, with the given number of replicas per slot. It changes the old table as
+// little as possible; that table may be nil. The result has the old table's epoch, and the publisher sets a new one.
 func Place(old *Table, members []Member, copies int) *Table {
 	p := newPlan(old, members, copies)
 	p.drop()
@@ -36,7 +36,7 @@ type plan struct {
 	sites   []site
 	copies  int
 	targets []int // the number of replicas that each member should have
-	loads   []int // the number that it has
+	loads   []int // the number of replicas that each member has now
 }
 
 // A site is a member's host, rack and data center, as numbers.
@@ -96,7 +96,8 @@ func (p *plan) drop() {
 	}
 }
 
-// trim removes the most dispensable replica of a row: the most crowded one, or else that of the most loaded member.
+// trim removes a row's most dispensable replica: the one in the most crowded location, or else the one on the most
+// loaded member.
 func (p *plan) trim(row []NodeID) {
 	out := 0
 	for c := range row {
@@ -115,8 +116,9 @@ func (p *plan) sharesHost(row []NodeID, member int) bool {
 	return slices.ContainsFunc(row, func(id NodeID) bool { return p.sites[p.index[id]].host == p.sites[member].host })
 }
 
-// computeTargets decides how many replicas each member should have: in proportion to its capacity, but at most one
-// of each slot per host. The remainder goes to the members that already have the most.
+// computeTargets decides how many replicas each member should have. The number is proportional to the member's
+// capacity, but a host gets at most one replica of each slot. The remainder after rounding goes to the members that
+// already have the most replicas.
 func (p *plan) computeTargets() {
 	p.targets = make([]int, len(p.members))
 	capacity := map[int]float64{}
@@ -220,18 +222,19 @@ func (p *plan) hostTaken(row []NodeID, but, member int) bool {
 	return false
 }
 
-// prefers reports whether member a suits a slot better than member b, which it does if it has filled less of its share.
-// tieBreaker breaks ties, so that any two members share some slots and all members share the recovery when one is lost.
+// prefers reports whether member a suits a slot better than member b. The member that has filled less of its share is
+// better. tieBreaker breaks ties, so that any two members share some slots and all members share the recovery when one
+// is lost.
 func (p *plan) prefers(slot uint16, a, b int) bool {
 	hasA, hasB := p.loads[a]*p.targets[b], p.loads[b]*p.targets[a]
 	return hasA < hasB || hasA == hasB && p.tieBreaker(slot, p.members[a].ID) > p.tieBreaker(slot, p.members[b].ID)
 }
 
-// blockMax is how many consecutive slots share a tie-breaker, which keeps the slot ranges sent to Redis clients few.
-// Larger clusters use smaller blocks, so that any two members share some slots.
+// blockMax is the maximum number of consecutive slots that share a tie-breaker. Blocks reduce the number of slot ranges
+// that are sent to Redis clients. Larger clusters use smaller blocks, so that any two members share some slots.
 const blockMax = 32
 
-// tieBreaker returns a pseudo-random number that is the same on every node and for a block of slots.
+// tieBreaker returns a pseudo-random number. It is the same on every node, and for all slots of a block.
 func (p *plan) tieBreaker(slot uint16, id NodeID) uint64 {
 	block := max(1, min(blockMax, Slots*p.copies/(len(p.members)*len(p.members))))
 	x := (uint64(int(slot)/block)<<16 | uint64(id)) * 0x9e3779b97f4a7c15
@@ -239,8 +242,8 @@ func (p *plan) tieBreaker(slot uint16, id NodeID) uint64 {
 	return x ^ x>>32
 }
 
-// balance moves replicas from overloaded to underloaded members, unless that increases crowding. Where crowding
-// keeps the targets from being met, it continues as long as a move evens out the loads.
+// balance moves replicas from overloaded to underloaded members, unless a move increases crowding. If that rule makes
+// the targets unreachable, balance continues for as long as moves even out the loads.
 func (p *plan) balance() {
 	surplus := func(from int) bool { return p.loads[from] > p.targets[from] }
 	for p.movePass(surplus, func(_, to int) bool { return p.loads[to] < p.targets[to] }) {
@@ -268,8 +271,8 @@ func (p *plan) order() []int {
 // balancePasses bounds the work where racks and data centers are uneven.
 const balancePasses = 8
 
-// shuffled returns all slots in a pseudo-random order that depends on the members; otherwise the newest members would
-// get the same slots.
+// shuffled returns all slots in a pseudo-random order. The order depends on the members; with a fixed order, each new
+// member would get the same slots.
 func (p *plan) shuffled() []uint16 {
 	last := p.members[len(p.members)-1].ID
 	list := make([]uint16, Slots)
@@ -282,7 +285,8 @@ func (p *plan) shuffled() []uint16 {
 	return list
 }
 
-// movePass considers once each replica of the members for which gives returns true. It reports whether it moved any.
+// movePass tries once to move each replica away from the members for which `gives` returns true. It reports whether it
+// moved any replica.
 func (p *plan) movePass(gives func(from int) bool, takes func(from, to int) bool) (moved bool) {
 	for _, s := range p.shuffled() {
 		row := p.table.Replicas(s)
@@ -336,14 +340,14 @@ func (p *plan) balanceOwners() {
 	}
 }
 
-// A replicaSet counts the slots that are on the same members.
+// A replicaSet counts the slots that are stored on one particular set of members.
 type replicaSet struct {
 	slots int
 	owned [CopiesMax]int // slots owned by each member, in the order of their numbers
 }
 
-// balanceSets makes all members of a replicaSet own equally many of its slots, so that a dead member's slots are
-// spread evenly over the others.
+// balanceSets distributes the ownership of a replicaSet's slots equally among its members, so that a dead member's
+// slots are spread evenly over the others.
 func (p *plan) balanceSets() {
 	sets := map[[CopiesMax]NodeID]*replicaSet{}
 	of := func(row []NodeID) (key [CopiesMax]NodeID, s *replicaSet) {

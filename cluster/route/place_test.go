@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// hosts are n equal members, each on a host and in a rack of its own.
+// hosts returns n equal members, each with its own host and rack.
 func hosts(n int) (list []route.Member) {
 	for i := range n {
 		list = append(list, route.Member{ID: route.NodeID(i + 1), Capacity: 1, Host: fmt.Sprint("h", i), Rack: fmt.Sprint("r", i)})
@@ -51,7 +51,7 @@ func TestPlaceEqualHosts(t *testing.T) {
 	}
 }
 
-// TestGrowthMovesTheLeast: members come and go at random, and no more is moved than must be.
+// TestGrowthMovesTheLeast adds and removes members at random, and checks that no more replicas move than necessary.
 func TestGrowthMovesTheLeast(t *testing.T) {
 	for seed := range uint64(6) {
 		rng := rand.New(rand.NewPCG(seed, 1))
@@ -71,7 +71,7 @@ func TestGrowthMovesTheLeast(t *testing.T) {
 			}
 			table = route.Place(before, members, 2)
 			if moved := table.Moved(before); moved > least*11/10 {
-				t.Errorf("seed %d, step %d: %d replicas moved, %d would do", seed, step, moved, least)
+				t.Errorf("seed %d, step %d: %d replicas moved, but %d would be enough", seed, step, moved, least)
 			}
 			if again := route.Place(table, members, 2); again.Moved(table) != 0 {
 				t.Errorf("seed %d, step %d: a balanced table was changed", seed, step)
@@ -80,8 +80,9 @@ func TestGrowthMovesTheLeast(t *testing.T) {
 	}
 }
 
-// TestHeirsShare: what a dead member owned goes to all others, also where the cluster has grown step by step.
-func TestHeirsShare(t *testing.T) {
+// TestDeadMemberSlotsSpreadEvenly checks that a dead member's slots are spread over all other members, even if the cluster has grown one
+// node at a time.
+func TestDeadMemberSlotsSpreadEvenly(t *testing.T) {
 	members := hosts(5)
 	var table *route.Table
 	for n := 1; n <= len(members); n++ {
@@ -115,7 +116,7 @@ func TestPlaceRacksAndCapacity(t *testing.T) {
 		}
 	}
 	for _, m := range members {
-		want := route.Slots * int(m.Capacity) / 6 // a rack has capacity 6, and a copy of all
+		want := route.Slots * int(m.Capacity) / 6 // a rack has capacity 6, and holds one copy of every slot
 		if _, got := table.Count(m.ID); got < want*97/100 || got > want*103/100 {
 			t.Errorf("node %d has %d replicas, want %d", m.ID, got, want)
 		}
@@ -149,15 +150,15 @@ func TestTableBinary(t *testing.T) {
 	}
 	var got route.Table
 	if err := got.UnmarshalBinary(b); err != nil || got != *table {
-		t.Errorf("not what was written: %v", err)
+		t.Errorf("the decoded table differs from the encoded one: %v", err)
 	}
 	for _, bad := range [][]byte{nil, b[:8], b[:len(b)-1], append(slices.Clone(b[:8]), 9)} {
 		if got.UnmarshalBinary(bad) == nil {
-			t.Errorf("%d bytes were taken for a table", len(bad))
+			t.Errorf("%d bytes were accepted as a table", len(bad))
 		}
 	}
 	var r route.Router
 	if !r.Store(table) || r.Store(table) || r.Load() != table {
-		t.Error("a table counts once")
+		t.Error("Store must accept a table exactly once")
 	}
 }

@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// TestSlotIsTheStores checks that the store and the cluster compute the same slot for a key.
-func TestSlotIsTheStores(t *testing.T) {
+// TestSlotMatchesStore checks that the store and the cluster compute the same slot for a key.
+func TestSlotMatchesStore(t *testing.T) {
 	s, err := slab.New(slab.Config{LimitBytes: slab.MinLimit, Loops: 1})
 	if err != nil {
 		t.Fatal(err)

@@ -8,7 +8,7 @@ import (
 )
 
 func TestSlot(t *testing.T) {
-	for key, want := range map[string]uint16{ // as CLUSTER KEYSLOT of Redis answers
+	for key, want := range map[string]uint16{ // the results of Redis's CLUSTER KEYSLOT
 		"123456789": 0x31c3, "foo": 12182, "{foo}bar": 12182, "a{foo}{bar}": 12182, "": 0, "{}": 15257, "a{}b": 13694,
 	} {
 		if got := route.Slot([]byte(key)); got != want {

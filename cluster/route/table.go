@@ -7,7 +7,7 @@ import (
 	"sync/atomic"
 )
 
-// CopiesMax is how many replicas a slot may have: with 5, two may be lost at once and a majority is left.
+// CopiesMax is the maximum number of replicas of a slot. With 5, a majority remains even if two are lost at once.
 const CopiesMax = 5
 
 // A NodeID identifies a node in its cluster and is never reused. 0 means no node.
@@ -15,7 +15,7 @@ type NodeID uint16
 
 // A Table maps each slot to the nodes that have it.
 type Table struct {
-	Epoch uint64 // of the change that created it
+	Epoch uint64 // epoch of the change that created the table
 	slots [Slots][CopiesMax]NodeID
 }
 
@@ -35,7 +35,7 @@ func (t *Table) Replicas(slot uint16) []NodeID {
 // Has reports whether a node is among a slot's replicas.
 func (t *Table) Has(slot uint16, id NodeID) bool { return slices.Contains(t.Replicas(slot), id) }
 
-// Count returns how many slots a node owns, and how many it has in all.
+// Count returns how many slots a node owns, and how many replicas it holds in total.
 func (t *Table) Count(id NodeID) (owned, replicas int) {
 	for s := range t.slots {
 		switch slices.Index(t.slots[s][:], id) {
@@ -62,7 +62,7 @@ func (t *Table) With(epoch uint64, slots []uint16, replicas func(slot uint16) []
 	return &n
 }
 
-// Moved returns the number of replicas that t has and old lacks.
+// Moved returns the number of replicas that are in t but not in the old table.
 func (t *Table) Moved(old *Table) (n int) {
 	for s := range t.slots {
 		for _, id := range t.Replicas(uint16(s)) {

@@ -37,8 +37,8 @@ func (n *Node) Holders(ctx context.Context) (layout *topology.Layout, nodes map[
 // Serves reports whether this node serves the cluster's tables.
 func (n *Node) Serves() bool { return n.membership.Load() != nil }
 
-// restoredLayout returns the layout of the spread shards that a restore has put beside the node's own data directory,
-// or nil.
+// restoredLayout returns the layout of the spread shards that a restore has placed next to the node's own data
+// directory. It returns nil if there are none.
 func (n *Node) restoredLayout() (layout *topology.Layout, err error) {
 	if err := readJSON(filepath.Join(n.restoredDir(), topology.LayoutFile), &layout); err != nil || layout == nil {
 		return nil, err
@@ -53,7 +53,7 @@ func (n *Node) restoredDir() string {
 	return filepath.Clean(n.server.Options().DataDir) + topology.RestoredSuffix
 }
 
-// ownDirectory returns the directory from which a shard with the origin topology.OwnDirectory starts.
+// ownDirectory returns the directory that supplies the initial data of a shard whose origin is topology.OwnDirectory.
 func (n *Node) ownDirectory(shard int) string {
 	if shard == topology.HomeShard {
 		return n.server.Options().DataDir

@@ -22,14 +22,14 @@ const copyChunkBytes = 64 << 20
 
 var errNotOffered = errors.New("the cluster expects this node's own tables to become the home shard, but `panda cluster enable-mysql` has not been run here")
 
-// mayBootstrap reports whether a node is to prepare the first replica of a shard's group. A group that this disk has
-// bootstrapped once is never bootstrapped again, even if the replica is gone and the topology is outdated.
+// mayBootstrap reports whether this node should create the first replica of a shard's group. A disk never bootstraps
+// the same group twice, even if the replica is gone and the topology is outdated.
 func (d *disk) mayBootstrap(shard *topology.Shard, self route.NodeID) bool {
 	return shard.Bootstrap.Node == self && shard.Bootstrap.Disk == d.ID && d.firstReplica(shard.Group) == 0
 }
 
-// createFirstReplica creates the first replica of a shard, if that is this node's task. It prepares a staging folder, records
-// the replica's Raft ID, and then gives the folder its name. After a crash it continues or starts again.
+// createFirstReplica creates the first replica of a shard, if that is this node's task. It prepares a staging folder,
+// records the replica's Raft ID, and then renames the folder. After a crash it resumes or starts over.
 func (k *keeper) createFirstReplica(shard *topology.Shard) error {
 	folder := k.disk.folder(k.number, shard.Group)
 	staging := folder + stagingSuffix
@@ -77,11 +77,11 @@ func (k *keeper) prepareData(shard *topology.Shard, staging string) error {
 	return nil
 }
 
-// applyFormerLog lets a surviving replica lead alone and without a network, until it has applied its whole log. That
-// includes commits that were acknowledged just before the majority was lost. If the replica is or becomes unusable, its
-// directory stays as it is, and the remaining entries are saved.
+// applyFormerLog runs a surviving replica as the sole leader, without a network, until it has applied its whole log.
+// The log includes commits that were acknowledged just before the majority was lost. If the replica is or becomes
+// unusable, its directory is left unchanged, and the remaining entries are saved to a file.
 func (k *keeper) applyFormerLog(group uint64) error {
-	var self route.NodeID // in the cluster that the replica comes from
+	var self route.NodeID // this node's ID in the replica's former cluster
 	folder := k.disk.folder(k.number, group)
 	if err := readJSON(filepath.Join(folder, ownerFile), &self); err != nil || self == 0 {
 		return errors.Join(fmt.Errorf("the replica in %s is missing", folder), err)
@@ -102,7 +102,7 @@ func (k *keeper) applyFormerLog(group uint64) error {
 			err = k.ctx.Err()
 		}
 	}
-	usable := r.Group().Status().Usable // if so, the cause, such as a full disk, can be fixed
+	usable := r.Group().Status().Usable // if the replica is still usable, the failure can be fixed, for example by freeing disk space
 	failed := r.Close()
 	stored, intact := r.Stored()
 	if err == nil || failed != nil || !intact || usable || k.ctx.Err() != nil {

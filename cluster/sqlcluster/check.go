@@ -13,14 +13,14 @@ import (
 type Comparison struct {
 	Shard      int            `json:"shard"`
 	Tables     int            `json:"tables"`
-	Skipped    int            `json:"skipped,omitempty"` // tables; only a leader of release 1.0.0-rc1 skips any
+	Skipped    int            `json:"skipped,omitempty"` // number of skipped tables; only a leader of release 1.0.0-rc1 skips any
 	Different  []route.NodeID `json:"different"`         // one entry for each table that differs on a node
 	Unreadable []route.NodeID `json:"unreadable,omitempty"`
 	Disputed   bool           `json:"disputed,omitempty"` // no majority agrees with the leader about a table
 	Repaired   []route.NodeID `json:"repaired,omitempty"`
 	Silent     []route.NodeID `json:"silent"`
 	Error      string         `json:"error,omitempty"`
-	Leaderless bool           `json:"leaderless,omitempty"` // Error is set because the shard had no leader, or lost it
+	Leaderless bool           `json:"leaderless,omitempty"` // the shard had no leader, or lost its leader; Error is also set
 }
 
 // Compare compares the replicas of the shards that this node leads. A damaged or outvoted replica is replaced by a new

@@ -64,7 +64,7 @@ func (d directory) Replicas(shard int) (list []route.NodeID) {
 			list = append(list, id)
 		}
 	}
-	for _, id := range v.live { // the report of the voters may be late
+	for _, id := range v.live { // the topology's list of voters may be outdated
 		if slices.Contains(s.Target, id) && !slices.Contains(s.Voters, id) {
 			list = append(list, id)
 		}

@@ -19,13 +19,13 @@ import (
 
 const (
 	replicasDefault = 3
-	problemsMax     = 50       // tables that an error lists
-	spareBytes      = 64 << 20 // free on the disk beyond a copy of the node's tables
+	problemsMax     = 50       // maximum number of tables that an error lists
+	spareBytes      = 64 << 20 // free disk space required in addition to a copy of the node's tables
 )
 
 var errNoMySQL = errors.New("this node was started without MySQL; restart it with --mysql and --data, or with --mysql-datadir")
 
-// awaitStart waits until MySQL is served, which takes some seconds if its data directory is new.
+// awaitStart waits until the node serves MySQL, which takes a few seconds if the data directory is new.
 func (n *Node) awaitStart(ctx context.Context) error {
 	if !n.config.HasMySQL {
 		return errNoMySQL
@@ -39,8 +39,8 @@ func (n *Node) awaitStart(ctx context.Context) error {
 }
 
 // checkOffer returns an error unless this node can enable MySQL in a cluster. If the node has replicas from an
-// abandoned cluster, former describes that cluster's shards. If former is nil, the node's own tables become the home
-// shard.
+// abandoned cluster, the result describes that cluster's shards. If the result is nil, the node's own tables become the
+// home shard.
 func (n *Node) checkOffer(ctx context.Context) (former *topology.MySQL, err error) {
 	if err := n.awaitStart(ctx); err != nil {
 		return nil, err
@@ -87,7 +87,7 @@ func (n *Node) checkRoom() error {
 	}
 	needed := int64(spareBytes)
 	err = filepath.WalkDir(own, func(_ string, e fs.DirEntry, err error) error {
-		if err != nil { // a temporary table has gone meanwhile
+		if err != nil { // a temporary table was dropped meanwhile
 			return nil
 		}
 		info, err := e.Info()
@@ -109,7 +109,7 @@ func (n *Node) checkRoom() error {
 	return nil
 }
 
-// enable makes this node serve the cluster's tables. The first node to do so supplies them.
+// enable makes this node serve the cluster's tables. The first node that is enabled supplies the initial tables.
 func (n *Node) enable(ctx context.Context, o *Order) (note string, err error) {
 	m := n.member.Load()
 	if m.Self() == 0 {
@@ -194,7 +194,8 @@ func (n *Node) offerTables(ctx context.Context, s *topology.State, o *Order) (no
 
 var errKeepsOwn = errors.New("the node goes on serving its own tables")
 
-// enlist adds this node to those that serve the cluster's tables. A join alone does not hide tables of its own.
+// enlist adds this node to those that serve the cluster's tables. If the node has its own tables, joining the cluster
+// is not enough: the operator must enable MySQL explicitly.
 func (n *Node) enlist(ctx context.Context, s *topology.State, o *Order) (note string, err error) {
 	if c := n.consent.Load(); c.Cluster == "" && c.Offered != s.Cluster && !n.lostState {
 		own := n.server.Options().DataDir

@@ -25,7 +25,7 @@ type process struct {
 }
 
 func startProcess(t *testing.T, number int) *process {
-	dir, err := os.MkdirTemp("", "node-") // a socket's path is short
+	dir, err := os.MkdirTemp("", "node-") // a socket's path must be short
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -95,7 +95,7 @@ func TestRowsSurviveTheLeader(t *testing.T) {
 	first.order(t, "enable-mysql")
 	for _, p := range cluster[1:] {
 		p.order(t, "join", first.link, first.order(t, "token"))
-		p.order(t, "enable-mysql") // join has done this, unless it timed out halfway
+		p.order(t, "enable-mysql") // join has already enabled MySQL, unless it timed out halfway
 	}
 	first.query(t, "REPLACE d.t VALUES ('during')")
 

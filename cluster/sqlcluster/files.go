@@ -21,18 +21,18 @@ import (
 const (
 	consentFile = "mysql.json"
 	diskFile    = "disk.json"
-	ownerFile   = "node.json" // in a replica's folder: the node ID under which it was created
+	ownerFile   = "node.json" // a file in a replica's folder; it holds the node ID under which the replica was created
 
-	stagingSuffix = ".new"     // a replica that is being created
-	trashSuffix   = ".deleted" // one that is being deleted
+	stagingSuffix = ".new"     // marks a replica that is being created
+	trashSuffix   = ".deleted" // marks a replica that is being deleted
 	keptSuffix    = ".kept"    // the directories that were set aside when a replica left the node
-	lostSuffix    = ".lost"    // the binary log of the entries that a recovery has given up
+	lostSuffix    = ".lost"    // marks the binary log of the entries that a recovery has discarded
 
 	folderMode = 0o700
 	fileMode   = 0o600
 )
 
-// A consent records that the node's owner has let it serve a cluster's tables.
+// A consent records that the node's owner has allowed it to serve a cluster's tables.
 type consent struct {
 	Cluster string       `json:"cluster"` // "" if the node has never served a cluster's tables
 	Node    route.NodeID `json:"node"`
@@ -74,7 +74,7 @@ type disk struct {
 
 	mu         sync.Mutex
 	ID         string                  `json:"id"`
-	Bootstraps map[uint64]consensus.ID `json:"births"` // by group: the replica that bootstraps it
+	Bootstraps map[uint64]consensus.ID `json:"births"` // for each group, the ID of the replica that bootstraps it
 }
 
 // openDisk creates the folder, with a new identity, if it is missing.
@@ -96,7 +96,7 @@ func openDisk(path string) (*disk, error) {
 	return d, writeJSON(filepath.Join(path, diskFile), d)
 }
 
-// firstReplica returns the replica of this disk that bootstraps a group, or 0.
+// firstReplica returns the ID of the replica on this disk that bootstraps a group, or 0.
 func (d *disk) firstReplica(group uint64) consensus.ID {
 	d.mu.Lock()
 	defer d.mu.Unlock()

@@ -20,7 +20,7 @@ const (
 
 // The names of Orders.
 const (
-	OrderCheck   = "check" // whether OrderEnable would accept this node's tables
+	OrderCheck   = "check" // checks whether OrderEnable would accept this node's tables
 	OrderEnable  = "enable"
 	OrderSpread  = "spread"
 	OrderCancel  = "cancel-moves"
@@ -34,19 +34,19 @@ const orderBytesMax = 1 << 20
 // An Order is an operator's command.
 type Order struct {
 	Name     string         `json:"name"`
-	Replicas int            `json:"replicas"` // enable; 0: the default, or as before
-	Trust    []route.NodeID `json:"trust"`    // enable
-	Joined   bool           `json:"joined"`   // enable: the order is part of a join, not an explicit command
-	Pattern  string         `json:"pattern"`  // spread, cancel-moves
-	Shards   int            `json:"shards"`   // spread; 0: as before
-	Remove   []route.NodeID `json:"remove"`   // recover
-	Force    bool           `json:"force"`    // recover, repair, spread
-	Shard    int            `json:"shard"`    // repair
+	Replicas int            `json:"replicas"` // for enable; 0 keeps the current value, or selects the default
+	Trust    []route.NodeID `json:"trust"`    // for enable
+	Joined   bool           `json:"joined"`   // for enable: the order is part of a join, not an explicit command
+	Pattern  string         `json:"pattern"`  // for spread and cancel-moves
+	Shards   int            `json:"shards"`   // for spread; 0 keeps the current value
+	Remove   []route.NodeID `json:"remove"`   // for recover
+	Force    bool           `json:"force"`    // for recover, repair and spread
+	Shard    int            `json:"shard"`    // for repair
 }
 
 // A Reply answers an Order that has succeeded.
 type Reply struct {
-	Note string `json:"note"` // what the operator should know
+	Note string `json:"note"` // a message for the operator
 }
 
 // A Location answers PathLocate.
@@ -54,7 +54,7 @@ type Location struct {
 	Shard int `json:"shard"`
 }
 
-// Handler returns the HTTP handler for operators. The caller admits a POST only from root or the node's own user.
+// Handler returns the HTTP handler for operators. The caller must allow a POST only from root or the node's own user.
 func (n *Node) Handler() http.Handler {
 	mux := http.NewServeMux()
 	mux.HandleFunc("POST "+PathOrder, func(w http.ResponseWriter, r *http.Request) {
@@ -86,7 +86,7 @@ func (n *Node) Handler() http.Handler {
 
 var errOutside = errors.New("this node does not serve the cluster's tables")
 
-// Health returns why clients should go to another node, or nil. It does not block.
+// Health returns the reason why clients should use another node, or nil. It does not block.
 func (n *Node) Health() error {
 	t := n.membership.Load()
 	switch {

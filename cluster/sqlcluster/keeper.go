@@ -13,17 +13,18 @@ import (
 )
 
 const (
-	// leadMin is how long a node leads before it hands a shard over for balance, and how long it waits after a failed
-	// transfer. Each transfer ends the transactions that last longer than 2 s.
+	// leadMin is how long a node must lead a shard before it transfers leadership for load balancing. It is also the
+	// delay after a failed transfer. A transfer aborts transactions that last longer than 2 s.
 	leadMin     = 3 * time.Second
 	transferMax = 5 * time.Second
 
-	// seedingMax is how many copies a node receives at once, which leaves disk and network bandwidth for clients. A
-	// replica stops counting if its copy has not begun after seedingWait, for example because it has no leader.
+	// seedingMax limits the copies that a node receives at once, which leaves disk and network bandwidth for clients. A
+	// replica no longer counts towards the limit if its copy has not begun after seedingWait, for example because it
+	// has no leader.
 	seedingMax  = 2
 	seedingWait = 5 * time.Second
 
-	retryMax = 30 * time.Second // between attempts to open or create a replica
+	retryMax = 30 * time.Second // maximum delay between attempts to open or create a replica
 )
 
 // A keeper keeps the local replica of one shard in line with the topology. It has its own goroutine, because opening a
@@ -36,11 +37,11 @@ type keeper struct {
 	replica    atomic.Pointer[replica]
 	failure    atomic.Pointer[error]
 	settled    atomic.Bool                          // the keeper is idle until the next event
-	report     atomic.Pointer[topology.ShardVoters] // for the voters; nil: they are up to date
+	report     atomic.Pointer[topology.ShardVoters] // the pending report to the voters; nil if the voters are up to date
 	unreported atomic.Bool                          // the replica leads, but the topology may name another leader
 
 	// Owned by run.
-	target     []route.NodeID // as last given to the group
+	target     []route.NodeID // the target that was last passed to the group
 	leader     route.NodeID
 	ledTerm    uint64
 	transferAt time.Time
@@ -100,7 +101,7 @@ func (k *keeper) step(v *view) (settled bool, err error) {
 	group := k.replica.Load().Group()
 	status := group.Status()
 	if mayDelete(&status, isTarget) {
-		signal(k.wake) // it may be a target again
+		signal(k.wake) // this node may be a target again
 		return false, k.retire(folder)
 	}
 	if target := reachableTarget(v, shard, votersOf(&status)); len(target) > 0 && !slices.Equal(target, k.target) {
@@ -118,8 +119,8 @@ func (k *keeper) step(v *view) (settled bool, err error) {
 	return k.lead(v, shard, &status), nil
 }
 
-// mayDelete reports whether it is certain that a replica's group does not depend on it. The topology alone never
-// decides that.
+// mayDelete reports whether a replica's group certainly does not depend on the replica. The topology alone is never
+// enough to decide that.
 func mayDelete(s *consensus.Status, isTarget bool) bool { return s.Removed || s.Empty && !isTarget }
 
 // retire deletes a replica that its group does not depend on, except the directories that may have rows of their own.
@@ -184,8 +185,8 @@ func (k *keeper) closeReplica() error {
 	return r.Close()
 }
 
-// reachableTarget returns the voters that a group should work towards now. A target that is down cannot be added, and
-// until it returns the current voters stay, so that the group does not shrink.
+// reachableTarget returns the set of voters that a group should aim for now. A target node that is down cannot be
+// added. Until it returns, the current voters stay, so that the group does not shrink.
 func reachableTarget(v *view, shard *topology.Shard, voters []route.NodeID) (target []route.NodeID) {
 	isMember := func(id route.NodeID) bool { return v.state.Member(id) != nil }
 	for _, id := range shard.Target {
@@ -236,19 +237,20 @@ func (k *keeper) lead(v *view, shard *topology.Shard, status *consensus.Status) 
 	return false
 }
 
-// transfer hands the shard over, unless the heir's replica is known to be damaged.
+// transfer transfers the shard's leadership, unless the successor's replica is known to be damaged.
 func (k *keeper) transfer(ctx context.Context, shard *topology.Shard, heir route.NodeID) error {
 	reports, _ := k.node.collect(ctx)
 	if slices.ContainsFunc(replicasOf(shard, reports), func(r ReplicaStatus) bool { return r.Node == heir && r.Damaged }) {
 		return errors.New("its replica is damaged")
 	}
 	if slices.Contains(shard.Target, k.self) && k.outweighsBalance() { // the reports may have taken seconds
-		return errors.New("it has become busy")
+		return errors.New("the shard has become busy")
 	}
 	return k.replica.Load().Group().Transfer(ctx, heir)
 }
 
-// outweighsBalance reports whether a change of leader would end a comparison or a client's work, or empty MEMORY tables.
+// outweighsBalance reports whether there is a reason to keep leadership here even if leaders are unbalanced: a change
+// of leader would interrupt a comparison or a client's work, or would empty MEMORY tables.
 func (k *keeper) outweighsBalance() bool {
 	if server := k.replica.Load().Server(); server != nil {
 		if has, known := server.HasMemoryRows(); has || !known {

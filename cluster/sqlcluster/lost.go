@@ -26,7 +26,8 @@ const (
 	hasLeft     = "left\n"
 )
 
-// markSuperseded does nothing to a directory that is missing, or not yet initialized.
+// markSuperseded marks the node's own data directory with supersededFile. It does nothing if the directory is missing
+// or not yet initialized.
 func (n *Node) markSuperseded(state string) {
 	if _, err := os.Stat(filepath.Join(n.server.Options().DataDir, "ibdata1")); err != nil {
 		return
@@ -46,7 +47,7 @@ func (n *Node) recoverConsent() error {
 	if _, err := os.Stat(n.consentPath()); !errors.Is(err, fs.ErrNotExist) || self == 0 || s.MySQL == nil {
 		return nil
 	}
-	entries, _ := os.ReadDir(n.config.ReplicaDir) // without them there is no evidence
+	entries, _ := os.ReadDir(n.config.ReplicaDir) // if the folder cannot be read, there is no evidence of consent
 	for _, e := range entries {
 		_, group, ok := parseFolder(e.Name())
 		if ok && slices.ContainsFunc(s.MySQL.Shards, func(shard topology.Shard) bool { return shard.Group == group && slices.Contains(shard.Target, self) }) {

@@ -19,7 +19,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
-// resignMax limits the handover of a stopping node's shards. Open transactions get 2 s of it.
+// resignMax limits the time to hand over a stopping node's shards. It includes 2 s for open transactions to finish.
 const resignMax = 10 * time.Second
 
 // A membership is a node's part in one cluster: its replicas, and the proxy for its clients.
@@ -82,7 +82,7 @@ func (t *membership) hasResults() bool {
 	return false
 }
 
-// serve dispatches a stream of another member.
+// serve dispatches a stream that another member has opened.
 func (t *membership) serve(from route.NodeID, service string, conn net.Conn) {
 	switch {
 	case service == sqlshard.ServiceCompare:
@@ -165,7 +165,7 @@ func (t *membership) isEmpty() bool {
 	return !slices.ContainsFunc(t.view.Load().state.MySQL.Shards, func(s topology.Shard) bool { return folders[s.Group] != "" })
 }
 
-// enlisting describes this node to the voters.
+// enlisting returns the description of this node that is sent to the voters.
 func (n *Node) enlisting(self route.NodeID, d *disk) topology.Enlisting {
 	return topology.Enlisting{
 		Node:      topology.MySQLNode{ID: self, Disk: d.ID, Leaders: n.config.Leaders},
@@ -173,7 +173,7 @@ func (n *Node) enlisting(self route.NodeID, d *disk) topology.Enlisting {
 	}
 }
 
-// runReports sends the voters corrections of the topology, for this node and the shards that it leads.
+// runReports sends topology updates to the voters, about this node and the shards that it leads.
 func (t *membership) runReports() {
 	for {
 		select {

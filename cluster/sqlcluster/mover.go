@@ -21,12 +21,12 @@ const attemptsMax = 3
 // command that started them, and after any crash.
 type mover struct {
 	wake     chan struct{}
-	activity atomic.Pointer[string] // for the status; nil: it has nothing to do
-	failures map[string]int         // by database
+	activity atomic.Pointer[string] // the current activity, for the status; nil if the mover is idle
+	failures map[string]int         // failure counts by database
 
 	mu        sync.Mutex
-	cancelled map[string]bool    // databases, until their moves are started again
-	interrupt context.CancelFunc // of the running makeMoves
+	cancelled map[string]bool    // cancelled databases, until their moves are started again
+	interrupt context.CancelFunc // cancels the running makeMoves
 }
 
 // cancel cancels the moves of the named databases. If another database is being copied, its copy starts again.
@@ -100,7 +100,7 @@ func (t *membership) hasMovesToMake(home *replica) bool {
 	return false
 }
 
-// makeMoves makes one attempt for each database that waits.
+// makeMoves makes one attempt to move each waiting database.
 func (t *membership) makeMoves(ctx context.Context, home *sql.Server, m *sql.Mover) error {
 	ctx, interrupt := context.WithCancel(ctx)
 	defer interrupt()
@@ -130,7 +130,7 @@ func (t *membership) makeMoves(ctx context.Context, home *sql.Server, m *sql.Mov
 	if err := m.AwaitDefinitions(ctx); err != nil {
 		return err
 	}
-	obstacles, err := home.Obstacles(waiting) // clients can add no new ones for a database that waits
+	obstacles, err := home.Obstacles(waiting) // clients cannot add new obstacles to a waiting database
 	for i := 0; i < len(waiting) && err == nil; i++ {
 		name := waiting[i]
 		if reason := obstacles[name]; reason != "" {
@@ -148,7 +148,7 @@ func (t *membership) makeMoves(ctx context.Context, home *sql.Server, m *sql.Mov
 // forgetVoidMoves removes the move records that contradict the topology. A recovery may have rolled back either the
 // records or the topology, and the directory may come from another cluster.
 func (t *membership) forgetVoidMoves(ctx context.Context, home *sql.Server, m *sql.Mover) error {
-	stored := home.Moves() // first, since a move is stored only after the topology has its database
+	stored := home.Moves() // read the moves first, because a move is stored only after the topology lists its database
 	if err := (directory{t}).Refresh(ctx); err != nil {
 		return err
 	}
@@ -189,7 +189,7 @@ func (t *membership) attemptMove(ctx context.Context, m *sql.Mover, name string)
 
 func (t *membership) giveUp(ctx context.Context, m *sql.Mover, name, reason string) error {
 	if t.view.Load().readyShard(t.view.Load().state.MySQL.Destination(name)) != nil {
-		if err := m.DiscardCopy(ctx, name); err != nil { // no client sees it, and the next move drops it
+		if err := m.DiscardCopy(ctx, name); err != nil { // no client sees the partial copy, and the next move drops it
 			t.node.config.Log.Warn("[mysql] a shard may keep the partial copy of a database", "database", name, "error", err)
 		}
 	}
@@ -210,7 +210,7 @@ func (t *membership) finishMoves(ctx context.Context, home *sql.Server, m *sql.M
 		if err := t.member.ChangeMySQL(ctx, &topology.MySQLChange{Moved: untold}); err != nil {
 			return err
 		}
-		t.member.AwaitPropagation(ctx) // until then, other nodes list the original
+		t.member.AwaitPropagation(ctx) // until other nodes have the new topology, they list the original database
 	}
 	for _, name := range stored.In(sql.MoveSwitched) {
 		if err := m.DropOriginal(ctx, name); err != nil {

@@ -17,65 +17,66 @@ import (
 	"github.com/pandabeardb/panda/disk/datadir"
 )
 
-// reconcileEvery is how often the node retries what has failed. Changes of the topology, of gossip and of a group
-// wake it at once.
+// reconcileEvery is how often the node retries failed work. A change of the topology, of gossip or of a group wakes the
+// node at once.
 const reconcileEvery = time.Second
 
-// Config is what a Node needs to know of its process.
+// Config holds the settings and callbacks that the process provides to a Node.
 type Config struct {
-	Dir        string // of the membership's files
+	Dir        string // directory of the membership files
 	ReplicaDir string
-	Leaders    string // the data center for the leaders; "": any
+	Leaders    string // the data center that should have the leaders; empty for any
 	HintWindow time.Duration
 	HintLimit  int64  // bytes, for all shards together
 	HasMySQL   bool   // the process will call Node.Start
-	Stop       func() // a client has sent COM_SHUTDOWN
+	Stop       func() // called when a client has sent COM_SHUTDOWN
 	Log        *slog.Logger
 
 	MayStop   func() error // called before Stop; if nil, the SHUTDOWN privilege is enough
-	HasLogins func() bool  // if true, the status must quote no data, because it needs no login; nil counts as false
+	HasLogins func() bool  // if it returns true, the status must not quote data, because reading the status needs no login; nil counts as false
 }
 
-// A Server owns the node's MySQL listeners and options. The first three methods replace whatever was served before,
-// and close its connections.
+// A Server owns the node's MySQL listeners and options. Each of the first three methods replaces whatever was served
+// before, and closes the existing client connections.
 type Server interface {
 	ServeOwn() error
 	ServeCluster(*sqlproxy.Front) error
 	Refuse(reason string) error
 
-	// InspectOwn calls f with the node's own data directory. It fails unless that is being served.
+	// InspectOwn calls f with the node's own data directory. It fails unless the node is serving that directory.
 	InspectOwn(f func(dir *datadir.Dir, hasTables bool) error) error
 	// Options returns the options that the cluster depends on.
 	Options() Options
-	// Assemble builds the SQL server of a replica. The caller calls release before it closes that server.
+	// Assemble builds the SQL server of a replica. The caller must call the returned function before it closes that
+	// server.
 	Assemble(shard int, dir *datadir.Dir) (e sqlproxy.Engine, release func(), err error)
 }
 
 // Options are MySQL's options on this node.
 type Options struct {
-	DataDir    string // the node's own
+	DataDir    string // the node's own data directory
 	Directory  datadir.Options
 	FoldNames  bool
 	BinlogName string // "": the default
-	Unsuitable error  // an option that a node of a cluster cannot have
+	Unsuitable error  // names an option that is not allowed on a cluster node
 }
 
 // A Node is a process's part in the cluster's MySQL. It exists on every node that may join a cluster.
 type Node struct {
 	config Config
 	member atomic.Pointer[member.Node]
-	server Server // set before started is closed
+	server Server // set before Node.started is closed
 
 	consent    atomic.Pointer[consent]
 	lostState  bool                       // see serveOwn; set before the start
 	membership atomic.Pointer[membership] // nil: the node does not serve the cluster's tables
-	failure    atomic.Pointer[error]      // why membership is nil although the node should serve them
+	failure    atomic.Pointer[error]      // why Node.membership is nil although the node should serve the cluster's tables
 
-	commands sync.Mutex // held by the operator's command that runs
+	commands sync.Mutex // held while an operator's command runs
 	changing sync.Mutex // held while the consent or the membership changes
-	refuses  bool       // the Server turns clients away; guarded by changing
+	refuses  bool       // the Server rejects clients; guarded by Node.changing
 
-	comparisons atomic.Int32 // the running calls of Compare, which a change of leader would end
+	comparisons atomic.Int32 // number of running Compare calls, which a change of leader would abort
 
 	started chan struct{}
 	wake    chan struct{}
@@ -84,7 +85,7 @@ type Node struct {
 	running sync.WaitGroup
 }
 
-// Open reads whether the node has taken part before.
+// Open creates a Node, and reads from disk whether it has served a cluster's tables before.
 func Open(c Config) (*Node, error) {
 	n := &Node{config: c, started: make(chan struct{}), wake: make(chan struct{}, 1)}
 	known := &consent{}
@@ -150,7 +151,8 @@ func (n *Node) run() {
 	}
 }
 
-// reconcile begins or ends the node's membership as consent and membership demand, and passes changes on to it.
+// reconcile begins or ends the node's MySQL membership, according to its consent and its cluster membership. It also
+// passes changes on to the MySQL membership.
 func (n *Node) reconcile() error {
 	n.changing.Lock()
 	defer n.changing.Unlock()
@@ -227,7 +229,7 @@ func (n *Node) LedShards() string {
 	return ""
 }
 
-// Released reports whether no shard's group counts on this node.
+// Released reports whether no shard's group depends on this node.
 func (n *Node) Released() bool {
 	t := n.membership.Load()
 	if t == nil {
@@ -252,19 +254,19 @@ func (n *Node) Resign(ctx context.Context) {
 	}
 }
 
-// Halt keeps the Node from using its Server again, which the caller then closes.
+// Halt stops the Node from using its Server, so that the caller can close the Server.
 func (n *Node) Halt() {
 	n.cancel()
 	n.running.Wait()
 	n.changing.Lock() // a command may be switching the Server
 	defer n.changing.Unlock()
 	n.refuses = true
-	if m, c := n.member.Load(), n.consent.Load(); n.isStarted() && c.Cluster != "" && !c.covers(m.State(), m.Self()) { // it has only just left
+	if m, c := n.member.Load(), n.consent.Load(); n.isStarted() && c.Cluster != "" && !c.covers(m.State(), m.Self()) { // the node has just left its cluster
 		n.markSuperseded(hasLeft)
 	}
 }
 
-// Close closes the replicas. The Server's listeners must be closed.
+// Close closes the replicas. The caller must close the Server's listeners first.
 func (n *Node) Close() error {
 	n.Halt()
 	return n.membership.Swap(nil).close()

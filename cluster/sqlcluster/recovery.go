@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
-// recoveryWaitMax is how long a recovery waits for its shards, to look for lost moves.
+// recoveryWaitMax is how long a recovery waits for its shards to become ready before it looks for lost moves.
 const recoveryWaitMax = 2 * time.Minute
 
 // recoverShards removes nodes that are permanently lost. Each shard that thereby loses its majority restarts from its
@@ -84,8 +84,8 @@ func (n *Node) undoLostMoves(ctx context.Context) (note string) {
 	return note + t.describePartialCopies(ctx) + describeHidden(slices.Compact(doubled))
 }
 
-// describePartialCopies names the incomplete databases of shards that a recovery has rolled back to the middle of a
-// move.
+// describePartialCopies lists the databases that are incomplete because a recovery rolled their shard back to the
+// middle of a move.
 func (t *membership) describePartialCopies(ctx context.Context) (note string) {
 	m := t.member.State().MySQL
 	for _, shard := range m.Shards {
@@ -93,7 +93,7 @@ func (t *membership) describePartialCopies(ctx context.Context) (note string) {
 			continue
 		}
 		var names []string
-		t.askLeader(ctx, homeWaitMax, databasesRequest{Shard: shard.Number, Partial: true}, &names) // without an answer, the clients' errors name them
+		t.askLeader(ctx, homeWaitMax, databasesRequest{Shard: shard.Number, Partial: true}, &names) // without an answer, clients still get errors that name these databases
 		if names = slices.DeleteFunc(names, m.IsAtHome); len(names) > 0 {
 			note += fmt.Sprintf("Shard %d has ONLY A PART of %s, and refuses to serve these databases. Run DROP DATABASE, and restore them from a backup\n", shard.Number, listNames(names))
 		}
@@ -101,7 +101,8 @@ func (t *membership) describePartialCopies(ctx context.Context) (note string) {
 	return note
 }
 
-// awaitRecoveredShards reports whether the shards that continue from a directory are all ready in time.
+// awaitRecoveredShards waits for the shards that restart from a directory, and reports whether all became ready in
+// time.
 func (t *membership) awaitRecoveredShards(ctx context.Context) bool {
 	isComing := func(s topology.Shard) bool { return !s.Ready && s.Bootstrap.Origin != topology.Empty }
 	for deadline := time.Now().Add(recoveryWaitMax); time.Now().Before(deadline) && ctx.Err() == nil; time.Sleep(homeRetryEvery) {
@@ -112,7 +113,7 @@ func (t *membership) awaitRecoveredShards(ctx context.Context) bool {
 	return false
 }
 
-// describeRecovery says from where a shard continues, and what it loses.
+// describeRecovery describes the replica from which a shard restarts, and the data that is lost.
 func describeRecovery(survivor topology.Survivor, replicas []ReplicaStatus) string {
 	if survivor.Node == 0 {
 		return fmt.Sprintf("shard %d has no directory on a live node: it starts empty, and ALL ITS DATA IS LOST", survivor.Shard)
@@ -153,7 +154,7 @@ func planRecovery(s *topology.State, reports map[route.NodeID]*NodeReport, gone 
 			i := slices.IndexFunc(replicas, func(r ReplicaStatus) bool { return r.Node == id })
 			if stays(id) && (reports[id] == nil || i >= 0 && (replicas[i].Voter || replicas[i].Error != "")) {
 				votes++
-				mayReturn = mayReturn || i < 0 || replicas[i].Term == 0 && !replicas[i].Voter // it is down, or not open
+				mayReturn = mayReturn || i < 0 || replicas[i].Term == 0 && !replicas[i].Voter // the voter is down, or its replica is not open
 			}
 		}
 		survivor.Node = mostAdvanced(replicas)
@@ -165,8 +166,8 @@ func planRecovery(s *topology.State, reports map[route.NodeID]*NodeReport, gone 
 	return plan
 }
 
-// mostAdvanced returns the node whose replica is the most up to date, or 0. A usable replica counts with its whole log,
-// and an unusable one only with its directory.
+// mostAdvanced returns the node whose replica is the most up to date, or 0. A usable replica is ranked by the end of
+// its log, and an unusable one by the index that its directory has reached.
 func mostAdvanced(replicas []ReplicaStatus) route.NodeID {
 	byLog := func(a, b ReplicaStatus) int {
 		return cmp.Or(cmp.Compare(a.LastTerm, b.LastTerm), cmp.Compare(a.LastIndex, b.LastIndex))

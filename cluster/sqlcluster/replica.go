@@ -20,7 +20,7 @@ type replica struct {
 	number int
 	group  uint64
 	opened time.Time
-	engine atomic.Pointer[sqlproxy.Engine] // of the directory that was assembled last
+	engine atomic.Pointer[sqlproxy.Engine] // engine of the most recently assembled directory
 }
 
 func (r *replica) Engine() sqlproxy.Engine {
@@ -30,10 +30,12 @@ func (r *replica) Engine() sqlproxy.Engine {
 	return nil
 }
 
-// ReadBarrier fails while an entry blocks the replica, so that the proxy asks another one.
+// ReadBarrier waits until the replica has caught up. It fails while an entry blocks the replica, so that the proxy
+// tries another replica.
 func (r *replica) ReadBarrier(ctx context.Context) error { return r.CatchUp(ctx) }
 
-// openReplica opens a replica in a folder that exists. host and self differ from the membership's only in a recovery.
+// openReplica opens a replica in an existing folder. The host and self parameters are the membership's own, except
+// during a recovery.
 func (t *membership) openReplica(number int, group uint64, host *consensus.Host, self route.NodeID, changed func()) (r *replica, err error) {
 	r = &replica{number: number, group: group, opened: time.Now()}
 	options := t.node.server.Options()

@@ -22,7 +22,7 @@ const (
 	namesShownMax  = 5
 	homeRetryEvery = 200 * time.Millisecond
 	homeWaitMax    = 10 * time.Second
-	// checkWaitMax allows for reading the definitions of all tables.
+	// checkWaitMax is long enough to read the definitions of all tables.
 	checkWaitMax = 10 * time.Minute
 	// movesMax bounds the databases that one command moves. The topology and the home shard store their names.
 	movesMax = 20_000
@@ -122,12 +122,12 @@ func (t *membership) checkMovable(ctx context.Context, names []string, despiteSl
 
 func slavesError(slaves int, names []string) error {
 	return fmt.Errorf("the home shard's binary log has slaves or other consumers (%d). They would keep their copies of %s, "+
-		"but get no further changes of them; --force accepts that", slaves, listNames(names))
+		"but get no further changes to them; --force accepts that", slaves, listNames(names))
 }
 
 // keepLatecomers handles databases that were created in the home shard while their pattern was being added, so that
-// they stay reachable. If the target shard also has a complete database of that name, the target's is served, because
-// the home shard's is the original of a move. keepLatecomers returns the names of these hidden originals.
+// they stay reachable. If the target shard also has a complete database of that name, that database is served, because
+// the one in the home shard is left over from a move. keepLatecomers returns the names of these hidden originals.
 func (t *membership) keepLatecomers(ctx context.Context, pattern string) (hidden []string, err error) {
 	names, err := t.listDatabases(ctx, topology.HomeShard)
 	if err == nil {
@@ -194,7 +194,8 @@ func (t *membership) moveAll(ctx context.Context, names []string, despiteSlaves 
 	}
 }
 
-// cancelMoves ends the moves of the databases that match a pattern and have not been switched, and waits for that.
+// cancelMoves cancels the moves of the databases that match a pattern and have not switched shards yet. It waits until
+// the moves have stopped.
 func (n *Node) cancelMoves(ctx context.Context, pattern string) (note string, err error) {
 	t := n.membership.Load()
 	if t == nil {
@@ -210,7 +211,7 @@ func (n *Node) cancelMoves(ctx context.Context, pattern string) (note string, er
 	}
 	for {
 		var reply movesReply
-		if err := t.askLeader(ctx, homeWaitMax, databasesRequest{Watch: names, Cancel: true}, &reply); err != nil { // it is repeated for a new leader
+		if err := t.askLeader(ctx, homeWaitMax, databasesRequest{Watch: names, Cancel: true}, &reply); err != nil { // the request is repeated in case the leader changes
 			return "", err
 		}
 		switch {
@@ -247,13 +248,15 @@ func listReasons(reasons map[string]string) (text string) {
 	return text
 }
 
-// listDatabases returns the databases in a shard's directory. Release 1.0.0-rc1 lists the home shard's for any shard.
+// listDatabases returns the databases in a shard's directory. Release 1.0.0-rc1 returns the home shard's databases,
+// whichever shard is requested.
 func (t *membership) listDatabases(ctx context.Context, shard int) (names []string, err error) {
 	err = t.askLeader(ctx, homeWaitMax, databasesRequest{Shard: shard}, &names)
 	return names, err
 }
 
-// askLeader sends a request to the nodes of its shard, until one answers it. A shard gets homeWaitMax to elect a leader.
+// askLeader sends a request to each node of the request's shard until one answers. It waits up to homeWaitMax for the
+// shard to elect a leader.
 func (t *membership) askLeader(ctx context.Context, atMost time.Duration, request databasesRequest, reply any) error {
 	body, err := json.Marshal(request)
 	if err != nil {
@@ -276,7 +279,7 @@ func (t *membership) askLeader(ctx context.Context, atMost time.Duration, reques
 	return errNoLeader
 }
 
-// asLeader calls do if this node leads a shard.
+// asLeader calls the callback if this node leads the shard.
 func (n *Node) asLeader(shard int, do func(*membership, *sql.Server, *sql.Mover) error) error {
 	t := n.membership.Load()
 	if t == nil {
@@ -291,14 +294,14 @@ func (n *Node) asLeader(shard int, do func(*membership, *sql.Server, *sql.Mover)
 	return r.WithMover(ctx, func(_ context.Context, server *sql.Server, m *sql.Mover) error { return do(t, server, m) })
 }
 
-// A databasesRequest asks a shard's leader for the names of its databases. A request that lists databases goes to the
-// home shard's leader instead, and the answer is a movesReply.
+// A databasesRequest asks a shard's leader for the names of its databases. If the request itself names databases, it
+// goes to the home shard's leader instead, and the answer is a movesReply.
 type databasesRequest struct {
 	Shard   int
 	Partial bool     `json:",omitempty"` // list only the partial copies, which are otherwise left out
-	Check   []string // which cannot be moved?
+	Check   []string // report which of these databases cannot be moved
 	Start   []string // start their moves, and reply as for Watch
-	Watch   []string // how many are under way, and which have failed?
+	Watch   []string // report how many of these moves are in progress, and which have failed
 
 	DespiteSlaves bool // for Start
 	Cancel        bool // cancel the moves in Watch
@@ -307,13 +310,13 @@ type databasesRequest struct {
 type movesReply struct {
 	Unfinished int
 	Slaves     int               // for Start: the number of slaves that prevented the moves
-	Obstacles  map[string]string // by database
+	Obstacles  map[string]string // reasons why databases cannot be moved, by database
 }
 
 // AnswerDatabases answers a databasesRequest of another member, if this node leads the shard.
 func (n *Node) AnswerDatabases(request []byte) ([]byte, error) {
 	var q databasesRequest
-	if len(request) > 0 { // release 1.0.0-rc1 sends none
+	if len(request) > 0 { // release 1.0.0-rc1 sends an empty request
 		if err := json.Unmarshal(request, &q); err != nil {
 			return nil, err
 		}

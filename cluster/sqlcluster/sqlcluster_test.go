@@ -37,28 +37,28 @@ func TestGroupIsBootstrappedOnce(t *testing.T) {
 	d := open(path)
 	shard := &topology.Shard{Number: 1, Group: 9, Bootstrap: topology.Bootstrap{Node: 2, Disk: d.ID, Origin: topology.Empty}}
 	if !open(path).mayBootstrap(shard, 2) {
-		t.Fatal("the disk that the bootstrap names may not bootstrap after a restart")
+		t.Fatal("after a restart, the disk named by the bootstrap is not allowed to bootstrap")
 	}
 	if d.mayBootstrap(shard, 3) {
-		t.Error("another node may bootstrap")
+		t.Error("another node is allowed to bootstrap")
 	}
 	if open(t.TempDir()).mayBootstrap(shard, 2) {
-		t.Error("the node may bootstrap again after losing its disk")
+		t.Error("the node is allowed to bootstrap again after losing its disk")
 	}
 	if err := d.recordBootstrap(shard.Group, 77); err != nil {
 		t.Fatal(err)
 	}
 	if open(path).mayBootstrap(shard, 2) {
-		t.Error("the node may bootstrap again after its replica has moved away")
+		t.Error("the node is allowed to bootstrap again after its replica has moved away")
 	}
 }
 
 func TestTopologyAloneDeletesNoReplica(t *testing.T) {
 	if mayDelete(&consensus.Status{Usable: true}, false) || mayDelete(&consensus.Status{}, false) {
-		t.Error("a member of its group is deleted because it is no target")
+		t.Error("a replica that is still a group member would be deleted because it is not a target")
 	}
 	if mayDelete(&consensus.Status{Empty: true}, true) || !mayDelete(&consensus.Status{Removed: true}, true) {
-		t.Error("a target must wait to be added, and start afresh once it was removed")
+		t.Error("a target's replica must be kept while it waits to be added, and deleted once it was removed")
 	}
 }
 

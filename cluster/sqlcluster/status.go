@@ -16,11 +16,11 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog/replicated"
 )
 
-// What a node serves on MySQL's port.
+// The values that describe what a node serves on MySQL's port.
 const (
 	ServesCluster = "cluster"
-	ServesOwn     = "own"     // its own data directory
-	ServesNothing = "nothing" // it refuses clients
+	ServesOwn     = "own"     // the node serves its own data directory
+	ServesNothing = "nothing" // the node refuses clients
 	ServesNoMySQL = "no mysql"
 )
 
@@ -30,7 +30,7 @@ type Status struct {
 	SpreadShards int           `json:"spread_shards"`
 	Patterns     []string      `json:"patterns"`
 	AtHome       []string      `json:"at_home,omitempty"`   // databases that match a pattern, but are still in the home shard
-	Spreading    string        `json:"spreading,omitempty"` // describes what the home shard's leader is doing about those
+	Spreading    string        `json:"spreading,omitempty"` // what the home shard's leader is doing to move the AtHome databases
 	Moving       int           `json:"moving"`              // replicas that are being added or removed
 	Waiting      int           `json:"waiting"`             // replicas whose move waits for a node or a majority to return
 	Shards       []ShardStatus `json:"shards"`
@@ -41,7 +41,7 @@ type Status struct {
 type ShardStatus struct {
 	Shard    int             `json:"shard"`
 	Ready    bool            `json:"ready"`
-	Orphaned bool            `json:"orphaned,omitempty"` // it waits for a node that has a replica from the former cluster
+	Orphaned bool            `json:"orphaned,omitempty"` // the shard waits for a node that has a replica from the former cluster
 	Leader   route.NodeID    `json:"leader"`             // 0: none
 	State    string          `json:"state"`              // "ok", or a description of the problems
 	Voters   []route.NodeID  `json:"voters"`
@@ -59,21 +59,21 @@ type ReplicaStatus struct {
 	Voter     bool         `json:"voter"`
 	Usable    bool         `json:"usable"`
 	Copying   bool         `json:"copying"`
-	Copies    int          `json:"copies"` // installed since it was opened
+	Copies    int          `json:"copies"` // number of copies installed since the replica was opened
 	Term      uint64       `json:"term"`
 	LastTerm  uint64       `json:"last_term"`
 	LastIndex uint64       `json:"last_index"`
 	Commit    uint64       `json:"commit"`
 	Applied   uint64       `json:"applied"`
-	Intact    bool         `json:"intact"` // it has a directory that can be opened, usable or not
+	Intact    bool         `json:"intact"` // the replica has a directory that can be opened, whether or not it is usable
 	Stored    uint64       `json:"stored"` // the log index that the replica's directory has reached
 	Damaged   bool         `json:"damaged,omitempty"`
-	Disputes  bool         `json:"disputes,omitempty"` // it has halted at an entry that conflicts with its rows
-	// HoldsMemoryRows says that it leads, and has rows of MEMORY tables that a change of leader would lose.
+	Disputes  bool         `json:"disputes,omitempty"` // the replica has halted at an entry that conflicts with its rows
+	// HoldsMemoryRows means that the replica leads and has rows in MEMORY tables, which a change of leader would lose.
 	HoldsMemoryRows bool             `json:"holds_memory_rows,omitempty"`
 	LogBytes        int64            `json:"log_bytes"`
 	Error           string           `json:"error,omitempty"`
-	Followers       []FollowerStatus `json:"followers,omitempty"` // on the leader
+	Followers       []FollowerStatus `json:"followers,omitempty"` // set only on the leader
 }
 
 // FollowerStatus is a leader's view of another replica.
@@ -89,10 +89,10 @@ type FollowerStatus struct {
 // NodeStatus is a member's part in the cluster's MySQL.
 type NodeStatus struct {
 	ID       route.NodeID    `json:"id"`
-	Serves   string          `json:"serves"` // "": it has not answered
+	Serves   string          `json:"serves"` // empty if the node has not answered
 	Replicas int             `json:"replicas"`
 	Leads    int             `json:"leads"`
-	TimeZone string          `json:"time_zone,omitempty"` // of new sessions when it leads; "": it has no open replica
+	TimeZone string          `json:"time_zone,omitempty"` // time zone of new sessions when the node leads; empty if the node has no open replica
 	Unused   []UnusedReplica `json:"unused,omitempty"`
 	Replaced []string        `json:"replaced,omitempty"` // the directories that repairs and moves have set aside
 	Error    string          `json:"error,omitempty"`
@@ -104,7 +104,7 @@ type UnusedReplica struct {
 	Folder string `json:"folder"`
 }
 
-// A NodeReport is what one node knows by itself.
+// A NodeReport is one node's local state.
 type NodeReport struct {
 	Serves    string          `json:"serves"`
 	Replicas  []ReplicaStatus `json:"replicas"`
@@ -151,7 +151,8 @@ func (n *Node) Report() *NodeReport {
 	return r
 }
 
-// timeZone returns the global time_zone. In place of SYSTEM it returns this year's offsets in January and July.
+// timeZone returns the global time_zone. If that is SYSTEM, it returns this year's UTC offsets in January and July
+// instead.
 func (t *membership) timeZone() string {
 	for _, r := range t.replicas() {
 		server := r.Server()
@@ -169,7 +170,7 @@ func (t *membership) timeZone() string {
 	return ""
 }
 
-// localStatus describes the replicas that are open, or that cannot be opened.
+// localStatus describes the open replicas, and those that failed to open.
 func (t *membership) localStatus() (list []ReplicaStatus) {
 	for _, shard := range t.view.Load().state.MySQL.Shards {
 		k := t.keepers[shard.Number%len(t.keepers)].Load()
@@ -185,7 +186,8 @@ func (t *membership) localStatus() (list []ReplicaStatus) {
 	return list
 }
 
-// describe returns why a replica has halted. The details of a divergence quote statements and rows.
+// describe returns why a replica has halted. It omits the details of a divergence if reading the status must not reveal
+// data, because they quote statements and rows.
 func (n *Node) describe(err error) string {
 	if has := n.config.HasLogins; has != nil && has() && errors.Is(err, replicated.ErrDiverged) {
 		return replicated.ErrDiverged.Error() + "; that node's log has the details"
@@ -219,7 +221,7 @@ func (r *replica) status(self route.NodeID, describe func(error) string) Replica
 	return out
 }
 
-// collect asks the live members for their reports. silent lists those that gave none.
+// collect asks the live members for their reports. The second result lists the members that did not answer.
 func (n *Node) collect(ctx context.Context) (reports map[route.NodeID]*NodeReport, silent []route.NodeID) {
 	reports = map[route.NodeID]*NodeReport{}
 	for _, answer := range n.member.Load().CollectReports(ctx, member.ReportMySQL) {
@@ -321,7 +323,7 @@ func (s *ShardStatus) describe(replicas int) string {
 	add := func(format string, args ...any) { list = append(list, fmt.Sprintf(format, args...)) }
 	switch {
 	case s.Orphaned:
-		return "waits for a node with a replica to join; `panda cluster recover-mysql` gives it up"
+		return "waits for a node with a replica to join; to stop waiting, run `panda cluster recover-mysql`"
 	case !s.Ready:
 		add("being created")
 	case s.Leader == 0:
@@ -346,7 +348,7 @@ func (s *ShardStatus) describe(replicas int) string {
 		add("moving to %s", strings.Trim(fmt.Sprint(slices.Sorted(slices.Values(s.Target))), "[]"))
 	}
 	if len(s.Target) < replicas {
-		add("hosts for only %d of %d replicas", len(s.Target), replicas)
+		add("there are only enough hosts for %d of %d replicas", len(s.Target), replicas)
 	}
 	return cmp.Or(strings.Join(list, "; "), "ok")
 }
@@ -381,7 +383,7 @@ type Summary struct {
 	Shards     int
 	Leaderless []int // the shards for which this node knows no leader
 	Incomplete []int // the shards that have fewer voters than they should
-	Stalled    bool  // the disk of the node's replicas hangs
+	Stalled    bool  // the disk that holds the node's replicas is hung
 	Replicas   []ReplicaStatus
 }
 

@@ -11,12 +11,12 @@ import (
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
-// A view is the topology together with what gossip says. It is immutable.
+// A view combines the topology with the current gossip. It is immutable.
 type view struct {
 	state    *topology.State
 	live     []route.NodeID       // the live MySQL nodes, nearest first
-	leaders  map[int]route.NodeID // by shard: the node that claims it, if only one does
-	ready    []int                // the shards that clients may use, and the home shard in any case
+	leaders  map[int]route.NodeID // for each shard, the node that claims to lead it, if exactly one node does
+	ready    []int                // the shards that clients may use; always includes the home shard
 	outdated chan struct{}        // closed when a later view replaces this one
 }
 

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// A disk that hangs returns no error, and a leader on it would go on sending heartbeats. So each node writes to the disk
-// of its replicas at intervals, and watches the time.
+// A hung disk returns no error, and a leader on such a disk would keep sending heartbeats. So each node periodically
+// writes to the disk that holds its replicas, and checks how long the write takes.
 const (
 	probeFile     = "probe"
 	probeInterval = 2 * time.Second
@@ -59,8 +59,8 @@ func watchDisk(stop <-chan struct{}, probe func(), report func(stalled bool)) {
 	}
 }
 
-// noteStall makes the node's replicas give up their leaderships while its disk hangs. It logs last, because the log may be
-// on that disk.
+// noteStall makes the node's replicas give up leadership while the disk hangs. It writes its log message last, because
+// the log may be on that disk.
 func (t *membership) noteStall(stalled bool) {
 	changed := t.stalled.Swap(stalled) != stalled
 	var cause error

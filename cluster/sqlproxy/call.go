@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql"
 )
 
-// A callOp is what a call asks of a node. The numbers travel between nodes. All calls may be repeated.
+// A callOp is the operation of a call. Its values are sent between nodes. All calls are safe to retry.
 type callOp uint8
 
 const (
@@ -45,7 +45,7 @@ type call struct {
 
 	Client       sql.Client
 	DefaultShard int
-	Open         int // connections of the front
+	Open         int // number of open connections on the front
 	Error        *errno.Error
 	Kill         sql.Kill
 	Object       sql.Object
@@ -102,7 +102,7 @@ func (f *Front) call(ctx context.Context, node route.NodeID, q *call) (*answer, 
 	return a, a.err()
 }
 
-// exchange sends a call to another node, and returns the stream that has carried it.
+// exchange sends a call to another node, and returns the stream that it used.
 func (f *Front) exchange(ctx context.Context, node route.NodeID, q *call) (*stream, *answer, error) {
 	var w watched
 	if q.Shard != noShard && q.Access == onLeader {
@@ -127,7 +127,7 @@ func (f *Front) exchange(ctx context.Context, node route.NodeID, q *call) (*stre
 		if f.peers.release(s); !reused || givenUp {
 			return nil, nil, errUnavailable
 		}
-		f.peers.closeIdle(node) // the node has restarted since they were used
+		f.peers.closeIdle(node) // the node has restarted since the idle streams were last used
 	}
 }
 
@@ -155,7 +155,7 @@ func (f *Front) open(ctx context.Context, node route.NodeID, q *call, abort func
 	return attached, nil
 }
 
-// answer executes any call but callOpen and callLink.
+// answer executes any call except callOpen and callLink.
 func (f *Front) answer(ctx context.Context, q *call, a *answer) error {
 	switch q.Op {
 	case callPing:

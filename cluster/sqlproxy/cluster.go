@@ -11,10 +11,10 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// questionTimeout allows for listing the columns of all tables in a shard.
+// questionTimeout is long enough to list the columns of all tables in a shard.
 const questionTimeout = 5 * time.Minute
 
-// Cluster returns what the servers of this node's replicas need in order to reach other shards.
+// Cluster returns the interface through which this node's replicas reach other shards.
 func (f *Front) Cluster() sql.Cluster { return shards{f} }
 
 // shards implements sql.Cluster.
@@ -41,7 +41,7 @@ func (f shards) Shards(database string) []int {
 
 func (f shards) ShareAccounts() { f.pushShared() }
 
-// untilKilled returns a search that ends when a channel is closed, and a context that ends with it.
+// untilKilled returns a search and a context that both end when the channel is closed.
 func (f shards) untilKilled(shard int, killed <-chan struct{}) (search, context.Context, context.CancelFunc) {
 	ctx, cancel := context.WithTimeout(f.ctx, questionTimeout)
 	want := search{shard: shard, stop: new(atomic.Bool)}
@@ -66,7 +66,8 @@ func (f shards) Describe(shard int, o sql.Object, killed <-chan struct{}) (colum
 	return a.Columns, a.Exists
 }
 
-// Ask first finds a replica that responds, since the answer itself may take far longer than callTimeout.
+// Ask sends a question to a shard. It first finds a responsive replica, because the answer itself may take far longer
+// than callTimeout.
 func (f shards) Ask(shard int, q *sql.Question, killed <-chan struct{}) (*sql.Answer, error) {
 	want, ctx, cancel := f.untilKilled(shard, killed)
 	defer cancel()
@@ -109,7 +110,8 @@ func (f shards) OpenLink(ctx context.Context, shard int, purpose sql.Purpose) (l
 	return boundLink{link, context.AfterFunc(ctx, sever)}, nil
 }
 
-// openLink returns a link to a node, which may be this one. Any goroutine may end it with sever.
+// openLink returns a link to a node, which may be this one. Any goroutine may close the link by calling the returned
+// function.
 func (f *Front) openLink(ctx context.Context, node route.NodeID, q *call) (_ sql.Link, sever func(), err error) {
 	if node == f.config.Self {
 		r, _, err := f.openReceiver(ctx, q)
@@ -191,7 +193,7 @@ func (f *Front) closeLinksOf(node route.NodeID) {
 	}
 }
 
-// A boundLink ends with a context.
+// A boundLink is a link that closes when its context ends.
 type boundLink struct {
 	sql.Link
 	unbind func() bool

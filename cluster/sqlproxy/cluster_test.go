@@ -32,7 +32,7 @@ type testCluster struct {
 
 	mu         sync.Mutex
 	shards     map[int]*testShard
-	pipes      map[route.NodeID][]net.Conn // by the node that accepted them
+	pipes      map[route.NodeID][]net.Conn // keyed by the node that accepted the connections
 	hidesTerms bool
 	afterRun   func(text string) // called on the leader, before the front has the reply
 }
@@ -118,7 +118,7 @@ func (c *testCluster) join(shard int) {
 	c.shards[shard].server.JoinCluster(c.fronts[1].Cluster(), shard)
 }
 
-// elect ends the sessions of a shard, as a replica does when it steps down, and names the next leader, which may be 0.
+// elect ends the sessions of a shard, as a replica does when it steps down, and sets the next leader, which may be 0.
 func (c *testCluster) elect(shard int, leader route.NodeID) {
 	c.mu.Lock()
 	s := c.shards[shard]
@@ -132,7 +132,7 @@ func (c *testCluster) elect(shard int, leader route.NodeID) {
 	}
 }
 
-// cut breaks the streams to a node, as its death does.
+// cut breaks the streams to a node, as if it had died.
 func (c *testCluster) cut(node route.NodeID) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -388,7 +388,7 @@ func (c *client) await(text, want string) {
 	defer ticker.Stop()
 	for deadline := time.Now().Add(time.Minute); c.query(text) != want; <-ticker.C {
 		if time.Now().After(deadline) {
-			c.t.Fatalf("%s never gave %s", text, want)
+			c.t.Fatalf("%s never returned %s", text, want)
 		}
 	}
 }
@@ -405,6 +405,6 @@ func (c *client) prepare(text string) *stdsql.Stmt {
 func (c *client) expectPrepared(p *stdsql.Stmt, want string, parameters ...any) {
 	c.t.Helper()
 	if got := format(p.Query(parameters...)); got != want {
-		c.t.Errorf("a prepared statement gave %s, want %s", got, want)
+		c.t.Errorf("a prepared statement returned %s, want %s", got, want)
 	}
 }

@@ -71,7 +71,7 @@ func (s *session) Shutdown() error {
 	return err
 }
 
-// Ping asks the leader only if the session holds locks, whose loss the client must notice.
+// Ping contacts the leader only if the session holds locks, because the client must notice if those locks are lost.
 func (s *session) Ping() (err error) {
 	if s.state.Pinned {
 		_, err = s.do(request{op: opPing}, nil)
@@ -89,7 +89,7 @@ func (s *session) DumpBinaryLog(dump *master.Request, events master.Stream) erro
 	return err
 }
 
-// A startedStream notes that a dump has begun, after which it cannot move to another link.
+// A startedStream records that a binary log dump has begun. After that, the dump cannot move to another link.
 type startedStream struct {
 	master.Stream
 	session *session
@@ -142,8 +142,8 @@ func (p *statement) Close() {
 	}
 }
 
-// A word classifies the first word of a statement. It is only a guess at what the statement does. A wrong guess costs a
-// round trip, or closes a connection that could have survived.
+// A word classifies the first word of a statement. It is only a guess about what the statement does. A wrong guess
+// costs a round trip, or closes a connection that could have survived a failover.
 type word uint8
 
 const (
@@ -171,7 +171,7 @@ func (s *session) likelyCommits(w word) bool {
 	return w == commitWord || w == changeWord && autocommits
 }
 
-// isRollback reports whether a text is a plain ROLLBACK, which succeeds after the loss of its transaction.
+// isRollback reports whether a text is a plain ROLLBACK. That statement succeeds even if the transaction was lost.
 func isRollback(text []byte) bool {
 	text = bytes.Trim(text, " \t\r\n;")
 	return bytes.EqualFold(text, []byte("rollback")) || bytes.EqualFold(text, []byte("rollback work"))

@@ -10,9 +10,10 @@ import (
 
 // A Directory knows the shards of the cluster and the replicas on this node. Only Refresh and Bootstrap may block.
 type Directory interface {
-	// Spreads reports whether there is a pattern of spread databases.
+	// Spreads reports whether the cluster has any pattern that spreads databases over shards.
 	Spreads() bool
-	// ShardOf returns the shard of a database, which need not exist. It is the home shard unless a pattern matches.
+	// ShardOf returns the shard of a database. The database need not exist. The result is the home shard unless a
+	// pattern matches.
 	ShardOf(database string) (shard int, spread bool)
 	// Placement returns the current version of the mapping that ShardOf uses.
 	Placement() sql.Placement
@@ -42,14 +43,15 @@ type Replica interface {
 	Confirm(ctx context.Context) (term uint64, err error)
 	// ReadBarrier waits until the replica has applied everything that was committed before the call.
 	ReadBarrier(ctx context.Context) error
-	// Share replicates a state, which every replica passes to sql.Server.ApplyShared.
+	// Share replicates the shared state. Every replica passes it to sql.Server.ApplyShared.
 	Share(term uint64, state []byte) error
 }
 
-// An Engine opens sessions on a replica. They must embed *sql.Session, and their statements *sql.Prepared.
+// An Engine opens sessions on a replica. The sessions must embed *sql.Session, and their statements must embed
+// *sql.Prepared.
 type Engine interface {
 	mysql.Engine
-	// LoggedIn and Aborted are those of mysql.Config.
+	// LoggedIn and Aborted have the same meaning as in mysql.Config.
 	LoggedIn(s mysql.Session) error
 	Aborted(host, ip string, why error)
 	SQL() *sql.Server

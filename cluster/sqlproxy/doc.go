@@ -1,22 +1,23 @@
 // Package sqlproxy lets any node of a cluster serve any MySQL client.
 //
-// wire/mysql does TLS, the login and the protocol on the node that a client reaches, the front. This package implements
-// its Engine and Session with a sql.Session on the leader of the shard that each statement belongs to, or on the nearest
-// replica for the read port. The leader may be the same node.
+// wire/mysql does TLS, the login and the protocol on the node that a client connects to, which is called the front.
+// This package implements its Engine and Session with a sql.Session on the leader of the shard that each statement
+// belongs to, or on the nearest replica for the read port. The leader may be the same node.
 //
 //	client - wire/mysql - session - link ---------------------------- hosted - sql.Session
 //	                                    \- remote - stream - serveSession -/
 //
 // # Types
 //
-//   - Front is the node's part in all of this. It learns of shards and leaders from a Directory.
-//   - session is a client's connection at the front. It keeps the sql.Image from which a session is rebuilt on
-//     another server, and decides what the client sees when a link fails.
+//   - Front is a node's proxy. It learns of shards and leaders from a Directory.
+//   - session is a client's connection at the front. It keeps the sql.Image from which a session is rebuilt on another
+//     server, and decides what the client sees when a link fails.
 //   - hosted is a session on a replica of this node. A local session calls it directly.
 //   - remote carries requests and results over a stream, as values and not as finished packets. Cursors, long data,
 //     compression and character set conversion thus stay at the front, and a cursor survives a failover.
 //   - call and answer are the other messages between nodes: logins, KILL, lists, and the shared state.
-//   - shards is the sql.Cluster of the node's replicas: their questions to other shards, and their links to a sql.Receiver.
+//   - shards implements sql.Cluster. The node's replicas use it to query other shards and to open links to a
+//     sql.Receiver.
 //
 // # When a link fails
 //
@@ -33,9 +34,9 @@
 //
 // # Accounts and SET GLOBAL
 //
-// They belong to the home shard. After a change its leader tells the leaders of the other shards to fetch the state and
-// to replicate it; they also fetch it when they are elected, and every few seconds. Since a leader fetches and proposes
-// under one lock and in one term, the copies need no version numbers.
+// Accounts and global variables belong to the home shard. After a change its leader tells the leaders of the other
+// shards to fetch the state and to replicate it; they also fetch it when they are elected, and every few seconds. Since
+// a leader fetches and proposes under one lock and in one term, the copies need no version numbers.
 //
 // # The path of a statement
 //
@@ -50,8 +51,8 @@
 // # Invariants
 //
 //  1. A command is repeated only if it has certainly had no effect.
-//  2. The image changes only when a statement has ended, and the client learns of that end only afterwards.
+//  2. The image changes only when a statement has ended, and before the client receives the statement's result.
 //  3. Only members of the cluster can open a stream. The leader checks every privilege itself, against the account
 //     that the front has authenticated and the client's own host.
-//  4. A shard other than home accepts no login before it has a copy of the accounts.
+//  4. A shard other than the home shard accepts no login before it has a copy of the accounts.
 package sqlproxy

@@ -29,13 +29,14 @@ const (
 	callTimeout = 3 * time.Second
 	// detourAfter is how long a request waits for its preferred shard if any other shard could also serve it.
 	detourAfter = time.Second
-	// staleAfter is how long a login on the read port waits for a majority, before it uses the replica's own accounts.
+	// staleAfter is how long a login on the read port waits for a majority before it falls back to the replica's own
+	// accounts.
 	staleAfter = 4 * time.Second
 	// retryMin and retryMax bound the pause between two rounds of attempts.
 	retryMin, retryMax = 10 * time.Millisecond, 200 * time.Millisecond
 )
 
-// A Config is what a Front needs of its node.
+// Config holds the node's settings and callbacks for a Front.
 type Config struct {
 	Self      route.NodeID
 	Directory Directory
@@ -44,7 +45,7 @@ type Config struct {
 	Stop      func()       // called for COM_SHUTDOWN
 	MayStop   func() error // called before Stop; if nil, the SHUTDOWN privilege is enough
 
-	leaderWait time.Duration // 0: the constant of that name
+	leaderWait time.Duration // 0: use the constant leaderWait
 }
 
 // A Front serves the MySQL clients of one node, and the sessions that other nodes open on its replicas.
@@ -54,7 +55,7 @@ type Front struct {
 	cancel func()
 	work   sync.WaitGroup
 	peers  peers
-	panics sql.Server // serves only to log panics
+	panics sql.Server // used only to log panics
 
 	stopping atomic.Bool
 	lastID   atomic.Uint64
@@ -116,7 +117,7 @@ func (f *Front) InterruptDumps() {
 	}
 }
 
-// Close ends the sessions of other nodes. The node's own clients must have been disconnected.
+// Close ends the sessions that other nodes have opened here. The caller must disconnect the node's own clients first.
 func (f *Front) Close() {
 	f.mu.Lock()
 	f.cancel()
@@ -128,7 +129,8 @@ func (f *Front) Close() {
 	f.work.Wait()
 }
 
-// background runs do in a goroutine that Close waits for, unless the Front is closed.
+// background runs a function in a goroutine, and Close waits for that goroutine. If the Front is already closed,
+// background does nothing.
 func (f *Front) background(do func()) {
 	if f.enterWork() {
 		go func() {
@@ -160,7 +162,7 @@ func (f *Front) allHosted() []*hosted {
 	return slices.Collect(maps.Values(f.hosted))
 }
 
-// errUnavailable means that a node cannot serve a shard now. Another one, or a later attempt, may.
+// errUnavailable means that a node cannot serve a shard now. Another node, or a later attempt, may succeed.
 var errUnavailable = errors.New("the shard is not available on this node")
 
 // An access selects which replicas of a shard may serve a request.
@@ -177,12 +179,13 @@ type search struct {
 	shard    int
 	access   access
 	avoid    route.NodeID // a replica to try last, after the leader and the others
-	anyShard bool         // another shard will do if this one is down
-	deadline time.Time    // zero: leaderWait from now
+	anyShard bool         // another shard may be used if this one is down
+	deadline time.Time    // if zero, the deadline is leaderWait from now
 	stop     *atomic.Bool // ends the search with error 1317; may be nil
 }
 
-// reach calls try for one node after the other until it succeeds or returns a MySQL error, or the time is up.
+// reach calls the callback for each candidate node in turn, until it succeeds, returns a MySQL error, or the deadline
+// passes.
 func (f *Front) reach(want search, try func(ctx context.Context, node route.NodeID, shard int, a access) error) error {
 	began, pause := time.Now(), retryMin
 	if want.deadline.IsZero() {
@@ -266,7 +269,7 @@ func temporaryError(text string) *errno.Error {
 	return &errno.Error{Code: errno.GetTemporaryErrmsg, State: errno.State(errno.GetTemporaryErrmsg), Text: text}
 }
 
-// ask sends a call to a replica that fits, wherever that is.
+// ask sends a call to any replica that satisfies the search.
 func (f *Front) ask(want search, q call) (a *answer, err error) {
 	err = f.reach(want, func(ctx context.Context, node route.NodeID, shard int, access access) (err error) {
 		q.Shard, q.Access = shard, access
@@ -291,7 +294,7 @@ func (f *Front) enter(ctx context.Context, shard int, a access) (l local, err er
 	if a == onLeader {
 		f.fetchSharedOnce(ctx, shard, l)
 	}
-	if l.engine.SQL().Shared() == nil { // its own grant tables have a root without a password
+	if l.engine.SQL().Shared() == nil { // the replica's own grant tables have a root account without a password
 		return l, errUnavailable
 	}
 	return l, nil

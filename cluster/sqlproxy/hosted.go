@@ -18,10 +18,11 @@ import (
 )
 
 const (
-	// interruptEvery is how often a session that must end is interrupted, since a statement may just be starting.
+	// interruptEvery is the interval between interrupts of a session that must end. One interrupt is not enough,
+	// because a statement may just be starting.
 	interruptEvery = 50 * time.Millisecond
-	// abortAfter is how long such a session may wait for its client to read while it holds locks that a new leader
-	// needs.
+	// abortAfter is how long a session that must end may stay blocked on a client that is not reading. Such a session
+	// may hold locks that a new leader needs.
 	abortAfter = 3 * time.Second
 	// occupiedAfter is the age at which a transaction is no longer expected to finish during a planned leadership
 	// transfer.
@@ -43,32 +44,32 @@ type hostedKey struct {
 	id    uint64
 }
 
-// A hosted is a client's session on a replica of this node. It is the link of a local session, and the results.Output
-// and sql.Router of its statements.
+// A hosted is a client's session on a replica of this node. If the client is also on this node, the hosted serves
+// directly as its link. It is also the results.Output and the sql.Router of the session's statements.
 type hosted struct {
 	front   *Front
 	replica local
 	key     hostedKey
 	from    route.NodeID // the client's node
 	client  sql.Client
-	abort   func() // makes a command that waits for its client fail
+	abort   func() // aborts a command that is waiting for its client
 
-	dropped atomic.Bool             // the replica has asked it to end
-	running atomic.Pointer[backend] // for interrupt
+	dropped atomic.Bool             // the replica has asked the session to end
+	running atomic.Pointer[backend] // the session that interrupt acts on
 
 	pinned atomic.Bool
-	began  atomic.Int64 // when its transaction was first seen, in Unix milliseconds; 0: it has none
+	began  atomic.Int64 // when the current transaction was first seen, in Unix milliseconds; 0 if there is no transaction
 
 	mu         sync.Mutex // held during a command
-	session    backend    // nil once it is closed
+	session    backend    // nil once the session is closed
 	route      *sql.Route
 	statements map[uint32]mysql.Statement
 	unexclude  func() // not nil for the console's session
 
 	request    *request
 	to         receiver
-	announced  bool // the current statement must not be repeated
-	unshared   bool // its SET GLOBAL may not have been replicated
+	announced  bool // the current statement has announced a write, and must not be retried
+	unshared   bool // the session has run a SET GLOBAL that may not have been replicated
 	reply      reply
 	changes    []byte
 	parameters []values.Value
@@ -105,7 +106,8 @@ func (f *Front) host(ctx context.Context, from route.NodeID, q *call, abort func
 	return h, nil
 }
 
-// register waits until an earlier session of the same connection has ended, since a server knows sessions by their ID.
+// register records a hosted session. It first waits until any earlier session of the same connection has ended, because
+// a server identifies sessions by their connection ID.
 func (f *Front) register(h *hosted) error {
 	for {
 		f.mu.Lock()
@@ -136,7 +138,7 @@ func (f *Front) unregister(h *hosted) {
 	}
 }
 
-// hangUp ends the session soon, but not the client's connection. It never blocks.
+// hangUp ends the session soon, but leaves the client's connection open. It never blocks.
 func (h *hosted) hangUp() {
 	if !h.dropped.Swap(true) {
 		go h.drop()
@@ -230,7 +232,7 @@ func (h *hosted) do(q *request, to receiver) *reply {
 	return r
 }
 
-// measure fills in the state of the session.
+// measure records the session's state in p.
 func (h *hosted) measure(p *progress) {
 	p.settings, p.state, p.changes = h.session.Settings(), h.route.EndStatement(), h.route.AppendChanges(h.changes[:0])
 	if cap(p.changes) <= scratchMax {
@@ -267,7 +269,7 @@ func (f *Front) Occupied(shard int) bool {
 	})
 }
 
-// prepareClient applies what the front reports with every request.
+// prepareClient applies the client state that the front sends with every request.
 func (h *hosted) prepareClient(q *request) {
 	if h.client.MultiStatements = q.multiStatements; q.received+q.sent > 0 {
 		h.session.Traffic(q.received, q.sent)
@@ -383,7 +385,7 @@ func (h *hosted) AnnounceWrite() error {
 	}
 	if !h.request.mayWrite {
 		if err := h.to.announceWrite(); err != nil {
-			h.hangUp() // so that no handler of a stored program goes on
+			h.hangUp() // so that no handler in a stored program continues
 			return err
 		}
 	}
@@ -393,7 +395,7 @@ func (h *hosted) AnnounceWrite() error {
 
 // StatementEnded implements sql.Router.
 func (h *hosted) StatementEnded(length int) error {
-	if h.request.op != opRun { // init_connect
+	if h.request.op != opRun { // the statement is part of init_connect
 		return nil
 	}
 	switch h.publish(); {

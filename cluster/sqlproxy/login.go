@@ -15,15 +15,15 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql"
 )
 
-// A connection ID has 31 bits, since some clients keep it in a signed integer: the number of the client's node,
-// and a counter.
+// A connection ID has 31 bits, because some clients store it in a signed integer. It consists of the number of the
+// client's node and a counter.
 const (
 	idsPerNode     = sql.InternalIDMax + 1
 	nodeNumbersMax = 1<<31/idsPerNode - 1
 )
 
-// nodeNumber returns the part of a connection ID that identifies a node. Nodes may share it once more than
-// nodeNumbersMax have joined.
+// nodeNumber returns the part of a connection ID that identifies a node. Two nodes may have the same number once more
+// than nodeNumbersMax nodes have joined.
 func nodeNumber(node route.NodeID) uint64 { return (uint64(node)-1)%nodeNumbersMax + 1 }
 
 func (f *Front) nextID() uint64 {
@@ -83,7 +83,7 @@ func (e *engine) aborted(host, ip string, why error) {
 	e.askHomeLeader(&q)
 }
 
-// Login is LoginTo without a database. It finds no account if no shard can be reached.
+// Login is like LoginTo, but without a database. It returns nil if no shard can be reached.
 func (e *engine) Login(user, host, ip string) *accounts.Login {
 	login, _ := e.LoginTo(user, host, ip, "")
 	return login
@@ -113,7 +113,7 @@ func findAccount(e Engine, c *sql.Client) *accounts.Login {
 	return e.Login(c.AccountUser, c.Host, c.IP)
 }
 
-// splitUser reads a user name such as repl#7, which selects a shard.
+// splitUser parses a user name such as repl#7, whose suffix selects a shard.
 func (f *Front) splitUser(user string) (name string, shard int) {
 	if at := strings.LastIndexByte(user, '#'); at >= 0 {
 		if n, err := strconv.ParseUint(user[at+1:], 10, 16); err == nil && f.hasShard(int(n)) {
@@ -134,11 +134,11 @@ func (f *Front) shardOf(database string, otherwise int) int {
 	return otherwise
 }
 
-// Connect opens the session of a client that has proved its password.
+// Connect opens the session of an authenticated client.
 func (e *engine) Connect(c *sql.Client, hangUp func()) (mysql.Session, error) {
 	f := e.front
 	s := &session{front: f, connection: c, client: *c, hangUp: hangUp, image: sql.Image{}, connected: time.Now()}
-	s.client.Schema, s.client.ReadOnly = "", e.readOnly // the protocol calls Use
+	s.client.Schema, s.client.ReadOnly = "", e.readOnly // the protocol layer selects the database by calling Use
 	if c.User != c.AccountUser {
 		s.client.User, s.defaultShard = f.splitUser(c.User)
 	}
@@ -158,8 +158,8 @@ func (e *engine) loggedIn(s mysql.Session) error {
 	return err
 }
 
-// Exclude marks a connection of this node as the console's, for as long as it lasts. Its statements stay out of the
-// statistics, and its EXPLAIN runs no stored function.
+// Exclude marks a connection of this node as belonging to the console, until the connection ends. The connection's
+// statements are not counted in the statistics, and its EXPLAIN statements run no stored functions.
 func (f *Front) Exclude(connection uint64) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

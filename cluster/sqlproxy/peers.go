@@ -24,9 +24,9 @@ type peers struct {
 	dials    map[*dial]struct{}
 }
 
-// watched says which change of a leader makes a stream useless.
+// watched describes which leadership change invalidates a stream.
 type watched struct {
-	leads   bool // its node is expected to lead the shard
+	leads   bool // the stream's node is expected to lead the shard
 	shard   int
 	term    uint64
 	session bool

@@ -7,19 +7,20 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql"
 )
 
-// A relay passes the results of a command on to the client. It holds back the columns until something follows them,
-// so that a query can be repeated until it has a row. It holds back the end of a result until the image is current.
+// A relay forwards the results of a command to the client. It holds back the column definitions until something follows
+// them, so that a query can be retried until it produces a row. It holds back the end of a result until the session's
+// image is up to date.
 type relay struct {
 	session *session
 	out     results.Output
-	sent    bool // the client has a part of the current statement's results
+	sent    bool // the client has received part of the current statement's results
 
 	heldColumns            []results.Column
 	heldEnd                results.Status
 	holdsColumns, holdsEnd bool
 }
 
-// release passes on what is held back.
+// release sends the output that was held back.
 func (r *relay) release() error {
 	switch {
 	case r.holdsColumns:
@@ -32,7 +33,7 @@ func (r *relay) release() error {
 	return nil
 }
 
-// discard forgets what is held back, because the statement starts again.
+// discard drops the output that was held back, because the statement is being retried.
 func (r *relay) discard() { r.holdsColumns, r.holdsEnd = false, false }
 
 // next prepares for more results.

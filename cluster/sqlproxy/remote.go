@@ -12,9 +12,9 @@ import (
 	"github.com/pandabeardb/panda/internal/varbin"
 )
 
-// aliveFor is how long after a leader's last reply the front assumes that it is alive, and consents to a write in
-// advance. After that the leader must ask first, so that a connection always survives if it was idle when its leader
-// died.
+// aliveFor is how long after a leader's last reply the front assumes that the leader is alive. During that time the
+// front consents to a write in advance; afterwards the leader must ask first. A connection therefore always survives if
+// it was idle when its leader died.
 const aliveFor = 2 * time.Millisecond
 
 // A remote is a link to a session on another node.
@@ -24,8 +24,8 @@ type remote struct {
 	key    hostedKey
 
 	repliedAt time.Time
-	mayCommit bool  // the current statement may have done what must not be repeated
-	refused   error // the client's side has refused a result; the rest of the results is dropped
+	mayCommit bool  // the current statement may have had effects that must not be repeated
+	refused   error // the client's side has refused a result, so the remaining results are dropped
 
 	reply    reply
 	progress progress
@@ -97,7 +97,7 @@ func (l *remote) deliver(kind frameKind, in *varbin.Reader, q *request, to recei
 	switch {
 	case l.refused != nil && (kind == frameColumns || kind == frameRow || kind == frameEnd):
 		return nil
-	case l.refused != nil: // the leader would go on with statements whose results the client cannot get
+	case l.refused != nil: // otherwise the leader would keep running statements whose results the client cannot receive
 		return l.refused
 	}
 	switch kind {
@@ -192,7 +192,7 @@ func (l *remote) interrupt() error {
 
 func (l *remote) sever() { l.stream.close() }
 
-// close waits until the session has released its locks, and keeps the stream for another one.
+// close waits until the session has released its locks, and then keeps the stream for reuse.
 func (l *remote) close(aborted bool) {
 	timer := time.AfterFunc(callTimeout, l.stream.close)
 	if r := l.do(&request{op: opClose, aborted: aborted}, &relay{}); !timer.Stop() || r.outcome != done {

@@ -14,14 +14,14 @@ import (
 	"github.com/pandabeardb/panda/wire/mysql"
 )
 
-// An operation is what a request asks of a session. The numbers travel between nodes.
+// An operation is the action that a request asks a session to perform. Its values are sent between nodes.
 type operation uint8
 
 const (
 	opRun operation = iota
 	opPrepare
 	opExecute
-	opCloseStatement // has no reply
+	opCloseStatement // this operation has no reply
 	opUse
 	opFields
 	opStatistics
@@ -38,15 +38,15 @@ const (
 type request struct {
 	op          operation
 	text        []byte // SQL, or the name of a database or a table
-	data        []byte // the image of the session or of a statement that the link lacks; the pattern of opFields
+	data        []byte // the session's image, or the image of a statement that is not yet prepared on this link; for opFields, the pattern
 	statement   uint32
 	parameters  []values.Value
-	transaction sql.TransactionState // of opImport
+	transaction sql.TransactionState // for opImport
 
 	multiStatements bool
 	mayWrite        bool // the first statement need not announce a write
 	console         bool
-	aborted         bool // of opClose
+	aborted         bool // for opClose
 	received, sent  uint64
 
 	slave  *master.Host
@@ -66,26 +66,26 @@ const (
 
 // progress is the state of a session after a statement.
 type progress struct {
-	length   int // of the statement, if others follow in its text
+	length   int // length of the statement, if more statements follow in the text
 	settings mysql.Settings
 	state    sql.State
-	changes  []byte // of the image
+	changes  []byte // changes to the session's image
 }
 
-// A reply ends a request. It is valid until the next one.
+// A reply ends a request. It is valid until the next request.
 type reply struct {
 	outcome outcome
 	err     error
 	progress
 	move sql.Move
 
-	text       []byte // of opStatistics; the statement's image for opPrepare
+	text       []byte // for opStatistics, the text; for opPrepare, the statement's image
 	parameters int
 	columns    []results.Column
 	noCursor   error
 }
 
-// A receiver takes what a request produces before its reply.
+// A receiver accepts the output that a request produces before its reply.
 type receiver interface {
 	columns(columns []results.Column, s mysql.Settings) error
 	row(row []values.Value) error
@@ -175,7 +175,7 @@ func decodeSettings(r *varbin.Reader) (s mysql.Settings) {
 	return s
 }
 
-// appendError appends nil, a MySQL error, or the text of an error that ends the client's connection.
+// appendError encodes an error: nil, a MySQL error, or the text of an error that closes the client's connection.
 func appendError(dst []byte, err error) []byte {
 	e, isSQL := err.(*errno.Error)
 	switch dst = varbin.AppendFlags(dst, err != nil, isSQL); {
@@ -206,7 +206,7 @@ func appendValues(dst []byte, row []values.Value) []byte {
 	return dst
 }
 
-// decodeValues reuses the memory of row.
+// decodeValues decodes a row, reusing the memory of the given slice.
 func decodeValues(r *varbin.Reader, row []values.Value) []values.Value {
 	defer func() {
 		if recover() != nil { // values.Decode does not check its input
@@ -233,7 +233,8 @@ func appendColumns(dst []byte, columns []results.Column) []byte {
 	return dst
 }
 
-// decodeColumns reuses the memory of columns, and their names if the same result comes again.
+// decodeColumns decodes column definitions, reusing the memory of the given slice. It also reuses the names if they are
+// unchanged.
 func decodeColumns(r *varbin.Reader, columns []results.Column) []results.Column {
 	n := r.Count()
 	if n == 0 {

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/internal/varbin"
 )
 
-// No message makes a decoder panic, and a reply that was accepted keeps its encoding.
+// No message may make a decoder panic, and a reply that decodes must survive a round trip.
 func FuzzDecode(f *testing.F) {
 	for _, message := range [][]byte{
 		appendRequest(nil, &request{op: opExecute, data: []byte("image"), parameters: []values.Value{values.OfInt(-1), values.OfString([]byte("text")), {}}}),

@@ -8,7 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/results"
 )
 
-// A driver may drop the error of whatever it sends by itself, so none of that may take the error of a lost transaction.
+// A driver may ignore errors from its own housekeeping commands, so none of those commands may consume the error of a
+// lost transaction.
 func TestOnlyTheApplicationLearnsOfALostTransaction(t *testing.T) {
 	c := startCluster(t, time.Minute)
 	conn := c.connect(t, 3, "root", "")

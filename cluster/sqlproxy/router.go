@@ -12,9 +12,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/infoschema"
 )
 
-// This file has the methods of sql.Router by which a statement learns of the rest of the cluster.
+// This file implements the sql.Router methods that give a statement access to the rest of the cluster.
 
-// listTimeout is how long SHOW PROCESSLIST waits for a node. It leaves out those that do not answer.
+// listTimeout is how long SHOW PROCESSLIST waits for a node. Nodes that do not answer in time are omitted.
 const listTimeout = 2 * time.Second
 
 func (h *hosted) Spreads() bool { return h.front.config.Directory.Spreads() }
@@ -36,7 +36,7 @@ func (f *Front) refresh() {
 	f.config.Directory.Refresh(ctx)
 }
 
-// inParallel calls do for all elements at once, and waits for the calls.
+// inParallel calls the callback for all elements concurrently, and waits for the calls to return.
 func inParallel[T any](all []T, do func(i int, element T)) {
 	var calls sync.WaitGroup
 	for i, element := range all {
@@ -45,7 +45,8 @@ func inParallel[T any](all []T, do func(i int, element T)) {
 	calls.Wait()
 }
 
-// OtherDatabases fails if a shard is down, since a dump would otherwise lack its databases without a warning.
+// OtherDatabases lists the databases of the other shards. It fails if a shard is down, because a dump would otherwise
+// silently omit that shard's databases.
 func (h *hosted) OtherDatabases() ([]infoschema.Database, error) {
 	f := h.front
 	if !h.Spreads() && h.key.shard == sql.HomeShard {
@@ -88,7 +89,7 @@ func (h *hosted) OtherProcesses() []infoschema.Process {
 	return all
 }
 
-// processes returns the clients' sessions on the node's replicas, and the node's clients that have none.
+// processes returns the client sessions on this node's replicas, and this node's clients that have no session.
 func (f *Front) processes() (all []infoschema.Process) {
 	for _, shard := range f.config.Directory.Shards() {
 		if l, err := f.confirm(f.ctx, shard, onAnyReplica); err == nil {

@@ -58,11 +58,11 @@ func (f *Front) serveCall(s *stream) error {
 	return serveSession(s, h)
 }
 
-// serveSession executes requests until the front closes the session. It goes on answering after the replica has dropped
+// serveSession executes requests until the front closes the session. It keeps answering after the replica has dropped
 // the session, so that the front learns that its next command was not executed.
 func serveSession(s *stream, h *hosted) error {
 	var q request
-	var buffer []byte // a request outlives the frames that follow it
+	var buffer []byte // a separate buffer, because a request must stay valid while later frames are read
 	w := &frameWriter{stream: s}
 	for {
 		kind, payload, err := s.receiveInto(&buffer)
@@ -108,7 +108,8 @@ type frameWriter struct {
 
 func (w *frameWriter) markStatement() { w.statementStart, w.statementFlushes = len(w.out), w.flushes }
 
-// dropStatement takes back the results of the current statement if none has been sent, so that it can be repeated.
+// dropStatement discards the current statement's results if none has been sent yet, so that the statement can be
+// retried.
 func (w *frameWriter) dropStatement() {
 	if w.flushes == w.statementFlushes {
 		w.out = w.out[:w.statementStart]
@@ -158,7 +159,7 @@ func (w *frameWriter) file(name string, each func(piece []byte) error) error {
 			return err
 		case kind == frameFilePiece && failed == nil:
 			failed = each(payload)
-		case kind == frameFilePiece: // the client sends the rest in any case
+		case kind == frameFilePiece: // the client sends the rest of the file in any case
 		case kind != frameFileEnd:
 			return varbin.ErrMalformed
 		case failed != nil:
@@ -175,7 +176,7 @@ func (w *frameWriter) file(name string, each func(piece []byte) error) error {
 
 func (w *frameWriter) Start(acknowledged func(disk.LogPosition)) <-chan struct{} {
 	w.dumping, w.gone = true, make(chan struct{})
-	w.send(varbin.AppendFlags(w.begin(frameDumpStart), acknowledged != nil)) // the reader notices a failure
+	w.send(varbin.AppendFlags(w.begin(frameDumpStart), acknowledged != nil)) // the reading side will notice a failure
 	go func() {
 		defer close(w.gone)
 		for {

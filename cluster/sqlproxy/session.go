@@ -22,46 +22,46 @@ var (
 // bootstrapTimeout is how long CREATE DATABASE waits for a new shard.
 const bootstrapTimeout = time.Minute
 
-// detourTime is how long a session of the read port stays away from a replica that could not serve it.
+// detourTime is how long a read-port session avoids a replica that could not serve it.
 const detourTime = 5 * time.Second
 
 // A session is a client's connection at the front. It implements mysql.Session.
 type session struct {
 	front        *Front
 	connection   *sql.Client // owned by the protocol layer, which changes it between commands
-	client       sql.Client  // as the shards see it
+	client       sql.Client  // the client as the shards see it
 	hangUp       func()
 	defaultShard int
 	connected    time.Time
 
-	// Other goroutines use these.
-	link                          atomic.Pointer[attachment] // nil: the next command attaches
+	// Other goroutines also use the following fields.
+	link                          atomic.Pointer[attachment] // if nil, the next command opens a link
 	busy, killed, pinned, dumping atomic.Bool
 	console                       atomic.Bool
 
-	shard      int                 // where the next command goes first
-	parked     map[int]*attachment // by shard: the snapshots of a Roaming transaction
+	shard      int                 // the shard that the next command tries first
+	parked     map[int]*attachment // the links that hold the snapshots of a Roaming transaction, by shard
 	image      sql.Image
 	state      sql.State
 	settings   mysql.Settings
 	rolledBack bool // the rollback of the transaction has not been reported to the client yet
 
-	returnAt time.Time // when a session of the read port tries the nearest replica again; zero: it is there
+	returnAt time.Time // when a read-port session tries the nearest replica again; zero: it already uses that replica
 
 	request        request
 	relay          relay
 	lastStatement  uint32
-	received, sent uint64 // not yet reported
+	received, sent uint64 // byte counts that have not been reported yet
 }
 
-// An attachment is a link with what the front knows of it.
+// An attachment is a link together with the front's information about it.
 type attachment struct {
 	link
 	node        route.NodeID
 	shard       int
-	term        uint64 // of its leader; 0 on the read port
+	term        uint64 // the leader's term; 0 on the read port
 	statements  map[uint32]bool
-	interrupted atomic.Bool // for shutdown
+	interrupted atomic.Bool // the link was interrupted because the node is shutting down
 }
 
 // do runs a command, moving between shards and retrying on new links as needed. out may be nil if the command has no
@@ -70,7 +70,7 @@ func (s *session) do(q request, out results.Output) (*reply, error) {
 	return s.doWith(q, nil, out)
 }
 
-// doWith is do for a command that needs a prepared statement.
+// doWith is like session.do, for a command that needs a prepared statement.
 func (s *session) doWith(q request, p *statement, out results.Output) (*reply, error) {
 	s.killed.Store(false)
 	s.busy.Store(true)
@@ -96,7 +96,7 @@ func (s *session) doWith(q request, p *statement, out results.Output) (*reply, e
 		}
 		remaining := len(s.request.text)
 		r := s.send(a, p)
-		if len(s.request.text) < remaining { // some statements of the text have ended
+		if len(s.request.text) < remaining { // some statements in the text have completed
 			attempts, want.deadline = 0, time.Time{}
 		}
 		wasMoved := r.outcome == moved
@@ -122,7 +122,7 @@ func (s *session) doWith(q request, p *statement, out results.Output) (*reply, e
 	}
 }
 
-// endDetour lets a session return to the nearest replica, once it has nothing to lose.
+// endDetour lets a session return to the nearest replica once it has no state that the switch would lose.
 func (s *session) endDetour() {
 	if !s.returnAt.IsZero() && s.state.Transaction == sql.NoTransaction && !s.state.Pinned && time.Now().After(s.returnAt) {
 		s.returnAt = time.Time{}
@@ -173,7 +173,7 @@ func (s *session) advance(p *progress) error {
 
 // move leaves the current shard for the one that a reply names.
 func (s *session) move(r *reply) error {
-	s.state.Transaction, s.settings.Status = r.state.Transaction, r.settings.Status // it may have committed implicitly
+	s.state.Transaction, s.settings.Status = r.state.Transaction, r.settings.Status // the statement may have committed implicitly
 	target := r.move
 	if target.Bootstrap {
 		ctx, cancel := context.WithTimeout(s.front.ctx, bootstrapTimeout)
@@ -213,8 +213,8 @@ func (s *session) lose() error {
 }
 
 // reportRollback returns error 1213 for the application's first statement after a transaction is lost. Other commands,
-// such as a driver's housekeeping, run normally unless the client already has part of their result. A driver might
-// ignore their errors, and would then commit the rest of the transaction.
+// such as a driver's housekeeping, run normally unless the client already has part of their result. They do not report
+// the rollback, because a driver might ignore their errors and then commit the rest of the transaction.
 func (s *session) reportRollback() error {
 	if !s.rolledBack {
 		return nil
@@ -231,7 +231,7 @@ func (s *session) reportRollback() error {
 		Text: "The transaction was rolled back because the leader of its shard changed; try restarting transaction"}
 }
 
-// backOff pauses a command that keeps being moved or lost, and ends it when its time is up.
+// backOff pauses a command that is repeatedly redirected or loses its link, and fails the command at its deadline.
 func (s *session) backOff(want *search, wasMoved bool) error {
 	f := s.front
 	if wasMoved { // the nodes disagree about the topology

@@ -81,7 +81,7 @@ func testLostTransaction(t *testing.T, c *testCluster, conn *client) {
 		c.elect(sql.HomeShard, nodes[(i+1)%len(nodes)])
 		conn.expect(step + "\nSELECT COUNT(*), @kept FROM t -> 0,7")
 	}
-	conn.expect("BEGIN") // it has nothing to lose yet
+	conn.expect("BEGIN") // the transaction has nothing to lose yet
 	c.elect(sql.HomeShard, 2)
 	conn.expect("INSERT INTO t (v) VALUES ('x'); ROLLBACK; SELECT COUNT(*) FROM t -> 0")
 	conn.expect("SET timestamp = 1000000000.25; START TRANSACTION READ ONLY")
@@ -95,7 +95,7 @@ func testPinned(t *testing.T, c *testCluster, conn *client) {
 	for _, pin := range []string{"DO GET_LOCK('l', 60)", "LOCK TABLES t READ", "CREATE TEMPORARY TABLE u (a INT)", "HANDLER t OPEN", "XA START 'x'"} {
 		pinned := c.connect(t, route.NodeID(id/idsPerNode), "root", "shop")
 		if pinned.expect(pin); !c.fronts[1].Occupied(sql.HomeShard) {
-			t.Errorf("the shard may be transferred after %s", pin)
+			t.Errorf("the shard does not count as occupied after %s", pin)
 		}
 		c.elect(sql.HomeShard, 1)
 		pinned.expect("SELECT 1 -> closed")
@@ -105,7 +105,7 @@ func testPinned(t *testing.T, c *testCluster, conn *client) {
 	conn.expect("SELECT 1 -> 1")
 }
 
-// A node without a replica knows the leader only from gossip, and not its term.
+// A node without a replica knows the leader only from gossip, and does not know the leader's term.
 func TestIdlePinnedClientIsDisconnected(t *testing.T) {
 	c := startCluster(t, time.Minute)
 	c.mu.Lock()
@@ -177,7 +177,7 @@ func testAccounts(t *testing.T, c *testCluster) {
 			SELECT DISTINCT user FROM information_schema.processlist -> ann
 			SET GLOBAL max_connections = 1 -> error 1227
 			KILL ` + root.query("SELECT CONNECTION_ID()") + ` -> error 1095`)
-		root.expect("GRANT SUPER ON *.* TO ann@'127.0.0.1'") // as on one server, it counts from the next login
+		root.expect("GRANT SUPER ON *.* TO ann@'127.0.0.1'") // as on a single server, the grant takes effect at the next login
 		c.elect(sql.HomeShard, 2)
 	}
 }

@@ -76,7 +76,7 @@ func testRefusals(t *testing.T, c *testCluster) {
 		USE tenant_2a; SELECT f() FROM shop.t -> error 1235`)
 }
 
-// An event or the slave thread has no front that could move it.
+// The session of an event or of the slave thread has no front that could move it to another shard.
 func testSessionWithoutFront(t *testing.T, c *testCluster) {
 	server := c.shards[1].server
 	s, err := server.Connect(&sql.Client{ID: 1, AllPrivileges: true}, nil)
@@ -127,7 +127,7 @@ func testCreateLike(t *testing.T, c *testCluster) {
 		DROP TABLE u; DROP TABLE tenant_1a.u; DROP TABLE tenant_1b.u; DROP TABLE shop.model; DROP VIEW shop.v`)
 }
 
-// This is what mysqldump --single-transaction does.
+// testSnapshot runs the statements of mysqldump --single-transaction.
 func testSnapshot(t *testing.T, c *testCluster) {
 	dump, writer := c.connect(t, 1, "root", ""), c.connect(t, 2, "root", "")
 	dump.expect("START TRANSACTION WITH CONSISTENT SNAPSHOT; USE tenant_1a; SELECT a FROM t; USE tenant_2a; SET @x = 5 -> 1")
@@ -159,7 +159,7 @@ func testSharedState(t *testing.T, c *testCluster) {
 		CREATE DATABASE tenant_5 -> error 1044
 		CREATE PROCEDURE tenant_2a.own() SELECT 5; CALL tenant_2a.own() -> 5`)
 	if shards := c.fronts[1].config.Directory.Shards(); len(shards) != 3 {
-		t.Errorf("a refused CREATE DATABASE has made a shard: %v", shards)
+		t.Errorf("a refused CREATE DATABASE has created a shard: %v", shards)
 	}
 	root.expect("REVOKE SELECT (a) ON tenant_1a.t FROM bob@'%'; SET GLOBAL group_concat_max_len = DEFAULT")
 	bob.expect("SELECT a FROM t -> error 1142")

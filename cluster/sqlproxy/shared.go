@@ -13,8 +13,8 @@ import (
 )
 
 const (
-	// fetchEvery is how often the leader of a shard compares its copy with the home shard's state. That covers changes
-	// without a notification, such as those of events and of the slave thread.
+	// fetchEvery is how often the leader of a shard compares its copy of the shared state with the home shard's. This
+	// catches changes that send no notification, such as those made by events and by the slave thread.
 	fetchEvery = 3 * time.Second
 	// pushWait is how long GRANT waits for a shard that has a leader but does not confirm the change.
 	pushWait = 5 * time.Second
@@ -23,8 +23,8 @@ const (
 // A sharedCopy serializes the changes of one shard's shared state on this node.
 type sharedCopy struct {
 	mu       sync.Mutex
-	term     atomic.Uint64 // in which this node last tried to fetch it as the leader
-	fetching atomic.Bool   // in the background
+	term     atomic.Uint64 // the term in which this node, as leader, last tried to fetch the state
+	fetching atomic.Bool   // a background fetch is running
 }
 
 func (f *Front) copyOf(shard int) *sharedCopy {
@@ -88,7 +88,8 @@ func (f *Front) pushShared() {
 	})
 }
 
-// fetchSharedOnce makes a new leader ask the home shard before it serves. If that fails, it serves with its copy.
+// fetchSharedOnce makes a new leader fetch the shared state from the home shard before it serves requests. If that
+// fails, the leader uses its own copy.
 func (f *Front) fetchSharedOnce(ctx context.Context, shard int, l local) {
 	c := f.copyOf(shard)
 	upToDate := func() bool { return c.term.Load() == l.term && l.engine.SQL().Shared() != nil }
@@ -102,7 +103,7 @@ func (f *Front) fetchSharedOnce(ctx context.Context, shard int, l local) {
 	}
 }
 
-// fetchShared brings the copy of a shard that this node leads up to date.
+// fetchShared updates the copy of the shared state in a shard that this node leads.
 func (f *Front) fetchShared(ctx context.Context, shard int, l local) error {
 	c := f.copyOf(shard)
 	c.mu.Lock()
@@ -128,7 +129,7 @@ func (f *Front) fetchSharedLocked(ctx context.Context, c *sharedCopy, l local) e
 	return errUnavailable
 }
 
-// sharedUnless returns the home shard's state, or nil if it has the given digest.
+// sharedUnless returns the home shard's shared state, or nil if that state has the given digest.
 func sharedUnless(home *sql.Server, digest []byte) []byte {
 	state := home.SharedForOthers()
 	if sum := sha256.Sum256(state); bytes.Equal(sum[:], digest) {
@@ -137,7 +138,7 @@ func sharedUnless(home *sql.Server, digest []byte) []byte {
 	return state
 }
 
-// fetchInBackground updates the copy of a shard if this node leads it.
+// fetchInBackground updates a shard's copy of the shared state, if this node leads the shard.
 func (f *Front) fetchInBackground(shard int, leader route.NodeID) {
 	if leader != f.config.Self || shard == sql.HomeShard {
 		return

@@ -21,15 +21,15 @@ import (
 type frameKind byte
 
 const (
-	// From the front.
+	// Frames that the front sends.
 	frameCall frameKind = iota
 	frameRequest
 	frameProceed   // answers frameAnnounce
 	frameFilePiece // answers frameFile
 	frameFileEnd
-	frameAcknowledge // of a semi-synchronous slave
+	frameAcknowledge // from a semi-synchronous slave
 
-	// To the front.
+	// Frames that the front receives.
 	frameAnswer
 	frameColumns
 	frameRow
@@ -62,7 +62,7 @@ type stream struct {
 	in      *bufio.Reader
 	payload []byte
 	out     []byte // frames that have not been sent
-	start   int    // of the last one
+	start   int    // offset of the last frame
 	flushes int
 
 	encoded bytes.Buffer
@@ -88,7 +88,7 @@ func (s *stream) close() {
 	s.conn.Close()
 }
 
-// begin starts a frame. The caller appends its payload to the result, and passes that to end.
+// begin starts a frame. The caller appends the payload to the result, and passes that slice to stream.end.
 func (s *stream) begin(kind frameKind) []byte {
 	s.start = len(s.out)
 	return append(s.out, 0, 0, 0, 0, byte(kind))
@@ -126,7 +126,7 @@ func (s *stream) flush() error {
 	return err
 }
 
-// receive returns the next frame, which is valid until the one after it.
+// receive returns the next frame, which is valid until the next call.
 func (s *stream) receive() (frameKind, []byte, error) { return s.receiveInto(&s.payload) }
 
 func (s *stream) receiveInto(buffer *[]byte) (frameKind, []byte, error) {

@@ -7,7 +7,8 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// A node that stops or is cut off does not close its streams. This file ends the sessions that would wait for it.
+// A node that hangs or is partitioned does not close its streams. The code in this file ends the sessions that would
+// otherwise wait for it.
 
 const (
 	watchEvery = time.Second
@@ -61,13 +62,13 @@ func (f *Front) watch() {
 	}
 }
 
-// A leadership is what the Directory says about a shard.
+// A leadership is a shard's leader and term according to the Directory.
 type leadership struct {
 	node route.NodeID
 	term uint64
 }
 
-// followLeaders acts on the leaders that are new since the last call.
+// followLeaders handles the leader changes since the last call.
 func (f *Front) followLeaders(known map[int]leadership, fetch bool) {
 	for _, shard := range f.config.Directory.Shards() {
 		var l leadership
@@ -105,7 +106,7 @@ func (f *Front) verifyLeader(shard int, node route.NodeID) {
 	}
 }
 
-// leaveDeposed gives up the calls and sessions on the earlier leaders of a shard.
+// leaveDeposed aborts the calls and sessions on a shard's former leaders.
 func (f *Front) leaveDeposed(shard int, l leadership) {
 	deposed := func(node route.NodeID, w watched) bool {
 		return w.leads && w.shard == shard && w.term < l.term && node != l.node
@@ -161,7 +162,7 @@ func (f *Front) probe(node route.NodeID, results chan<- probeResult) {
 	}
 }
 
-// abandon ends the sessions that this node shares with a dead one, which releases their locks.
+// abandon ends the sessions between this node and a dead node, which releases their locks.
 func (f *Front) abandon(dead route.NodeID) {
 	f.peers.closeIdle(dead)
 	f.closeLinksOf(dead)

@@ -13,13 +13,14 @@ import (
 // A Problem is a table that keeps a directory from becoming a shard.
 type Problem struct {
 	Table, Engine string
-	Remedy        string // a statement, or advice
+	Remedy        string // a statement that fixes the problem, or advice
 }
 
-// catalogTables are those that the server writes by itself, which it does outside of transactions.
+// catalogTables are the system tables that the server writes itself, outside of transactions.
 var catalogTables = []string{"user", "db", "host", "tables_priv", "columns_priv", "procs_priv", "proxies_priv", "proc", "event", "plugin"}
 
-// Unreplicable lists the tables of a directory that a cluster cannot replicate. A server may be running on it.
+// Unreplicable lists the tables in a directory that a cluster cannot replicate. It may be called while a server is
+// running on the directory.
 func Unreplicable(dir *datadir.Dir) (problems []Problem, err error) {
 	names, err := dir.Tables("")
 	if err != nil && !errors.Is(err, datadir.ErrNoTables) {

@@ -22,7 +22,7 @@ const ServiceAhead = "mysql-ahead"
 const (
 	// aheadCheckInterval is how often a DDL statement checks the lag of a follower while it waits for that follower.
 	aheadCheckInterval = 50 * time.Millisecond
-	// aheadRequestBytesMax is far more than a table's definition takes.
+	// aheadRequestBytesMax limits the size of a request. It is far larger than any table definition.
 	aheadRequestBytesMax = 16 << 20
 )
 
@@ -38,8 +38,8 @@ type aheadPeer struct {
 	idle chan struct{} // closed when the last request has been answered or has failed
 
 	// The goroutine of the current request owns these fields until idle is closed.
-	conn    net.Conn // nil: none
-	blocked bool     // the answer
+	conn    net.Conn // nil if there is no stream
+	blocked bool     // the follower's answer
 }
 
 func (c sqlConsensus) Followers() sql.Followers {
@@ -154,7 +154,7 @@ func ServeAhead(conn net.Conn, find func(consensus.GroupID) *Shard) {
 			}
 		}
 	}()
-	in.replica.ServeLeader(ctx, requests, func(blocked bool) { binary.Write(conn, binary.LittleEndian, blocked) }) // the reader notices a failure
+	in.replica.ServeLeader(ctx, requests, func(blocked bool) { binary.Write(conn, binary.LittleEndian, blocked) }) // the reading side will notice a failure
 }
 
 func readRequest(r io.Reader) ([]byte, error) {

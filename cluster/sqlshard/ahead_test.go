@@ -41,7 +41,7 @@ func (n *node) noteAltered(killed <-chan struct{}) {
 		select {
 		case <-*held:
 		case <-killed:
-			elapse(100 * time.Millisecond) // so that the next entry finds the work
+			elapse(100 * time.Millisecond) // so that the next entry finds the prepared work
 		}
 	}
 }
@@ -69,7 +69,7 @@ func (c *cluster) begin(statement string) (id string, outcome <-chan error) {
 	return id, done
 }
 
-// wantFlowing checks that a follower applies and shows a change of another table, without being held up.
+// wantFlowing checks that a follower applies and shows a change to another table without delay.
 func (c *cluster) wantFlowing(n *node) {
 	c.t.Helper()
 	want := c.run("UPDATE d.t SET v = v + 1; CREATE TABLE d.other (a INT); DROP TABLE d.other; SELECT v FROM d.t")
@@ -79,7 +79,7 @@ func (c *cluster) wantFlowing(n *node) {
 	k.want("SET panda_stale_reads = 1; SELECT v FROM d.t", want)
 }
 
-// wantSettled checks that the replicas are equal without a copy, and keep nothing that they have prepared.
+// wantSettled checks that the replicas are equal without having been copied, and that no prepared work is left.
 func (c *cluster) wantSettled() {
 	c.t.Helper()
 	copies := c.copies()
@@ -161,7 +161,7 @@ func TestKilledAlterLeavesNothingOnFollowers(t *testing.T) {
 	}
 }
 
-// The leader goes on without a follower that has crashed, which does the work again with the entry.
+// The leader continues without a crashed follower. That follower redoes the work when it applies the entry.
 func TestAlterOutlastsAFollower(t *testing.T) {
 	forEachAlter(t, func(c *cluster, alter string) {
 		n := c.followers()[0]
@@ -173,12 +173,13 @@ func TestAlterOutlastsAFollower(t *testing.T) {
 		release()
 		c.start(n)
 		if c.wantSettled(); n.alters.Load() != 2 || n.Group().Status().Copies > 0 {
-			c.t.Errorf("it did the work %d times; status %+v", n.alters.Load(), n.Group().Status())
+			c.t.Errorf("the follower ran the ALTER %d times; status %+v", n.alters.Load(), n.Group().Status())
 		}
 	})
 }
 
-// The leader's patience has an end. The entry then waits for the follower's preparation.
+// The leader waits only a limited time for a follower. When the entry reaches that follower, it waits there until the
+// preparation has finished.
 func TestAlterOutrunsAFollower(t *testing.T) {
 	forEachAlter(t, func(c *cluster, alter string) {
 		n := c.followers()[0]
@@ -187,7 +188,7 @@ func TestAlterOutrunsAFollower(t *testing.T) {
 		elapse(2 * time.Minute)
 		release()
 		if c.wantSettled(); n.alters.Load() != 1 {
-			c.t.Errorf("it did the work %d times", n.alters.Load())
+			c.t.Errorf("the follower ran the ALTER %d times", n.alters.Load())
 		}
 	})
 }
@@ -309,7 +310,7 @@ func TestPreparedCopyFollowsCascades(t *testing.T) {
 		c.check(<-outcome)
 		c.wantEverywhere("SELECT id, up FROM d.middle ORDER BY id", "20 7\n21 7\n40 4\n41 4")
 		if c.wantEqual(); n.alters.Load() != 1 || c.copies() != copies {
-			c.t.Errorf("the table was copied %d times, and a replica %d times", n.alters.Load(), c.copies()-copies)
+			c.t.Errorf("the table was copied %d times, and a replica was copied %d times", n.alters.Load(), c.copies()-copies)
 		}
 	})
 }
@@ -329,7 +330,7 @@ func TestPreparedCopyWithoutAKeyFollowsCascades(t *testing.T) {
 		c.check(<-outcome)
 		c.wantEverywhere(query, want)
 		if c.wantEqual(); n.alters.Load() != 1 || c.copies() != copies {
-			t.Errorf("the table was copied %d times, and a replica %d times", n.alters.Load(), c.copies()-copies)
+			t.Errorf("the table was copied %d times, and a replica was copied %d times", n.alters.Load(), c.copies()-copies)
 		}
 	})
 }
@@ -356,7 +357,7 @@ func TestPreparedCopyFollowsMoreCascadesThanFitInMemory(t *testing.T) {
 	}
 }
 
-// The copy of a failed statement has the names of foreign keys, which the next statement may use.
+// The table copy left by a failed ALTER still has foreign key names, which the next statement must be able to use.
 func TestLeftoverOfFailedAlterIsNotInTheWay(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		c.run(family + "CREATE TABLE a (up INT); CREATE TABLE b (up INT)")
@@ -394,7 +395,7 @@ func TestParentIsNotRenamedDuringAlterOfItsChild(t *testing.T) {
 	})
 }
 
-// Only a reader makes DDL time out.
+// DDL may time out only because of a reader, not because a follower is silent.
 func TestShortLockWaitOutlastsASilentFollower(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		c.run(accounts)

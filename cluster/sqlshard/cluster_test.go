@@ -33,7 +33,7 @@ type cluster struct {
 	nodes []*node
 	first consensus.ID
 
-	hasOlderNode atomic.Bool // one that cannot apply entries with results
+	hasOlderNode atomic.Bool // some node cannot apply entries with results
 
 	mu    sync.Mutex
 	conns map[net.Conn][2]*node
@@ -69,19 +69,19 @@ func (c *cluster) haltReasons() string {
 }
 
 type node struct {
-	*Shard    // nil while it is stopped; guarded by the cluster's mu
+	*Shard    // nil while the node is stopped; guarded by the cluster's mu
 	id        route.NodeID
 	data, log *diotest.FS
 	host      *consensus.Host
 	isolated  bool
-	deaf      bool        // it does no work ahead of the log
+	deaf      bool        // the node ignores requests to prepare DDL
 	replaced  *diotest.FS // the directory that the last repair has set aside
-	room      int64       // for a copy; 0: no limit
+	room      int64       // space for a copy; 0: no limit
 
 	withholdsCopies, ignoresRepairs atomic.Bool
 
-	alters atomic.Int32                  // how often it has done the work of ALTER TABLE as a follower
-	held   atomic.Pointer[chan struct{}] // which ends only when this is closed
+	alters atomic.Int32                  // number of times that the node has done the work of ALTER TABLE as a follower
+	held   atomic.Pointer[chan struct{}] // if set, that work ends only when this channel is closed
 }
 
 var smallDirectory = datadir.Options{Write: true, LogFiles: 2, LogFileBytes: 1 << 20}
@@ -91,7 +91,7 @@ func simulate(t *testing.T, n int, test func(c *cluster)) {
 	synctest.Test(t, func(t *testing.T) { test(newCluster(t, n, diotest.New())) })
 }
 
-// simulateOlder is simulate for a cluster whose entries have the format of release 1.0.0-rc1.
+// simulateOlder is like simulate, for a cluster whose entries have the format of release 1.0.0-rc1.
 func simulateOlder(t *testing.T, n int, test func(c *cluster)) {
 	synctest.Test(t, func(t *testing.T) {
 		c := &cluster{}
@@ -145,7 +145,7 @@ func (c *cluster) await(what string, done func() bool) {
 			for _, n := range c.running() {
 				c.t.Logf("node %d: %+v", n.id, n.Group().Status())
 			}
-			c.t.Fatalf("it never happens that %s", what)
+			c.t.Fatalf("timed out waiting until %s", what)
 		}
 	}
 }
@@ -231,7 +231,7 @@ func (c *cluster) stop(n *node) {
 	c.mu.Unlock()
 	if s != nil {
 		c.isolate(n, true)
-		s.Close() // its disks may have failed
+		s.Close() // the error is ignored, because the node's disks may have failed
 		n.host.Close()
 		c.isolate(n, false)
 	}
@@ -296,7 +296,7 @@ type client struct {
 	mu      sync.Mutex
 	session *sql.Session
 	hungUp  bool
-	holding bool // it does not close itself
+	holding bool // the client does not close itself
 }
 
 func (c *cluster) connect(n *node, readOnly bool) *client {
@@ -434,7 +434,7 @@ func (c *cluster) wantEqual() {
 	c.t.Helper()
 	leader := c.leader()
 	if c.errors.differences.Load() > 0 {
-		c.t.Error("a follower has had another row than the leader")
+		c.t.Error("a follower's row differed from the leader's")
 	}
 	c.wantEverywhere("SHOW MASTER LOGS", c.read(leader, "SHOW MASTER LOGS"))
 	if got, err := leader.Compare(context.Background()); err != nil || got.Differing != nil || len(got.Silent) > len(c.nodes)-len(c.running()) {
@@ -444,13 +444,13 @@ func (c *cluster) wantEqual() {
 		name := strings.Fields(line)[0]
 		for _, n := range c.followers() {
 			if !bytes.Equal(c.readFile(n.data, name), c.readFile(leader.data, name)) {
-				c.t.Errorf("node %d has another %s than the leader", n.id, name)
+				c.t.Errorf("node %d: %s differs from the leader's", n.id, name)
 			}
 		}
 	}
 }
 
-// wantEqualFiles checks that all replicas have the same files of definitions, and InnoDB files of the same format.
+// wantEqualFiles checks that all replicas have the same definition files, and InnoDB files of the same format.
 func (c *cluster) wantEqualFiles() {
 	c.t.Helper()
 	list := func(n *node) map[string]string {
@@ -459,12 +459,12 @@ func (c *cluster) wantEqualFiles() {
 		folders, err := n.data.List(".")
 		c.check(err)
 		for _, folder := range folders {
-			files, _ := n.data.List(folder.Name()) // it fails for a file
+			files, _ := n.data.List(folder.Name()) // List fails for a plain file
 			for _, f := range files {
 				const spaceFlagsAt = 54
 				switch name := folder.Name() + "/" + f.Name(); path.Ext(name) {
 				case ".frm", ".par", ".TRG", ".TRN", ".opt":
-					if !strings.HasSuffix(name, ".crc.opt") { // each replica sums its own MyISAM files
+					if !strings.HasSuffix(name, ".crc.opt") { // each replica computes the checksums of its own MyISAM files
 						found[name] = string(c.readFile(n.data, name))
 					}
 				case ".ibd":
@@ -479,17 +479,17 @@ func (c *cluster) wantEqualFiles() {
 		got := list(n)
 		for name := range want {
 			if got[name] != want[name] {
-				c.t.Errorf("node %d has another %s than the leader", n.id, name)
+				c.t.Errorf("node %d: %s differs from the leader's", n.id, name)
 			}
 		}
 		if len(got) != len(want) {
-			c.t.Errorf("node %d has %d files, and the leader %d", n.id, len(got), len(want))
+			c.t.Errorf("node %d has %d files, and the leader has %d", n.id, len(got), len(want))
 		}
 	}
 }
 
-// runScript runs each line, and checks that the followers apply it. A line that begins with ! must fail, which it may do
-// after a part of its work.
+// runScript runs each line, and checks that the followers apply it. A line that begins with ! must fail, possibly after
+// doing part of its work.
 func (c *cluster) runScript(k *client, script string) {
 	c.t.Helper()
 	seeded := c.copies()
@@ -501,7 +501,7 @@ func (c *cluster) runScript(k *client, script string) {
 		} else if line[0] != '#' {
 			k.run(line)
 		}
-		elapse(1234 * time.Microsecond) // so that a follower's own clock would show
+		elapse(1234 * time.Microsecond) // so that a follower that used its own clock would produce different values
 		for _, n := range c.followers() {
 			if c.read(n, "DO 1"); c.copies() != seeded {
 				c.t.Fatalf("a follower could not apply %s: %s", line, c.haltReasons())

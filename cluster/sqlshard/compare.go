@@ -24,7 +24,7 @@ import (
 const ServiceCompare = "mysql-compare"
 
 const (
-	// A follower's checksum may take sumWaitMin plus sumWaitFactor times as long as the leader's.
+	// A follower's checksum may take sumWaitMin, plus sumWaitFactor times the duration of the leader's checksum.
 	sumWaitMin    = 20 * time.Second
 	sumWaitFactor = 4
 
@@ -38,7 +38,7 @@ const (
 type Comparison struct {
 	Tables    int
 	Differing []Difference
-	Silent    []route.NodeID // replicas that were not compared, or not to the end
+	Silent    []route.NodeID // replicas that were not compared, or were compared only in part
 	Repaired  []route.NodeID // replicas that a copy will replace
 }
 
@@ -53,20 +53,21 @@ type Difference struct {
 type DifferenceKind uint8
 
 const (
-	Disputed   DifferenceKind = iota // no majority has the leader's state, so only the operator can decide
-	Outvoted                         // a majority has the leader's state
+	Disputed   DifferenceKind = iota // no majority agrees with the leader, so only the operator can decide
+	Outvoted                         // a majority agrees with the leader
 	Unreadable                       // the replica's files are damaged
 )
 
 type compareRequest struct {
 	Group    consensus.GroupID
-	Sum      uint64 // the ID of the sum that is wanted
-	Outvoted string // if set, the replica is outvoted, and this names its wrong part
-	// Sources are the nodes whose copy may replace an outvoted replica. Release 1.0.0-rc1 names none.
+	Sum      uint64 // ID of the requested checksum
+	Outvoted string // if set, the replica is outvoted, and this names the part of it that is wrong
+	// Sources are the nodes whose copy may replace an outvoted replica. Release 1.0.0-rc1 leaves this field empty.
 	Sources []route.NodeID `json:",omitempty"`
 	Vote    uint64         `json:",omitempty"` // if set, requests a vote on the entry with this index
 	Begins  bool           `json:",omitempty"` // a comparison begins, and needs the names of the replica's tables
-	// KnowsUnreadable says that the leader understands sql.SumUnreadable. Release 1.0.0-rc1 would count it as a vote.
+	// KnowsUnreadable means that the leader understands sql.SumUnreadable. Release 1.0.0-rc1 would count that value as
+	// a vote.
 	KnowsUnreadable bool `json:",omitempty"`
 }
 
@@ -77,8 +78,8 @@ type compareReply struct {
 	Tables     []datadir.Name `json:",omitempty"`
 }
 
-// Compare has all replicas checksum each table at the same log index, without stopping clients, and has the wrong
-// replicas replaced. It runs on the leader.
+// Compare makes all replicas checksum each table at the same log index, without stopping clients, and schedules the
+// replacement of wrong replicas. It runs on the leader.
 func (s *Shard) Compare(ctx context.Context) (Comparison, error) {
 	c, compared, err := s.compareTables(ctx)
 	if err != nil {
@@ -91,14 +92,14 @@ func (s *Shard) Compare(ctx context.Context) (Comparison, error) {
 		} else {
 			_, err = s.ask(ctx, d.Node, compareRequest{Outvoted: what, Sources: sources}, sumWaitMin)
 		}
-		if err == nil { // otherwise the next comparison finds it again
+		if err == nil { // otherwise the next comparison finds the difference again
 			c.Repaired = append(c.Repaired, d.Node)
 		}
 	}
 	return c, nil
 }
 
-// compareTables also returns the nodes that were compared to the end, with the leader last.
+// compareTables compares all tables. It also returns the nodes that were compared completely, with the leader last.
 func (s *Shard) compareTables(ctx context.Context) (c Comparison, compared []route.NodeID, err error) {
 	in := s.acquire()
 	if in == nil {
@@ -189,8 +190,8 @@ func (s *Shard) otherNodes() (others []route.NodeID) {
 	return others
 }
 
-// findDifferences returns the replicas that cannot read a table, or whose sum is not the leader's. If the leader cannot
-// read it, the first replica that can is the reference.
+// findDifferences returns the replicas that cannot read a table, or whose checksum differs from the leader's. If the
+// leader cannot read the table, the first replica that can read it is the reference.
 func findDifferences(table string, sums map[route.NodeID]string, leader route.NodeID, replicas int) (all []Difference) {
 	nodes, right, votes := slices.Sorted(maps.Keys(sums)), sums[leader], map[string]int{}
 	for _, node := range nodes {
@@ -211,8 +212,9 @@ func findDifferences(table string, sums map[route.NodeID]string, leader route.No
 	return all
 }
 
-// chooseRepairs returns one difference for each replica that must be replaced by a copy. sources are the compared
-// replicas whose tables are all correct. There are no repairs if there is no source, or while a table is disputed.
+// chooseRepairs returns one difference for each replica that must be replaced by a copy. The sources result lists the
+// compared replicas whose tables are all correct. There are no repairs if there is no source, or while a table is
+// disputed.
 func chooseRepairs(all []Difference, compared []route.NodeID) (repairs []Difference, sources []route.NodeID) {
 	isWrong := func(node route.NodeID) bool {
 		return slices.ContainsFunc(repairs, func(d Difference) bool { return d.Node == node })
@@ -263,7 +265,7 @@ func ServeComparison(conn net.Conn, find func(consensus.GroupID) *Shard) {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	go func() {
-		io.Copy(io.Discard, conn) // until the leader gives up
+		io.Copy(io.Discard, conn) // until the leader closes the stream
 		cancel()
 	}()
 	var reply compareReply

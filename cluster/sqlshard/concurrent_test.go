@@ -19,7 +19,7 @@ const (
 	createLeaf = "CREATE TABLE leaf (v INT, up INT, KEY (up), CONSTRAINT k FOREIGN KEY (up) REFERENCES middle (id))"
 )
 
-// A change that a foreign key forbade a moment ago must not be logged before the DDL that permits it.
+// If DDL removes a foreign key, a change that the key used to forbid must not be logged before that DDL.
 func TestParentsWaitForDDLOnTheirChildren(t *testing.T) {
 	simulate(t, 1, func(c *cluster) {
 		c.run(family + createLeaf + "; INSERT top VALUES (1, 1), (2, 2)")
@@ -36,7 +36,8 @@ func TestParentsWaitForDDLOnTheirChildren(t *testing.T) {
 	})
 }
 
-// A cascade that waits for a lock while ALTER TABLE begins must reach the copy, which has its rows by then.
+// A cascade that is waiting for a lock when ALTER TABLE begins must also change the new table, even though its rows
+// have been copied by then.
 func TestWaitingCascadeReachesTheCopy(t *testing.T) {
 	simulateBoth(t, 3, func(c *cluster) {
 		c.run(family + `INSERT top VALUES (1, 1), (2, 2); INSERT middle VALUES (1, 1), (2, 2);
@@ -44,7 +45,7 @@ func TestWaitingCascadeReachesTheCopy(t *testing.T) {
 		reader, definer, writer := c.connect(c.leader(), false), c.connect(c.leader(), false), c.connect(c.leader(), false)
 		copies := c.copies()
 		race := func(change, child, want string) {
-			reader.run("BEGIN; SELECT up FROM " + child + " FORCE INDEX (up) WHERE up > 0 LOCK IN SHARE MODE") // it locks only the index
+			reader.run("BEGIN; SELECT up FROM " + child + " FORCE INDEX (up) WHERE up > 0 LOCK IN SHARE MODE") // this locks only the index
 			var running sync.WaitGroup
 			running.Go(func() { writer.want(change, "") })
 			synctest.Wait()
@@ -63,7 +64,7 @@ func TestWaitingCascadeReachesTheCopy(t *testing.T) {
 	})
 }
 
-// Each ? becomes a small number.
+// Each ? is replaced by a small number.
 var (
 	randomChanges = []string{
 		"INSERT IGNORE top VALUES (?, ?)", "INSERT IGNORE middle (id, up) VALUES (?, ?), (?, ?)", "INSERT leaf VALUES (?, ?)", "INSERT bag (v) VALUES (?), (?)",
@@ -82,8 +83,8 @@ var (
 	}
 )
 
-// Whatever concurrent sessions get past the leader, a follower repeats with the same result, whether or not it works ahead
-// of the log.
+// A follower must reproduce the result of anything that concurrent sessions commit on the leader, whether or not it
+// prepares DDL ahead of the log.
 func TestConcurrentChangesAndDDL(t *testing.T) {
 	seed, placeholder := testenv.Seed(t), regexp.MustCompile(`\?`)
 	simulateBoth(t, 3, func(c *cluster) {
@@ -99,7 +100,7 @@ func TestConcurrentChangesAndDDL(t *testing.T) {
 					defer k.close()
 					for range 8 * len(statements) / (1 + i/4*5) {
 						elapse(time.Duration(random.IntN(2+i/4*6)) * time.Millisecond)
-						k.try(placeholder.ReplaceAllStringFunc(statements[random.IntN(len(statements))], func(string) string { return strconv.Itoa(random.IntN(6)) })) // many fail
+						k.try(placeholder.ReplaceAllStringFunc(statements[random.IntN(len(statements))], func(string) string { return strconv.Itoa(random.IntN(6)) })) // many of these statements fail
 					}
 				})
 			}

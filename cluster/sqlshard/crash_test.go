@@ -16,8 +16,8 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// failAt makes the n-th change of a node's directory fail, and all later ones. With power, the whole node stops there;
-// otherwise it goes on with a disk that has failed.
+// failAt makes the n-th change to a node's directory fail, and all later ones. If `power` is true, the whole node
+// crashes at that point; otherwise it keeps running with a failed disk.
 func (c *cluster) failAt(victim *node, n int, power bool) (failed *atomic.Bool) {
 	failed, left, log := new(atomic.Bool), new(atomic.Int64), victim.log
 	left.Store(int64(n))
@@ -36,7 +36,7 @@ func (c *cluster) failAt(victim *node, n int, power bool) (failed *atomic.Bool) 
 	return failed
 }
 
-// An interruption is a statement whose effect a query shows, with the statements that take it back.
+// An interruption is a statement to interrupt, a query that shows its effect, and statements that undo it.
 type interruption struct{ statement, query, reset string }
 
 const tablesOfD = "SELECT GROUP_CONCAT(table_name, '.', column_name ORDER BY 1) FROM information_schema.columns WHERE table_schema IN ('d', 'e')"
@@ -65,7 +65,8 @@ var interruptions = []interruption{
 	{"RESET MASTER", "DO 1", "FLUSH LOGS"},
 }
 
-// Whatever write of a replica is the last, a statement takes effect wholly or not at all, and the replicas end equal.
+// No matter at which write a replica crashes, a statement takes effect completely or not at all, and the replicas end
+// up equal.
 func TestCrashAtEveryWrite(t *testing.T) {
 	random := rand.New(rand.NewPCG(testenv.Seed(t), 1))
 	for _, role := range []string{"leader", "follower", "only replica"} {
@@ -85,7 +86,7 @@ func TestCrashAtEveryWrite(t *testing.T) {
 	}
 }
 
-// interrupt reports false if the statement makes fewer than n changes.
+// interrupt makes the statement's n-th change fail. It returns false if the statement makes fewer than n changes.
 func (c *cluster) interrupt(i interruption, role string, n int, random *rand.Rand) bool {
 	c.run(i.reset)
 	c.run(i.statement)
@@ -120,7 +121,7 @@ func (c *cluster) interrupt(i interruption, role string, n int, random *rand.Ran
 	return true
 }
 
-// Clients move money and write a ledger, while nodes crash and are cut off.
+// Clients transfer money and write a ledger, while nodes crash and are partitioned.
 func TestBankUnderFaults(t *testing.T) {
 	const holders, clients = 10, 4
 	seed := testenv.Seed(t)

@@ -31,7 +31,7 @@ func runAlone(folder dio.FS, o datadir.Options, text string) error {
 	return errors.Join(s.RunInternal(text), s.Close(), dir.Close())
 }
 
-// tamper changes a stopped replica behind the log's back.
+// tamper changes a stopped replica without going through the log.
 func (c *cluster) tamper(n *node, text string) {
 	c.read(n, "DO 1")
 	c.stop(n)
@@ -51,15 +51,15 @@ func TestWritesCannotBypassTheLog(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		c.run(accounts)
 		if err := c.leader().Server().RunInternal("DELETE FROM d.t"); err == nil {
-			c.t.Error("a session without the log can commit")
+			c.t.Error("a session that bypasses the log was able to commit")
 		}
 		n := c.followers()[0]
 		c.stop(n)
 		if err := runAlone(n.data, smallDirectory, "DO 1"); !errors.Is(err, datadir.ErrReplica) {
-			c.t.Errorf("a replica is opened for writing on its own: %v", err)
+			c.t.Errorf("opening a replica for writing outside the cluster: %v", err)
 		}
 
-		// A real mysqld raises the transaction ID, and knows nothing of the words beside it.
+		// A real mysqld raises the transaction ID, and leaves panda's fields next to it unchanged.
 		f, err := n.data.Open("ibdata1", 0)
 		c.check(err)
 		system, at := make([]byte, page.Size), int64(tablespace.TrxSystemPage)*page.Size
@@ -85,12 +85,12 @@ func TestUnusableReplicaVotesAndServesNothing(t *testing.T) {
 		c.stop(old)
 		bad.data = diotest.New()
 		if c.start(bad); bad.Server() != nil {
-			c.t.Error("an empty directory serves")
+			c.t.Error("a replica with an empty directory serves clients")
 		}
 		c.start(behind)
 		c.wantEverywhere("SELECT v FROM d.t", "7\n7")
 
-		old.data = diotest.New() // the founder must not found the shard again
+		old.data = diotest.New() // the first replica must not bootstrap the shard again
 		c.start(old)
 		c.wantCopies(old, 1)
 	})
@@ -111,7 +111,7 @@ func TestFullDiskHaltsOnlyItsReplica(t *testing.T) {
 			c.run(text)
 			elapse(3 * time.Second)
 			if c.run("UPDATE d.t SET v = v + 1"); full.Group().Status().Err == nil {
-				c.t.Errorf("%s: the replica does not say that it has halted", text)
+				c.t.Errorf("%s: the replica does not report that it has halted", text)
 			}
 			full.data.Before(nil)
 			c.wantEqual()
@@ -120,14 +120,14 @@ func TestFullDiskHaltsOnlyItsReplica(t *testing.T) {
 		full = c.leader()
 		full.data.SetSpace(1)
 		_, err := c.connect(full, false).try("UPDATE d.t SET v = v + 1")
-		if e, ok := errors.AsType[*errno.Error](err); !ok || e.Code != errno.ErrorOnWrite && e != sql.ErrNotLeader { // it may have resigned already
+		if e, ok := errors.AsType[*errno.Error](err); !ok || e.Code != errno.ErrorOnWrite && e != sql.ErrNotLeader { // the leader may have resigned already
 			c.t.Errorf("a write on a full disk: %v", err)
 		}
 		c.await("another replica leads", func() bool { return c.leader() != full })
 		c.run("UPDATE d.t SET v = v + 1")
 		full.data.SetSpace(0)
 		if c.wantEqual(); c.copies() != copies {
-			c.t.Error("a full disk costs a copy")
+			c.t.Error("a full disk caused the replica to be copied")
 		}
 	})
 }
@@ -155,7 +155,7 @@ func TestAdoptedDirectory(t *testing.T) {
 		c := newCluster(t, 2, folder)
 		c.wantEverywhere("SELECT COUNT(*), (SELECT COUNT(*) FROM mysql.user WHERE user = 'u') FROM d.t", "2 1")
 
-		// A former replica founds another shard, as after a forced recovery.
+		// A former replica bootstraps another shard, as after a forced recovery.
 		c.run("UPDATE d.t SET v = 3")
 		survivor := c.followers()[0]
 		c.read(survivor, "DO 1")
@@ -164,7 +164,7 @@ func TestAdoptedDirectory(t *testing.T) {
 		c.run("UPDATE d.t SET v = v + 1")
 		c.wantEverywhere("SELECT v FROM d.t", "4\n4")
 		if err := c.followers()[0].Share(1, nil); err != sql.ErrNotLeader {
-			t.Errorf("a follower shares a state: %v", err)
+			t.Errorf("Share on a follower: %v", err)
 		}
 		c.wantEqual()
 	})

@@ -13,11 +13,12 @@ import (
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
-// A follower disputes an entry that does not fit its rows. It halts, and keeps its directory open until one of these happens:
+// A follower disputes an entry that conflicts with its rows. It halts, and keeps its directory open until one of these
+// happens:
 //
-//	a majority has applied the entry     it is outvoted, and copies from that majority
-//	the operator chooses another replica  it copies from that one
-//	the operator chooses it               it merges the log until it leads, and the others then copy from it
+//   - A majority has applied the entry. The follower is outvoted, and fetches a copy from that majority.
+//   - The operator chooses another replica. The follower fetches a copy from that replica.
+//   - The operator chooses this follower. It merges the log until it leads, and the other replicas then copy from it.
 
 var errMerging = errors.New("the replica that `panda cluster repair-mysql` has chosen is not the leader yet; if this persists, repeat the command")
 
@@ -25,7 +26,7 @@ var errMerging = errors.New("the replica that `panda cluster repair-mysql` has c
 func (m *machine) dispute(in *instance, cause *sql.DisputeError) error {
 	m.opening.Lock()
 	defer m.opening.Unlock()
-	if !m.usable.Load() { // a repair has come first
+	if !m.usable.Load() { // a repair has already begun
 		return nil
 	}
 	if _, err := in.replica.Log().Checkpoint(); err != nil {
@@ -40,7 +41,7 @@ func (m *machine) dispute(in *instance, cause *sql.DisputeError) error {
 	return nil
 }
 
-// A vote is what a replica knows about an entry that another one disputes.
+// A vote is a replica's verdict on an entry that another replica disputes.
 type vote uint8
 
 const (
@@ -49,8 +50,8 @@ const (
 	voteDecided      // the operator has since declared the replica correct
 )
 
-// findMajority returns the voters that applied an entry without a conflict, with the leader last, if they are a
-// majority. A replica that the operator has chosen decides alone.
+// findMajority returns the voters that applied an entry without a conflict, if they form a majority. The leader is
+// listed last. If the operator has chosen a replica, that replica alone is enough.
 func (s *Shard) findMajority(ctx context.Context, index uint64, candidates []route.NodeID) (nodes []route.NodeID, err error) {
 	voters := slices.DeleteFunc(s.Group().Status().Members, func(m consensus.Member) bool { return !m.Voter })
 	for _, node := range candidates {
@@ -86,9 +87,9 @@ func (m *machine) voteOn(entry uint64) (vote, error) {
 	return voteNone, err
 }
 
-// Disputes reports whether the replica has halted before an entry that does not fit its rows.
+// Disputes reports whether the replica has halted before an entry that conflicts with its rows.
 func (s *Shard) Disputes() bool {
-	repair, _ := s.readRepair() // a replica that cannot read it is merely unusable
+	repair, _ := s.readRepair() // a replica that cannot read the repair record is merely unusable
 	return repair.Disputes != 0
 }
 
@@ -117,7 +118,8 @@ func (s *Shard) prevail(ctx context.Context) (absent []route.NodeID, err error) 
 	return absent, nil
 }
 
-// checkMergeable checks that the replica can lead, that the log continues the directory, and that a copy could read all its files.
+// checkMergeable checks three conditions: the replica can lead, there is no gap between its directory and its log, and
+// all its files can be read for a copy.
 func (s *Shard) checkMergeable() error {
 	repair, err := s.readRepair()
 	if err != nil {
@@ -149,7 +151,7 @@ func (m *machine) setMerging(in *instance, merges bool) {
 }
 
 // endMerging is called when the replica has applied all entries of former leaders. It writes a checkpoint, so that none
-// of them is applied again after a crash.
+// of these entries is applied again after a crash.
 func (m *machine) endMerging(in *instance) error {
 	if !m.merges.Load() {
 		return nil
@@ -159,7 +161,7 @@ func (m *machine) endMerging(in *instance) error {
 	}
 	m.opening.Lock()
 	defer m.opening.Unlock()
-	if !m.merges.Load() { // another repair has outvoted it meanwhile
+	if !m.merges.Load() { // another repair has outvoted this replica meanwhile
 		return nil
 	}
 	index, err := in.replica.Log().Checkpoint()

@@ -15,7 +15,7 @@ import (
 const customers = `CREATE DATABASE d; USE d; CREATE TABLE t (id INT PRIMARY KEY, u INT UNIQUE, v INT, w INT); INSERT INTO t VALUES (1, 1, 0, 0), (2, 2, 0, 0);
 	CREATE TABLE keyless (v INT); INSERT INTO keyless VALUES (1); CREATE TABLE later (v INT)`
 
-// In each case one replica has undone a change, and a statement then meets that row there.
+// In each case, one replica has undone a change, and a later statement then touches that row.
 var conflicts = []struct{ name, undone, statement, table, merged, listed string }{
 	{"update", "UPDATE d.t SET v = -1 WHERE id = 2", "UPDATE d.t SET w = 7", "t", "1 1 0 7\n2 2 0 7",
 		`d.t: this replica had ("2", "2", "0", "0"), and the leader changed ("2", "2", "-1", "0") to ("2", "2", "-1", "7")`},
@@ -27,7 +27,7 @@ var conflicts = []struct{ name, undone, statement, table, merged, listed string 
 	{"alter", "UPDATE d.t SET v = -1 WHERE id = 2", "ALTER TABLE d.t DROP w", "t", "1 1 0\n2 2 0", "ALTER TABLE gave rows"},
 }
 
-// disputeAgainstLeader has both followers halt, and the leader commit something more.
+// disputeAgainstLeader makes both followers halt, and then commits another change on the leader.
 func (c *cluster) disputeAgainstLeader(undone, statement string) {
 	c.run(customers)
 	c.tamper(c.nodes[0], undone)
@@ -60,7 +60,7 @@ func TestFollowersPrevailOverTheLeader(t *testing.T) {
 					t.Errorf("the conflicts are %s", got)
 				}
 				if right.merges.Load() {
-					t.Error("the replica still merges")
+					t.Error("the replica is still merging")
 				}
 			})
 		})
@@ -137,7 +137,7 @@ func TestCopyOfTheLeaderOutvotesNoFollower(t *testing.T) {
 		c.start(wiped)
 		c.await("the leader is copied", func() bool { return wiped.Group().Status().Usable })
 		if elapse(30 * time.Second); !right.Disputes() || right.replaced != nil {
-			t.Fatal("the last right replica was replaced")
+			t.Fatal("the last correct replica was replaced")
 		}
 		c.check(right.ReplaceOthers(context.Background()))
 		c.await("the others are copied", func() bool { return c.nodes[0].replaced != nil && wiped.replaced != nil })

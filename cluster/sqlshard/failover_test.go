@@ -36,7 +36,7 @@ func TestTransactionEndsWithItsTerm(t *testing.T) {
 		c.run("UPDATE d.t SET v = 10 WHERE id = 1")
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
-		other.Group().Transfer(ctx, old.id) // it must not lead again while it has the transaction
+		other.Group().Transfer(ctx, old.id) // the old leader must not lead again while it has the transaction
 		elapse(time.Second)
 		k.fails("COMMIT", sql.ErrRolledBack)
 		idle.fails("SELECT * FROM d.t", sql.ErrNotLeader)
@@ -69,7 +69,8 @@ func TestTransferLetsOpenTransactionsEnd(t *testing.T) {
 	})
 }
 
-// A commit whose fate is open must not be reported as rolled back, and the transactions of its batch are not retried.
+// A commit whose outcome is unknown must not be reported as rolled back, and the transactions of its batch are not
+// retried.
 func TestLostMajorityLeavesCommitsUnknown(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		c.run(accounts + "; CREATE PROCEDURE d.p() BEGIN DECLARE CONTINUE HANDLER FOR SQLEXCEPTION DO 1; INSERT INTO d.t VALUES (5, 0); END")
@@ -85,7 +86,7 @@ func TestLostMajorityLeavesCommitsUnknown(t *testing.T) {
 		var running sync.WaitGroup
 		running.Go(func() { writers[0].fails("CALL d.p()", sql.ErrOutcomeUnknown) })
 		synctest.Wait()
-		running.Go(func() { writers[1].fails("INSERT INTO d.t VALUES (6, 0)", sql.ErrNotLeader) }) // it never leaves the queue
+		running.Go(func() { writers[1].fails("INSERT INTO d.t VALUES (6, 0)", sql.ErrNotLeader) }) // this statement never leaves the queue
 		elapse(1100 * time.Millisecond)
 		reader.fails("SELECT * FROM d.t", sql.ErrNotLeader) // the lease has ended
 		reader.close()
@@ -100,7 +101,7 @@ func TestLostMajorityLeavesCommitsUnknown(t *testing.T) {
 	})
 }
 
-// isolateAtMark cuts nodes off when a leader next marks its directory.
+// isolateAtMark partitions the given nodes the next time that the leader marks its directory.
 func (c *cluster) isolateAtMark(leader *node, nodes ...*node) {
 	var once sync.Once
 	leader.data.Before(func(e diotest.Event) error {
@@ -129,7 +130,7 @@ func TestUncommittedDDL(t *testing.T) {
 			k, reader := c.connect(old, false), c.connect(old, true)
 			c.isolateAtMark(old, old)
 			k.fails(test.statement, sql.ErrOutcomeUnknown)
-			if !strings.Contains(test.statement, "SELECT") { // which has dropped its table
+			if !strings.Contains(test.statement, "SELECT") { // a failed CREATE … SELECT has already dropped its table
 				reader.fails("SET panda_stale_reads = 1; SHOW TABLES FROM d", sql.ErrNoMajority)
 			}
 			c.run("UPDATE d.t SET v = v + 1")
@@ -140,7 +141,7 @@ func TestUncommittedDDL(t *testing.T) {
 			}
 		}
 
-		// A leader that is cut off does not begin, although it has the lease.
+		// A partitioned leader does not begin DDL, even though it holds the lease.
 		cut := c.leader()
 		early := c.connect(cut, false)
 		early.run("SELECT * FROM d.t")
@@ -149,14 +150,14 @@ func TestUncommittedDDL(t *testing.T) {
 		c.isolate(cut, false)
 		c.wantEqual()
 
-		// If the entry is committed after all, its leader does not repeat the work.
+		// If the entry is committed after all, the leader that proposed it does not repeat the work.
 		old, followers, copies := c.leader(), c.followers(), c.copies()
 		k := c.connect(old, false)
 		c.isolateAtMark(old, followers...)
 		k.fails("ALTER TABLE d.t ADD w INT", sql.ErrOutcomeUnknown)
 		c.isolate(followers[0], false)
 		if c.wantEverywhere("SELECT COUNT(w) FROM d.t", "0"); c.leader() != old || old.Group().Status().Copies+followers[0].Group().Status().Copies > copies {
-			c.t.Error("the replica that has the entry does not go on")
+			c.t.Error("the replica that has the entry did not continue")
 		}
 	})
 }
@@ -209,7 +210,7 @@ func TestLimitOfOneTransaction(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		k := c.connect(c.leader(), false)
 		k.run("CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY, b LONGBLOB); SET @b = REPEAT('x', 900000); INSERT INTO d.t VALUES (1, @b), (2, @b), (3, @b), (4, @b), (5, @b), (6, @b)")
-		c.wantEverywhere("SELECT SUM(LENGTH(b)) FROM d.t", "5400000") // followers spill so much
+		c.wantEverywhere("SELECT SUM(LENGTH(b)) FROM d.t", "5400000") // large enough that followers spill it to disk
 		k.run("SET GLOBAL max_binlog_cache_size = 1000000, GLOBAL max_binlog_size = 4096")
 		k = c.connect(c.leader(), false)
 		k.refuses("DELETE FROM d.t", errno.TransCacheFull)

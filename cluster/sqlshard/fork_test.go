@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio/diotest"
 )
 
-// A node that starts from an old copy forgets a commit, and elects a leader that never had it.
+// A node that starts from an old copy forgets a commit, and helps to elect a leader that never had that commit.
 func TestReplicaWithForgottenCommitsHalts(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		c.run(accounts)
@@ -34,7 +34,7 @@ func TestReplicaWithForgottenCommitsHalts(t *testing.T) {
 		c.stop(right)
 		c.start(right)
 		if elapse(10 * time.Second); right.Group().Status().Usable || right.replaced != nil {
-			t.Fatal("after a restart it is usable, or replaced")
+			t.Fatal("after a restart, the replica is usable or has been replaced")
 		}
 		wiped := c.leader()
 		c.stop(wiped)
@@ -46,7 +46,7 @@ func TestReplicaWithForgottenCommitsHalts(t *testing.T) {
 		}
 		c.stop(right)
 		if got := c.salvage(right.data, "SELECT MIN(v) FROM d.t"); got != "72" {
-			t.Errorf("its directory has %s", got)
+			t.Errorf("the replica's directory has %s", got)
 		}
 	})
 }

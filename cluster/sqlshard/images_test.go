@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// In these tables a statement's own cascades and triggers change rows that it has found and not written yet.
+// In these tables, a statement's own cascades and triggers change rows that the statement has read but not yet written.
 const tangledTables = `CREATE DATABASE d; USE d; SET foreign_key_checks = 0;
 	CREATE TABLE tree (id INT PRIMARY KEY, up INT, leaf INT, v INT, at TIMESTAMP, KEY (v),
 		FOREIGN KEY (up) REFERENCES tree (id) ON DELETE SET NULL, FOREIGN KEY (leaf) REFERENCES leaf (id) ON DELETE SET NULL ON UPDATE SET NULL);
@@ -22,7 +22,7 @@ const tangledTables = `CREATE DATABASE d; USE d; SET foreign_key_checks = 0;
 	CREATE VIEW shaken AS SELECT * FROM leaf WHERE shake(1) WITH CHECK OPTION;
 	CREATE VIEW pairs AS SELECT tree.id, tree.v, leaf.u, leaf.f FROM tree JOIN leaf ON leaf.up = tree.id`
 
-// Each ? becomes a small number.
+// Each ? is replaced by a small number.
 var tangledChanges = []string{
 	"INSERT IGNORE tree (id, v) VALUES (?, ?), (?, ?), (?, ?), (?, ?)", "INSERT IGNORE side VALUES (?, ?), (?, ?), (?, ?)", "INSERT IGNORE parts VALUES (?, ?, 0), (?, ?, -0e0)",
 	"INSERT IGNORE leaf VALUES (?, ?, ?, ?, 0, 'a ', ?, ''), (?, ?, ?, NULL, -0e0, 'é', ?, REPEAT('?', 9000))", "INSERT IGNORE leaf (id, up, u, side) SELECT id, id, v, ? FROM tree",
@@ -61,7 +61,7 @@ func TestBeforeImagesFitHealthyFollowers(t *testing.T) {
 		k.run("USE d")
 		count, succeeded := testenv.Scale(1000, 30000), 0
 		for range count {
-			const fillers = 9 // the first statements, which keep the tables from running empty
+			const fillers = 9 // the first statements insert rows, so that the tables do not become empty
 			template := tangledChanges[random.IntN([]int{fillers, len(tangledChanges)}[random.IntN(2)])]
 			statement := placeholder.ReplaceAllStringFunc(template, func(string) string { return strconv.Itoa(random.IntN(6)) })
 			if _, err := k.try(statement); err == nil {

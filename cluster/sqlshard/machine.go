@@ -29,24 +29,24 @@ var errClosed = errors.New("the replica's directory is not open")
 type machine struct {
 	options Options
 	shard   *Shard
-	path    string // of the directory; "": it is simulated
+	path    string // path of the directory; empty if the directory is simulated
 
-	// opening is held while the directory is opened or replaced, or its repair is ordered. A goroutine that uses an
-	// instance must not wait for it.
+	// opening is held while the directory is opened or replaced, or while a repair is scheduled for it. A goroutine
+	// that is using an instance must not wait for this mutex.
 	opening sync.Mutex
 
-	mu      sync.Mutex // held to start using current, and to clear it
+	mu      sync.Mutex // held to acquire machine.current, and to clear it
 	current atomic.Pointer[instance]
 	usable  atomic.Bool
 	intact  atomic.Bool                       // the directory exists and can be opened, whether or not it matches the log
 	merges  atomic.Bool                       // replicated.Repair.Merges
-	resumes atomic.Uint64                     // the index at which the closed directory will resume
+	resumes atomic.Uint64                     // the index at which the directory will resume when it is reopened
 	copied  atomic.Uint64                     // replicated.State.Copied
-	ordered atomic.Pointer[replicated.Repair] // set by outvote, until a copy is installed
+	ordered atomic.Pointer[replicated.Repair] // the repair that outvote has scheduled; cleared when a copy is installed
 	entries []replicated.Entry
 }
 
-// An instance is the directory from one opening to its closing.
+// An instance represents the directory while it is open. Each opening creates a new instance.
 type instance struct {
 	dir     *datadir.Dir
 	server  *sql.Server
@@ -56,7 +56,7 @@ type instance struct {
 
 	closing context.Context
 	cancel  context.CancelFunc
-	users   sync.WaitGroup // goroutines other than the group's
+	users   sync.WaitGroup // counts the goroutines that use the instance, other than the group's goroutine
 }
 
 // serving returns the open directory, unless it is unusable.
@@ -78,7 +78,7 @@ func (m *machine) acquire() *instance {
 	return in
 }
 
-// acquireHalted is acquire for a directory that may be unusable.
+// acquireHalted is like acquire, but also returns a directory that is unusable.
 func (m *machine) acquireHalted() *instance {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -98,7 +98,8 @@ func (m *machine) adopt() error {
 	return m.open(cmp.Or(former, m.options.BinlogName, defaultBinlogName))
 }
 
-// open opens the directory, and sets usable and resumes whether or not that succeeds. adopt is as in sql.ReplicaOptions.
+// open opens the directory. It sets m.usable and m.resumes whether or not it succeeds. The adopt parameter is as in
+// sql.ReplicaOptions.
 func (m *machine) open(adopt string) error {
 	m.opening.Lock()
 	defer m.opening.Unlock()
@@ -142,7 +143,7 @@ func (m *machine) assemble(in *instance, adopt string) (err error) {
 	} else {
 		in.dir, err = datadir.Open(m.path, o.Directory)
 	}
-	if err != nil && disk.IOErrno(err) == 0 && !errors.Is(err, datadir.ErrRunning) { // its files are damaged
+	if err != nil && disk.IOErrno(err) == 0 && !errors.Is(err, datadir.ErrRunning) { // the directory's files are damaged
 		m.intact.Store(false)
 		return fmt.Errorf("%w: %w", replicated.ErrDiverged, err)
 	}
@@ -152,7 +153,7 @@ func (m *machine) assemble(in *instance, adopt string) (err error) {
 	if ages.Finish(in.dir); ages.Outdated != "" {
 		return outdatedError(ages.Outdated)
 	}
-	if in.server, in.release, err = o.Assemble(in.dir); sql.IsDamage(err) { // of a table in the mysql database
+	if in.server, in.release, err = o.Assemble(in.dir); sql.IsDamage(err) { // a table in the mysql database is damaged
 		return fmt.Errorf("%w: %w", replicated.ErrDiverged, err)
 	} else if err != nil {
 		return err
@@ -208,7 +209,7 @@ func (m *machine) condemn(in *instance, why error) {
 	m.options.Changed()
 }
 
-// repair handles an error that the replica has returned, and returns the error.
+// repair reacts to an error from the replica, and returns the error.
 func (m *machine) repair(in *instance, err error) error {
 	if dispute, ok := errors.AsType[*sql.DisputeError](err); ok {
 		err = cmp.Or(m.dispute(in, dispute), fmt.Errorf("entry %d does not fit the replica's rows", dispute.Index))
@@ -218,7 +219,7 @@ func (m *machine) repair(in *instance, err error) error {
 		m.condemn(in, err)
 	case in.replica.Broken():
 		m.options.Log.Warn("[mysql] a write has failed, and the replica's directory is opened again", "error", errors.Join(err, m.closeDirectory()))
-		m.open("") // it logs a failure, and the next call tries again
+		m.open("") // open logs any failure, and the next call retries
 	}
 	return err
 }

@@ -96,7 +96,7 @@ func (s *Shard) keepOutvoting(ctx context.Context, nodes []route.NodeID, isNeede
 }
 
 // outvote makes the directory unusable until a copy from one of the sources replaces it. If sources is empty, any node
-// may supply the copy. This also applies to a directory that is already unusable.
+// may supply the copy. The restriction to these sources also applies if the directory is already unusable.
 func (s *Shard) outvote(what string, sources []route.NodeID) error {
 	repair := replicated.Repair{Reason: "it has a damaged or wrong " + what}
 	for _, node := range sources {
@@ -105,13 +105,13 @@ func (s *Shard) outvote(what string, sources []route.NodeID) error {
 	return s.order(repair)
 }
 
-// markFork keeps the directory of a replica that has halted with consensus.ErrForked from being used or replaced, also after a
-// restart. It may be the only one with some commits.
+// markFork protects the directory of a replica that has halted with consensus.ErrForked. The directory is then neither
+// used nor replaced, even after a restart, because it may hold the only copy of some commits.
 func (s *Shard) markFork() {
 	if <-s.opened; s.group == nil || s.group.Status().Err != consensus.ErrForked {
 		return
 	}
-	if repair, _ := s.readRepair(); repair.Forked { // one that cannot be read is replaced
+	if repair, _ := s.readRepair(); repair.Forked { // an unreadable repair record is overwritten
 		return
 	}
 	if err := s.order(replicated.Repair{Reason: consensus.ErrForked.Error(), Forked: true}); err != nil {
@@ -119,7 +119,7 @@ func (s *Shard) markFork() {
 	}
 }
 
-// order makes the directory unusable, and stores what must happen to it.
+// order marks the directory as unusable, and stores the repair that it needs.
 func (s *Shard) order(repair replicated.Repair) error {
 	s.opening.Lock()
 	defer s.opening.Unlock()
@@ -135,8 +135,8 @@ func (s *Shard) order(repair replicated.Repair) error {
 	return err
 }
 
-// readRepair returns the directory's Repair. If outvote could not write it to disk, it stays in effect until the
-// replica is closed.
+// readRepair returns the directory's Repair. If outvote could not write the Repair to disk, it stays in effect in
+// memory until the replica is closed.
 func (m *machine) readRepair() (replicated.Repair, error) {
 	if repair := m.ordered.Load(); repair != nil {
 		return *repair, nil
@@ -165,7 +165,7 @@ func (m *machine) ChooseSources(ctx context.Context, proposed []route.NodeID) (n
 	return nodes, nil
 }
 
-// checkSource refuses a copy that began before a repair named its sources. The caller holds opening.
+// checkSource refuses a copy that began before a repair named its sources. The caller holds m.opening.
 func (m *machine) checkSource(node route.NodeID) error {
 	repair, err := m.readRepair()
 	if repair.Merges || repair.Forked || repair.Sources != nil && !slices.Contains(repair.Sources, uint64(node)) {

@@ -116,7 +116,8 @@ func TestOperatorDecidesBetweenLeaderAndFollowers(t *testing.T) {
 	}
 }
 
-// Node 2 is right. Node 3 misses the repair and stays usable, so node 1 could copy from it while node 2 is out of reach.
+// Node 2 has the correct data. Node 3 misses the repair and stays usable, so node 1 could copy from it while node 2 is
+// unreachable.
 func TestRepairCopiesOnlyFromItsSource(t *testing.T) {
 	for _, halted := range []bool{false, true} {
 		simulate(t, 3, func(c *cluster) {
@@ -135,12 +136,12 @@ func TestRepairCopiesOnlyFromItsSource(t *testing.T) {
 			wrong.withholdsCopies.Store(false)
 			for range 2 {
 				if elapse(10 * time.Second); n.Group().Status().Usable {
-					c.t.Fatal("the replica has taken the wrong copy")
+					c.t.Fatal("the replica installed a copy from the wrong source")
 				}
 				c.stop(n)
 				c.start(n)
 			}
-			var copy bytes.Buffer // as if it had been under way before the repair
+			var copy bytes.Buffer // as if the copy had begun before the repair
 			c.check(wrong.WriteCopy(context.Background(), &copy))
 			if err := n.InstallCopy(context.Background(), wrong.id, &copy); !errors.Is(err, errWrongSource) {
 				c.t.Fatalf("got %v", err)
@@ -164,7 +165,7 @@ func TestOutvotedReplicaHaltsDespiteAFailingDisk(t *testing.T) {
 			t.Error("the disk has not failed")
 		}
 		if elapse(10 * time.Second); n.Group().Status().Usable {
-			t.Error("the replica serves, or has taken the wrong copy")
+			t.Error("the replica serves clients, or installed a copy from the wrong source")
 		}
 	})
 }
@@ -183,7 +184,7 @@ func TestOutvotedReplicasDoNotCopyFromEachOther(t *testing.T) {
 		wrong[1].ignoresRepairs.Store(true)
 		c.wantComparison([]Difference{{4, "d.t", Outvoted}, {5, "d.t", Outvoted}}, 4)
 		if elapse(10 * time.Second); wrong[0].Group().Status().Usable {
-			c.t.Fatal("the replica has taken the wrong copy")
+			c.t.Fatal("the replica installed a copy from the wrong source")
 		}
 		c.nodes[1].withholdsCopies.Store(false)
 		if got := c.read(wrong[0], "SELECT v FROM d.t"); got != "0\n0" {
@@ -198,7 +199,7 @@ func (c *cluster) damage(n *node, table string) {
 	c.stop(n)
 	name := "d/" + table + ".ibd"
 	at := bytes.Index(c.readFile(n.data, name), []byte("needle"))
-	for _, name := range []string{name, "ibdata1"} { // the doublewrite buffer would repair it
+	for _, name := range []string{name, "ibdata1"} { // otherwise the doublewrite buffer would repair the page
 		data := c.readFile(n.data, name)
 		f, err := n.data.Open(name, 0)
 		c.check(err)
@@ -236,7 +237,7 @@ func TestLeaderWithDamagedPageHandsOver(t *testing.T) {
 			n := c.followers()[0]
 			c.damage(n, "a")
 			c.transfer(n)
-			elapse(5 * time.Second) // until it knows that its followers are up to date
+			elapse(5 * time.Second) // until the leader knows that its followers are up to date
 			k := c.connect(n, false)
 			if _, err := k.try(statement); err == nil || !n.Damaged() {
 				c.t.Fatalf("%s: the damage was not noticed: %v", statement, err)
@@ -259,7 +260,7 @@ func TestOlderEntriesOverwriteAnotherRowWithAWarning(t *testing.T) {
 			c.run(fmt.Sprint("UPDATE d.t SET v = 7 WHERE id = ", id+1))
 			c.wantEverywhere(fmt.Sprint("SELECT v FROM d.t WHERE id = ", id+1), "7")
 			if got := int(c.errors.differences.Swap(0)); got != want {
-				c.t.Errorf("%d followers warn, want %d", got, want)
+				c.t.Errorf("%d followers logged a warning, want %d", got, want)
 			}
 		}
 	})
@@ -322,7 +323,7 @@ func TestOlderLeaderGetsNoSumOfAnUnreadableTable(t *testing.T) {
 	})
 }
 
-// Each replica has one of the tables, so that a copy in either direction would lose the other.
+// Each replica has only one of the two tables intact, so a copy in either direction would lose a table.
 func TestNoRepairWithoutAGoodReplica(t *testing.T) {
 	simulate(t, 2, func(c *cluster) {
 		c.run(needles)
@@ -386,7 +387,7 @@ func TestFolderStorage(t *testing.T) {
 	want(DataFolder, "5")
 	want(copyFolder, "")
 
-	receive("7") // and one before the second
+	receive("7") // a crash before the second rename
 	must(os.Rename(s.path(DataFolder), s.path(trashFolder)))
 	_, err = openStorage(folder)
 	must(err)

@@ -47,7 +47,7 @@ CREATE TRIGGER keep BEFORE DELETE ON top FOR EACH ROW BEGIN SET foreign_key_chec
 DELETE FROM top WHERE id IN (7, 12)
 `
 
-// Each node has other options, none of which may show in its tables.
+// configureDifferently gives each node different options. None of them may affect its tables.
 func configureDifferently(c *cluster) {
 	for i, options := range []map[string]string{
 		{"innodb_file_format": "Barracuda", "character_set_server": "cp1251"},
@@ -70,7 +70,7 @@ func TestFollowersApplyResults(t *testing.T) {
 		c.wantEqualFiles()
 		c.wantEverywhere("SELECT GROUP_CONCAT(id ORDER BY id) FROM r.middle", k.run("SELECT GROUP_CONCAT(id ORDER BY id) FROM middle"))
 		k.want("SELECT COUNT(*) FROM middle WHERE id IN (1, 3, 6, 8, 9)", "0")
-		if events := k.run("SHOW BINLOG EVENTS"); strings.Count(events, "(r.bag)") != 2 { // the INSERT and the DELETE that name it
+		if events := k.run("SHOW BINLOG EVENTS"); strings.Count(events, "(r.bag)") != 2 { // the INSERT and the DELETE that name the table
 			c.t.Errorf("the binary log has the rows of cascades:\n%s", events)
 		}
 	})
@@ -135,7 +135,8 @@ func TestCascadesCountTowardsTheLimit(t *testing.T) {
 	})
 }
 
-// Entries have results from the moment at which all nodes can read them, and also after a restart of all nodes.
+// Entries include results as soon as all nodes can read them, and they still include results after a restart of all
+// nodes.
 func TestEntriesChangeTheirFormatOnce(t *testing.T) {
 	simulateOlder(t, 3, func(c *cluster) {
 		sendsResults := func() bool {
@@ -149,7 +150,7 @@ func TestEntriesChangeTheirFormatOnce(t *testing.T) {
 		}
 		k := c.connect(c.leader(), false)
 		if k.run(family + "INSERT top VALUES (1, 1), (2, 2); INSERT middle VALUES (1, 1), (2, 2); DELETE FROM top WHERE id = 2"); sendsResults() {
-			c.t.Error("a node that cannot read results gets them")
+			c.t.Error("entries with results were sent to a node that cannot read them")
 		}
 		k.run("BEGIN; UPDATE top SET id = 3")
 		c.hasOlderNode.Store(false)
@@ -158,7 +159,7 @@ func TestEntriesChangeTheirFormatOnce(t *testing.T) {
 		}
 		c.wantEverywhere("SELECT * FROM d.middle", "1 3")
 
-		c.hasOlderNode.Store(true) // as it seems while a node is down
+		c.hasOlderNode.Store(true) // this is how the cluster appears while a node is down
 		first := c.leader()
 		c.crash(losesAll, c.nodes...)
 		for _, n := range c.nodes {

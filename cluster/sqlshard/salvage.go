@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
-// WriteUnapplied writes what a closed replica's log has after an index, as a file of the binary log. It returns the
+// WriteUnapplied writes a closed replica's log entries after the given index as a binary log file. It returns the
 // number of entries that had events.
 func WriteUnapplied(w io.Writer, folder string, applied uint64) (count int, err error) {
 	log, err := dio.Folder(filepath.Join(folder, LogFolder))

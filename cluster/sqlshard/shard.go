@@ -28,7 +28,8 @@ const (
 
 const (
 	defaultBinlogName = "mysql-bin"
-	// interruptInterval is how long Close lets an entry be applied. The next start repeats it.
+	// interruptInterval is how long Close waits before it interrupts an entry that is being applied. The next start
+	// applies the entry again.
 	interruptInterval = 500 * time.Millisecond
 	// handOverInterval keeps leadership from passing endlessly between nodes while all their disks are full.
 	handOverInterval = 30 * time.Second
@@ -44,25 +45,25 @@ type Options struct {
 	Host  *consensus.Host
 	Group consensus.GroupID
 	Self  route.NodeID
-	// First is the replica that bootstraps the shard. It adopts the contents of its data folder, even if they are a
-	// former replica.
+	// First is the replica that bootstraps the shard. It adopts the contents of its data folder, even if they come from
+	// a former replica.
 	First consensus.ID
 	Hints func() consensus.HintLimits
-	// AllReadResults reports whether the releases of all nodes can apply entries that have results. A nil function
-	// counts as true.
+	// AllReadResults reports whether every node's release can apply entries that contain results. A nil function counts
+	// as true.
 	AllReadResults func() bool
 	// Dial opens a stream to another node's ServeComparison or ServeAhead, under the name ServiceCompare or ServiceAhead.
 	Dial func(ctx context.Context, to route.NodeID, service string) (net.Conn, error)
 
 	Directory datadir.Options
 	// Assemble builds the server each time the directory is opened. It does not set up the binary log, or start the
-	// event scheduler or the slave. release may be nil; it is called after the server's sessions have ended and before
-	// the server is closed.
+	// event scheduler or the slave. The returned function may be nil; it is called after the server's sessions have
+	// ended and before the server is closed.
 	Assemble func(dir *datadir.Dir) (server *sql.Server, release func(), err error)
 	// BinlogName is the base name of the first replica's binary log. Existing files of that name are continued.
 	BinlogName string
 
-	Changed func() // the group's status or Server has changed; it must not block
+	Changed func() // called when the group's status or the Server has changed; must not block
 	Log     *slog.Logger
 
 	altered func(killed <-chan struct{}) // sql.ReplicaOptions.Altered
@@ -72,11 +73,11 @@ type Options struct {
 type Shard struct {
 	machine
 	group  *consensus.Group
-	opened chan struct{} // closed once group is set
+	opened chan struct{} // closed once Shard.group is set
 
 	lastHandOver atomic.Pointer[time.Time]
 
-	// A follower without readers collects entries for a while, which makes them cheaper to apply.
+	// A follower without readers batches entries for a short time, which makes them cheaper to apply.
 	readers atomic.Int32
 	reading chan struct{}
 }
@@ -127,7 +128,7 @@ func Open(o Options) (s *Shard, err error) {
 	return s, nil
 }
 
-// isUnborn reports whether the replica is the first one, and has not founded the group yet.
+// isUnborn reports whether the replica is the group's first replica and has not bootstrapped the group yet.
 func isUnborn(o Options) (bool, error) {
 	if o.First == 0 || o.First.Node() != o.Self {
 		return false, nil
@@ -149,7 +150,7 @@ func (s *Shard) Group() *consensus.Group {
 	return s.group
 }
 
-// Server returns the SQL server, or nil while there is no usable directory. Each copy brings a new one.
+// Server returns the SQL server, or nil while there is no usable directory. Installing a copy creates a new server.
 func (s *Shard) Server() *sql.Server {
 	if in := s.serving(); in != nil {
 		return in.server
@@ -157,7 +158,7 @@ func (s *Shard) Server() *sql.Server {
 	return nil
 }
 
-// Dir returns the directory of Server, or nil.
+// Dir returns the data directory of the SQL server that Server returns, or nil.
 func (s *Shard) Dir() *datadir.Dir {
 	if in := s.serving(); in != nil {
 		return in.dir
@@ -172,7 +173,7 @@ func (s *Shard) Stored() (index uint64, ok bool) {
 	return index, s.intact.Load()
 }
 
-// ConflictsPath returns where the replica lists the changes that it has merged.
+// ConflictsPath returns the path of the file in which the replica lists the conflicting changes that it has merged.
 func (s *Shard) ConflictsPath() string { return filepath.Join(s.path, sql.ConflictsFile) }
 
 // HasResults reports whether the shard is known to have entries that release 1.0.0-rc1 cannot apply.
@@ -207,7 +208,7 @@ func (s *Shard) ReadBarrier(ctx context.Context) error {
 	return s.Group().ReadIndex(ctx)
 }
 
-// CatchUp is sql.Replica.CatchUp.
+// CatchUp calls sql.Replica.CatchUp.
 func (s *Shard) CatchUp(ctx context.Context) error {
 	in := s.serving()
 	if in == nil {
@@ -216,7 +217,7 @@ func (s *Shard) CatchUp(ctx context.Context) error {
 	return in.replica.CatchUp(ctx)
 }
 
-// Share gives all replicas a state for sql.Server.ApplyShared.
+// Share replicates the shared state. Every replica passes it to sql.Server.ApplyShared.
 func (s *Shard) Share(term uint64, state []byte) error {
 	in := s.acquire()
 	if in == nil {
@@ -226,7 +227,8 @@ func (s *Shard) Share(term uint64, state []byte) error {
 	return in.replica.Share(term, state)
 }
 
-// WithMover calls do if this replica leads. The directory stays open meanwhile, and do's context ends when it must close.
+// WithMover calls the callback if this replica leads. The directory stays open during the call. The callback's context
+// is cancelled when the directory must close.
 func (s *Shard) WithMover(ctx context.Context, do func(context.Context, *sql.Server, *sql.Mover) error) error {
 	in := s.acquire()
 	if in == nil {
@@ -259,7 +261,7 @@ func (s *Shard) Close() error {
 	}
 }
 
-// sqlConsensus is the group as a sql.Replica uses it.
+// sqlConsensus adapts the group to the interface that sql.Replica uses.
 type sqlConsensus struct{ *Shard }
 
 func (c sqlConsensus) Propose(term uint64, data []byte) (uint64, error) {

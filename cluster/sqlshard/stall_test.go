@@ -25,7 +25,7 @@ func TestLeaderWithHungDiskGivesWay(t *testing.T) {
 		c.await("another replica leads", func() bool { return c.leader() != hung })
 		c.run("UPDATE d.t SET v = v + 2")
 		if err := hung.Group().Status().Err; err == nil {
-			c.t.Error("the status hides the stall")
+			c.t.Error("the status does not report the stall")
 		}
 		close(thawed)
 		hung.Group().SetStalled(nil)
@@ -41,7 +41,7 @@ func TestLastReplicaLeadsDespiteAStall(t *testing.T) {
 		term := c.leader().Group().Status().Term
 		c.leader().Group().SetStalled(errors.New("it hangs"))
 		if elapse(10 * time.Second); c.leader().Group().Status().Term != term {
-			c.t.Error("it gave up although no replica could take over")
+			c.t.Error("the leader stepped down although no replica could take over")
 		}
 	})
 }

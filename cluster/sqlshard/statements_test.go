@@ -127,7 +127,7 @@ func TestEveryKindOfChangeReachesAllReplicas(t *testing.T) {
 		k.run("RESET MASTER; INSERT INTO bag (a) VALUES (7)")
 		c.wantEqual()
 
-		// Rows without a key are stored in the order of their inserts on the leader, and of their commits on followers.
+		// Rows without a key are stored in insertion order on the leader, and in commit order on followers.
 		other := c.connect(c.leader(), false)
 		k.run("CREATE TABLE unordered (a CHAR(1)); CREATE TABLE twins LIKE unordered; BEGIN; INSERT INTO unordered VALUES ('a'); INSERT INTO twins VALUES ('a')")
 		other.run("INSERT INTO d.unordered VALUES ('A'); INSERT INTO d.twins VALUES ('A')")
@@ -152,7 +152,8 @@ func TestEveryKindOfChangeReachesAllReplicas(t *testing.T) {
 			reader.refuses(text, errno.OptionPreventsStatement)
 		}
 
-		// A new leader has everything but the rows of MEMORY tables, and goes on above the highest stored number.
+		// A new leader has everything except the rows of MEMORY tables. AUTO_INCREMENT continues above the highest
+		// stored number.
 		next := k.run("SELECT MAX(n) + 1 FROM selected")
 		c.transfer(c.followers()[0])
 		k = c.connect(c.leader(), false)
@@ -180,7 +181,7 @@ ALTER TABLE proc RENAME p2; ALTER TABLE p2 ENGINE=InnoDB; ALTER TABLE p2 RENAME 
 !DROP DATABASE d
 ALTER TABLE db ENGINE=MyISAM; ALTER TABLE proc ENGINE=MyISAM; GRANT SELECT ON d.* TO w; DROP DATABASE d`)
 		if c.wantEqual(); c.leader().Group().Status().Term != term {
-			c.t.Error("the leader has given up")
+			c.t.Error("the leader has stepped down")
 		}
 	})
 }
@@ -192,7 +193,7 @@ func TestCatalogTablesWithoutAColumn(t *testing.T) {
 			c.run(fmt.Sprintf("USE mysql; CREATE TABLE kept LIKE %s; INSERT kept SELECT * FROM %[1]s; ALTER TABLE %[1]s DROP %s", column[0], column[1]))
 			k, copies := c.connect(c.leader(), false), c.copies()
 			for _, statement := range []string{"CREATE USER u", "GRANT DROP ON d.* TO u", "DROP USER u", "CREATE PROCEDURE d.q() DO 1", "DROP PROCEDURE d.q"} {
-				k.try(statement) // some fail
+				k.try(statement) // some of these statements fail
 			}
 			if c.wantEqual(); c.copies() != copies {
 				c.t.Fatalf("%s: a replica was copied", column)

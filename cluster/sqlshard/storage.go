@@ -13,26 +13,27 @@ import (
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
-// The further subfolders of a replica's folder.
+// The other subfolders of a replica's folder.
 const (
 	copyFolder  = "copy"  // a copy that is being received
 	trashFolder = "trash" // a directory that is being deleted
 )
 
-// replacedFolders hold the directories that repairs have replaced. The first holds the oldest directory until the
-// operator deletes it. The second holds only the newest, so that repeated repairs cannot fill the disk.
+// replacedFolders hold the directories that repairs have replaced. The first folder keeps the oldest directory until
+// the operator deletes it. The second folder keeps only the newest directory, so that repeated repairs cannot fill the
+// disk.
 var replacedFolders = [...]string{"replaced", "replaced-last"}
 
 // A Storage holds a replica's data directory, and the copy that is to replace it.
 type Storage interface {
 	// Data returns the data directory.
 	Data() dio.FS
-	// BeginCopy returns an empty folder beside it.
+	// BeginCopy returns an empty folder next to the data directory.
 	BeginCopy() (dio.FS, error)
-	// DiscardCopy deletes that folder.
+	// DiscardCopy deletes the folder that BeginCopy returned.
 	DiscardCopy() error
-	// InstallCopy durably replaces the closed directory with the complete copy. With keep it sets the old directory aside,
-	// and otherwise deletes it.
+	// InstallCopy durably replaces the closed directory with the complete copy. If keep is set, the old directory is
+	// set aside; otherwise it is deleted.
 	InstallCopy(keep bool) error
 }
 
@@ -42,7 +43,8 @@ type folderStorage struct {
 	data   dio.FS
 }
 
-// openStorage completes an installation that a crash has interrupted between its two renames.
+// openStorage opens a replica's folder. If a crash interrupted InstallCopy between its two renames, it completes the
+// installation.
 func openStorage(folder string) (_ *folderStorage, err error) {
 	s := &folderStorage{folder: folder}
 	if !exists(s.path(DataFolder)) && exists(filepath.Join(s.path(copyFolder), datadir.ReplicaFile)) {

@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// TestFailedDisk: a log that has ended knows no leader, so that its node does not wait for it.
+// TestFailedDisk checks that a failed log reports no leader, so that its node does not wait for the log.
 func TestFailedDisk(t *testing.T) {
 	l, err := Open(Config{
 		ID: 1, Path: filepath.Join(t.TempDir(), "log"), First: &State{Cluster: "c"}, NoSync: true, Log: slog.New(slog.DiscardHandler),
@@ -29,7 +29,7 @@ func TestFailedDisk(t *testing.T) {
 	ctx, cancel := context.WithTimeout(t.Context(), time.Second)
 	defer cancel()
 	if _, err := l.Update(ctx, func(s *State) error { s.Copies = 3; return nil }); err == nil {
-		t.Error("a change is agreed on without a disk")
+		t.Error("a change was committed although the disk has failed")
 	}
 	if l.Err() == nil || l.Leader() != 0 {
 		t.Errorf("error %v, leader %d", l.Err(), l.Leader())

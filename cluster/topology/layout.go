@@ -7,7 +7,7 @@ const (
 	LayoutFile     = "layout.json"
 )
 
-// A Layout says which shard has which databases. It is what another cluster needs in order to serve copies of the shards.
+// A Layout maps databases to shards. Another cluster needs it to serve copies of the shards.
 type Layout struct {
 	SpreadShards int      `json:"spread_shards"`
 	FoldNames    bool     `json:"fold_names"`

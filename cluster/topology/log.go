@@ -21,9 +21,9 @@ import (
 	"github.com/pandabeardb/panda/internal/invariant"
 )
 
-// Raft's timeouts are long while there is a leader. Otherwise, with one of three voters down, a one-second stall of
-// another would leave the cluster without a leader for seconds. A dead leader is detected by gossip or by a refused
-// connection, and is replaced at once; see Campaign.
+// Raft's timeouts are long while there is a leader. If they were short and one of three voters were down, a one-second
+// stall of a second voter would leave the cluster without a leader for seconds. A dead leader is instead detected by
+// gossip or by a refused connection, and is replaced at once; see Campaign.
 const (
 	tickDefault     = 100 * time.Millisecond
 	electionTicks   = 30
@@ -32,29 +32,29 @@ const (
 
 	messageBytesMax = 1 << 20
 	inflightMax     = 64
-	queueMax        = 1024                   // calls that wait for the log's goroutine
-	commitMax       = 500 * time.Millisecond // for the first attempt, since the leader may be dead
+	queueMax        = 1024                   // maximum number of calls that wait for the log's goroutine
+	commitMax       = 500 * time.Millisecond // timeout of the first attempt; short, because the leader may be dead
 )
 
 // confirmMax limits one ReadIndex request, which is dropped if there is no leader.
 const confirmMax = 250 * time.Millisecond
 
-// votersMax limits a change of the voters, for which new ones may need the whole state.
+// votersMax limits the time for a change of voters. New voters may need to receive the whole state.
 const votersMax = 10 * time.Second
 
-// Config of a Log.
+// Config configures a Log.
 type Config struct {
 	ID    route.NodeID
-	Path  string // of the file
-	First *State // the state of a new cluster with this node as its only voter; nil: the cluster exists
+	Path  string // path of the log file
+	First *State // the state of a new cluster with this node as its only voter; nil if the cluster already exists
 
-	// Send sends a message to another node and reports the outcome to sent. It must not block.
+	// Send sends a message to another node and reports the outcome through the callback. It must not block.
 	Send func(to route.NodeID, message []byte, sent func(ok bool))
 	// Changed receives each new state and the leader's ID, or 0 if there is none. It must not block.
 	Changed func(s *State, leader route.NodeID)
 
 	Tick   time.Duration // 0: tickDefault
-	NoSync bool          // of the file, for tests
+	NoSync bool          // do not sync the file; for tests
 	Log    *slog.Logger
 }
 
@@ -73,8 +73,8 @@ type Log struct {
 	// Owned by the log's goroutine.
 	applied uint64
 	conf    *pb.ConfState
-	waiting map[uint64]chan error // by the ID of a change or of a ReadBarrier
-	reads   []raft.ReadState      // ReadIndex results, until their index is applied
+	waiting map[uint64]chan error // keyed by the ID of a change or of a ReadBarrier call
+	reads   []raft.ReadState      // ReadIndex results, kept until their index is applied
 }
 
 // Errors of a Log.
@@ -224,8 +224,8 @@ func (l *Log) Step(message []byte) error {
 	return nil
 }
 
-// step passes a message to Raft. It ends the process if the leader counts on entries that this node has acknowledged and
-// no longer has: the rest of its directory is then outdated too, and it may have forgotten a vote.
+// step passes a message to Raft. It exits the process if this node has lost entries that it acknowledged to the leader.
+// In that case the rest of its directory is outdated too, and it may have forgotten a vote.
 func (l *Log) step(m *pb.Message) {
 	if m.GetType() == pb.MsgHeartbeat && m.GetTerm() >= l.node.BasicStatus().GetTerm() && m.GetCommit() > 0 {
 		if last, err := l.store.LastIndex(); err == nil && m.GetCommit() > last { // Raft acknowledges only what is stored
@@ -236,8 +236,8 @@ func (l *Log) step(m *pb.Message) {
 	_ = l.node.Step(m) // the sender repeats a rejected message
 }
 
-// Update changes the state. It calls update with a copy, and again after each conflict with a concurrent change. It
-// returns a state that includes the change.
+// Update changes the state. It calls the callback with a copy of the state, and calls it again after each conflict with
+// a concurrent change. It returns a state that includes the change.
 func (l *Log) Update(ctx context.Context, update func(*State) error) (*State, error) {
 	for most := commitMax; ; {
 		s := l.State()
@@ -310,8 +310,8 @@ func (l *Log) propose(ctx context.Context, id uint64, most time.Duration, f func
 	return err
 }
 
-// SetVoters adds and removes voters in one joint consensus change, so that there are never just two voters, of which
-// one failure would block the other.
+// SetVoters adds and removes voters in one joint consensus change, so that the cluster never has exactly two voters.
+// With two voters, the failure of either would block the other.
 func (l *Log) SetVoters(ctx context.Context, add, remove []route.NodeID) error {
 	cc := &pb.ConfChangeV2{}
 	for kind, list := range map[pb.ConfChangeType][]route.NodeID{pb.ConfChangeAddNode: add, pb.ConfChangeRemoveNode: remove} {
@@ -366,13 +366,13 @@ func (l *Log) run() {
 			l.tick()
 		case f := <-l.calls:
 			f()
-			for n := 0; n < queueMax && len(l.calls) > 0; n++ { // they share a transaction
+			for n := 0; n < queueMax && len(l.calls) > 0; n++ { // queued calls share one transaction
 				(<-l.calls)()
 			}
 		}
 		if err := l.advance(); err != nil {
 			l.failed.Store(&err)
-			l.leader.Store(0) // this node polls the others for states from now on
+			l.leader.Store(0) // from now on, this node polls the other nodes for new states
 			l.config.Log.Error("cannot write the cluster's log; this node stops voting", "error", err)
 			return
 		}
@@ -439,7 +439,7 @@ func (l *Log) advance() error {
 func (l *Log) send(m *pb.Message) {
 	b, err := proto.Marshal(m)
 	if err != nil {
-		panic("BUG: a message of raft cannot be written: " + err.Error())
+		panic("BUG: cannot encode a Raft message: " + err.Error())
 	}
 	to, snapshot := m.GetTo(), m.GetType() == pb.MsgSnap
 	l.config.Send(route.NodeID(to), b, func(ok bool) {
@@ -483,7 +483,7 @@ func (l *Log) apply(e *pb.Entry) {
 func (l *Log) applyVoters(e *pb.Entry) {
 	cc := &pb.ConfChangeV2{}
 	if err := proto.Unmarshal(e.GetData(), cc); err != nil {
-		panic("BUG: a change of voters cannot be read: " + err.Error())
+		panic("BUG: cannot decode a change of voters: " + err.Error())
 	}
 	l.conf = l.node.ApplyConfChange(cc)
 	next := l.State().Clone()

@@ -20,14 +20,14 @@ import (
 
 const tick = 50 * time.Millisecond
 
-// net is logs that reach each other, unless one is cut off.
+// A network connects a set of logs. A node can be cut off.
 type network struct {
 	t    *testing.T
 	dir  string
 	mu   sync.Mutex
 	logs map[route.NodeID]*topology.Log
 	cut  map[route.NodeID]bool
-	held map[route.NodeID][]func() // what is on its way to and from nodes that stand still
+	held map[route.NodeID][]func() // messages in flight to and from paused nodes
 	sent int                       // bytes
 }
 
@@ -81,7 +81,7 @@ func (n *network) setCut(id route.NodeID, cut bool) {
 	n.cut[id] = cut
 }
 
-// standStill keeps what a node sends, and what it is sent, for a while.
+// standStill delays all messages to and from a node for the given time.
 func (n *network) standStill(id route.NodeID, d time.Duration) {
 	n.mu.Lock()
 	n.held[id] = []func(){}
@@ -137,7 +137,7 @@ func TestAgreement(t *testing.T) {
 			}
 		}
 		<-time.After(time.Second) // virtual time
-		for i := range 20 {       // from all of them at once
+		for i := range 20 {       // from all nodes at once
 			var all sync.WaitGroup
 			for id := route.NodeID(1); id <= 3; id++ {
 				all.Go(func() {
@@ -155,7 +155,7 @@ func TestAgreement(t *testing.T) {
 		}
 		for id, l := range n.logs {
 			if got, _ := l.State().MarshalBinary(); string(got) != string(want) {
-				t.Errorf("node %d has another state", id)
+				t.Errorf("node %d has a different state", id)
 			}
 		}
 		for id := range n.logs {
@@ -187,26 +187,26 @@ func TestLeaderLost(t *testing.T) {
 			t.Fatal(err)
 		}
 		if took := time.Since(start); took > time.Second {
-			t.Errorf("a new leader took %v", took)
+			t.Errorf("electing a new leader took %v", took)
 		}
 		ctx, cancel := context.WithTimeout(t.Context(), 3*time.Second)
 		defer cancel()
 		_, err := n.logs[1].Update(ctx, func(s *topology.State) error { s.Copies = 9; return nil })
 		if !errors.Is(err, context.DeadlineExceeded) {
-			t.Errorf("who is cut off could change something: %v", err)
+			t.Errorf("a partitioned node was able to change the state: %v", err)
 		}
 		n.setCut(1, false)
 		<-time.After(3 * time.Second) // virtual time
-		n.setCut(2, true)             // without reporting it
+		n.setCut(2, true)             // the other voters are not told
 		if err := add(n.logs[3], "b"); err != nil {
 			t.Error(err)
 		}
 		n.setCut(2, false)
 		<-time.After(3 * time.Second) // virtual time
 		if s := n.logs[1].State(); len(s.Members) != 2 || s.Copies == 9 {
-			t.Errorf("it returned to %d members and %d copies", len(s.Members), s.Copies)
+			t.Errorf("the returned voter has %d members and %d copies", len(s.Members), s.Copies)
 		}
-		for id := range n.logs { // all stop, and two start again
+		for id := range n.logs { // stop all nodes; two of them start again
 			n.close(id)
 		}
 		n.open(2, nil)
@@ -223,8 +223,8 @@ func TestLeaderLost(t *testing.T) {
 	})
 }
 
-// TestBusyVoters takes one of three voters away, and pauses another for a second at times. The leader remains, so they
-// agree immediately between the pauses.
+// TestBusyVoters removes one of three voters, and repeatedly pauses another for a second. The leader must not change,
+// so changes commit immediately between the pauses.
 func TestBusyVoters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(t)
@@ -244,7 +244,7 @@ func TestBusyVoters(t *testing.T) {
 				t.Fatal(err)
 			}
 			if took := time.Since(start); took > 2*tick || !l.IsLeader() {
-				t.Errorf("%d: they agreed after %v; the first one leads: %v", i, took, l.IsLeader())
+				t.Errorf("%d: the change committed after %v; first node still leads: %v", i, took, l.IsLeader())
 			}
 			<-time.After(4 * tick) // virtual time
 		}
@@ -253,7 +253,7 @@ func TestBusyVoters(t *testing.T) {
 	})
 }
 
-// TestLateVoter gets a snapshot, once, since the log has forgotten the beginning.
+// TestLateVoter checks that a new voter gets exactly one snapshot, because the start of the log has been compacted.
 func TestLateVoter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(t)
@@ -273,7 +273,7 @@ func TestLateVoter(t *testing.T) {
 		}
 		<-time.After(5 * time.Second) // virtual time
 		if s := n.logs[2].State(); s.Copies != 1509 || s.Table == nil || len(s.Voters) != 2 {
-			t.Errorf("the new voter knows %d, %v", s.Copies, s.Voters)
+			t.Errorf("the new voter's state has Copies = %d and voters %v", s.Copies, s.Voters)
 		}
 		n.mu.Lock()
 		sent := n.sent
@@ -284,18 +284,18 @@ func TestLateVoter(t *testing.T) {
 		n.close(1)
 		n.close(2)
 		if l = n.open(1, nil); l.State().Copies != 1509 {
-			t.Errorf("after a restart it knows %d", l.State().Copies)
+			t.Errorf("after a restart, the state has Copies = %d", l.State().Copies)
 		}
 		n.close(1)
 	})
 }
 
-// TestCrash: a file as it is at any time has all that was agreed on, once its node leads again.
+// TestCrash checks that a copy of the file, taken at any time, has all committed changes once its node leads again.
 func TestCrash(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(t)
 		l := n.open(1, &topology.State{Cluster: "c"})
-		for copies := 1; copies < 1400; copies++ { // more than the log keeps without a snapshot
+		for copies := 1; copies < 1400; copies++ { // more changes than the log keeps without a snapshot
 			if _, err := l.Update(t.Context(), func(s *topology.State) error { s.Copies = copies; return nil }); err != nil {
 				t.Fatal(err)
 			}
@@ -316,7 +316,7 @@ func TestCrash(t *testing.T) {
 				t.Fatalf("after %d changes: %v", copies, err)
 			}
 			if got := after.State().Copies; got != copies || !after.IsLeader() {
-				t.Errorf("after change %d it has %d", copies, got)
+				t.Errorf("after change %d, the restored state has Copies = %d", copies, got)
 			}
 			after.Close()
 		}
@@ -324,7 +324,7 @@ func TestCrash(t *testing.T) {
 	})
 }
 
-// TestChange: who has a state, and hears what has changed, has the next one.
+// TestChange checks that applying a delta to a state yields the next state.
 func TestChange(t *testing.T) {
 	s := &topology.State{Epoch: 3, Cluster: "c", Members: []topology.Member{{ID: 1, Capacity: 1}}, Tokens: []topology.Token{{UntilS: 1}}}
 	s.Table = route.Place(nil, []route.Member{{ID: 1, Capacity: 1}}, 1)
@@ -342,13 +342,13 @@ func TestChange(t *testing.T) {
 	}
 	want, _ := next.MarshalBinary()
 	if is, _ := got.MarshalBinary(); !bytes.Equal(is, want) || len(b) > 1000 {
-		t.Errorf("%d bytes make %+v", len(b), got)
+		t.Errorf("a delta of %d bytes produced %+v", len(b), got)
 	}
 	if _, err := got.ApplyDelta(b); !errors.Is(err, topology.ErrConflict) {
 		t.Errorf("the same change again: %v", err)
 	}
 	if _, err := s.ApplyDelta(b[:len(b)-1]); err == nil {
-		t.Error("half a change was taken")
+		t.Error("a truncated change was accepted")
 	}
 }
 
@@ -365,7 +365,7 @@ func TestStateBinary(t *testing.T) {
 		}
 		for _, bad := range [][]byte{nil, b[:3], b[:10], b[:len(b)-1]} {
 			if got.UnmarshalBinary(bad) == nil {
-				t.Errorf("%d bytes of %d were taken for a state", len(bad), len(b))
+				t.Errorf("%d bytes of %d were accepted as a state", len(bad), len(b))
 			}
 		}
 		s.Table = route.Place(nil, []route.Member{{ID: 1, Capacity: 1}}, 1)

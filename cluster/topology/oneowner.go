@@ -7,11 +7,11 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// In a cluster with OneOwner, all slots have the same owner in every epoch. A replica is synced and found stale slot
-// by slot, as in any cluster, but only one that has every slot can become the owner.
+// In a cluster with OneOwner, all slots have the same owner in every epoch. As in any cluster, a replica is synced and
+// marked stale slot by slot. However, only a replica that has every slot can become the owner.
 
-// placeWhole returns the nodes that should each have all slots. It keeps the nodes in old that still serve, and adds
-// those that spread the copies best. No two share a host.
+// placeWhole returns the nodes that should each have all slots. It keeps the old nodes that still serve, and adds the
+// nodes that spread the copies best. No two nodes share a host.
 func placeWhole(old []route.NodeID, members []route.Member, copies int) (row []route.NodeID) {
 	var chosen []route.Member
 	position := func(m route.Member) int {
@@ -49,7 +49,7 @@ func completeReplicas(t *route.Table) []route.NodeID {
 	return row
 }
 
-// withAllRows returns a table in which every slot has the given replicas: t itself if that is so already.
+// withAllRows returns a table in which every slot has the given replicas. It returns t itself if t already matches.
 func withAllRows(t *route.Table, epoch uint64, row []route.NodeID) *route.Table {
 	var changed []uint16
 	for slot := range uint16(route.Slots) {
@@ -71,13 +71,14 @@ func (s *State) rebalanceWhole() {
 	s.Target = withAllRows(s.Target, s.Target.Epoch, placeWhole(s.Target.Replicas(0), s.PlacementMembers(), s.Copies))
 }
 
-// updateWhole is updateRows for the one row that all slots share. Incomplete replicas are dropped, and synced again.
+// updateWhole is like updateRows, for the single row that all slots share. Incomplete replicas are dropped, and synced
+// again.
 func (s *State) updateWhole(f func(slot uint16, row []route.NodeID) []route.NodeID) {
 	s.setWholeTable(withAllRows(s.Table, s.Epoch+1, s.convergeWhole(f(0, completeReplicas(s.Table)))))
 }
 
-// convergeWhole is convergeRow for that row. The owner stays for as long as Target includes it: a former owner
-// returns as a replica, which spares clients a second interruption.
+// convergeWhole is like convergeRow, for the shared row. The owner remains the owner as long as Target includes it. A
+// former owner therefore returns as a replica, which spares clients a second interruption.
 func (s *State) convergeWhole(row []route.NodeID) []route.NodeID {
 	lives, want := s.living(), s.Target.Replicas(0)
 	if len(row) > 0 && lives[row[0]] && slices.Index(want, row[0]) > 0 {
@@ -90,7 +91,8 @@ func (s *State) convergeWhole(row []route.NodeID) []route.NodeID {
 	return row
 }
 
-// updateReplicas is updateRows for a function that adds or removes replicas of some slots, and changes no owner.
+// updateReplicas is like updateRows, for a function that only adds or removes replicas of some slots and changes no
+// owner.
 func (s *State) updateReplicas(f func(slot uint16, row []route.NodeID) []route.NodeID) {
 	if !s.OneOwner {
 		s.updateRows(f)

@@ -10,7 +10,8 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// Whatever happens to members and replicas, all slots have one owner, and a new one had all slots before.
+// Whatever happens to members and replicas, all slots have the same owner, and a new owner already had a replica of
+// every slot.
 func TestOneOwnerStaysOne(t *testing.T) {
 	rng := rand.New(rand.NewPCG(uint64(testenv.Seed(t)), 1))
 	s := &State{OneOwner: true, Copies: 3}

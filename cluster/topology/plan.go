@@ -11,14 +11,14 @@ import (
 // Membership changes become slot moves in two steps. Target changes at once to the intended placement, and Table
 // follows as owners copy the missing replicas:
 //
-//	Rebalance    a member joins or leaves  Target changes
-//	AddReplicas  an owner finished a sync  Table gains a replica, and then drops those not in Target
-//	MarkDown     members are dead          Table drops their replicas, where others remain
-//	MarkUp       a member is back          owners sync the replicas that Target gives it
+//	Rebalance    a member joins or leaves   Target changes
+//	AddReplicas  an owner finished a sync   Table gains a replica, and then drops those not in Target
+//	MarkDown     members are dead           Table drops their replicas, where others remain
+//	MarkUp       a member is back           owners sync the replicas that Target gives it
 //
-// A slot keeps its only replica even if that is down. If all its replicas die together, it keeps them in order and
-// waits for the first, whose data directory has the most changes. The others stay listed if they return with their
-// data. When the first is given up (MarkLost, Remove), the next live one continues.
+// A slot keeps its only replica even if that replica is down. If all its replicas die together, the slot keeps them in
+// order and waits for the first, whose data directory has the most changes. The others stay listed if they return with
+// their data. If the first is abandoned (MarkLost, Remove), the next live replica takes over.
 
 // Rebalance recomputes Target for the present members.
 func (s *State) Rebalance() {
@@ -35,7 +35,8 @@ func (s *State) Rebalance() {
 	s.PlanShards()
 }
 
-// updateRows rewrites the rows of Table. A slot that has all the replicas of Target loses its other ones.
+// updateRows rewrites the rows of Table. Once a slot has all the replicas that Target lists, its other replicas are
+// dropped.
 func (s *State) updateRows(f func(slot uint16, row []route.NodeID) []route.NodeID) {
 	if s.Table == nil {
 		s.Table = new(route.Table)
@@ -82,7 +83,7 @@ func convergeRow(row, want []route.NodeID, lives map[route.NodeID]bool) []route.
 	return want
 }
 
-// without returns row without a node, unless that is its only replica.
+// without removes a node from a row, unless that node is the row's only replica.
 func without(row []route.NodeID, id route.NodeID) []route.NodeID {
 	if len(row) < 2 || !slices.Contains(row, id) {
 		return row
@@ -121,7 +122,7 @@ func (s *State) MarkDown(dead ...route.NodeID) {
 	})
 }
 
-// Resign is MarkDown for a member that shuts down in an orderly way.
+// Resign is like MarkDown, for a member that shuts down gracefully.
 func (s *State) Resign(id route.NodeID) {
 	s.MarkDown(id)
 	if m := s.Member(id); m != nil {
@@ -129,10 +130,10 @@ func (s *State) Resign(id route.NodeID) {
 	}
 }
 
-// MarkUp records that a member is alive. The parameter `has` says whether it still has its data, in memory or in its
-// data directory. vanished lists members whose processes are certainly gone; those without a log have lost their data
-// and are not waited for. If that applies to all replicas of a slot, its owner stays, because its snapshot, if any, is
-// the most recent.
+// MarkUp records that a member is alive. The parameter `has` says whether the member still has its data, in memory or
+// in its data directory. vanished lists members whose processes are certainly gone. A vanished member without a log has
+// lost its data, so no slot waits for it. If all replicas of a slot have lost their data in this way, the slot keeps
+// its owner, because the owner's snapshot, if any, is the most recent.
 func (s *State) MarkUp(id route.NodeID, generation int64, has bool, vanished ...route.NodeID) {
 	m := s.Member(id)
 	if m == nil {
@@ -164,8 +165,8 @@ func (s *State) MarkUp(id route.NodeID, generation int64, has bool, vanished ...
 	}
 }
 
-// withoutAbandoned removes a member that is no longer waited for from a row. If the slot was waiting for it, the
-// first live replica continues alone with its own data.
+// withoutAbandoned removes an abandoned member from a row. If the slot was waiting for that member, the first live
+// replica takes over alone, with its own data.
 func withoutAbandoned(row []route.NodeID, id route.NodeID, lives map[route.NodeID]bool) []route.NodeID {
 	waited := len(row) > 1 && row[0] == id && !lives[id]
 	row = slices.DeleteFunc(slices.Clone(row), func(r route.NodeID) bool { return r == id })
@@ -175,8 +176,8 @@ func withoutAbandoned(row []route.NodeID, id route.NodeID, lives map[route.NodeI
 	return row
 }
 
-// MarkLost reassigns the replicas of a dead member. If it returns, it gets the same slots again, since it may have
-// missed little.
+// MarkLost reassigns the replicas of a dead member. If the member returns, it gets the same slots again, because it may
+// have missed only a few changes.
 func (s *State) MarkLost(id route.NodeID) {
 	had := make([]byte, route.Slots/8)
 	for slot := range uint16(route.Slots) {
@@ -210,11 +211,12 @@ func (s *State) RestoreLost(id route.NodeID) {
 	s.Rebalance()
 }
 
-// TargetSlots returns the slots that a member should have, or should have had before it was marked lost.
+// TargetSlots returns the slots that Target assigns to a member. For a lost member, it returns the slots that were
+// assigned before it was marked lost.
 func (s *State) TargetSlots(id route.NodeID) iter.Seq[uint16] {
 	var had []byte
 	if m := s.Member(id); m != nil && m.Phase == Lost {
-		had, _ = base64.StdEncoding.DecodeString(m.Had) // empty if an older version marked it lost
+		had, _ = base64.StdEncoding.DecodeString(m.Had) // empty if an older version marked the member as lost
 	}
 	return func(yield func(uint16) bool) {
 		for slot := range uint16(route.Slots) {
@@ -225,7 +227,8 @@ func (s *State) TargetSlots(id route.NodeID) iter.Seq[uint16] {
 	}
 }
 
-// ReplaceMember removes a member at once and assigns its slots to next. The caller must call Rebalance afterwards.
+// ReplaceMember removes a member at once and assigns its slots to the replacement. The caller must call Rebalance
+// afterwards.
 func (s *State) ReplaceMember(gone, next route.NodeID) {
 	var slots []uint16
 	for slot := range uint16(route.Slots) {
@@ -252,15 +255,15 @@ func (s *State) Remove(id route.NodeID) {
 
 // A Copy is an owner's report about another node's replicas of some slots.
 type Copy struct {
-	From       route.NodeID `json:"from"` // their owner
+	From       route.NodeID `json:"from"` // the slots' owner
 	To         route.NodeID `json:"to"`
-	Generation int64        `json:"generation"` // of To's process
+	Generation int64        `json:"generation"` // generation of the target node's process
 	Slots      []uint16     `json:"slots"`
-	Epoch      uint64       `json:"epoch,omitempty"` // From's epoch when it reported; 0: sent by an older version
+	Epoch      uint64       `json:"epoch,omitempty"` // the owner's epoch at the time of the report; 0 if an older version sent the report
 }
 
-// AddReplicas adds replicas whose sync has finished. It ignores slots that changed owner meanwhile, and a target
-// that has restarted or missed changes since.
+// AddReplicas adds replicas whose sync has finished. It ignores slots that have changed owner meanwhile. It also
+// ignores the report if the target node has since restarted or missed changes.
 func (s *State) AddReplicas(c *Copy) {
 	to := s.Member(c.To)
 	if to == nil || to.Down || to.Generation != c.Generation || c.Epoch != 0 && c.Epoch < to.Missed {
@@ -279,7 +282,7 @@ func (s *State) AddReplicas(c *Copy) {
 	s.noteRecovered()
 }
 
-// RemoveStaleReplicas removes replicas that missed changes of their owner or of the previous one.
+// RemoveStaleReplicas removes replicas that missed changes from their current or previous owner.
 func (s *State) RemoveStaleReplicas(c *Copy) {
 	if to := s.Member(c.To); to != nil {
 		to.Missed = s.Epoch + 1

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
-// model knows which processes really have a slot's data.
+// A model tracks which processes really have each slot's data.
 type model struct {
 	t    *testing.T
 	s    *topology.State
@@ -27,7 +27,7 @@ func (m *model) join() {
 	m.s.Rebalance()
 }
 
-// copyAll does what owners do: it copies what is missing, and says so.
+// copyAll simulates the owners: it copies the missing replicas, and reports them.
 func (m *model) copyAll(some bool) {
 	for _, owner := range slices.Clone(m.s.Members) {
 		if owner.Down {
@@ -61,13 +61,13 @@ func (m *model) check(after string) {
 		}
 		for _, id := range row {
 			if !m.has[slot][id] && len(m.has[slot]) > 0 {
-				m.t.Fatalf("after %s: slot %d is said to be on %v, and is on %v", after, slot, row, m.has[slot])
+				m.t.Fatalf("after %s: the table puts slot %d on %v, but its data is on %v", after, slot, row, m.has[slot])
 			}
 		}
 	}
 }
 
-// forget is a process whose memory is gone.
+// forget simulates a process that has lost its memory.
 func (m *model) forget(id route.NodeID) {
 	for slot := range m.has {
 		delete(m.has[slot], id)
@@ -90,7 +90,7 @@ func TestPlansLoseNothing(t *testing.T) {
 			case 0:
 				m.join()
 				m.check("a node has come")
-			case 1: // one dies, and returns with an empty memory
+			case 1: // a node dies, and returns empty
 				m.s.MarkDown(id)
 				m.forget(id)
 				m.check("a death")
@@ -105,7 +105,7 @@ func TestPlansLoseNothing(t *testing.T) {
 					m.copyAll(true)
 					m.copyAll(false)
 					if _, n := m.s.Table.Count(id); n != 0 {
-						t.Fatalf("a node that leaves still has %d replicas", n)
+						t.Fatalf("a leaving node still has %d replicas", n)
 					}
 					m.s.Remove(id)
 					m.forget(id)
@@ -113,7 +113,7 @@ func TestPlansLoseNothing(t *testing.T) {
 			case 3:
 				m.copyAll(true)
 			}
-			m.copyAll(false) // a second death would lose what has one copy
+			m.copyAll(false) // a second failure would lose the slots that have only one copy
 		}
 		for slot := range uint16(route.Slots) {
 			if got, want := m.s.Table.Replicas(slot), m.s.Target.Replicas(slot); !slices.Equal(got, want) || len(got) != 2 {
@@ -123,7 +123,7 @@ func TestPlansLoseNothing(t *testing.T) {
 	}
 }
 
-// TestLateCopy of a process that has died meanwhile does not count.
+// TestLateCopy checks that a copy to a process that has since died does not count.
 func TestLateCopy(t *testing.T) {
 	s := &topology.State{Copies: 2, Members: []topology.Member{
 		{ID: 1, Host: "a", Capacity: 1, Phase: topology.Serving}, {ID: 2, Host: "b", Capacity: 1, Phase: topology.Draining, Generation: 5},
@@ -142,7 +142,7 @@ func TestLateCopy(t *testing.T) {
 	s.MarkUp(2, 6, false)
 	s.AddReplicas(c)
 	if s.Table.Has(slot, 2) {
-		t.Error("the copy of an earlier process counts")
+		t.Error("a copy to an earlier process was accepted")
 	}
 	c.Generation = 6
 	s.AddReplicas(c)
@@ -151,12 +151,13 @@ func TestLateCopy(t *testing.T) {
 	}
 	s.RemoveStaleReplicas(c)
 	if s.Table.Has(slot, 2) {
-		t.Error("a replica that has missed something counts")
+		t.Error("a replica that has missed changes still counts as in sync")
 	}
 }
 
-// TestWhoReturnsLateHasWhatItHad, and no others have to copy anything.
-func TestWhoReturnsLateHasWhatItHad(t *testing.T) {
+// TestLostMemberRegainsItsSlots checks that a lost member gets its former slots back, and that no other node has to
+// copy anything.
+func TestLostMemberRegainsItsSlots(t *testing.T) {
 	s := &topology.State{Copies: 2}
 	for id := range route.NodeID(5) {
 		s.Members = append(s.Members, topology.Member{ID: id + 1, Host: fmt.Sprint(id), Capacity: 1, Phase: topology.Serving})
@@ -165,7 +166,7 @@ func TestWhoReturnsLateHasWhatItHad(t *testing.T) {
 	before := s.Target
 	s.MarkLost(3)
 	if _, n := s.Target.Count(3); n != 0 || len(slices.Collect(s.TargetSlots(3))) < route.Slots*2/5-1 {
-		t.Errorf("a lost member is to have %d slots, and to get the changes of %d", n, len(slices.Collect(s.TargetSlots(3))))
+		t.Errorf("a lost member has %d target slots, and receives the changes of %d", n, len(slices.Collect(s.TargetSlots(3))))
 	}
 	lost := s.Target
 	s.RestoreLost(3)
@@ -181,11 +182,12 @@ func TestWhoReturnsLateHasWhatItHad(t *testing.T) {
 		}
 	}
 	if _, n := s.Target.Count(3); same < n*95/100 || others > route.Slots/100 {
-		t.Errorf("of %d slots it had %d, and others copy %d", n, same, others)
+		t.Errorf("of its %d target slots the node had %d before, and other nodes must copy %d", n, same, others)
 	}
 }
 
-// TestSuccessorMovesNothingElse: a new node gets what the dead one was to have, and the others keep what they have.
+// TestSuccessorMovesNothingElse checks that a replacement node gets the dead node's target slots, and that the other
+// nodes keep theirs.
 func TestSuccessorMovesNothingElse(t *testing.T) {
 	s := &topology.State{Copies: 2}
 	join := func(id route.NodeID) {
@@ -202,11 +204,11 @@ func TestSuccessorMovesNothingElse(t *testing.T) {
 	s.ReplaceMember(2, 5)
 	s.Rebalance()
 	if moved := s.Target.Moved(before); moved != had || s.Member(2) != nil {
-		t.Errorf("%d replicas move, and the dead node had %d", moved, had)
+		t.Errorf("%d replicas moved, but the dead node had %d", moved, had)
 	}
 }
 
-// After a power failure, the former owner of a slot has most of it on its disk.
+// After a power failure, the former owner of a slot has the most complete data on its disk.
 func TestAllRestart(t *testing.T) {
 	s := &topology.State{Copies: 2}
 	for id := range route.NodeID(2) {
@@ -223,8 +225,8 @@ func TestAllRestart(t *testing.T) {
 	}
 }
 
-// TestAllDieAtOnce: who stood first in a slot has most in its data folder, and is waited for. When it is given up the next one
-// goes on with what its own has.
+// TestAllDieAtOnce checks that a slot waits for its first replica, whose data directory is the most complete. If that
+// node is abandoned, the next replica takes over with its own data.
 func TestAllDieAtOnce(t *testing.T) {
 	for what, giveUp := range map[string]func(*topology.State){
 		"lost": func(s *topology.State) { s.MarkLost(3) }, "removed": func(s *topology.State) { s.Remove(3) },
@@ -275,8 +277,9 @@ func TestSomeKeepLogs(t *testing.T) {
 	}
 }
 
-// TestCopyThatLacksSomething by now: the voters hear late that it was complete.
-func TestCopyThatLacksSomething(t *testing.T) {
+// TestLateReportOfStaleCopyIsIgnored checks that a late report of a complete copy is ignored if the replica has missed changes
+// since.
+func TestLateReportOfStaleCopyIsIgnored(t *testing.T) {
 	for what, since := range map[string]func(*topology.State){
 		"missed something": func(s *topology.State) { s.RemoveStaleReplicas(&topology.Copy{From: 1, To: 2}) },
 		"was cut off":      func(s *topology.State) { s.MarkDown(2); s.MarkUp(2, 5, true) },
@@ -288,15 +291,15 @@ func TestCopyThatLacksSomething(t *testing.T) {
 		since(s)
 		s.Epoch++
 		if s.AddReplicas(&topology.Copy{From: 1, To: 2, Generation: 5, Slots: []uint16{3}, Epoch: 7}); s.Table.Has(3, 2) {
-			t.Errorf("a node %s, and a copy from before that counts", what)
+			t.Errorf("a node %s, but an earlier copy was still accepted", what)
 		}
 		if s.AddReplicas(&topology.Copy{From: 1, To: 2, Generation: 5, Slots: []uint16{3}, Epoch: 8}); !s.Table.Has(3, 2) {
-			t.Errorf("a node %s, and no copy counts after that", what)
+			t.Errorf("a node %s, and a later copy was not accepted", what)
 		}
 	}
 }
 
-// TestLostSlotsAreServed: all that had them are gone, and another node that was to have them is away.
+// TestLostSlotsAreServed covers slots whose replicas are all gone, while another of their target nodes is down.
 func TestLostSlotsAreServed(t *testing.T) {
 	s := &topology.State{Copies: 2}
 	for id := range route.NodeID(3) {

@@ -12,40 +12,40 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// A MySQLChange is a request to the voters. One of its fields is set. Applying it twice has the effect of applying it
-// once, because a request is repeated when its reply is lost.
+// A MySQLChange is a request to the voters. Exactly one of its fields is set. It is idempotent, because a request is
+// retried when its reply is lost.
 type MySQLChange struct {
 	Enable   *Enabling     `json:"enable,omitempty"`
 	Enlist   *Enlisting    `json:"enlist,omitempty"`
 	Spread   *Spreading    `json:"spread,omitempty"`
 	KeepHome []string      `json:"keep_home,omitempty"` // added to MySQL.AtHome
-	Moved    []string      `json:"moved,omitempty"`     // removed from it
+	Moved    []string      `json:"moved,omitempty"`     // removed from MySQL.AtHome
 	Create   int           `json:"create,omitempty"`    // the number of a shard to create
 	Replicas int           `json:"replicas,omitempty"`
 	Voters   []ShardVoters `json:"voters,omitempty"`
 	Recover  *Recovering   `json:"recover,omitempty"`
 }
 
-// Enabling makes MySQL a part of the cluster, with one node's tables as the home shard.
+// Enabling is the change that makes MySQL a part of the cluster, with one node's tables as the home shard.
 type Enabling struct {
 	Enlisting
 	Replicas int            `json:"replicas"`
 	Trusted  []route.NodeID `json:"trusted"`  // the other nodes that have ever joined
-	Former   *MySQL         `json:"former"`   // of a cluster that the node has abandoned; its shards continue
-	Restored *Layout        `json:"restored"` // of the backup that the node's own tables come from
+	Former   *MySQL         `json:"former"`   // configuration of a cluster that the node has abandoned; the new cluster takes over its shards
+	Restored *Layout        `json:"restored"` // layout of the backup from which the node's own tables were restored
 }
 
-// Enlisting makes a member a MySQLNode, or updates it.
+// Enlisting is the change that makes a member a MySQLNode, or updates its MySQLNode record.
 type Enlisting struct {
 	Node      MySQLNode `json:"node"`
 	FoldNames bool      `json:"fold_names"`
-	Groups    []uint64  `json:"groups"` // of which it has a replica
+	Groups    []uint64  `json:"groups"` // the groups of which the node has a replica
 }
 
-// Spreading adds a pattern.
+// Spreading is the change that adds a pattern.
 type Spreading struct {
 	Pattern string `json:"pattern"`
-	Shards  int    `json:"shards"` // 0: as many as before
+	Shards  int    `json:"shards"` // 0: keep the current number
 }
 
 // ShardVoters is a leader's report of its group's configuration.
@@ -56,20 +56,21 @@ type ShardVoters struct {
 	Elected route.NodeID   `json:"elected"` // the leader, if it was chosen by an election and not by Target
 }
 
-// Recovering removes dead members, and gives the shards that lose their majority a new Raft group.
+// Recovering is the change that removes dead members. Each shard that thereby loses its majority gets a new Raft group.
 type Recovering struct {
 	Remove []route.NodeID `json:"remove"`
 	Shards []Survivor     `json:"shards"`
 }
 
-// A Survivor is the replica from which a shard continues.
+// A Survivor is the replica from which a shard is recovered.
 type Survivor struct {
 	Shard int          `json:"shard"`
 	Group uint64       `json:"group"`
-	Node  route.NodeID `json:"node"` // 0: there is none, and the shard starts empty
+	Node  route.NodeID `json:"node"` // 0 if there is no survivor, in which case the shard starts empty
 }
 
-// spreadShardsDefault gives each of ten nodes about ten replicas, at 21 MB for an empty one.
+// spreadShardsDefault is the default number of spread shards. It gives each node of a ten-node cluster about ten
+// replicas. An empty replica takes 21 MB.
 const spreadShardsDefault = 32
 
 // Errors of a MySQLChange.
@@ -126,7 +127,7 @@ func checkReplicas(n int) error {
 	return nil
 }
 
-// newGroup returns an ID that no other Raft group has. JSON readers that use floating point read it exactly.
+// newGroup returns a unique Raft group ID. The ID is small enough to be exact in JSON readers that use floating point.
 func newGroup() uint64 { return 1 + rand.Uint64N(1<<53-1) }
 
 func (s *State) enableMySQL(e *Enabling) error {
@@ -139,7 +140,7 @@ func (s *State) enableMySQL(e *Enabling) error {
 	if err := errors.Join(checkReplicas(e.Replicas), s.checkTrusted(e)); err != nil {
 		return err
 	}
-	s.Tokens = nil // any local user may have requested them
+	s.Tokens = nil // any local user may have requested these tokens
 	s.MySQL = &MySQL{Replicas: e.Replicas, SpreadShards: spreadShardsDefault, FoldNames: e.FoldNames}
 	if f := e.Former; f != nil {
 		m := s.MySQL
@@ -244,7 +245,7 @@ func (m *MySQL) addPattern(s *Spreading) error {
 	return nil
 }
 
-// createShard adds a shard without a Bootstrap, which PlanShards then chooses.
+// createShard adds a shard without a Bootstrap. PlanShards chooses the Bootstrap later.
 func (m *MySQL) createShard(number int) error {
 	if number < 1 || number > m.SpreadShards {
 		return fmt.Errorf("there is no shard %d", number)
@@ -255,22 +256,22 @@ func (m *MySQL) createShard(number int) error {
 	return nil
 }
 
-// recordVoters ignores the report of a group that has been replaced. A new, empty shard becomes ready once its live
-// targets vote and are a majority, so that its first commit is as safe as the later ones.
+// recordVoters records a leader's report, unless its group has been replaced. A new, empty shard becomes ready once its
+// live targets are voters and form a majority, so that its first commit is as safe as later ones.
 func (s *State) recordVoters(v ShardVoters) {
 	shard := s.MySQL.Shard(v.Shard)
 	if shard == nil || shard.Group != v.Group || len(v.Voters) == 0 {
 		return
 	}
 	shard.Voters = v.Voters
-	if i := slices.Index(shard.Target, v.Elected); i > 0 { // PlanShards undoes this if the balance demands it
+	if i := slices.Index(shard.Target, v.Elected); i > 0 { // PlanShards undoes this if load balancing requires it
 		shard.Target = slices.Clone(shard.Target)
 		shard.Target[0], shard.Target[i] = shard.Target[i], shard.Target[0]
 	}
 	shard.Ready = shard.Ready || shard.Bootstrap.Origin != Empty || s.HasItsVoters(shard, v.Voters)
 }
 
-// HasItsVoters reports whether voters include all live targets of a shard, and a majority of the targets.
+// HasItsVoters reports whether the given voters include all live targets of a shard, and a majority of all its targets.
 func (s *State) HasItsVoters(shard *Shard, voters []route.NodeID) bool {
 	voting := 0
 	for _, id := range shard.Target {
@@ -315,8 +316,8 @@ func (s *State) recoverShards(r *Recovering) error {
 	return nil
 }
 
-// CheckDeparture returns an error if a member must not leave: no other member could take its replicas, or it is dead
-// and a shard would never have a majority again.
+// CheckDeparture returns an error if a member must not leave. That is the case if no other member could take its
+// replicas, or if it is dead and its removal would leave a shard permanently without a majority.
 func (s *State) CheckDeparture(id route.NodeID, dead bool) error {
 	m := s.MySQL
 	if m.Node(id) == nil {

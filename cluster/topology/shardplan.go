@@ -30,8 +30,8 @@ func (s *State) PlanShards() {
 	}
 }
 
-// shardCandidates lists the nodes that may have replicas. A node that drains or is lost keeps those that no other
-// host can take, since a shard with fewer voters would be less safe.
+// shardCandidates lists the nodes that may have replicas. A draining or lost node keeps any replicas that no other host
+// can take, because a shard with fewer voters would be less safe.
 func (s *State) shardCandidates() (list []route.Candidate) {
 	center := ""
 	for _, n := range s.MySQL.Nodes {

@@ -8,24 +8,24 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// FormatMySQL is the topology format that has State.MySQL. Format 0 is that of release 0.3.0.
+// FormatMySQL is the topology format that added State.MySQL. Release 0.3.0 uses format 0.
 const FormatMySQL = 1
 
-// HomeShard holds the accounts, and every database that no pattern spreads.
+// HomeShard holds the accounts, and every database that matches no pattern.
 const HomeShard = 0
 
 // Limits of the MySQL configuration.
 const (
 	SpreadShardsMax = 255 // gossip has room for one bit per shard
-	patternsMax     = 100 // each statement that names a database is matched against them
-	patternRunesMax = 128 // twice the longest name of a database
+	patternsMax     = 100 // each statement that names a database is matched against all patterns
+	patternRunesMax = 128 // twice the maximum length of a database name
 )
 
 // MySQL is the cluster's MySQL configuration: which nodes take part, which shard has which databases, and where the
-// replicas belong. A shard's own Raft configuration says where they are.
+// replicas should be. A shard's own Raft configuration records where they actually are.
 type MySQL struct {
-	Replicas     int  `json:"replicas"`      // per shard, if there are enough hosts
-	SpreadShards int  `json:"spread_shards"` // numbered from 1
+	Replicas     int  `json:"replicas"`      // replicas per shard, if there are enough hosts
+	SpreadShards int  `json:"spread_shards"` // number of spread shards; they are numbered from 1
 	FoldNames    bool `json:"fold_names"`    // lower_case_table_names
 
 	Patterns []string `json:"patterns"` // LIKE patterns of the databases that are spread
@@ -38,8 +38,8 @@ type MySQL struct {
 // A MySQLNode is a member that holds replicas of shards and serves MySQL's clients.
 type MySQLNode struct {
 	ID      route.NodeID `json:"id"`
-	Disk    string       `json:"disk"`    // random; it changes when the node loses its replicas
-	Leaders string       `json:"leaders"` // the data center in which it wants the leaders; "": any
+	Disk    string       `json:"disk"`    // a random ID that changes when the node loses its replicas
+	Leaders string       `json:"leaders"` // the node's preferred data center for leaders; empty for any
 }
 
 // An Origin is where the first replica of a shard's Raft group gets its data.
@@ -48,13 +48,13 @@ type Origin string
 // The origins of a shard.
 const (
 	Empty        Origin = "empty"
-	OwnDirectory Origin = "directory" // the data directory that the node served on its own
+	OwnDirectory Origin = "directory" // the data directory that the node served as a standalone server
 	FormerGroup  Origin = "replica"   // the node's replica of Shard.Former
 )
 
 // A Bootstrap names the only node, and the only disk on that node, that may bootstrap a shard's Raft group.
 type Bootstrap struct {
-	Node   route.NodeID `json:"node"` // 0: the shard waits for a node that has a replica of Shard.Former
+	Node   route.NodeID `json:"node"` // 0 while the shard waits for a node that has a replica of Shard.Former
 	Disk   string       `json:"disk"`
 	Origin Origin       `json:"origin"`
 }
@@ -64,13 +64,13 @@ type Shard struct {
 	Number    int       `json:"number"`
 	Group     uint64    `json:"group"` // random ID of the Raft group; each bootstrap generates a new one
 	Bootstrap Bootstrap `json:"birth"`
-	Ready     bool      `json:"ready"` // clients may use it
+	Ready     bool      `json:"ready"` // clients may use the shard
 
 	Former    uint64   `json:"former,omitempty"`    // the group that lost its majority
 	Abandoned []uint64 `json:"abandoned,omitempty"` // groups that never became ready, and so have no data
 
 	Target []route.NodeID `json:"target"` // the intended voters, the intended leader first
-	Voters []route.NodeID `json:"voters"` // as its leader last reported them
+	Voters []route.NodeID `json:"voters"` // the voters, as last reported by the shard's leader
 }
 
 func (m *MySQL) clone() *MySQL {
@@ -124,7 +124,7 @@ func (s *Shard) holders() []route.NodeID {
 // HasPatterns reports whether any database can be outside the home shard.
 func (m *MySQL) HasPatterns() bool { return len(m.Patterns) > 0 }
 
-// ShardOf returns the number of the shard that has a database, or would have it.
+// ShardOf returns the number of a database's shard. The database need not exist.
 func (m *MySQL) ShardOf(database string) int {
 	if len(m.Patterns) == 0 || m.IsAtHome(database) {
 		return HomeShard
@@ -151,7 +151,7 @@ func (m *MySQL) Destination(database string) int {
 	if !slices.ContainsFunc(m.Patterns, func(p string) bool { return m.Spreads(p, database) }) {
 		return HomeShard
 	}
-	// Names that differ in their last digit share most bits of their CRC, so the slot is scattered first.
+	// Names that differ only in their last digit share most bits of their CRC, so the slot number is scrambled first.
 	const goldenRatio = 0x9e3779b1
 	scattered := uint32(route.Slot([]byte(database))) * goldenRatio
 	return 1 + int(uint64(scattered)*uint64(m.SpreadShards)>>32)

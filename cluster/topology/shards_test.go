@@ -49,12 +49,12 @@ func TestEnablingNeedsTrustAndEndsTokens(t *testing.T) {
 	s.Members, s.Tokens = s.Members[:2], []Token{{UntilS: 1 << 40}}
 	enable := &Enabling{Enlisting: *enlisting(1), Replicas: 3, Trusted: []route.NodeID{2}}
 	if err := s.Clone().ChangeMySQL(&MySQLChange{Enable: enable}); err == nil || !strings.Contains(err.Error(), "node 3 has left") || !strings.HasSuffix(err.Error(), "--trust 2,3") {
-		t.Fatalf("without trust in a former member: %v", err)
+		t.Fatalf("with a former member that is not trusted: %v", err)
 	}
 	enable.Trusted = []route.NodeID{2, 3}
 	change(t, s, MySQLChange{Enable: enable})
 	if len(s.Tokens) > 0 {
-		t.Error("a token from before is still valid")
+		t.Error("a token from before MySQL was enabled is still valid")
 	}
 	group := s.MySQL.Shard(HomeShard).Group
 	change(t, s, MySQLChange{Enable: enable})
@@ -98,11 +98,11 @@ func TestDepartureKeepsAMajority(t *testing.T) {
 	}
 	s.Remove(1)
 	if err := s.CheckDeparture(2, true); err == nil {
-		t.Error("a second dead voter of three may leave")
+		t.Error("a second dead voter of three is allowed to leave")
 	}
 	reportTarget(t, s, HomeShard)
 	if err := s.CheckDeparture(2, true); err != nil || !s.MySQL.NeedsNode(4) {
-		t.Errorf("after the first one's replacement: %v; %+v", err, s.MySQL.Shards)
+		t.Errorf("after the first dead voter was replaced: %v; %+v", err, s.MySQL.Shards)
 	}
 	s.Member(2).Phase, s.Member(3).Phase = Leaving, Leaving
 	if err := s.CheckDeparture(4, false); err != errLastMySQLNode {
@@ -154,7 +154,7 @@ func TestPatterns(t *testing.T) {
 			}
 		}
 	}
-	// These numbers are where stored databases are.
+	// These numbers must never change, because they determine where existing databases are stored.
 	folding := &MySQL{SpreadShards: 32, Patterns: []string{"F%", "1%"}, FoldNames: true}
 	if a, b, c := folding.ShardOf("foo"), folding.ShardOf("FOO"), folding.ShardOf("123456789"); a != 29 || b != 29 || c != 5 {
 		t.Errorf("shards %d, %d and %d", a, b, c)

@@ -17,9 +17,9 @@ type Phase string
 // The phases of a member.
 const (
 	Serving  Phase = "serving"
-	Draining Phase = "draining" // it gives its slots away, and is then idle
-	Leaving  Phase = "leaving"  // it gives its slots away, and is then removed
-	Lost     Phase = "lost"     // it has been dead so long that its replicas were reassigned
+	Draining Phase = "draining" // the member hands its slots over, and is then idle
+	Leaving  Phase = "leaving"  // the member hands its slots over, and is then removed
+	Lost     Phase = "lost"     // the member has been dead so long that its replicas were reassigned
 )
 
 // Member describes a node of the cluster.
@@ -35,19 +35,19 @@ type Member struct {
 	Capacity   int64        `json:"capacity"` // bytes of memory
 	Phase      Phase        `json:"phase"`
 	Generation int64        `json:"generation"`      // start time of the registered process
-	Down       bool         `json:"down"`            // it keeps only the replicas that have no live alternative
-	Resigned   bool         `json:"resigned"`        // it is shutting down in order, and hands its slots over
-	Refuses    bool         `json:"refuses"`         // it is down, and its host refuses connections
-	Keeps      bool         `json:"keeps,omitempty"` // its data directory holds all its data, including replicas
-	Had        string       `json:"had,omitempty"`   // in phase Lost: its former target slots, a bit set in base64
+	Down       bool         `json:"down"`            // a member that is down keeps only the replicas that have no live alternative
+	Resigned   bool         `json:"resigned"`        // the member is shutting down gracefully, and hands its slots over
+	Refuses    bool         `json:"refuses"`         // the member is down, and its host refuses connections
+	Keeps      bool         `json:"keeps,omitempty"` // the member's data directory holds all its data, including replicas
+	Had        string       `json:"had,omitempty"`   // in phase Lost: the member's former target slots, as a bit set in base64
 
 	// Missed is the last epoch in which the member was reported stale. A sync reported from an earlier epoch is
 	// incomplete.
 	Missed uint64 `json:"missed,omitempty"`
 
 	// See survivor.go.
-	HadAllUntil uint64 `json:"had_all_until,omitempty"` // the epoch in which its copy became stale; 0: it has no stale copy
-	Survivor    bool   `json:"survivor,omitempty"`      // it has become the owner with that copy
+	HadAllUntil uint64 `json:"had_all_until,omitempty"` // the epoch in which the member's copy became stale; 0 if it has no stale copy
+	Survivor    bool   `json:"survivor,omitempty"`      // the member has become the owner using that stale copy
 }
 
 // WithStatusOf returns m's description, with the ID and status of the given member.
@@ -63,7 +63,7 @@ type Token struct {
 	UntilS int64  `json:"until_s"`
 }
 
-// A UsedToken is a token with which a node has joined, kept so that its join request can be repeated.
+// A UsedToken is a token with which a node has joined. It is kept so that the node can repeat its join request.
 type UsedToken struct {
 	Token
 	Node route.NodeID `json:"node"`
@@ -80,14 +80,15 @@ type State struct {
 	Voters  []route.NodeID `json:"voters"`
 	Tokens  []Token        `json:"tokens"`
 	Used    []UsedToken    `json:"used,omitempty"`
-	Keys    [][]byte       `json:"keys"` // of gossip; the first encrypts
+	Keys    [][]byte       `json:"keys"` // gossip keys; the first is used for encryption
 	Secure  bool           `json:"secure"`
 	CA      []byte         `json:"ca"`     // certificate of the cluster's authority
-	CAKey   []byte         `json:"ca_key"` // and its key
+	CAKey   []byte         `json:"ca_key"` // the authority's private key
 
 	MySQL *MySQL `json:"mysql,omitempty"` // nil: the cluster holds keys only
 
-	// OneOwner gives all slots to one node; see oneowner.go. Databases is then the first node's slab.Store.Databases.
+	// OneOwner gives all slots to one node; see oneowner.go. In that case, Databases holds the first node's
+	// slab.Store.Databases.
 	OneOwner  bool     `json:"one_owner,omitempty"`
 	Databases []uint16 `json:"databases,omitempty"`
 
@@ -113,7 +114,7 @@ func (s *State) Clone() *State {
 	return &n
 }
 
-// MarshalBinary writes the JSON and both tables, each after its length.
+// MarshalBinary encodes the JSON and both tables, each with a length prefix.
 func (s *State) MarshalBinary() (b []byte, err error) {
 	head, err := json.Marshal(s)
 	if err != nil {
@@ -167,7 +168,7 @@ type delta struct {
 	ID     uint64                     `json:"id"` // identifies the waiting proposer
 	Base   uint64                     `json:"base"`
 	Fields map[string]json.RawMessage `json:"fields"`
-	Table  []byte                     `json:"table"` // number and replicas of each slot that changes
+	Table  []byte                     `json:"table"` // the slot number and the replicas of each slot that changes
 	Target []byte                     `json:"target"`
 }
 
@@ -198,7 +199,7 @@ func (s *State) deltaTo(next *State) (c delta, err error) {
 // empty reports whether nothing would change.
 func (c *delta) empty() bool { return len(c.Fields) == 0 && len(c.Table) == 0 && len(c.Target) == 0 }
 
-// diffTables encodes the rows in which next differs from old.
+// diffTables encodes the rows that differ between two tables.
 func diffTables(old, next *route.Table) (b []byte) {
 	if next == nil || next == old {
 		return nil

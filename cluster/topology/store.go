@@ -22,9 +22,9 @@ import (
 type store struct {
 	*raft.MemoryStorage
 	db              *bbolt.DB
-	currentSnapshot func() (*pb.Snapshot, error) // of the current state
+	currentSnapshot func() (*pb.Snapshot, error) // returns a snapshot of the current state
 	commitUnsaved   bool                         // the file lacks the latest commit index
-	size            int                          // bytes of the entries that came since the last snapshot
+	size            int                          // total size of the entries since the last snapshot
 }
 
 var (
@@ -35,11 +35,12 @@ var (
 	_                     raft.Storage = (*store)(nil)
 )
 
-// checkFile reads all pages of an existing file. Opening a damaged one for writing would panic in a goroutine of bbolt's.
+// checkFile reads all pages of an existing file. Opening a damaged file for writing would panic in one of bbolt's
+// goroutines.
 func checkFile(path string) (err error) {
 	info, err := os.Stat(path)
 	if err != nil || info.Size() == 0 {
-		return nil // opening it reports an error, or creates it
+		return nil // the subsequent open reports the error, or creates the file
 	}
 	db, err := bbolt.Open(path, 0o600, &bbolt.Options{Timeout: lockTimeout, ReadOnly: true})
 	if err != nil {
@@ -109,8 +110,9 @@ func (s *store) load() (snapshot *pb.Snapshot, err error) {
 	return snapshot, err
 }
 
-// loadEntries reads the entries after the snapshot. Version 0.3.0 left some truncated entries in the file; they
-// follow a gap or have an older term than their predecessor, and end the log.
+// loadEntries reads the entries after the snapshot. Version 0.3.0 left some entries in the file that it should have
+// truncated. Such an entry follows a gap or has an older term than its predecessor, and is treated as the end of the
+// log.
 func (s *store) loadEntries(tx *bbolt.Tx) error {
 	first, err := s.FirstIndex()
 	if err != nil {
@@ -138,8 +140,8 @@ func (s *store) loadEntries(tx *bbolt.Tx) error {
 
 func indexKey(i uint64) []byte { return binary.BigEndian.AppendUint64(nil, i) }
 
-// setCommit records the commit index in memory; the next save persists it. Slots that change owner would have to
-// wait for that write, and after a crash the other voters supply the index again.
+// setCommit records the commit index in memory; the next save persists it. Writing it at once would delay slot
+// handovers. It is also unnecessary, because the other voters supply the index again after a crash.
 func (s *store) setCommit(state *pb.HardState) error {
 	if raft.IsEmptyHardState(state) {
 		return nil
@@ -213,10 +215,10 @@ func putMessage(b *bbolt.Bucket, key []byte, m proto.Message) error {
 	return b.Put(key, v)
 }
 
-// cutAfter removes the entries after index: a new leader may have written others.
+// cutAfter removes the entries after index, because a new leader may have replaced them.
 func cutAfter(tx *bbolt.Tx, index uint64) error { return deleteEntries(tx, index+1, math.MaxUint64) }
 
-// cutBefore removes the entries up to index, which a snapshot holds.
+// cutBefore removes the entries up to index, because a snapshot covers them.
 func cutBefore(tx *bbolt.Tx, index uint64) error { return deleteEntries(tx, 0, index) }
 
 // deleteEntries removes the entries from first to last. It collects the keys before it deletes any,
@@ -239,8 +241,8 @@ func deleteEntries(tx *bbolt.Tx, first, last uint64) error {
 // Snapshot implements raft.Storage, for a voter that needs entries which were compacted.
 func (s *store) Snapshot() (*pb.Snapshot, error) { return s.currentSnapshot() }
 
-// Limits, in entries and in bytes, on what is retained after a snapshot for lagging voters, and on the growth that
-// triggers the next snapshot. An entry that changes all slots has 200 KB.
+// These limits, in entries and in bytes, determine how much of the log is retained after a snapshot for lagging voters,
+// and how much growth triggers the next snapshot. An entry that changes all slots takes 200 KB.
 const (
 	entriesKept   = 256
 	bytesKept     = 2 << 20
@@ -248,7 +250,7 @@ const (
 	snapshotBytes = 8 << 20
 )
 
-// compact replaces old entries with a snapshot when there are enough.
+// compact replaces old entries with a snapshot once enough have accumulated.
 func (s *store) compact(applied uint64) error {
 	first, err := s.FirstIndex()
 	if err != nil || applied < first+entriesKept+snapshotEvery && s.size < snapshotBytes || applied < first {
@@ -280,7 +282,7 @@ func (s *store) compact(applied uint64) error {
 		return err
 	}
 	s.commitUnsaved, s.size = false, 0
-	if cut < first { // all are kept
+	if cut < first { // all entries are retained
 		return nil
 	}
 	return s.Compact(cut)

@@ -14,7 +14,8 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// TestLogIsShort also when few changes are large: a node reads, and repeats, all of it when it starts.
+// TestLogIsShort checks that the log stays small even with a few large changes, because a node reads and replays all of
+// it at startup.
 func TestLogIsShort(t *testing.T) {
 	config := Config{
 		ID: 1, Path: filepath.Join(t.TempDir(), "log"), First: &State{Cluster: "c"}, NoSync: true, Log: slog.New(slog.DiscardHandler),
@@ -97,7 +98,7 @@ func storedEntries(s *store) (n int) {
 	return n
 }
 
-func TestTruncatedEntriesStayAway(t *testing.T) {
+func TestTruncatedEntriesDoNotReappear(t *testing.T) {
 	s := openTestStore(t, filepath.Join(t.TempDir(), "log"))
 	saveEntries(t, s, 1, 1, 800)
 	saveEntries(t, s, 2, 3, 3)
@@ -106,7 +107,7 @@ func TestTruncatedEntriesStayAway(t *testing.T) {
 		t.Errorf("loaded %q of %d stored entries, want %q", entries, storedEntries(s), want)
 	}
 	saveEntries(t, s, 2, 4, 20)
-	err := s.db.Update(func(tx *bbolt.Tx) error { // a write before the cut makes bbolt's cursor skip
+	err := s.db.Update(func(tx *bbolt.Tx) error { // a write before the deletion makes bbolt's cursor skip keys
 		return errors.Join(tx.Bucket(bucketLog).Put(indexKey(21), nil), cutBefore(tx, 15))
 	})
 	if n := storedEntries(s); err != nil || n != 6 {

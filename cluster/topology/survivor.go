@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 )
 
-// If all replicas of a slot lose their keys, a node that dropped out earlier and still has its older copy is better than
-// an owner that returns empty.
+// All replicas of a slot may lose their keys at once. A survivor is a node that dropped out earlier and still has an
+// older copy. It is preferred to an owner that returns empty.
 
 // setWholeTable replaces the table of a cluster with one owner, and records which members no longer have every slot.
 func (s *State) setWholeTable(t *route.Table) {
@@ -41,8 +41,8 @@ func (s *State) noteDropped(slot uint16, before, row []route.NodeID) {
 }
 
 // noteRecovered forgets a member's older copy once its slots are fully replicated again, in a cluster with several
-// owners. It is not enough that the table assigns the slots to a survivor. Only a sync from the survivor proves that it
-// knows of them and has kept their keys.
+// owners. It is not enough that the table assigns the slots to a survivor, because only a sync from the survivor proves
+// that it knows of the assignment and has kept the keys.
 func (s *State) noteRecovered() {
 	for i := range s.Members {
 		if m := &s.Members[i]; !s.OneOwner && !m.Down && (m.Survivor || m.HadAllUntil != 0) && s.isFullyReplicated(m.ID) {
@@ -51,7 +51,7 @@ func (s *State) noteRecovered() {
 	}
 }
 
-// isFullyReplicated reports whether each slot that a member should have is on all the nodes that should have it.
+// isFullyReplicated reports whether every slot assigned to a member is present on all its target nodes.
 func (s *State) isFullyReplicated(id route.NodeID) bool {
 	for slot := range s.TargetSlots(id) {
 		for _, other := range s.Target.Replicas(slot) {
@@ -63,8 +63,8 @@ func (s *State) isFullyReplicated(id route.NodeID) bool {
 	return true
 }
 
-// findSurvivor returns the member with the most recent older copy of a slot, or nil. It is used when node id returns
-// empty. vanished is as for MarkUp.
+// findSurvivor returns the member with the most recent older copy of a slot, or nil. It is used when the given node
+// returns empty. The vanished parameter is as for MarkUp.
 func (s *State) findSurvivor(slot uint16, id route.NodeID, vanished []route.NodeID) (best *Member) {
 	for _, other := range s.Target.Replicas(slot) {
 		m := s.Member(other)
@@ -79,7 +79,7 @@ func (s *State) findSurvivor(slot uint16, id route.NodeID, vanished []route.Node
 	return best
 }
 
-// HasSurvivor reports whether PreferSurvivor may matter if id returns empty.
+// HasSurvivor reports whether PreferSurvivor could have an effect if the given node returns empty.
 func (s *State) HasSurvivor(id route.NodeID, vanished []route.NodeID) bool {
 	if s.Table == nil {
 		return false

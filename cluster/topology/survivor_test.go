@@ -45,7 +45,7 @@ func TestSurvivorBecomesTheOwner(t *testing.T) {
 	}
 }
 
-// Node 3 drops out of a spread table, and node 1 returns empty.
+// Node 3 drops out of a table with several owners, and node 1 returns empty.
 func TestSurvivorOwnsItsShare(t *testing.T) {
 	for _, isBack := range []bool{false, true} {
 		s := &State{Copies: 2}
@@ -85,7 +85,7 @@ func checkRecovery(t *testing.T, s *State) {
 	}
 	for _, pair := range [][2]route.NodeID{{2, 3}, {2, 1}, {3, 1}} {
 		if !s.Member(3).Survivor {
-			t.Fatalf("node 3 is no survivor before the sync %v", pair)
+			t.Fatalf("node 3 is not a survivor before the sync %v", pair)
 		}
 		s.AddReplicas(&Copy{From: pair[0], To: pair[1], Generation: s.Member(pair[1]).Generation, Slots: slots})
 	}

@@ -10,7 +10,7 @@ import (
 
 const (
 	lengthBytes      = 4 // before each row
-	blobPointerBytes = 8 // of a BLOB in the server's row buffer, after its length
+	blobPointerBytes = 8 // size of the pointer that follows a BLOB's length in the server's row buffer
 )
 
 // nullBytes returns the size of a table's NULL bitmap.
@@ -69,8 +69,8 @@ func appendRow(dst []byte, t *disk.Table, values [][]byte) []byte {
 	return dst
 }
 
-// parseRow splits a row without its length into values, and reports whether it fits the table. padded has a buffer for
-// each column.
+// parseRow splits a row, given without its length prefix, into values. It reports whether the row matches the table's
+// definition. padded holds one buffer per column.
 func parseRow(values, padded [][]byte, t *disk.Table, row []byte) bool {
 	bitmap := nullBytes(t)
 	if len(row) < bitmap {

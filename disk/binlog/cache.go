@@ -49,7 +49,7 @@ func (c *Cache) spill(p []byte) (err error) {
 		if c.file, err = os.CreateTemp(c.TempDir, "ML"); err != nil {
 			return err
 		}
-		os.Remove(c.file.Name()) // it lasts while it is open
+		os.Remove(c.file.Name()) // the file stays usable while it is open
 	}
 	if _, err = c.file.WriteAt(p, c.spilled); err == nil {
 		c.spilled += int64(len(p))
@@ -57,7 +57,7 @@ func (c *Cache) spill(p []byte) (err error) {
 	return err
 }
 
-// Patch overwrites a part of what one call of Append added.
+// Patch overwrites bytes, all of which must have been added by a single call of Append.
 func (c *Cache) Patch(offset int64, p []byte) error {
 	if offset >= c.spilled {
 		copy(c.tail[offset-c.spilled:], p)

@@ -23,7 +23,7 @@ func AppendStop(dst []byte, h Header) []byte {
 	return endEvent(appendHeader(dst, h, StopEvent), len(dst))
 }
 
-// AppendHeartbeat appends the event that an idle master sends. With h.End, file is the slave's position.
+// AppendHeartbeat appends the event that an idle master sends. file and h.End give the slave's position.
 func AppendHeartbeat(dst []byte, h Header, file string) []byte {
 	return endEvent(append(appendHeader(dst, h, HeartbeatEvent), file...), len(dst))
 }
@@ -145,12 +145,12 @@ func AppendBeginLoad(dst []byte, h Header, fileID uint32, data []byte) []byte {
 	return endEvent(append(append32(appendHeader(dst, h, BeginLoadEvent), fileID), data...), len(dst))
 }
 
-// AppendBlock appends a further block of such a file.
+// AppendBlock appends a further block of a LOAD DATA file.
 func AppendBlock(dst []byte, h Header, fileID uint32, data []byte) []byte {
 	return endEvent(append(append32(appendHeader(dst, h, AppendBlockEvent), fileID), data...), len(dst))
 }
 
-// AppendDeleteFile appends an event which discards such a file, because its statement failed.
+// AppendDeleteFile appends an event that discards a LOAD DATA file, because its statement failed.
 func AppendDeleteFile(dst []byte, h Header, fileID uint32) []byte {
 	return endEvent(append32(appendHeader(dst, h, DeleteFileEvent), fileID), len(dst))
 }
@@ -162,7 +162,7 @@ func ParseBlock(event []byte) (fileID uint32, data []byte, err error) {
 	return fileID, d.rest, d.err(AppendBlockEvent)
 }
 
-// ParseMariaGTID reads a MariaGTIDEvent. Unless it precedes a single statement, it implies BEGIN.
+// ParseMariaGTID reads a MariaGTIDEvent. The event implies BEGIN unless it precedes a single statement.
 func ParseMariaGTID(event []byte) (begins bool, err error) {
 	const standalone = 1
 	d := decodeBody(event)

@@ -1,5 +1,5 @@
-// Package binlog reads and writes MySQL 5.5's binary log: its events, and the files that hold them.
-// A relay log has the same format.
+// Package binlog reads and writes MySQL 5.5's binary log: its events, and the files that hold them. A relay log has the
+// same format.
 //
 // # Events
 //
@@ -12,8 +12,8 @@
 // and the size, and copies the other fields from the Header that it is given. Each Parse function
 // takes one whole event, checks every length, and returns slices of that event.
 //
-// A TableMap describes a table's columns to the row events that follow it. A row image is a NULL
-// bitmap followed by the other values in disk.FormRow, strings with a length prefix.
+// A TableMap describes a table's columns to the row events that follow it. A row image is a NULL bitmap followed by the
+// non-NULL values in disk.FormRow. Strings have a length prefix.
 //
 // The encoders write 5.5's format only. The decoders also read the events that MySQL 5.6 to 8.0 and
 // MariaDB write in ROW format, once Format.StripChecksum has removed their checksums.

@@ -74,8 +74,8 @@ func describesChecksum(serverVersion string) bool {
 	return version >= 50601 || version >= 50300 && strings.Contains(serverVersion, "MariaDB")
 }
 
-// StripChecksum verifies an event of a log in this format and rewrites it, in place, as the event of a log without
-// checksums. A format description must be passed to the Format that was parsed from it.
+// StripChecksum verifies an event's checksum and removes it in place, so that the event looks like one from a log
+// without checksums. For a format description event, f must be the Format parsed from that event.
 func (f Format) StripChecksum(event []byte) ([]byte, error) {
 	if !f.Checksum {
 		return event, nil
@@ -84,7 +84,7 @@ func (f Format) StripChecksum(event []byte) ([]byte, error) {
 	if end < HeaderSize {
 		return nil, fmt.Errorf("%w: it has no checksum", ErrCorrupt)
 	}
-	if EventType(event[typeOffset]) == FormatEvent { // a master changes its fields in transit
+	if EventType(event[typeOffset]) == FormatEvent { // a master changes this event's fields when it sends the event
 		event[end-1] = 0
 		return event, nil
 	}

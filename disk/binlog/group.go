@@ -16,7 +16,7 @@ type Group struct {
 	Tail []byte // XID, COMMIT or ROLLBACK
 	// WithEngine means that the group is valid only if InnoDB commits. Otherwise recovery removes it.
 	WithEngine bool
-	// Durable syncs the log whatever sync_binlog says.
+	// Durable forces a sync of the log, regardless of sync_binlog.
 	Durable bool
 	// Note, Mark and Cascades are for the other replicas of a shared log, and are not written to its files.
 	Note     []byte
@@ -28,7 +28,7 @@ type Group struct {
 	// Set by the log.
 	End       disk.LogPosition
 	Published bool
-	InDoubt   bool // it is not published, but other replicas may commit it
+	InDoubt   bool // the group is not published, but other replicas may commit it
 }
 
 // Len returns the size of the events.
@@ -104,7 +104,7 @@ func (p *placer) Write(events []byte) (int, error) {
 	return len(events), nil
 }
 
-// flush writes all but an incomplete header.
+// flush writes the buffered bytes, except for an incomplete event header at the end.
 func (p *placer) flush() error {
 	n := min(p.next, p.end()) - p.files.Written()
 	if err := p.files.Write(p.buffer[:n]); err != nil {

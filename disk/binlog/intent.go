@@ -14,14 +14,14 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// An Intent announces a DDL statement before it changes anything. DDL is logged after its work, and a crash between
-// the two would leave slaves without it. The intent lets the next start find out what happened, and log it then.
-// Each intent is a file beside the index.
+// An Intent announces a DDL statement before it changes anything. DDL is logged after its work, so a crash in between
+// would keep it from reaching the slaves. The intent lets the next start find out what happened, and log the statement
+// then. Each intent is a file beside the index.
 type Intent struct {
 	Connection uint64           // names the file
 	Start      disk.LogPosition // the end of the log before the statement
-	Thread     uint32           // of the statement's event
-	Text       []byte           // of that event; nil: it is not known yet
+	Thread     uint32           // thread ID in the statement's event
+	Text       []byte           // statement text in that event; nil if not yet known
 	Events     []byte           // the group to log if the statement took effect
 	Remedy     string           // what to do in that case; the caller defines its values
 	Objects    []ObjectState
@@ -33,7 +33,7 @@ type Intent struct {
 type ObjectState struct {
 	Kind, Schema, Name string
 	Digest             string // "": it does not exist
-	TableID            uint64 `json:",omitempty"` // InnoDB's, which a replica notes
+	TableID            uint64 `json:",omitempty"` // InnoDB's table ID; recorded by replicas
 }
 
 const intentInfix = ".ddl"
@@ -44,7 +44,8 @@ func (l *Log) intentFolder() (dio.FS, string, error) {
 	return folder, index + intentInfix, err
 }
 
-// SaveIntent stores an intent durably. It may be called again with more objects, as long as none has changed.
+// SaveIntent stores an intent durably. It may be called again with more objects, as long as the statement has not
+// changed any of them.
 func (l *Log) SaveIntent(in *Intent) error {
 	folder, prefix, err := l.intentFolder()
 	if err != nil {
@@ -88,7 +89,7 @@ func (l *Log) RemoveIntent(in *Intent) error {
 	return err
 }
 
-// readIntents returns all stored intents. One that a crash tore has no objects.
+// readIntents returns all stored intents. An intent that was only partly written before a crash has no objects.
 func (l *Log) readIntents() (all []*Intent, err error) {
 	folder, prefix, err := l.intentFolder()
 	if err != nil {
@@ -155,7 +156,7 @@ func (l *Log) isSettled(in *Intent) (bool, error) {
 		return false, err
 	}
 	defer r.Close()
-	if err = r.MoveTo(in.Start.Offset); errors.Is(err, logfiles.ErrBadOffset) { // recovery has cut the file before it
+	if err = r.MoveTo(in.Start.Offset); errors.Is(err, logfiles.ErrBadOffset) { // recovery truncated the file before this offset
 		err = r.NextFile()
 	}
 	var q Query

@@ -20,7 +20,7 @@ type LogOptions struct {
 	Files    logfiles.Options
 	Commits  disk.CommitPipeline
 	Version  string             // of the server, for format descriptions
-	Digest   string             // of the options that decide what logged statements do; at most 16 letters
+	Digest   string             // digest of the options that affect logged statements; at most 16 letters
 	Settings func() LogSettings // called at each use
 	Warn     func(text string)
 	// Archived keeps expired files at startup, because the archiver has not yet had a chance to protect the files that
@@ -56,8 +56,8 @@ type Log struct {
 	origin       Origin // of the next file
 	placer       placer
 	batch        []*Group
-	unsynced     uint64    // groups
-	appended     time.Time // of the last batch
+	unsynced     uint64    // number of groups written since the last sync
+	appended     time.Time // when the last batch was appended
 	withIncident bool      // the batch starts with an incident
 	failed       error     // nothing more may be written until recovery
 
@@ -127,13 +127,13 @@ func (l *Log) startFile(first bool, incident string, store func(disk.LogPosition
 	}
 	l.full.Store(false)
 	l.origin.Unlogged, l.appended = false, time.Now()
-	if err := store(l.files.End()); err != nil { // recovery could not tell which groups of this file are committed
+	if err := store(l.files.End()); err != nil { // without the stored position, recovery could not tell which groups of this file are committed
 		l.failed = err
 	}
 	return l.failed
 }
 
-// MarkClosed clears the flag that a file is in use.
+// MarkClosed clears a file's in-use flag.
 func (l *Log) MarkClosed(name string) error {
 	f, err := l.files.OpenFile(name, 0)
 	if errors.Is(err, logfiles.ErrNotInIndex) || errors.Is(err, fs.ErrNotExist) { // an operator has renamed or removed it
@@ -158,18 +158,18 @@ func clearInUse(f dio.File) error {
 	return f.Sync()
 }
 
-// Write logs a group that accompanies no commit of rows.
+// Write logs a group that is not part of an InnoDB commit.
 func (l *Log) Write(g *Group) error {
 	return l.options.Commits.Commit(disk.CommitOptions{Record: g, Source: g.Source})
 }
 
 const lostEventsMessage = "error writing to the binary log"
 
-// ReportLostEvents says that a change which cannot be rolled back was not logged. The log then stops its slaves with an
-// incident, as soon as it can be written.
+// ReportLostEvents records that a change that cannot be rolled back was not logged. As soon as the log can be written
+// again, it writes an incident, which stops its slaves.
 func (l *Log) ReportLostEvents(cause error) {
 	if l.sequencer != nil && l.Write(&Group{Head: AppendIncident(nil, l.Header(), lostEventsMessage)}) != nil {
-		return // this replica no longer leads, so the change is discarded with its term
+		return // this replica is no longer the leader, so the change is discarded with its term
 	}
 	l.options.Warn(fmt.Sprintf("a change could not be written to the binary log, so slaves will stop with an incident: %v", cause))
 	if l.sequencer == nil {
@@ -182,7 +182,7 @@ func (l *Log) ReportLostEvents(cause error) {
 // lets a point-in-time restore detect the step.
 const clockStepMax = 2 * time.Second
 
-// Append implements disk.CommitLog. Groups that recovery may remove come last.
+// Append implements disk.CommitLog. Groups that recovery may remove are written last.
 func (l *Log) Append(records []disk.CommitRecord) (end disk.LogPosition, err error) {
 	end = l.files.End()
 	if l.failed != nil {
@@ -322,7 +322,7 @@ func (l *Log) Reset() error {
 		if l.failed != nil {
 			return l.failed
 		}
-		if err := store(disk.LogPosition{}); err != nil { // the new file may get the name of the stored one
+		if err := store(disk.LogPosition{}); err != nil { // the new file may get the same name as the file in the stored position
 			return err
 		}
 		err := l.files.Reset()
@@ -408,7 +408,7 @@ type tableID struct {
 	id    uint64
 }
 
-// tableIDsMax bounds the tables whose numbers are remembered. A forgotten one gets a new number.
+// tableIDsMax limits the number of cached table IDs. A table that is evicted from the cache gets a new ID.
 const tableIDsMax = 1 << 12
 
 // TableID returns a table's number. It changes with the definition, so that readers may cache table maps.

@@ -42,7 +42,7 @@ const schemasUnlisted = 254
 type Query struct {
 	ThreadID  uint32
 	ExecTime  uint32 // in seconds
-	ErrorCode uint16 // with which the statement ended on the master
+	ErrorCode uint16 // the statement's error code on the master
 	Schema    string // the default database
 	Text      []byte
 
@@ -66,7 +66,8 @@ func (q *Query) IsBegin() bool { return string(q.Text) == "BEGIN" }
 // IsCommit reports whether the statement ends a group that has no XID event.
 func (q *Query) IsCommit() bool { return string(q.Text) == "COMMIT" }
 
-// IsRollback reports whether the statement ends a group of which only the non-transactional changes remain.
+// IsRollback reports whether the statement ends a group that was rolled back, so that only its non-transactional
+// changes remain.
 func (q *Query) IsRollback() bool { return string(q.Text) == "ROLLBACK" }
 
 // Values of Load.Duplicates.

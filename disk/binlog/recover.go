@@ -141,7 +141,7 @@ func scanTail(r *logfiles.Reader, committed uint64, ddlPending bool) (s tailScan
 		switch {
 		case h.Type == XIDEvent:
 			inTransaction, atomic = false, true
-		case h.Type == RotateEvent: // to a file that was not made
+		case h.Type == RotateEvent: // the next file was never created
 			return s, nil
 		case h.Type == IncidentEvent || h.Type == StopEvent:
 		case h.Type != QueryEvent:

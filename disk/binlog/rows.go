@@ -12,7 +12,7 @@ import (
 
 // Values of Rows.Flags.
 const (
-	RowsStatementEnd        = 1 // the last event of its statement; the table maps are void after it
+	RowsStatementEnd        = 1 // the last event of its statement; the table maps are invalid after it
 	RowsNoForeignKeyChecks  = 2
 	RowsRelaxedUniqueChecks = 4
 
@@ -95,8 +95,8 @@ func AppendValue(dst []byte, c *disk.Column, form disk.Form, value []byte) []byt
 	return dst
 }
 
-// AppendStored appends a value that ReadRow returned in the form in which a table stores it. The column must have
-// the value's type.
+// AppendStored converts a value from ReadRow to the form in which a table stores it, and appends it. The column must
+// have the value's type.
 func AppendStored(dst []byte, c *disk.Column, form disk.Form, value []byte) []byte {
 	start := len(dst)
 	dst = append(dst, value...)
@@ -151,8 +151,9 @@ func (r *Rows) Parse(event []byte) error {
 	return d.err(h.Type)
 }
 
-// ReadRow reads the image at the beginning of images, which holds the columns in present, and returns what follows
-// it. It sets one value per column of m: nil if it is NULL or absent, and otherwise a slice of images in disk.FormRow.
+// ReadRow reads the first row image in images, and returns the remaining bytes. The bitmap `present` lists the image's
+// columns. ReadRow sets one value per column of m: nil if the value is NULL or absent, and otherwise a subslice of
+// images in disk.FormRow.
 func (m *TableMap) ReadRow(images []byte, present Bitmap, values [][]byte) (rest []byte, err error) {
 	count := 0
 	for i := range m.Columns {

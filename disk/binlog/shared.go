@@ -5,7 +5,7 @@ import (
 )
 
 // A Sequencer writes the files of a Log that several replicas share. It is the pipeline's disk.CommitLog, and the Log
-// passes it every other change of the files.
+// delegates all other changes of the files to it.
 type Sequencer interface {
 	// Rotate ends the active file. With ifFull it does so only if the file has reached its size.
 	Rotate(ifFull bool) error
@@ -29,7 +29,8 @@ func (l *Log) BeginTerm(term uint64) {
 	l.tableIDs, l.lastTableID = nil, term<<tableIDBits
 }
 
-// FileHead returns the event that begins a new file. first means that no earlier session has survived.
+// FileHead returns the event that begins a new file. If `first` is set, the event signals that all earlier sessions
+// have ended.
 func (l *Log) FileHead(first bool) []byte {
 	h := l.Header()
 	created := uint32(0)

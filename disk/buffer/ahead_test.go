@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// A together blocks reads of the runs from aheadFrom on until readAheadMax of them are pending at once.
+// A together is a source that blocks reads, starting at run aheadFrom, until readAheadMax reads are pending at once.
 type together struct {
 	source
 	waiting atomic.Int32
@@ -22,7 +22,7 @@ func (s *together) ReadVec(buffers [][]byte, offset int64) (int, error) {
 		select {
 		case <-s.all:
 		case <-time.After(10 * time.Second):
-			return 0, errors.New("it is read alone")
+			return 0, errors.New("no other read was in flight")
 		}
 	}
 	return s.source.ReadVec(buffers, offset)

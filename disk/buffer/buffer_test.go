@@ -72,13 +72,13 @@ func TestCloseWhileInUse(t *testing.T) {
 		q.Release()
 	}
 	if no := binary.BigEndian.Uint32(p.Data); no != 7 || p.No != 7 {
-		t.Errorf("page 7 is page %d, and has %d", p.No, no)
+		t.Errorf("requested page 7, got page %d, which contains the number %d", p.No, no)
 	}
 	p.Release()
 }
 
-// TestScanLeavesThePool checks that a scan of any size does not evict the pages that lookups use.
-func TestScanLeavesThePool(t *testing.T) {
+// TestScanDoesNotEvictHotPages checks that a scan of any size does not evict the pages that lookups use.
+func TestScanDoesNotEvictHotPages(t *testing.T) {
 	pool := New(64 << 20)
 	few, counted := openSource(t, pool, 200, noBad)
 	many, _ := openSource(t, pool, 20000, noBad)
@@ -127,7 +127,7 @@ func TestDamagedPage(t *testing.T) {
 		}
 	}
 	if _, err := f.Get(100); !errors.Is(err, ErrPastEOF) {
-		t.Errorf("behind the end: %v", err)
+		t.Errorf("reading past the end: %v", err)
 	}
 }
 
@@ -206,15 +206,15 @@ func TestReplaced(t *testing.T) {
 		}
 		p.Release()
 		if now, err := f.Get(7); now != p {
-			t.Fatalf("%d: who asks gets another (%v)", i, err)
+			t.Fatalf("version %d: Get returned a different version (%v)", i, err)
 		}
 		p.Release()
 	}
 	if no := binary.BigEndian.Uint32(first.Data); no != 7 {
-		t.Errorf("who has the first one reads %d", no)
+		t.Errorf("the pinned first version now contains %d", no)
 	}
 	if made := pool.shardOf(f.id, 7).allocated; made > initialPages {
-		t.Errorf("it took %d pages", made)
+		t.Errorf("the pool used %d pages", made)
 	}
 }
 
@@ -228,7 +228,7 @@ func TestTogether(t *testing.T) {
 		go func() {
 			defer wait.Done()
 			for i := range uint32(12000) {
-				no := (i/3*7919 + worker/2*13) % 4000 // each three times
+				no := (i/3*7919 + worker/2*13) % 4000 // each page is read three times
 				get := f.Get
 				if i %= 4000; worker%2 == 0 {
 					no, get = i, f.Scan

@@ -21,7 +21,7 @@ type PageError struct {
 	File string
 	Page uint32
 	Err  error
-	Pool *Pool // which was to hold it; nil: it was read directly
+	Pool *Pool // the pool that the page was read into; nil for a direct read
 }
 
 func (e *PageError) Error() string { return fmt.Sprintf("%s: page %d: %v", e.File, e.Page, e.Err) }

@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestReaderKeepsItsPage: neither eviction nor replacement reuses the frame of a page that a Reader holds, with or without
-// its slot.
+// TestReaderKeepsItsPage checks that neither eviction nor replacement reuses the frame of a page that a Reader holds,
+// whether the Reader uses a hazard slot or a pin.
 func TestReaderKeepsItsPage(t *testing.T) {
 	const pages = 3 * PagesMin
 	f, _ := openSource(t, New(0), pages, pages)

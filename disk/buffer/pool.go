@@ -12,8 +12,8 @@ import (
 const (
 	// PageSize is the size of a page in memory, regardless of its size on disk.
 	PageSize = 16384
-	// runPages is how many pages a sequential reader reads at once: an InnoDB extent of 1 MiB, the size from which disks
-	// reach their full speed.
+	// runPages is how many pages a sequential reader reads at once. That is an InnoDB extent of 1 MiB, the smallest
+	// size at which disks reach their full speed.
 	runPages = 64
 	// readAheadMax is how many runs are read ahead of a long scan. Remote and multi-channel disks need several
 	// outstanding requests to reach full speed. Also, the goroutine that verifies pages and reads rows may have to wait
@@ -192,7 +192,8 @@ func (t *shard) freeFrame() *Page {
 	return t.reuseReplaced(t.replaced.count)
 }
 
-// replacedProbes is how many replaced pages are tried for reuse: a large commit has thousands pinned.
+// replacedProbes limits how many replaced pages are tried for reuse, because a large commit keeps thousands of them
+// pinned.
 const replacedProbes = 4
 
 // reuseReplaced returns the frame of an unpinned replaced page. The parameter `looks` limits how many pages it

@@ -5,7 +5,7 @@ import "sync/atomic"
 // Stats are a pool's gauges and counters.
 type Stats struct {
 	Cached    int    // pages that the pool holds
-	Requests  uint64 // for a page, whether the pool had it or not
+	Requests  uint64 // page requests, both hits and misses
 	Misses    uint64 // reads from disk, each of one page or of a run
 	PagesRead uint64
 }

@@ -64,8 +64,8 @@ func newCase(id uint16, upper bool) *Case {
 	}}
 }
 
-// isCasePair reports whether a collation's version of Unicode knows a pair. If it does not, the two characters are
-// not equal there, and a converted string would no longer find the original.
+// isCasePair reports whether a and b are a case pair in the collation's version of Unicode. If they are not, the
+// collation treats them as different, so a converted string would no longer match the original.
 func isCasePair(id uint16, a, b rune) bool {
 	if min(a, b) < 0x80 {
 		return true

@@ -125,7 +125,7 @@ func isReplacement(decode decoder, text []byte) bool {
 	return r == utf8.RuneError
 }
 
-// Prefix returns the leading characters of text that a key prefix of room bytes stores.
+// Prefix returns the leading characters of text that are stored in a key prefix of the given size in bytes.
 func (c *Charset) Prefix(text []byte, room int) []byte {
 	if c.longest <= 1 {
 		return text[:min(room, len(text))]

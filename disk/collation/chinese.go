@@ -75,7 +75,7 @@ var chineseSets = sync.OnceValue(func() map[string]*chinese {
 				c.letters[i] -= 'a' - 'A'
 			}
 		}
-		c.letters['['], c.letters['\\'], c.letters[']'] = '\\', ']', '[' // ] comes first
+		c.letters['['], c.letters['\\'], c.letters[']'] = '\\', ']', '[' // ] sorts first
 		for letter, as := range s.equal {
 			c.letters[letter] = as
 		}

@@ -19,7 +19,7 @@ const UTF8MB4Binary = 46
 // Unicode520 is utf8mb4_unicode_520_ci of MySQL 5.6, the only collation here that MySQL 5.5 lacks.
 const Unicode520 = 246
 
-// substitutes maps collations of MySQL 8 and MariaDB, which their dumps name, to the nearest that MySQL 5.7 has.
+// substitutes maps the collations that appear in dumps of MySQL 8 and MariaDB to the nearest collation of MySQL 5.7.
 var substitutes = map[string]uint16{
 	"utf8mb4_0900_ai_ci": Unicode520, "utf8mb4_uca1400_ai_ci": Unicode520,
 	"utf8mb4_0900_as_cs": UTF8MB4Binary, "utf8mb4_uca1400_as_cs": UTF8MB4Binary, "utf8mb4_0900_bin": UTF8MB4Binary,

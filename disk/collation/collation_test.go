@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/internal/alloctest"
 )
 
-// TestCompare has what MySQL's manual and its users know of collations; all else is
-// compared with a server.
+// TestCompare checks well-known and documented properties of collations. Other tests compare the rest with a MySQL
+// server.
 func TestCompare(t *testing.T) {
 	for _, c := range []struct {
 		collation, a, b string

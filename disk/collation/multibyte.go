@@ -2,11 +2,11 @@ package collation
 
 import "unicode/utf8"
 
-// A multibyte character set is a Japanese, Korean or Chinese one. It has more codes than Unicode has characters for:
-// vendors and users have defined their own, and a column keeps those too.
+// A multibyte character set is a Japanese, Korean or Chinese one. Some of its codes have no Unicode character, because
+// vendors and users have defined their own. Columns store those codes too.
 type multibyte struct {
 	codec
-	codeLength func(text []byte) int // of the code that starts with a byte above 0x7f; 0: there is none
+	codeLength func(text []byte) int // length of the code that starts with a byte above 0x7f; 0 if it is invalid
 }
 
 var codeLengths = map[string]func([]byte) int{
@@ -27,7 +27,7 @@ func (m multibyte) DecodeRune(text []byte) (rune, int) {
 	return utf8.RuneError, n
 }
 
-// within reports whether a text has a byte of some range at a position.
+// within reports whether text has a byte between low and high at the given position.
 func within(text []byte, at int, low, high byte) bool {
 	return at < len(text) && text[at] >= low && text[at] <= high
 }
@@ -66,7 +66,7 @@ func gb2312Length(text []byte) int {
 	return 0
 }
 
-// Formed reports whether a text has only codes of the character set, even if some are no characters elsewhere.
+// Formed reports whether text is well-formed in the character set, even if some of its codes have no Unicode character.
 func (c *Charset) Formed(text []byte) bool {
 	if c.plain {
 		return c.name == "binary" || isUTF8(text)

@@ -18,8 +18,8 @@ type uca struct {
 	space   uint16
 	starts  [0x10001]uint32 // where a character's weights begin
 	weights []uint16
-	beyond  []uint16                     // of characters above U+FFFF
-	planes  []atomic.Pointer[weightPage] // instead of beyond, if those characters differ
+	beyond  []uint16                     // the weights of all characters above U+FFFF
+	planes  []atomic.Pointer[weightPage] // used instead of u.beyond if those characters have different weights
 	graves  map[rune]uint16
 	buffers sync.Pool
 }
@@ -70,9 +70,9 @@ func newUCA(id uint16, known colldata.Collation, decode decoder) Compare {
 	return u.compare
 }
 
-// gravesOf returns the weights of ` followed by a letter, in a collation with contractions. MySQL 5.5 has a table of
-// letter pairs from @ to DEL, and stores the flags of its contractions' letters in the row of `. It therefore mistakes
-// those flags for weights.
+// gravesOf returns the weights of a backtick followed by a letter, in a collation with contractions. This reproduces a
+// bug of MySQL 5.5. Its table of letter pairs covers @ to DEL, and it uses the backtick's row to store flags for the
+// letters of contractions. It then mistakes those flags for weights.
 func gravesOf(parts map[rune]bool) map[rune]uint16 {
 	graves := map[rune]uint16{}
 	for r := range parts {

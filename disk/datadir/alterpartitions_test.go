@@ -86,8 +86,8 @@ var partitionChanges = []struct {
 	{empty: []string{"a", "c"}, want: "a b c: a=false b=true c=false"},
 }
 
-// eachPartitionFault changes partitions with a fault at each call to the disk in turn. inject arranges the fault, and check
-// gets the result of the change.
+// eachPartitionFault repeats a change of partitions, with a fault at each disk call in turn. The callback inject sets
+// up the fault, and check receives the result of the change.
 func eachPartitionFault(t *testing.T, inject func(m *diotest.FS, call int), check func(name string, m *diotest.FS, d *Dir, call int, allowed []string)) {
 	for _, engine := range []string{"InnoDB", "MyISAM"} {
 		for i, change := range partitionChanges {
@@ -123,7 +123,7 @@ func eachPartitionFault(t *testing.T, inject func(m *diotest.FS, call int), chec
 	}
 }
 
-// checkAfterCrash starts again after a power failure.
+// checkAfterCrash reopens the directory after a power failure and checks the table.
 func checkAfterCrash(t *testing.T, name string, m *diotest.FS, call int, allowed []string) {
 	tears := diotest.Tears(1)
 	d, err := open(m.Crash(tears[call%len(tears)]), "", Options{Write: true})
@@ -147,7 +147,8 @@ func TestPartitionChangeIsAtomicInCrash(t *testing.T) {
 	})
 }
 
-// TestPartitionChangeAfterError fails one call. What the table then shows must not change at the next start.
+// TestPartitionChangeAfterError fails one disk call. The state that the table has afterwards must not change at the
+// next start.
 func TestPartitionChangeAfterError(t *testing.T) {
 	inject := func(m *diotest.FS, call int) {
 		m.Before(func(diotest.Event) error {

@@ -40,7 +40,7 @@ type buildScript struct {
 	shape      disk.Table // its row format, and its primary key if it has one
 	table      *disk.Table
 	open       disk.OpenTable
-	done, next tableContent // acknowledged, and after the step in progress
+	done, next tableContent // the acknowledged contents, and the contents after the step in progress
 }
 
 func (s *buildScript) must(err error) {
@@ -228,7 +228,7 @@ func readContent(m *diotest.FS) (have tableContent, err error) {
 			have.indexes = strings.TrimSpace(have.indexes + " " + t.Indexes[index].Name)
 		}
 		if err != nil || n != len(have.rows) || !maps.Equal(rows, have.rows) {
-			return have, errors.Join(err, fmt.Errorf("index %d has %d entries for %d rows, or other ones", index, n, len(have.rows)))
+			return have, errors.Join(err, fmt.Errorf("index %d has %d entries for %d rows, or its entries differ from the rows", index, n, len(have.rows)))
 		}
 	}
 	have.column = t.Columns[2].Name
@@ -265,7 +265,8 @@ var buildShapes = []disk.Table{
 	{RowFormat: disk.RowFormatCompressed, KeyBlockSize: 16},
 }
 
-// TestBuildsSurviveCrashes simulates a power failure at the writes of loads and index builds: at every one in the long tier.
+// TestBuildsSurviveCrashes simulates a power failure at the writes of loads and index builds. The long tier tests every
+// write.
 func TestBuildsSurviveCrashes(t *testing.T) {
 	tears, every := diotest.Tears(1), testenv.Scale(61, 1)
 	for i, shape := range buildShapes[:testenv.Scale(2, len(buildShapes))] {
@@ -281,7 +282,7 @@ func TestBuildsSurviveCrashes(t *testing.T) {
 	}
 }
 
-// TestMySQLRecoversBuilds gives MySQL the directories that such failures leave.
+// TestMySQLRecoversBuilds checks that MySQL recovers a directory after a power failure during a load or an index build.
 func TestMySQLRecoversBuilds(t *testing.T) {
 	mysqld.Home(t, "mysql-5.5.9")
 	tears, every := diotest.Tears(1), testenv.Scale(1000, 3)
@@ -319,7 +320,8 @@ func TestMySQLRecoversBuilds(t *testing.T) {
 	}
 }
 
-// isTrxSystemPageTorn reports whether the page that MySQL reads before it repairs any is torn.
+// isTrxSystemPageTorn reports whether the transaction system page is torn. MySQL reads that page before it repairs torn
+// pages.
 func isTrxSystemPageTorn(dir string) bool {
 	data, _ := os.ReadFile(filepath.Join(dir, "ibdata1"))
 	p := data[5*page.Size : 6*page.Size]
@@ -371,7 +373,8 @@ func (f namingFile) Sync() error {
 	return errors.Join(f.File.Sync(), f.fs.FS.SyncFolder(f.folder))
 }
 
-// TestDDLNeedsThreeSyncs also checks that each statement has survived a power failure at its end.
+// TestDDLNeedsThreeSyncs counts the syncs of each DDL statement, and checks that the statement survives a power failure
+// immediately after it ends.
 func TestDDLNeedsThreeSyncs(t *testing.T) {
 	m := namingFS{diotest.New(), new(int)}
 	d, err := OpenFolder(m, Options{Write: true, SyncKeepsName: true, PoolBytes: 1})

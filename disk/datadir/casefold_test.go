@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/disktest"
 )
 
-// TestCopied reads a directory that came by way of a file system without small letters, and
-// what others left beside its files.
+// TestCopied reads a directory that was copied through a file system with only upper-case names, and that contains
+// stray files from other programs.
 func TestCopied(t *testing.T) {
 	folder := disktest.Folder{"F/._COMPACT.FRM": nil, "lost+found/x.frm": nil}
 	for name, data := range disktest.Files() {
@@ -27,7 +27,7 @@ func TestCopied(t *testing.T) {
 		}
 		have, want = slices.Sorted(slices.Values(have)), slices.Sorted(slices.Values(want))
 		if !slices.Equal(have, want) {
-			t.Errorf("%s: %d rows, want %d; or they differ", name, len(have), len(want))
+			t.Errorf("%s: got %d rows, want %d, or their values differ", name, len(have), len(want))
 		}
 	}
 	names, err := d.Tables("")
@@ -41,14 +41,14 @@ func TestCopied(t *testing.T) {
 	}
 }
 
-// TestAstray has a table's file among the databases, which are there all the same.
-func TestAstray(t *testing.T) {
+// TestStrayTableFile checks that the databases are still found when a table's file lies among their directories.
+func TestStrayTableFile(t *testing.T) {
 	d, err := openMemory(disktest.Folder{"t.frm": nil, "mysql/db.frm": nil, "shop/u.frm": nil}, nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	defer d.Close()
 	if names, err := d.Tables("shop"); len(names) != 1 || names[0].Table != "u" {
-		t.Errorf("have %v (%v)", names, err)
+		t.Errorf("got %v (%v)", names, err)
 	}
 }

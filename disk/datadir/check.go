@@ -98,7 +98,7 @@ func (c *Checker) CheckTable(t *disk.Table, damaged func(error)) (rows int64) {
 	return rows
 }
 
-// readRows checks a table of an engine that has only rows.
+// readRows checks a table whose engine has no indexes, by reading all its rows.
 func (c *Checker) readRows(t *disk.Table) (rows int64, err error) {
 	opened, err := c.dir.Open(t)
 	if err != nil {
@@ -110,7 +110,7 @@ func (c *Checker) readRows(t *disk.Table) (rows int64, err error) {
 		return 0, err
 	}
 	defer cursor.Close()
-	if t.Kind() == disk.Merge { // its children are checked by themselves
+	if t.Kind() == disk.Merge { // its underlying tables are checked separately
 		return 0, nil
 	}
 	defer c.progress(opened.Bytes())

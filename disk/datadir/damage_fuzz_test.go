@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
-// FuzzDefinition reads and writes definitions of all sorts.
+// FuzzDefinition parses arbitrary .frm files and writes them back.
 func FuzzDefinition(f *testing.F) {
 	for name, data := range disktest.Files() {
 		if !strings.HasPrefix(name, "ib") && len(data) < 20000 && !strings.HasSuffix(name, ".MYD") {
@@ -38,8 +38,8 @@ func FuzzDefinition(f *testing.F) {
 	})
 }
 
-// readPatched reads a table by one of its keys, of whose file some bytes were replaced; what
-// comes may be anything, but it ends. how chooses the key, and whether damage is passed over.
+// readPatched scans a table through one of its keys after some bytes of its file were replaced. The scan may return
+// anything, but it must terminate. The parameter `how` selects the key, and whether damage is skipped.
 func readPatched(t *testing.T, name string, data []byte, how uint8) {
 	folder := disktest.Files().With("f/"+name, data)
 	delete(folder, "ibdata1")
@@ -55,11 +55,11 @@ func readPatched(t *testing.T, name string, data []byte, how uint8) {
 	defer d.Close()
 	const most = 1 << 20
 	if rows, _ := readTable(d, table, int(how&3)-1, most); len(rows) == most {
-		t.Errorf("%s: %d rows and more", name, most)
+		t.Errorf("%s: the scan has not ended after %d rows", name, most)
 	}
 }
 
-// patch replaces bytes, as many times as there are: where (4 bytes), how many (1), which.
+// patch applies a sequence of edits to a file. Each edit is an offset (4 bytes), a length (1 byte) and the new bytes.
 func patch(data, changes []byte) []byte {
 	data = slices.Clone(data)
 	for len(changes) > 5 {
@@ -82,7 +82,7 @@ func addPatches(f *testing.F, files []string) {
 	}
 }
 
-// FuzzPages reads InnoDB's tables whose pages hold anything, under checksums that are right.
+// FuzzPages reads InnoDB tables whose pages have arbitrary contents but valid checksums.
 func FuzzPages(f *testing.F) {
 	files := []string{"compact.ibd", "redundant.ibd", "dynamic_.ibd", "compressed_.ibd"}
 	addPatches(f, files)
@@ -105,7 +105,7 @@ func FuzzPages(f *testing.F) {
 	})
 }
 
-// FuzzMyISAM reads MyISAM's tables whose files hold anything.
+// FuzzMyISAM reads MyISAM tables whose files have arbitrary contents.
 func FuzzMyISAM(f *testing.F) {
 	files := []string{"mydynamic.MYD", "mydynamic.MYI", "mykeys.MYI", "mypacked.MYD", "mypacked.MYI", "fixed_.MYI", "fixed_.MYD"}
 	addPatches(f, files)

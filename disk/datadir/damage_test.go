@@ -19,9 +19,9 @@ import (
 
 var errNoIndex = errors.New("the table has no such index")
 
-// damages change some bytes of a file as broken disks, memories and copies do.
+// damages lists functions that corrupt a file as a faulty disk, faulty memory or a failed copy would.
 var damages = []func(r *rand.Rand, data []byte) []byte{
-	func(r *rand.Rand, data []byte) []byte { // a bit
+	func(r *rand.Rand, data []byte) []byte { // one flipped bit
 		data[r.IntN(len(data))] ^= 1 << r.IntN(8)
 		return data
 	},
@@ -44,13 +44,13 @@ var damages = []func(r *rand.Rand, data []byte) []byte{
 	func(r *rand.Rand, data []byte) []byte { return data[:r.IntN(len(data))] }, // the end is missing
 }
 
-// damageMemory is what reading one small, damaged table may take in all: a pool's first
-// pages for each space, and the rows.
+// damageMemory is the most memory that reading one small, damaged table may allocate. It covers the rows, and the
+// buffer pool's first pages for each tablespace.
 const damageMemory = 64 << 20
 
-// TestDamage damages files of a directory, and reads the table that has them: what comes
-// is right, or an error that names the file. Files whose format has no checksums can hold
-// wrong values; of those it is asked that nothing else happens.
+// TestDamage corrupts files of a directory and reads the affected table. The result must be either the correct rows or
+// an error that names the file. A file format without checksums may yield wrong values, but must cause no other
+// failure.
 func TestDamage(t *testing.T) {
 	count, seed := testenv.Scale(400, 20_000), testenv.Seed(t)
 	names := []string{}
@@ -67,25 +67,25 @@ func TestDamage(t *testing.T) {
 		data := damages[r.IntN(len(damages))](r, slices.Clone(disktest.Files()[name]))
 		folder := disktest.Files().With(name, data)
 		if !strings.HasPrefix(name, "ib") && i%8 != 0 {
-			delete(folder, "ibdata1") // tables with files of their own speak for themselves, and sooner
+			delete(folder, "ibdata1") // tables with their own files can be read without it, which is faster
 		}
 		if readDamaged(t, r, folder, name, i) {
 			found++
 		}
 	}
-	t.Logf("%d of %d damages were found", found, count)
+	t.Logf("%d of %d corruptions were detected", found, count)
 	if found < count/20 {
-		t.Error("hardly any damage was found")
+		t.Error("almost no corruption was detected")
 	}
 }
 
-// readDamaged says whether the damage was found.
+// readDamaged reads a damaged table and reports whether the damage was detected.
 func readDamaged(t *testing.T, r *rand.Rand, folder disktest.Folder, name string, i int) bool {
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
 	defer func() {
 		if runtime.ReadMemStats(&after); after.TotalAlloc-before.TotalAlloc > damageMemory {
-			t.Errorf("damage %d of %s: %d bytes of memory were taken", i, name, after.TotalAlloc-before.TotalAlloc)
+			t.Errorf("damage %d of %s: allocated %d bytes", i, name, after.TotalAlloc-before.TotalAlloc)
 		}
 	}()
 	table, _, _ := strings.Cut(path.Base(name), ".")
@@ -112,7 +112,7 @@ func readDamaged(t *testing.T, r *rand.Rand, folder disktest.Folder, name string
 		return err != nil
 	case err != nil:
 		if !strings.Contains(err.Error(), table) && !strings.Contains(err.Error(), path.Base(name)) {
-			t.Errorf("damage %d of %s: the error does not name it: %v", i, name, err)
+			t.Errorf("damage %d of %s: the error does not name the file: %v", i, name, err)
 		}
 		return true
 	case !strings.HasSuffix(name, ".ibd") && name != "ibdata1":
@@ -125,7 +125,7 @@ func readDamaged(t *testing.T, r *rand.Rand, folder disktest.Folder, name string
 	return false
 }
 
-// TestBlankRoot: pages of zeros are valid, but for one that has to be a root.
+// TestBlankRoot checks that a page of zeros, which is valid elsewhere, is rejected as the root of an index.
 func TestBlankRoot(t *testing.T) {
 	const name = "f/compact.ibd"
 	data := slices.Clone(disktest.Files()[name])
@@ -142,7 +142,7 @@ func TestBlankRoot(t *testing.T) {
 	}
 }
 
-// TestShort: a MyISAM table whose rows end with the file, and which has more, was not copied whole.
+// TestShort checks that a truncated MyISAM data file gives an error that names the file.
 func TestShort(t *testing.T) {
 	for _, table := range []string{"fixed_", "mydynamic", "mypacked"} {
 		name := "f/" + table + ".MYD"
@@ -159,7 +159,7 @@ func TestShort(t *testing.T) {
 	}
 }
 
-// TestNoIndex reads MyISAM tables of which the rows and the definition are left.
+// TestNoIndex reads MyISAM tables that have lost their index files.
 func TestNoIndex(t *testing.T) {
 	for _, table := range []string{"fixed_", "mydynamic", "mykeys"} {
 		folder := disktest.Files().With("", nil)
@@ -201,8 +201,9 @@ func TestForce(t *testing.T) {
 	}
 }
 
-// TestLogLeftBehind: a directory that was copied without its log is refused if the log had more than the pages.
-func TestLogLeftBehind(t *testing.T) {
+// TestCopyWithoutRedoLog checks that a directory copied without its redo log is refused if the log had changes that the
+// pages lack.
+func TestCopyWithoutRedoLog(t *testing.T) {
 	for _, later := range []uint64{0, 1} {
 		folder := disktest.Folder{}
 		for name, data := range disktest.Files() {
@@ -212,7 +213,7 @@ func TestLogLeftBehind(t *testing.T) {
 		}
 		system := slices.Clone(folder["ibdata1"])
 		folder["ibdata1"] = system
-		const transactions = 5 // the page that has the transactions' numbers
+		const transactions = 5 // the page that stores the transaction IDs
 		page.Stamp(system[transactions*page.Size:][:page.Size], page.FlushLSN(system)+later)
 		d, err := openMemory(folder, nil)
 		if err != nil {
@@ -225,7 +226,7 @@ func TestLogLeftBehind(t *testing.T) {
 	}
 }
 
-// A scratched folder is on a disk that cannot read one block of a file, nor what is asked for together with it.
+// A scratched folder simulates a bad sector: every read that includes a certain block of a file fails.
 type scratched struct {
 	dio.FS
 	name  string

@@ -13,8 +13,8 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb"
 )
 
-// defineAtRandom makes, renames, replaces and drops tables until the disk fails. They have so many
-// partitions; 0: none.
+// defineAtRandom creates, renames, replaces and drops tables until the disk fails. Each table has the given number of
+// partitions, which may be 0.
 func defineAtRandom(m *diotest.FS, parts int) error {
 	d, err := open(m, "", Options{Write: true})
 	if err != nil {
@@ -65,8 +65,8 @@ func defineAtRandom(m *diotest.FS, parts int) error {
 	return d.Close()
 }
 
-// TestDefinitionsAfterCrash ends the process, and the machine, between the changes of a
-// definition's three places: the next start finds them at one.
+// TestDefinitionsAfterCrash simulates process crashes and power failures during DDL. After the next start, the
+// dictionary, the .ibd files and the .frm files must agree.
 func TestDefinitionsAfterCrash(t *testing.T) { crashDefinitions(t, 60, 0) }
 
 func TestPartitionsAfterCrash(t *testing.T) { crashDefinitions(t, 40, 2) }
@@ -92,7 +92,7 @@ func crashDefinitions(t *testing.T, crashes, parts int) {
 	}
 }
 
-// checkDefinitions opens each table, and makes one of each name that is free.
+// checkDefinitions opens each existing table, and creates a table under each unused name.
 func checkDefinitions(m *diotest.FS) error {
 	d, err := open(m, "", Options{Write: true})
 	if err != nil {
@@ -146,7 +146,7 @@ func checkDefinitions(m *diotest.FS) error {
 	files, err := m.List(".")
 	for _, f := range files {
 		if isLeftover(f.Name()) {
-			err = errors.Join(err, fmt.Errorf("%s is still there", f.Name()))
+			err = errors.Join(err, fmt.Errorf("%s was not removed", f.Name()))
 		}
 	}
 	return errors.Join(err, d.Close())

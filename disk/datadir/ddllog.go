@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb"
 )
 
-// ddlLogFile records an operation on a partitioned table before it starts. Earlier releases also recorded there the
+// ddlLogFile records an operation on a partitioned table before it starts. Earlier releases also used it for the
 // operations that pending.go now covers.
 const ddlLogFile = "panda-definition"
 

@@ -13,16 +13,16 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// descriptorCache is a folder that closes the files of idle tables and reopens them on demand, so the
-// number of tables does not depend on the process's descriptor limit. The engines do not notice.
+// descriptorCache is a folder that closes the files of idle tables and reopens them on demand, so the number of tables
+// does not depend on the process's descriptor limit. The engines do not notice.
 //
-// Lock order: tableFile.mu, then descriptors.mu. Eviction only tries the former.
+// Lock order: tableFile.mu, then descriptors.mu. Eviction takes tableFile.mu only with TryLock.
 type descriptorCache struct {
 	dio.FS
 
 	mu     sync.Mutex
 	innodb fileGroup               // .ibd
-	others fileGroup               // MyISAM's and CSV's
+	others fileGroup               // the files of MyISAM and CSV tables
 	named  map[string][]*tableFile // the files that an engine has open, by their current names
 }
 
@@ -142,7 +142,7 @@ func (d *descriptorCache) evictAny() bool {
 	return d.evict(&d.others, always) || d.evict(&d.innodb, always)
 }
 
-// evict closes one file that was not used recently, if needed returns true and there is such a file.
+// evict closes a file that was not used recently, if there is one and the callback `needed` returns true.
 func (d *descriptorCache) evict(g *fileGroup, needed func() bool) bool {
 	var victim *tableFile
 	d.mu.Lock()
@@ -189,9 +189,9 @@ type tableFile struct {
 	file   dio.File // nil: no descriptor
 	failed error    // returned by all further calls
 
-	used     atomic.Bool // since eviction last passed it
+	used     atomic.Bool // used since the last eviction pass
 	unsynced atomic.Bool
-	pinned   atomic.Bool // it must not be reopened
+	pinned   atomic.Bool // keep the descriptor, because the file cannot be reopened
 }
 
 // reopen gets a descriptor. f.mu is held.

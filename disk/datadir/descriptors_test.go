@@ -8,7 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// TestEvictedFilesStayTheSame: a file whose descriptor was closed is the same file afterwards, whatever became of its name.
+// TestEvictedFilesStayTheSame checks that a handle still refers to the same file after its descriptor was evicted, even
+// if the file was renamed or removed.
 func TestEvictedFilesStayTheSame(t *testing.T) {
 	folder, err := dio.Folder(t.TempDir())
 	if err != nil {
@@ -39,7 +40,7 @@ func TestEvictedFilesStayTheSame(t *testing.T) {
 			for n := range 500 {
 				got, i := []byte{0}, n*7%len(files)
 				if _, err := files[i].ReadAt(got, 0); err != nil || got[0] != byte(i) {
-					t.Errorf("file %d has %d: %v", i, got[0], err)
+					t.Errorf("file %d contains %d: %v", i, got[0], err)
 					return
 				}
 			}

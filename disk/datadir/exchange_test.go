@@ -15,7 +15,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// makeFilled makes a table of one column, with some rows.
+// makeFilled creates a table with one column and some rows.
 func makeFilled(d *Dir, name, engine string, rows int) (*disk.Table, error) {
 	t := &disk.Table{Schema: "s", Name: name, Engine: engine, Collation: 8,
 		Columns: []disk.Column{{Name: "c", Type: disk.TypeLong, Length: 11, Flags: disk.FlagSigned, Collation: 8}}}
@@ -78,8 +78,8 @@ func rowsOf(d *Dir, name string) (n int, err error) {
 	return n, errors.Join(err, rows.Close())
 }
 
-// leftOf names a file that is neither a database's nor the table t's, or what keeps the database from
-// being dropped.
+// leftOf returns the name of a leftover file that belongs to neither the database nor the table t, or the reason why
+// the database cannot be dropped.
 func leftOf(d *Dir) string {
 	for _, folder := range []string{".", "s"} {
 		files, err := d.disk.List(folder)
@@ -107,8 +107,8 @@ func leftOf(d *Dir) string {
 	return ""
 }
 
-// TestExchangeAfterCrash ends the machine while one table is made and takes another's place: one of
-// them is there afterwards, with all of its rows, and nothing of the other.
+// TestExchangeAfterCrash simulates a power failure while a new table is created and replaces an old one. Afterwards
+// exactly one of the two must exist, with all its rows, and no file of the other may remain.
 func TestExchangeAfterCrash(t *testing.T) {
 	apart := 9 // calls between two crashes
 	if testenv.Long() {
@@ -157,7 +157,7 @@ func TestExchangeAfterCrash(t *testing.T) {
 				t.Errorf("%v, call %d, %s: %d rows, %v", engines, stop, tear.Name, n, err)
 			}
 			if left := leftOf(d); left != "" {
-				t.Errorf("%v, call %d, %s: %s stays", engines, stop, tear.Name, left)
+				t.Errorf("%v, call %d, %s: %s was left behind", engines, stop, tear.Name, left)
 			}
 			if err = d.Close(); err != nil {
 				t.Error(err)
@@ -166,7 +166,8 @@ func TestExchangeAfterCrash(t *testing.T) {
 	}
 }
 
-// TestLostIndex has a table's rows without its .MYI, and without any file it can be dropped.
+// TestLostIndex checks that a table's rows can be recovered without its .MYI file, and that the table can be dropped
+// when its files are missing.
 func TestLostIndex(t *testing.T) {
 	m := diotest.New()
 	d, err := open(m, "", Options{Write: true})
@@ -184,10 +185,10 @@ func TestLostIndex(t *testing.T) {
 		t.Fatal(err)
 	}
 	if _, err = d.Open(made); err == nil || err.Error() != "Can't find file: 't' (errno: 2)" {
-		t.Errorf("without its index file it opens with %v", err)
+		t.Errorf("opening the table without its index file returned %v", err)
 	}
 	if n, err := d.Rebuild(made); n != 2 || err != nil {
-		t.Errorf("%d rows are found again, %v", n, err)
+		t.Errorf("recovered %d rows, %v", n, err)
 	}
 	if n, err := rowsOf(d, "t"); n != 2 || err != nil {
 		t.Errorf("%d rows, %v", n, err)
@@ -200,8 +201,8 @@ func TestLostIndex(t *testing.T) {
 	}
 }
 
-// TestOrphanStays checks that a table whose .frm is lost cannot be created again, and that the refusal keeps its rows.
-func TestOrphanStays(t *testing.T) {
+// TestOrphanedDataIsKept checks that a table whose .frm is lost cannot be created again, and that the refusal keeps its rows.
+func TestOrphanedDataIsKept(t *testing.T) {
 	m := diotest.New()
 	d, err := open(m, "", Options{Write: true})
 	if err == nil {
@@ -218,7 +219,7 @@ func TestOrphanStays(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err = d.Create(made, nil); err == nil {
-		t.Fatal("it was made")
+		t.Fatal("the table was created")
 	}
 	if err = errors.Join(d.Close(), m.Rename("s/kept", "s/t.frm")); err != nil {
 		t.Fatal(err)
@@ -234,7 +235,8 @@ func TestOrphanStays(t *testing.T) {
 	}
 }
 
-// TestFailedRename: the definition's three places agree when one of them could not be changed.
+// TestFailedRename checks that the dictionary, the .ibd file and the .frm file agree after one of them could not be
+// changed.
 func TestFailedRename(t *testing.T) {
 	m := diotest.New()
 	d, err := open(m, "", Options{Write: true})
@@ -257,21 +259,21 @@ func TestFailedRename(t *testing.T) {
 		return nil
 	})
 	if err = d.Rename(made, &disk.Table{Schema: "s", Name: "u"}); err == nil || !failed {
-		t.Fatalf("it did not fail (%v)", err)
+		t.Fatalf("the rename did not fail (%v)", err)
 	}
 	if n, err := rowsOf(d, "u"); err != nil || n != 2 {
 		t.Errorf("%d rows, %v", n, err)
 	}
 	if _, err = m.Open(ddlLogFile, dio.ReadOnly); err == nil {
-		t.Error("the intent is still there")
+		t.Error("the intent was not removed")
 	}
 	if err = d.Close(); err != nil {
 		t.Error(err)
 	}
 }
 
-// TestMarkedBeforeChanged: the disk knows that a table of MyISAM's is open before its rows change, so
-// that who finds it after a power failure looks whether its files fit each other.
+// TestMarkedBeforeChanged checks that a MyISAM table is durably marked as open before its rows change. After a power
+// failure, the mark makes the server check that the table's files are consistent.
 func TestMarkedBeforeChanged(t *testing.T) {
 	m := diotest.New()
 	d, err := open(m, "", Options{Write: true})
@@ -304,7 +306,7 @@ func TestMarkedBeforeChanged(t *testing.T) {
 	}
 }
 
-// A locked is a disk with folders that only another user can read, as file systems make them.
+// A locked is a disk with folders that only another user can read, such as lost+found.
 type locked struct{ dio.FS }
 
 func (l locked) List(folder string) ([]fs.FileInfo, error) {
@@ -314,8 +316,8 @@ func (l locked) List(folder string) ([]fs.FileInfo, error) {
 	return l.FS.List(folder)
 }
 
-// TestFoldersOfOthers checks that startup cleans the readable directories, and does not fail on another user's.
-func TestFoldersOfOthers(t *testing.T) {
+// TestUnreadableFoldersAreSkipped checks that startup cleans the readable directories, and does not fail on another user's.
+func TestUnreadableFoldersAreSkipped(t *testing.T) {
 	m := diotest.New()
 	const left = "z/@0023sql@002d65a0b1c2_1.MYD"
 	for _, folder := range []string{"lost+found", "private", "z"} {
@@ -342,7 +344,7 @@ func TestFoldersOfOthers(t *testing.T) {
 	}
 }
 
-// TestDamagedAlterCopy: an unreadable intermediate table of ALTER TABLE does not keep the directory from opening.
+// TestDamagedAlterCopy checks that the directory opens even if an intermediate table of ALTER TABLE is unreadable.
 func TestDamagedAlterCopy(t *testing.T) {
 	folder := t.TempDir()
 	cutShort := append([]byte{0xfe, 1, 10}, make([]byte, 100)...)

@@ -33,7 +33,7 @@ func TestFailedSyncIsReportedFirst(t *testing.T) {
 			}
 			if syncs < failing {
 				if err != nil || reported != nil || failing == 1 {
-					t.Errorf("%s: %d syncs without a failure give %v and report %v", engine, syncs, err, reported)
+					t.Errorf("%s: %d syncs without a failure: returned %v, reported %v", engine, syncs, err, reported)
 				}
 				break
 			}

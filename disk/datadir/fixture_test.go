@@ -18,7 +18,7 @@ func openMemory(f disktest.Folder, damaged func(error)) (*Dir, error) {
 	return open(f.FS(), "", Options{PoolBytes: 1, Force: damaged != nil, Damaged: damaged})
 }
 
-// rowText is a row as disktest.Rows has it.
+// rowText formats a row as disktest.Rows does.
 func rowText(dst []byte, t *disk.Table, row *disk.Row) []byte {
 	text, utf := []byte{}, []byte{} // nil would be NULL
 	for i, value := range row.Values {
@@ -38,7 +38,7 @@ func rowText(dst []byte, t *disk.Table, row *disk.Row) []byte {
 	return dst
 }
 
-// readTable reads a table in the order of an index, at most so many rows.
+// readTable reads up to the given number of rows from a table, in the order of an index.
 func readTable(d *Dir, name string, index, most int) (rows []string, err error) {
 	n, err := d.Find("f", name)
 	if err != nil {
@@ -93,13 +93,13 @@ func TestFixture(t *testing.T) {
 				have, want = slices.Sorted(slices.Values(have)), slices.Sorted(slices.Values(want))
 			}
 			if !slices.Equal(have, want) {
-				t.Errorf("%s, key %d: %d rows, want %d; or they differ", name, index, len(have), len(want))
+				t.Errorf("%s, key %d: got %d rows, want %d, or their values differ", name, index, len(have), len(want))
 			}
 		}
 	}
 }
 
-// TestScanAllocatesNothing: not for a row, whatever it was written by.
+// TestScanAllocatesNothing checks that a scan allocates nothing per row, in any engine.
 func TestScanAllocatesNothing(t *testing.T) {
 	d, err := openMemory(disktest.Files(), nil)
 	if err != nil {
@@ -121,7 +121,7 @@ func TestScanAllocatesNothing(t *testing.T) {
 		}
 		columns := make([]bool, len(table.Columns))
 		for i := range columns {
-			columns[i] = !table.Columns[i].Type.IsBlob() // these grow a buffer, now and then
+			columns[i] = !table.Columns[i].Type.IsBlob() // BLOB columns occasionally grow a buffer
 		}
 		for index := -1; index < len(table.Indexes); index++ {
 			scan := &disk.Scan{Index: index, Columns: columns}
@@ -131,7 +131,7 @@ func TestScanAllocatesNothing(t *testing.T) {
 			}
 			left := len(disktest.Rows()[name])
 			alloctest.Zero(t, fmt.Sprintf("%s, key %d", name, index), func() {
-				if left--; left < 20 { // a new cursor is none of a row's
+				if left--; left < 20 { // opening a new cursor is not a per-row allocation
 					return
 				}
 				if row, err := cursor.Next(); err != nil || row == nil {
@@ -144,7 +144,7 @@ func TestScanAllocatesNothing(t *testing.T) {
 	}
 }
 
-// TestTogether has several read all tables at once.
+// TestTogether reads all tables from several goroutines at once.
 func TestTogether(t *testing.T) {
 	d, err := openMemory(disktest.Files(), nil)
 	if err != nil {

@@ -20,7 +20,7 @@ const InitializeFile = "panda-initialize"
 // usedFiles matches the files that show that a server has used a directory.
 var usedFiles = regexp.MustCompile(`(?i)^(ibdata\d+|ib_logfile\d+|master\.info|.*\.index)$`)
 
-// initialize creates InnoDB's files if no data can be lost by that, and marks a new directory.
+// initialize creates InnoDB's files, unless that could lose data, and marks a new directory with InitializeFile.
 func (d *Dir) initialize() error {
 	if system, err := innodb.SystemFiles(d.disk); err != nil || len(system) > 0 {
 		return err
@@ -38,7 +38,7 @@ func (d *Dir) initialize() error {
 	isNew := !usedByServer && len(accounts) == 0
 	for _, s := range schemas {
 		tables, err := d.TablesOf(s)
-		if err != nil && (usedByServer || !errors.Is(err, fs.ErrPermission)) { // otherwise it may not be a database
+		if err != nil && (usedByServer || !errors.Is(err, fs.ErrPermission)) { // otherwise the unreadable folder may not be a database
 			return err
 		}
 		isNew = isNew && err == nil && len(tables) == 0

@@ -219,7 +219,7 @@ func (d *Dir) dropPartitions(table string) error {
 
 // dropEachPartition drops those of the listed partitions that exist.
 func (d *Dir) dropEachPartition(list []frm.Partition, table string) error {
-	if err := d.Failed(); err != nil { // its redo log may have created a partition that its dictionary lacks
+	if err := d.Failed(); err != nil { // the redo log may contain a new partition that the dictionary lacks
 		return err
 	}
 	err := d.eachPartition(list, table, func(e disk.Definer, part *disk.Table, _ *frm.Partition) error { return e.Drop(part) })
@@ -235,7 +235,7 @@ func (d *Dir) dropEachPartition(list []frm.Partition, table string) error {
 
 func (d *Dir) renamePartitions(from, to string) error {
 	list, err := d.readPartitionList(from)
-	if err == nil && list == nil { // it has moved already
+	if err == nil && list == nil { // the table has already been renamed
 		list, err = d.readPartitionList(to)
 	}
 	if err == nil {

@@ -11,9 +11,9 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 )
 
-// TestReachedWhileReplaced: a foreign key leads to a table's rows while ALTER TABLE puts another in its place. Its
-// definition and its rows are not of the same moment then: who comes so waits, and finds the new ones.
-func TestReachedWhileReplaced(t *testing.T) {
+// TestCascadeDuringTableReplacement runs a cascade into a table while ALTER TABLE is replacing that table. The table's
+// definition and its rows disagree at that moment, so the cascade must wait and then use the new table.
+func TestCascadeDuringTableReplacement(t *testing.T) {
 	m := diotest.New()
 	d, err := open(m, "", Options{Write: true})
 	if err != nil {
@@ -92,8 +92,8 @@ func TestReachedWhileReplaced(t *testing.T) {
 			select {
 			case err := <-removed:
 				removed <- err
-				t.Error("a delete that cascades does not wait")
-			case <-time.After(100 * time.Millisecond): // it waits, and nothing else tells
+				t.Error("the cascading delete did not wait")
+			case <-time.After(100 * time.Millisecond): // only a timeout can show that the delete is waiting
 			}
 		}
 		return nil
@@ -101,7 +101,7 @@ func TestReachedWhileReplaced(t *testing.T) {
 	must(d.Replace(child, copied))
 	m.Before(nil)
 	if !begun {
-		t.Fatal("no definition was moved")
+		t.Fatal("no .frm file was renamed")
 	}
 	must(<-removed)
 	now := *copied
@@ -127,7 +127,7 @@ func TestReachedWhileReplaced(t *testing.T) {
 		}
 		c.Close()
 		if want := fmt.Sprintf("%x", [][][]byte{{number(2), number(2), number(7)}, {number(3), number(2), number(9)}}); fmt.Sprint(have) != want {
-			t.Errorf("by index %d there are %s, want %s", index, have, want)
+			t.Errorf("index %d returns %s, want %s", index, have, want)
 		}
 	}
 	must(errors.Join(rows.Close(), d.Close()))

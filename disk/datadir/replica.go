@@ -31,13 +31,14 @@ type AgeCheck struct {
 	absent   []uint32
 }
 
-// CheckAges begins the check of a closed directory. Files that it cannot read are left to Open and to the statements.
+// CheckAges begins the check of a closed directory. It skips files that it cannot read; Open or a later statement
+// reports those.
 func CheckAges(folder dio.FS) (c AgeCheck) {
 	c.Outdated, c.absent, _ = tablespace.FindOutdated(newDescriptorCache(folder))
 	return c
 }
 
-// Finish completes the check when the directory is open, and its dictionary known.
+// Finish completes the check once the directory is open and its dictionary is loaded.
 func (c *AgeCheck) Finish(d *Dir) {
 	if e, err := d.innodb(); err == nil {
 		c.Outdated = e.FindReplacedFile(c.absent)

@@ -16,7 +16,8 @@ import (
 const (
 	// schemaFile has a database's default collation. A database that was made with mkdir has none.
 	schemaFile = "db.opt"
-	// schemaMarkFile is empty, and says that the database has had a schemaFile. MySQL's DROP DATABASE removes any .opt file.
+	// schemaMarkFile is an empty file that records that the database once had a schemaFile. MySQL's DROP DATABASE
+	// removes it, like any .opt file.
 	schemaMarkFile = "db.required.opt"
 )
 
@@ -32,7 +33,7 @@ func (d *Dir) SchemaCollation(n Name) (uint16, error) {
 		if !d.o.Write || !d.exists(mark) {
 			return 0, nil
 		}
-		if data, _ = d.readFile(name); len(data) == 0 { // else the database has just been created
+		if data, _ = d.readFile(name); len(data) == 0 { // read again, in case the database has just been created
 			return 0, fmt.Errorf("%s is missing or empty; %s", name, advice)
 		}
 		err = nil

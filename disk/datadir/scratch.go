@@ -17,10 +17,10 @@ import (
 type Scratch struct {
 	dir    *Dir
 	folder *scratchFS
-	tables atomic.Uint64 // numbers their files
+	tables atomic.Uint64 // a counter for naming the tables' files
 }
 
-// scratchPrefix begins the path of a temporary table, and of no other.
+// scratchPrefix begins the paths of temporary tables, and only those.
 const scratchPrefix = "/"
 
 // OpenScratch returns an empty Scratch whose large files go to a folder.

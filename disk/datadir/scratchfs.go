@@ -15,8 +15,8 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// A scratchFS is a folder that ends with the process. Its names are in memory, and so are its small files. A larger file
-// is a temporary file without a name. Nothing is ever synced.
+// A scratchFS is a folder that exists only as long as the process. Its directory and its small files are in memory. A
+// larger file is an unlinked temporary file. Nothing is ever synced.
 type scratchFS struct {
 	tempDir string
 	memory  atomic.Int64 // bytes of the files in memory
@@ -25,7 +25,7 @@ type scratchFS struct {
 	files map[string]*scratchFile
 }
 
-// A file moves to the disk when it exceeds the first size, or when it grows and all files together exceed the second.
+// A file moves to disk when it exceeds scratchFileMemoryMax, or when it grows while the total exceeds scratchMemoryMax.
 const scratchFileMemoryMax, scratchMemoryMax = 256 << 10, 32 << 20
 
 type scratchFile struct {

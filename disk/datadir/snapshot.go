@@ -18,9 +18,9 @@ import (
 
 const (
 	preserveBytes = 64 << 10 // the unit of copy-on-write; its index takes 0.05 % of what is overwritten
-	readBytes     = 1 << 20  // that Snapshot.Copy reads at a time
+	readBytes     = 1 << 20  // the size of one read in Snapshot.Copy
 	heldFilesMax  = 64       // removed files that stay open for a snapshot; further ones are preserved whole
-	// A snapshot fails rather than take the last free space from the tables.
+	// reserveBytes is the disk space that is left to the tables. A snapshot fails instead of using it.
 	reserveBytes    = 256 << 20
 	spaceCheckBytes = 16 << 20
 )
@@ -39,7 +39,7 @@ type Snapshot struct {
 	mu        sync.Mutex
 	byName    map[string]*snapshotFile // by their current names
 	preserved *os.File
-	end       int64 // of preserved
+	end       int64 // the end offset of the file `preserved`
 	held      int   // removed files that are open
 	buffer    []byte
 	failure   error
@@ -56,7 +56,7 @@ type snapshotFile struct {
 	current string          // its name now
 	removed dio.File        // the file, after its name was removed
 	copied  int64           // bytes before this offset are no longer needed
-	blocks  map[int64]int64 // offsets of preserved blocks in Snapshot.preserved, by their own offsets
+	blocks  map[int64]int64 // maps a block's offset to that of its copy in Snapshot.preserved
 }
 
 // Snapshot begins a snapshot. MyISAM's tables are consistent only if the caller keeps statements from changing them meanwhile.
@@ -174,14 +174,14 @@ func (s *Snapshot) copyFile(f *snapshotFile, buffer []byte, write func([]byte) e
 	return err
 }
 
-// open returns the file, or nil if it is gone and preserved whole. s.mu is held.
+// open opens the file. It returns nil if the file was removed and all its contents were preserved. s.mu is held.
 func (s *Snapshot) open(f *snapshotFile) (dio.File, error) {
 	if f.removed != nil || f.current == "" {
 		return f.removed, nil
 	}
 	mode := dio.ReadOnly
 	if path.Ext(f.Name) == ".ibd" || strings.HasPrefix(f.Name, "ib") && path.Dir(f.Name) == "." {
-		mode |= dio.Direct // as InnoDB writes them
+		mode |= dio.Direct // InnoDB writes these files with direct I/O
 	}
 	return s.folder.FS.Open(f.current, mode)
 }
@@ -208,7 +208,7 @@ func (s *Snapshot) overlay(f *snapshotFile, data []byte, offset int64, read int)
 	return s.failure
 }
 
-// preserve saves what the snapshot still needs of a range of a file. s.mu is held.
+// preserve saves the blocks in a range of a file that the snapshot still needs. s.mu is held.
 func (s *Snapshot) preserve(f *snapshotFile, from, to int64) {
 	from, to = max(from, f.copied), min(to, f.Size)
 	if from >= to || s.failure != nil {

@@ -37,8 +37,9 @@ func TestCopyChecksMyISAM(t *testing.T) {
 	}
 }
 
-// TestSnapshotKeepsItsMoment changes files in every way, before and between the reads of a snapshot.
-func TestSnapshotKeepsItsMoment(t *testing.T) {
+// TestSnapshotIgnoresLaterChanges checks that a snapshot is unaffected by every kind of file change, made before or between
+// its reads.
+func TestSnapshotIgnoresLaterChanges(t *testing.T) {
 	random := rand.New(rand.NewPCG(uint64(testenv.Seed(t)), 1))
 	noise := make([]byte, 3*readBytes)
 	rand.NewChaCha8([32]byte{}).Read(noise)

@@ -24,7 +24,7 @@ type transaction struct {
 	byEngine   map[disk.EngineKind]disk.Transaction // engines other than InnoDB; also in parts
 	savepoints [][]disk.Savepoint                   // for each Savepoint, one per part
 
-	// The first elements of parts and savepoints, which are all that most transactions need.
+	// Inline storage for the first elements of parts and savepoints. Most transactions need no more.
 	firstPart      [1]disk.Transaction
 	firstSavepoint [1][]disk.Savepoint
 }
@@ -88,7 +88,7 @@ func (t *transaction) Scan(r disk.OpenTable, s *disk.Scan, l disk.LockMode) (dis
 	}
 	p, err := t.transactionFor(r)
 	if err != nil {
-		return r.Scan(s) // it can only be read
+		return r.Scan(s) // the table is read-only
 	}
 	return p.Scan(r, s, l)
 }

@@ -44,7 +44,7 @@ func (d *Dir) Triggers(n Name) ([]frm.Trigger, error) {
 }
 
 func (d *Dir) isConfirmed(file string) bool {
-	data, _ := d.readFile(file) // what cannot be read is no evidence
+	data, _ := d.readFile(file) // an unreadable file is ignored
 	return strings.HasSuffix(string(data), "\n"+confirmedLine)
 }
 
@@ -55,7 +55,7 @@ func (d *Dir) confirmTriggerNames(n Name) error {
 		if file := triggerNameFile(n, t); file != "" && !d.isConfirmed(file) {
 			d.triggersMu.Lock()
 			if d.tableOfTrigger(file) == n.Table && d.exists(n.Path+".TRG") {
-				_ = d.writeTriggerName(file, n) // the triggers work without it, also on a full disk
+				_ = d.writeTriggerName(file, n) // the triggers work without the line, so errors such as a full disk are ignored
 			}
 			d.triggersMu.Unlock()
 		}
@@ -91,7 +91,7 @@ func (d *Dir) leftTriggerNames(n Name) []string {
 // listTriggerNames returns the .TRN files of a database by table.
 func (d *Dir) listTriggerNames(folder string) map[string][]string {
 	files := map[string][]string{}
-	entries, _ := d.disk.List(folder) // what cannot be read is no evidence
+	entries, _ := d.disk.List(folder) // an unreadable folder is ignored
 	for _, e := range entries {
 		if trigger, ok := strings.CutSuffix(e.Name(), ".TRN"); ok && trigger != "" {
 			file := folder + "/" + e.Name()

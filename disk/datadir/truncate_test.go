@@ -10,7 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/myisam"
 )
 
-// TestCrashWhileTruncating: all rows are there then, or none, and others can be added.
+// TestCrashWhileTruncating checks that a crash during TRUNCATE leaves either all rows or none, and that rows can be
+// inserted afterwards.
 func TestCrashWhileTruncating(t *testing.T) {
 	const rows = 50
 	definition := &disk.Table{Schema: "s", Name: "t", Path: "t", Engine: "MyISAM", Collation: 8,
@@ -45,7 +46,7 @@ func TestCrashWhileTruncating(t *testing.T) {
 		}
 		disks.StopAt(call)
 		done := e.Truncate(definition) == nil
-		e = myisam.Open(disks.Crash(diotest.Tears(1)[2]), myisam.Options{Write: true}) // the process alone has ended
+		e = myisam.Open(disks.Crash(diotest.Tears(1)[2]), myisam.Options{Write: true}) // only the process has crashed, not the machine
 		r = opened()
 		c, err := r.Scan(&disk.Scan{Index: 0})
 		n := 0

@@ -63,7 +63,7 @@ func TestBell(t *testing.T) {
 			answer()
 		case <-done:
 			if heard.Load() == 0 {
-				t.Errorf("the bell was never heard; %d requests came by channel", unheard.Load())
+				t.Errorf("Wait never noticed a ring; %d requests arrived through the channel", unheard.Load())
 			}
 			return
 		case <-time.After(20 * time.Second): // a ring was lost
@@ -73,7 +73,7 @@ func TestBell(t *testing.T) {
 }
 
 // Wait returns false if there is no request or no bell.
-func TestBellWithoutAsking(t *testing.T) {
+func TestBellWithoutRequest(t *testing.T) {
 	var b dio.Bell
 	var asked atomic.Bool
 	asked.Store(true)

@@ -1,5 +1,4 @@
-// Package dio provides the file I/O of the storage engines: logs, snapshots, the flash tier and
-// tables.
+// Package dio provides the file I/O of the storage engines: logs, snapshots, the flash tier and tables.
 //
 // The engines under disk/ call it with a directory that Open returned. Tests substitute diotest, an
 // in-memory file system that loses unsynced data in a simulated crash.
@@ -39,6 +38,6 @@
 //
 // # Limits
 //
-// A system call takes 1,024 buffers (IOV_MAX), and longer lists are split. A Pool queues
-// PoolQueueMax calls. A Queue has as many reads in flight as NewQueue was given.
+// A system call takes 1,024 buffers (IOV_MAX), and longer lists are split. A Pool queues PoolQueueMax calls. The depth
+// passed to NewQueue limits a Queue's reads in flight.
 package dio

@@ -14,8 +14,8 @@ func writeVec(fd int, buffers [][]byte, offset int64) (int, error) {
 	return unix.Pwritev(fd, buffers, offset)
 }
 
-// bypassCache enables direct I/O, and reports whether the file system supports it. One that does not rejects either the
-// flag or a read of one block.
+// bypassCache enables direct I/O, and reports whether the file system supports it. A file system without support
+// rejects either the flag or a test read of one block.
 func bypassCache(f *os.File) bool {
 	flags, err := unix.FcntlInt(f.Fd(), unix.F_GETFL, 0)
 	if err != nil {

@@ -10,7 +10,7 @@ import (
 )
 
 // A real File also remembers that a Sync has failed.
-func TestSyncFailsForGood(t *testing.T) {
+func TestSyncFailureIsPermanent(t *testing.T) {
 	disk, err := Folder(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
@@ -31,7 +31,7 @@ func TestSyncFailsForGood(t *testing.T) {
 		}
 	}
 	if _, err := f.ReadAt(make([]byte, 1), 0); errors.Is(err, ErrSyncFailed) {
-		t.Error("reading is refused")
+		t.Error("a read failed")
 	}
 }
 

@@ -69,7 +69,7 @@ func TestPoolSlowDisk(t *testing.T) {
 		}
 		for i, offset := range order {
 			if offset != int64(i) {
-				t.Fatalf("call %d was done as number %d", offset, i)
+				t.Fatalf("call %d completed at position %d", offset, i)
 			}
 		}
 	})

@@ -8,7 +8,7 @@ import (
 
 const (
 	reserveName = "panda-reserve"
-	// reserveRetry is how often a server that has used its reserve looks for room to renew it.
+	// reserveRetry is how often a server that has used up its reserve file tries to recreate it.
 	reserveRetry = time.Minute
 )
 

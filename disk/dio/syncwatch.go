@@ -6,8 +6,8 @@ import (
 	"syscall"
 )
 
-// WatchSyncs returns a file system that calls failed before it returns the error of a sync. The kernel may have dropped
-// the pages that it could not write, so a later sync would succeed without making them durable.
+// WatchSyncs returns a file system that calls the callback `failed` before it returns a sync error. The kernel may have
+// dropped the pages that it could not write, so a later sync would succeed without making them durable.
 func WatchSyncs(folder FS, failed func(error)) FS { return &watchedFS{folder, failed} }
 
 type watchedFS struct {

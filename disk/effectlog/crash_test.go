@@ -143,7 +143,7 @@ func recoversTwice(disk *diotest.FS, tear diotest.Tear, tail *Tail, forgotten Gr
 		crashed := again.Crash(tear)
 		found, last, err := readAll(crashed, ReadOptions{After: forgotten})
 		if err != nil || last < tail.Group {
-			return fmt.Errorf("after a second crash at call %d: up to %d of %d, %w", n, last, tail.Group, err)
+			return fmt.Errorf("after a second crash at call %d: read up to group %d of %d, %w", n, last, tail.Group, err)
 		}
 		if err := prolongs(crashed, found, forgotten); err != nil {
 			return fmt.Errorf("after a second crash at call %d: %w", n, err)
@@ -192,7 +192,7 @@ func TestEndedAndNotDurable(t *testing.T) {
 	tail, err := Read(disk, ".", ReadOptions{}, wholeRecords)
 	must(t, err)
 	if tail.Group != last || !tail.ended {
-		t.Fatalf("up to %d of %d, ended: %v", tail.Group, last, tail.ended)
+		t.Fatalf("read up to group %d of %d, ended: %v", tail.Group, last, tail.ended)
 	}
 	must(t, Repair(disk, ".", tail))
 	next := start(t, disk, tail)

@@ -92,8 +92,8 @@ func TestBitFlips(t *testing.T) {
 	}
 }
 
-// In an interrupted log that is fully durable and noted, a flipped bit is either detected or in unused space, where it
-// loses nothing.
+// TestBitFlipsInterrupted flips bits in a log that was not closed, but whose groups are all durable and recorded by
+// Note. Each flip must either be detected, or lie in unused space and lose nothing.
 func TestBitFlipsInterrupted(t *testing.T) {
 	trials := 3_000
 	if !testenv.Long() || invariant.On {
@@ -126,7 +126,7 @@ func TestBitFlipsInterrupted(t *testing.T) {
 		case err != nil && (!errors.As(err, &damage) || damage.File != file.Name() || damage.Offset > offset):
 			t.Fatalf("%s, offset %d, bit %d: %v", file.Name(), offset, bit, err)
 		case err == nil && (tail.Group != last || !slices.Equal(got, want)):
-			t.Fatalf("%s, offset %d, bit %d: up to %d of %d, %d records of %d", file.Name(), offset, bit, tail.Group, last, len(got), len(want))
+			t.Fatalf("%s, offset %d, bit %d: read up to group %d of %d, and %d of %d records", file.Name(), offset, bit, tail.Group, last, len(got), len(want))
 		case err == nil:
 			harmless++
 		}
@@ -221,11 +221,11 @@ func TestTornOrDamaged(t *testing.T) {
 		var damage *DamageError
 		switch {
 		case group <= 6 && !errors.As(err, &damage):
-			t.Errorf("damage in the durable group %d: up to %d, %v", group, last, err)
+			t.Errorf("damage in the durable group %d: read up to group %d, %v", group, last, err)
 		case group <= 6 && damage.Offset != offsets[group-1]+frameHead:
 			t.Errorf("damage at %d is found at %v", offsets[group-1]+70, err)
 		case group > 6 && (err != nil || last != group-1):
-			t.Errorf("a torn group %d: up to %d, %v", group, last, err)
+			t.Errorf("torn group %d: read up to group %d, %v", group, last, err)
 		}
 	}
 }
@@ -253,7 +253,7 @@ func TestMissingParts(t *testing.T) {
 			must(t, harm(after))
 			var damage *DamageError
 			if _, last, err := readAll(after, ReadOptions{}); !errors.As(err, &damage) {
-				t.Errorf("up to %d, %v", last, err)
+				t.Errorf("read up to group %d, %v", last, err)
 			}
 		})
 	}
@@ -293,17 +293,17 @@ func TestNoteAndAfter(t *testing.T) {
 	_, last, err := readAll(damaged(t, disk, "0000000000000001.log", offsets[4]+70, 3), ReadOptions{After: 9})
 	var damage *DamageError
 	if !errors.As(err, &damage) {
-		t.Errorf("after damage in a skipped group: up to %d, %v", last, err)
+		t.Errorf("after damage in a skipped group: read up to group %d, %v", last, err)
 	}
 	must(t, w.Note())
 	must(t, w.Note())
 	if _, last, err = readAll(damaged(t, disk, "0000000000000001.log", offsets[9]+70, 3), ReadOptions{}); !errors.As(err, &damage) {
-		t.Errorf("the last group, damaged: up to %d, %v", last, err)
+		t.Errorf("after damage in the last group: read up to group %d, %v", last, err)
 	}
 	must(t, writeGroups(w, 11, 12))
 	must(t, w.Close())
 	if tail, last, err := readAll(disk, ReadOptions{}); err != nil || last != 12 || tail.Torn != nil {
-		t.Errorf("up to %d, %v, %v", last, tail, err)
+		t.Errorf("read up to group %d, %v, %v", last, tail, err)
 	}
 }
 
@@ -320,7 +320,7 @@ func TestDamagedHead(t *testing.T) {
 	tail, err := Read(after, ".", ReadOptions{After: 30, Salvage: func(*DamageError) {}}, wholeRecords)
 	must(t, err)
 	if tail.Group != 90 {
-		t.Errorf("up to %d", tail.Group)
+		t.Errorf("read up to group %d", tail.Group)
 	}
 	must(t, Repair(after, ".", tail))
 	w = start(t, after, tail)
@@ -328,6 +328,6 @@ func TestDamagedHead(t *testing.T) {
 	must(t, writeGroups(w, 91, 95))
 	must(t, w.Close())
 	if _, last, err := readAll(after, ReadOptions{After: 90}); err != nil || last != 95 {
-		t.Errorf("up to %d, %v", last, err)
+		t.Errorf("read up to group %d, %v", last, err)
 	}
 }

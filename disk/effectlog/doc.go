@@ -1,5 +1,5 @@
-// Package effectlog implements the file format of the keyspace's write-ahead log: records in
-// frames, and frames in segment files. It does not depend on the keyspace itself.
+// Package effectlog implements the file format of the keyspace's write-ahead log: records in frames, and frames in
+// segment files. It does not depend on the keyspace itself.
 //
 // disk/persist passes the effects that the event loops collected to a Writer, and replays the
 // batches from Read at the next start. File I/O goes through disk/dio.
@@ -26,9 +26,9 @@
 //     is written, and Repair closes the last one before a Writer continues. A trailing segment with
 //     only a header was preallocated, and is not damage.
 //  4. A group never spans segments. Within a group, the effects of one slot may be in any order.
-//  5. An incomplete frame counts as a torn write only if no later frame records that data beyond it
-//     was durable; otherwise it is corruption. Note writes such a record for the last group.
-//     Tail.Ends reveals missing segments, and the preallocated size a truncated last one.
+//  5. An incomplete frame counts as a torn write only if no later frame records that data beyond it was durable;
+//     otherwise it is corruption. Note writes such a record for the last group. Tail.Ends reveals missing segments, and
+//     the preallocated size reveals a truncated last segment.
 //
 // # File format
 //

@@ -12,7 +12,7 @@ import (
 
 // On a file system without preallocation, writes may run out of space even in the middle of a group. They are retried,
 // and a crash in between leaves a valid log.
-func TestWritesFindNoRoom(t *testing.T) {
+func TestWritesRunOutOfSpace(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
 	r := rand.New(rand.NewPCG(1, 1))
@@ -39,7 +39,7 @@ func TestWritesFindNoRoom(t *testing.T) {
 			if found%5 == 0 {
 				tail, last, err := readAll(disk.Crash(diotest.Tears(uint64(found))[found%3]), ReadOptions{})
 				if err != nil || last < w.mark {
-					t.Fatalf("after a crash: up to %d of %d, %+v, %v", last, w.mark, tail, err)
+					t.Fatalf("after a crash: read up to group %d of %d, %+v, %v", last, w.mark, tail, err)
 				}
 			}
 		}
@@ -56,6 +56,6 @@ func TestWritesFindNoRoom(t *testing.T) {
 	}
 	must(t, w.Close())
 	if _, last, err := readAll(disk, ReadOptions{}); err != nil || last != groups || found < 50 {
-		t.Errorf("up to %d, %v, out of space %d times", last, err, found)
+		t.Errorf("read up to group %d, %v, out of space %d times", last, err, found)
 	}
 }

@@ -82,11 +82,11 @@ func TestOverwrite(t *testing.T) {
 	group := Group(1)
 	writeSmall(t, w, &group, func() bool { return w.spare == nil })
 	if w.spare.filled != w.spare.asked || w.spare.asked < fillBytes || w.spare.asked > 3*fillBytes {
-		t.Errorf("at first %d bytes are filled of %d", w.spare.filled, w.spare.asked)
+		t.Errorf("initially %d of %d bytes are filled", w.spare.filled, w.spare.asked)
 	}
 	writeSmall(t, w, &group, func() bool { return !w.ended })
 	if w.spare.filled != w.spare.size || !w.spare.ready.Load() {
-		t.Errorf("in the end %d bytes are filled of %d", w.spare.filled, w.spare.size)
+		t.Errorf("at the end %d of %d bytes are filled", w.spare.filled, w.spare.size)
 	}
 	must(t, w.Close())
 	if infos, err := disk.List("."); err != nil || len(infos) != 1 {
@@ -129,7 +129,7 @@ func TestForgetAgain(t *testing.T) {
 	}
 	must(t, w.Close())
 	if _, last, err := readAll(disk, ReadOptions{After: 60}); err != nil || last != 90 {
-		t.Errorf("up to %d, %v", last, err)
+		t.Errorf("read up to group %d, %v", last, err)
 	}
 }
 
@@ -158,8 +158,8 @@ func TestStage(t *testing.T) {
 	must(t, w.Close())
 }
 
-// If a whole segment does not fit on the disk, the Writer uses smaller ones, down to a fraction of the size. At startup
-// and with Squeeze it goes down to the minimum.
+// If a whole segment does not fit on the disk, the Writer uses smaller segments, down to a fixed fraction of the
+// configured size. At startup and after Squeeze, it may use the absolute minimum size.
 func TestSmallDisk(t *testing.T) {
 	const whole = 64 * segmentBytesMin
 	options := small
@@ -206,7 +206,7 @@ func TestSmallDisk(t *testing.T) {
 		}
 		must(t, w.Close())
 		if _, last, err := readAll(disk, ReadOptions{}); err != nil || last < lastOf(group-1) {
-			t.Errorf("%d bytes: up to %d of %d, %v", c.room, last, group-1, err)
+			t.Errorf("%d bytes: read up to group %d of %d, %v", c.room, last, group-1, err)
 		}
 	}
 }

@@ -111,7 +111,7 @@ func start(t *testing.T, disk dio.FS, tail *Tail) *Writer {
 	return w
 }
 
-// small gives many segments and frames, and a deterministic order of calls.
+// small holds options that produce many segments and frames, and a deterministic order of calls.
 var small = Options{SegmentBytes: segmentBytesMin, frameBytes: 8 << 10, ownBytes: 1, inline: true}
 
 // readAll reads the log, and checks that it holds the complete groups from after+1 on, exactly as written.
@@ -216,7 +216,7 @@ func TestLog(t *testing.T) {
 	for _, after := range []Group{0, 1, 50, 99, 100, 200} {
 		tail, last, err = readAll(disk, ReadOptions{After: after})
 		if err != nil || last != max(after, 100) || tail.Torn != nil {
-			t.Errorf("after %d: up to %d, %v, %v", after, last, tail.Torn, err)
+			t.Errorf("after group %d: read up to group %d, %v, %v", after, last, tail.Torn, err)
 		}
 	}
 	must(t, Repair(disk, ".", tail))
@@ -226,7 +226,7 @@ func TestLog(t *testing.T) {
 	must(t, writeGroups(w, 101, 110))
 	must(t, w.Close())
 	if _, last, err = readAll(disk, ReadOptions{}); err != nil || last != 110 {
-		t.Errorf("up to %d, %v", last, err)
+		t.Errorf("read up to group %d, %v", last, err)
 	}
 }
 
@@ -266,7 +266,7 @@ func TestForget(t *testing.T) {
 	}
 	must(t, w.Close())
 	if _, last, err := readAll(disk, ReadOptions{After: 100}); last != 200 || err != nil {
-		t.Errorf("up to %d, %v", last, err)
+		t.Errorf("read up to group %d, %v", last, err)
 	}
 	if _, _, err := readAll(disk, ReadOptions{}); !errors.Is(err, ErrGap) {
 		t.Errorf("without the snapshot: %v", err)
@@ -323,7 +323,7 @@ func TestFailures(t *testing.T) {
 			w.Close()
 			_, last, err := readAll(disk.Crash(diotest.Tears(1)[0]), ReadOptions{})
 			if err != nil || last < lastOf(w.Durable()) {
-				t.Errorf("up to %d of %d, %v", last, w.Durable(), err)
+				t.Errorf("read up to group %d of %d, %v", last, w.Durable(), err)
 			}
 		})
 	}
@@ -345,16 +345,16 @@ func TestForgetLater(t *testing.T) {
 		oldest := w.Stats().Oldest
 		must(t, w.Close())
 		if _, last, err := readAll(after, ReadOptions{After: forgotten}); err != nil || last != 200 {
-			t.Fatalf("forgotten up to %d: up to %d, %v", forgotten, last, err)
+			t.Fatalf("after Forget(%d): read up to group %d, %v", forgotten, last, err)
 		}
 		if _, last, err := readAll(after, ReadOptions{After: oldest - 1}); err != nil || last != 200 {
-			t.Fatalf("from %d on: up to %d, %v", oldest, last, err)
+			t.Fatalf("starting at group %d: read up to group %d, %v", oldest, last, err)
 		}
 		if oldest < 2 {
 			continue
 		}
 		if _, last, err := readAll(after, ReadOptions{After: oldest - 2}); !errors.Is(err, ErrGap) {
-			t.Fatalf("before %d: up to %d, %v", oldest, last, err)
+			t.Fatalf("starting before group %d: read up to group %d, %v", oldest, last, err)
 		}
 	}
 }
@@ -376,7 +376,7 @@ func TestFullDisk(t *testing.T) {
 					t.Fatalf("again: %v", err)
 				}
 				if _, last, err := readAll(disk.Crash(diotest.Tears(1)[0]), ReadOptions{}); err != nil || last < lastOf(w.Durable()) {
-					t.Fatalf("a crash while the disk is full: up to %d of %d, %v", last, w.Durable(), err)
+					t.Fatalf("after a crash on a full disk: read up to group %d of %d, %v", last, w.Durable(), err)
 				}
 				disk.SetSpace(0)
 				err = call()
@@ -394,7 +394,7 @@ func TestFullDisk(t *testing.T) {
 		}
 		must(t, w.Close())
 		if _, last, err := readAll(disk, ReadOptions{}); err != nil || last != lastOf(60) {
-			t.Fatalf("%d bytes: up to %d, %v", space, last, err)
+			t.Fatalf("%d bytes: read up to group %d, %v", space, last, err)
 		}
 	}
 	if full < 10 {
@@ -415,7 +415,7 @@ func TestForgetAfterFullDisk(t *testing.T) {
 	w.Close()
 	disk.SetSpace(0)
 	if _, last, err := readAll(disk, ReadOptions{}); err != nil || last < lastOf(w.Durable()) || last < 10 {
-		t.Errorf("up to %d of %d, %v", last, w.Durable(), err)
+		t.Errorf("read up to group %d of %d, %v", last, w.Durable(), err)
 	}
 }
 
@@ -445,7 +445,7 @@ func TestGroups(t *testing.T) {
 	}
 	must(t, w.Close())
 	if _, last, err := readAll(disk, ReadOptions{}); err != nil || last != 3 {
-		t.Errorf("up to %d, %v", last, err)
+		t.Errorf("read up to group %d, %v", last, err)
 	}
 }
 
@@ -461,7 +461,7 @@ func TestNamesAndRepair(t *testing.T) {
 	}
 	tail, last, err := readAll(disk, ReadOptions{})
 	if err != nil || last != 3 {
-		t.Fatalf("up to %d, %v", last, err)
+		t.Fatalf("read up to group %d, %v", last, err)
 	}
 	if _, err := NewWriter(disk, ".", tail, Options{}); !errors.Is(err, ErrNotRepaired) {
 		t.Errorf("%v", err)

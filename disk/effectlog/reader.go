@@ -144,7 +144,7 @@ type reader struct {
 	records int   // records read so far in this segment
 	again   int64 // the last offset that was read a second time
 
-	seen          Group // the last group that was complete, even if skipped, or is known to be deleted
+	seen          Group // the last group that was complete (even if it was skipped) or is known to be deleted
 	resync        bool  // the reader has skipped damage, so groups may be missing
 	partial       Group // the group that is still incomplete, or 0
 	partialOffset int64 // offset of its first frame
@@ -433,7 +433,7 @@ func (r *reader) readFrame(offset int64) (next int64, err error) {
 		if parts, damages = r.check(all, &f, offset); twice || len(damages) == 0 {
 			return next, r.take(parts, &f, offset, next)
 		}
-		// broken moves the window past this frame, so the loop reads the frame again.
+		// r.broken moves the window past this frame, so the loop must read the frame again.
 		if again, err := r.broken(offset, damages...); again || err != nil {
 			return offset, err
 		}

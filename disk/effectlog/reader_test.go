@@ -24,12 +24,12 @@ func TestProgress(t *testing.T) {
 	var last, total int64
 	tail, err := Read(disk, ".", ReadOptions{chunk: 8 << 10, Progress: func(done, of int64) {
 		if done < last || done > of || total != 0 && total != of {
-			t.Errorf("%d of %d follow %d of %d", done, of, last, total)
+			t.Errorf("progress %d of %d was reported after %d of %d", done, of, last, total)
 		}
 		last, total = done, of
 	}}, wholeRecords)
 	must(t, err)
 	if len(tail.blank) != 1 || total >= all || total == 0 || last != total {
-		t.Errorf("%d of %d bytes in the end, %d in files, %d preallocated", last, total, all, len(tail.blank))
+		t.Errorf("the final progress is %d of %d bytes; the files have %d, and %d are preallocated", last, total, all, len(tail.blank))
 	}
 }

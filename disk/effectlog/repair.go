@@ -81,8 +81,8 @@ func lowerLeast(f dio.File, size int64) error {
 // Empty reports whether the log has no segments other than preallocated ones.
 func (t *Tail) Empty() bool { return len(t.segments) == 0 }
 
-// Ends checks that the log reaches the segment begun, an earlier value of Stats.Begun. If not, it returns an error that
-// names the missing segment.
+// Ends checks that the log reaches the segment with the serial number `begun`, which is an earlier value of
+// Stats.Begun. If not, it returns an error that names the missing segment.
 func (t *Tail) Ends(folder string, begun uint64) error {
 	if t.serial >= begun {
 		return nil

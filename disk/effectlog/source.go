@@ -69,7 +69,7 @@ type source struct {
 	windows *windows
 	quit    <-chan struct{}
 	release func(*window)                       // receives each window that the consumer has finished with
-	broken  func(offset int64, err error) error // called for an unreadable block; nil treats it as zeros
+	broken  func(offset int64, err error) error // called for an unreadable block; if it returns nil, the block reads as zeros
 
 	window *window
 	data   []byte // a slice of window

@@ -99,8 +99,8 @@ func (f *earlyFile) ReadAt(p []byte, offset int64) (n int, err error) {
 	return n, err
 }
 
-// A frame that is read before it is written, while later frames are read after they are written, is not damage. That
-// happens when the log is in use.
+// While the log is in use, a reader may reach a frame before it is written, and reach later frames after they are
+// written. This must not be reported as damage.
 func TestReadTooEarly(t *testing.T) {
 	disk := diotest.New()
 	w := start(t, disk, &Tail{})
@@ -111,7 +111,7 @@ func TestReadTooEarly(t *testing.T) {
 	for _, f := range framesOf(t, disk) {
 		e := &early{FS: disk, name: f.File, block: f.Offset, reads: 2} // the first read checks whether the segment is blank
 		if _, last, err := readAll(e, ReadOptions{}); f.Group < 6 && (err != nil || last != 7) {
-			t.Errorf("group %d: up to %d, %v", f.Group, last, err)
+			t.Errorf("group %d: read up to group %d, %v", f.Group, last, err)
 		}
 	}
 }
@@ -178,7 +178,7 @@ func TestInspectInUse(t *testing.T) {
 			},
 		})
 		if err != nil {
-			t.Errorf("up to %d, %v: %v", last, tail, err)
+			t.Errorf("read up to group %d, %v: %v", last, tail, err)
 			break
 		}
 	}

@@ -75,7 +75,7 @@ type Writer struct {
 	last    Group // the last group in the file that has effects
 	durable Group
 	mark    Group // the last durable group that has effects
-	noted   Group // the value of mark that a frame in the log records
+	noted   Group // the latest value of w.mark that has been recorded in a frame
 	loose   bool  // a note is unsynced, which matters only when the segment ends
 	failed  error
 }
@@ -140,7 +140,7 @@ func (w *Writer) Spare(chunks []record.Chunk) error {
 	need := w.need(chunks)
 	if w.pending.size > 0 {
 		need += padded(int64(w.pending.size))
-		if len(chunks) > 0 { // otherwise the segment could end between the two
+		if len(chunks) > 0 { // otherwise the segment could end between the buffered groups and the new one
 			need += int64(w.stageLen())
 		}
 	}
@@ -176,7 +176,7 @@ func (w *Writer) reserveIn(size int64) int64 {
 	return min(int64(w.stageLen()), size/4&^(dio.BlockSize-1)) + dio.BlockSize
 }
 
-// begin switches to the next segment, which starts with the group first.
+// begin switches to the next segment, which starts with the given group.
 func (w *Writer) begin(first Group) error {
 	if w.syncNeed || w.loose { // only the last segment may be torn
 		if err := w.sync(); err != nil {

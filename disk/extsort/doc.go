@@ -1,11 +1,12 @@
-// Package extsort is an external merge sort for tuples of byte strings. Without an order it is a spool.
+// Package extsort is an external merge sort for tuples of byte strings. Without a sort order, it returns the tuples in
+// the order in which they were added.
 //
-// disk/innodb sorts index entries and loaded rows with it, and the SQL executor keeps in it the rows that a
-// statement has found and will change.
+// disk/innodb sorts index entries and loaded rows with it, and the SQL executor uses it to buffer the rows that a
+// statement will change.
 //
-// A Sorter collects tuples in memory. Whenever that is full, it sorts them and appends them to a temporary
-// file as a run. Next then merges the runs. Runs that continue each other are joined, so sorted input is
-// written once and never compared with more than its predecessor.
+// A Sorter collects tuples in memory. Whenever the memory is full, it sorts them and appends them to a temporary file
+// as a run. Next then merges the runs. Runs that continue each other are joined, so sorted input is written once and
+// each tuple is compared only with its predecessor.
 //
 // # Layout
 //

@@ -20,8 +20,8 @@ type Options struct {
 	CreateFile func() (File, error)
 	// Order compares the values of the leading fields; NULL sorts first. Without it, tuples keep their order.
 	Order []func(a, b []byte) int
-	// Abbreviate, if not nil, maps a tuple to a number that is never smaller for a later tuple. Most comparisons then
-	// need only the numbers.
+	// Abbreviate, if not nil, maps a tuple to a number in a way that preserves the sort order, although different
+	// tuples may get the same number. Most comparisons then need only the numbers.
 	Abbreviate func(tuple [][]byte) uint64
 }
 
@@ -76,7 +76,7 @@ func (s *Sorter) Add(tuple [][]byte) error {
 			return err
 		}
 	}
-	if need := len(s.arena) + whole; need > cap(s.arena) { // append would grow by a quarter, and beyond the limit
+	if need := len(s.arena) + whole; need > cap(s.arena) { // append would grow the slice by a quarter, which could exceed the limit
 		s.arena = append(make([]byte, 0, max(need, min(4*need, s.o.Memory))), s.arena...)
 	}
 	e := entry{offset: len(s.arena)}
@@ -103,13 +103,13 @@ func uvarintLen(n int) (size int) {
 	return size
 }
 
-// cutTuple returns the fields of the encoded tuple with which b begins, and the tuple's whole length.
+// cutTuple returns the fields of the first encoded tuple in b, and that tuple's total length.
 func cutTuple(b []byte) (fields []byte, whole int) {
 	size, n := binary.Uvarint(b)
 	return b[n : n+int(size)], n + int(size)
 }
 
-// cutField returns the first of some encoded fields, and the others.
+// cutField splits the first field off a sequence of encoded fields.
 func cutField(b []byte) (value, rest []byte) {
 	size, n := uint64(b[0]), 1
 	if size >= 0x80 {

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk/disktest"
 )
 
-// TestAgain writes what it has read, byte for byte.
+// TestAgain checks that parsing a .frm file and writing it again reproduces it byte for byte.
 func TestAgain(t *testing.T) {
 	again := 0
 	for name, want := range disktest.Files() {
@@ -30,7 +30,7 @@ func TestAgain(t *testing.T) {
 			have, err = Append(nil, table)
 		}
 		if err != nil || !bytes.Equal(have, want) {
-			t.Errorf("%s: written again it differs (%v)", name, err)
+			t.Errorf("%s: the rewritten file differs (%v)", name, err)
 		}
 		again++
 	}
@@ -39,7 +39,7 @@ func TestAgain(t *testing.T) {
 	}
 }
 
-// TestLayout places the columns of real definitions again.
+// TestLayout recomputes the column layout of real definitions and compares it with the stored one.
 func TestLayout(t *testing.T) {
 	for name, data := range disktest.Files() {
 		if !strings.HasSuffix(name, ".frm") {
@@ -92,17 +92,17 @@ func TestCreate(t *testing.T) {
 	}
 }
 
-// TestCut reads definitions that end early: at each length there is an error, no panic.
+// TestCut parses truncated definitions. Every length must give an error, not a panic.
 func TestCut(t *testing.T) {
 	data := disktest.Files()["f/compact.frm"]
 	for n := range len(data) / 8 {
 		if _, err := Parse(data[:8*n]); err == nil {
-			t.Fatalf("%d of %d bytes are a definition", 8*n, len(data))
+			t.Fatalf("the first %d of %d bytes were accepted as a definition", 8*n, len(data))
 		}
 	}
 }
 
-// TestLineEnds: files that are texts come through Windows with other ends of their lines.
+// TestLineEnds checks that text files can still be parsed after Windows has converted their line endings.
 func TestLineEnds(t *testing.T) {
 	other := func(data []byte) []byte { return bytes.ReplaceAll(data, []byte("\n"), []byte("\r\n")) }
 	read := 0
@@ -130,7 +130,7 @@ func TestLineEnds(t *testing.T) {
 	}
 }
 
-// TestLongComment: a comment that would end behind its place.
+// TestLongComment parses a definition whose comment length exceeds the space for the comment.
 func TestLongComment(t *testing.T) {
 	data := slices.Clone(disktest.Files()["f/compact.frm"])
 	data[parseHead(data, &disk.Table{}).formOffset+formComment-1] = 250
@@ -139,15 +139,16 @@ func TestLongComment(t *testing.T) {
 	}
 }
 
-// TestValuesWithoutEnd: a list of values whose separator is missing ends with the file.
-func TestValuesWithoutEnd(t *testing.T) {
+// TestUnterminatedEnumValues parses a list of ENUM values whose last separator is missing. Parsing must stop at the end of
+// the file.
+func TestUnterminatedEnumValues(t *testing.T) {
 	r := &reader{data: []byte("\xffred\xffgreen")}
 	if values := parseValues(r); len(values) > 3 || !r.failed {
 		t.Errorf("%q, failed: %v", values, r.failed)
 	}
 }
 
-// TestViewText reads queries as clients of other character sets left them.
+// TestViewText decodes the queries of views that were created by clients with other character sets.
 func TestViewText(t *testing.T) {
 	for _, c := range []struct{ client, connection, query, want string }{
 		{"latin1", "latin1_swedish_ci", "select '\xe9' AS `\xe9`,_utf8'ż' AS `a`,_latin2'\xb3' AS `b`,_binary'x' AS `c`", "select 'é' AS `é`,_utf8'ż' AS `a`,_latin2 0xB3 AS `b`,_binary'x' AS `c`"},

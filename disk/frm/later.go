@@ -11,8 +11,8 @@ import (
 // ShortKeyPartBytesMax is the longest part of an InnoDB key without innodb_large_prefix.
 const ShortKeyPartBytesMax = 767
 
-// LaterFeatures describes what a table uses of later MySQL versions, one phrase for each column or key. MySQL 5.5 can
-// open the table only if there is none; for long keys, 5.5.14 with innodb_large_prefix is enough.
+// LaterFeatures lists the features of later MySQL versions that a table uses, one phrase for each column or key. MySQL
+// 5.5 can open the table only if there are none; for long keys, 5.5.14 with innodb_large_prefix is enough.
 func LaterFeatures(t *disk.Table) (features []string) {
 	automatic := false
 	for i := range t.Columns {

@@ -60,7 +60,8 @@ type characterRanks struct {
 	ofByte    [256]byte
 }
 
-// newCharacterRanks returns nil unless a collation is among the common ones without expansions and contractions.
+// newCharacterRanks returns the ranks for a collation. It supports only the common collations without expansions and
+// contractions, and returns nil for others.
 func newCharacterRanks(id uint16) *characterRanks {
 	info, _ := collation.Lookup(id)
 	charset, order, _ := strings.Cut(info.Name, "_")

@@ -15,9 +15,9 @@ import (
 
 // An IndexBuild adds secondary indexes to a table while other transactions read and change it:
 //
-//  1. From BeginIndexBuild on, every change of a row logs the entries that the row had and has in the new indexes,
-//     whether or not it commits. The caller waits for the transactions that changed the table earlier.
-//  2. Run sorts the entries of a snapshot and builds the trees, which no reader knows.
+//  1. From BeginIndexBuild on, every change of a row logs the row's old and new entries for the new indexes, whether or
+//     not it commits. The caller waits for the transactions that changed the table earlier.
+//  2. Run sorts the entries of a snapshot and builds the trees, which readers cannot reach yet.
 //  3. CatchUp looks up the committed row of each logged entry, and inserts or deletes the entry accordingly. That is
 //     idempotent, so the order of the log does not matter.
 //  4. With all other transactions excluded, Engine.AttachIndexes catches up once more and enters the trees into the
@@ -26,7 +26,7 @@ type IndexBuild struct {
 	state   *tableState
 	options disk.TransactionOptions
 	indexes []*newIndex
-	columns []bool // those that the new indexes contain
+	columns []bool // the columns that the new indexes contain
 
 	mu     sync.Mutex // guards the logs, and failed
 	failed error      // an error in writing a log; it fails the build, not the writer
@@ -37,7 +37,7 @@ type newIndex struct {
 	keyedIndex
 	clusteredFields []int           // positions of the clustered key in its records
 	log             *entrySorter    // nil: the build has ended
-	suspects        *extsort.Sorter // entries that shared their unique key with another when they were inserted
+	suspects        *extsort.Sorter // entries that had the same unique key as another entry when they were inserted
 }
 
 const (
@@ -47,10 +47,10 @@ const (
 	// catchUpRoundsMax rounds.
 	lastRoundEntries = 256
 	catchUpRoundsMax = 16
-	fixesPerStep     = 16 // each changes a page of its own
+	fixesPerStep     = 16 // each fix may change a different page
 )
 
-// BeginIndexBuild begins to build the indexes that the new definition, now, adds to an open table; see CanAlterInPlace.
+// BeginIndexBuild starts building the indexes that the new definition `now` adds to an open table; see CanAlterInPlace.
 // It returns nil if there are none. o supplies the lock wait timeout and the means to kill the build. The caller must
 // call Close.
 func BeginIndexBuild(opened disk.OpenTable, now *disk.Table, o disk.TransactionOptions) *IndexBuild {
@@ -77,8 +77,8 @@ func BeginIndexBuild(opened disk.OpenTable, now *disk.Table, o disk.TransactionO
 	return b
 }
 
-// noteChange logs, for a running IndexBuild, a row that a transaction has changed and locked. old is nil for an insert,
-// and now is nil for a delete. id is the row's DB_ROW_ID, if it has one.
+// noteChange logs a row change for a running IndexBuild. The transaction must have locked the row. old is nil for an
+// insert, and now is nil for a delete. id is the row's DB_ROW_ID, if it has one.
 func (ts *tableState) noteChange(old, now [][]byte, id []byte) {
 	if b := ts.build.Load(); b != nil {
 		b.logChange(old, now, id)
@@ -225,7 +225,7 @@ func (b *IndexBuild) applyLogs() (entries int64, err error) {
 	return entries, err
 }
 
-// A fix says what an index must hold under a key.
+// A fix specifies the entry that an index must contain for a key.
 type fix struct {
 	key     [][]byte
 	current [][]byte // the entry, which may differ from key in letter case; nil: none
@@ -289,7 +289,7 @@ func (b *IndexBuild) applyFixes(x *newIndex, fixes []fix) error {
 	err := r.engine.store.changePages(func(m *mtr) (err error) {
 		for i := 0; i < len(fixes) && err == nil; i++ {
 			if f := &fixes[i]; f.current != nil {
-				err = m.insertRecord(r, x.index, f.current) // replaces an equal one
+				err = m.insertRecord(r, x.index, f.current) // replaces a record with an equal key
 			} else if err = m.deleteRecord(&btree{x.index, r.space}, f.key); errors.Is(err, disk.ErrNoRow) {
 				err = nil
 			}
@@ -356,8 +356,9 @@ func (b *IndexBuild) finish() error {
 	return nil
 }
 
-// AttachIndexes completes a build and enters its indexes into the dictionary. The caller holds LockForDDL, and the table
-// is closed. It then calls MatchDefinition, with the old definition if it cannot install the new one.
+// AttachIndexes completes a build and adds its indexes to the dictionary. The caller must hold LockForDDL, and the
+// table must be closed. Afterwards the caller calls MatchDefinition, passing the old definition if the new one could
+// not be installed.
 func (e *Engine) AttachIndexes(t *disk.Table, b *IndexBuild) error {
 	entry, err := e.unusedEntry(t)
 	if err == nil {

@@ -36,8 +36,8 @@ func CanAlterInPlace(opened disk.OpenTable, now *disk.Table) bool {
 	})
 }
 
-// MatchDefinition makes the dictionary agree with a table's definition after an ALTER TABLE in place, or after a crash
-// in one: it drops the indexes that the definition lacks, and takes over the names of the columns. No row is read.
+// MatchDefinition updates the dictionary to match a table's definition after an in-place ALTER TABLE, or after a crash
+// during one. It drops the indexes that the definition lacks, and copies the column names. It reads no rows.
 func (e *Engine) MatchDefinition(t *disk.Table) error {
 	entry, err := e.unusedEntry(t)
 	if err != nil {
@@ -66,15 +66,15 @@ func (e *Engine) MatchDefinition(t *disk.Table) error {
 			}
 		}
 		r := &openTable{engine: e, table: t, file: t.Path + ".ibd", space: s}
-		if err == nil && (r.open(&changed) != nil || r.canWrite() != nil) { // its users get the error
+		if err == nil && (r.open(&changed) != nil || r.canWrite() != nil) { // the error is reported when the table is used
 			r = nil
 		}
 		return func() { e.replaceState(t.Path, &changed, r) }, err
 	})
 }
 
-// ErrIndexTooNew means that a snapshot needs old row versions that an index lacks, because it was built afterwards,
-// alone or with its whole table.
+// ErrIndexTooNew means that a snapshot needs old row versions that an index lacks, because the index or its whole table
+// was built after the snapshot was taken.
 var ErrIndexTooNew = errors.New("the index is newer than the transaction's snapshot")
 
 // replaceState publishes a table's new dictionary entry. Unless r is nil, it creates a state for r, which inherits the
@@ -105,8 +105,9 @@ func (e *Engine) openRenamed(t, to *disk.Table, entry *tableEntry) *openTable {
 	return r
 }
 
-// copyCompleteFrom returns the oldest snapshot that may read the copy that ALTER TABLE has made of the table at a path.
-// The copy has only the latest rows. original is nil if that table is gone already. The latch and mu are held.
+// copyCompleteFrom returns the oldest snapshot that may read ALTER TABLE's copy of the table at the given path. The
+// copy has only the latest rows. original is nil if the original table has already been dropped. The latch and mu are
+// held.
 func (e *Engine) copyCompleteFrom(path string, original *tableEntry) uint64 {
 	if original == nil {
 		return e.store.Seq()

@@ -55,8 +55,8 @@ func (m *mtr) applyRow(c *mvcc.VersionChain) error {
 	return nil
 }
 
-// needsUndo reports whether the commit of a row must write an undo record, instead of leaving the old version in memory.
-// It must if memory is short, or if a reader reaches older versions through the stored record.
+// needsUndo reports whether committing a row must write an undo record, instead of keeping the old version in memory.
+// That is necessary if memory is short, or if a reader follows the stored record to older versions.
 func (m *mtr) needsUndo(ts *tableState, c *mvcc.VersionChain) (bool, error) {
 	if m.horizon.HistoryFull || !c.Committed().InPages() || !ts.HasUndoAfter(m.horizon.Seq) {
 		return m.horizon.HistoryFull, nil
@@ -89,8 +89,8 @@ func (m *mtr) insertRecord(r *openTable, x *index, values [][]byte) error {
 	return m.insertTuple(&indexTuple{tree: btree{x, r.space}, layout: x.fieldLayout, record: m.encodeRecord(x, values, apart), key: values[:x.keyFieldCount]})
 }
 
-// storeOffPage moves the values that do not fit in a record off-page, replaces them with references, and marks them in
-// apart. kept marks the values that are references already, and may be nil.
+// storeOffPage moves the values that do not fit in a record off-page, and replaces them with references. The result
+// marks those values. The slice `kept` marks the values that already are references, and may be nil.
 func (m *mtr) storeOffPage(r *openTable, x *index, values [][]byte, kept []bool) (apart []bool, err error) {
 	apart, err = x.chooseMoreOffPage(r, values, slices.Clone(kept))
 	for i := 0; i < len(apart) && err == nil; i++ {
@@ -142,8 +142,8 @@ func (m *mtr) deleteRecord(t *btree, key [][]byte) error {
 	return m.remove(t, at)
 }
 
-// remove removes a record and frees its off-page columns. A leaf's last record is freed with the leaf or only
-// delete-marked, because a B-tree has no empty pages.
+// remove removes a record and frees its off-page columns. A B-tree has no empty pages, so a leaf's last record is
+// either freed together with the leaf or only delete-marked.
 func (m *mtr) remove(t *btree, at place) error {
 	p := at.page.Data
 	if t.clustered {

@@ -80,8 +80,8 @@ func (e *Engine) nextAutoIncrement(path string, stored uint64) uint64 {
 	return max(ts.counter.next, ts.counter.least, stored)
 }
 
-// AutoIncrements returns, by path, the AUTO_INCREMENT counters that are in memory. The files do not store them. No
-// statement may run, and the engine may be closed.
+// AutoIncrements returns the in-memory AUTO_INCREMENT counters by table path. The files do not store them. No statement
+// may be running; the engine may already be closed.
 func (e *Engine) AutoIncrements() map[string]uint64 {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -98,7 +98,8 @@ func (e *Engine) AutoIncrements() map[string]uint64 {
 	return counters
 }
 
-// ResumeAutoIncrements continues the counters of an earlier AutoIncrements. No statement may have run.
+// ResumeAutoIncrements restores the counters that AutoIncrements returned earlier. It must be called before any
+// statement runs.
 func (e *Engine) ResumeAutoIncrements(counters map[string]uint64) {
 	e.mu.Lock()
 	defer e.mu.Unlock()

@@ -34,7 +34,7 @@ func (b *background) next() bool {
 	return b.running
 }
 
-// isStopped tells a long job to return.
+// isStopped reports whether a long-running job should return.
 func (b *background) isStopped() bool {
 	b.mu.Lock()
 	defer b.mu.Unlock()

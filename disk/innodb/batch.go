@@ -15,8 +15,8 @@ type pageBatch struct {
 	locator page.Locator
 }
 
-// NextBatch returns the next rows of the current leaf, up to the first that has versions in memory. Every read view
-// sees a row without versions as the page has it.
+// NextBatch returns the next rows of the current leaf, up to the first row that has versions in memory. For a row
+// without such versions, every read view sees the record in the page.
 func (c *mvccScan) NextBatch() (*disk.Batch, error) {
 	if c.done || c.failed != nil || c.lock != disk.LockNone || c.pending != nil || c.pages.rowLookup != nil || c.pages.engine != nil || c.pages.salvage != nil || !c.index.compact {
 		return nil, nil

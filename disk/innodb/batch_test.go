@@ -50,7 +50,8 @@ func (m tableModel) between(index, low, high int) (rows [][2]int) {
 	return rows
 }
 
-// readMixed reads a cursor with Next, NextBatch and Split in random turns, and calls between now and then.
+// readMixed reads a cursor with a random mix of Next, NextBatch and Split. It occasionally calls the callback
+// `between`.
 func readMixed(p *player, c disk.Cursor, random *rand.Rand, between func()) (rows [][2]int, batches, splits int) {
 	number := func(value []byte) int { return int(disk.FormIndex.Int(value)) }
 	var later []disk.Cursor
@@ -84,8 +85,8 @@ func readMixed(p *player, c disk.Cursor, random *rand.Rand, between func()) (row
 	}
 }
 
-// TestBatchesKeepTheSnapshot: batches, split scans, repeated seeks and key reads return a transaction's snapshot while
-// others commit.
+// TestBatchesKeepTheSnapshot checks that batches, split scans, repeated seeks and key reads return a transaction's
+// snapshot while other transactions commit.
 func TestBatchesKeepTheSnapshot(t *testing.T) {
 	const ids = 3000
 	g, random := newRig(t), rand.New(rand.NewPCG(testenv.Seed(t), 2))

@@ -59,8 +59,8 @@ func (m *mtr) freeBlobs(t *btree, p []byte, origin int) error {
 	return err
 }
 
-// freeBlob frees the pages of an off-page value. It clears the reference, which may remain in a delete-marked record or
-// an undo record, so that they are not freed again.
+// freeBlob frees the pages of an off-page value. It clears the reference, so that the pages are not freed again if the
+// reference remains in a delete-marked record or an undo record.
 func (m *mtr) freeBlob(t *btree, value []byte) error {
 	if len(value) < page.ReferenceLen {
 		return ErrCorruptBlob

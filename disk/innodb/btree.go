@@ -60,7 +60,7 @@ func (t *btree) checkPage(p []byte, level int) (err error) {
 // first leaf. record is scratch for a key's values.
 func (t *btree) seek(key, record [][]byte) (*buffer.Page, error) { return t.descend(key, record, 0) }
 
-// descend is seek for the page at a level. It returns the root if the tree is lower.
+// descend is like seek, but stops at the given level. It returns the root if the tree has fewer levels.
 func (t *btree) descend(key, record [][]byte, level int) (*buffer.Page, error) {
 	p, err := t.page(t.root, -1, false)
 	for err == nil && page.Level(p.Data) > level {
@@ -147,7 +147,8 @@ func (t *btree) searchPage(p []byte, key, record [][]byte, compact bool) (last i
 // cheaper.
 const equalIntegersMax = 8
 
-// passEqualIntegers completes a search of a COMPACT page that has only compared the first field. ok is false if it gives up.
+// passEqualIntegers completes a search of a COMPACT page that has only compared the first field. ok is false if the
+// caller must do a full search instead.
 func (t *btree) passEqualIntegers(p []byte, last int, found bool, key, record [][]byte) (_ int, _, ok bool) {
 	for range equalIntegersMax {
 		next, more, err := last, true, error(nil)

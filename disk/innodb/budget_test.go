@@ -43,17 +43,17 @@ func TestEnginesShareDirtyPages(t *testing.T) {
 		fill(g, 0)
 	}
 	busy := rigs[2].e.store
-	for range 2 { // the first notes the LSNs, and the second finds them unchanged
+	for range 2 { // the first call records the LSNs, and the second finds them unchanged
 		busy.budget.mu.Lock()
 		busy.budget.lastCheck = time.Time{}
 		busy.budget.mu.Unlock()
 		busy.budget.reclaim()
-		for _, g := range slices.Backward(rigs) { // only the last one could wake others
+		for _, g := range slices.Backward(rigs) { // only the last engine could wake the others
 			g.e.store.cleaner.done.Wait()
 		}
 	}
 	if got := busy.dirtyMax(); got != int(most) {
-		t.Errorf("beside idle engines, one may have %d dirty pages instead of %d", got, most)
+		t.Errorf("while the other engines are idle, an engine may have %d dirty pages, want %d", got, most)
 	}
 }
 
@@ -70,7 +70,7 @@ func TestEnginesShareMemoryForChanges(t *testing.T) {
 	first.must(err)
 	second, err := insert(rigs[1])
 	if second.Rollback(); !errors.Is(err, disk.ErrTransactionTooLarge) {
-		t.Errorf("beside another large transaction: %v", err)
+		t.Errorf("while another large transaction is open: %v", err)
 	}
 	rigs[1].e.AllowSpilling(true) // as on a follower
 	second, err = insert(rigs[1])

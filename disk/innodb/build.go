@@ -76,7 +76,7 @@ type builtLevel struct {
 	ends     []int  // positions in records at which full pages end
 	fill     int    // bytes that the records after the last end take in a page
 	previous uint32 // the level's last page, or page.None
-	fitting  int    // for countFitting: how many records will probably fit; 0: unknown
+	fitting  int    // countFitting's estimate of how many records fit; 0: unknown
 }
 
 func newTreeBuilder(r *openTable, x *index) *treeBuilder {
@@ -100,12 +100,12 @@ func (l *builtLevel) endPage() { l.ends, l.fill = append(l.ends, len(l.records))
 func (l *builtLevel) dropFullPages() {
 	rest := l.records[l.ends[len(l.ends)-1]:]
 	l.memory, l.records, l.ends, l.fill = l.memory[:0], l.records[:0], l.ends[:0], 0
-	for _, r := range rest { // each moves towards the beginning
+	for _, r := range rest { // copy each record towards the start of the buffer
 		l.add(r)
 	}
 }
 
-// add appends the record with these fields, which must sort after all earlier ones.
+// add appends a record with the given fields. The record must sort after all earlier ones.
 func (b *treeBuilder) add(fields [][]byte) error {
 	x := b.tree.index
 	apart, err := x.chooseOffPage(b.table, fields)
@@ -155,7 +155,8 @@ func (b *treeBuilder) finish() error {
 	return b.store.changePages(func(m *mtr) error { return b.writeLevels(m, true) })
 }
 
-// writeLevels writes the full pages of each level. With last it also writes the partial ones, except for the root.
+// writeLevels writes the full pages of each level. If last is set, it also writes the partly filled pages, except for
+// the root.
 func (b *treeBuilder) writeLevels(m *mtr, last bool) error {
 	for level := 0; level < len(b.levels); level++ {
 		l := b.levels[level]
@@ -219,7 +220,8 @@ func (b *treeBuilder) writePage(m *mtr, level int, records []page.Record) error 
 	return m.noteLeafChange(t, no, d)
 }
 
-// writeRoot makes the records reachable. It follows finish, and may be repeated if its mini-transaction fails.
+// writeRoot makes the records reachable. It must be called after finish, and may be retried if its mini-transaction
+// fails.
 func (b *treeBuilder) writeRoot(m *mtr) error {
 	t, top := &b.tree, len(b.levels)-1
 	m.noteTree(t)

@@ -105,7 +105,7 @@ func (c *Checker) CheckTable(t *disk.Table, damaged func(error)) (rows int64, er
 		space = newCheckedSpace(r.space, damaged)
 		defer c.checkOtherPages(r.space, space, damaged, func(uint32) bool { return false })
 	case space == nil:
-		c.system = newCheckedSpace(r.space, func(error) {}) // CheckSystem reports
+		c.system = newCheckedSpace(r.space, func(error) {}) // CheckSystem reports this damage
 		space = c.system
 	}
 	rows = c.checkTree(btree{r.clustered, r.space}, space, 0, report)
@@ -236,7 +236,7 @@ func (w *treeCheck) walk(no uint32, level int, least [][]byte) {
 	}
 }
 
-// skip notes that pages of a level and below were left out.
+// skip records that pages at or below a level were not checked.
 func (w *treeCheck) skip(level int) {
 	for i := range level + 1 {
 		w.levels[i].known, w.levels[i].gap = false, true
@@ -354,7 +354,7 @@ func (r *openTable) eachRecord(x *index, f func(values [][]byte)) error {
 	}
 }
 
-// compareIndexes checks that each secondary index has exactly the entries that the rows call for.
+// compareIndexes checks that the entries of each secondary index match the rows exactly.
 func (r *openTable) compareIndexes(indexes []*index, damaged func(error)) error {
 	want, positions := make([]entrySum, len(indexes)), make([][]int, len(indexes))
 	for i, x := range indexes {

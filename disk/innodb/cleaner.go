@@ -24,7 +24,7 @@ type cleaner struct {
 	mu     sync.Mutex
 	pages  map[tablespace.PageID]dirtyPage // pinned
 	queue  []queuedPage                    // the flush list: the same pages in the order of their first change
-	pinned atomic.Int64                    // the pages in both pages and taken
+	pinned atomic.Int64                    // the total number of pages in c.pages and c.taken
 
 	flushing   sync.Mutex  // held while pages or a checkpoint are written; guards the rest
 	taken      []takenPage // being written; after an error they are the first to be written again
@@ -72,7 +72,7 @@ func (c *cleaner) take(most int) {
 	slices.SortFunc(c.taken, func(a, b takenPage) int { return tablespace.ComparePageIDs(a.at, b.at) })
 }
 
-// dirtyMax is the most dirty pages. The rest of the buffer pool is left to readers.
+// dirtyMax returns the maximum number of dirty pages. The rest of the buffer pool is left to readers.
 func (s *store) dirtyMax() int {
 	most := s.engine.pool.Pages() / 3
 	if s.budget != nil {
@@ -87,8 +87,8 @@ func (s *store) isDirtierThan(eighths int64) bool {
 	return 8*used > eighths*s.log.Usable() || 8*s.cleaner.pinned.Load() > eighths*int64(s.dirtyMax())
 }
 
-// needsCleaning reports whether the page cleaner should run. It starts late, because a page that stays dirty for longer
-// takes more changes with one write.
+// needsCleaning reports whether the page cleaner should run. The cleaner starts late, because the longer a page stays
+// dirty, the more changes one write covers.
 func (s *store) needsCleaning() bool {
 	if s.cleaner.eager.Load() {
 		return s.isDirtierThan(3)

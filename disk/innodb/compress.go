@@ -39,7 +39,7 @@ func compressedFlags(t *disk.Table) uint32 {
 // IsCompressed reports whether the table has compressed pages.
 func (r *openTable) IsCompressed() bool { return r.space.Compressed > 0 }
 
-// recordLimits returns two record sizes: above goal, values move off-page; most is the hard limit.
+// recordLimits returns two record sizes: the target size, above which values move off-page, and the hard limit.
 func (x *index) recordLimits(s *tablespace.Space) (goal, most int) {
 	if s.Compressed == 0 {
 		return recordGoal, recordMax
@@ -154,7 +154,7 @@ func (m *mtr) splitToFit(t *btree, no uint32, p []byte, need int) error {
 		return errors.Join(ErrCorruptIndex, err)
 	}
 	keep := len(records) * packedFill(t.space) / need
-	if page.Next(p) != page.None { // rows will come to both halves
+	if page.Next(p) != page.None { // later rows may be inserted into either half
 		keep = min(keep, len(records)/2)
 	}
 	return m.splitPageAt(t, path[:len(path)-level], records, 0, min(max(keep, least), len(records)-1))

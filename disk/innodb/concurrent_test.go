@@ -28,9 +28,9 @@ func (p *player) total(index int) (rows, sum int, err error) {
 	return rows, sum, err
 }
 
-// TestSpilledTransfers moves amounts between rows in concurrent transactions of all sizes, which deadlock and roll
-// back, beside readers with old snapshots, the purge and the page cleaner. Every snapshot and every crash must show the
-// same total.
+// TestSpilledTransfers moves amounts between rows in concurrent transactions of all sizes, some of which deadlock and
+// roll back. Readers with old snapshots, the purge and the page cleaner run at the same time. Every snapshot and every
+// crash must show the same total.
 func TestSpilledTransfers(t *testing.T) {
 	const accounts, writers, each = 600, 4, 1000
 	g := newRig(t)
@@ -47,7 +47,7 @@ func TestSpilledTransfers(t *testing.T) {
 	x.commit()
 	check := func(x *player, index int) {
 		if rows, sum, err := x.total(index); err != nil || rows != accounts || sum != accounts*each {
-			t.Errorf("by index %d: %d rows with %d (%v)", index, rows, sum, err)
+			t.Errorf("index %d: %d rows with a total of %d (%v)", index, rows, sum, err)
 		}
 	}
 	var writing, reading sync.WaitGroup
@@ -110,8 +110,8 @@ func TestSpilledTransfers(t *testing.T) {
 	}
 }
 
-// TestCommitsPassThePageCleaner blocks the page cleaner in a write, and a large transaction behind it. Small commits
-// must go on.
+// TestCommitsPassThePageCleaner blocks the page cleaner in a write, so that a large transaction waits for it. Small
+// commits must still succeed.
 func TestCommitsPassThePageCleaner(t *testing.T) {
 	g := newRig(t)
 	small := *g

@@ -104,9 +104,9 @@ func TestCrash(t *testing.T) {
 	})
 }
 
-// TestCrashWhileDefining simulates a power failure before each disk call of every kind of DDL. The table must be in
+// TestCrashDuringDDL simulates a power failure before each disk call of every kind of DDL. The table must be in
 // the state before or after the interrupted operation.
-func TestCrashWhileDefining(t *testing.T) {
+func TestCrashDuringDDL(t *testing.T) {
 	w, tears := newWorkload(t, 4), diotest.Tears(4)
 	temp, other := w.tables[2], *w.tables[2]
 	other.Name, other.Path = "other", "d/other"
@@ -171,7 +171,7 @@ func TestCrashes(t *testing.T) {
 		}
 		w.later, w.past = i%2 == 0, nil
 		if w.after = have; w.start() != nil {
-			t.Fatal("it does not open")
+			t.Fatal("the directory cannot be opened")
 		}
 	}
 }
@@ -215,7 +215,7 @@ func TestServerRecovers(t *testing.T) {
 			t.Errorf("%s: %d rows, want %d or %d: %v", what, len(have), len(w.after), len(w.next), differ(w.after, have))
 		}
 		if s.Wrong() {
-			t.Errorf("%s: the server's log has\n%s", what, s.Log())
+			t.Errorf("%s: the server's log contains\n%s", what, s.Log())
 		}
 		s.Kill()
 	})
@@ -230,7 +230,7 @@ func recoverWithServer(t *testing.T, folder dio.FS, options ...string) (s *mysql
 	s = mysqld.Start(t, dir, append(options, "--innodb-file-per-table")...)
 	for deadline := time.Now().Add(time.Minute); strings.Contains(s.Log(), "must be rolled back") && !strings.Contains(s.Log(), "transactions completed"); {
 		if s.Query("do sleep(0.02)"); time.Now().After(deadline) {
-			t.Fatalf("the rollback does not end:\n%s", s.Log())
+			t.Fatalf("the rollback did not finish:\n%s", s.Log())
 		}
 	}
 	return s, dir
@@ -255,7 +255,7 @@ func TestServerRollsBack(t *testing.T) {
 			}
 		}
 		if s.Stop(); !strings.Contains(s.Log(), "must be rolled back") || strings.Contains(strings.ToLower(s.Log()), "innodb: error") {
-			t.Errorf("the server's log has\n%s", s.Log())
+			t.Errorf("the server's log contains\n%s", s.Log())
 		}
 		purged, err := dio.Folder(dir)
 		m.must(err)

@@ -6,7 +6,8 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
-// recordsMax exceeds the records of any page, since each has a 5-byte header. A longer record list has a cycle.
+// recordsMax exceeds the number of records in any page, since each record has a 5-byte header. A longer record list
+// must contain a cycle.
 const recordsMax = page.Size / 5
 
 // A cursor scans an index's leaves from left to right.

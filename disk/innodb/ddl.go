@@ -618,10 +618,10 @@ func (e *Engine) Truncate(t *disk.Table) error {
 			e.tables[t.Path] = &fresh
 		}, err
 	}, func() error {
-		if entry.space == 0 || s.Pages() < pages+page.ExtentPages { // too little space to reclaim
+		if entry.space == 0 || s.Pages() < pages+page.ExtentPages { // the space to reclaim is not worth the effort
 			return nil
 		}
-		if err := e.store.checkpoint(); err != nil { // the file keeps its size
+		if err := e.store.checkpoint(); err != nil { // on failure, the file just keeps its size
 			return nil
 		}
 		return s.Shrink()

@@ -44,22 +44,22 @@
 //
 // # Commit and checkpoints
 //
-// Committing transactions queue up. The first applies the whole queue in one mini-transaction under
-// store.writing, and appends the page differences to the redo log, the write-ahead log (WAL). It publishes
-// the pages and marks the versions as committed under the exclusive latch, and syncs the log without a lock.
+// Committing transactions queue up. The first one applies the whole queue in one mini-transaction under store.writing,
+// and appends the page differences to the redo log, the write-ahead log (WAL). It publishes the pages and marks the
+// versions as committed under the exclusive latch, and syncs the log without a lock.
 //
 // With a disk.CommitLog, the batch's records go to that log before the redo is written, and the redo is
 // synced before the pages are published. The same mini-transaction stores the log's end, and a slave's
 // position, in the transaction system page.
 //
-// The page cleaner writes the oldest dirty pages in the background and moves the checkpoint behind them.
-// Long work runs in short mini-transactions, and waits for the cleaner between them (slice.go), so that
-// a commit waits for one slice at most.
+// The page cleaner writes the oldest dirty pages in the background and then advances the checkpoint. Long work runs in
+// short mini-transactions, and waits for the cleaner between them (slice.go), so that a commit waits for one slice at
+// most.
 //
 // # Undo logs
 //
-// A change is logged, as in MySQL, if it writes an undo record (package undo) and only delete-marks what it
-// replaces (logged.go). Its versions then leave memory. That happens in three cases:
+// A logged change works as in MySQL: it writes an undo record (package undo) and only delete-marks the records that it
+// replaces (logged.go). Its versions then leave memory. Changes are logged in three cases:
 //
 //   - A transaction outgrows a few megabytes, or its commit changes too many pages. It spills: it writes its
 //     changes uncommitted, under a transaction ID of its own (spill.go). Rollback and recovery apply the

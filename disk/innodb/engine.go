@@ -74,7 +74,7 @@ type Options struct {
 	SyncKeepsName bool
 	// LogSize is the size of the new redo log, if the old one was removed.
 	LogSize LogSize
-	// Failed, unless nil, is called when a change fails in a way that only recovery can settle.
+	// Failed, unless nil, is called when a change fails and only crash recovery can determine its outcome.
 	Failed func(error)
 	// NoPageCleaner leaves the writing of dirty pages to the transactions, which makes a simulated disk deterministic.
 	NoPageCleaner bool
@@ -156,7 +156,7 @@ func open(folder dio.FS, pool *buffer.Pool, o Options, writes *tablespace.LastWr
 	return e, nil
 }
 
-// recoverFiles brings the files to the state of a clean shutdown. crashed reports that they were not in it.
+// recoverFiles brings the files to the state of a clean shutdown. crashed reports whether recovery was needed.
 func recoverFiles(folder dio.FS, names []string, size LogSize, writes *tablespace.LastWrites) (crashed bool, err error) {
 	if err = replaceRemovedLog(folder, names, size); err == nil {
 		err = tablespace.RecoverLarge(folder, names)

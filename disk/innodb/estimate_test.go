@@ -21,7 +21,7 @@ func TestEstimates(t *testing.T) {
 	near := func(what string, have, want float64) {
 		t.Helper()
 		if have < want/2 || have > want*2 {
-			t.Errorf("%s: %.0f, not about %.0f", what, have, want)
+			t.Errorf("%s: got %.0f, want about %.0f", what, have, want)
 		}
 	}
 	r := rand.New(rand.NewPCG(1, 1))
@@ -32,16 +32,16 @@ func TestEstimates(t *testing.T) {
 		near(fmt.Sprintf("%d to %d", from, to), have, float64(to-from+1))
 		one := [][]byte{integer(from)}
 		if n := gauge.RecordsInRange(&disk.Scan{Index: 0, Low: one, High: one}); n != 1 {
-			t.Errorf("%d rows have the primary key %d", n, from)
+			t.Errorf("estimated %d rows for the primary key %d", n, from)
 		}
 	}
 	if n := gauge.RecordsInRange(&disk.Scan{Low: [][]byte{integer(100)}, LowOpen: true, High: [][]byte{integer(104)}, HighOpen: true}); n != 3 {
-		t.Errorf("%d rows between the fifth and the first", n)
+		t.Errorf("estimated %d rows between the open bounds 100 and 104, want 3", n)
 	}
 	near("all", float64(gauge.RecordsInRange(&disk.Scan{Index: 0, Low: nil, High: nil})), rows)
 	near("from the middle", float64(gauge.RecordsInRange(&disk.Scan{Index: 0, Low: [][]byte{integer(100 + rows/2)}, High: nil})), rows/2)
 	if n := gauge.RecordsInRange(&disk.Scan{Index: 0, Low: [][]byte{integer(1 << 30)}, High: nil}); n != 0 {
-		t.Errorf("%d rows behind the last", n)
+		t.Errorf("estimated %d rows after the last key", n)
 	}
 	k := [][]byte{integer(7)}
 	near("k = 7", float64(gauge.RecordsInRange(&disk.Scan{Index: 1, Low: k, High: k})), rows/kinds)

@@ -23,7 +23,7 @@ import (
 // onDisk returns the rig's simulated file system.
 func (g *rig) onDisk() *diotest.FS { return g.e.disk.(*diotest.FS) }
 
-// fails makes writes to a file fail, until it is called with "".
+// fails makes writes to the named file fail. Call it with "" to stop the failures.
 func (g *rig) fails(name string) {
 	g.onDisk().Before(func(e diotest.Event) error {
 		if name != "" && e.Name == name && e.Call == "write" {
@@ -33,8 +33,8 @@ func (g *rig) fails(name string) {
 	})
 }
 
-// TestRowStaysForItsWriter ends an old reader, which purges its versions, while a writer waits for the row.
-func TestRowStaysForItsWriter(t *testing.T) {
+// TestPurgeKeepsRowForWaitingWriter ends an old reader, which purges its versions, while a writer waits for the row.
+func TestPurgeKeepsRowForWaitingWriter(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newRig(t)
 		old := g.begin(disk.RepeatableRead)
@@ -59,8 +59,8 @@ func TestRowStaysForItsWriter(t *testing.T) {
 	})
 }
 
-// TestNumbersOfAFailedCommit checks that the ID limits of a failed commit are written by the next one.
-func TestNumbersOfAFailedCommit(t *testing.T) {
+// TestIDLimitsAfterFailedCommit checks that the ID limits of a failed commit are written by the next one.
+func TestIDLimitsAfterFailedCommit(t *testing.T) {
 	g := newRig(t)
 	s := g.e.store
 	s.nextTrxID, s.nextRowID = s.trxIDLimit, s.rowIDLimit+rowMargin
@@ -70,11 +70,11 @@ func TestNumbersOfAFailedCommit(t *testing.T) {
 		err = m.persistRowID(encodeUint(s.nextRowID, 6))
 	}
 	if err != nil || s.trxIDLimit == trx || s.rowIDLimit == rows {
-		t.Fatalf("no number was to be stored (%v)", err)
+		t.Fatalf("the commit did not need to store an ID limit (%v)", err)
 	}
 	m.Drop()
 	if s.trxIDLimit != trx || s.rowIDLimit != rows {
-		t.Error("the store takes for stored what is not")
+		t.Error("the store treats an unwritten ID limit as stored")
 	}
 }
 
@@ -98,7 +98,7 @@ func TestFailedCreate(t *testing.T) {
 		t.Fatal(err)
 	}
 	if g.e.dictionaryEntry("d/u").space == g.e.dictionaryEntry("d/v").space {
-		t.Error("two tables have one space")
+		t.Error("two tables share a tablespace ID")
 	}
 }
 
@@ -119,7 +119,7 @@ func TestFailedRollback(t *testing.T) {
 	x = g.begin(disk.RepeatableRead)
 	x.sees(0, 0, 100, all)
 	if err := x.tryInsert(200, 1, "later"); !errors.Is(err, errRollbackFailed) {
-		t.Errorf("a change after it: %v", err)
+		t.Errorf("a change after the failed rollback: %v", err)
 	}
 	if err := g.e.Close(); !errors.Is(err, errRollbackFailed) {
 		t.Error(err)
@@ -139,9 +139,9 @@ func (g *rig) writeDefinition() {
 	}
 }
 
-// TestDefinedWhileChanged runs DDL on a table that an open transaction has changed, as a cascade can. The changes
+// TestDDLWithUncommittedChanges runs DDL on a table that an open transaction has changed, as a cascade can. The changes
 // are dropped with the table's rows, and a rename waits for them.
-func TestDefinedWhileChanged(t *testing.T) {
+func TestDDLWithUncommittedChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newRig(t)
 		table := g.r.Table()
@@ -163,7 +163,7 @@ func TestDefinedWhileChanged(t *testing.T) {
 		}()
 		synctest.Wait()
 		if len(renamed) > 0 {
-			t.Fatalf("it does not wait: %v", <-renamed)
+			t.Fatalf("the DDL did not wait: %v", <-renamed)
 		}
 		x.must(x.Commit())
 		x.must(<-renamed)
@@ -175,19 +175,19 @@ func TestDefinedWhileChanged(t *testing.T) {
 			x.must(opened.Close())
 			x.must(do(&other))
 			if !g.e.stateOf(opened.(*openTable)).evicted.Load() {
-				t.Error("who has reached rows that went makes them those of the table again")
+				t.Error("the state of the dropped table was not evicted")
 			}
 			x.must(x.Commit())
 		}
 		if g.e.Has(other.Path) {
-			t.Error("it is there")
+			t.Error("the dropped table still exists")
 		}
 		x.must(g.e.Close())
 	})
 }
 
-// TestSyncsOfDefinitions counts the syncs of DDL operations, of which a migration has hundreds.
-func TestSyncsOfDefinitions(t *testing.T) {
+// TestDDLSyncCounts counts the syncs of DDL operations, of which a migration has hundreds.
+func TestDDLSyncCounts(t *testing.T) {
 	g := newRig(t)
 	made := *g.r.Table()
 	made.Name, made.Path = "made", "d/made"
@@ -244,9 +244,9 @@ func TestCrashAfterTruncate(t *testing.T) {
 	}
 }
 
-// TestCrashWhileTableIsMade checks that a new file of zeros, whose space ID reads as 0, is not mistaken for a part
+// TestCrashDuringCreateTable checks that a new file of zeros, whose space ID reads as 0, is not mistaken for a part
 // of the system tablespace.
-func TestCrashWhileTableIsMade(t *testing.T) {
+func TestCrashDuringCreateTable(t *testing.T) {
 	g := newRig(t)
 	x := g.begin(disk.RepeatableRead)
 	x.insert(100, 1, "new") // the log refers to an .ibd file, and then to the system tablespace
@@ -301,16 +301,16 @@ func TestDiskFails(t *testing.T) {
 			}
 			if w.e.Failed() != nil {
 				if !errors.Is(err, reason) {
-					t.Errorf("%s: the error does not say it: %v", failed, err)
+					t.Errorf("%s: the error does not mention the disk failure: %v", failed, err)
 				}
-				break // until a restart
+				break // changes are refused until a restart
 			}
 			have, err := seen(w.e, w.tables)
 			if w.defines && maps.Equal(have, w.next) { // the DDL committed, and only its file operation failed
 				w.after = have
 			}
 			if err != nil || !maps.Equal(have, w.after) {
-				t.Fatalf("%s: it goes on with other rows: %v; %v", failed, err, differ(w.after, have))
+				t.Fatalf("%s: the engine continues with the wrong rows: %v; %v", failed, err, differ(w.after, have))
 			}
 		}
 		for _, after := range []*diotest.FS{w.disk.Crash(tears[i%len(tears)]), w.disk} {
@@ -340,13 +340,13 @@ func TestFullDisk(t *testing.T) {
 		for range 25 {
 			if err := w.run(1); err != nil {
 				if refused++; !errors.Is(err, syscall.ENOSPC) {
-					t.Fatalf("the error does not say it: %v", err)
+					t.Fatalf("the error does not mention the full disk: %v", err)
 				}
 			}
 		}
 		w.disk.SetSpace(0)
 		if err := w.run(5); err != nil {
-			t.Fatalf("there is room again: %v", err)
+			t.Fatalf("after space was freed: %v", err)
 		}
 		if have, err := seen(w.e, w.tables); err != nil || !maps.Equal(have, w.after) {
 			t.Fatalf("%v; %v", err, differ(w.after, have))

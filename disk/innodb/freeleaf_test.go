@@ -34,7 +34,7 @@ func TestQueue(t *testing.T) {
 		if id > length && id%5 == 0 && id < 2*length { // the readers advance
 			for _, c := range readers {
 				if row, err := c.Next(); row == nil || err != nil {
-					t.Fatalf("a reader ends early: %v", err)
+					t.Fatalf("a reader ended early: %v", err)
 				}
 			}
 		}
@@ -49,10 +49,10 @@ func TestQueue(t *testing.T) {
 		}
 		const read, all = length/5 - 1, length + 3
 		if want := all - read; rows != want {
-			t.Errorf("by index %d: %d rows follow, want %d", i, rows, want)
+			t.Errorf("index %d: %d rows remain, want %d", i, rows, want)
 		}
 		if last := first + length; i < 2 && sum != (last-(all-read)+1+last)*(all-read)/2 {
-			t.Errorf("by index %d: they are others", i)
+			t.Errorf("index %d: the remaining rows differ", i)
 		}
 		c.Close()
 	}
@@ -110,6 +110,6 @@ func TestServerAfterDiscard(t *testing.T) {
 		s.Query("delete from d.t where id > 100000")
 	}
 	if s.Wrong() {
-		t.Errorf("the server's log has\n%s", s.Log())
+		t.Errorf("the server's log contains\n%s", s.Log())
 	}
 }

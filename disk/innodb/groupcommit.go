@@ -35,7 +35,7 @@ func (c *commitRequest) needsSync() bool { return c.changesPages() && !c.t.Optio
 type commitQueue struct {
 	sync.Mutex
 	waiting []*commitRequest
-	spare   []*commitRequest // the memory of the previous batch
+	spare   []*commitRequest // the previous batch's slice, for reuse
 	leading bool             // a leader is at work, and will wake the first waiting request
 }
 
@@ -77,7 +77,7 @@ func (q *commitQueue) release(batch []*commitRequest) {
 	}
 }
 
-// batchPagesMax is the most pages that one group commit changes, which bounds how long others wait for it.
+// batchPagesMax is the maximum number of pages that one group commit changes. It limits how long other commits wait.
 const batchPagesMax = 512
 
 var errBatchTooLarge = errors.New("too many pages for one mini-transaction")
@@ -131,8 +131,8 @@ func (s *store) writeAndSync(batch []*commitRequest) error {
 	return s.log.SyncTo(end)
 }
 
-// writeBatch commits a batch and sets the error of each request. If it fails, its halves are retried, since only one
-// transaction may be at fault.
+// writeBatch commits a batch and sets the error of each request. If the batch fails, it retries each half, because the
+// failure may be due to a single transaction.
 func (s *store) writeBatch(batch []*commitRequest) {
 	err := s.commitBatch(batch)
 	if err != nil && len(batch) > 1 && !errors.Is(err, disk.ErrCommitUnknown) {
@@ -174,7 +174,7 @@ func (s *store) commitBatch(batch []*commitRequest) error {
 	return s.withRecordsLogged(batch, func(end disk.LogPosition) error { return m.commitBatch(batch, end) })
 }
 
-// commitBatch commits the pages of a batch together with the end of the commit log, unless that is zero.
+// commitBatch commits the pages of a batch. It also stores the end of the commit log, unless `end` is zero.
 func (m *mtr) commitBatch(batch []*commitRequest, end disk.LogPosition) error {
 	if end.File != "" {
 		if err := m.storePosition(page.BinlogPosition, end, 0); err != nil {

@@ -12,8 +12,8 @@ import (
 // recordMax is the maximum record size, chosen so that two records fit in a page.
 const recordMax = 8126
 
-// recordGoal is the target size of a record: values are moved off-page, if possible, until the record is no longer.
-// MySQL's rollback cannot restore a longer REDUNDANT record.
+// recordGoal is the target size of a record. Values are moved off-page, if possible, until the record fits in this
+// size. MySQL's rollback cannot restore a longer REDUNDANT record.
 const recordGoal = 8122
 
 // An indexTuple is a record to be inserted into an index.
@@ -115,7 +115,7 @@ func (m *mtr) insertTuple(e *indexTuple) error {
 	return m.put(t, at, e.layout, e.record)
 }
 
-// A place is where a key is or belongs in a page that is being modified.
+// A place is the position of a key, or its insertion point, in a page that is being modified.
 type place struct {
 	path             []uint32 // from the root to the page; valid until the next descent
 	no               uint32

@@ -38,8 +38,8 @@ func writeFile(t *testing.T, folder dio.FS, name string, data []byte) {
 	}
 }
 
-// TestLargeCommitOfEarlierVersion opens directories as 0.3.0 left them after a crash in a large commit. The commit counts
-// only if the log's checkpoints were invalidated.
+// TestLargeCommitOfEarlierVersion opens directories that release 0.3.0 left after a crash during a large commit. The
+// commit takes effect only if the log's checkpoints were invalidated.
 func TestLargeCommitOfEarlierVersion(t *testing.T) {
 	g := newRig(t)
 	g.writeDefinition()
@@ -64,7 +64,7 @@ func TestLargeCommitOfEarlierVersion(t *testing.T) {
 		x.must(err)
 		again.begin(disk.RepeatableRead).sees(1, 0, 1000, want)
 		if _, err = folder.Open(tablespace.LargeName, 0); !errors.Is(err, fs.ErrNotExist) {
-			t.Errorf("the file stays: %v", err)
+			t.Errorf("the file was not removed: %v", err)
 		}
 	}
 }

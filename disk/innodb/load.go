@@ -10,8 +10,9 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
-// A Load fills an empty table bottom up. It sorts the rows, builds all trees below their roots, and leaves the roots to
-// the transaction's commit. It needs no undo log: until that commit the table is empty for readers and for recovery.
+// A Load fills an empty table bottom up. It sorts the rows and builds all trees except their roots, which the
+// transaction's commit writes. It needs no undo log: until that commit, the table is empty for readers and for
+// recovery.
 //
 // No lock is taken while the rows are collected. If another transaction has used the table by the end, the sorted rows
 // are inserted one by one.
@@ -25,7 +26,7 @@ type Load struct {
 	nextID, lastID uint64 // reserved values of DB_ROW_ID
 	id             []byte
 	trxID          uint64         // DB_TRX_ID of the rows, until the load ends
-	trees          []*treeBuilder // not nil from the first page that is written
+	trees          []*treeBuilder // nil until the first page is written
 	built          bool           // the trees lack only their roots
 }
 
@@ -43,8 +44,9 @@ const loadRowIDs = 1024
 // memory.
 var inserted, notInserted = []byte{1}, []byte{}
 
-// BeginLoad turns a transaction that has only inserted rows into an empty table into a Load of that table. It returns nil
-// if the table does not qualify. Until it commits, the transaction must not read the table or use a savepoint.
+// BeginLoad converts a transaction into a Load. The transaction must have done nothing but insert rows into the table,
+// which must have been empty. BeginLoad returns nil if the table does not qualify. Until it commits, the transaction
+// must not read the table or use a savepoint.
 //
 // With skipDuplicates, the first row with each primary key is kept. The table must then have no other unique key.
 func (t *Transaction) BeginLoad(opened disk.OpenTable, skipDuplicates bool) (*Load, error) {
@@ -89,14 +91,14 @@ func (ts *tableState) hasNoRecords() bool {
 	return !slices.ContainsFunc(ts.indexStates, func(o *indexState) bool {
 		p, err := ts.space.Get(o.root)
 		if err != nil {
-			return true // an ordinary insert reports it
+			return true // an ordinary insert reports the error
 		}
 		defer p.Release()
 		return page.ParseIndex(p.Data).Records > 0
 	})
 }
 
-// Add is Transaction.Insert, but leaves duplicate keys to Finish.
+// Add is like Transaction.Insert, but duplicate keys are detected only by Finish.
 func (d *Load) Add(values [][]byte) error {
 	ts, x := d.state, d.state.clustered
 	row := rowImage{values: values, trx: notInserted}
@@ -238,7 +240,7 @@ func (d *Load) beginBuild() (trx []byte, err error) {
 		d.t.store.Latch.Lock()
 		d.t.store.MarkActive(d.trxID)
 		d.t.store.Latch.Unlock()
-		err := d.freePages(c) // of an earlier load whose commit failed
+		err := d.freePages(c) // left by an earlier load whose commit failed
 		for _, o := range d.state.indexStates {
 			if err == nil {
 				err = c.addUnfinished(unfinishedLoad, d.state.space.ID, o.index)
@@ -294,7 +296,7 @@ func (d *Load) rowIDBound() uint64 {
 	return d.t.store.nextRowID
 }
 
-// publish follows the commit. d may be nil. The latch is held.
+// publish must be called after the commit. d may be nil. The latch is held.
 func (d *Load) publish() {
 	if d != nil {
 		d.t.store.MarkLoaded(&d.state.TableVersions, d.trxID)

@@ -16,7 +16,7 @@ type loggedChange struct {
 	key      [][]byte
 	old, now [][]byte   // nil: the row does not exist
 	logs     *undo.Logs // of the active transaction; nil: the change commits with the mini-transaction
-	number   int        // among that transaction's changes
+	number   int        // the change's number within that transaction
 }
 
 // applyLogged writes a change to the pages.
@@ -211,7 +211,7 @@ func (t *btree) writerOf(p []byte, origin int, key [][]byte) (uint64, error) {
 	return disk.FormIndex.Uint(fields[:trxIDBytes]), nil
 }
 
-// isSeenByAll reports whether every read view sees a transaction's changes, so that none needs what they replaced.
+// isSeenByAll reports whether every read view sees a transaction's changes, so that no view needs the older versions.
 func (m *mtr) isSeenByAll(trxID uint64) bool {
 	return m.horizon.Sees(trxID) && (trxID != m.rollsBack || trxID == 0)
 }

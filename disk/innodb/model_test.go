@@ -56,7 +56,7 @@ type modelChange struct {
 	row *modelRow
 }
 
-// A modelRange is what a scan asks for. low and high count only for the indexes on numbers.
+// A modelRange is the range of a scan. low and high apply only to indexes on numeric columns.
 type modelRange struct{ table, index, low, high int }
 
 func (q modelRange) has(key modelKey, r modelRow) bool {
@@ -69,14 +69,14 @@ type modelTrx struct {
 	*Transaction
 	snapshot   map[modelKey]modelRow // nil: not taken yet
 	changes    []modelChange
-	savepoints [][2]int          // of the engine and of changes
-	locked     map[modelKey]bool // exclusively or not
-	ranges     []modelRange      // which no row may enter
+	savepoints [][2]int          // each holds the engine's savepoint and a position in changes
+	locked     map[modelKey]bool // true for an exclusive lock
+	ranges     []modelRange      // locked ranges, into which no row may be inserted
 	cursor     disk.Cursor       // a consistent read in progress
-	unread     map[int]modelRow  // by that cursor
+	unread     map[int]modelRow  // the rows that the cursor has yet to return
 }
 
-// A model interleaves transactions on one goroutine, so that a lock wait times out at once.
+// A model interleaves transactions on one goroutine. Every lock wait therefore has to time out immediately.
 type model struct {
 	*testing.T
 	r         *rand.Rand
@@ -203,7 +203,7 @@ func (m *model) write(x *modelTrx, key modelKey, row *modelRow) {
 	x.changes = append(x.changes, modelChange{key, row})
 }
 
-// blocked reports whether err is a lock wait, which another transaction must explain.
+// blocked reports whether err is a lock wait. Such a wait is valid only if another transaction can have caused it.
 func (m *model) blocked(err error) bool {
 	if errors.Is(err, disk.ErrLockWaitTimeout) && len(m.active) > 1 {
 		return true
@@ -253,7 +253,7 @@ func (m *model) next(c disk.Cursor, unread map[int]modelRow) (row *disk.Row, wai
 	return row, false
 }
 
-// scan reads a range and returns copies of its rows, or those before a lock wait.
+// scan reads a range and returns copies of its rows. After a lock wait it returns the rows read so far.
 func (m *model) scan(x *modelTrx, q modelRange, lock disk.LockMode) (rows []disk.Row) {
 	reverse := m.r.IntN(6) == 0 && q.index <= byK && x.Options.Isolation != disk.ReadUncommitted
 	c, unread := m.open(x, q, lock, reverse)
@@ -375,7 +375,7 @@ func (m *model) end(x *modelTrx, commits bool) {
 	m.active = slices.DeleteFunc(m.active, func(other *modelTrx) bool { return other == x })
 }
 
-// readKey checks a KeyReader, where it answers.
+// readKey checks the result of a KeyReader, unless the reader declines the lookup.
 func (m *model) readKey(x *modelTrx, table int) {
 	if ClusteredKey(m.tables[table].Table()) < 0 {
 		return
@@ -400,7 +400,7 @@ func (m *model) step() {
 	}
 	x, q, n := m.active[m.r.IntN(len(m.active))], m.randomRange(), m.r.IntN(100)
 	if x == m.active[0] && len(m.active) > 1 && x.Options.Isolation == disk.RepeatableRead && len(x.locked)+len(x.changes) == 0 && m.r.IntN(12) > 0 {
-		n = m.r.IntN(30) // it stays an old reader for a while
+		n = m.r.IntN(30) // the transaction keeps its old snapshot for a while
 	}
 	if x.BeginStatement(); x.Options.Isolation < disk.RepeatableRead {
 		x.snapshot = nil
@@ -441,7 +441,7 @@ func (m *model) step() {
 		at := m.r.IntN(len(x.savepoints))
 		x.closeCursor()
 		m.must(x.Undo(disk.Savepoint(x.savepoints[at][0])))
-		for _, c := range x.changes[x.savepoints[at][1]:] { // an inserted row takes its lock with it
+		for _, c := range x.changes[x.savepoints[at][1]:] { // rolling back an insert releases the row's lock
 			if _, ok := m.committed[c.key]; !ok {
 				delete(x.locked, c.key)
 			}
@@ -499,7 +499,7 @@ func (m *model) checkLeaves(o *indexState) {
 	if have := o.state.leafBytes(o.index) / page.Size; have != max(used, 1) || o.LockCount() > 0 {
 		m.Errorf("%s, index %s: %d pages are allocated and %d used; %d locks", o.state.table, o.name, have, used, o.LockCount())
 	}
-	if marked > leaves+2 { // the record that was a leaf's last stays
+	if marked > leaves+2 { // the last record of a leaf may remain
 		m.Errorf("%s, index %s: %d delete-marked records in %d leaves", o.state.table, o.name, marked, leaves)
 	}
 }

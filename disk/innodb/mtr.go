@@ -69,7 +69,7 @@ func (m *mtr) commit(shown func()) error {
 	return err
 }
 
-// freePostponed frees the rest of large segments. A failure only leaves their pages allocated.
+// freePostponed frees the remaining pages of large segments. After a failure, they just stay allocated.
 func (s *store) freePostponed(all []tablespace.Postponed) {
 	for _, p := range all {
 		s.trySlice(func(m *mtr) (func(), error) { return nil, p.Run(m.Writer) }, 1)

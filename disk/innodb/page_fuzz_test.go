@@ -77,6 +77,6 @@ func FuzzPage(f *testing.F) {
 				return
 			}
 		}
-		t.Fatal("it has no end")
+		t.Fatal("the scan does not terminate")
 	})
 }

@@ -80,7 +80,7 @@ func TestMoreChangesThanPool(t *testing.T) {
 		}
 	}
 	if wrong > 0 {
-		t.Errorf("after a crash %d of %d rows are not as they were committed", wrong, count)
+		t.Errorf("after a crash, %d of %d rows differ from their committed values", wrong, count)
 	}
 	x.commit()
 	if err := errors.Join(again.r.Close(), e.Close()); err != nil {
@@ -108,7 +108,7 @@ func TestForgottenReader(t *testing.T) {
 		most = max(most, g.e.store.HistoryLength())
 	}
 	if most > 1000 {
-		t.Errorf("%d changes are remembered", most)
+		t.Errorf("%d changes are still in memory", most)
 	}
 	old.sees(0, 0, 100, all)
 	old.sees(1, 0, 10000, all)
@@ -141,8 +141,8 @@ func TestChangesFarApart(t *testing.T) {
 	}
 }
 
-// TestLongValueGoes checks that deleting an off-page value reads its pages without modifying them.
-func TestLongValueGoes(t *testing.T) {
+// TestDeleteOffPageValue checks that deleting an off-page value reads its pages without modifying them.
+func TestDeleteOffPageValue(t *testing.T) {
 	g := newRig(t)
 	table := *g.widen()
 	table.Name, table.Path = "long", "d/long"
@@ -169,6 +169,6 @@ func TestLongValueGoes(t *testing.T) {
 	x.must(x.change(1, -1, ""))
 	x.commit()
 	if logged := g.e.store.log.LSN() - lsn; logged > 16<<10 {
-		t.Errorf("the log has %d bytes of it", logged)
+		t.Errorf("the delete wrote %d bytes of redo", logged)
 	}
 }

@@ -18,8 +18,8 @@ const (
 type undoHistory struct {
 	logs      []committedLog // oldest first
 	sharing   bool           // small commits append to the last log
-	number    uint64         // of their next undo record
-	position  undo.Pointer   // how far the first log is purged; 0: not at all
+	number    uint64         // the number of the shared log's next undo record
+	position  undo.Pointer   // how far the first log has been purged; 0 if its purge has not started
 	purger    background
 	notBefore time.Time // only the purger uses it
 }

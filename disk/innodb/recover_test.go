@@ -124,13 +124,13 @@ func TestCopiedFile(t *testing.T) {
 	}
 	x := g.begin(disk.RepeatableRead)
 	if err = x.Insert(r, [][]byte{integer(40), integer(400), []byte("v40")}); !errors.Is(err, disk.ErrReadOnly) {
-		t.Errorf("a row is added to the copy: %v", err)
+		t.Errorf("inserting a row into the copy returned %v", err)
 	}
 	x.insert(40, 400, "v40")
 	x.commit()
 	after := g.onDisk().Crash(diotest.Tears(1)[0])
 	if _, err = reopen(t, after, g.r.Table()); !errors.Is(err, tablespace.ErrDuplicateSpaceID) {
-		t.Errorf("there are two files for a space: %v", err)
+		t.Errorf("with two files for one tablespace: %v", err)
 	}
 	if err = after.Remove("old/t.ibd"); err != nil {
 		t.Fatal(err)
@@ -141,8 +141,8 @@ func TestCopiedFile(t *testing.T) {
 	g.begin(disk.RepeatableRead).sees(0, 0, 100, all+" 40:400:v40")
 }
 
-// TestRecoverWhereFoldersAre recovers a directory with a symlinked database and an unreadable lost+found.
-func TestRecoverWhereFoldersAre(t *testing.T) {
+// TestRecoverWithSymlinkAndLostFound recovers a directory with a symlinked database and an unreadable lost+found.
+func TestRecoverWithSymlinkAndLostFound(t *testing.T) {
 	g := newRig(t)
 	dir, elsewhere := t.TempDir(), filepath.Join(t.TempDir(), "large")
 	err := unload(g.onDisk().Crash(diotest.Tears(1)[2]), dir)

@@ -56,7 +56,8 @@ func (s *store) commitReplicated(batch []*commitRequest) error {
 	return nil
 }
 
-// checkUnlogged refuses rows that no record describes, except those of the copy that ALTER TABLE fills.
+// checkUnlogged refuses a commit that changes rows without a commit record, unless the rows belong to the copy that
+// ALTER TABLE fills.
 func (c *commitRequest) checkUnlogged() error {
 	tables := slices.Collect(maps.Values(c.t.spilledTo))
 	for _, row := range c.rows {
@@ -81,7 +82,7 @@ func (p pipeline) StoredIndex() (index uint64, ok bool, err error) {
 	return index, ok, nil
 }
 
-// TableID returns the number that the dictionary has for a table, or 0. Renaming a table keeps it.
+// TableID returns a table's ID in the dictionary, or 0. The ID does not change when the table is renamed.
 func (e *Engine) TableID(path string) uint64 {
 	if entry := e.dictionaryEntry(path); entry != nil {
 		return entry.id

@@ -27,7 +27,7 @@ type reverseScan struct {
 	rows     []disk.Row // of the current chunk, not yet returned
 	values   [][]byte   // backing memory for rows
 	memory   []byte
-	unlocker disk.RowUnlocker // can unlock the row returned last; nil: none can
+	unlocker disk.RowUnlocker // can unlock the row returned last; nil if that is not possible
 }
 
 func (r *openTable) newReverseScan(s *disk.Scan, locks bool, open func(*disk.Scan) (disk.Cursor, error)) *reverseScan {
@@ -131,8 +131,8 @@ func (c *reverseScan) RereadLocked() {}
 func (c *reverseScan) Bytes() int64 { return 0 }
 func (c *reverseScan) Close()       { c.done, c.rows = true, nil }
 
-// chunkStart returns the key at most n records before the end of a range, on the last leaf that has records of the
-// range. It returns nil if that reaches the start of the range.
+// chunkStart returns the first key of the next chunk. That key is at most n records before the end of the range, on the
+// last leaf that has records in the range. It returns nil if the chunk reaches the start of the range.
 func (r *openTable) chunkStart(s *disk.Scan, n int) ([][]byte, error) {
 	defer r.engine.latchShared()()
 	if r.indexes[s.Index] == nil {

@@ -41,7 +41,7 @@ func (t *Transaction) undoSpilled(to int) error {
 	return err
 }
 
-var errRollbackFailed = errors.New("a transaction could not be rolled back: restart the server, whose recovery completes it")
+var errRollbackFailed = errors.New("a transaction could not be rolled back: restart the server; crash recovery will complete the rollback")
 
 // rollBackRecovered rolls back the transactions that were active at a crash.
 func (e *Engine) rollBackRecovered() error {
@@ -54,7 +54,7 @@ func (e *Engine) rollBackRecovered() error {
 	e.store.recovered = nil
 	e.mu.Lock()
 	defer e.mu.Unlock()
-	clear(e.states) // the caller may yet complete interrupted DDL
+	clear(e.states) // the caller may still complete interrupted DDL
 	return nil
 }
 
@@ -123,7 +123,7 @@ func (r *rollback) slice(m *mtr) (publish func(), err error) {
 	}, err
 }
 
-// publish records in the transaction how many changes (left) remain in the pages. The latch is held.
+// publish records in the transaction that `left` changes remain in the pages. The latch is held.
 func (r *rollback) publish(left int, relock []rowName) {
 	t := r.trx
 	if t == nil || left < 0 {

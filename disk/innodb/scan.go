@@ -37,7 +37,7 @@ type mvccScan struct {
 	failed     error
 	row        disk.Row
 	id         []byte
-	shortID    [24]byte // the memory of id, if it suffices
+	shortID    [24]byte // inline storage for id
 	scratch    [][]byte
 	found      candidate // the result of nextCandidate
 	run        unchangedRun
@@ -163,8 +163,8 @@ func (c *mvccScan) nextCandidate() (*candidate, error) {
 	}
 }
 
-// searchCandidate is like nextCandidate, but never releases the latch. tired means that it stopped at c.skipped, so
-// that the caller can yield the latch.
+// searchCandidate is like nextCandidate, but never releases the latch. The result `tired` means that it paused at
+// c.skipped, so that the caller can yield the latch.
 func (c *mvccScan) searchCandidate() (found *candidate, tired bool, err error) {
 	plain := !c.index.state.HasVersions() && c.lock == disk.LockNone && !c.readsUndo && !c.withIDs
 	if c.last == nil && c.onPage && !plain { // versions and locks need the position as a key
@@ -365,7 +365,7 @@ func (c *mvccScan) nextLocked() (*disk.Row, error) {
 			continue
 		}
 		if found.absent {
-			return nil, c.pages.pageError(o.root, ErrCorruptIndex) // its writer could not be found
+			return nil, c.pages.pageError(o.root, ErrCorruptIndex) // the row's writer could not be found
 		}
 		if err = c.lockNextKey(found.key, exclusive); err != nil {
 			return nil, err
@@ -428,7 +428,7 @@ func (c *mvccScan) UnlockRow() {
 		return
 	}
 	c.t.store.Latch.Lock()
-	c.t.ReleaseLocks(c.locks[0], c.locks[1]) // those of the condition's subqueries stay
+	c.t.ReleaseLocks(c.locks[0], c.locks[1]) // locks taken by the condition's subqueries are kept
 	c.locks[1] = c.locks[0]
 	c.t.store.Latch.Unlock()
 }

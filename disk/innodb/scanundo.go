@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
-// skipsPerLatch is how many invisible records a scan passes before it lets others have the latch.
+// skipsPerLatch is how many invisible records a scan skips before it briefly releases the latch.
 const skipsPerLatch = 256
 
 // notePages records that the page cursor has just been positioned. The latch is held.
@@ -52,7 +52,7 @@ func (c *mvccScan) yield() error {
 		latch.RLock()
 		return c.t.Ended
 	}
-	if c.usesGapLocks() { // the scan does not come back for rows that others insert here
+	if c.usesGapLocks() { // the scan would miss rows that other transactions insert here
 		if err := c.beginRangeLock(); err != nil {
 			return err
 		}

@@ -34,7 +34,7 @@ func TestSeek(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		for range 6000 { // more than a page has records
+		for range 6000 { // more seeks than there are records in a page
 			n := random.IntN(most)
 			key = [][]byte{integer(n)}
 			if ok, err := c.(disk.Seeker).Seek(key, key); err != nil || !ok {
@@ -50,7 +50,7 @@ func TestSeek(t *testing.T) {
 			}
 			want, err := x.read(index, n, n, disk.LockNone)
 			if err != nil || len(want) < len(have) || want[:len(have)] != have || have == "" && want != "" {
-				t.Fatalf("%d by index %d: have %q, want %q (%v)", n, index, have, want, err)
+				t.Fatalf("key %d in index %d: got %q, want %q (%v)", n, index, have, want, err)
 			}
 		}
 		c.Close()

@@ -7,7 +7,8 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/redo"
 )
 
-// Long work changes pages in slices: mini-transactions that are so short that commits hardly wait for them.
+// Long-running work changes pages in slices. A slice is a mini-transaction that is short enough not to delay commits
+// noticeably.
 const (
 	slicePages = 48
 	sliceSteps = 1000

@@ -40,7 +40,7 @@ type store struct {
 	history              undoHistory
 	recovered            []undo.Logs // transactions that Open has yet to roll back
 	keepsChangesInMemory atomic.Bool // see spillIfLarge
-	budget               *Budget     // nil: the engine has the buffer pool for itself
+	budget               *Budget     // nil: the engine does not share the buffer pool
 
 	undoLogs     atomic.Int64  // len(history.logs), for Stats
 	publishedLSN atomic.Uint64 // the pages of all groups before it are in the buffer pool
@@ -52,7 +52,7 @@ type store struct {
 
 	replicatedLog disk.ReplicatedLog // commitLog, if it is one
 
-	// Its latch guards row versions and locks, and is held exclusively while new pages replace old ones.
+	// The Store's latch guards row versions and locks, and is held exclusively while new pages replace old ones.
 	*mvcc.Store
 	nextRowID uint64 // for tables without a primary key
 }
@@ -99,7 +99,7 @@ func openStore(e *Engine, folder dio.FS) (*store, error) {
 		return nil, errors.Join(err, s.log.Close())
 	}
 	s.groupMax, s.cleaner.checkpoint = int(min(redo.GroupMax, s.log.Usable()/2)), s.log.LSN()
-	const extentRedo = 64 // at most, for freeing one
+	const extentRedo = 64 // the most redo bytes needed to free one extent
 	s.extentsMax = s.groupMax / 4 / extentRedo
 	s.publishedLSN.Store(s.log.LSN())
 	return s, nil
@@ -279,7 +279,7 @@ func (s *store) close() error {
 	s.stopBackground()
 	if s.budget != nil {
 		defer s.budget.leave(s)
-		defer s.cleaner.releaseAll() // after a failure, since the pool outlives the engine
+		defer s.cleaner.releaseAll() // needed after a failure, since the pool outlives the engine
 	}
 	s.writing.Lock()
 	defer s.writing.Unlock()

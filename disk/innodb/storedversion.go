@@ -109,7 +109,7 @@ func (v *storedVersion) find(key [][]byte) (found bool, err error) {
 // readAhead starts read-ahead if the lookups visit the leaves in file order.
 func (v *storedVersion) readAhead(leaf uint32) {
 	if leaf == v.lastLeaf+1 {
-		if p, err := v.table.space.Scan(leaf); err == nil { // the lookup reports an error
+		if p, err := v.table.space.Scan(leaf); err == nil { // the lookup reports any error
 			p.Release()
 		}
 	}
@@ -124,7 +124,7 @@ func (v *storedVersion) toPrevious() (exists bool, err error) {
 	return true, v.withUndoRecord(v.undo)
 }
 
-// changeNumber returns which change of its active transaction wrote the version, from 0.
+// changeNumber returns the position of the version among the changes of its active transaction, counted from 0.
 func (v *storedVersion) changeNumber() (n int, err error) {
 	err = v.withUndoRecord(func(r *undo.Record) { n = int(r.Number) })
 	return n, err
@@ -258,7 +258,7 @@ func (ts *tableState) storedValues(key [][]byte) ([][]byte, error) {
 	}
 	err := v.read(ts.clustered.columnLayout, v.image.values)
 	values := mvcc.Clone(v.image.values)
-	clear(v.blobs) // they may be long
+	clear(v.blobs) // the values may be large
 	clear(v.image.values)
 	return values, err
 }

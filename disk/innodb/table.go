@@ -80,7 +80,7 @@ func (r *openTable) findRoots() error {
 		id, err := r.rootAt(no)
 		if no == firstRoot && id == 0 {
 			if err == nil {
-				err = &buffer.PageError{File: r.space.Name(), Page: no, Err: fmt.Errorf("%w: it is not the root of the rows", ErrCorruptIndex)}
+				err = &buffer.PageError{File: r.space.Name(), Page: no, Err: fmt.Errorf("%w: the page is not the root of the clustered index", ErrCorruptIndex)}
 			}
 			if r.engine.onDamage == nil {
 				return err
@@ -111,7 +111,7 @@ func (r *openTable) findRoots() error {
 	return nil
 }
 
-// rootAt returns the ID of the index whose root a page is, or 0.
+// rootAt returns the index ID if a page is the root of an index, and otherwise 0.
 func (r *openTable) rootAt(no uint32) (id uint64, err error) {
 	p, err := r.space.Scan(no)
 	if err != nil {
@@ -256,7 +256,7 @@ func newCursor(t btree, layout *page.Layout, columns int) *cursor {
 // begin positions the cursor before the first record in range.
 func (c *cursor) begin() (err error) {
 	c.freedLeaves = c.space.FreedLeaves.Load()
-	if c.lowOpen && len(c.low) > 0 && len(c.low) < c.keyFieldCount { // many leaves may be equal to the bound
+	if c.lowOpen && len(c.low) > 0 && len(c.low) < c.keyFieldCount { // records equal to the bound may fill many leaves
 		c.page, err = c.seekAfter(c.low, c.record)
 	} else {
 		c.page, err = c.seek(c.low, c.record)

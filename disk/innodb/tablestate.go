@@ -19,11 +19,11 @@ type tableState struct {
 	builds
 	indexStates   []*indexState // the clustered index first
 	fieldOf       []int         // by column: the field of the clustered index with its whole value
-	indexedFields []int         // those of the columns that are in an index
+	indexedFields []int         // the clustered index's fields for the columns that are in any index
 	probe         storedVersion // for lookups under the exclusive latch
 	counter       autoIncrement
 	dropped       bool        // its rows are gone; guarded by store.writing
-	evicted       atomic.Bool // no longer the engine's: a foreign key lookup must get a new state
+	evicted       atomic.Bool // the engine has dropped this state, so a foreign key lookup must get a new one
 }
 
 // An indexState is an index together with its row versions and locks.

@@ -22,10 +22,10 @@ type Transaction struct {
 	cascadeDepth    int           // nesting of the current cascade
 	cascadedTo      []*tableState // the tables that the current statement's cascades have changed
 	cascades        cascadeReport
-	replacing       bool // a duplicate of the new row will be changed
-	rewrites        int  // how many of its first changes have left their rows as they were
+	replacing       bool // a row with the same key as the new row will be changed
+	rewrites        int  // how many of its first changes left their rows unchanged
 
-	load         *Load         // has built pages that the commit makes reachable; nil: none
+	load         *Load         // a load whose pages the commit makes reachable; nil: none
 	adoptedLoads []*tableState // see predatesLoad
 
 	logs      undo.Logs              // if it has spilled

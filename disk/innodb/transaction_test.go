@@ -117,7 +117,7 @@ func (p *player) sees(index, low, high int, want string) {
 	p.g.t.Helper()
 	have, err := p.read(index, low, high, disk.LockNone)
 	if err != nil || have != want {
-		p.g.t.Errorf("by index %d: have %q (%v), want %q", index, have, err, want)
+		p.g.t.Errorf("index %d: got %q (%v), want %q", index, have, err, want)
 	}
 }
 
@@ -174,7 +174,7 @@ func TestIsolation(t *testing.T) {
 		last.sees(0, 0, 99, now)
 		last.commit()
 		if ts := g.e.stateOf(g.r.(*openTable)); ts.HasVersions() || g.e.store.HistoryLength() != 0 {
-			t.Errorf("rows (%v) and %d changes are still remembered", ts.HasVersions(), g.e.store.HistoryLength())
+			t.Errorf("rows (%v) and %d changes are still in memory", ts.HasVersions(), g.e.store.HistoryLength())
 		}
 	}
 }
@@ -327,7 +327,7 @@ func TestDeadlock(t *testing.T) {
 		synctest.Wait()
 		a.must(a.change(20, 1, "a2"))
 		if err := <-waits; !errors.Is(err, disk.ErrDeadlock) {
-			t.Errorf("the smaller one: %v", err)
+			t.Errorf("the smaller transaction: %v", err)
 		}
 		a.commit()
 		if err := b.Commit(); !errors.Is(err, disk.ErrDeadlock) {
@@ -449,7 +449,7 @@ func TestTransfers(t *testing.T) {
 	group.Wait()
 	for index := range 3 {
 		if total, err := sum(index); err != nil || total != want {
-			t.Errorf("at last, by index %d: %d (%v), want %d", index, total, err, want)
+			t.Errorf("the final sum through index %d is %d (%v), want %d", index, total, err, want)
 		}
 	}
 	if ts := g.e.stateOf(g.r.(*openTable)); ts.HasVersions() || ts.indexStates[0].LockCount() != 0 {
@@ -521,14 +521,14 @@ func TestEqualKeys(t *testing.T) {
 	for _, lock := range []disk.LockMode{disk.LockNone, disk.LockShared, disk.LockExclusive} {
 		have, err := a.read(1, 7, 7, lock)
 		if err != nil || have != strings.Join(want, " ") {
-			t.Errorf("lock %d: %v, have %s", lock, err, have)
+			t.Errorf("lock %d: %v, got %s", lock, err, have)
 		}
 	}
 	a.insert(3, 1, "once")
 	a.must(a.change(3, -1, ""))
 	a.insert(2, 1, "once")
 	if err := a.tryInsert(4, 1, "once"); !errors.Is(err, disk.ErrDuplicate) {
-		t.Errorf("a second row of a unique key: %v", err)
+		t.Errorf("inserting a duplicate unique key: %v", err)
 	}
 	a.commit()
 }

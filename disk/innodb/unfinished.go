@@ -9,11 +9,11 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
-// A tree that is being built has a row in SYS_INDEXES under a table ID that no table has, so that its pages can be
-// freed after a crash. MySQL ignores the row, and leaves the pages allocated.
+// A tree that is being built has a row in SYS_INDEXES under this reserved table ID, so that its pages can be freed
+// after a crash. MySQL ignores the row, and leaves the pages allocated.
 const unfinishedTableID = math.MaxUint64
 
-// The names in such rows.
+// The index names in the rows of unfinished trees.
 const (
 	unfinishedIndex = "unfinished index" // the whole tree is freed
 	unfinishedLoad  = "unfinished load"  // the tree is an index of an empty table, and keeps its root
@@ -39,7 +39,7 @@ func (c *catalog) listUnfinished() (all []indexEntry, err error) {
 	return all, err
 }
 
-// forgetUnfinished removes the records of builds that failed in a table which is dropped or truncated.
+// forgetUnfinished removes the records of a table's failed builds, when the table is dropped or truncated.
 func (c *catalog) forgetUnfinished(entry *tableEntry) error {
 	all, err := c.listUnfinished()
 	for _, x := range all {
@@ -54,7 +54,7 @@ func (t *tableEntry) hasIndex(id uint64) bool {
 	return slices.ContainsFunc(t.indexes, func(x indexEntry) bool { return x.id == id })
 }
 
-// discardUnfinished frees the pages of a build, if it is recorded and the root is still that of the index.
+// discardUnfinished frees the pages of a build, if the build is recorded and the root page still belongs to its index.
 func (c *catalog) discardUnfinished(name string, s *tablespace.Space, id uint64, root uint32) error {
 	if found, err := c.removeUnfinished(id); err != nil || !found || s == nil || root >= s.Pages() {
 		return err
@@ -72,7 +72,7 @@ func (c *catalog) discardUnfinished(name string, s *tablespace.Space, id uint64,
 	return a.FreeBelowRoot(root)
 }
 
-// freeTree frees a secondary index, and erases its root, which a search without the dictionary would find.
+// freeTree frees a secondary index. It also erases the root, so that a search without the dictionary cannot find it.
 func (c *catalog) freeTree(s *tablespace.Space, root uint32) error {
 	a := tablespace.Allocator{W: c.m.Writer, Space: s}
 	if err := a.DropTree(root); err != nil {

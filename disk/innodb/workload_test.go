@@ -21,8 +21,9 @@ import (
 // A world is the expected content of a directory: rows by table and key, and whether the DDL table exists.
 type world map[string]string
 
-// shapes returns a workload's tables: items, with every kind of index and long values; tags, which have no primary
-// key and are deleted with their item; and a table that is created, truncated and dropped.
+// shapes returns the three tables of a workload. The items table has every kind of index and long values. The tags
+// table has no primary key, and its rows are deleted with their item. The third table is created, truncated and
+// dropped.
 func shapes(t testing.TB) (tables []*disk.Table) {
 	number := disk.Column{Type: disk.TypeLong, Length: 11, Flags: disk.FlagSigned, Collation: 8}
 	text := disk.Column{Name: "v", Type: disk.TypeVarChar, Length: 90, Flags: disk.FlagNullable, Collation: 8}
@@ -258,7 +259,7 @@ func (w *workload) change(tx *Transaction) error {
 		return tx.Update(rows, row, values)
 	}
 	delete(w.next, key)
-	if at == 0 { // with its tags
+	if at == 0 { // the item's tags are deleted too
 		maps.DeleteFunc(w.next, func(key, text string) bool {
 			return strings.HasPrefix(key, "tags ") && strings.HasPrefix(text, fmt.Sprint(id, " "))
 		})
@@ -304,7 +305,8 @@ func (w *workload) tag(tx *Transaction) error {
 	return nil
 }
 
-// only locks the row with a given key in an index. If first is not nil, the row's first column must match it.
+// only finds and locks the row with a given key in an index. If `first` is not nil, the row's first column must match
+// it.
 func only(tx *Transaction, rows disk.OpenTable, index, number int, first []byte) (*disk.Row, error) {
 	key := [][]byte{integer(number)}
 	c, err := tx.Scan(rows, &disk.Scan{Index: index, Low: key, High: key}, disk.LockExclusive)
@@ -404,7 +406,7 @@ func seenIn(e *Engine, table *disk.Table, have world) error {
 		}
 		for key, text := range here {
 			if have[key] != text {
-				return fmt.Errorf("%s by key %d: %s, and %s by that of the rows", key, index, text, have[key])
+				return fmt.Errorf("%s: key %d returns %s, but the clustered index returns %s", key, index, text, have[key])
 			}
 		}
 		for key := range have {
@@ -425,7 +427,7 @@ func differ(want, have world) (keys []string) {
 	}
 	for key := range have {
 		if _, there := want[key]; !there {
-			keys = append(keys, key+" is too much")
+			keys = append(keys, key+" is unexpected")
 		}
 	}
 	slices.Sort(keys)

@@ -17,7 +17,7 @@ func (r *openTable) checkWritable() error {
 	compact := page.Compact(p.Data)
 	p.Release()
 	if r.engine.hasIbuf {
-		return fmt.Errorf("%s: the change buffer is not empty; a server stopped with innodb_fast_shutdown=0 leaves none: %w", r.table, disk.ErrReadOnly)
+		return fmt.Errorf("%s: the change buffer is not empty; stop MySQL with innodb_fast_shutdown=0 to empty it: %w", r.table, disk.ErrReadOnly)
 	}
 	r.clustered.compact = compact
 	for i, x := range r.indexes {

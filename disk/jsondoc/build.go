@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// OfBool returns true or false.
+// OfBool returns the JSON literal true or false.
 func OfBool(b bool) Value {
 	if b {
 		return Value{tagLiteral, trueData}
@@ -65,7 +65,8 @@ type Member struct {
 // OfArray returns an array of the members' values.
 func OfArray(elements []Member) Value { return build(tagSmallArray, elements) }
 
-// OfObject returns an object, and reorders members. Of those with the same key, the first wins, as in MySQL 5.7.
+// OfObject returns an object. It reorders the slice `members`. If several members have the same key, the first wins, as
+// in MySQL 5.7.
 func OfObject(members []Member) Value {
 	slices.SortStableFunc(members, func(a, b Member) int { return compareKeys(a.Key, b.Key) })
 	return build(tagSmallObject, slices.CompactFunc(members, func(a, b Member) bool { return bytes.Equal(a.Key, b.Key) }))
@@ -90,7 +91,8 @@ func (v Value) Elements() []Member {
 	return []Member{{Value: v}}
 }
 
-// with returns a container of the same kind as v with other members. Those of an object are sorted and distinct.
+// with returns a container of the same kind as v, with the given members. An object's members must be sorted and
+// distinct.
 func (v Value) with(members []Member) Value { return build(v.tag&^1, members) }
 
 // containerBytes returns the size of a container's entries with their header, and its whole size.
@@ -111,7 +113,7 @@ func containerBytes(tag byte, members []Member) (header, size int) {
 	return header, header + size
 }
 
-// build returns a container of the given small type, or of the large one if it needs that.
+// build returns a container of the given small type, or of the corresponding large type if the members do not fit.
 func build(tag byte, members []Member) Value {
 	header, size := containerBytes(tag, members)
 	if size > math.MaxUint16 {

@@ -7,7 +7,7 @@ import (
 	"slices"
 )
 
-// rank orders the kinds, with all numbers alike.
+// rank returns the value's position in the order of kinds. All numeric kinds have the same rank.
 func (v Value) rank() Kind {
 	if k := v.Kind(); k < Int || k > Decimal {
 		return k
@@ -82,7 +82,7 @@ func (v Value) Contains(part Value) bool {
 	return Compare(v, part) == 0
 }
 
-// containsAll reports whether each of some values is an element of an array, or is contained in one.
+// containsAll reports whether each wanted value is an element of the array v, or is contained in one of its elements.
 func (v Value) containsAll(wanted []Member) bool {
 	var scalars, containers []Value
 	for i := range v.Len() {

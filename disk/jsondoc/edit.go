@@ -2,10 +2,10 @@ package jsondoc
 
 import "slices"
 
-// The paths of these methods have no wildcards. Each method returns the changed document, which is the same one if
-// the path leads nowhere.
+// The paths passed to these methods must have no wildcards. Each method returns the changed document, or the original
+// if the path matches nothing.
 
-// edit replaces the value at a path by what change makes of it.
+// edit replaces the value at a path with the result of calling change on it.
 func (v Value) edit(path Path, change func(Value) Value) Value {
 	for i, l := range path {
 		child, position, found := v.step(l)
@@ -21,7 +21,7 @@ func (v Value) edit(path Path, change func(Value) Value) Value {
 	return change(v)
 }
 
-// Set implements JSON_SET, or with only one of the flags JSON_INSERT or JSON_REPLACE.
+// Set implements JSON_SET. With only one of the two flags set, it implements JSON_INSERT or JSON_REPLACE.
 func (v Value) Set(path Path, to Value, insert, replace bool) Value {
 	if _, exists := v.Lookup(path); exists {
 		if !replace {
@@ -60,7 +60,7 @@ func (v Value) Append(path Path, element Value) Value {
 	return v.edit(path, func(target Value) Value { return OfArray(append(target.Elements(), Member{Value: element})) })
 }
 
-// Insert implements JSON_ARRAY_INSERT. The path EndsInCell.
+// Insert implements JSON_ARRAY_INSERT. The path must end in an array index; see EndsInCell.
 func (v Value) Insert(path Path, element Value) Value {
 	return v.edit(path[:len(path)-1], func(parent Value) Value {
 		if parent.Kind() != Array {

@@ -96,7 +96,7 @@ func FuzzParse(f *testing.F) {
 		}
 		if path, err := ParsePath(pathText); err == nil && len(v.Select(path)) == 1 && !path.HasWildcard() {
 			if found, _ := v.Set(path, OfBool(true), true, true).Lookup(path); Compare(found, OfBool(true)) != 0 {
-				t.Fatalf("set to %s", found.AppendText(nil))
+				t.Fatalf("Set produced %s", found.AppendText(nil))
 			}
 		}
 	})

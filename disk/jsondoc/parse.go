@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
-// A SyntaxError says why a text is no JSON document, in the words of MySQL's messages.
+// A SyntaxError explains why a text is not a JSON document, in the words of MySQL's messages.
 type SyntaxError struct {
 	Problem string
 	Offset  int
@@ -22,10 +22,11 @@ func (e *SyntaxError) Error() string { return fmt.Sprintf("%s (at byte %d)", e.P
 // parseExpansion is how much memory a member takes while its container is parsed, in a slice that grows.
 const parseExpansion = 64
 
-// largeText is the length from which Parse asks whether that memory is available.
+// largeText is the text length from which Parse first checks that enough memory is available.
 const largeText = 1 << 20
 
-// encoding/json cannot serve here: errors must have MySQL's texts and offsets, and integers must keep their type.
+// A parser parses JSON text. encoding/json is unsuitable, because errors must have MySQL's texts and offsets, and
+// integers must keep their type.
 type parser struct {
 	text  []byte
 	at    int

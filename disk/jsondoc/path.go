@@ -22,7 +22,7 @@ type leg struct {
 	kind       legKind
 	key        []byte
 	index      int
-	arraysOnly bool // [0] does not select a value that is no array
+	arraysOnly bool // [0] does not select a non-array value
 }
 
 // A Path selects values in a document. The empty Path is $.
@@ -118,7 +118,8 @@ func (p Path) WithoutWrapping() Path {
 // EndsInCell reports whether the last step is an array index.
 func (p Path) EndsInCell() bool { return len(p) > 0 && p[len(p)-1].kind == legCell }
 
-// step follows a leg without a wildcard. Index 0 of a value that is no array selects that value, and has no position.
+// step follows a leg without a wildcard. Index 0 of a non-array value selects the value itself, which then has no
+// position.
 func (v Value) step(l leg) (child Value, position int, found bool) {
 	switch kind := v.Kind(); {
 	case l.kind == legMember && kind == Object:
@@ -189,8 +190,8 @@ func (v Value) follow(l leg, add func(Value) bool) {
 	}
 }
 
-// Search calls found with the path of each string that matches, until it returns false. It looks at and below the
-// values at the given paths, in their order.
+// Search calls found with the path of each matching string, until found returns false. It searches the values at the
+// given paths and their descendants, in the order of the paths.
 func (v Value) Search(within []Path, matches func(text []byte) bool, found func(path []byte) bool) {
 	v = v.orNull()
 	places := map[node]*place{}
@@ -237,7 +238,8 @@ func (p *place) appendPath(path []byte) []byte {
 	return AppendQuoted(append(path, '.'), p.container.Key(p.index))
 }
 
-// eachString visits the strings in a value with their places. If the value's own place is nil, so are theirs.
+// eachString visits the strings in a value, with their places. If the value's own place is nil, the strings' places are
+// nil too.
 func (v Value) eachString(at *place, visit func(s Value, at *place)) {
 	if v.Kind() == String {
 		visit(v, at)

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// DepthMax is the deepest nesting of a document, as in MySQL. A scalar is a level.
+// DepthMax is the deepest nesting of a document, as in MySQL. A scalar counts as one level.
 const DepthMax = 100
 
 var (
@@ -83,7 +83,8 @@ type Value struct {
 	data []byte
 }
 
-// Open checks a stored document and returns a view of it. An empty one, the implicit default of a column, is null.
+// Open validates a stored document and returns a view of it. An empty document, which is a column's implicit default,
+// is null.
 func Open(stored []byte) (Value, error) {
 	if len(stored) == 0 {
 		return Value{}, nil
@@ -98,7 +99,7 @@ func Open(stored []byte) (Value, error) {
 // Trusted is Open for bytes that AppendBinary has just produced.
 func Trusted(stored []byte) Value { return Value{stored[0], stored[1:]} }
 
-// cut returns the value with which data begins.
+// cut returns the value at the start of data.
 func cut(tag byte, data []byte) (v Value, ok bool) {
 	v.tag = tag
 	size := uint64(0)
@@ -125,8 +126,8 @@ func cut(tag byte, data []byte) (v Value, ok bool) {
 	return v, true
 }
 
-// isWellFormed checks a value's contents. The parts of a container may not be larger than it in sum, which bounds the
-// work if they overlap.
+// isWellFormed checks a value's contents. The total size of a container's parts may not exceed the container's size,
+// which bounds the work if parts overlap.
 func (v Value) isWellFormed(depth int) bool {
 	switch {
 	case depth == 0:
@@ -171,7 +172,7 @@ func (v Value) isOpaqueWellFormed() bool {
 	return true
 }
 
-// decimalColumn returns a column whose values have the format of a DECIMAL that begins with its precision and scale.
+// decimalColumn returns a column for decoding a stored DECIMAL, which begins with its precision and scale.
 func decimalColumn(b []byte) *disk.Column {
 	return &disk.Column{Type: disk.TypeDecimal, Length: int(b[0]) + min(int(b[1]), 1), Flags: disk.Decimals(int(b[1]))}
 }

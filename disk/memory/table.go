@@ -113,7 +113,7 @@ func (r *record) size() int64 {
 	return int64(n)
 }
 
-// findDuplicate returns the unique index in which r conflicts with a row other than but, or -1.
+// findDuplicate returns the unique index in which r conflicts with another row, or -1. The row `but` is ignored.
 func (m *Table) findDuplicate(r, but *record) int {
 	for i, k := range m.keys {
 		if !k.unique || m.indexes[i] == nil || k.hasNull(r) {
@@ -169,7 +169,7 @@ func (m *Table) insert(values [][]byte) (*record, error) {
 	return r, nil
 }
 
-// replaceRow replaces a row with new values, or deletes it if to is nil.
+// replaceRow replaces a row with new values, or deletes it if `to` is nil.
 func (m *Table) replaceRow(id []byte, to [][]byte) (old, now *record, err error) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
@@ -212,7 +212,7 @@ func (m *Table) updatedAutoIncrement(r *record) uint64 {
 	return 0
 }
 
-// restore undoes a change by removing now and putting back old. Either may be nil.
+// restore undoes a change by removing the record `now` and putting back `old`. Either may be nil.
 func (m *Table) restore(old, now *record) {
 	m.mu.Lock()
 	defer m.mu.Unlock()

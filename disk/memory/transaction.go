@@ -10,7 +10,7 @@ type Transaction struct {
 	irreversible bool // a table that is not undoable was changed
 }
 
-// An undoRecord says that now replaced old. Either may be nil.
+// An undoRecord records that the record `now` replaced `old`. Either may be nil.
 type undoRecord struct {
 	table    *Table
 	old, now *record

@@ -84,7 +84,7 @@ func (t *tree) count() []float64 {
 	return alike
 }
 
-// walk calls each for the keys of a subtree in order, until it returns false.
+// walk calls the function `each` for the keys of a subtree, in order, until it returns false.
 func (t *tree) walk(offset int64, level int, each func(key []byte) bool) bool {
 	if offset < 0 || level == keyLevelsMax {
 		return false
@@ -101,7 +101,7 @@ func (t *tree) walk(offset int64, level int, each func(key []byte) bool) bool {
 	return true
 }
 
-// part estimates the fraction of the tree's keys for which before is true.
+// part estimates the fraction of the tree's keys for which the predicate `before` is true.
 func (t *tree) part(before func(key []byte) bool) (part float64) {
 	width := 1.0
 	for offset, level := t.root(), 0; offset >= 0 && level < keyLevelsMax; level++ {

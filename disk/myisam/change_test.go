@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 )
 
-// newTable makes a table of a number, a text and a long value, with keys of the first two.
+// newTable creates a table with a number, a text and a long value. The first two columns have keys.
 func newTable(t testing.TB, dir string) (*Engine, *disk.Table) {
 	t.Helper()
 	definition := &disk.Table{Schema: "s", Name: "t", Path: "t", Engine: "MyISAM", Collation: 8, Columns: []disk.Column{
@@ -57,7 +57,7 @@ func randomRow(r *rand.Rand, a int) [][]byte {
 	return row
 }
 
-// TestChanges does random work, and compares the table with a map by each of its keys.
+// TestChanges makes random changes, and compares the table with a map through each of its keys.
 func TestChanges(t *testing.T) {
 	dir := t.TempDir()
 	e, definition := newTable(t, dir)
@@ -82,7 +82,7 @@ func TestChanges(t *testing.T) {
 		case have == nil:
 			err = tx.Insert(rows, values)
 			model[a] = values
-		case step%3 == 0 || step > 9000: // in the end little is left
+		case step%3 == 0 || step > 9000: // few rows remain at the end
 			err = tx.Delete(rows, have)
 			delete(model, a)
 		case step%3 == 1:
@@ -90,7 +90,7 @@ func TestChanges(t *testing.T) {
 			model[a] = values
 		default:
 			if err = tx.Insert(rows, values); !errors.Is(err, disk.ErrDuplicate) {
-				t.Fatalf("a second row %d: %v", a, err)
+				t.Fatalf("inserting a duplicate of row %d: %v", a, err)
 			}
 			err = nil
 		}
@@ -111,7 +111,7 @@ func TestChanges(t *testing.T) {
 	checkFiles(t, dir, definition, false)
 }
 
-// TestPagesInMemory: neither who changes much nor who reads much has all pages of a key in memory.
+// TestPagesInMemory checks that neither heavy writing nor heavy reading keeps all pages of an index in memory.
 func TestPagesInMemory(t *testing.T) {
 	const most, count = 10, 5000
 	dir := t.TempDir()
@@ -128,7 +128,7 @@ func TestPagesInMemory(t *testing.T) {
 	model, r := map[int][][]byte{}, rand.New(rand.NewPCG(2, 2))
 	few := func(what string) {
 		for i, x := range s.trees {
-			if len(x.nodes) > most+10 { // and what one row needs
+			if len(x.nodes) > most+10 { // allow for the pages that one row needs
 				t.Fatalf("%s: %d pages of key %d are in memory", what, len(x.nodes), i)
 			}
 		}
@@ -138,13 +138,13 @@ func TestPagesInMemory(t *testing.T) {
 		if err := tx.Insert(rows, model[a]); err != nil {
 			t.Fatal(err)
 		}
-		few("a row comes")
+		few("after an insert")
 	}
 	if err := tx.Commit(); err != nil {
 		t.Fatal(err)
 	}
 	compareRows(t, rows, model)
-	few("all are read")
+	few("after reading all rows")
 	if err := rows.Close(); err != nil {
 		t.Fatal(err)
 	}
@@ -200,7 +200,7 @@ func compareRows(t *testing.T, rows disk.OpenTable, model map[int][][]byte) {
 	}
 }
 
-// checkFiles reads the files as another would.
+// checkFiles reads the files as a separate process would.
 func checkFiles(t *testing.T, dir string, definition *disk.Table, open bool) {
 	t.Helper()
 	folder, err := dio.ReadOnlyFolder(dir)
@@ -217,8 +217,8 @@ func checkFiles(t *testing.T, dir string, definition *disk.Table, open bool) {
 	}
 }
 
-// TestDied opens a table whose server was killed: as it was written last, and with a part
-// of the index missing.
+// TestDied opens a table whose server was killed, first with the files as they were last written, and then with part of
+// the index missing.
 func TestDied(t *testing.T) {
 	dir := t.TempDir()
 	e, definition := newTable(t, dir)
@@ -303,7 +303,7 @@ func TestReaders(t *testing.T) {
 	wait.Wait()
 }
 
-// TestGroups counts within the rows that have the same first value of the key.
+// TestGroups checks AUTO_INCREMENT numbering within groups of rows that share the key's first value.
 func TestGroups(t *testing.T) {
 	dir := t.TempDir()
 	e := openEngine(t, dir)

@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	dataBlockBytes  = dio.BlockSize // what a window reads at least
+	dataBlockBytes  = dio.BlockSize // the smallest read of a window
 	indexBlockBytes = keyBlockUnit  // so that writing a key page needs no read
-	blocksMax       = 16 << 20      // of one file, whose checksums then take 64 MiB; later blocks have none
+	blocksMax       = 16 << 20      // per file; their checksums take 64 MiB, and later blocks have none
 	// unknownSum marks a block without a checksum. It gets one when it is next read or written.
 	unknownSum = 0
 )
@@ -32,7 +32,7 @@ type checkedFile struct {
 	name       string
 	blockBytes int64
 	start      int64                      // blocks before it are not checked
-	damaged    func(error)                // receives the error of a wrong block, which is then read anyway; nil: the read fails
+	damaged    func(error)                // receives a checksum error, and the block is read anyway; nil: the read fails
 	overwrite  func(from, to int64) error // if not nil, it is called before each write
 
 	mu sync.RWMutex // readers set unknown checksums atomically
@@ -93,7 +93,7 @@ func (f *checkedFile) readBlock(b int64, room []byte) ([]byte, error) {
 	return data, f.verify(b, data)
 }
 
-// verify compares a block with its checksum, or sets that if it is unknown.
+// verify compares a block with its checksum. If the checksum is unknown, it computes and stores it.
 func (f *checkedFile) verify(b int64, data []byte) error {
 	have, want := crc32.Checksum(data, castagnoli), atomic.LoadUint32(&f.sums[b])
 	if have == want {
@@ -150,7 +150,7 @@ func (f *checkedFile) WriteAt(p []byte, offset int64) (int, error) {
 	} else if offset < int64(len(f.head)) {
 		copy(f.head[offset:], p)
 	}
-	if last := f.size / f.blockBytes; offset > f.size && last < int64(len(f.sums)) { // the gap extends it
+	if last := f.size / f.blockBytes; offset > f.size && last < int64(len(f.sums)) { // the gap before offset extends the last block
 		f.sums[last] = unknownSum
 	}
 	f.resize(max(f.size, to))

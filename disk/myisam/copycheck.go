@@ -2,8 +2,8 @@ package myisam
 
 import "hash/crc32"
 
-// A CopyCheck compares a table's files with their checksums while they are copied. It takes the content of the .MYD
-// file, of the .MYI file and of the file of checksums, in that order and in pieces of any size.
+// A CopyCheck compares a table's files with their checksums while they are copied. It takes the contents of the .MYD
+// file, the .MYI file and the checksum file, in that order and in pieces of any size.
 type CopyCheck struct {
 	Path        string
 	data, index blockSums
@@ -37,7 +37,8 @@ func (c *CopyCheck) Index(p []byte) error {
 	return nil
 }
 
-// Sums takes the next piece of the file of checksums. With the last one, it reports the first wrong block.
+// Sums takes the next piece of the checksum file. After the last piece, it reports the first block with a wrong
+// checksum.
 func (c *CopyCheck) Sums(p []byte) error {
 	c.saved = append(c.saved, p[:min(len(p), sumsBytesMax-len(c.saved))]...)
 	saved := parseSumFile(c.saved)
@@ -60,7 +61,8 @@ func (c *CopyCheck) Sums(p []byte) error {
 	return nil
 }
 
-// firstDifference returns the first block with a known checksum that a file has changed or lost, or -1.
+// firstDifference returns the first block whose known checksum does not match the file, or that the file lacks. It
+// returns -1 if there is none.
 func (s *blockSums) firstDifference(file *blockSums, first, blockBytes int64) int64 {
 	for b := first; b < int64(len(s.sums)); b++ {
 		grown := file.size > s.size && (b+1)*blockBytes > s.size

@@ -217,7 +217,8 @@ func (p *plan) planPlaces() {
 	}
 }
 
-// pointerFor returns the number of bytes needed to count up to n, or otherwise if n is 0 (unspecified).
+// pointerFor returns the number of bytes needed to count up to n. If n is 0 (unspecified), it returns the default,
+// `otherwise`.
 func pointerFor(n uint64, otherwise int) int {
 	if n == 0 {
 		return otherwise

@@ -14,7 +14,7 @@ func (r *rows) Details() (*disk.Details, error) {
 		d.BytesMax = (d.BytesMax+1)*int64(r.header.Base.PackedBytes) - 1
 	}
 	if state.AutoIncrement > 0 || slices.ContainsFunc(r.table.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement }) {
-		d.AutoIncrement = state.AutoIncrement + 1 // the counter outlives the column's attribute
+		d.AutoIncrement = state.AutoIncrement + 1 // the counter remains even if the column is no longer AUTO_INCREMENT
 	}
 	for i := range r.header.Keys {
 		d.KeyBlocks = append(d.KeyBlocks, r.header.Keys[i].BlockBytes)

@@ -28,21 +28,22 @@
 //
 // # Checksums
 //
-// MySQL's formats have none, so TABLE.crc.opt has a copy of the header, and a CRC-32C for each 4 KiB of the .MYD file and
-// each 1 KiB of the .MYI file. They are in memory while the table is open. Every read verifies them, every write updates
-// them, and closing a changed table saves them without a sync. The numbers are big-endian:
+// MySQL's formats have no checksums, so TABLE.crc.opt has a copy of the header, and a CRC-32C for each 4 KiB of the
+// .MYD file and each 1 KiB of the .MYI file. They are in memory while the table is open. Every read verifies them,
+// every write updates them, and closing a changed table saves them without a sync. The numbers are big-endian:
 //
 //	"PCRC" | version 1 (4) | size of the .MYD (8) | size of the .MYI (8) | size of the header (4) | the header
 //	the .MYD's CRCs | the .MYI's CRCs | CRC of all this (4)
 //
 // The checksums apply only while the table's header shows that no other program has written it:
 //
-//   - It has the stamp of the copy. That is a random number, which is new after each period of writing. MySQL, myisamchk
-//     and earlier releases overwrite it whenever they finish a change, and files from a backup have another.
+//   - Its stamp matches the one in the saved copy of the header. The stamp is a random number that is renewed after each
+//     period of writing. MySQL, myisamchk and earlier releases overwrite it whenever they finish a change, and files
+//     from a backup have a different stamp.
 //   - Its flag stateChanged is clear. Those programs set it before they begin a change, so one that crashes leaves a trace.
 //
-// Otherwise they are ignored, as is a file that is missing, damaged or of another version. Blocks then get checksums as
-// they are read or written. Engine.Protect and crash recovery read all blocks.
+// Otherwise the checksums are ignored, as is a checksum file that is missing, damaged or of another version. Blocks
+// then get checksums as they are read or written. Engine.Protect and crash recovery read all blocks.
 //
 // While a table is marked as open, the saved checksums describe its earlier rows. Before it overwrites those, the store
 // sets one of 32 bits in the header and syncs it. After a crash, the checksums of the other regions still apply.

@@ -10,7 +10,7 @@ import (
 )
 
 const (
-	// smallBytes is the size up to which a table without checksums is read whole when they are first saved.
+	// smallBytes is the size up to which a table is read completely when its checksums are first saved.
 	smallBytes = 1 << 20
 	// The header has a bit for each region of the data file. Setting one costs a sync.
 	regionCount    = 32
@@ -20,11 +20,11 @@ const (
 // A guard has the checksums of an open table.
 type guard struct {
 	data, index *checkedFile
-	isSaved     bool  // the table has a file of checksums that applies to it
-	savedBytes  int64 // the data file's size in that file
+	isSaved     bool  // the table has a valid checksum file
+	savedBytes  int64 // the data file's size according to the checksum file
 }
 
-// renewStamp makes a closed table's state that of a new file of checksums.
+// renewStamp updates a closed table's state for a new checksum file.
 func (s *State) renewStamp() {
 	s.stamp, s.overwritten, s.writes = rand.Uint64()|1, 0, 0
 	s.Changed &^= stateChanged
@@ -34,7 +34,7 @@ func regionBytes(dataBytes int64) int64 {
 	return max((dataBytes/regionCount/dataBlockBytes+1)*dataBlockBytes, regionBytesMin)
 }
 
-// newGuard puts a table's open files behind its valid checksums, which may be nil.
+// newGuard wraps a table's open files, so that they are verified against its saved checksums, which may be nil.
 func (e *Engine) newGuard(table string, h *Header, saved *sumFile, data, index dio.File) (*guard, error) {
 	g := &guard{
 		data:  &checkedFile{File: data, name: table + ".MYD", blockBytes: dataBlockBytes, damaged: e.damaged},
@@ -64,10 +64,10 @@ func (g *guard) isReplaced() bool {
 	return !bytes.Equal(head[:n], g.index.head)
 }
 
-// attachGuard puts the store's files behind their checksums.
+// attachGuard wraps the store's files, so that they are verified against their checksums.
 func (s *store) attachGuard(saved *sumFile) (err error) {
 	if saved == nil {
-		s.header.State.stamp = 0 // or outdated checksums would apply again after the next change
+		s.header.State.stamp = 0 // otherwise outdated checksums would apply again after the next change
 	}
 	if s.engine.unchecked {
 		return nil
@@ -106,7 +106,7 @@ func (s *store) seal() error {
 	return nil
 }
 
-// protect verifies all blocks, and saves the checksums of those that had none. Closing does that for a table in use.
+// protect verifies all blocks, and saves checksums for those that had none. For a table in use, closing it saves them.
 func (s *store) protect() error {
 	g := s.guard
 	if g == nil {
@@ -120,7 +120,7 @@ func (s *store) protect() error {
 	if s.marked || s.closed || g.isSaved && !g.data.learned.Load() && !g.index.learned.Load() {
 		return nil
 	}
-	if err := errors.Join(s.data.Sync(), s.index.Sync()); err != nil { // the program that wrote them may not have
+	if err := errors.Join(s.data.Sync(), s.index.Sync()); err != nil { // the program that wrote the files may not have synced them
 		return err
 	}
 	return s.seal()

@@ -46,7 +46,7 @@ func flip(t *testing.T, m dio.FS, name string, offset int, bits byte) {
 	replace(t, m, name, data)
 }
 
-// kill returns the files as the end of the process leaves them.
+// kill returns the files as they would be if the process were killed now.
 func kill(m *diotest.FS) *diotest.FS {
 	return m.Crash(diotest.Tear{Sector: 512, Keep: func(int, int, int) bool { return true }, Sizes: true, Names: 1})
 }
@@ -142,7 +142,8 @@ func checkCopy(t *testing.T, m dio.FS) (err error) {
 	return err
 }
 
-// The checksums change no byte of the rows, and those that writes maintain equal those of the whole files.
+// TestChecksumsAgainstPlainPath checks that checksums do not change the data file, and that the incrementally updated
+// checksums equal those computed from the whole files.
 func TestChecksumsAgainstPlainPath(t *testing.T) {
 	checked, definition := newMemoryTable(t)
 	plain, seed := kill(checked), testenv.Seed(t)
@@ -169,7 +170,7 @@ func TestNoMismatchAfterCrash(t *testing.T) {
 	options := Options{Write: true, ForceRepair: true}
 	operate := func(m *diotest.FS, seed uint64) {
 		e, r := Open(m, options), rand.New(rand.NewPCG(seed, 3))
-		for range 2 { // errors are those of the crash
+		for range 2 { // any errors are caused by the crash
 			if rows, _ := work(e, definition, r, r.IntN(8), 300); rows != nil {
 				if r.IntN(3) == 0 {
 					rows.(*table).AnalyzeKeys(false)
@@ -214,7 +215,8 @@ func TestNoMismatchAfterCrash(t *testing.T) {
 	}
 }
 
-// Any changed byte gives the same answers or an error, and Mend makes the table readable again.
+// After any byte is changed, reads must return either the original results or an error, and Mend must make the table
+// readable again.
 func TestEveryDamageIsFound(t *testing.T) {
 	pristine, definition := newMemoryTable(t)
 	r := rand.New(rand.NewPCG(testenv.Seed(t), 4))
@@ -242,7 +244,7 @@ func TestEveryDamageIsFound(t *testing.T) {
 			have, err := answers(m, definition)
 			switch {
 			case err == nil && !bytes.Equal(have, want), !isSpare(name, offset) && (copyErr == nil || inHeader && err == nil):
-				t.Errorf("%s: bits %#x of byte %d: the damage is not found", name, bits, offset)
+				t.Errorf("%s: bits %#x of byte %d: the damage was not detected", name, bits, offset)
 			case err != nil && name == "t"+SumsSuffix, err != nil && !inHeader && !errors.Is(err, ErrMismatch):
 				t.Errorf("%s: byte %d: %v", name, offset, err)
 			case errors.Is(err, ErrMismatch):
@@ -283,16 +285,17 @@ func TestDamageBeforeCrash(t *testing.T) {
 	must(t, err)
 	flip(t, m, "t.MYD", 2*regionBytesMin, 1)
 	if err := checkCopy(t, m); !errors.Is(err, ErrMismatch) {
-		t.Errorf("a copy gives %v", err)
+		t.Errorf("checking a copy returned %v", err)
 	}
 	for range 2 { // a refusal changes nothing
 		if _, err := answers(m, definition); !errors.Is(err, ErrMismatch) {
-			t.Fatalf("the damage gives %v", err)
+			t.Fatalf("the damaged table returned %v", err)
 		}
 	}
 }
 
-// A program that crashes in its first change has written only the flags of the header. Its recovery resets the count.
+// TestOtherWriterCrashed simulates another program that crashes during its first change, after writing only the
+// header's flags. That program's recovery then resets the open count.
 func TestOtherWriterCrashed(t *testing.T) {
 	for _, wasInUse := range []bool{false, true} {
 		for openCount := range byte(3) {
@@ -306,7 +309,7 @@ func TestOtherWriterCrashed(t *testing.T) {
 			copy(index[stateAt:], []byte{0, openCount, stateChanged})
 			replace(t, m, "t.MYI", index)
 			flip(t, m, "t.MYD", 2*regionBytesMin, 1)
-			_, err := work(Open(m, Options{Write: true}), definition, rand.New(rand.NewPCG(2, 5)), 9, 3) // the old checksums stay void
+			_, err := work(Open(m, Options{Write: true}), definition, rand.New(rand.NewPCG(2, 5)), 9, 3) // the old checksums stay invalid
 			must(t, err)
 			_, err = answers(kill(m), definition)
 			must(t, err)
@@ -326,7 +329,7 @@ func TestOtherRepairCrashed(t *testing.T) {
 	must(t, err)
 }
 
-// A write beside a damaged row does not give it a valid checksum.
+// A write next to a damaged row must not give that row a valid checksum.
 func TestWriteKeepsMismatch(t *testing.T) {
 	pristine, definition := newMemoryTable(t)
 	r := rand.New(rand.NewPCG(testenv.Seed(t), 6))
@@ -336,7 +339,7 @@ func TestWriteKeepsMismatch(t *testing.T) {
 		m, offset := kill(pristine), r.IntN(size)
 		flip(t, m, "t.MYD", offset, 0x55)
 		e := Open(m, Options{Write: true})
-		rows, _ := work(e, definition, r, 30, 400) // it may meet the damage
+		rows, _ := work(e, definition, r, 30, 400) // the changes may fail on the damaged row
 		must(t, rows.Close())
 		if e.Mismatch(definition) == nil && contentOf(t, m, "t.MYD")[offset] == contentOf(t, pristine, "t.MYD")[offset]^0x55 {
 			t.Errorf("the damage of byte %d is accepted", offset)
@@ -349,7 +352,7 @@ func TestReadingChangesNothing(t *testing.T) {
 	for range 2 { // with checksums, and without
 		m.Before(func(e diotest.Event) error {
 			if !slices.Contains([]string{"open", "read", "size", "close"}, e.Call) {
-				t.Errorf("reading makes the call %s %s", e.Call, e.Name)
+				t.Errorf("a read-only access made the call %s %s", e.Call, e.Name)
 			}
 			return nil
 		})

@@ -37,10 +37,10 @@ type State struct {
 	KeyMap        uint64  // bitmap of the enabled keys
 	PerKey        []int64 // for each key part, the rows per value of the key up to that part; 0: unknown
 
-	// MySQL writes its process ID and counters in place of these whenever it changes the table.
+	// MySQL overwrites these fields with its process ID and counters whenever it changes the table.
 	stamp       uint64 // ties the table to its checksums
-	overwritten uint32 // a bit for each region of the data file that has changed since they were saved
-	writes      uint32 // of the state since then; 0: the table is not in use
+	overwritten uint32 // a bit for each region of the data file that has changed since the checksums were saved
+	writes      uint32 // writes of the state since the checksums were saved; 0: the table is not in use
 }
 
 func (s *State) appendStamp(dst []byte) []byte {

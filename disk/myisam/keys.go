@@ -109,8 +109,8 @@ func (r *keyReader) unpackKey(data []byte, tail int) (rest []byte, ok bool) {
 	return data[n:], true
 }
 
-// unpackBinary unpacks a key that begins with the number of bytes, including pointers, that it shares with the previous
-// key.
+// unpackBinary unpacks a key with binary prefix compression. Such a key begins with the number of bytes, including
+// pointers, that it shares with the previous key.
 func (r *keyReader) unpackBinary(data []byte, tail int) (rest []byte, ok bool) {
 	shared, data, ok := keyLength(data)
 	if !ok || shared > len(r.cur) {

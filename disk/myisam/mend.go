@@ -52,7 +52,7 @@ func (e *Engine) Protect(t *disk.Table) error {
 	return errors.Join(s.protect(), s.release())
 }
 
-// restoreHeader replaces a damaged header with its copy in the file of checksums, and marks the table for a repair.
+// restoreHeader replaces a damaged header with its copy in the checksum file, and marks the table for a repair.
 func (e *Engine) restoreHeader(table string, damaged *Header) (restored bool, err error) {
 	saved := e.readSumFile(table)
 	if _, err := saved.restrictTo(damaged, table); err == nil {
@@ -63,7 +63,7 @@ func (e *Engine) restoreHeader(table string, damaged *Header) (restored bool, er
 		return false, err
 	}
 	h.State.Changed |= stateCrashed
-	if damaged.State.writes != 0 { // the table has changed since
+	if damaged.State.writes != 0 { // the table has changed since the copy was saved
 		h.State.overwritten, h.State.writes = damaged.State.overwritten, damaged.State.writes
 		h.State.AutoIncrement = max(h.State.AutoIncrement, damaged.State.AutoIncrement)
 	}
@@ -76,7 +76,7 @@ func (e *Engine) restoreHeader(table string, damaged *Header) (restored bool, er
 	return true, errors.Join(err, f.Sync(), f.Close())
 }
 
-// IsSuspect reports whether Mend may find something to do. The table may be open.
+// IsSuspect reports whether the table may need Mend. The table may be open.
 func (e *Engine) IsSuspect(t *disk.Table) bool {
 	h, err := ReadHeader(e.disk, t.Path+".MYI")
 	if err != nil {
@@ -86,16 +86,16 @@ func (e *Engine) IsSuspect(t *disk.Table) bool {
 	if err != nil || data.Close() != nil {
 		return false
 	}
-	saved, _ := e.validSums(t.Path, h) // a damaged header gives none
+	saved, _ := e.validSums(t.Path, h) // nil if the header is damaged
 	return saved == nil || slices.Contains(saved.data.sums, unknownSum) && !h.unclean() || size != h.State.DataBytes || e.Mismatch(t) != nil
 }
 
 // findDamage returns a closed table's first Mismatch, or else what Verify finds.
 func (e *Engine) findDamage(t *disk.Table, h *Header) (found error) {
-	if found = e.Mismatch(t); found != nil || h.unclean() || !h.canChange() { // if it is unclean, its recovery has refused to lose rows
+	if found = e.Mismatch(t); found != nil || h.unclean() || !h.canChange() { // an unclean table here is one whose recovery refused to lose rows
 		return found
 	}
-	_, _ = e.Verify(t, func(err error) { found = cmp.Or(found, err) }) // a table that it cannot open cannot be copied either
+	_, _ = e.Verify(t, func(err error) { found = cmp.Or(found, err) }) // if Verify cannot open the table, it cannot be copied either
 	return found
 }
 

@@ -12,7 +12,7 @@ import (
 
 var errInterrupted = errors.New("interrupted")
 
-// A renameLimiter lets a number of renames succeed.
+// A renameLimiter lets only a limited number of renames succeed.
 type renameLimiter struct {
 	dio.FS
 	left int
@@ -25,7 +25,8 @@ func (l *renameLimiter) Rename(from, to string) error {
 	return l.FS.Rename(from, to)
 }
 
-// TestOptimizeInterrupted stops Optimize before each of its renames, and after both. No row may be lost or come back.
+// TestOptimizeInterrupted stops Optimize before each of its renames, and after both. No row may be lost, and no deleted
+// row may reappear.
 func TestOptimizeInterrupted(t *testing.T) {
 	for renames := range 3 {
 		dir := t.TempDir()
@@ -46,7 +47,7 @@ func TestOptimizeInterrupted(t *testing.T) {
 		}
 		checkFiles(t, dir, definition, false)
 		if after := dataSize(t, dir); renames == 2 && after >= before {
-			t.Errorf("the data file had %d bytes, and has %d", before, after)
+			t.Errorf("the data file had %d bytes before, and has %d now", before, after)
 		}
 	}
 }

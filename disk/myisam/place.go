@@ -7,14 +7,14 @@ import (
 )
 
 // This file allocates space for rows. A deleted fixed-length row begins with a zero byte and the number of the next
-// one. Free blocks of dynamic rows form a doubly linked list. They are split but never merged, so a block boundary
-// stays one, and running scans remain valid.
+// deleted row. Free blocks of dynamic rows form a doubly linked list. They are split but never merged, so block
+// boundaries never disappear, and running scans remain valid.
 
 const (
 	blockMax     = 1<<24 - blockUnit
 	blockLong    = 65520 // from this size on, lengths have 3 bytes
 	blockSpare   = 13    // room for growth that a row keeps when the rest of its block is freed
-	blockFreeMin = 32    // a smaller rest is not freed
+	blockFreeMin = 32    // a smaller remainder is not freed
 )
 
 // A place is a block of a dynamic table's file.

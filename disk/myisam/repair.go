@@ -39,7 +39,7 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 		return h, err
 	}
 	whole := h.State.Changed&stateCrashed == 0
-	var mismatch error // in rows that the crash cannot have touched
+	var mismatch error // a wrong checksum in rows that the crash cannot have touched
 	_, err = e.Verify(t, func(err error) {
 		if whole = whole && errors.Is(err, ErrOpen); mismatch == nil && isInData(err) {
 			mismatch = err
@@ -70,8 +70,8 @@ func (e *Engine) closeProperly(name string, h *Header) error {
 	return errors.Join(err, f.Close())
 }
 
-// repair copies the readable rows of a table into new files, which replace the old ones. A crash can tear one row. If
-// more of the expected ones are unreadable, it changes nothing and returns ErrRowsLost.
+// repair copies the readable rows of a table into new files, which replace the old ones. A crash can tear at most one
+// row, so if more than one expected row is unreadable, repair changes nothing and returns ErrRowsLost.
 func (e *Engine) repair(t *disk.Table, expected *State) error {
 	data, size, err := e.open(t.Path+".MYD", dio.ReadOnly)
 	if err != nil {
@@ -160,7 +160,7 @@ func (e *Engine) Optimize(t *disk.Table) error {
 	return e.renameFiles(copied.Path, t.Path)
 }
 
-// isLinked reports whether a file of a table is a symbolic link, as DATA DIRECTORY and INDEX DIRECTORY make them.
+// isLinked reports whether any of a table's files is a symbolic link, as DATA DIRECTORY and INDEX DIRECTORY create.
 func (e *Engine) isLinked(table string) (bool, error) {
 	files, err := e.disk.List(path.Dir(table))
 	for _, f := range files {

@@ -54,7 +54,7 @@ type rows struct {
 	size      int64
 	index     dio.File // nil: the file is missing
 	indexSize int64
-	guard     *guard   // nil: the table has no checksums, or its store has them
+	guard     *guard   // nil if the table has no checksums, or if its store manages them
 	packing   *packing // nil unless myisampack has compressed the table
 	blobs     []int    // for each BLOB column, its index in the header's columns; -1: not a BLOB
 }
@@ -223,7 +223,7 @@ func (r *rows) match() error {
 		return fmt.Errorf("%w: its rows have %d bytes, and the table's definition %d", ErrDamaged, h.Base.RowBytes, r.table.RowLength)
 	}
 	if h.Options&(optionPacked|optionCompress) == 0 && h.Base.PackedBytes < h.Base.RowBytes {
-		return fmt.Errorf("%w: a row of %d bytes has %d in the file", ErrDamaged, h.Base.RowBytes, h.Base.PackedBytes)
+		return fmt.Errorf("%w: rows are %d bytes long, but the header allots only %d bytes per row in the file", ErrDamaged, h.Base.RowBytes, h.Base.PackedBytes)
 	}
 	places, at := map[int]int{}, 0
 	for i, c := range h.Columns {

@@ -24,13 +24,13 @@ type store struct {
 	data, index dio.File
 	guard       *guard  // nil: the table has no checksums
 	trees       []*tree // one per key; nil: the key is disabled
-	changes     uint64  // when it has grown, cursors seek their key again
+	changes     uint64  // a change counter; when it grows, cursors seek their key again
 	synced      uint64  // changes at the last Engine.Sync
-	rewrites    uint64  // overwrites in the data file; when it has grown, cursors reread their buffers
+	rewrites    uint64  // counts overwrites in the data file; when it grows, cursors reread their buffers
 	dirty       bool    // the header has unwritten changes
 	marked      bool    // the file is marked as open
 	closed      bool
-	appendsFrom *extent // the rows from before the running concurrent insert; nil: there is none
+	appendsFrom *extent // the file's extent before the running concurrent insert; nil if there is none
 	failed      error   // the error of a partly applied change
 	packed      []byte  // buffer for a packed row
 	keys        [][]byte
@@ -130,7 +130,7 @@ func (s *store) close() error {
 	s.closed = true
 	err := s.flush()
 	if err == nil && s.marked {
-		if s.failed == nil { // else it keeps its mark, and gets checksums so that its repair accepts no damaged rows
+		if s.failed == nil { // a failed table stays marked as open; it still gets checksums, so that its repair accepts no damaged rows
 			s.header.State.OpenCount--
 		}
 		if err = errors.Join(s.data.Sync(), s.index.Sync()); err == nil {
@@ -151,7 +151,7 @@ const (
 
 // Bits of State.Changed.
 const (
-	stateChanged  = 1 // every other program sets it before its first change, and this engine never does
+	stateChanged  = 1 // other programs set this bit before their first change; this engine never does
 	stateCrashed  = 2
 	stateUnsorted = stateNotAnalyzed | 16
 )
@@ -250,7 +250,7 @@ func (s *store) writeState() error {
 	return err
 }
 
-// makeKeys builds all keys of a row, reusing the memory of into.
+// makeKeys builds all keys of a row, reusing the memory of the slice `into`.
 func (s *store) makeKeys(into [][]byte, r *record) [][]byte {
 	for len(into) < len(s.trees) {
 		into = append(into, nil)

@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// SumsSuffix ends the name of a table's file of checksums. MySQL's DROP DATABASE removes any .opt file, and would fail
-// on one with an extension of its own.
+// SumsSuffix is the suffix of a table's checksum file. It ends in .opt because MySQL's DROP DATABASE removes any .opt
+// file, but fails on a file with an unknown extension.
 const SumsSuffix = ".crc.opt"
 
 const (
@@ -21,7 +21,7 @@ const (
 	sumsBytesMax  = sumsHeadBytes + headerMax + 2*4*blocksMax + 4
 )
 
-// A sumFile is the content of that file. The package comment has its layout.
+// A sumFile is the content of a checksum file. The package comment describes its layout.
 type sumFile struct {
 	header      []byte // of the .MYI file, when the table was closed
 	data, index blockSums
@@ -64,8 +64,8 @@ func parseSumFile(data []byte) *sumFile {
 	return s
 }
 
-// restrictTo drops the checksums that do not apply to a table with a header, and reports whether any do. It fails if
-// the header is damaged.
+// restrictTo drops the checksums that do not apply to a table with header h, and reports whether any remain. It fails
+// if the header is damaged.
 func (s *sumFile) restrictTo(h *Header, table string) (valid bool, err error) {
 	if s == nil {
 		return false, nil
@@ -85,7 +85,7 @@ func (s *sumFile) restrictTo(h *Header, table string) (valid bool, err error) {
 	if !wasInUse {
 		return sameState, nil
 	}
-	// Rows that the table had before are unchanged, except in the regions that the header names.
+	// The table's earlier rows are unchanged, except in the regions that the header marks as overwritten.
 	blocks := regionBytes(s.data.size) / dataBlockBytes
 	for b := range s.data.sums {
 		if h.State.overwritten>>(int64(b)/blocks)&1 != 0 {
@@ -113,8 +113,8 @@ func (e *Engine) validSums(table string, h *Header) (*sumFile, error) {
 	return s, nil
 }
 
-// isRepairInterrupted reports whether a repair has replaced the data file, and not the index file. Those of earlier
-// releases leave the stamp in it.
+// isRepairInterrupted reports whether a repair has replaced the data file but not the index file. Repairs by earlier
+// releases leave the stamp in the index file.
 func (e *Engine) isRepairInterrupted(table string) bool {
 	exists := func(end string) bool {
 		f, err := e.disk.Open(table+RepairSuffix+end, dio.ReadOnly)
@@ -131,14 +131,14 @@ func (e *Engine) readSumFile(table string) *sumFile {
 	}
 	defer f.Close()
 	data := make([]byte, min(size, sumsBytesMax))
-	n, _ := f.ReadAt(data, 0) // a part of the file fails its checksum
+	n, _ := f.ReadAt(data, 0) // after a short read, the file fails its own checksum
 	return parseSumFile(data[:n])
 }
 
-// writeSumFile replaces a table's checksums, without a sync. A table works without them, so a failure, such as a full
-// disk or a name that is too long, is no error.
+// writeSumFile replaces a table's checksums, without a sync. A table works without them, so it ignores failures such as
+// a full disk or a name that is too long.
 func (e *Engine) writeSumFile(table string, s *sumFile) {
-	e.removeSumFile(table) // a hard link in a backup keeps its content
+	e.removeSumFile(table) // remove it first, so that a hard link in a backup keeps its content
 	f, err := e.disk.Open(table+SumsSuffix, dio.Create)
 	if err != nil {
 		return
@@ -163,7 +163,8 @@ func (e *Engine) protectEmpty(table string, header []byte) {
 	e.writeSumFile(table, s)
 }
 
-// removeSumFile ignores a failure, since no other table has the stamp of a file that stays.
+// removeSumFile removes a table's checksum file. It ignores a failure, because the stamp of a leftover file matches no
+// other table.
 func (e *Engine) removeSumFile(table string) { _ = e.disk.Remove(table + SumsSuffix) }
 
 func (e *Engine) renameSumFile(from, to string) {

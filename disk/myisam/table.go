@@ -34,7 +34,7 @@ func (r *rows) change(s *store) (disk.OpenTable, error) {
 	return t, nil
 }
 
-// locateBlobSegments tells each key segment of h on a BLOB where a record has its value.
+// locateBlobSegments sets, for each key segment of h on a BLOB column, the position of the BLOB's value in a record.
 func (r *rows) locateBlobSegments(h *Header) {
 	for i := range h.Keys {
 		for j := range h.Keys[i].Segments {
@@ -201,7 +201,7 @@ func (t *table) scan(s *disk.Scan) (*changingCursor, error) {
 	c := &changingCursor{cursor: *t.newCursor(s, chunk), store: t.store, changes: t.store.changes, rewrites: t.store.rewrites, end: t.header.State.DataBytes}
 	c.window.size = c.end
 	if s.Index < 0 {
-		if len(s.FromID) == len(c.id) { // a block still begins there
+		if len(s.FromID) == len(c.id) { // a block still begins at that offset
 			c.offset = int64(binary.BigEndian.Uint64(s.FromID))
 		}
 		return c, nil

@@ -79,7 +79,7 @@ func (t *transaction) Delete(r disk.OpenTable, row *disk.Row) error {
 	return nil
 }
 
-// change replaces a row, or deletes it if to is nil.
+// change replaces a row, or deletes it if `to` is nil.
 func (t *table) change(row *disk.Row, to *record) error {
 	if len(row.ID) != 8 {
 		return fmt.Errorf("%s: %w: the row has no ID", t.table, ErrDamaged)

@@ -64,8 +64,8 @@ func (n *node) insert(i int, key []byte, right int64) {
 	n.changed = true
 }
 
-// loosen raises the bound after a change of size bytes before the i-th key, which may now share a shorter prefix with
-// its predecessor.
+// loosen raises the node's size bound after a change of the given size before the i-th key. That key may now share a
+// shorter prefix with its predecessor.
 func (n *node) loosen(i, size int) {
 	if n.bound == 0 {
 		return
@@ -169,7 +169,7 @@ func (t *tree) values(a, b []byte) (d int, restA, restB []byte) {
 	return 0, a, b
 }
 
-// first returns the node and position of the first key for which before is false.
+// first returns the node and position of the first key for which the predicate `before` is false.
 func (t *tree) first(before func(key []byte) bool) (found *node, at int, err error) {
 	offset := t.root()
 	for range keyLevelsMax {
@@ -192,7 +192,7 @@ func (t *tree) first(before func(key []byte) bool) (found *node, at int, err err
 	return nil, 0, t.fail(offset)
 }
 
-// last returns the last key for which within is true, or nil.
+// last returns the last key for which the predicate `within` is true, or nil.
 func (t *tree) last(within func(key []byte) bool) (found []byte, err error) {
 	offset := t.root()
 	for range keyLevelsMax {
@@ -541,7 +541,7 @@ func (t *tree) packedSize(last, key []byte) int {
 
 const keyBytesMax = 1000 + 16*6 + 16 // MI_MAX_KEY_BUFF
 
-// appendPacked appends a key, packed relative to the previous key last, which is nil for the first key of a page.
+// appendPacked appends a key, packed relative to the previous key `last`, which is nil for the first key of a page.
 // keys.go unpacks it.
 func (t *tree) appendPacked(dst, last, key []byte) []byte {
 	switch {

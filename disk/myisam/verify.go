@@ -44,7 +44,8 @@ func (r *rows) checkSizes() error {
 	return nil
 }
 
-// checkDeletedList checks that the list of deleted rows has exactly the count free places of the data file.
+// checkDeletedList checks that the list of deleted rows has exactly `count` entries, the number of free blocks in the
+// data file.
 func (r *rows) checkDeletedList(count int64) error {
 	h, w := r.header, window{file: r.data, name: r.name, size: r.size, chunk: windowLookup}
 	if r.packing != nil {
@@ -69,7 +70,7 @@ func (r *rows) checkDeletedList(count int64) error {
 		}
 	}
 	if n != count || h.State.Deleted != count {
-		return fmt.Errorf("%s: %w: it has %d deleted places, their list %d, and the index file says %d", r.name, ErrDamaged, count, n, h.State.Deleted)
+		return fmt.Errorf("%s: %w: it has %d deleted blocks, the free list has %d, and the index file says %d", r.name, ErrDamaged, count, n, h.State.Deleted)
 	}
 	return nil
 }

@@ -15,8 +15,8 @@ type watcher struct {
 	notify func(position int64, row *disk.Row, added bool)
 }
 
-// Watch passes every row to notify, and from then on each row that is added or removed, until the table is closed.
-// Package sql keeps its FULLTEXT indexes with it. notify runs under the table's lock.
+// Watch calls notify for every existing row, and then for each row that is added or removed, until the table is closed.
+// Package sql uses it to maintain its FULLTEXT indexes. notify runs under the table's lock.
 func (t *table) Watch(columns []bool, notify func(position int64, row *disk.Row, added bool)) error {
 	s := t.store
 	s.mu.Lock()
@@ -37,7 +37,7 @@ func (t *table) Watch(columns []bool, notify func(position int64, row *disk.Row,
 	return nil
 }
 
-// Watch is not possible for a past state of a table.
+// Watch is not supported on a past view of a table.
 func (p *past) Watch([]bool, func(int64, *disk.Row, bool)) error { return errors.ErrUnsupported }
 
 func (s *store) notifyWatchers(position int64, r *record, added bool) {
@@ -73,7 +73,7 @@ func (t *table) ScanPositions(columns []bool, find func() (positions []int64, ok
 	return &positionCursor{changingCursor: c, find: find, last: -1}, nil
 }
 
-// ScanPositions leaves out the rows that were added since.
+// ScanPositions omits the rows that were added after the view was created.
 func (p *past) ScanPositions(columns []bool, find func() (positions []int64, ok bool)) (disk.Cursor, error) {
 	c, err := p.table.ScanPositions(columns, find)
 	if err == nil {

@@ -4,11 +4,11 @@ import "github.com/pandabeardb/panda/disk"
 
 // Callers detect a table's optional interfaces by type assertion, so there is one type for each set of interfaces.
 type (
-	// searchable has parts that estimate ranges and read their indexes in reverse: a MERGE table.
+	// searchable is a MERGE table, whose parts can estimate ranges and read their indexes in reverse.
 	searchable struct{ *table }
-	// sampled has InnoDB partitions.
+	// sampled is a table with InnoDB partitions.
 	sampled struct{ searchable }
-	// analyzed has MyISAM partitions.
+	// analyzed is a table with MyISAM partitions.
 	analyzed struct{ searchable }
 
 	table = Table // the embedded field must not hide the method Table
@@ -83,7 +83,7 @@ func (t *Table) largestPart() disk.OpenTable {
 	return largest
 }
 
-// Sample takes from each part its share of the rows.
+// Sample takes a proportional share of the rows from each part.
 func (s sampled) Sample(n int, columns []bool, each func(*disk.Row)) error {
 	total, owed := float64(max(s.Estimate(), 1)), 0.0
 	for _, p := range s.parts {

@@ -15,17 +15,17 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 )
 
-// lacking gives the reason for each optional interface that a partitioned table or cursor does without.
+// lacking lists the optional interfaces that a partitioned table or cursor does not implement, each with the reason.
 var lacking = map[string]string{
 	"MyISAM table: Appender":             "no statement can hide its new rows in several files at once, so inserts wait for readers",
 	"InnoDB table scan: Seeker":          "only scans of an index are restarted",
 	"InnoDB index scan: BatchCursor":     "a batch is one page, and the rows of several partitions interleave",
 	"InnoDB index scan: Splitter":        "the order of the partitions' rows is only known while they are merged",
 	"InnoDB index scan: RowUnlocker":     "only the transaction's latest lock can be released, and the other partitions have read ahead",
-	"InnoDB locking scan: Seeker":        "InnoDB declines under locks",
-	"InnoDB locking lookup: Seeker":      "InnoDB declines under locks",
-	"InnoDB locking lookup: Splitter":    "InnoDB declines under locks",
-	"InnoDB locking lookup: BatchCursor": "InnoDB declines under locks",
+	"InnoDB locking scan: Seeker":        "InnoDB does not support it in locking reads",
+	"InnoDB locking lookup: Seeker":      "InnoDB does not support it in locking reads",
+	"InnoDB locking lookup: Splitter":    "InnoDB does not support it in locking reads",
+	"InnoDB locking lookup: BatchCursor": "InnoDB does not support it in locking reads",
 }
 
 // interfacesOfDisk returns the methods of each interface that package disk declares.
@@ -130,7 +130,7 @@ func TestHasTheAbilitiesOfItsParts(t *testing.T) {
 	}
 	for key := range lacking {
 		if !found[key] {
-			t.Errorf("%s is listed, but not lacking", key)
+			t.Errorf("%s is listed as lacking, but is implemented", key)
 		}
 	}
 }

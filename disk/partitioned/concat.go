@@ -2,7 +2,7 @@ package partitioned
 
 import "github.com/pandabeardb/panda/disk"
 
-// A concatCursor reads one part after another. It opens each when it reaches it.
+// A concatCursor reads one part after another, and opens each part only when it is needed.
 type concatCursor struct {
 	current disk.Cursor // nil before the first part
 	ended   bool        // current has no more rows

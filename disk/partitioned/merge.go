@@ -122,8 +122,8 @@ func (m *mergeCursor) Less(i, j int) bool {
 	return a.part < b.part
 }
 
-// Next returns the first of the parts' rows. The part that supplied the previous row advances only now, because
-// that row was in its memory.
+// Next returns the next row in index order from any part. The cursor that supplied the previous row advances only now,
+// because that row was in its memory.
 func (m *mergeCursor) Next() (*disk.Row, error) {
 	if !m.started {
 		m.started = true

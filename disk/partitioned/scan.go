@@ -22,7 +22,7 @@ func (t *Table) ScanIn(tx disk.Transaction, scan *disk.Scan, lock disk.LockMode)
 	if scan.Parts == nil && lock != disk.LockNone {
 		parts = t.partsForKey(scan)
 	}
-	if lock == disk.LockUpdate && merges(scan, parts) { // all parts are read ahead, so none can go back to a row
+	if lock == disk.LockUpdate && merges(scan, parts) { // the merge reads ahead in all parts, so no part can reread a row
 		lock = disk.LockExclusive
 	}
 	hasIDs := lock != disk.LockNone || scan.WithIDs || !t.table.Transactional()

@@ -21,7 +21,8 @@ type Table struct {
 	sharedAutoIncrement
 }
 
-// New returns the table whose partitions are parts, and takes over closing them. It is read-only until Route is called.
+// New returns a table with the given partitions, and takes responsibility for closing them. It is read-only until Route
+// is called.
 func New(t *disk.Table, parts []disk.OpenTable) disk.OpenTable {
 	return newTable(t, parts).withAbilities()
 }
@@ -210,7 +211,7 @@ func (t *Table) Details() (*disk.Details, error) {
 		if i == 0 {
 			all.KeyBlocks = d.KeyBlocks
 		}
-		if t.union == nil { // a MERGE table has no number of its own
+		if t.union == nil { // a MERGE table has no AUTO_INCREMENT value of its own
 			all.AutoIncrement = max(all.AutoIncrement, d.AutoIncrement)
 		}
 	}

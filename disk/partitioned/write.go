@@ -13,7 +13,7 @@ import (
 // ErrDuplicateInMember means that a row violates a unique key which a MERGE table itself does not have.
 var ErrDuplicateInMember = errors.New("an underlying table has a row with the same key")
 
-// Insert calls insert with a row and the part that the row belongs in.
+// Insert finds the part that a row belongs in, and calls insert with that part and the row.
 func (t *Table) Insert(tx disk.Transaction, insert func(disk.OpenTable, [][]byte) error, values [][]byte) error {
 	part, err := t.partFor(values)
 	if err == nil {
@@ -41,14 +41,14 @@ func (t *Table) Update(tx disk.Transaction, row *disk.Row, values [][]byte) erro
 	if from == to {
 		return tx.Update(from, own, values)
 	}
-	if err := tx.Insert(to, values); err != nil { // first, since it may be refused
+	if err := tx.Insert(to, values); err != nil { // insert first, because the insert may fail
 		return err
 	}
 	return tx.Delete(from, own)
 }
 
-// checkMisplaced looks for a duplicate of a row outside the part that it belongs in, if another server may have stored one
-// there. For an update, old is the row's present version, in the part own.
+// checkMisplaced looks for a duplicate of a row in the parts where it does not belong, if another server may have
+// stored one there. For an update, old is the row's current version, and `own` is its current part.
 func (t *Table) checkMisplaced(tx disk.Transaction, target disk.OpenTable, values [][]byte, own disk.OpenTable, old *disk.Row) error {
 	if t.routeFinds == nil || t.routeFinds(values) {
 		return nil
@@ -67,7 +67,8 @@ func (t *Table) checkMisplaced(tx disk.Transaction, target disk.OpenTable, value
 			if part == target {
 				continue
 			}
-			// Such a row is older than every transaction, so a read without locks finds it, and locks no gap if there is none.
+			// A misplaced row is older than every transaction, so a non-locking read finds it. Such a read takes no gap
+			// lock if there is no row.
 			id, err := firstID(part.Scan(&disk.Scan{Index: i, Low: key, High: key}))
 			if id != nil {
 				id, err = firstID(tx.Scan(part, &disk.Scan{Index: i, Low: key, High: key}, disk.LockShared))
@@ -83,7 +84,8 @@ func (t *Table) checkMisplaced(tx disk.Transaction, target disk.OpenTable, value
 	return nil
 }
 
-// firstID closes a cursor and returns the ID of its first row, which may be empty, or nil if it has no row.
+// firstID returns the ID of a cursor's first row, and closes the cursor. The ID may be empty; it is nil only if there
+// is no row.
 func firstID(c disk.Cursor, err error) ([]byte, error) {
 	if err != nil {
 		return nil, err

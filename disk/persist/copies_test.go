@@ -27,9 +27,9 @@ func changesOf(t *testing.T, from *rig, change func()) (all []byte) {
 	return all
 }
 
-// The log records the effects that a replica applied. The sequence numbers of the replica's own removals, and of copies
-// that it held earlier, are not comparable with theirs.
-func TestCopiesComeBack(t *testing.T) {
+// The log records the effects that a replica applied. Their sequence numbers are not comparable with those of the
+// replica's own removals, or of copies that the replica held earlier.
+func TestReplicatedEffectsAreRecovered(t *testing.T) {
 	const keys = 50
 	key := func(i int) string { return fmt.Sprintf("{slot}%d", i) }
 	disk := diotest.New()

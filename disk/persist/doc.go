@@ -1,5 +1,5 @@
-// Package persist makes the keyspace (a slab.Store) durable with a write-ahead log of its effects,
-// snapshots that keep the log short, and recovery from both.
+// Package persist makes the keyspace (a slab.Store) durable with a write-ahead log of its effects, snapshots that keep
+// the log short, and recovery from both.
 //
 // The appliance opens a Keyspace before the event loops start. Open recovers the store, and Close
 // makes all changes durable. Mode and Fsync select the durability guarantee, and Recovery reports
@@ -21,8 +21,8 @@
 //
 // # Invariants
 //
-//  1. Groups are atomic, and a change that a client made because of a reply is never in an earlier
-//     group than the change behind that reply. A crash leaves a prefix of complete groups.
+//  1. Groups are atomic, and they preserve causality: if a client makes a change after seeing a reply, that change is
+//     never in an earlier group than the change that the reply revealed. A crash leaves a prefix of complete groups.
 //  2. With FsyncAlways, no reply reveals an effect that is not yet durable, whichever client caused
 //     it. A read is delayed only if it saw such an effect.
 //  3. No code waits for the log while it holds a lock. A loop whose buffer is full runs no write

@@ -86,7 +86,7 @@ func testFullDisk(t *testing.T, fsync Fsync) {
 		t.Errorf("later: %+v, %v", s, r.k.Err())
 	}
 	if released := r.k.Released().Load(); released >= wait {
-		t.Errorf("%d is released, and requests wait for %d", released, wait)
+		t.Errorf("group %d is released, but requests wait for group %d", released, wait)
 	}
 	if err := r.k.Snapshot(); !errors.Is(err, ErrFull) {
 		t.Errorf("a snapshot: %v", err)
@@ -285,9 +285,9 @@ func TestLogFailsInSnapshot(t *testing.T) {
 
 // The content of a full store that may not evict fits again after recovery, even after many items were added and
 // removed.
-func TestFullStoreComesBack(t *testing.T) {
+func TestFullStoreIsRecovered(t *testing.T) {
 	if invariant.On {
-		t.Skip("SKIP: a race build's store cannot grow beyond its first limit, which recovery needs where nothing may be evicted")
+		t.Skip("SKIP: in a race build the store cannot grow beyond its initial limit, which recovery requires when eviction is off")
 	}
 	for _, snapshot := range []bool{false, true} {
 		disk := diotest.New()

@@ -278,7 +278,7 @@ func largeAndSmallSnapshot(t *testing.T, r *rig) {
 }
 
 // Without a log, the final snapshot may also use the space of the older snapshot.
-func TestSnapshotOfAStop(t *testing.T) {
+func TestFinalSnapshotOnFullDisk(t *testing.T) {
 	disk := diotest.New()
 	c := testConfig(disk, ModeSnapshot, FsyncNo)
 	r := open(t, c)

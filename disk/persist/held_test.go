@@ -95,8 +95,8 @@ func TestHeldRefusedStart(t *testing.T) {
 	}
 }
 
-// Whichever call of a start fails or runs out of space, the next start has all data: either the saved store still
-// matches, or the folder holds its content.
+// If any disk call of a start fails or runs out of space, the next start must still have all data: either the saved
+// store still matches the folder, or the folder holds the store's content.
 func TestHeldStartFails(t *testing.T) {
 	step := 4
 	switch {

@@ -14,7 +14,7 @@ import (
 type HistoryReader interface {
 	// Snapshot receives some records of the snapshot.
 	Snapshot(records []byte) error
-	// Changes receives whole groups of the log, in order. closed is zero if an earlier release wrote them.
+	// Changes receives whole groups of the log, in order. The time `closed` is zero if an earlier release wrote them.
 	Changes(closed time.Time, records []byte) error
 }
 

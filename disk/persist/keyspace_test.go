@@ -140,7 +140,7 @@ func TestHeld(t *testing.T) {
 }
 
 // A folder written in one mode can be opened in the other.
-func TestModesFollow(t *testing.T) {
+func TestModeCanChange(t *testing.T) {
 	disk := diotest.New()
 	for i, mode := range []Mode{ModeLog, ModeSnapshot, ModeLog, ModeLog, ModeSnapshot, ModeSnapshot, ModeLog} {
 		r := open(t, testConfig(disk, mode, FsyncAlways))
@@ -309,7 +309,7 @@ func TestFullIsWoken(t *testing.T) {
 		wait, full := r.k.Loop(0).Full()
 		for begun := time.Now(); full && r.k.Released().Load() < wait; runtime.Gosched() {
 			if time.Since(begun) > 10*time.Second {
-				t.Fatalf("round %d: waits for %d, and %d is released", i, wait, r.k.Released().Load())
+				t.Fatalf("round %d: the loop waits for group %d, but only group %d is released", i, wait, r.k.Released().Load())
 			}
 		}
 	}
@@ -318,7 +318,7 @@ func TestFullIsWoken(t *testing.T) {
 
 // A key survives if a touch extended its TTL, even if its original expiry has passed by the time of the recovery or
 // snapshot.
-func TestTouchedLives(t *testing.T) {
+func TestTouchedKeySurvives(t *testing.T) {
 	for _, snapshot := range []bool{false, true} {
 		disk := diotest.New()
 		nowMS := int64(testNowMS)

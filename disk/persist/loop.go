@@ -20,8 +20,9 @@ type Loop struct {
 func (k *Keyspace) Loop(i int) *Loop { return &k.loops[i] }
 
 // Observe records that a request has read a key. The caller holds the shard lock, and passes the item's stamp, or 0 if
-// the key does not exist. The reply waits if a crash could still undo what the request saw. For an existing key, that
-// is a write to the key itself or an expiry change in its slot. For a missing key, it is any write in its slot.
+// the key does not exist. The reply waits if a crash could still undo what the request saw. For an existing key, it
+// waits for writes to the key itself and for expiry changes in its slot. For a missing key, it waits for any write in
+// its slot.
 func (l *Loop) Observe(slot uint16, stamp uint64) {
 	if !l.k.waits() {
 		return
@@ -44,7 +45,7 @@ func (l *Loop) ObserveAll() {
 }
 
 // BeginTurn starts a turn. The loop must call EndTurn before it blocks. If replies wait for the log, a turn's effects
-// can be written before the turn ends, and a turn does not wait for the effects of an earlier tick unless it reads them
+// can be written before the turn ends. A turn does not wait for the effects of an earlier tick unless it reads them
 // through Observe.
 func (l *Loop) BeginTurn() { l.source.BeginTurn(!l.k.waits()) }
 

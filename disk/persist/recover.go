@@ -77,7 +77,7 @@ func (k *Keyspace) recover() (*effectlog.Tail, error) {
 // insertions it expects no further growth.
 type itemEstimator struct {
 	store *slab.Store
-	at    int64 // log offset at which had was counted
+	at    int64 // log offset at which the field `had` was counted
 	had   int64 // number of items
 	last  int64 // log offset of the last estimate
 }
@@ -119,8 +119,8 @@ func (k *Keyspace) makeSlack() (end func()) {
 
 const (
 	slackShare = 16
-	// slackBytes covers what eight players reserve before they store it: 1 MiB plus a value of 1 MiB each. Larger
-	// values cause evictions or do not fit.
+	// slackBytes covers the memory that eight replay workers reserve before they store their items: 1 MiB each, plus a
+	// value of 1 MiB each. Larger values cause evictions or do not fit.
 	slackBytes = 16 << 20
 )
 

@@ -46,7 +46,7 @@ func TestRecoveredIndexFits(t *testing.T) {
 		return st.IndexBytes
 	}
 	if once, twice := index(1), index(2); twice > once+once/6 {
-		t.Errorf("%d bytes of index, and %d with keys that are set twice", once, twice)
+		t.Errorf("the index has %d bytes, but %d if each key is set twice", once, twice)
 	}
 }
 
@@ -69,7 +69,7 @@ func TestEstimateAfterRemovals(t *testing.T) {
 		t.Errorf("the index changed from %d to %d bytes", before.IndexBytes, st.IndexBytes)
 	}
 	if f.had != before.Items || f.at != 1000 {
-		t.Errorf("%d items at %d are remembered", f.had, f.at)
+		t.Errorf("the estimator recorded %d items at offset %d", f.had, f.at)
 	}
 }
 

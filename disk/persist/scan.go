@@ -13,8 +13,9 @@ type RecordWriter interface {
 }
 
 // Scan writes a snapshot of a store as records, while clients continue to change it. The store does not have to be
-// persistent. The snapshot is consistent only after replaying all effects from before the start of the scan onwards.
-// fetchTier is Config.FetchTier. Scan calls proceed between steps, and returns ErrClosed if it returns false.
+// persistent. The snapshot is consistent only after all effects have been replayed on top of it, starting from a point
+// before the scan. fetchTier is Config.FetchTier. Scan calls proceed between steps, and returns ErrClosed if proceed
+// returns false.
 func Scan(store *slab.Store, stream *effects.Stream, fetchTier func([]TierFetch), out RecordWriter, proceed func() bool) error {
 	k := &Keyspace{config: Config{Mode: ModeLog, FetchTier: fetchTier}, store: store, stream: stream}
 	w := walk{k: k, out: out, batch: stream.NewBatch(), cursor: slab.Cursor{Whole: true}}

@@ -3,7 +3,7 @@ package persist
 import "testing"
 
 // Buffered effects pin large values, so they are limited to a small part of a small store.
-func TestWaitingIsASmallPartOfASmallStore(t *testing.T) {
+func TestBufferLimitForSmallStore(t *testing.T) {
 	for _, c := range []struct {
 		limit int64
 		loops int

@@ -84,7 +84,7 @@ func TestStats(t *testing.T) {
 
 // Written data survives a kill of the process with every fsync setting, although not necessarily a crash of the
 // machine.
-func TestNothingStaysInTheProcess(t *testing.T) {
+func TestWritesSurviveProcessKill(t *testing.T) {
 	for _, fsync := range []Fsync{FsyncEverySecond, FsyncNo} {
 		disk := diotest.New()
 		c := testConfig(disk, ModeLog, fsync)
@@ -102,7 +102,7 @@ func TestNothingStaysInTheProcess(t *testing.T) {
 	}
 }
 
-// kept returns the tear for a crash of the process alone.
+// kept returns the tear that models a process crash, which loses no written data.
 func kept() diotest.Tear {
 	return diotest.Tear{Name: "kept", Sector: 512, Keep: func(int, int, int) bool { return true }, Sizes: true, Names: 1}
 }

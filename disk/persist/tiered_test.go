@@ -131,7 +131,8 @@ func TestSnapshotOfATier(t *testing.T) {
 	}
 }
 
-// A tier value that moved, and whose item was marked, is in the snapshot. The logged mark alone could not restore it.
+// The snapshot must include a tier value that moved while its item's metadata was changed. The logged metadata change
+// alone could not restore the value.
 func TestSnapshotOfMarks(t *testing.T) {
 	disk := diotest.New()
 	store, err := slab.New(slab.Config{LimitBytes: 2 << 20, Shards: 4, Loops: 2, Evict: true, Seed: 1, StartMS: testNowMS})

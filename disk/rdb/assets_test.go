@@ -12,7 +12,7 @@ import (
 func TestFilesOfRedis(t *testing.T) {
 	names, _ := filepath.Glob("../../.cache/peers/redis-7.0.15/tests/assets/*.rdb")
 	if len(names) == 0 {
-		t.Skip("Redis's tests are not here: wire/compat/redis-install.sh fetches them")
+		t.Skip("Redis's test suite is missing; fetch it with wire/compat/redis-install.sh")
 	}
 	for _, name := range names {
 		if filepath.Base(name) == "corrupt_ziplist.rdb" {

@@ -7,15 +7,15 @@
 //
 //   - Reader iterates over the keys of a file, and Writer writes a file.
 //   - Dump is a payload to restore, and Encoder creates payloads.
-//   - Pass writes a dump of one moment while the keys change, and Saver keeps a dump file with it.
+//   - Pass writes a point-in-time dump while the keys change, and Saver uses a Pass to maintain a dump file.
 //
-// Each is for one goroutine. A Reader's Name is valid until the next call of Next.
+// Except for Saver, these types are not safe for concurrent use. A Reader's Name is valid until the next call of Next.
 //
 // # File format
 //
-// The package writes version 10, as Redis 7.0 does, with the plain encoding of every type except
-// streams. Redis converts the values according to its own settings when it loads them. A hash whose fields
-// expire is written as Redis 7.4 or as Valkey 9 does (fieldexpiry.go), and older versions refuse it.
+// The package writes version 10, as Redis 7.0 does, with the plain encoding of every type except streams. Redis
+// converts the values according to its own settings when it loads them. A hash whose fields expire is written as Redis
+// 7.4 or as Valkey 9 writes it (fieldexpiry.go), and older versions refuse it.
 //
 // It reads every encoding up to Redis 7.4 and Valkey 9: ziplists, intsets, zipmaps, listpacks, quicklists and
 // the stream formats. In later versions it rejects only the features that it does not know.

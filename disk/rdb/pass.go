@@ -15,7 +15,7 @@ import (
 var ErrBacklog = errors.New("rdb: keys change faster than the dump is written, and there is no memory for their old values")
 
 const (
-	// walkBuckets hash buckets hold about 100 keys.
+	// walkBuckets is the number of hash buckets per step, which hold about 100 keys.
 	walkBuckets = 16
 	// The old values that writers hand over may use 1/backlogShare of the memory for requests. Concurrent dumps divide
 	// it equally.
@@ -30,8 +30,8 @@ type Pass struct {
 	changes  int64 // the keyspace's change count at that point in time
 	backlog  backlog
 
-	// The strings of one bucket are copied under its lock, and compressed after it. Compression takes most of a dump's
-	// time, and a thread that the system preempts while it holds a shard stalls the event loops.
+	// The strings of one bucket are copied under its lock, and compressed after the lock is released. Compression takes
+	// most of a dump's time, and a thread that is preempted while it holds a shard lock stalls the event loops.
 	copied      []copiedString
 	copiedBytes []byte
 }

@@ -86,6 +86,6 @@ func TestSaveThatFails(t *testing.T) {
 		t.Error("no error")
 	}
 	if left, _ := os.ReadDir(dir); len(left) != 1 {
-		t.Errorf("%v are left", left)
+		t.Errorf("files were left behind: %v", left)
 	}
 }

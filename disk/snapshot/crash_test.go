@@ -16,7 +16,7 @@ import (
 
 const crashFrames = 8 // frames per snapshot in these tests
 
-// session publishes the snapshots numbered from from to to, and returns the last one published.
+// session publishes the snapshots with numbers in the range [from, to], and returns the last one published.
 func session(disk dio.FS, from, to int) (published int, err error) {
 	published = from - 1
 	for seed := from; seed <= to && err == nil; seed++ {
@@ -96,7 +96,8 @@ func sameNames(disk dio.FS, last int) error {
 	return nil
 }
 
-// Each call fails once. Earlier snapshots stay intact, the space is freed, and a crash afterwards reveals nothing else.
+// TestEachCallFails fails each disk call in turn. Earlier snapshots must stay intact, the space must be freed, and a
+// crash afterwards must not change the outcome.
 func TestEachCallFails(t *testing.T) {
 	whole := diotest.New()
 	must(t, second(session(whole, 1, 2)))
@@ -254,7 +255,7 @@ func (f *cachedFile) Sync() error {
 }
 
 // With the page cache, the file is synced periodically, and a failure of such a sync fails the snapshot.
-func TestSyncsOnTheWay(t *testing.T) {
+func TestPeriodicSyncs(t *testing.T) {
 	disk := &cached{FS: diotest.New()}
 	w, err := Create(disk, ".", Options{})
 	must(t, err)

@@ -136,7 +136,7 @@ func TestBitFlips(t *testing.T) {
 
 // Missing, duplicated, swapped and foreign frames are detected, and so are truncated and overlong files. The valid
 // records are salvaged.
-func TestHarm(t *testing.T) {
+func TestStructuralDamage(t *testing.T) {
 	b, frames := clean(t, 1, 12)
 	other, _ := clean(t, 1, 12)
 	cut := func(i, j int) []byte { // frames i to j-1
@@ -197,9 +197,9 @@ func TestHarm(t *testing.T) {
 	}
 }
 
-// A part that is valid in itself but was not written there is detected by the enclosing checksum: a record by the
-// frame's, and a frame by the file's.
-func TestExchangedWithin(t *testing.T) {
+// TestSwappedValidParts replaces a record or a frame with another valid one. The frame's checksum must detect the wrong
+// record, and the file's checksum must detect the wrong frame.
+func TestSwappedValidParts(t *testing.T) {
 	b, frames := clean(t, 1, 4)
 	body := b[frames[2].Offset+frameHead:][:frames[2].Bytes]
 	first := body[:binary.LittleEndian.Uint32(body[4:])]
@@ -234,7 +234,7 @@ func TestExchangedWithin(t *testing.T) {
 }
 
 // Damage in a file of many spans stops all of Read's goroutines.
-func TestDamageEndsAll(t *testing.T) {
+func TestDamageStopsAllGoroutines(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) { // which fails if a goroutine is left
 		disk := diotest.New()
 		w, err := Create(disk, ".", Options{})

@@ -340,7 +340,7 @@ func (r *reader) report(err error) error {
 	return nil
 }
 
-// load reads span i, and then every span at a stride of loaders.
+// load reads span i, then span i+loaders, and so on.
 func (r *reader) load(i int) {
 	l := &r.loaders[i]
 	defer close(l.loaded)

@@ -397,7 +397,7 @@ func TestRemoveOlder(t *testing.T) {
 			t.Error(err)
 		}
 		if serials, err := published(disk, "."); err != nil || len(serials) != 1 || serials[0] != 9 {
-			t.Errorf("%v are left, %v", serials, err)
+			t.Errorf("the remaining files are %v, %v", serials, err)
 		}
 	}
 }

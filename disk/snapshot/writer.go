@@ -190,7 +190,7 @@ func (w *Writer) failure() error {
 	return nil
 }
 
-// refuse returns an error if w has failed or is not in the state want.
+// refuse returns an error if w has failed or is not in the given state.
 func (w *Writer) refuse(want state) error {
 	switch err := w.failure(); {
 	case err != nil:

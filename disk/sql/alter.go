@@ -66,7 +66,7 @@ func (p *alterPlan) sortSpecs() error {
 		switch c.Kind {
 		case ast.RenameTo:
 			p.newName = c.Table
-		case ast.DisableKeys, ast.EnableKeys: // only another program disables them
+		case ast.DisableKeys, ast.EnableKeys: // panda never disables keys, but another program may have done so
 			p.enablesKeys = c.Kind == ast.EnableKeys && len(p.source.DisabledKeys) > 0
 			if p.source.Table.Transactional() {
 				p.session.warn("Note", errno.New(errno.IllegalHa, p.source.Name))

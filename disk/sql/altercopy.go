@@ -20,7 +20,7 @@ import (
 // table with it.
 type copyAlter struct {
 	*alterPlan
-	made      *planner.Source // nil until it is created, and once swap has taken it over
+	made      *planner.Source // the new table; nil before it is created and after swap has installed it
 	noted     *notedCopy      // nil outside a cluster
 	copied    uint64
 	unchecked bool // MySQL 5.5 would leave the rows in place, and so not check their values
@@ -48,7 +48,7 @@ func (c *copyAlter) build() (err error) {
 	if err != nil {
 		return err
 	}
-	if c.made = made; isMergeTable(source.Table) && isMergeTable(&d.Table) { // it has no rows of its own
+	if c.made = made; isMergeTable(source.Table) && isMergeTable(&d.Table) { // a MERGE table has no rows of its own
 		return nil
 	}
 	return c.fill(order)
@@ -89,7 +89,7 @@ func (c *copyAlter) discard() error {
 	if c.made == nil {
 		return nil
 	}
-	c.session.txn.Abort() // before the table that holds the rows is dropped
+	c.session.txn.Abort() // roll back before the table that holds the rows is dropped
 	return c.session.dropUnfinishedTable(c.made, c.temporary)
 }
 
@@ -185,7 +185,7 @@ func (s schemaChange) copyRows(from, to *planner.Source, d *ddl.Builder, ordered
 func (s schemaChange) scanForCopy(from *planner.Source, ordered []ast.OrderItem) (disk.Cursor, error) {
 	if len(ordered) == 0 {
 		lock := disk.LockShared
-		if r := s.client.replicator; r != nil && r.ahead { // the log must not wait for its rows
+		if r := s.client.replicator; r != nil && r.ahead { // the row locks of this copy must not block the replication log
 			lock = disk.LockNone
 		}
 		return s.txn.Scan(from.Rows, &disk.Scan{Index: -1}, lock)

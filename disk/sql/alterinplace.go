@@ -21,8 +21,8 @@ type inPlaceAlterer interface {
 	AlterInPlace(old, now *disk.Table, build *datadir.IndexBuild) error
 }
 
-// firstAlterLock returns the lock with which an ALTER TABLE begins. One that only adds and drops indexes admits writers
-// until it turns out to need a copy.
+// firstAlterLock returns the lock with which an ALTER TABLE begins. A statement that only adds and drops indexes allows
+// concurrent writes, unless it turns out to need a copy.
 func firstAlterLock(q *ast.AlterTable) mdl.Mode {
 	if len(q.Specs) > 0 && !q.Options.HasAny() && !slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool { return c.Kind != ast.AddKey && c.Kind != ast.DropKey }) {
 		return mdl.Upgradable
@@ -83,7 +83,7 @@ func (m *inPlaceAlter) swap() error {
 
 func (m *inPlaceAlter) discard() error {
 	if m.indexes != nil {
-		m.indexes.Close() // if it cannot free the pages, the next start does
+		m.indexes.Close() // if Close cannot free the pages, they are freed at the next start
 	}
 	return nil
 }
@@ -98,16 +98,16 @@ func (m *inPlaceAlter) describeDuplicate(err error) error {
 	return errno.New(errno.DupEntry, values.AppendKey(nil, m.now, x, disk.FormIndex, duplicate.Values, m.session.evalSession.Zone), x.Name)
 }
 
-// beginIndexBuild returns nil if the new definition, now, adds no index.
+// beginIndexBuild starts building the new indexes. It returns nil if the new definition, `now`, adds no index.
 func (s schemaChange) beginIndexBuild(dir inPlaceAlterer, source *planner.Source, now *disk.Table, killed func() <-chan struct{}) *datadir.IndexBuild {
 	now.Path = source.Table.Path
 	wait, _ := s.locks.owner.WaitLimit()
 	return dir.BeginIndexBuild(source.Rows, now, disk.TransactionOptions{LockWait: wait, Connection: s.client.ID, Killed: killed})
 }
 
-// buildIndexes runs a build until little work remains for the exclusive lock. It waits for other transactions without
-// blocking any session, so that the request for the exclusive lock does not queue behind a dump or another long
-// transaction.
+// buildIndexes runs a build until little work remains to be done under the exclusive lock. It waits for other
+// transactions without blocking any session, so that the request for the exclusive lock does not queue behind a dump or
+// another long transaction.
 func (s schemaChange) buildIndexes(source *planner.Source, build *datadir.IndexBuild, step *definitionStep) error {
 	awaitFollowers := func() error { return nil }
 	if s.sendsSteps() {
@@ -127,7 +127,7 @@ func (s schemaChange) buildIndexes(source *planner.Source, build *datadir.IndexB
 }
 
 func (s schemaChange) runIndexBuild(source *planner.Source, build *datadir.IndexBuild) error {
-	err := s.waitForHolders(source, mdl.SharedNoWrite) // their earlier changes are not in the build's log
+	err := s.waitForHolders(source, mdl.SharedNoWrite) // the earlier changes of open transactions are not in the build's log
 	if err == nil {
 		err = s.withoutCascades(func() error { return nil }, source)
 	}
@@ -142,7 +142,7 @@ func (s schemaChange) waitForHolders(source *planner.Source, mode mdl.Mode) erro
 	return s.locks.manager.WaitForHolders(&s.locks.owner, s.locks.keyOf(source.Schema, source.Name), mode)
 }
 
-// finishInPlace replaces a table's definition, and notes the step. build and step may be nil.
+// finishInPlace replaces a table's definition, and records the step. build and step may be nil.
 func (s schemaChange) finishInPlace(dir inPlaceAlterer, source *planner.Source, now *disk.Table, build *datadir.IndexBuild, step *definitionStep) error {
 	if err := s.acquireMDL(source.Schema, source.Name, source.Name, mdl.Exclusive); err != nil {
 		return err

@@ -2,7 +2,8 @@ package sql_test
 
 import "testing"
 
-// TestAlterMakesNoOrphans: MySQL 5.5 cuts the child's values and keeps them, and 5.7 refuses with another error.
+// TestAlterMakesNoOrphans cannot use recorded results. MySQL 5.5 truncates the child's values and keeps them, and 5.7
+// refuses with a different error.
 func TestAlterMakesNoOrphans(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE p (id VARCHAR(9) PRIMARY KEY) ENGINE=InnoDB", "")

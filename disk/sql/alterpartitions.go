@@ -17,14 +17,14 @@ type partitionAlterer interface {
 	TruncatePartitions(t *disk.Table, files []string) error
 }
 
-// A partitionAlter is the alterMethod that touches only the partitions which a statement names, and moves no row.
+// A partitionAlter is the alterMethod that changes only the partitions named in the statement, and moves no rows.
 type partitionAlter struct {
 	session schemaChange
 	dir     partitionAlterer
 	source  *planner.Source
 	now     *disk.Table
 	details *disk.Details // with all partitions of the new definition
-	emptied []string      // the partitions to truncate; the definition then stays
+	emptied []string      // the partitions to truncate; if set, the definition does not change
 }
 
 // byPartition returns a partitionAlter, or nil if rows may have to move.
@@ -33,14 +33,14 @@ func (p *alterPlan) byPartition() (alterMethod, error) {
 	if !ok || p.source.Table.Partitions == nil || len(p.changes) > 0 || p.statement.Options.HasAny() {
 		return nil, nil
 	}
-	if p.session.server.replica != nil && !p.session.sendsSteps() { // a node that runs 1.0.0-rc1 copies, and all must do the same
+	if p.session.server.replica != nil && !p.session.sendsSteps() { // release 1.0.0-rc1 copies the table, and all nodes must use the same method
 		return nil, nil
 	}
 	old := partitions.FilesOf(p.source)
 	if old == nil {
 		return nil, nil
 	}
-	now := *p.source.Table // the builder may have renewed the format of columns
+	now := *p.source.Table // use the old definition, because the builder may have upgraded the column formats
 	m := &partitionAlter{session: p.session, dir: dir, source: p.source, now: &now, details: &p.definition.Details}
 	named := partitions.NamedParts(p.source.Table, p.partitionOp)
 	switch op := p.partitionOp; {
@@ -59,14 +59,14 @@ func (p *alterPlan) byPartition() (alterMethod, error) {
 	for part, file := range old {
 		kept := slices.Contains(m.details.Partitions, file)
 		if !kept && (!slices.Contains(named, part) || slices.ContainsFunc(m.details.Partitions, func(other string) bool { return strings.EqualFold(other, file) })) {
-			return nil, nil // its file would get another name
+			return nil, nil // the partition's file would have to be renamed
 		}
 	}
 	now.Partitions = p.definition.Table.Partitions
 	return m, nil
 }
 
-// areEmpty reports whether some partitions have no row. The statement's lock keeps writers out.
+// areEmpty reports whether all the given partitions are empty. The statement's lock excludes writers.
 func (p *alterPlan) areEmpty(parts []int) (bool, error) {
 	c, err := p.source.Rows.Scan(&disk.Scan{Index: -1, Parts: parts})
 	if err != nil {
@@ -77,7 +77,8 @@ func (p *alterPlan) areEmpty(parts []int) (bool, error) {
 	return row == nil, err
 }
 
-// build and discard have nothing to do, because the directory creates a partition at once and undoes that itself.
+// build and discard have nothing to do, because the directory creates a partition in one step and cleans up after a
+// failure.
 func (m *partitionAlter) build() error   { return nil }
 func (m *partitionAlter) discard() error { return nil }
 
@@ -104,7 +105,7 @@ func (m *partitionAlter) swap() error {
 
 // keepAutoIncrement restores the table's counter, whose highest value may have been in a partition that is now empty or gone.
 func (m *partitionAlter) keepAutoIncrement() {
-	changed, err := m.session.server.tables.Open(m.source.Schema, m.source.Name) // the next statement reports an error
+	changed, err := m.session.server.tables.Open(m.source.Schema, m.source.Name) // if this fails, the next statement reports the error
 	if err != nil || m.details.AutoIncrement <= 1 {
 		return
 	}

@@ -18,7 +18,7 @@ type alterPlan struct {
 	source    *planner.Source
 	temporary bool
 
-	newName     *ast.TableName  // the old one unless the statement renames the table
+	newName     *ast.TableName  // the old name, unless the statement renames the table
 	changes     []ast.AlterSpec // of columns, keys and constraints
 	order       []ast.OrderItem // of ORDER BY
 	enablesKeys bool            // some keys are disabled, and a copy enables them all
@@ -26,8 +26,8 @@ type alterPlan struct {
 
 	definition *ddl.Builder
 	lost       []int  // the partitions whose rows are deleted
-	name       string // the name used in definition
-	copyName   string // of the intermediate table, if one is needed
+	name       string // the table name in p.definition
+	copyName   string // name of the intermediate table, if one is needed
 }
 
 // An alterMethod is one way to give a table its new definition: in place, by partition or by copy.
@@ -36,7 +36,7 @@ type alterMethod interface {
 	build() error
 	// swap takes the exclusive lock, and installs the new definition.
 	swap() error
-	// discard frees whatever build has made and swap has not used.
+	// discard frees whatever build created and swap did not use.
 	discard() error
 }
 

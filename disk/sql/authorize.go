@@ -92,8 +92,8 @@ func (s *Session) authorizeUse(schema string) error {
 	return nil
 }
 
-// runAsDefiner runs a program with the privileges of its definer, or of the invoker if definer is empty. The callback
-// may first checks that the definer is allowed to run it.
+// runAsDefiner runs a program with the privileges of its definer, or of the invoker if definer is empty. It first calls
+// the callback `may`, which checks that the definer is allowed to run the program.
 func (s *Session) runAsDefiner(definer string, may func(r *accounts.SecurityContext) error, do func() error) error {
 	g := s.privilegeChecker()
 	if g == nil || definer == "" {

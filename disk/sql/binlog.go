@@ -63,7 +63,7 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 	s.master.Serve(log)
 	shared.Log, s.master.shared, s.master.showPasswords = log, shared, o.ShowPasswords
 	if err := log.ResolveIntents(func(in *binlog.Intent) error { return s.resolveIntent(in, o.Warn) }); err != nil {
-		s.master.shared = nil // without a stop event, the next start tries again
+		s.master.shared = nil // no stop event is written, so the next start retries the recovery
 		return errors.Join(err, log.Files().Close())
 	}
 	s.master.SemiSync.Warn = o.Warn
@@ -97,7 +97,7 @@ type sessionLog struct {
 	ddl     *loggedDDL     // the running statement, if it is logged DDL
 	created map[string]int // the order in which temporary tables were created
 
-	loggedTemporary bool // slaves may have one of its temporary tables
+	loggedTemporary bool // slaves may have one of the session's temporary tables
 }
 
 // startLogging gives a new session its Recorder, if there is a binary log.
@@ -142,7 +142,7 @@ func (l *sessionLog) endCommand(err error) error {
 		if semiSync := &s.server.master.SemiSync; semiSync.Enabled() {
 			s.setWaitState("Waiting for semi-sync ACK from slave")
 			defer s.setWaitState("")
-			if !semiSync.Wait(end, s.evalSession.Killed) && s.disconnect != nil { // neither OK nor an error would be true
+			if !semiSync.Wait(end, s.evalSession.Killed) && s.disconnect != nil { // disconnect, because both OK and an error would mislead the client
 				s.disconnect()
 				return errno.New(errno.QueryInterrupted)
 			}
@@ -151,7 +151,7 @@ func (l *sessionLog) endCommand(err error) error {
 	return cmp.Or(held.release(), err)
 }
 
-// A heldEnd holds back the end of a result until another result begins, or until release.
+// A heldEnd delays the end of a result until another result begins or its release method is called.
 type heldEnd struct {
 	Output
 	status  Status
@@ -229,7 +229,7 @@ func isUnsafeFunction(o *ast.RoutineOptions) bool {
 	return !o.Deterministic && o.Data != "NO SQL" && o.Data != "READS SQL DATA"
 }
 
-// loggedFile returns the file of LOAD DATA as the statement must read it.
+// loggedFile returns the reader through which LOAD DATA must read its file, so that the contents can be logged.
 func (s *Session) loggedFile(file io.Reader) io.Reader {
 	if s.binlog == nil {
 		return file
@@ -237,7 +237,7 @@ func (s *Session) loggedFile(file io.Reader) io.Reader {
 	return s.binlog.LogFile(file)
 }
 
-// checkLoggingVariable refuses to change how a transaction or statement is logged in the middle of it, also if the
+// checkLoggingVariable refuses to change the logging settings in the middle of a transaction or statement, even if the
 // binary log is off.
 func (s setStatement) checkLoggingVariable(c *variables.Change, scope ast.Scope) error {
 	codes, guarded := loggingVariables[c.Name()]

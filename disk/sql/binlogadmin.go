@@ -57,7 +57,7 @@ func (s *Server) resetMaster() error {
 	return s.master.shared.Log.Reset()
 }
 
-// execPurge executes PURGE BINARY LOGS. Files that a slave is reading stay.
+// execPurge executes PURGE BINARY LOGS. It keeps the files that a slave is reading.
 func (s masterCommands) execPurge(q *ast.Purge, parameters []values.Value) error {
 	log := s.server.master.shared.Log
 	var purged []logfiles.FileInfo
@@ -91,8 +91,8 @@ func (s masterCommands) execPurge(q *ast.Purge, parameters []values.Value) error
 	return nil
 }
 
-// showMaster executes the SHOW statements of a master. handled is false for other statements, and for those that other
-// code answers when there is no binary log.
+// showMaster executes the SHOW statements of a master. handled is false for other statements. It is also false for the
+// statements that are answered elsewhere when there is no binary log.
 func (s masterCommands) showMaster(q *ast.Show, parameters []values.Value, out Output) (handled bool, err error) {
 	shared := s.server.master.shared
 	switch {

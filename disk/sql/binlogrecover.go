@@ -20,7 +20,7 @@ import (
 // A remedy says how recovery handles DDL that crashed before it reached the binary log. The remedies and the object
 // kinds are stored in intent files.
 const (
-	remedyLog    = "log"    // it is atomic: log it if its objects have changed
+	remedyLog    = "log"    // the statement is atomic: log it if its objects have changed
 	remedyFinish = "finish" // it drops objects one by one: if it has begun, drop the rest and log it
 	remedyRepeat = "repeat" // it empties a table, which leaves no trace: run it again, and log it
 	remedyDrop   = "drop"   // it fills a new table whose rows were not committed: drop the table
@@ -32,7 +32,7 @@ const (
 	objectSchema   = "SCHEMA"
 	objectEvent    = "EVENT"
 	objectAccounts = "ACCOUNTS"
-	// The other kinds are the results of programs.KindOf.
+	// These are object kinds. The remaining kinds come from programs.KindOf.
 )
 
 // digest returns a hash of an object's definition, or "" if it does not exist.

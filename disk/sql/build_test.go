@@ -26,7 +26,7 @@ func newHouseWithDigits(t *testing.T) (*house, *guest) {
 	return h, g
 }
 
-// TestAddIndexAdmitsWriters holds an index build at both of its waits, and changes rows meanwhile.
+// TestAddIndexAdmitsWriters blocks an index build at each of its two waits, and changes rows meanwhile.
 func TestAddIndexAdmitsWriters(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h, g := newHouseWithDigits(t)
@@ -114,7 +114,7 @@ func TestLoadIntoEmptyTable(t *testing.T) {
 		old.run(query, "\n0\n")
 	}
 	old.run("SELECT COUNT(*) FROM t FOR UPDATE", "\n2900\n")
-	old.run("UPDATE t SET k = -1 WHERE id = 2000", "1 affected") // the snapshot gains this row, and no other
+	old.run("UPDATE t SET k = -1 WHERE id = 2000", "1 affected") // only this row becomes visible to the snapshot
 	old.run("SELECT COUNT(*), SUM(k) FROM t USE INDEX ()", "\n1|-1\n")
 	old.run("SELECT COUNT(*) FROM t FORCE INDEX (k) WHERE k > -5", "\n1\n")
 	old.run("SELECT COUNT(*) FROM t WHERE id = 2001", "\n0\n")
@@ -136,7 +136,7 @@ func TestLoadIntoEmptyTable(t *testing.T) {
 	g.run("SELECT COUNT(*), COUNT(DISTINCT k) FROM u", "\n3001|3001\n")
 }
 
-// TestRenameColumnInPlace renames a column of a table that is too large to be copied for that.
+// TestRenameColumnInPlace renames a column of a table that is large enough to be altered in place.
 func TestRenameColumnInPlace(t *testing.T) {
 	_, g := newHouseWithDigits(t)
 	g.run("CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, k INT, s VARCHAR(500), KEY (k)) SELECT n k, REPEAT('x', 500) s FROM "+thousands, "")
@@ -150,7 +150,8 @@ func TestRenameColumnInPlace(t *testing.T) {
 	g.run("ALTER TABLE t CHANGE renamed k BIGINT", "3001 affected")
 }
 
-// TestCopyIsNotStarved checks that new writers queue behind an ALTER TABLE that waits for earlier ones, and readers do not.
+// TestCopyIsNotStarved checks that new writers queue behind an ALTER TABLE that waits for earlier writers, and that
+// readers do not queue.
 func TestCopyIsNotStarved(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHouse(t)

@@ -12,14 +12,14 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-type session = Session // lets programHost embed a Session and still have a method of that name
+type session = Session // lets programHost embed a Session and also have a method named Session
 
 // A programHost executes the statements of a stored program in a session.
 type programHost struct {
 	*session
 	out         Output
 	parameters  []values.Value // of the prepared CALL
-	interrupted Output         // of a result set that an error has left open
+	interrupted Output         // the Output of a result set that an error has left open
 }
 
 func (s *Session) newProgramHost(out Output) *programHost {
@@ -157,8 +157,9 @@ func (h *programHost) EndResult() error {
 	return out.End(st)
 }
 
-// withOwnConditions runs a stored program with a diagnostics area of its own, and outside the strict mode of the calling
-// statement. What remains in the area then becomes the caller's, unless the program is silent and has succeeded.
+// withOwnConditions runs a stored program with its own diagnostics area, and outside the strict mode of the calling
+// statement. The conditions that remain in that area are then passed to the caller, unless `silent` is set and the
+// program succeeded.
 func (s *Session) withOwnConditions(silent bool, do func() error) error {
 	caller, progress, warn := s.stmt.warnings, s.dmlState.Progress, s.evalSession.Warn
 	warningCount, errorCount := s.variables.WarningCount, s.variables.ErrorCount
@@ -241,7 +242,8 @@ func (s *Session) withSavepointLevel(schema string, context creationContext, do 
 	})
 }
 
-// A creationContext is the settings that a stored program was created with, and runs with.
+// A creationContext holds the settings that were in effect when a stored program was created. The program runs with
+// these settings.
 type creationContext struct {
 	mode                         eval.Mode
 	client, connection, database uint16 // collations
@@ -251,7 +253,8 @@ func creationContextOf(r *programs.Routine) creationContext {
 	return creationContext{r.Mode, r.Client, r.Connection, r.SchemaCollation}
 }
 
-// withCreationContext runs a program with the settings that it was created with. Any change to them ends with it.
+// withCreationContext runs a program with the settings that it was created with. The session's settings are restored
+// afterwards, even if the program changed them.
 func (s *Session) withCreationContext(context creationContext, do func() error) error {
 	v := s.variables
 	defer s.applyCreationContext(creationContext{mode: v.Mode, client: v.Client, connection: v.Connection})
@@ -301,7 +304,7 @@ func (s *Session) execCall(q *ast.CallProcedure, parameters []values.Value, out 
 	caller, moreResults := s.calls.locals, s.stmt.moreResults
 	definer, may := privilege.Definer(r)
 	s.stmt.moreResults = true                                            // the status of CALL follows the procedure's result sets
-	outs, err := p.Call(h, q.Args, caller, func(do func() error) error { // the arguments are the caller's
+	outs, err := p.Call(h, q.Args, caller, func(do func() error) error { // the arguments are evaluated in the caller's context
 		return s.withSchema(r.Schema, func() error {
 			return s.withCreationContext(creationContextOf(r), func() error {
 				return s.runAsDefiner(definer, may, func() error { return s.withOwnConditions(false, do) })

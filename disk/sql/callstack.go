@@ -17,8 +17,8 @@ type callStack struct {
 	subStatementDepth int                                // number of active functions and triggers
 	locals            *programs.Locals                   // variables of the innermost program; nil outside programs
 	warn              func(level string, e *errno.Error) // Session.warn, which a calling statement may have replaced in evalSession
-	droppedSchema     string                             // the database that the session dropped last, which a caller may have been using
-	definer           frm.Account                        // whose privileges apply; zero: the client's
+	droppedSchema     string                             // the database that the session dropped last; it may be a caller's current database
+	definer           frm.Account                        // the account whose privileges apply; zero means the client's account
 }
 
 // inSubStatement reports whether a stored function or a trigger is running.

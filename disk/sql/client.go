@@ -33,11 +33,11 @@ type Client struct {
 	AccountUser     string
 	AccountHost     string // with AccountUser, the account whose privileges apply: CURRENT_USER()
 	AllPrivileges   bool   // accounts are not checked (--skip-grant-tables)
-	OutParameters   bool   // it accepts the OUT parameters of a prepared CALL as a result set
+	OutParameters   bool   // the client accepts the OUT parameters of a prepared CALL as a result set
 	GuardsExplain   bool   // EXPLAIN runs no stored function, since the client explains other users' statements
-	ReadOnly        bool   // on a replica: it changes nothing, and needs no leadership
-	follower        bool   // it applies a cluster's log
-	internal        bool   // it is the server itself
+	ReadOnly        bool   // on a replica: the session changes nothing, and so need not run on the leader
+	follower        bool   // the session applies a cluster's log
+	internal        bool   // the session belongs to the server itself
 
 	replicator   *replicator    // not nil for a session that applies a binary log
 	binlogFormat *binlog.Format // from the last BINLOG statement that had one

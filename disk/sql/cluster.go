@@ -26,15 +26,16 @@ type Cluster interface {
 	Ask(shard int, q *Question, killed <-chan struct{}) (*Answer, error)
 	// Describe looks an object up in its shard.
 	Describe(shard int, o Object, killed <-chan struct{}) (columns []string, exists bool)
-	// ShareAccounts returns when the other shards have the accounts of the home shard.
+	// ShareAccounts waits until the other shards have the accounts of the home shard.
 	ShareAccounts()
-	// OpenLink opens a Receiver on the leader of a shard, which it creates if necessary. The link ends with ctx.
+	// OpenLink opens a Receiver on the leader of a shard, creating the shard if necessary. The link is closed when ctx
+	// ends.
 	OpenLink(ctx context.Context, shard int, purpose Purpose) (Link, error)
 }
 
 // A Link carries deliveries from the home shard to a Receiver. One goroutine at a time may use it.
 type Link interface {
-	// Send returns ErrLinkLost if the outcome is unknown. The link is then useless. Any other error comes with a
+	// Send returns ErrLinkLost if the outcome is unknown. The link is then unusable. Any other error comes with a
 	// Receipt, since a failed statement may have changed something.
 	Send(d *Delivery) (*Receipt, error)
 	Close()
@@ -59,7 +60,7 @@ func (s *Server) ownsDatabase(name string) bool {
 	return s.cluster == nil || s.shardOf(name) == s.shard
 }
 
-// shardOf is Placement.ShardOf, but knows of a move before the topology does.
+// shardOf is like Placement.ShardOf, but also reflects a move that has not reached the topology yet.
 func (s *Server) shardOf(database string) int {
 	if s.moves.state(database).HasLeft() {
 		return s.placement().Destination(database)
@@ -76,7 +77,8 @@ func (s *Session) checkOwnDatabase(name string) error {
 	return nil
 }
 
-// seesAllDatabases reports whether the session may use the databases of the directory that belong to another shard.
+// seesAllDatabases reports whether the session may use databases that are in this data directory but belong to another
+// shard.
 func (s *Session) seesAllDatabases() bool {
 	c := s.client
 	return c.internal || c.follower || c.replicator != nil && c.replicator.servesHome

@@ -15,11 +15,11 @@ import (
 
 // A Question asks another shard about its definitions. It has no effect, and is encoded with gob.
 type Question struct {
-	// Set for a request for rows of information_schema, as an account sees them in a time zone.
+	// These fields request rows of information_schema, as seen by the given account in the given time zone.
 	Lookup   infoschema.Lookup
-	Identity *accounts.Identity // nil: it sees everything
+	Identity *accounts.Identity // nil means that all objects are visible
 	Zone     []zoneSpan
-	// Set for a request for a table's definition.
+	// These fields request a table's definition.
 	Database, Table string
 
 	AnyReplica bool // a follower that has caught up may answer
@@ -65,7 +65,7 @@ func (s *Session) assume(id *accounts.Identity) {
 func (s *Session) storedDefinition(database, table string) ([]byte, error) {
 	source, err := s.Find(database, table)
 	switch {
-	case !s.server.ownsDatabase(database): // it may be a part of a copy
+	case !s.server.ownsDatabase(database): // the local database may be an incomplete copy
 		return nil, errDatabaseMoved
 	case err != nil:
 		return nil, err
@@ -137,7 +137,7 @@ func (s infoSchemaHost) Gather(q infoschema.Lookup, own func() (infoschema.Rows,
 	return true, nil
 }
 
-// findModel finds the table of CREATE TABLE … LIKE. One in another shard has no Rows.
+// findModel finds the source table of CREATE TABLE … LIKE. If that table is in another shard, the result has no Rows.
 func (s schemaChange) findModel(schema, name string) (*planner.Source, error) {
 	const attemptsMax, pause = 40, 50 * time.Millisecond // the nodes disagree for a moment after a move
 	for attempt := 1; ; attempt++ {
@@ -158,7 +158,7 @@ func (s schemaChange) fetchModel(schema, name string) (*planner.Source, error) {
 		return nil, errno.New(errno.NoSuchTable, schema, name)
 	}
 	a, err := s.ask(shards[0], Question{Database: schema, Table: name})
-	if r := s.server.replica; isUnknownQuestion(err) || r != nil && !r.log.SendsResults() { // older followers would run its text
+	if r := s.server.replica; isUnknownQuestion(err) || r != nil && !r.log.SendsResults() { // older followers would execute the statement's text
 		return nil, errOlderShard
 	} else if err != nil {
 		return nil, err

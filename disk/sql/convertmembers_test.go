@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 )
 
-// TestConvertKeepsMembers cannot be recorded, because MySQL damages the members and empties their values.
+// TestConvertKeepsMembers cannot use recorded results, because MySQL corrupts the ENUM members and empties the values.
 func TestConvertKeepsMembers(t *testing.T) {
 	s, err := sqltest.Connect()
 	if err != nil {

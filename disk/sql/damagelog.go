@@ -19,14 +19,14 @@ type damageLog struct {
 	last time.Time
 }
 
-// LogDamage sets the function that logs the error of a statement that has met a damaged table.
+// LogDamage sets the function that logs a statement's error if a damaged table caused it.
 func (s *Server) LogDamage(log func(cause string)) {
 	s.damage.mu.Lock()
 	defer s.damage.mu.Unlock()
 	s.damage.log = log
 }
 
-// note takes a statement's error, and what the client receives for it.
+// note logs a statement's error if it indicates damage. sent is the error that the client receives.
 func (d *damageLog) note(err error, sent *errno.Error) {
 	if !tablecache.IsDamage(err) {
 		return

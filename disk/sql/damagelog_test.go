@@ -18,7 +18,7 @@ func TestOnlyDamageIsLogged(t *testing.T) {
 		logged := false
 		d := damageLog{log: func(string) { logged = true }}
 		if d.note(c.err, c.err); logged != c.logged {
-			t.Errorf("%s: logged is %v", c.err.Text, logged)
+			t.Errorf("%s: logged = %v", c.err.Text, logged)
 		}
 	}
 }

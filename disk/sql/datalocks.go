@@ -21,12 +21,12 @@ import (
 // The modes of the lock on a table's data.
 const (
 	dataSnapshot = mdl.SharedRead    // a reader that skips the rows of concurrent inserts
-	dataRead     = mdl.ReadOnly      // a reader that admits no insert
+	dataRead     = mdl.ReadOnly      // a reader that blocks inserts
 	dataAppend   = mdl.SharedNoWrite // a concurrent insert
 	dataWrite    = mdl.Exclusive
 )
 
-// dataLocks is what a session keeps for the locks of its running statement.
+// dataLocks holds a session's state for the data locks of its running statement.
 type dataLocks struct {
 	finder    *recorder.TableFinder // nil until it is needed
 	requests  []dataRequest
@@ -130,8 +130,8 @@ func (s *Session) mayLogText() bool {
 	return s.binlog != nil && s.binlog.Enabled() && !s.binlog.LogsRowsOnly() && (s.stmt.scope.outer != readsSnapshot || s.stmt.callsFunction)
 }
 
-// acquireRequested takes the requested locks. It begins again if it deadlocks with a session that locks its tables one by
-// one, as the applier of row events does.
+// acquireRequested acquires the requested locks. It starts over if it deadlocks with a session that locks its tables
+// one by one, as the applier of row events does.
 func (l *tableLocks) acquireRequested(priority mdl.Priority) (err error) {
 	l.owner.Yields, l.owner.Priority, l.owner.Waited = true, priority, false
 	for i := 0; i < len(l.data.requests) && err == nil; i++ {
@@ -157,7 +157,7 @@ func (l *tableLocks) acquireData(r *dataRequest) error {
 	case r.mode != dataAppend:
 	case table.BeginAppend():
 		l.data.appending = append(l.data.appending, table)
-	default: // new rows would fill the gaps between those that readers see
+	default: // new rows would fill gaps among the rows that readers see, so exclude readers
 		return l.manager.Acquire(&l.owner, r.key, dataWrite, &l.owner.DataLocks)
 	}
 	return nil
@@ -184,7 +184,7 @@ func (l *tableLocks) lockOneTable(source *planner.Source, mode mdl.Mode) error {
 	return nil
 }
 
-// releaseData ends the locks on table data.
+// releaseData releases the locks on table data.
 func (l *tableLocks) releaseData() {
 	if len(l.owner.DataLocks) == 0 {
 		return

@@ -198,7 +198,7 @@ func (s schemaChange) dropSchema(q *ast.DropSchema, out Output) error {
 		}
 	}
 	notEmpty := errno.New(errno.DbDropRmdir, "./"+collation.FileName(q.Name)+"/", int(syscall.EEXIST))
-	if s.replica != nil && len(s.replica.strayFiles(q.Name)) > 0 { // before changes that no statement in the log could describe
+	if s.replica != nil && len(s.replica.strayFiles(q.Name)) > 0 { // fail early, before making changes that no logged statement could describe
 		return notEmpty
 	}
 	err = s.locks.changeCatalog(programsLock, func() error {
@@ -264,7 +264,7 @@ func (s schemaChange) evalDefault(e ast.Expr, c *disk.Column) ([]byte, error) {
 		return nil, err
 	}
 	value, problem, err := values.Store(nil, &v, t, c, disk.FormRow, s.storeOptions())
-	if err == nil && problem.Code == errno.WarnDataOutOfRange && c.Type == disk.TypeDecimal && v.Kind == values.String { // 5.5.9 clamps it
+	if err == nil && problem.Code == errno.WarnDataOutOfRange && c.Type == disk.TypeDecimal && v.Kind == values.String { // MySQL 5.5.9 clamps the value
 		s.warn("Warning", problem.Error(c.Name, 1, false))
 		return value, nil
 	}
@@ -286,7 +286,7 @@ func (s schemaChange) createTable(q *ast.CreateTable, parameters []values.Value,
 		return err
 	}
 	s.closeHandlers(schema, q.Table.Name)
-	model, err := s.findLike(q) // its errors come first
+	model, err := s.findLike(q) // errors about the LIKE table take precedence
 	if err != nil {
 		return err
 	}
@@ -328,7 +328,7 @@ func (s schemaChange) createTable(q *ast.CreateTable, parameters []values.Value,
 	if warning := ddl.LaterFeatureWarning(&d.Table); warning != nil && !q.Temporary {
 		s.warn("Warning", warning)
 	}
-	if query == nil && !q.Temporary && isInnoDB(&d.Table) { // it is opened when it is used
+	if query == nil && !q.Temporary && isInnoDB(&d.Table) { // the table is opened on first use
 		return s.sendOK(s.createInDirectory(d), out)
 	}
 	source, err := s.createFromDefinition(d, q.Temporary)
@@ -359,7 +359,7 @@ func (s schemaChange) findLike(q *ast.CreateTable) (*planner.Source, error) {
 		return nil, err
 	case model.View != nil:
 		return nil, errno.New(errno.WrongObject, model.Schema, model.Name, "BASE TABLE")
-	case model.Rows == nil && s.binlog != nil && s.binlog.ddl != nil: // the slaves of this shard lack it
+	case model.Rows == nil && s.binlog != nil && s.binlog.ddl != nil: // this shard's slaves do not have the LIKE table
 		s.binlog.ddl.Text, s.binlog.ddl.UsesZone = s.binlog.createText(q, model.Table, nil), true
 	}
 	return model, nil
@@ -399,7 +399,7 @@ func (s *Session) findPermanentTable(schema, name string) (*planner.Source, erro
 	return s.Find(schema, name)
 }
 
-// ignoreTemporary makes a name mean the permanent table until reveal is called.
+// ignoreTemporary hides a temporary table until reveal is called, so that its name refers to the permanent table.
 func (s schemaChange) ignoreTemporary(schema, name string) (reveal func()) {
 	key := schema + "." + name
 	hidden := s.tempTables[key]
@@ -498,7 +498,7 @@ func (s schemaChange) createInDirectory(d *ddl.Builder) error {
 	for _, n := range ddl.RowFormatWarnings(&t, d.Details.MayCompress) {
 		s.warn("Warning", n)
 	}
-	defer s.server.tables.EvictMergeTablesOf(t.Schema, t.Name) // they were opened without it
+	defer s.server.tables.EvictMergeTablesOf(t.Schema, t.Name) // cached MERGE tables were opened without the new table
 	return s.noteDefinition(stepCreate, &t, &d.Details, s.server.tables.Dir.Create(&t, &d.Details))
 }
 
@@ -655,7 +655,7 @@ func (s schemaChange) lockForRemoval(schema, name string) (*planner.Source, erro
 	if tablecache.IsDamage(err) {
 		return s.server.tables.OpenForDrop(schema, name)
 	}
-	if e, ok := err.(*errno.Error); ok && e.Code == errno.ParseError { // of a view's stored query
+	if e, ok := err.(*errno.Error); ok && e.Code == errno.ParseError { // the error comes from a view's stored query
 		return &planner.Source{Schema: schema, Name: name, View: &planner.View{Schema: schema}}, nil
 	}
 	return source, err
@@ -687,7 +687,7 @@ func (s schemaChange) renameTable(from, to *ast.TableName, restores bool) error 
 	if err != nil {
 		return err
 	}
-	if err := s.checkReservedName(to.Name); err != nil && !disk.IsAlterCopy(from.Name) { // a copy gets its table's name, whatever that is
+	if err := s.checkReservedName(to.Name); err != nil && !disk.IsAlterCopy(from.Name) { // an ALTER TABLE copy may always take the name of its table
 		return err
 	}
 	if source.View != nil {
@@ -840,7 +840,7 @@ func (s schemaChange) truncateMergeChildren(source *planner.Source) error {
 	rows.Close()
 	children := tablecache.MergeChildren(source)
 	for _, child := range children {
-		if s.isTemporary(child.Schema, child.Table) { // truncateTable would empty that one
+		if s.isTemporary(child.Schema, child.Table) { // truncateTable would empty the temporary table instead
 			return errno.New(errno.NotSupportedYet, "TRUNCATE of a MERGE table while a temporary table hides one of its tables")
 		}
 	}

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 )
 
-// A house is a server on a data directory of its own, which is on the disk.
+// A house is a test server with its own data directory on disk.
 type house struct {
 	t      *testing.T
 	server *sql.Server
@@ -23,7 +23,7 @@ func newHouse(t *testing.T) *house {
 	return openHouse(t, t.TempDir())
 }
 
-// openHouse serves the data directory at a path, which may have tables.
+// openHouse starts a server on the data directory at path, which may already contain tables.
 func openHouse(t *testing.T, path string) *house {
 	t.Helper()
 	dir, err := datadir.Open(path, datadir.Options{Write: true})
@@ -64,7 +64,7 @@ func (h *house) guest(schema string) *guest {
 	return &guest{s, h.t}
 }
 
-// run runs a statement whose result has a text; "": it is no error.
+// run runs a statement and checks that its result contains want. If want is empty, it checks that there is no error.
 func (g *guest) run(statement, want string) {
 	g.t.Helper()
 	have := sqltest.Run(g.Session, statement)
@@ -73,7 +73,7 @@ func (g *guest) run(statement, want string) {
 	}
 }
 
-// TestFailedAlter: nothing is left of the copy, nor of the transaction that filled it.
+// TestFailedAlter checks that a failed ALTER TABLE leaves neither its copy nor the transaction that filled the copy.
 func TestFailedAlter(t *testing.T) {
 	a := newHouse(t).guest("test")
 	a.run("CREATE TABLE t (n INT) ENGINE=InnoDB", "")
@@ -87,9 +87,9 @@ func TestFailedAlter(t *testing.T) {
 	a.run("DROP TABLE t", "")
 }
 
-// TestDefinitionWaits: a table stays as it is while a transaction has met it, and who comes
-// later sees the new one. What is committed meanwhile is in it.
-func TestDefinitionWaits(t *testing.T) {
+// TestDDLWaitsForTransactions checks that DDL waits for the transactions that have used the table, and that later sessions see
+// the new definition. The new table contains the changes that were committed during the wait.
+func TestDDLWaitsForTransactions(t *testing.T) {
 	for _, engine := range []string{"InnoDB", "MyISAM"} {
 		for _, change := range []string{"ALTER TABLE t ADD m INT", "TRUNCATE t", "RENAME TABLE t TO u", "DROP TABLE t", "DROP DATABASE test",
 			"CREATE TRIGGER r BEFORE DELETE ON t FOR EACH ROW SET @a = 1", "LOCK TABLES t WRITE"} {
@@ -100,7 +100,7 @@ func TestDefinitionWaits(t *testing.T) {
 				a.run("BEGIN", "")
 				a.run("INSERT INTO t VALUES (1)", "")
 				done := make(chan struct{}, 2)
-				for _, g := range []*guest{b, c} { // both wait for a, and not for each other
+				for _, g := range []*guest{b, c} { // both sessions wait for session a, not for each other
 					go func() {
 						sqltest.Run(g.Session, change)
 						sqltest.Run(g.Session, "UNLOCK TABLES")
@@ -109,7 +109,7 @@ func TestDefinitionWaits(t *testing.T) {
 				}
 				synctest.Wait()
 				if len(done) > 0 {
-					t.Errorf("%s, %s: it did not wait", engine, change)
+					t.Errorf("%s, %s: the DDL did not wait", engine, change)
 				}
 				a.run("INSERT INTO t VALUES (2)", "")
 				a.run("COMMIT", "")
@@ -128,9 +128,9 @@ func TestDefinitionWaits(t *testing.T) {
 	}
 }
 
-// TestTablesInCircles checks that the session that closes a cycle of table locks gets an error, and that none waits
+// TestTableLockDeadlock checks that the session that closes a cycle of table locks gets an error, and that none waits
 // forever.
-func TestTablesInCircles(t *testing.T) {
+func TestTableLockDeadlock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHouse(t)
 		a, b := h.guest("test"), h.guest("test")
@@ -149,7 +149,7 @@ func TestTablesInCircles(t *testing.T) {
 	})
 }
 
-// TestReferencedTable: a table that others reference neither goes nor is emptied.
+// TestReferencedTable checks that a table cannot be dropped or truncated while other tables reference it.
 func TestReferencedTable(t *testing.T) {
 	a := newHouse(t).guest("test")
 	a.run("CREATE TABLE p (n INT PRIMARY KEY) ENGINE=InnoDB", "")
@@ -174,7 +174,8 @@ func TestReferencedTable(t *testing.T) {
 	a.run("DROP DATABASE test", "")
 }
 
-// TestForeignKeyNames: a database has each once, and another table keeps its own.
+// TestForeignKeyNames checks that foreign key names are unique within a database, and that a failed statement leaves
+// existing keys intact.
 func TestForeignKeyNames(t *testing.T) {
 	a := newHouse(t).guest("test")
 	a.run("CREATE TABLE p (n INT PRIMARY KEY) ENGINE=InnoDB", "")
@@ -191,8 +192,8 @@ func TestForeignKeyNames(t *testing.T) {
 	a.run("DROP DATABASE test", "")
 }
 
-// TestTriggersStay: a table that cannot be renamed keeps its triggers.
-func TestTriggersStay(t *testing.T) {
+// TestTriggersSurviveFailedRename checks that a table keeps its triggers when a rename fails.
+func TestTriggersSurviveFailedRename(t *testing.T) {
 	a := newHouse(t).guest("test")
 	a.run("CREATE TABLE t (n INT) ENGINE=InnoDB", "")
 	a.run("CREATE TABLE u (n INT) ENGINE=InnoDB", "")
@@ -204,8 +205,8 @@ func TestTriggersStay(t *testing.T) {
 	a.run("SELECT * FROM v", "\n7\n7\n")
 }
 
-// TestKilledOnce: the statement is killed, and not those that follow in its transaction.
-func TestKilledOnce(t *testing.T) {
+// TestKillAffectsOneStatement checks that a kill affects only the running statement, not later statements of its transaction.
+func TestKillAffectsOneStatement(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHouse(t)
 		a, b := h.guest("test"), h.guest("test")
@@ -226,7 +227,7 @@ func TestKilledOnce(t *testing.T) {
 		go change()
 		synctest.Wait()
 		if len(done) > 0 {
-			t.Errorf("the next one did not wait: %s", <-done)
+			t.Errorf("the next statement did not wait: %s", <-done)
 			return
 		}
 		a.run("ROLLBACK", "")
@@ -272,7 +273,8 @@ func TestChangesReadTheLatest(t *testing.T) {
 	})
 }
 
-// TestRollbackOfMyISAM is no error: the client is warned, and InnoDB's rows are as before.
+// TestRollbackOfMyISAM checks that rolling back MyISAM changes gives a warning instead of an error, and that InnoDB's
+// rows are restored.
 func TestRollbackOfMyISAM(t *testing.T) {
 	a := newHouse(t).guest("test")
 	a.run("CREATE TABLE m (n INT) ENGINE=MyISAM", "")
@@ -289,7 +291,8 @@ func TestRollbackOfMyISAM(t *testing.T) {
 	a.run("SELECT (SELECT COUNT(*) FROM m), (SELECT COUNT(*) FROM i)", "\n2|0\n")
 }
 
-// TestUpdateTriggers run for each row that is found, and for one that INSERT changes.
+// TestUpdateTriggers checks that UPDATE triggers run for every matched row, and for a row changed by ON DUPLICATE KEY
+// UPDATE.
 func TestUpdateTriggers(t *testing.T) {
 	a := newHouse(t).guest("test")
 	a.run("CREATE TABLE t (id INT PRIMARY KEY, n INT) ENGINE=InnoDB", "")
@@ -302,8 +305,8 @@ func TestUpdateTriggers(t *testing.T) {
 	a.run("SELECT CONCAT(@b, '/', @a)", "\n1555/55\n")
 }
 
-// TestRenamedCounts: a table that has another name gives no number twice.
-func TestRenamedCounts(t *testing.T) {
+// TestRenameKeepsAutoIncrement checks that a renamed table does not reuse AUTO_INCREMENT values.
+func TestRenameKeepsAutoIncrement(t *testing.T) {
 	g := newHouse(t).guest("test")
 	for _, step := range [][2]string{
 		{"CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY) ENGINE=InnoDB", ""}, {"INSERT INTO t VALUES (7)", "1 affected"}, {"DELETE FROM t", "1 affected"},
@@ -313,7 +316,8 @@ func TestRenamedCounts(t *testing.T) {
 	}
 }
 
-// TestWideChars: a CHAR has what was stored in it, whatever the least and the most bytes of a character are.
+// TestWideChars checks that a CHAR column returns what was stored, whatever the minimum and maximum character width of
+// its character set.
 func TestWideChars(t *testing.T) {
 	g := newHouse(t).guest("test")
 	for _, engine := range []string{"InnoDB", "MyISAM"} {
@@ -324,7 +328,8 @@ func TestWideChars(t *testing.T) {
 	}
 }
 
-// TestCardinality: SHOW INDEX tells how many values an index has about, and of a MEMORY table what 5.5 does.
+// TestCardinality checks that SHOW INDEX reports an index's approximate cardinality, and the same values as 5.5 for a
+// MEMORY table.
 func TestCardinality(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE t (a INT PRIMARY KEY, b INT, KEY (b)) ENGINE=InnoDB", "")
@@ -340,8 +345,8 @@ func TestCardinality(t *testing.T) {
 	g.run(statistics+"table_name='m'", "PRIMARY HASH 1024\nb HASH 512\no BTREE A\n")
 }
 
-// TestMissingEngine: another engine takes the place of one that is not there, as in a server that was built without it, so
-// that dumps can be loaded.
+// TestMissingEngine checks that an unavailable engine is substituted, as in a MySQL server built without it, so that
+// dumps can be loaded.
 func TestMissingEngine(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE t (a INT NOT NULL) ENGINE=BLACKHOLE", "")

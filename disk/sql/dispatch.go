@@ -134,7 +134,7 @@ func (s *Session) dispatch(statement ast.Statement, parameters []values.Value, o
 		defer s.locks.releaseSince(len(s.locks.owner.TransactionLocks))
 	}
 	err := s.execDefinition(statement, parameters, out)
-	if err != nil && properties.Has(ast.CommitsImplicitly) { // it may have copied rows, even into a table that no longer exists
+	if err != nil && properties.Has(ast.CommitsImplicitly) { // the statement may have copied rows, even into a table that no longer exists
 		s.txn.Rollback()
 	}
 	if properties.Has(ast.Defines) {

@@ -33,10 +33,10 @@
 //
 // # Caches
 //
-// Each session has two caches. The parse cache maps normalized text to an AST, so statements that differ
-// only in their literals are parsed once they repeat, and not again. The plan cache maps an AST to its
-// plan. A plan is reused for at most one second, and only while its planDependencies are unchanged:
-// table definitions, privileges, sql_mode and the like. There is no query cache.
+// Each session has two caches. The parse cache maps normalized text to an AST, so once a statement repeats, later
+// statements that differ only in their literals are not parsed again. The plan cache maps an AST to its plan. A plan is
+// reused for at most one second, and only while its planDependencies are unchanged: table definitions, privileges,
+// sql_mode and the like. There is no query cache.
 //
 // # Where things are
 //

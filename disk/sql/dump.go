@@ -25,7 +25,8 @@ func (s *Session) RegisterSlave(h master.Host) error {
 	return nil
 }
 
-// DumpBinaryLog answers COM_BINLOG_DUMP. It completes the request from the session. The connection must end afterwards.
+// DumpBinaryLog answers COM_BINLOG_DUMP. It fills in the rest of the request from the session's settings. The
+// connection must be closed afterwards.
 func (s *Session) DumpBinaryLog(request *master.Request, stream master.Stream) error {
 	return s.runAsStatement([]byte(dumpCommand), func() error {
 		if r := s.securityContext(); r != nil {

@@ -77,8 +77,8 @@ func toMySQLError(err error) *errno.Error {
 }
 
 // toHandlerError maps a storage engine error to the error that handlers of stored programs see. Inside a function or
-// trigger (nested), a failure to get a lock stays unmapped, so that it ends the calling statement despite any
-// handler.
+// trigger, where nested is set, a failure to acquire a lock is not mapped. No handler can then catch it, and it ends
+// the calling statement.
 func toHandlerError(err error, nested bool) error {
 	if err == nil || nested && (errors.Is(err, disk.ErrDeadlock) || errors.Is(err, disk.ErrLockWaitTimeout) || errors.Is(err, disk.ErrTransactionTooLarge)) {
 		return err

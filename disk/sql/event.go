@@ -158,7 +158,7 @@ func (s infoSchemaHost) Events() (all []infoschema.Event) {
 	return all
 }
 
-// RunEvents lets events run from now on, whenever event_scheduler is ON. log receives their warnings and errors.
+// RunEvents enables events, which then run whenever event_scheduler is ON. log receives their warnings and errors.
 func (s *Server) RunEvents(log func(text string)) {
 	s.events.Serve(s, log)
 	s.applyEventScheduler()
@@ -172,7 +172,7 @@ func (s *Server) applyEventScheduler() {
 // StoreEvent runs a statement that changes mysql.event.
 func (s *Server) StoreEvent(statement string) error { return s.writeSystemTable("event", statement) }
 
-// LockEvents runs a change for the scheduler while no statement defines an event.
+// LockEvents runs a change on behalf of the scheduler, and blocks event DDL in the meantime.
 func (s *Server) LockEvents(change func() error) error {
 	return s.withInternalSession(func(own *Session) error {
 		return own.runAsStatement([]byte("event scheduler"), func() error {

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 )
 
-// TestExplain: the rows are those of a real 5.5.9.
+// TestExplain compares the output of EXPLAIN with that of MySQL 5.5.9.
 func TestExplain(t *testing.T) {
 	s, err := sqltest.Connect()
 	if err != nil {

@@ -1,7 +1,8 @@
 package sql
 
-// Each family of statements has a type of its own, which lasts for one statement. It can use all of its Session,
-// but other code reaches its methods only by naming the family. internal/archtest limits the methods of Session itself.
+// Each family of statements has its own type, whose values last for one statement. That type has full access to its
+// Session, but other code can call its methods only by naming the family. internal/archtest limits the number of
+// methods on Session itself.
 
 // A schemaChange executes one DDL statement: it creates, alters, renames or drops databases, tables, views and
 // stored programs. A follower uses the same steps to repeat the change of its leader.

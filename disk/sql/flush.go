@@ -68,7 +68,7 @@ func (s tableLocking) flushTables(q *ast.Flush) error {
 		return nil
 	}
 	if len(q.Tables) == 0 {
-		s.locks.releaseStatement() // the intention lock of the implicit commit
+		s.locks.releaseStatement() // release the intention lock of the implicit commit
 		err := s.locks.acquireGlobalRead(&s.locks.globalRead)
 		s.server.tables.Flush(s.server.locks.IfUnused) // other sessions may have opened tables meanwhile
 		return err

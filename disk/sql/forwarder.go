@@ -40,7 +40,7 @@ type forwarder struct {
 	cancel  context.CancelFunc
 	series  uint64
 	shards  map[int]*forwardedShard
-	lost    error // a link was lost with uncommitted work, so nothing succeeds before the rollback
+	lost    error // a link was lost with uncommitted work, so every operation fails until the rollback
 
 	committing sync.Mutex // STOP SLAVE does not interrupt a commit, so that all shards stop at one position
 }
@@ -48,13 +48,13 @@ type forwarder struct {
 type forwardedShard struct {
 	link    Link
 	stored  disk.LogPosition // the shard's committed position when the link was opened
-	pending disk.LogPosition // of the last event of its transaction; zero: it has none
+	pending disk.LogPosition // position of the last event in the shard's transaction; zero if there is no transaction
 
-	deferred      []*applier.ForwardedRows // of that transaction, and not sent yet
+	deferred      []*applier.ForwardedRows // rows of that transaction that have not been sent yet
 	deferredBytes int
 }
 
-// inSeries returns a position of the master's log as other shards store it.
+// inSeries converts a position in the master's log to the form that other shards store.
 func inSeries(series uint64, p disk.LogPosition) disk.LogPosition {
 	return disk.LogPosition{File: fmt.Sprintf("%x/%s", series, p.File), Offset: p.Offset}
 }
@@ -73,10 +73,10 @@ func (r *replicator) Forwarder() applier.Forwarder {
 	return f
 }
 
-// Interrupt also ends the work in other shards. The slave's thread is then about to end.
+// Interrupt also aborts the work in other shards. It is called only when the slave thread is about to end.
 func (r *replicator) Interrupt() {
 	if f := r.forwarder.Load(); f != nil {
-		if !f.committing.TryLock() { // the caller repeats it
+		if !f.committing.TryLock() { // the caller calls Interrupt again
 			return
 		}
 		defer f.committing.Unlock()
@@ -116,7 +116,7 @@ func (f *forwarder) ForwardRestart() error {
 		if number == HomeShard {
 			continue
 		}
-		if f.session.applier.Merged() > 0 { // they could not be repeated without their tables; the slave's thread commits them first
+		if f.session.applier.Merged() > 0 { // merged groups could not be retried without their tables, so the slave thread must commit them first
 			return disk.ErrDeadlock
 		}
 		if _, err := f.forward(number, &Delivery{Action: deliverRestart}); err != nil && !errors.Is(err, errNoReceiver) { // such a shard has no temporary tables
@@ -197,7 +197,7 @@ func (f *forwarder) forwardToAll(q *applier.Statement) error {
 			continue
 		}
 		_, err := f.forward(number, &Delivery{Action: deliverQuery, Query: forwardedStatement(q)})
-		if err != nil && toMySQLError(err).Code == errno.SpDoesNotExist { // all its work came after the savepoint
+		if err != nil && toMySQLError(err).Code == errno.SpDoesNotExist { // all of the shard's work came after the savepoint
 			f.rollBackShard(number)
 		} else if err != nil {
 			return err
@@ -265,7 +265,7 @@ func (s *forwardedShard) flush() error {
 	return err
 }
 
-// accept does the home shard's part of a statement that another shard has run, even if it has failed there.
+// accept performs the home shard's part of a statement that another shard has run, even if the statement failed there.
 func (f *forwarder) accept(r *Receipt) error {
 	s := f.session
 	if len(r.Grants) > 0 {
@@ -295,7 +295,7 @@ func (f *forwarder) open(number int) (*forwardedShard, error) {
 	}
 	f.series = s.server.slave.Series()
 	var r *Receipt
-	if err = s.replica.confirm(); err == nil { // a deposed leader may just have ended its successor's link, but sends nothing
+	if err = s.replica.confirm(); err == nil { // a deposed leader may just have closed its successor's link, but it must not send anything
 		r, err = link.Send(&Delivery{Action: deliverResume, Position: inSeries(f.series, disk.LogPosition{}), Term: s.replica.leaderTerm.term, Connection: s.client.ID})
 	}
 	if err != nil {
@@ -383,7 +383,7 @@ func (f *forwarder) rollBack() {
 
 func (f *forwarder) rollBackShard(number int) {
 	if shard := f.shards[number]; shard.pending != (disk.LogPosition{}) {
-		shard.link.Send(&Delivery{Action: deliverRollback}) // closing rolls back too, but later
+		shard.link.Send(&Delivery{Action: deliverRollback}) // closing the link would roll back too, but asynchronously
 		f.closeLink(number)
 	}
 }

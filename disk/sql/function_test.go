@@ -7,8 +7,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 )
 
-// TestFunctionIsPartOfItsStatement: what a function reads ends no transaction, and what it has
-// changed is undone when the statement that calls it fails.
+// TestFunctionIsPartOfItsStatement checks that a function's reads do not end the transaction, and that its changes are
+// rolled back if the calling statement fails.
 func TestFunctionIsPartOfItsStatement(t *testing.T) {
 	s, err := sqltest.Connect()
 	if err != nil {

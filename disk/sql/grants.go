@@ -20,14 +20,14 @@ type accountState struct {
 	accounts atomic.Pointer[accounts.Accounts] // nil: privileges are not checked
 	usage    accounts.UsageTracker
 
-	programsErr error // why routines, events or plugins could not be loaded; only a server without accounts may start then
+	programsErr error // why routines, events or plugins could not be loaded; if set, the server can start only without accounts
 }
 
 // mysqlSchema is the database that holds the grant tables and the other system tables.
 const mysqlSchema = "mysql"
 
 // OpenAccounts loads the grant tables. If create is set and there is no account, it first creates the mysql schema with
-// root. Until then no privileges are checked.
+// root. No privileges are checked before this call.
 func (s *Server) OpenAccounts(create bool) error {
 	if create {
 		if err := s.withInternalSession(createMissingAccounts); err != nil {
@@ -100,7 +100,7 @@ func (t grantTableReader) Rows(table string, each func(names []string, row []val
 	var c results.Collector
 	err := t.Run([]byte("SELECT * FROM mysql.`"+table+"`"), &c)
 	if errno.IsNoSuchTable(err) && (table == "host" || table == "procs_priv" || table == "proxies_priv") {
-		return nil // other versions of MySQL do not have it
+		return nil // other versions of MySQL lack this table
 	}
 	for _, row := range c.Rows {
 		if err == nil {
@@ -110,7 +110,7 @@ func (t grantTableReader) Rows(table string, each func(names []string, row []val
 	return err
 }
 
-// changeAccounts executes GRANT, REVOKE, CREATE USER, DROP USER or RENAME USER. If the parameter needs is not 0, the
+// changeAccounts executes GRANT, REVOKE, CREATE USER, DROP USER or RENAME USER. If the parameter `needs` is not 0, the
 // statement requires either CREATE USER or those privileges on the mysql database.
 func changeAccounts[T ast.Statement](s *Session, q T, needs accounts.Privileges, change func(*accounts.Accounts, T, *accounts.Grantor) ([]accounts.Change, error)) error {
 	if err := s.accountChange().checkOwnAccounts(); err != nil {
@@ -175,7 +175,7 @@ func (s accountChange) writeGrantTables(change func(a *accounts.Accounts, by *ac
 	if a == nil {
 		return errno.New(errno.OptionPreventsStatement, "--skip-grant-tables")
 	}
-	if !s.server.copiesGrants() { // the change must fit the rows as they are, even if statements have edited them directly
+	if !s.server.copiesGrants() { // the change must apply to the current rows, even if statements have edited them directly
 		if err := s.server.loadAccounts(a); err != nil {
 			return err
 		}

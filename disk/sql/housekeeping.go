@@ -14,8 +14,9 @@ const housekeepingBytesMax = 8 << 10
 // sessionFunctions are the built-in functions with which drivers ask about their connection.
 var sessionFunctions = []string{"connection_id", "current_user", "database", "now", "schema", "user", "version"}
 
-// IsHousekeeping reports whether a text is one statement that neither changes a table nor ends a transaction, and reads
-// at most the catalog. Drivers and pools send such statements by themselves, and may drop their errors.
+// IsHousekeeping reports whether text is a single statement that changes no table, ends no transaction, and reads
+// nothing but the catalog. Drivers and connection pools send such statements automatically, and may ignore their
+// errors.
 func IsHousekeeping(text []byte) bool {
 	if len(text) > housekeepingBytesMax {
 		return false

@@ -24,7 +24,7 @@ type Image map[string]*[]byte
 
 // The first byte of a record's key.
 const (
-	recordStatement = 's' // what any statement may change
+	recordStatement = 's' // the state that any statement may change
 	recordVariables = 'v'
 	recordUser      = 'u' // followed by the name of a user variable
 	recordPrepared  = 'p' // followed by the name of a prepared statement
@@ -55,18 +55,18 @@ func (m Image) AppendEncoded(dst []byte) []byte {
 	return dst
 }
 
-// A TransactionState says what a session would lose with its transaction.
+// A TransactionState describes what a session would lose if its transaction were lost.
 type TransactionState uint8
 
 const (
 	NoTransaction TransactionState = iota
-	Begun                          // nothing: it has only begun
-	InTransaction                  // its reads, locks and changes
-	Snapshot                       // it began WITH CONSISTENT SNAPSHOT and has only read, so it may go on in another shard
-	Roaming                        // a Snapshot that has done so; it keeps one snapshot per shard, and cannot write
+	Begun                          // it would lose nothing, because the transaction has only begun
+	InTransaction                  // it would lose its reads, locks and changes
+	Snapshot                       // the transaction began WITH CONSISTENT SNAPSHOT and has only read, so it may continue in another shard
+	Roaming                        // a Snapshot that has continued in another shard; it keeps one snapshot per shard, and cannot write
 )
 
-// A State is the information about a session that the node holding its Image needs.
+// A State describes a session to the node that holds its Image.
 type State struct {
 	Schema      string
 	Transaction TransactionState
@@ -78,8 +78,8 @@ func (r *Route) State() State {
 	return State{Schema: r.session.schema, Transaction: r.transactionState(), Pinned: r.pinnedBy() != ""}
 }
 
-// EndStatement is like State, but is called when a statement has ended. It also allows the moves of databases that the
-// session no longer uses.
+// EndStatement is like State, but is called when a statement has ended. It also unblocks the moves of databases that
+// the session no longer uses.
 func (r *Route) EndStatement() State {
 	state := r.State()
 	r.session.endUse(!state.Pinned && (state.Transaction == NoTransaction || state.Transaction == Begun))
@@ -101,7 +101,7 @@ func (r *Route) transactionState() TransactionState {
 // An imageTracker finds the records that have changed since the last call of AppendChanges.
 type imageTracker struct {
 	statement        []byte // the last value of recordStatement
-	variablesVersion uint64 // plus 1
+	variablesVersion uint64 // the last version seen, plus 1
 	prepared         map[string]struct{}
 	scratch          []byte
 	restored         *Prepared // see Restore
@@ -249,7 +249,7 @@ func (r *Route) importStatementRecord(in *varbin.Reader) {
 			rights.Global = global
 		}
 	}
-	if !s.txn.Active() { // else the session has waited in a Roaming transaction
+	if !s.txn.Active() { // otherwise the session has kept its part of a Roaming transaction open
 		if s.txn.SetNextAccess(access); hasLevel {
 			s.txn.SetNextIsolation(level)
 		}
@@ -294,8 +294,8 @@ func (s *Session) restorePrepared(in *varbin.Reader) (p *Prepared, err error) {
 	return p, nil
 }
 
-// Restore prepares a statement from the result of AppendImage, and leaves the session's warnings alone. It calls
-// prepare, which must pass the text on to Session.Prepare, so that the session's wrappers see the statement.
+// Restore prepares a statement from the result of AppendImage, without changing the session's warnings. It calls the
+// callback `prepare`, which must pass the text on to Session.Prepare, so that the session's wrappers see the statement.
 func (r *Route) Restore(image []byte, prepare func(text []byte) error) (err error) {
 	in := varbin.NewReader(image)
 	if r.image.restored, err = r.session.restorePrepared(&in); err != nil {

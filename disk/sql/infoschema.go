@@ -61,7 +61,8 @@ func (s infoSchemaHost) Tables(schema string) ([]string, error) {
 	return names, err
 }
 
-// TemporaryTable returns a temporary table of the session, which SHOW finds although no list contains it.
+// TemporaryTable returns a temporary table of the session. SHOW can find such a table by name, although it is never
+// listed.
 func (s infoSchemaHost) TemporaryTable(schema, name string) *planner.Source {
 	if !s.stmt.inShow {
 		return nil

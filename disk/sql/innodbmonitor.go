@@ -22,7 +22,7 @@ func (s txnHost) DescribeClient() disk.ClientState {
 	return disk.ClientState{User: s.client.User, Host: s.client.Host, Statement: strings.ToValidUTF8(string(text), "?")}
 }
 
-// publishTransaction shows a transaction that has just begun to other sessions.
+// publishTransaction makes a new transaction visible to the monitoring queries of other sessions.
 func (s *Session) publishTransaction(t disk.Transaction) {
 	s.processInfo.Lock()
 	defer s.processInfo.Unlock()
@@ -52,7 +52,7 @@ func (s infoSchemaHost) InnoDB() (*infoschema.InnoDB, error) {
 		other.processInfo.Unlock()
 	}
 	s.server.mu.Unlock()
-	for _, t := range dir.TransactionStates(open) { // the engine's latch comes before the sessions' locks
+	for _, t := range dir.TransactionStates(open) { // lock order: the engine's latch before the sessions' locks
 		state.Transactions = append(state.Transactions, infoschema.Transaction{TransactionState: t, ChecksForeignKey: checks[t.Connection]})
 	}
 	slices.SortFunc(state.Transactions, func(a, b infoschema.Transaction) int { return cmp.Compare(a.Connection, b.Connection) })

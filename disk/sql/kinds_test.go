@@ -75,7 +75,7 @@ func (e *kindExample) runAfter(c *mysqld.Conn, setup string) string {
 	if outcome := outcomeOf(c, setup); outcome != "ok" {
 		return "setup:" + outcome
 	}
-	c.Each(e.before, nil) // the situation may refuse it
+	c.Each(e.before, nil) // the statement may be refused in this situation
 	return outcomeOf(c, e.statement)
 }
 
@@ -94,7 +94,7 @@ var kindDifferences = []struct{ pattern, reason string }{
 	{`^(\w+ SERVER|DROP TABLESPACE|CREATE FUNCTION .* SONAME|(UN)?INSTALL PLUGIN) .*: 1235`, "no such engines or libraries can be loaded"},
 	{`^(ALTER DATABASE k2 CHARACTER|\w+ SERVER|SHOW PROFILES).*, in trigger`, "it would commit or send rows in the middle of a statement"},
 	{`^(ALTER DATABASE|DROP TRIGGER|REPAIR TABLE) .*, in read_only: 1290`, "it changes files, which 5.5.9 overlooks"},
-	{`^ALTER DATABASE k2 UPGRADE .*: (1192|1223)`, "both refuse it; the checks have another order"},
+	{`^ALTER DATABASE k2 UPGRADE .*: (1192|1223)`, "both servers refuse it, but they run their checks in a different order"},
 	{`^(\w+ USER|GRANT|REVOKE|SET PASSWORD|FLUSH PRIVILEGES).*, in LOCK TABLES: ok`, "the grant tables need not be among the locked ones"},
 	{`^DROP TABLE w, in read lock: ok`, "the table is temporary"},
 	{`^RESIGNAL, in warning: 1645`, "the error replaces the earlier warnings, like any other"},
@@ -142,7 +142,7 @@ func TestStatementKinds(t *testing.T) {
 			outcome := s.run(c, e)
 			c.Close()
 			root.Each(s.exit, nil)
-			root.Each(e.undo, nil) // it fails if the statement did
+			root.Each(e.undo, nil) // the undo fails if the statement itself failed
 			outcomes += fmt.Sprintf("%-*s ", max(len(s.name), 7), outcome)
 			found := fmt.Sprintf("%s, in %s: %s", e.statement, s.name, outcome)
 			if outcome != recorded[i] && !*sqlscript.Rewrite && !isKindDifference(found) {

@@ -7,7 +7,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 )
 
-// TestLongLists: what IN costs grows with its list, and comparing rows with it makes no garbage.
+// TestLongLists checks that the cost of IN is proportional to the length of its list, and that comparing rows with the
+// list creates no garbage.
 func TestLongLists(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE t (d DATE, i INT) ENGINE=InnoDB", "")
@@ -23,7 +24,7 @@ func TestLongLists(t *testing.T) {
 	}
 }
 
-// TestSortedList: a long list finds what its halves find.
+// TestSortedList checks that a long IN list matches the same rows as the OR of its two halves.
 func TestSortedList(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE t (i BIGINT, u BIGINT UNSIGNED, v VARCHAR(9), b BINARY(2), e ENUM('a','B','c'), y YEAR, n BIT(3)) ENGINE=InnoDB", "")

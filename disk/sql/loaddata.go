@@ -37,7 +37,7 @@ func (s fileTransfer) fileCharset(name string) (uint16, error) {
 // in the database's directory; other relative paths start at the data directory.
 func (s fileTransfer) resolveFilePath(name string) (string, error) {
 	if v := s.variables; v.Filesystem != collation.Binary {
-		converted, _ := values.ConvertCharset(nil, []byte(name), utf8ID, v.Filesystem) // the parser has made it UTF-8
+		converted, _ := values.ConvertCharset(nil, []byte(name), utf8ID, v.Filesystem) // the parser has converted the name to UTF-8
 		name = string(converted)
 	}
 	if !strings.Contains(name, "/") {
@@ -52,7 +52,8 @@ func (s fileTransfer) resolveFilePath(name string) (string, error) {
 	return name, nil
 }
 
-// CheckFileWrite asks MayWriteAnywhere, unless a file is in the data directory or in that of secure_file_priv.
+// CheckFileWrite checks that a file may be written. It calls MayWriteAnywhere, unless the file is in the data directory
+// or in the secure_file_priv directory.
 func (s *Server) CheckFileWrite(path string) error {
 	allowed := s.variables.Text("secure_file_priv")
 	if s.MayWriteAnywhere == nil || rowfile.IsInsideDir(path, s.variables.Text("datadir")) || allowed != "" && rowfile.IsInsideDir(path, allowed) {

@@ -101,11 +101,11 @@ func (s *Session) lockExclusive(schema, name string) (*planner.Source, error) {
 	return s.lockAndFind(schema, name, mdl.Exclusive)
 }
 
-// withoutCascades runs DDL once no open transaction has changed the tables' rows through a cascade, which takes no
-// table lock. The engine would wait for those transactions too, but KILL could not end that wait, and the transactions
-// could meanwhile be waiting for the DDL.
+// withoutCascades runs DDL after waiting for the open transactions that have changed the tables' rows through a
+// cascade. A cascade takes no table lock. The engine would wait for those transactions too, but KILL could not end that
+// wait, and the transactions could meanwhile be waiting for the DDL.
 func (s *Session) withoutCascades(define func() error, sources ...*planner.Source) error {
-	defer s.txn.Abort() // it has only these locks
+	defer s.txn.Abort() // the transaction holds nothing but these locks
 	for _, source := range sources {
 		if !isInnoDB(source.Table) || len(source.Table.Partitions) > 0 {
 			continue

@@ -39,7 +39,8 @@ func TestAlterWhileOthersWrite(t *testing.T) {
 	g.run("SELECT b FROM t", "b\n400")
 }
 
-// TestReadLocal: rows come to the end of a table that LOCK TABLES … READ LOCAL has, and who locked it does not see them.
+// TestReadLocal checks that rows can be appended to a table under LOCK TABLES … READ LOCAL, and that the locking
+// session does not see them.
 func TestReadLocal(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHouse(t)
@@ -59,7 +60,7 @@ func TestReadLocal(t *testing.T) {
 				t.Error(said)
 			}
 			a.run("LOCK TABLES t READ LOCAL", "")
-			go func() { done <- sqltest.Run(b.Session, "INSERT INTO t VALUES (5)") }() // where a row was deleted
+			go func() { done <- sqltest.Run(b.Session, "INSERT INTO t VALUES (5)") }() // this row would fill the gap of a deleted row
 			synctest.Wait()
 			a.run("SELECT COUNT(*) FROM t WHERE a = 5", "\n0\n")
 			a.run("DROP TABLE t", "a READ lock")
@@ -70,7 +71,8 @@ func TestReadLocal(t *testing.T) {
 	})
 }
 
-// TestLockedNames: after LOCK TABLES, tables go by the names that it gave them, and views have theirs with them.
+// TestLockedNames checks that after LOCK TABLES, tables must be accessed by the aliases that it gave them, and that
+// locking a view also locks its tables.
 func TestLockedNames(t *testing.T) {
 	g := newHouse(t).guest("test")
 	for _, statement := range []string{"CREATE TABLE t (a INT)", "CREATE TABLE u (a INT)", "CREATE VIEW v AS SELECT a FROM u", "INSERT INTO t VALUES (1)",
@@ -87,8 +89,9 @@ func TestLockedNames(t *testing.T) {
 	}
 }
 
-// TestPartsOfUnion: a table of a MERGE table can be changed and dropped, and waits for who uses that.
-func TestPartsOfUnion(t *testing.T) {
+// TestDDLOnMergeMembers checks that a member of a MERGE table can be altered and dropped, and that such DDL waits for the
+// users of the MERGE table.
+func TestDDLOnMergeMembers(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHouse(t)
 		a, b := h.guest("test"), h.guest("test")
@@ -111,7 +114,8 @@ func TestPartsOfUnion(t *testing.T) {
 	})
 }
 
-// TestDropDatabaseWhileOthersCreate: a database goes with all of its tables, also with one that is made meanwhile.
+// TestDropDatabaseWhileOthersCreate checks that DROP DATABASE drops all tables, including one that is created
+// concurrently.
 func TestDropDatabaseWhileOthersCreate(t *testing.T) {
 	h := newHouse(t)
 	a, b := h.guest("test"), h.guest("test")
@@ -132,8 +136,9 @@ func TestDropDatabaseWhileOthersCreate(t *testing.T) {
 	creating.Wait()
 }
 
-// TestFoundWhileItMoves: a table whose files are replaced is found when they are there again.
-func TestFoundWhileItMoves(t *testing.T) {
+// TestLookupDuringFileReplacement checks that a lookup finds a table whose files are being replaced, once the new files are in
+// place.
+func TestLookupDuringFileReplacement(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		dir := sqltest.New()
 		all := tablecache.New(dir, nil)
@@ -162,7 +167,7 @@ func TestFoundWhileItMoves(t *testing.T) {
 	})
 }
 
-// TestDerivedWaits: a query with another one in FROM sees what was committed while it waited for its last table.
+// TestDerivedWaits checks that a query with a derived table sees what was committed while it waited for its last table.
 func TestDerivedWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHouse(t)

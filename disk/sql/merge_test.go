@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 )
 
-// TestEitherIndex: an OR whose sides have an index each finds the rows that a scan finds, in the order of the table.
-func TestEitherIndex(t *testing.T) {
+// TestIndexMergeMatchesScan checks that an index merge for an OR finds the same rows as a scan, in table order.
+func TestIndexMergeMatchesScan(t *testing.T) {
 	h := newHouse(t)
 	g := h.guest("test")
 	random := rand.New(rand.NewPCG(3, 3))
@@ -44,7 +44,7 @@ func TestEitherIndex(t *testing.T) {
 		}
 		g.run("DROP TABLE IF EXISTS u", "")
 		g.run("CREATE TABLE u SELECT 1 x UNION SELECT 2", "")
-		join := "SELECT STRAIGHT_JOIN id, x FROM t %s JOIN u WHERE a = 5 AND x = 1 OR b = 8 AND x = 2 ORDER BY id, x" // u's row is not there yet when t is read
+		join := "SELECT STRAIGHT_JOIN id, x FROM t %s JOIN u WHERE a = 5 AND x = 1 OR b = 8 AND x = 2 ORDER BY id, x" // u has no current row yet when t is read
 		have, want := sqltest.Run(g.Session, fmt.Sprintf(join, "")), sqltest.Run(g.Session, fmt.Sprintf(join, "IGNORE INDEX (a, b)"))
 		if have != want || len(want) < 9 {
 			t.Errorf("%s: a join has\n%s\nwant\n%s", engine, have, want)
@@ -52,8 +52,9 @@ func TestEitherIndex(t *testing.T) {
 	}
 }
 
-// TestEitherIndexWaits: a row that another transaction changes is changed as that one leaves it.
-func TestEitherIndexWaits(t *testing.T) {
+// TestIndexMergeWaitsForLock checks that an UPDATE through an index merge waits for a row that another transaction has
+// changed, and then updates the latest version.
+func TestIndexMergeWaitsForLock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHouse(t)
 		a, b := h.guest("test"), h.guest("test")
@@ -78,7 +79,8 @@ func TestEitherIndexWaits(t *testing.T) {
 	})
 }
 
-// TestTruncateMergeKeepsTemporaryTable: a temporary table with the name of an underlying table is not that table.
+// TestTruncateMergeKeepsTemporaryTable checks that a temporary table is not mistaken for the underlying table of the
+// same name.
 func TestTruncateMergeKeepsTemporaryTable(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE part (a INT) ENGINE=MyISAM", "")

@@ -9,8 +9,8 @@ import (
 )
 
 // mergeMembers returns the members that a MERGE table would have in the given database. The database matters because
-// the table's file does not qualify members in the same database. It fails if the user may not merge them. Other tables
-// have no members.
+// the table's file does not qualify members in the same database. mergeMembers fails if the user lacks the required
+// privileges on the members. Tables of other engines have no members.
 func (s schemaChange) mergeMembers(table *planner.Source, schema string) (members []*ast.TableName, insertInto string, err error) {
 	of, ok := table.Rows.(disk.Describer)
 	if !ok || !isMergeTable(table.Table) {

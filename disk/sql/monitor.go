@@ -11,7 +11,7 @@ import (
 // the status counters. One goroutine may use it at a time. It holds nothing that must be closed.
 type Monitor struct {
 	session *Session
-	status  *variables.SessionStatus // reads the server's counters; the session counts in private ones
+	status  *variables.SessionStatus // reads the server's counters; the monitor's own session uses private counters
 }
 
 // NewMonitor returns a Monitor with all privileges.

@@ -25,12 +25,12 @@ import (
 //	moved      the target                    nothing remains to be done
 //
 // Only the entry that stores "switched" commits a move. It is proposed while the mover holds exclusive locks on the
-// whole database, after the target has committed every change, and in the term in which both happened. The target
-// shows the database only once the topology says so, which follows that entry. The record stays for good, so that a
-// replica with an outdated topology never takes the database for its own.
+// whole database, after the target has committed every change, and in the term in which both happened. The target shows
+// the database only after the topology has been updated, which happens after that entry. The record is permanent, so
+// that a replica with an outdated topology never assumes that it owns the database.
 //
-// The target's own record says "arriving" until its copy is whole. Only a forced recovery can give it the database in that
-// state, and it then refuses to serve it.
+// The target's own record says "arriving" until its copy is complete. Only a forced recovery can assign the database to
+// the target in that state, and the target then refuses to serve it.
 
 // sharedMovesFile is the shared file that has the Moves, as JSON.
 const sharedMovesFile = "moves"
@@ -73,7 +73,7 @@ type serverMoves struct {
 	stored   atomic.Pointer[Moves]
 	current  atomic.Pointer[departure] // the move that this leader is making
 
-	unconfirmed atomic.Pointer[disk.LogPosition] // the furthest commit of the slave that may still reach another shard
+	unconfirmed atomic.Pointer[disk.LogPosition] // position of the slave's latest commit that may still be in flight to another shard
 }
 
 func (m *serverMoves) state(database string) MoveState {
@@ -92,7 +92,7 @@ func (m *serverMoves) load(content []byte) error {
 	return nil
 }
 
-// Moves returns the record as far as this replica has applied it. The caller must not change it.
+// Moves returns the record of moves, as last applied by this replica. The caller must not change it.
 func (s *Server) Moves() *Moves {
 	if stored := s.moves.stored.Load(); stored != nil {
 		return stored
@@ -100,7 +100,7 @@ func (s *Server) Moves() *Moves {
 	return &Moves{}
 }
 
-// Slaves returns how many slaves read the binary log. They get no changes of a database that has moved.
+// Slaves returns how many slaves read the binary log. They receive no changes for a database that has moved.
 func (s *Server) Slaves() int { return s.master.Slaves() }
 
 // errDatabaseMoved ends a transaction whose database has left the shard.
@@ -199,7 +199,7 @@ func (m *Mover) confirm(ctx context.Context) error {
 	return nil
 }
 
-// Update replicates a change of the record.
+// Update changes the record of moves through the replicated log.
 func (m *Mover) Update(change func(*Moves)) error {
 	all := &m.replica.server.moves
 	all.changing.Lock()
@@ -252,8 +252,8 @@ func (m *Mover) withSession(ctx context.Context, do func(context.Context, *repli
 
 // clearTarget opens a link to the target shard of a waiting database, and drops what earlier attempts have left there.
 //
-// Opening the link closes the receiver of any earlier mover, and the lease is confirmed only afterwards. So either a
-// deposed mover learns that it is deposed, or its receiver is closed before its successor sends anything.
+// Opening the link closes the receiver of any earlier mover, and the lease is confirmed only afterwards. So a deposed
+// mover either detects that it is deposed, or has its receiver closed before its successor sends anything.
 func (m *Mover) clearTarget(ctx context.Context, database string) (Link, error) {
 	s := m.replica.server
 	shard := s.placement().Destination(database)
@@ -261,7 +261,7 @@ func (m *Mover) clearTarget(ctx context.Context, database string) (Link, error) 
 	if err != nil {
 		return nil, err
 	}
-	if s.placement().Destination(database) != shard { // the number of shards can change until the first one exists
+	if s.placement().Destination(database) != shard { // the number of shards can change until the first shard is created
 		link.Close()
 		return nil, ErrLinkLost
 	}

@@ -33,7 +33,7 @@ func (u *memoryUse) add(source *planner.Source) bool {
 	return u.rows <= movedMemoryRowsMax && u.bytes <= movedMemoryBytesMax
 }
 
-// An obstacleSearch searches a server for dependencies between databases, which prevent a move.
+// An obstacleSearch searches a server for dependencies between databases. Such dependencies prevent a move.
 type obstacleSearch struct {
 	server *Server
 	moving map[string]bool
@@ -54,7 +54,7 @@ func (s *Server) Obstacles(databases []string) (map[string]string, error) {
 	}
 	for _, schema := range schemas {
 		o.inMemory = memoryUse{}
-		names, _ := s.tables.Dir.Tables(schema.Name) // it fails if there are none
+		names, _ := s.tables.Dir.Tables(schema.Name) // it fails if the database has no tables
 		for i := 0; i < len(names) && !s.moves.state(schema.Name).HasLeft(); i++ {
 			if err := o.checkTable(names[i]); err != nil && !errno.IsNoSuchTable(err) {
 				o.note(schema.Name, fmt.Sprintf("%s cannot be read: %v", names[i], err))
@@ -76,7 +76,7 @@ func (o *obstacleSearch) note(database, reason string) {
 	}
 }
 
-// noteUse notes that an object of one database uses another database.
+// noteUse records that an object of one database uses another database.
 func (o *obstacleSearch) noteUse(kind, schema, name, used string) {
 	if used != "" && used != schema && !o.server.isVirtual(used) {
 		reason := fmt.Sprintf("%s %s.%s uses the database %s", kind, schema, name, used)

@@ -48,7 +48,7 @@ type departure struct {
 	redefined atomic.Bool // the log has DDL for the database
 	switching atomic.Bool
 
-	tables, memoryTables []string // tables lists the InnoDB tables
+	tables, memoryTables []string // the InnoDB tables and the MEMORY tables
 }
 
 // Move copies a waiting database to its shard and switches it. After an error the database may or may not be switched.
@@ -136,7 +136,8 @@ func (d *departure) send(delivery *Delivery) (*Receipt, error) {
 	return d.link.Send(delivery)
 }
 
-// withTable calls do while a table's definition is locked. It ends the attempt rather than make other sessions wait.
+// withTable calls the callback while a table's definition is locked. If that would block other sessions, it aborts the
+// attempt instead.
 func (d *departure) withTable(name string, do func(*planner.Source) error) error {
 	s := d.session
 	var held []string
@@ -173,8 +174,8 @@ func (d *departure) yieldUntil(done <-chan struct{}) {
 	}
 }
 
-// inSnapshot calls the function each for every InnoDB table. It uses a snapshot that contains exactly the entries
-// committed before it calls taken.
+// inSnapshot calls the callback `each` for every InnoDB table. It uses a snapshot that contains exactly the entries
+// committed before the callback `taken` is called.
 func (d *departure) inSnapshot(taken func(), each func(*planner.Source) error) error {
 	return d.statement("reading rows", func() error {
 		var viewErr error

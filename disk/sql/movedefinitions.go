@@ -119,7 +119,8 @@ func (d *departure) appendTable(all []movedDefinition, source *planner.Source) (
 	return all, err
 }
 
-// appendView appends the definition of a view after those of the views that it reads, and removes them from views.
+// appendView appends the definition of a view after the definitions of the views that it reads. It removes each
+// appended view from the map.
 func appendView(all []movedDefinition, database, name string, views map[string]*planner.View) []movedDefinition {
 	v := views[name]
 	if v == nil {

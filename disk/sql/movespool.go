@@ -14,7 +14,7 @@ const (
 	spoolHeadSize = 8
 )
 
-var errSpoolFull = errors.New("the database is changed faster than it can be copied")
+var errSpoolFull = errors.New("the database changes faster than it can be copied")
 
 // A Change holds the row events of one log entry, and the rows that foreign key cascades changed.
 type Change struct{ Events, Cascades []byte }
@@ -24,7 +24,7 @@ type spool struct {
 	file *os.File
 
 	mu         sync.Mutex
-	start, end int64 // of the queue, counted from the first byte ever added
+	start, end int64 // bounds of the queue, counted from the first byte ever added
 	base       int64 // the position that the file begins with
 	failure    error
 }
@@ -71,7 +71,8 @@ func (s *spool) clear() {
 	s.start = s.end
 }
 
-// take removes about size bytes of the changes before a position. The result is empty if there are no such changes.
+// take removes and returns about `size` bytes of the changes that precede a position. The result is empty if there are
+// no such changes.
 func (s *spool) take(before int64, size int) (changes []Change, err error) {
 	s.mu.Lock()
 	at, base, err := s.start, s.base, s.failure

@@ -14,29 +14,29 @@ import (
 )
 
 const (
-	// A switch blocks the users of a database. It gives up unless it gets its locks within switchLockMax, and the
+	// A switch blocks the users of a database. It is aborted unless it gets its locks within switchLockMax, and the
 	// target's confirmation within switchPauseMax. That leaves time to update the topology within a total of two
 	// seconds.
 	switchLockMax  = 700 * time.Millisecond
 	switchPauseMax = 1300 * time.Millisecond
 	// A switch is tried only when the target can apply all queued changes within caughtUpAfter.
 	caughtUpAfter = 200 * time.Millisecond
-	// A switch that has given up is retried after switchRetryPause, for a total of switchPatience.
+	// An aborted switch is retried after switchRetryPause, until switchPatience has elapsed.
 	switchRetryPause = 2 * time.Second
 	switchPatience   = 30 * time.Second
 )
 
-// A busyError says why a switch has given up. The copy stays valid.
+// A busyError gives the reason why a switch was aborted. The copy stays valid.
 type busyError struct{ reason string }
 
 func (e *busyError) Error() string { return e.reason }
 
 var (
-	errInUse      = &busyError{"a transaction, a statement or a lock on it lasts too long"}
-	errTargetSlow = &busyError{"its shard takes too long for the last changes"}
+	errInUse      = &busyError{"a long-running transaction, statement or lock is using it"}
+	errTargetSlow = &busyError{"its new shard takes too long to apply the last changes"}
 )
 
-// switchWhenFree repeats the switch until no session is in its way.
+// switchWhenFree retries the switch until no session blocks it.
 func (d *departure) switchWhenFree() error {
 	if err := d.catchUp(); err != nil {
 		return err
@@ -145,7 +145,7 @@ func (d *departure) trySwitch() error {
 		}
 		return d.Update(func(all *Moves) { all.States[d.database] = MoveSwitched })
 	})
-	if sent != nil { // the clients go on meanwhile
+	if sent != nil { // clients are not blocked during this wait
 		return firstError(<-sent, err)
 	}
 	return err
@@ -183,7 +183,8 @@ func (d *departure) lockAll(deadline time.Time, held *[]string) error {
 	return d.findOlderUser()
 }
 
-// describeRest collects what the log does not have: the rows of MEMORY tables, counters, and when events last ran.
+// describeRest collects the state that is not in the log: the rows of MEMORY tables, counters, and the last run times
+// of events.
 func (d *departure) describeRest(began time.Time) (*Delivery, error) {
 	s := d.session.server
 	last := &Delivery{Action: deliverRest, Counters: map[string]uint64{}, MemoryLimits: map[string]uint64{}, Events: s.eventRows(d.database), EventsHeld: began,
@@ -239,8 +240,8 @@ func (d *departure) sendRest(last *Delivery) error {
 	return nil
 }
 
-// awaitSlave waits until the slave's position has reached what the target has stored. Until then the target would skip
-// the events that the slave repeats, which may include some for this database.
+// awaitSlave waits until the slave's position has reached the position that the target has stored. Until then the
+// target would skip the events that the slave replays, and some of those may belong to this database.
 func (d *departure) awaitSlave(target disk.LogPosition) error {
 	s := d.session.server
 	for deadline := time.Now().Add(caughtUpAfter); s.slave != nil; time.Sleep(time.Millisecond) {

@@ -13,18 +13,18 @@ import (
 type usage struct {
 	mu        sync.Mutex
 	databases []string
-	since     time.Time // the start of the statement that used the first one
+	since     time.Time // start of the statement that first used one of the databases
 	defining  time.Time // the start of its running DDL; zero: it runs none
 	ofReader  bool      // the session has no Route, but acts for a client of the read port
 }
 
-// noteUse records that the session uses a database, until it is free.
+// noteUse records that the session uses a database. The record is kept until the session is free to leave the shard.
 func (s *Session) noteUse(database string) {
 	if s.replica == nil || s.route == nil && !s.replica.usage.ofReader {
 		return
 	}
 	u := &s.replica.usage
-	if slices.Contains(u.databases, database) { // only this goroutine changes them
+	if slices.Contains(u.databases, database) { // only this goroutine changes the list
 		return
 	}
 	u.mu.Lock()
@@ -48,7 +48,7 @@ func (s *Session) noteDefining() {
 
 // endUse is called after each of a client's statements. free means that the session could continue in another shard.
 func (s *Session) endUse(free bool) {
-	if !free && s.schema != "" { // its named locks and savepoints belong to that database's shard
+	if !free && s.schema != "" { // the session's named locks and savepoints belong to its current database's shard
 		s.noteUse(s.schema)
 	}
 	if rs := s.replica; rs != nil && (free && len(rs.usage.databases) > 0 || !rs.usage.defining.IsZero()) {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// neighbours are three adjacent values of a type, where its precision ends.
+// neighbours holds three adjacent values of a type, at the limit of its precision.
 var neighbours = []struct{ column, values string }{
 	{"BIGINT", "-9223372036854775807|-9223372036854775806|-9223372036854775805"},
 	{"BIGINT", "76561198000000001|76561198000000002|76561198000000003"},
@@ -33,8 +33,9 @@ var neighbourConditions = map[string]string{
 	"c IN (SELECT X FROM texts)": "2", "X IN (SELECT u.c FROM t u WHERE u.id = t.id)": "2",
 }
 
-// TestQuotedValueFindsItsRow compares columns with a string that spells one of their values. Applications quote
-// everything, and however the string arrives and whichever plan runs, it must not match a neighbour.
+// TestQuotedValueFindsItsRow compares columns with a string that spells one of their values. Many applications quote
+// all values. The string must never match an adjacent value, regardless of how it reaches the condition and of which
+// plan runs.
 func TestQuotedValueFindsItsRow(t *testing.T) {
 	g := newHouse(t).guest("test")
 	run := func(statements string) (rows string) {

@@ -53,7 +53,7 @@ func (g queryGenerator) constant(c *oracleColumn) string {
 	return g.pick(strings.Split(g.pick(c.stored, c.stored, c.sought), "|")...)
 }
 
-// comparable returns a column that c is compared with in a way that no plan changes.
+// comparable returns a column whose comparison with c gives the same result under every plan.
 func (g queryGenerator) comparable(c *oracleColumn) *oracleColumn {
 	for {
 		if other := g.column(); other.family == c.family {
@@ -168,7 +168,7 @@ func (g queryGenerator) query() string {
 	return "SELECT x.id" + from + " WHERE " + g.pick("", g.condition("x", 1)+g.pick(" AND ", " OR ")) + g.subquery("x")
 }
 
-// TestOptimizerOracle: random queries and changes have the same result with and without the optimizer.
+// TestOptimizerOracle checks that random queries and changes have the same result with and without the optimizer.
 func TestOptimizerOracle(t *testing.T) {
 	s, g := newHouse(t).guest("test"), queryGenerator{rand.New(rand.NewPCG(testenv.Seed(t), 32))}
 	s.run("SET NAMES utf8", "")

@@ -49,7 +49,7 @@ func (s *Server) programSession(mode eval.Mode, client, connection uint16) *eval
 	return known
 }
 
-// HasSuper says whether the client has the SUPER privilege.
+// HasSuper reports whether the client has the SUPER privilege.
 func (s *Session) HasSuper() bool {
 	r := s.securityContext()
 	return r == nil || r.RequireGlobal(accounts.Super) == nil
@@ -67,7 +67,7 @@ func (s *Session) RunInitConnect() error {
 	return s.Run([]byte(text), results.Discard{})
 }
 
-// ScannedTable says whether the last statement read a table without an index.
+// ScannedTable reports whether the last statement read a table without an index.
 func (s *Session) ScannedTable() bool { return s.stmt.previousReads.RndNext > 0 }
 
 // limitHeap gives a MEMORY table the session's max_heap_table_size, if it has no limit yet.

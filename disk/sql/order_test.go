@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 )
 
-// TestOrderByIndex: rows that an index gives in order are those that are sorted otherwise, and
-// in the same order, while other changes are not committed yet.
+// TestOrderByIndex checks that reading in index order gives the same rows, in the same order, as sorting, even with
+// uncommitted changes.
 func TestOrderByIndex(t *testing.T) {
 	h := newHouse(t)
 	a, b := h.guest("test"), h.guest("test")
@@ -32,7 +32,7 @@ func TestOrderByIndex(t *testing.T) {
 	}
 	a.run("DELETE FROM t WHERE id BETWEEN 9000 AND 12000", "")
 	b.run("BEGIN", "")
-	for range 200 { // seen by b alone
+	for range 200 { // visible only to session b
 		b.run("REPLACE INTO t VALUES "+row(random.IntN(30000)), "")
 	}
 	b.run("DELETE FROM t WHERE id > 27500 OR id < 90", "")
@@ -63,7 +63,7 @@ func TestOrderByIndex(t *testing.T) {
 	}
 }
 
-// TestGroupByIndex: groups that come one after the other are those that are collected.
+// TestGroupByIndex checks that streaming aggregation gives the same groups as hash aggregation.
 func TestGroupByIndex(t *testing.T) {
 	h := newHouse(t)
 	g := h.guest("test")

@@ -2,7 +2,7 @@ package sql_test
 
 import "testing"
 
-// What a server 5.5.9 answers: rows without an order come as their partitions have them.
+// The expected results are those of MySQL 5.5.9. Without ORDER BY, rows are returned in partition order.
 func TestPartitions(t *testing.T) {
 	g := newHouse(t).guest("test")
 	for _, c := range []struct{ statement, want string }{

@@ -76,7 +76,7 @@ const planTTL = time.Second
 // A parameterKind is the property of a parameter that a plan depends on.
 type parameterKind struct {
 	kind                   values.Kind
-	integer, binary, ascii bool  // of a string: it is an integer; it has no character set; it is ASCII
+	integer, binary, ascii bool  // for a string: whether it spells an integer, has no character set, and is ASCII
 	digits, scale          uint8 // of a decimal
 }
 
@@ -105,8 +105,8 @@ func (k *cachedPlan) isValid(current planDependencies, parameters []values.Value
 	return true
 }
 
-// canCachePlan reports whether a statement may use the plan cache. Its AST must be reusable, and LOCK TABLES, which
-// may see another state of the tables, must not be in effect. Functions and triggers cache only queries.
+// canCachePlan reports whether a statement may use the plan cache. Its AST must be reusable. LOCK TABLES must not be in
+// effect, because the session may then see a different state of the tables. Functions and triggers cache only queries.
 func (s *Session) canCachePlan(tree any) bool {
 	_, query := tree.(*ast.Query)
 	return s.stmt.astReusable && s.locks.lockedTables == nil && (query || !s.calls.inSubStatement()) &&
@@ -137,7 +137,7 @@ type planStart struct {
 	obstacles [3]int
 }
 
-// planObstacles returns the counts of the events that keep a plan out of the cache if they occur while it is built.
+// planObstacles returns the counters of events that make a plan uncacheable if they occur during planning.
 func (s *Session) planObstacles() [3]int {
 	return [3]int{s.plans.uncacheableCount, s.dmlState.WarningCount, s.evalSession.PlanTimeValues}
 }
@@ -152,8 +152,8 @@ func (s *Session) mayCache(start planStart) bool {
 	return start.cacheable && start.obstacles == s.planObstacles()
 }
 
-// isPlainTable reports whether a table is neither temporary nor a MERGE table. Only plans that change such a table
-// are cached.
+// isPlainTable reports whether a table is neither temporary nor a MERGE table. A plan that changes a table is cached
+// only if the table is plain.
 func (s *Session) isPlainTable(t *planner.Source) bool {
 	return !s.isTemporary(t.Schema, t.Name) && !isMergeTable(t.Table)
 }

@@ -12,9 +12,10 @@ import (
 	"github.com/pandabeardb/panda/internal/alloctest"
 )
 
-// TestInsertAgain: an INSERT whose plan is kept stores what one does that is planned each time, with the same
-// warnings, and heeds what has changed since: settings, the table, its triggers and the user's rights.
-func TestInsertAgain(t *testing.T) {
+// TestCachedInsertPlan checks that an INSERT with a cached plan stores the same rows and raises the same warnings as one
+// that is planned each time. It must also reflect later changes to settings, the table, its triggers and the user's
+// privileges.
+func TestCachedInsertPlan(t *testing.T) {
 	g := newHouse(t).guest("test")
 	types := []string{"INT", "TINYINT UNSIGNED", "DECIMAL(5,2)", "DOUBLE", "BIT(9)", "YEAR", "DATE", "DATETIME", "TIMESTAMP NULL", "TIME", "CHAR(3)",
 		"VARCHAR(5) CHARACTER SET utf8", "VARBINARY(4)", "TEXT", "ENUM('a','5')", "SET('a','b','7')"}
@@ -67,9 +68,9 @@ func TestInsertAgain(t *testing.T) {
 	insert(1015, "1 affected")
 }
 
-// TestInsertAgainThroughView: an INSERT into a view that comes again waits for who alters the table below, and
-// stores its row in the new one.
-func TestInsertAgainThroughView(t *testing.T) {
+// TestCachedInsertPlanThroughView checks that a repeated INSERT into a view waits for an ALTER TABLE of the base table, and
+// stores its row in the altered table.
+func TestCachedInsertPlanThroughView(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHouse(t)
 		a, reads, alters := h.guest("test"), h.guest("test"), h.guest("test")
@@ -93,8 +94,8 @@ func TestInsertAgainThroughView(t *testing.T) {
 	})
 }
 
-// TestQueryAgain: the plan of a query that comes again does not depend on how many rows a table had.
-func TestQueryAgain(t *testing.T) {
+// TestCachedQueryPlan checks that the cached plan of a query does not depend on a table's earlier row count.
+func TestCachedQueryPlan(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE t (a INT) ENGINE=MyISAM", "")
 	for range 2 {
@@ -109,8 +110,8 @@ func TestQueryAgain(t *testing.T) {
 	}
 }
 
-// TestRowsAllocateNothing: of a query that comes again, rows that are passed over, summed up, or there before cost no
-// memory.
+// TestRowsAllocateNothing checks that a repeated query does not allocate for rows that it skips, aggregates or discards
+// as duplicates.
 func TestRowsAllocateNothing(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, n INT, c CHAR(9)) ENGINE=InnoDB", "")
@@ -131,7 +132,8 @@ func TestRowsAllocateNothing(t *testing.T) {
 	}
 }
 
-// TestBetween: where the bounds of an index say all of a condition, it finds what it finds without them.
+// TestBetween checks that BETWEEN finds the same rows with and without an index, when the index range covers the whole
+// condition.
 func TestBetween(t *testing.T) {
 	g := newHouse(t).guest("test")
 	for _, kind := range []string{"TINYINT", "TINYINT UNSIGNED", "INT", "BIGINT", "BIGINT UNSIGNED", "YEAR", "BIT(9)", "DECIMAL(5,1)", "CHAR(5)"} {
@@ -155,9 +157,9 @@ func TestBetween(t *testing.T) {
 	}
 }
 
-// TestPreparedAgain: a prepared query finds what the same text finds with its parameters in it, whatever they were when
-// it was planned.
-func TestPreparedAgain(t *testing.T) {
+// TestCachedPreparedPlan checks that a prepared query finds the same rows as its text with the parameters inlined, whichever
+// parameters it was planned with.
+func TestCachedPreparedPlan(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE t (i INT, d DATE, v VARCHAR(9)) ENGINE=InnoDB", "")
 	g.run("INSERT INTO t VALUES (1, '2001-01-01', '1'), (2, '2002-01-01', '2x'), (3, NULL, 'a')", "")
@@ -189,8 +191,9 @@ func TestPreparedAgain(t *testing.T) {
 	}
 }
 
-// TestUpdateAgain: an UPDATE or a DELETE whose plan is kept heeds the time, triggers, and what has become of the table.
-func TestUpdateAgain(t *testing.T) {
+// TestCachedUpdatePlan checks that an UPDATE or DELETE with a cached plan reflects the current time, triggers and changes to
+// the table.
+func TestCachedUpdatePlan(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE t (at TIME, n INT, KEY (n)) ENGINE=InnoDB", "")
 	g.run("INSERT INTO t VALUES ('11:00:00', 0)", "")

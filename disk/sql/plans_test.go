@@ -32,7 +32,7 @@ func rowsOf(g *guest, statement string) string {
 	return strings.Join(strings.Fields(rows), " ")
 }
 
-// TestRowsRead: each optimization gives the right rows and reads few others.
+// TestRowsRead checks that each optimization returns the right rows and reads few others.
 func TestRowsRead(t *testing.T) {
 	_, g := newJobs(t)
 	for _, c := range []struct {
@@ -76,8 +76,8 @@ func TestRowsRead(t *testing.T) {
 	}
 }
 
-// TestOptionalFilters: a condition that only its parameters make selective uses its index, and no execution gets the
-// ranges of an earlier one.
+// TestOptionalFilters checks that a condition uses its index when only its parameters make it selective, and that no
+// execution reuses the ranges of an earlier one.
 func TestOptionalFilters(t *testing.T) {
 	_, g := newJobs(t)
 	g.run("PREPARE optional FROM 'SELECT SUM(n) FROM t WHERE ? IS NULL OR id = ?'", "")
@@ -107,7 +107,7 @@ func TestOptionalFilters(t *testing.T) {
 	}
 }
 
-// TestLimitStopsLocking: a queue's worker locks the job that it takes, at either end, and leaves the others free.
+// TestLimitStopsLocking checks that a worker that takes a job from either end of a queue table locks only that job.
 func TestLimitStopsLocking(t *testing.T) {
 	h, worker := newJobs(t)
 	other := h.guest("test")
@@ -125,7 +125,8 @@ func TestLimitStopsLocking(t *testing.T) {
 	}
 }
 
-// TestWordIndexFollowsChanges: a search finds what a scan finds, after rows have been changed, moved and deleted.
+// TestWordIndexFollowsChanges checks that a FULLTEXT search finds the same rows as a scan after rows have been changed,
+// moved and deleted.
 func TestWordIndexFollowsChanges(t *testing.T) {
 	_, g := newJobs(t)
 	const search = "SELECT id, MATCH (name) AGAINST ('row5 row6 panda') FROM m WHERE MATCH (name) AGAINST ('row5 row6 panda') ORDER BY id"
@@ -163,7 +164,7 @@ func TestExplainAnalyze(t *testing.T) {
 	}
 }
 
-// TestLongListsScale: ten times the terms of a list take at most fifteen times the time.
+// TestLongListsScale checks that a list with ten times as many terms takes at most fifteen times as long.
 func TestLongListsScale(t *testing.T) {
 	testenv.BenchOnly(t)
 	_, g := newJobs(t)
@@ -181,7 +182,7 @@ func TestLongListsScale(t *testing.T) {
 			took[i] = time.Hour
 			for range 3 {
 				start := time.Now()
-				for range runs { // both sizes pay for their garbage
+				for range runs { // repeat, so that the times for both sizes include garbage collection
 					g.run(query, "")
 				}
 				took[i] = min(took[i], time.Since(start)/time.Duration(runs))

@@ -13,8 +13,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
-// PluginLibraries maps the plugins that can be installed to the libraries that have them in MySQL. Their code is built
-// in, and no library is ever loaded.
+// PluginLibraries maps each installable plugin to the library that contains it in MySQL. The plugins are built into
+// panda, and no library is ever loaded.
 var PluginLibraries = map[string]string{variables.SemiSyncMasterPlugin: "semisync_master.so", variables.SemiSyncSlavePlugin: "semisync_slave.so"}
 
 // execPlugin executes INSTALL PLUGIN and UNINSTALL PLUGIN.

@@ -21,7 +21,8 @@ func (g *guest) repeat(statement, want string) {
 	}
 }
 
-// TestPointSelectKeys compares point selects with the same queries under a condition that rules the short path out.
+// TestPointSelectKeys compares point selects with the same queries under an extra condition that disables the fast
+// path.
 func TestPointSelectKeys(t *testing.T) {
 	g := newHouse(t).guest("test")
 	keys := []string{"0", "1", "-1", "127", "128", "255", "256", "-128", "-129", "4294967295", "9223372036854775807", "18446744073709551615", "1.0", "1.5", "1e0",
@@ -99,8 +100,8 @@ func TestPointSelectAllocatesNothing(t *testing.T) {
 	alloctest.Zero(t, "in a transaction", run)
 }
 
-// TestSingleRowUpdateAllocations keeps the count from growing. The row's version, its cursor and the statement's
-// state are new each time.
+// TestSingleRowUpdateAllocations guards against an increase in allocations. The row's version, its cursor and the
+// statement's state are allocated each time.
 func TestSingleRowUpdateAllocations(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE t (id INT PRIMARY KEY, n INT, c CHAR(20)) ENGINE=InnoDB", "")

@@ -145,7 +145,8 @@ func (p *Prepared) Execute(parameters []values.Value, out Output) error {
 	return p.inOwnSchema(func() error { return p.session.runStatement(p.tree, p.text, parameters, out) })
 }
 
-// inOwnSchema runs do in the database that was current when the statement was prepared, with its default collation.
+// inOwnSchema runs the callback in the database that was current when the statement was prepared, and with that
+// database's default collation.
 func (p *Prepared) inOwnSchema(do func() error) error {
 	s := p.session
 	if p.schema != s.schema && p.schema != "" {

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// TestLongerParameter: a UNION that runs again has room for it.
+// TestLongerParameter checks that a re-executed UNION does not truncate a longer parameter.
 func TestLongerParameter(t *testing.T) {
 	s, err := sqltest.Connect()
 	if err != nil {
@@ -28,8 +28,8 @@ func TestLongerParameter(t *testing.T) {
 	}
 }
 
-// TestFunctionMadeAnew: a prepared statement calls the one that there is.
-func TestFunctionMadeAnew(t *testing.T) {
+// TestRecreatedFunction checks that a prepared statement calls the current definition of a re-created function.
+func TestRecreatedFunction(t *testing.T) {
 	s, err := sqltest.Connect()
 	if err != nil {
 		t.Fatal(err)
@@ -50,7 +50,8 @@ func TestFunctionMadeAnew(t *testing.T) {
 	}
 }
 
-// TestSchemaOfPrograms: prepared statements, functions and triggers run in their own database, whichever is the current one.
+// TestSchemaOfPrograms checks that prepared statements, functions and triggers run in their own database, regardless of
+// the current one.
 func TestSchemaOfPrograms(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("CREATE DATABASE other", "")
@@ -79,7 +80,7 @@ func TestSchemaOfPrograms(t *testing.T) {
 	g.run("SELECT (SELECT COUNT(*) FROM t)+(SELECT COUNT(*) FROM log)", "\n0\n")
 }
 
-// Each statement runs with one parameter after the other, so a plan that was kept must not depend on the one before.
+// Each statement runs with several parameters in turn, so a cached plan must not depend on the previous parameter.
 func TestParameterTypes(t *testing.T) {
 	s, err := sqltest.Connect()
 	if err != nil {

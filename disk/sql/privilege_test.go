@@ -16,8 +16,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// TestRights runs statements of accounts with different rights. A real server 5.5.9 has said
-// which are refused, and how (TestRights of wire/compat/mysqlsql).
+// TestRights runs statements as accounts with different privileges. The expected errors come from MySQL 5.5.9 (see
+// TestRights in wire/compat/mysqlsql).
 func TestRights(t *testing.T) {
 	var lines []string
 	for _, name := range []string{"rights", "rights-later"} {
@@ -78,7 +78,7 @@ func refusal(err error) string {
 	return err.Error()
 }
 
-// An answer is what a statement gives, its rows on one line.
+// An answer is a statement's result, with its rows on one line.
 type answer struct {
 	results.Discard
 	rows []string
@@ -97,7 +97,7 @@ func (a *answer) Row(row []values.Value) error {
 	return nil
 }
 
-// answered is an error, or the rows.
+// answered returns a statement's error or its rows.
 func answered(s *sql.Session, statement string) string {
 	out := &answer{}
 	if err := s.Run([]byte(statement), out); err != nil {
@@ -109,8 +109,9 @@ func answered(s *sql.Session, statement string) string {
 	return strings.ReplaceAll(strings.TrimSpace("ok "+strings.Join(out.rows, "; ")), "\n", " ")
 }
 
-// TestEventsNeedTheirRight where they go, and when they run.
-func TestEventsNeedTheirRight(t *testing.T) {
+// TestEventsNeedEventPrivilege checks that the EVENT privilege is required in an event's destination database, and again
+// when the event runs.
+func TestEventsNeedEventPrivilege(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		server, err := sql.Open(sqltest.New())
 		if err == nil {
@@ -143,7 +144,7 @@ func TestEventsNeedTheirRight(t *testing.T) {
 		synctest.Wait()
 		run("root", "SELECT COUNT(*) FROM d.t", "ok 1")
 		run("root", "REVOKE EVENT ON d.* FROM maker@localhost", "ok")
-		<-time.After(time.Hour) // which passes at once
+		<-time.After(time.Hour) // returns at once on the fake clock
 		synctest.Wait()
 		run("root", "SELECT COUNT(*) FROM d.t", "ok 1")
 		run("root", "SET GLOBAL read_only = ON", "ok")

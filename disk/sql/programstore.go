@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// Routines and events are kept in tables of the mysql schema, as the real server keeps them.
+// Routines and events are stored in tables of the mysql schema, as in MySQL.
 
 // hasSystemTable reports whether a table of the mysql schema exists, even if it cannot be read.
 func (s *Server) hasSystemTable(table string) bool {
@@ -59,7 +59,7 @@ func lacksColumn(err error) bool { return err != nil && toMySQLError(err).Code =
 func (s *Server) loadRoutines() error {
 	before := s.routines.List()
 	err := s.readSystemTable("proc", programs.SelectRoutines, func(row []values.Value) { s.routines.Put(programs.RoutineFromRow(row)) })
-	for _, old := range before { // those that were read are new objects
+	for _, old := range before { // every routine that was just read is a new object
 		if err == nil && s.routines.Get(old.Schema, old.Name, old.Function) == old && s.hasSystemTable("proc") {
 			s.routines.Drop(old)
 		}
@@ -81,9 +81,10 @@ func (s *Server) loadEvents() error {
 
 func (s *Server) reloadPrograms() error { return firstError(s.loadRoutines(), s.loadEvents()) }
 
-// reloadEditedPrograms applies the session's direct changes of mysql.proc and mysql.event, such as those of a restored
-// dump of all databases. It waits for the end of LOCK TABLES, which would block the reading session. The statement has
-// been answered by then, so a table that cannot be read only causes a warning, and the previous programs stay.
+// reloadEditedPrograms applies the session's direct changes to mysql.proc and mysql.event, such as those made by
+// restoring a dump of all databases. Under LOCK TABLES the reload is deferred, because the locks would block the
+// session that reads the tables. The client already has its reply by then, so an unreadable table only causes a
+// warning, and the previous programs are kept.
 func (s *Session) reloadEditedPrograms() {
 	if !s.editedPrograms || s.locks.lockedTables != nil {
 		return

@@ -8,11 +8,11 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
-// This file decides which row locks a read takes if it has no locking clause and its table is not in the FROM clause of
+// This file chooses the row locks for reads that have no locking clause, of tables that are not in the FROM clause of
 // an UPDATE or DELETE. As in MySQL, the locks depend on the kind of statement, not on where the read appears in it:
 // subqueries, derived tables and views are treated alike. SERIALIZABLE adds its own locks in the storage engine.
 
-// A readKind groups the statements whose reads lock alike.
+// A readKind is a class of statements whose reads take the same locks.
 type readKind uint8
 
 const (
@@ -43,15 +43,15 @@ func readKindOf(statement ast.Statement) readKind {
 // A lockScope is the client or procedure statement for which the session is taking locks. It includes the statement's
 // functions and triggers.
 type lockScope struct {
-	tree       ast.Statement // nil: it is an expression, or it reads no rows
+	tree       ast.Statement // nil for an expression, or for a statement that reads no rows
 	expr       ast.Expr      // an expression of a procedure
 	outer      readKind
-	inner      readKind // of the running statement of a function or trigger
+	inner      readKind // the readKind of the running statement of a function or trigger
 	dataLocked bool     // lockData has run
 }
 
-// enterScope begins a statement or, if that is nil, an expression of a stored program. The caller passes the result to
-// leaveScope.
+// enterScope begins the lock scope of a statement. If statement is nil, it begins the scope of a stored program's
+// expression e. The caller passes the result to leaveScope.
 func (s *Session) enterScope(statement ast.Statement, e ast.Expr) (previous lockScope) {
 	_, query := statement.(*ast.SelectStatement)
 	previous, kind := s.stmt.scope, readsWithLocks
@@ -83,8 +83,8 @@ func (s *Session) leaveScope(previous lockScope) {
 // readLocks are the row locks of the running statement's reads.
 type readLocks struct {
 	mode disk.LockMode
-	// changedBy is a function or trigger, or nil. Its reads take exclusive locks in the tables that it also changes.
-	// Otherwise two sessions that read a counter and then update it would deadlock, or lose an update.
+	// changedBy is the body of a function or trigger, or nil. Its reads take exclusive locks in the tables that it also
+	// changes. Otherwise two sessions that read a counter and then update it would deadlock, or lose an update.
 	changedBy ast.Statement
 }
 
@@ -101,7 +101,7 @@ func (s *Session) chooseReadLocks() (locks readLocks) {
 	kind, nested := s.stmt.scope.outer, s.calls.inSubStatement()
 	repeated := nested && s.binlog != nil && s.binlog.InStatement() && s.variables.BinlogFormat != variables.FormatRow
 	switch {
-	case s.onlyReads(): // it must not hold up the replicated log
+	case s.onlyReads(): // a read-only session must not block the replicated log
 		return locks
 	case nested && s.stmt.scope.inner == readsSnapshot && !repeated:
 		return locks

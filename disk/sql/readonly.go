@@ -71,7 +71,7 @@ func (s *Session) writesPermanentData(statement ast.Statement) bool {
 }
 
 // awaitWriters is called before read_only is turned on. It waits until other sessions have unlocked their tables and
-// finished their changing statements.
+// finished their write statements.
 func (s *Session) awaitWriters() error {
 	if s.server.variables.Number("read_only") != 0 {
 		return nil

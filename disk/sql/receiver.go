@@ -22,7 +22,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A Purpose says what a Receiver is for. The numbers travel between nodes.
+// A Purpose says what a Receiver is used for. The values are sent between nodes.
 type Purpose uint8
 
 // The purposes of receivers.
@@ -32,27 +32,27 @@ const (
 	ForLocks // one receiver per session of the read port; each other purpose has only one per shard
 )
 
-// A deliveryAction is what a Delivery asks for. The numbers travel between nodes.
+// A deliveryAction is the operation that a Delivery requests. The values are sent between nodes.
 type deliveryAction uint8
 
 const (
 	deliverStart      deliveryAction = iota // drop any existing copy of the database
-	deliverDefinition                       // Definition
-	deliverChanges                          // Changes, for the tables of InnoDB
-	deliverSum                              // of Table
-	deliverLoad                             // the copy is whole: read the routines and events from their tables
-	deliverRest                             // MemoryLimits, Changes for those tables, Counters and Events; it may be repeated
+	deliverDefinition                       // store Definition
+	deliverChanges                          // apply Changes to the InnoDB tables
+	deliverSum                              // compute the checksum of Table
+	deliverLoad                             // the copy is complete: load the routines and events from their tables
+	deliverRest                             // apply MemoryLimits, Changes to the MEMORY tables, Counters and Events; may be repeated
 
-	deliverResume   // return the stored position; Position has the series, and Connection the thread
-	deliverRows     // Rows
-	deliverQuery    // Query, File and Position
-	deliverCommit   // with Position
-	deliverRollback // the transaction
+	deliverResume   // return the stored position; Position gives the series, and Connection the slave thread
+	deliverRows     // apply Rows
+	deliverQuery    // run Query, with File and Position
+	deliverCommit   // commit, and store Position
+	deliverRollback // roll back the transaction
 	deliverRestart  // drop the temporary tables
 
 	deliverLock   // try to acquire Lock for Connection
-	deliverUnlock // release its lock
-	deliverHolder // who holds Lock?
+	deliverUnlock // release the lock of Connection
+	deliverHolder // return the holder of Lock
 )
 
 // A Delivery is a request to a Receiver. It is encoded with gob.
@@ -63,10 +63,10 @@ type Delivery struct {
 	Definition   *movedDefinition
 	Changes      []Change
 	Table        string
-	MemoryLimits map[string]uint64 // of all MEMORY tables
+	MemoryLimits map[string]uint64 // size limits of all MEMORY tables
 	Counters     map[string]uint64 // the next AUTO_INCREMENT values, by table
 	Events       []string          // statements that store all events
-	EventsHeld   time.Time         // when the home shard stopped starting them
+	EventsHeld   time.Time         // when the home shard stopped starting those events
 
 	Term uint64 // of the home shard's leader, for deliverRest and deliverResume
 
@@ -95,8 +95,8 @@ type Receiver struct {
 	purpose Purpose
 	ctx     context.Context
 	cancel  context.CancelFunc
-	term    atomic.Uint64 // of the slave's thread that it works for
-	run     slaveRun      // of that thread
+	term    atomic.Uint64 // term of the slave thread that the Receiver works for
+	run     slaveRun      // the current run of that thread
 	kept    keptDeliveries
 
 	mu      sync.Mutex
@@ -108,7 +108,7 @@ type receivers struct {
 	mu     sync.Mutex
 	newest [ForLocks]atomic.Pointer[Receiver] // changed under mu
 
-	// These outlast the slave's Receiver, until the leader term ends.
+	// These fields outlive the slave's Receiver; they last until the leader term ends.
 	connections *replicatedConnections
 	kept        keptDeliveries
 	leaderTerm  *leaderTerm
@@ -153,7 +153,7 @@ func newReceiver(p Purpose, connect func(hangUp func()) (*replicator, error)) (_
 	return r, nil
 }
 
-// Close interrupts the running delivery, and returns when the Receiver can change nothing any more.
+// Close interrupts the running delivery, and waits until the Receiver can make no further changes.
 func (r *Receiver) Close() {
 	r.cancel()
 	r.mu.Lock()
@@ -222,7 +222,7 @@ func (r *Receiver) receiveMove(d *Delivery, receipt *Receipt) (err error) {
 			return err
 		}
 		s.schema = ""
-		return firstError(s.loadProgramsOf(d.Database, time.Now()), s.dropDatabase(d.Database)) // it drops only the programs that are loaded
+		return firstError(s.loadProgramsOf(d.Database, time.Now()), s.dropDatabase(d.Database)) // dropDatabase drops only the programs that are loaded
 	case deliverDefinition:
 		return s.define(d.Database, d.Definition)
 	case deliverChanges:
@@ -248,7 +248,7 @@ func (r *Receiver) receiveMove(d *Delivery, receipt *Receipt) (err error) {
 	return errno.New(errno.UnknownComError)
 }
 
-// loadProgramsOf reads the routines and events of one database. The events are scheduled from a time on.
+// loadProgramsOf reads the routines and events of one database. The events are scheduled starting at the given time.
 func (r *replicator) loadProgramsOf(database string, since time.Time) error {
 	s := r.server
 	return r.locks.withCatalogLock(programsLock, func() error {
@@ -335,7 +335,7 @@ func (r *replicator) replaceEvents(d *Delivery) error {
 func (r *replicator) applyMoved(d *Delivery, inMemory bool) error {
 	rows := applier.NewRowApplier(movedRowHost{r.rowHost, d.Database, inMemory}, applier.RowOptions{Variables: defaultSettings()})
 	return r.runAsStatement(rowEventText, func() (err error) {
-		r.txn.Begin(false) // fails only with a snapshot
+		r.txn.Begin(false) // Begin can fail only if it takes a snapshot
 		for i := 0; i < len(d.Changes) && err == nil; i++ {
 			err = rows.ApplyAll(d.Changes[i].Events, d.Changes[i].Cascades)
 		}
@@ -347,7 +347,8 @@ func (r *replicator) applyMoved(d *Delivery, inMemory bool) error {
 	})
 }
 
-// movedRowHost applies rows as a follower does: it follows no foreign key, since the changes include the cascades.
+// movedRowHost applies rows as a follower does. It does not run foreign key cascades, because the changes already
+// include them.
 type movedRowHost struct {
 	rowHost
 	database string

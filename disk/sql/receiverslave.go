@@ -11,7 +11,7 @@ import (
 )
 
 // connectForSlave opens the session that applies what the home shard's slave thread forwards. The temporary tables of
-// the master's connections outlast it, until the leader term ends. The caller holds receivers.mu.
+// the master's connections outlive this session; they last until the leader term ends. The caller holds receivers.mu.
 func (r *Replica) connectForSlave(hangUp func()) (*replicator, error) {
 	all := &r.receivers
 	if t := r.leaderTerm.Load(); all.leaderTerm != t || all.connections == nil {
@@ -29,9 +29,9 @@ func (r *Replica) connectForSlave(hangUp func()) (*replicator, error) {
 	return s, nil
 }
 
-// keptDeliveries holds the deliveries since the last commit that changed MEMORY tables, and that a rollback therefore
-// cannot undo. The slave thread sends them again after a failure. Like the rows of those tables, they are discarded
-// when the leader term ends.
+// keptDeliveries records the deliveries since the last commit that changed MEMORY tables, which a rollback cannot undo.
+// The slave thread sends those deliveries again after a failure. Like the rows of MEMORY tables, the records are
+// discarded when the leader term ends.
 type keptDeliveries map[deliveryKey]keptDelivery
 
 type deliveryKey struct {
@@ -45,8 +45,8 @@ type keptDelivery struct {
 	reported slaveRun // the last run that received err
 }
 
-// A slaveRun identifies one run of the slave's thread. A new leader starts the thread by itself, but any further run in
-// its term is the operator's START SLAVE.
+// A slaveRun identifies one run of the slave thread. A new leader starts the thread automatically, so any further run
+// in the same term comes from the operator's START SLAVE.
 type slaveRun struct{ Term, Connection uint64 }
 
 func (run slaveRun) restarts(earlier slaveRun) bool {
@@ -81,7 +81,7 @@ func (r *Receiver) receiveOnce(d *Delivery, receipt *Receipt) error {
 	case !receipt.Irreversible:
 	case complete && r.session.txn.DiskWrites() == writes:
 		r.kept[key] = keptDelivery{err: err, settled: true}
-	case complete || r.ctx.Err() != nil: // a rollback undoes only its part in InnoDB, or it was interrupted
+	case complete || r.ctx.Err() != nil: // either a rollback would undo only the InnoDB part, or the delivery was interrupted
 		r.kept[key] = keptDelivery{err: errMemoryInDoubt}
 	default:
 		r.kept[key] = keptDelivery{err: err, reported: r.run}
@@ -91,7 +91,7 @@ func (r *Receiver) receiveOnce(d *Delivery, receipt *Receipt) error {
 
 func (r *replicator) receiveForwarded(d *Delivery, receipt *Receipt) (err error) {
 	r.beforeIrreversible = func() error {
-		if d.Merged { // the slave's thread repeats the groups singly
+		if d.Merged { // the slave thread retries the groups one by one
 			return disk.ErrDeadlock
 		}
 		receipt.Irreversible = true
@@ -100,7 +100,7 @@ func (r *replicator) receiveForwarded(d *Delivery, receipt *Receipt) (err error)
 	switch d.Action {
 	case deliverResume:
 		if receipt.Position, err = r.server.forwardedPosition(); err == nil && !strings.HasPrefix(receipt.Position.File, d.Position.File) {
-			r.DropTemporaryTables() // they are of another series
+			r.DropTemporaryTables() // the tables belong to another series
 		}
 	case deliverRows:
 		r.beginUnlessActive()
@@ -114,7 +114,7 @@ func (r *replicator) receiveForwarded(d *Delivery, receipt *Receipt) (err error)
 		r.server.replica.receivers.committing.Lock()
 		defer r.server.replica.receivers.committing.Unlock()
 		r.beginUnlessActive()
-		clear(r.schemaCollations) // a database may arrive
+		clear(r.schemaCollations) // a database may be moved into this shard
 		err = r.Commit(&disk.SourcePosition{LogPosition: d.Position}, false)
 	case deliverRollback:
 		r.Rollback()
@@ -133,8 +133,9 @@ func (s *Server) forwardedPosition() (disk.LogPosition, error) {
 	return stored.LogPosition, err
 }
 
-// settledPosition returns forwardedPosition to the home shard's leader of the given term. It waits for a running
-// commit, which may have lost its link, and fences off commits from earlier leaders that are still in flight.
+// settledPosition returns forwardedPosition to the home shard's leader of the given term. It first waits for any
+// running commit, which may have lost its link. It also fences off commits from earlier leaders that are still in
+// flight.
 func (r *replicator) settledPosition(term uint64) (disk.LogPosition, error) {
 	all := &r.server.replica.receivers
 	if slave := all.newest[ForSlave].Load(); slave != nil && slave.term.Load() < term {
@@ -147,13 +148,13 @@ func (r *replicator) settledPosition(term uint64) (disk.LogPosition, error) {
 
 func (r *replicator) beginUnlessActive() {
 	if !r.txn.Active() {
-		r.txn.Begin(false) // fails only with a snapshot
+		r.txn.Begin(false) // Begin can fail only if it takes a snapshot
 	}
 }
 
 func (r *replicator) runForwarded(d *Delivery) error {
 	q := *d.Query
-	q.LoadFile, q.End = bytes.NewReader(d.File), &disk.SourcePosition{LogPosition: d.Position} // DDL stores it
+	q.LoadFile, q.End = bytes.NewReader(d.File), &disk.SourcePosition{LogPosition: d.Position} // DDL stores the end position
 	q.Admit = func(ast.Statement) (bool, error) { return true, nil }
 	r.beginUnlessActive()
 	return r.RunQuery(&q)

@@ -15,9 +15,9 @@ import (
 // LogPanics sets the function that logs panics which end a connection. The default writes to standard error.
 func (s *Server) LogPanics(log func(cause, stack string)) { s.panicLog.Store(&log) }
 
-// Recovered takes the result of recover, in the deferred function that called it. It logs the panic,
-// and the caller then ends the connection. If tables may be half changed, Recovered panics again:
-// the process ends, and the next start recovers from the redo log.
+// Recovered handles a panic. Call it with the result of recover, from the deferred function that called recover. It
+// logs the panic, and the caller then closes the connection. If tables may be partly changed, Recovered panics again,
+// so that the process exits and the next start recovers from the redo log.
 func (s *Server) Recovered(cause any) {
 	if damagesStorage(stackFunctions()) {
 		panic(cause)
@@ -29,8 +29,8 @@ func (s *Server) Recovered(cause any) {
 	fmt.Fprintf(os.Stderr, "panic in a statement, whose connection is closed: %v\n\n%s\n", cause, debug.Stack())
 }
 
-// recoverPanic turns a panic into the session's last error. It rolls back and releases all locks at once, because
-// the client may be slow to read that error.
+// recoverPanic turns a panic into the session's final error. It rolls back and releases all locks at once, because the
+// client may be slow to read that error.
 func (s *Session) recoverPanic(err *error) {
 	cause := recover()
 	if cause == nil {
@@ -64,9 +64,10 @@ func stackFunctions() (names []string) {
 }
 
 var (
-	// storagePackages own pages, files and rows.
+	// storagePackages lists the packages that own pages, files and rows.
 	storagePackages = []string{"disk/innodb", "disk/myisam", "disk/csv", "disk/datadir", "disk/memory", "disk/sql/txn.(*composite)"}
-	// sharedState changes even during a read: the buffer pool, descriptors and row locks.
+	// sharedState lists the code whose state changes even during a read: the buffer pool, file descriptors and row
+	// locks.
 	sharedState = []string{"disk/buffer.", "disk/dio.", "disk/datadir.(*tableFile)", "disk/innodb/mvcc.(*Trx)", "disk/innodb/mvcc.(*Store)"}
 	// readMethods are the entry points of storagePackages that change nothing and release their latches by defer.
 	readMethods = []string{"Scan", "Next", "Definition", "View", "Triggers"}

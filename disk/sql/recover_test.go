@@ -27,7 +27,7 @@ func TestPanicEndsTheSession(t *testing.T) {
 		}
 	}
 	if err := s.Run([]byte("SELECT * FROM t"), broken{}); err == nil || !strings.Contains(err.Error(), "Internal error") || !s.Released() {
-		t.Fatalf("a panic gives %v", err)
+		t.Fatalf("the panic returned %v", err)
 	}
 	if have := sqltest.Run(s, "SELECT n FROM t"); !strings.Contains(have, "1") || strings.Contains(have, "2") {
 		t.Errorf("afterwards: %s", have)

@@ -7,8 +7,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 )
 
-// TestTimestampsOfARepeatedHour cannot be recorded, because the originals of the tests have no time zone tables. Berlin's
-// clocks went back at 01:00 UTC, so rows 2 and 4 have the same local time, and row 3 an earlier one.
+// TestTimestampsOfARepeatedHour cannot use recorded results, because the reference MySQL servers have no time zone
+// tables. Berlin's clocks went back at 01:00 UTC, so rows 2 and 4 have the same local time, and row 3 has an earlier
+// one.
 func TestTimestampsOfARepeatedHour(t *testing.T) {
 	const instants = "1729986300 1729989900 1729991700 1729993500 1729994700"
 	for _, typ := range []string{"TIMESTAMP", "TIMESTAMP(3)"} {

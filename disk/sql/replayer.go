@@ -33,8 +33,8 @@ type ReplaySettings struct {
 	FoldsNames    bool   `json:"lower_case_table_names"`
 	DefaultEngine string `json:"default_storage_engine"`
 
-	// Complete is false for older releases, which recorded only the fields above. Their logs lack the session settings,
-	// and a file that was ended by a crash has no final event.
+	// Complete is false for older releases, which recorded only the fields above. The logs of those releases lack the
+	// session settings, and have no final event in a file that was ended by a crash.
 	Complete     bool               `json:"complete,omitempty"`
 	Variables    map[string]string  `json:"variables,omitempty"`
 	SysdateIsNow bool               `json:"sysdate_is_now,omitempty"`
@@ -85,7 +85,8 @@ type ReplayOptions struct {
 	HadRows func(path string) bool
 	// Temporary lists the temporary tables that existed where the replay begins.
 	Temporary []TemporaryTable
-	// Inexact is called before a statement that may store other values than it did on the server. Its error ends the replay.
+	// Inexact is called before a statement that may store different values than it did on the server. If it returns an
+	// error, the replay stops.
 	Inexact func(reason string) error
 	// OrderDependent is called before a statement whose result depends on the order in which it reads rows.
 	OrderDependent func(text []byte)
@@ -103,9 +104,10 @@ type replayHost struct {
 	options    ReplayOptions
 	systemZone *time.Location
 	settings   map[string]string // of the last statement
-	// unknown has the paths of the MEMORY tables whose rows the replay lacks. They stay empty, as after any restart.
+	// unknown holds the paths of the MEMORY tables whose rows are missing from the replay. Those tables stay empty, as
+	// after any restart.
 	unknown    map[string]bool
-	lacking    []TemporaryTable // the remaining ones of ReplayOptions.Temporary
+	lacking    []TemporaryTable // the tables of ReplayOptions.Temporary that still exist at this point
 	statements int64
 	refusal    error
 }
@@ -127,7 +129,7 @@ func (s *Server) NewReplayer(o ReplayOptions) (_ *Replayer, err error) {
 	if err != nil {
 		return nil, err
 	}
-	names, _ := s.tables.Dir.Tables("") // it fails if there are none
+	names, _ := s.tables.Dir.Tables("") // it fails if the database has no tables
 	for _, n := range names {
 		if t, err := s.tables.Dir.Definition(n); err == nil && isMemoryTable(t) && o.HadRows(t.Path) {
 			h.unknown[t.Path] = true
@@ -139,7 +141,7 @@ func (s *Server) NewReplayer(o ReplayOptions) (_ *Replayer, err error) {
 	return &Replayer{h, h.applier}, nil
 }
 
-// Apply applies one event. After an error the tables hold the groups before it.
+// Apply applies one event. After an error, the tables contain the changes of all earlier groups.
 func (r *Replayer) Apply(event []byte) error {
 	const groupsPerCommit = 64
 	a := r.applier
@@ -223,7 +225,7 @@ func (h *replayHost) applySettings(settings map[string]string) error {
 			return err
 		}
 	}
-	const recursionMax = 255 // the statement has stayed within its own limit
+	const recursionMax = 255 // the original statement did not exceed the limit that applied to it
 	return h.setNumber("max_sp_recursion_depth", 0, recursionMax)
 }
 

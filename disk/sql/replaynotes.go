@@ -32,7 +32,7 @@ func (s *Server) noteReplayVariable(name string) {
 	}
 }
 
-// ReplayNote returns the reason if an event says that the log is no longer enough for an exact replay, and otherwise "".
+// ReplayNote returns the reason if an event marks the log as insufficient for an exact replay. Otherwise it returns "".
 func ReplayNote(h binlog.Header, event []byte) string {
 	var q binlog.Query
 	if h.Type != binlog.QueryEvent || !bytes.HasSuffix(event, []byte(" */")) || q.Parse(event) != nil || !bytes.HasPrefix(q.Text, []byte(replayNote)) {
@@ -83,7 +83,8 @@ func (s *Server) NoteNextUnloggedChange() {
 // LastUnloggedChange returns when a session last changed something with sql_log_bin = 0. The server must have a log.
 func (s *Server) LastUnloggedChange() time.Time { return s.master.shared.Unlogged.Last() }
 
-// runUnlogged runs DDL that is not logged. A backup may come between the first note and the statement's locks.
+// runUnlogged runs DDL that is not logged. It records the unlogged change twice, because a backup may start between the
+// first record and the statement's locks.
 func (l *sessionLog) runUnlogged(out Output, run func(Output) error) error {
 	if !l.Enabled() {
 		note := func() {

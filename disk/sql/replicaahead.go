@@ -11,14 +11,14 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// Followers apply the log in order, so an entry must not take long. Before a leader proposes DDL, it therefore has them do
-// the two slow parts outside the log:
+// Followers apply the log in order, so an entry must not take long. Before a leader proposes DDL, it therefore asks the
+// followers to do the two slow parts outside the log:
 //
 //   - They copy the rows or build the indexes of ALTER TABLE while the leader does (replicaprepare.go).
 //   - They fence each table that the statement locks exclusively: its readers finish, and new ones wait (replicafence.go).
 //
-// Neither changes what a replica stores or shows. A follower that has missed them does the same work when it applies the
-// entry. This file is the leader's side.
+// Neither part changes what a replica stores or shows. A follower that has missed the requests does the same work when
+// it applies the entry. This file implements the leader's side.
 
 const (
 	// A leader waits for the followers' work for workWaitMin plus workWaitFactor times the duration of its own work.
@@ -48,8 +48,8 @@ type aheadRequest struct {
 
 // alterWork is the slow part of ALTER TABLE.
 type alterWork struct {
-	Digest string          // of the table's present definition
-	Create *definitionStep `json:",omitempty"` // of the copy
+	Digest string          // digest of the table's current definition
+	Create *definitionStep `json:",omitempty"` // creates the table for the copy
 	Step   definitionStep  // stepCopy or stepRedefine
 }
 
@@ -60,7 +60,8 @@ type leaderAhead struct {
 	work      uint64 // the ID of its alterWork; 0: none
 }
 
-// sharedWork says which alterWork a leader's statements still need. IDs increase, also from one term to the next.
+// sharedWork records which alterWork requests the leader's statements still need. IDs always increase, even across
+// terms.
 type sharedWork struct {
 	Last    uint64   `json:",omitempty"`
 	Running []uint64 `json:",omitempty"`
@@ -71,7 +72,7 @@ func (s *sharedWork) hasEnded(w *alterWork) bool {
 	return s != nil && w.Step.Prepared <= s.Last && !slices.Contains(s.Running, w.Step.Prepared)
 }
 
-// changeSharedWork replaces the replica's value by a changed copy.
+// changeSharedWork replaces r.sharedWork with a modified copy.
 func (r *Replica) changeSharedWork(change func(*sharedWork)) {
 	for {
 		old, now := r.sharedWork.Load(), &sharedWork{}
@@ -96,7 +97,7 @@ func (rs *replicaSession) sendAhead(q *aheadRequest) {
 	if rs.followers == nil {
 		rs.followers, rs.fenced = rs.consensus.Followers(), map[string]bool{}
 	}
-	text, _ := json.Marshal(q) // it has no value that could fail
+	text, _ := json.Marshal(q) // these types always encode
 	rs.followers.Send(text)
 }
 
@@ -128,7 +129,7 @@ func (s *Session) sendsSteps() bool {
 }
 
 // shareWork asks the followers to begin the work of a step, and stores the work's ID in the step. create may be nil.
-// await blocks until they have finished.
+// The returned function blocks until the followers have finished.
 func (s schemaChange) shareWork(source *planner.Source, create, step *definitionStep) (await func() error) {
 	rs := s.replica
 	rs.changeSharedWork(func(shared *sharedWork) {
@@ -152,7 +153,7 @@ func (s *Session) withFence(schema, name string, lock func() error) error {
 	if !s.sendsSteps() || disk.IsAlterCopy(name) || rs.fenced[q.Fence] {
 		return lock()
 	}
-	if _, err := s.server.tables.ResolveName(schema, name); err != nil { // it has no readers
+	if _, err := s.server.tables.ResolveName(schema, name); err != nil { // a table that does not exist has no readers
 		return lock()
 	}
 	q.Wait = fenceWaitMax
@@ -182,11 +183,11 @@ type notedCopy struct {
 	at      int          // the number of earlier steps
 	await   func() error // nil: followers do not copy ahead
 
-	summed   bool   // followers copy the rows, and compare their sum
+	summed   bool   // followers copy the rows, and compare their checksum with the leader's
 	cascaded uint64 // Replica.copyCascades before the rows were copied
 }
 
-// share is called before the rows are copied.
+// share asks the followers to start their copy. It is called before the rows are copied.
 func (c *notedCopy) share(old *planner.Source) {
 	s := c.session
 	c.summed, c.cascaded = s.sendsSteps() && isReplicatedTable(old) && isReplicatedTable(c.made) && isCompared(old.Schema, old.Name), s.replica.copyCascades.Load()
@@ -196,7 +197,7 @@ func (c *notedCopy) share(old *planner.Source) {
 	}
 }
 
-// finish is called when the rows are copied, while other sessions can still read the table.
+// finish is called after the rows have been copied, while other sessions can still read the table.
 func (c *notedCopy) finish() error {
 	if c == nil || !c.summed {
 		return nil
@@ -208,7 +209,7 @@ func (c *notedCopy) finish() error {
 	return c.await()
 }
 
-// seal is called when no foreign key can change the rows any more.
+// seal is called once foreign key cascades can no longer change the rows.
 func (c *notedCopy) seal() (err error) {
 	if c == nil || !c.summed || c.session.replica.copyCascades.Load() == c.cascaded {
 		return nil

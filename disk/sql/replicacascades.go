@@ -16,7 +16,7 @@ import (
 // engine changes the copy too. A follower receives only the changes to the original table, so it must repeat them in
 // its prepared copy.
 
-var errCannotFollow = errors.New("the copy cannot follow the changes of its table")
+var errCannotFollow = errors.New("the table's changes cannot be applied to its copy")
 
 // RowChanged implements applier.RowHost.
 func (f *follower) RowChanged(source *planner.Source, before, after [][]byte) error {
@@ -34,7 +34,7 @@ func (f *follower) RowChanged(source *planner.Source, before, after [][]byte) er
 
 // A copyPatcher applies changes to a copy, and maintains the copy's checksum. It finds rows by the copy's primary key,
 // which makes the changes idempotent. Without such a key, it scans for rows by their values. A change that is applied
-// twice then makes the checksum differ from the leader's, and the entry copies the table again.
+// twice then makes the checksum differ from the leader's, and the table is copied again when the entry is applied.
 type copyPatcher struct {
 	*follower
 	old, made *planner.Source

@@ -39,7 +39,8 @@ func (e *DisputeError) Error() string {
 // MergeConflicts sets whether the replica merges the entries that conflict with its rows.
 func (r *Replica) MergeConflicts(merges bool) { r.merges.Store(merges) }
 
-// AnnounceMerge ends the merged part of the log. A replica that reaches this entry has missed the operator's decision, and halts.
+// AnnounceMerge logs an entry that ends the merged part of the log. Any other replica that reaches this entry has
+// missed the operator's decision, and halts.
 func (r *Replica) AnnounceMerge() error { return r.announce(&replicaNote{Prevails: true}, nil) }
 
 // isChecked reports whether the rows of a table must match the current entry's before images. There are two exceptions:

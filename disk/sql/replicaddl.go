@@ -24,7 +24,8 @@ import (
 
 func isMemoryTable(t *disk.Table) bool { return t.RowEngine() == disk.Memory }
 
-// isReplicatedTable reports whether all replicas have a table's rows. MyISAM is for the system tables.
+// isReplicatedTable reports whether all replicas have a table's rows. That includes MyISAM, which the system tables
+// use.
 func isReplicatedTable(source *planner.Source) bool {
 	engine := source.Table.RowEngine()
 	return (engine == disk.InnoDB || engine == disk.MyISAM) && !recorder.IsLogTable(source.Schema, source.Name)
@@ -141,7 +142,7 @@ func (rs *replicaSession) prepareDefinition(statement ast.Statement, held *[]str
 		return rs.lockParents(tables, nil, held)
 	case *ast.DropSchema:
 		var tables []*ast.TableName
-		names, _ := rs.server.tables.Names(q.Name) // the statement reports an error
+		names, _ := rs.server.tables.Names(q.Name) // on an error, the statement itself reports it
 		for _, name := range names {
 			tables = append(tables, &ast.TableName{Schema: q.Name, Name: name})
 		}
@@ -159,7 +160,7 @@ func (rs *replicaSession) prepareDefinition(statement ast.Statement, held *[]str
 			}
 		}
 		if added != nil || q.Ignore || slices.ContainsFunc(q.Specs, func(c ast.AlterSpec) bool {
-			return c.Kind == ast.DropForeignKey || c.Kind == ast.RenameTo || c.Column.AutoIncrement // a deleted row would leave a gap in the numbers
+			return c.Kind == ast.DropForeignKey || c.Kind == ast.RenameTo || c.Column.AutoIncrement // a cascaded delete would leave a gap in the AUTO_INCREMENT values
 		}) {
 			return rs.lockParents([]*ast.TableName{q.Table}, added, held)
 		}
@@ -168,9 +169,11 @@ func (rs *replicaSession) prepareDefinition(statement ast.Statement, held *[]str
 }
 
 // lockParents blocks other sessions' updates and deletes in every table from which a foreign key can cascade, directly
-// or indirectly, to children, the tables that the DDL changes. A cascade takes no metadata lock on the child. It could
-// therefore run after the DDL but be logged before it, and would then not match the followers' table definitions. more
-// lists the tables that the DDL adds as parents.
+// or indirectly, to the tables that the DDL changes (`children`). The parameter `more` lists the tables that the DDL
+// adds as parents.
+//
+// The locks are needed because a cascade takes no metadata lock on the child. It could therefore run after the DDL but
+// be logged before it, and would then not match the followers' table definitions.
 func (rs *replicaSession) lockParents(children, more []*ast.TableName, held *[]string) error {
 	s, seen := rs.session, map[string]bool{}
 	for i, tables := 0, slices.Concat(children, more); i < len(tables); i++ {
@@ -196,13 +199,14 @@ func (rs *replicaSession) lockParents(children, more []*ast.TableName, held *[]s
 	return nil
 }
 
-// lockChildren locks the tables whose foreign keys refer to parents, so that no parent is renamed during an ALTER TABLE
-// of its child. Otherwise the steps that ALTER TABLE logs would have the parent's old name in their foreign keys.
+// lockChildren locks the tables whose foreign keys refer to the given parents, so that no parent is renamed during an
+// ALTER TABLE of its child. Otherwise the steps that ALTER TABLE logs would have the parent's old name in their foreign
+// keys.
 func (rs *replicaSession) lockChildren(parents []*ast.TableName, held *[]string) error {
 	s := rs.session
 	for _, t := range parents {
 		schema := s.resolveSchema(t.Schema)
-		keys, _ := rs.dir.ReferencedBy(&disk.Table{Schema: schema, Name: t.Name, Path: datadir.PathOf(schema, t.Name)}) // the statement reports an error
+		keys, _ := rs.dir.ReferencedBy(&disk.Table{Schema: schema, Name: t.Name, Path: datadir.PathOf(schema, t.Name)}) // on an error, the statement itself reports it
 		for _, by := range keys {
 			if disk.IsAlterCopy(by.Table) || by.Schema == schema && by.Table == t.Name || s.isTemporary(schema, t.Name) {
 				continue
@@ -219,7 +223,7 @@ func (rs *replicaSession) lockChildren(parents []*ast.TableName, held *[]string)
 // Each replica may have its own.
 func (r *Replica) strayFiles(schema string) (paths []string) {
 	folder := collation.FileName(schema)
-	files, _ := r.folder.List(folder) // removing the folder reports a failure
+	files, _ := r.folder.List(folder) // on an error, the removal of the folder reports it
 	for _, f := range files {
 		if !datadir.IsSchemaFile(f.Name()) {
 			paths = append(paths, folder+"/"+f.Name())

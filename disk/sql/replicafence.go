@@ -12,8 +12,8 @@ import (
 const (
 	// fenceWaitMax is how long a fence may wait for readers. It is longer than watchBlockers needs to disconnect them.
 	fenceWaitMax = 2 * blockedChecksMax * blockedCheckInterval
-	// fenceLease is how long the fences last after the latest one was set. They must expire because the leader may be
-	// frozen, or may be waiting for a transaction whose client reads from this replica.
+	// fenceLease is how long the fences last after the most recent one was set. They must expire, because the leader
+	// may be frozen. The leader may also be waiting for a transaction whose client is reading from this replica.
 	fenceLease = 3 * time.Second
 	// entryWaitMax is how long prepared work is kept for an entry that the leader may have committed.
 	entryWaitMax = time.Minute
@@ -57,7 +57,8 @@ func (r *Replica) ServeLeader(ctx context.Context, requests <-chan []byte, answe
 	}
 }
 
-// prepare first catches up with the log, so that the table is in the state in which the leader locked it.
+// prepare starts the work of an ALTER TABLE. It first catches up with the log, so that the table is in the same state
+// as when the leader locked it.
 func (l *leaderStatement) prepare(ctx context.Context, w *alterWork) {
 	if l.prepared == nil && l.replica.consensus.ReadIndex(ctx) == nil {
 		l.prepared = l.replica.prepare(w)

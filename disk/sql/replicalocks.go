@@ -19,11 +19,11 @@ const lockPollInterval = 20 * time.Millisecond
 // term ends.
 type leaderLocks struct {
 	session *Session
-	link    Link            // nil between statements, unless it holds a lock
-	linked  context.Context // of the link
+	link    Link            // nil between statements, unless the session holds a lock
+	linked  context.Context // context of the link
 	sever   context.CancelFunc
 	holds   bool
-	failure error // of the running statement; ErrNotLeader is permanent, and means that the lock is lost
+	failure error // error of the running statement; ErrNotLeader is permanent, and means that the lock is lost
 }
 
 func (l *leaderLocks) TryAcquire(name string, _ uint64, deadline time.Time) (ok bool, wait <-chan struct{}) {
@@ -49,7 +49,7 @@ func (l *leaderLocks) Holder(name string) (connection uint64, held bool) {
 
 func (l *leaderLocks) Failure() error { return l.failure }
 
-// confirm fails if the session has lost its lock. The front then closes the connection.
+// confirm fails if the session has lost its lock. The node that holds the client's connection then closes it.
 func (l *leaderLocks) confirm() error {
 	if l.holds {
 		l.call(deliverHolder, "", time.Time{})

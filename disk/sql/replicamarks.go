@@ -26,15 +26,16 @@ import (
 
 // leaderMarks are the marks of a session's running statement.
 type leaderMarks struct {
-	ddlMark, rowsMark uint64   // 0: none, or it has been proposed
-	proposed          []uint64 // marks that their entries should have removed
+	ddlMark, rowsMark uint64   // 0 if there is no mark, or if its entry has been proposed
+	proposed          []uint64 // marks whose entries were proposed, and should have removed them
 	note              replicaNote
 }
 
 func newMarkID() uint64 { return rand.Uint64() | 1 }
 
 // setMark marks the directory. It first commits an empty entry to confirm the leadership, because the lease may be a
-// second old. If the entry were lost after the work, the whole directory would have to be copied again.
+// second old. The check is worthwhile: if the statement's entry were lost after the work, the whole directory would
+// have to be copied again.
 func (rs *replicaSession) setMark(id *uint64, in *binlog.Intent) error {
 	if *id == 0 {
 		if err := rs.log.Binlog().Write(&binlog.Group{}); errors.Is(err, disk.ErrCommitUnknown) {
@@ -87,7 +88,8 @@ func (l *sessionLog) Annotate(g *binlog.Group, kind recorder.GroupKind) {
 	rs.proposed, *mark = append(rs.proposed, *mark), 0
 }
 
-// carrySource puts a slave's position into the entry of its DDL, so that the next leader neither repeats nor skips it.
+// carrySource adds a slave's position to the entry of a DDL statement, so that the next leader neither repeats nor
+// skips the statement.
 func (rs *replicaSession) carrySource(g *binlog.Group, kind recorder.GroupKind) {
 	switch r := rs.session.client.replicator; {
 	case r == nil || r.running == nil || r.running.End == nil:
@@ -118,7 +120,7 @@ func (rs *replicaSession) describeDefinition(d *loggedDDL) *replicaNote {
 	return &note
 }
 
-// outcomeOf returns the objects with digests of their state after the statement. The digests are comparable across
+// outcomeOf returns the objects with digests of their state after the statement. The digests can be compared across
 // replicas.
 func (r *Replica) outcomeOf(before []binlog.ObjectState) []binlog.ObjectState {
 	after := slices.Clone(before)
@@ -267,7 +269,7 @@ func (r *Replica) dropCreated(in *binlog.Intent) error {
 }
 
 // imposeMarks keeps uncommitted work when no other replica could supply a copy of the directory. The work is logged for
-// slaves, as it is after a crash of a standalone server. The other replicas are then copied from this one.
+// slaves, as it would be after a crash of a standalone server. The other replicas are then copied from this one.
 func (r *Replica) imposeMarks() error {
 	marks, note := r.log.Marks(), &replicaNote{}
 	for _, m := range marks {

@@ -19,7 +19,7 @@ type pendingChanges struct {
 	folder string // for the spool
 
 	mu      sync.Mutex
-	older   *spool // nil: none was needed
+	older   *spool // nil if no spool was needed
 	recent  []byte
 	failure error
 	closed  bool
@@ -48,7 +48,7 @@ func (c *pendingChanges) add(before, after [][]byte) error {
 	return c.failure
 }
 
-// take removes the oldest batch. more says that it was not the last.
+// take removes the oldest batch. The result `more` reports that further batches remain.
 func (c *pendingChanges) take(form disk.Form) (changes []rowChange, more bool, err error) {
 	batch, more, err := c.takeBatch()
 	for len(batch) > 0 && err == nil {

@@ -21,10 +21,10 @@ type preparation struct {
 	work    *alterWork
 	ctx     context.Context
 	cancel  context.CancelFunc
-	refresh chan chan struct{} // asks for the result to be brought up to date; the sent channel is then closed
-	take    chan string        // the sender takes over the result if the result has this checksum
+	refresh chan chan struct{} // requests an update of the result; the channel that was sent is closed when that is done
+	take    chan string        // the sender sends a checksum, and takes over the result if the checksums match
 	ended   chan struct{}      // closed when the session has ended
-	wanted  atomic.Bool        // the entry has come, and takes or discards the result
+	wanted  atomic.Bool        // the entry has arrived, and will take or discard the result
 
 	// The result.
 	taken   bool
@@ -44,7 +44,7 @@ type preparations struct {
 }
 
 var (
-	errOtherDefinition = errors.New("the table has another definition than on the leader")
+	errOtherDefinition = errors.New("the table's definition differs from the leader's")
 	preparationText    = []byte("preparing ALTER TABLE")
 )
 
@@ -68,7 +68,7 @@ func (ps *preparations) find(match func(*alterWork) bool) *preparation {
 	return nil
 }
 
-// discard ends the preparations that match, and waits until they have left no trace.
+// discard ends the matching preparations, and waits until they have been cleaned up.
 func (ps *preparations) discard(match func(*alterWork) bool) {
 	for {
 		ps.mu.Lock()
@@ -81,8 +81,9 @@ func (ps *preparations) discard(match func(*alterWork) bool) {
 	}
 }
 
-// refuse prevents matching work from starting, until the next call, which may pass nil. This is needed because a
-// request may arrive long after its statement has ended. Only the goroutine that applies the log calls refuse.
+// refuse prevents matching work from starting, until the next call of refuse. A nil argument allows all work. This is
+// needed because a request may arrive long after its statement has ended. Only the goroutine that applies the log calls
+// refuse.
 func (ps *preparations) refuse(match func(*alterWork) bool) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
@@ -171,7 +172,7 @@ func (p *preparation) copyRows(f *follower, old *planner.Source) error {
 	f.replica.preparations.copies.Add(1)
 	defer f.replica.preparations.copies.Add(-1)
 	made, err := f.findPermanentTable(old.Schema, p.work.Create.Name)
-	if err == nil { // the snapshot will have the changes so far
+	if err == nil { // the snapshot will include the changes queued so far
 		err = f.withoutCascades(func() error {
 			p.pending.clear()
 			return nil
@@ -217,7 +218,7 @@ func (p *preparation) buildIndexes(f *follower, source *planner.Source) (err err
 // hold keeps the result until it is taken or discarded.
 func (p *preparation) hold(f *follower, catchUp func() error) (taken bool, err error) {
 	for err == nil {
-		f.locks.releaseStatement() // it would keep out a global read lock
+		f.locks.releaseStatement() // the statement's lock would block a global read lock
 		select {
 		case sum := <-p.take:
 			p.taken = p.sum == nil || p.sum.String() == sum

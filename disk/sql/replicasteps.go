@@ -21,8 +21,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// Followers do not run the text of DDL. The leader notes each change that the statement makes to its directory, with the
-// files that it stores, and followers make the same changes without any check.
+// Followers do not run the text of DDL. The leader records each change that the statement makes to its directory, along
+// with the files that it stores. Followers then make the same changes without validating them.
 
 // The actions of steps. They are stored in the log.
 const (
@@ -35,7 +35,7 @@ const (
 	stepTruncate     = "truncate"
 	stepRedefine     = "redefine"   // in place
 	stepCopy         = "copy"       // the rows go into ToName, which then replaces the table
-	stepPartitions   = "partitions" // some are added, dropped or emptied
+	stepPartitions   = "partitions" // partitions are added, dropped or emptied
 	stepPutTriggers  = "put triggers"
 	stepPutView      = "put view"
 	stepDropView     = "drop view"
@@ -72,7 +72,7 @@ type copySettings struct {
 
 	Mode                   uint64
 	Now                    int64      // in nanoseconds
-	Zone                   []zoneSpan // the session's
+	Zone                   []zoneSpan // the session's time zone
 	ExplicitTimestamps     bool       `json:",omitempty"`
 	InsertID, Step, Offset uint64     // for AUTO_INCREMENT
 	SortLength             int
@@ -127,7 +127,7 @@ func (s schemaChange) noteCopy(old, made *planner.Source, origin []int, ordered 
 	c := &copySettings{Origin: origin, LostPartitions: lost, Ignore: ignore, Mode: uint64(e.Mode), Now: e.Now.UnixNano(), Zone: describeZone(e.Zone),
 		ExplicitTimestamps: v.ExplicitTimestamps, InsertID: v.InsertID, Step: v.AutoIncrementStep, Offset: v.AutoIncrementOffset, SortLength: v.SortLength}
 	for _, o := range ordered {
-		if column, ok := o.Expr.(*ast.Column); ok { // the others are those of replicaCopyOrder
+		if column, ok := o.Expr.(*ast.Column); ok { // the other items were added by replicaCopyOrder
 			c.Order = append(c.Order, copyColumn{column.Name, o.Descending})
 		}
 	}
@@ -193,7 +193,7 @@ func (f *follower) applySteps(steps []definitionStep, work *sharedWork) error {
 // dropUnusedBuild frees prepared indexes whose step has failed early. The next attempt drops a prepared copy.
 func (f *follower) dropUnusedBuild() {
 	if p := f.prepared; p != nil && p.build != nil {
-		p.build.Close() // if it cannot free the pages, the next start does
+		p.build.Close() // if Close cannot free the pages, they are freed at the next start
 	}
 	f.prepared = nil
 }
@@ -201,7 +201,7 @@ func (f *follower) dropUnusedBuild() {
 var definitionText = []byte("applying DDL")
 
 // lockNames takes all locks before the first change, so that a failed wait leaves nothing half done. ALTER TABLE takes
-// its own locks instead, because it admits readers until its work is done.
+// its own locks instead, because it allows readers until its work is done.
 func (f *follower) lockNames(steps []definitionStep) (err error) {
 	if slices.ContainsFunc(steps, func(s definitionStep) bool { return s.Action == stepCopy || s.Action == stepRedefine }) {
 		return nil
@@ -360,7 +360,7 @@ func (f *follower) redefineStored(step *definitionStep) error {
 	}
 	if p := f.prepared; p != nil {
 		f.prepared = nil
-		defer p.build.Close() // if it cannot free the pages, the next start does
+		defer p.build.Close() // if Close cannot free the pages, they are freed at the next start
 		return f.schemaChange().finishInPlace(f.replica.dir, source, p.table, p.build, nil)
 	}
 	if source.View != nil || !f.replica.dir.CanAlterInPlace(source.Rows, now) {

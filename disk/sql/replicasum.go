@@ -75,7 +75,7 @@ func (r *Replica) SumTable(ctx context.Context, schema, table string) (id uint64
 	return q.ID, sum, err
 }
 
-// sumAsFollower returns when later entries can no longer affect the sum.
+// sumAsFollower starts computing a sum, and returns as soon as later entries can no longer affect it.
 func (r *Replica) sumAsFollower(q *sumRequest) {
 	sum, fixed := &tableSum{id: q.ID, done: make(chan struct{})}, make(chan struct{})
 	r.sums.mu.Lock()
@@ -113,11 +113,11 @@ func (r *Replica) AwaitSum(ctx context.Context, id uint64) (string, error) {
 			return "", ctx.Err()
 		}
 	}
-	return "", errors.New("the replica has not summed the table")
+	return "", errors.New("the replica has not computed the table's checksum")
 }
 
-// sumTable locks a table and computes its checksum. atIndex must call takeView at the point in the log that the
-// checksum is to reflect. sumTable calls fixed as soon as the table may be changed again.
+// sumTable locks a table and computes its checksum. The callback atIndex must call takeView at the point in the log
+// that the checksum is to reflect. sumTable calls the callback `fixed` as soon as the table may be changed again.
 func (r *Replica) sumTable(ctx context.Context, c *Client, hangUp func(), q *sumRequest, atIndex func(takeView func()) error, fixed func()) (sum string, err error) {
 	s, err := r.server.Connect(c, hangUp)
 	if err != nil {
@@ -164,8 +164,8 @@ func (s *Server) tableDigest(schema, name string) string {
 
 func isUnreadable(err error) bool { return tablecache.IsDamage(err) || errors.Is(err, syscall.EIO) }
 
-// IsDamage reports whether a server has failed to load a system table because of the contents of its files. A statement
-// reduces most such errors of the engines to errno.UnknownError.
+// IsDamage reports whether a server failed to load a system table because the table's files are damaged. A statement
+// maps most such engine errors to errno.UnknownError.
 func IsDamage(err error) bool {
 	e, ok := errors.AsType[*errno.Error](err)
 	return disk.IOErrno(err) == 0 && (tablecache.IsDamage(err) || ok && e.Code == errno.UnknownError)
@@ -174,7 +174,7 @@ func IsDamage(err error) bool {
 // lockForSum locks a table's definition, and also its rows if the engine has no read views. It returns nil if there is
 // no such table.
 func (s *Session) lockForSum(q *sumRequest, dir *datadir.Dir, held *[]string) (*planner.Source, error) {
-	if q.Schema == mysqlSchema && s.replica != nil { // a leader changes the catalogs before it proposes that
+	if q.Schema == mysqlSchema && s.replica != nil { // a leader changes the catalogs before it proposes the change
 		for _, name := range []string{programsLock, accountsLock} {
 			if err := s.locks.manager.Acquire(&s.locks.owner, name, mdl.Exclusive, held); err != nil {
 				return nil, err

@@ -31,16 +31,17 @@ type replicator struct {
 	applier     *applier.Applier
 	state       func() string // for SHOW PROCESSLIST
 	connections *replicatedConnections
-	noTables    map[string]*planner.Source // the temporary tables of a connection that has none
+	noTables    map[string]*planner.Source // an empty map, used as the temporary tables of a connection that has none
 	origin      uint32                     // the server ID of the current event
 	loadFile    io.Reader
 	running     *applier.Statement // nil between statements
 	userLocks   eval.UserLocks     // GET_LOCK neither waits for clients nor blocks them
-	note        *replicaNote       // of the DDL that a follower is repeating
-	ahead       bool               // it is the session of a preparation
+	note        *replicaNote       // note of the DDL that a follower is repeating
+	ahead       bool               // the session belongs to a preparation
 
 	forwarder atomic.Pointer[forwarder] // of a cluster's slave thread
-	// A session that moves databases, or is a Receiver's, relies on the home shard to locate databases.
+	// servesHome is set for a session that moves databases or belongs to a Receiver. Such a session relies on the home
+	// shard to locate databases.
 	servesHome         bool
 	beforeIrreversible func() error // replaces Applier.BeforeWrite in a Receiver
 	forwardedGrants    []string
@@ -148,8 +149,8 @@ func (r *replicator) admit(q *applier.Statement, statement ast.Statement) (bool,
 	return run, err
 }
 
-// shareAccountsUnless sends the accounts to the other shards if they differ from before. It does so at once, because
-// the next statement may name a new account as its definer.
+// shareAccountsUnless sends the accounts to the other shards, unless they equal the snapshot `before`. It does so at
+// once, because the next statement may name a new account as its definer.
 func (r *replicator) shareAccountsUnless(before *accounts.Accounts) {
 	if r.server.accounts.Load() != before {
 		r.server.cluster.ShareAccounts()
@@ -202,7 +203,8 @@ func (r *replicator) setNumber(name string, have, want uint64) error {
 // newerMasterVersion selects the version comments of MySQL 5.6 and 5.7. Those of 8.0 hold options that change no rows.
 const newerMasterVersion = 50799
 
-// knownCollation maps a collation of a newer server to one of the same character set. It leaves the others unknown.
+// knownCollation maps a collation of a newer server to a known one of the same character set. It returns other IDs
+// unchanged.
 func knownCollation(id uint16) uint16 {
 	const mariaNoPad, binary0900 = 1024, 309
 	switch _, known := collation.Lookup(id); {
@@ -326,7 +328,7 @@ func (r *replicator) StorePosition(p disk.SourcePosition, delayedSync bool) erro
 	return r.server.tables.Dir.Commits().Commit(disk.CommitOptions{Source: &p, DelayedSync: delayedSync})
 }
 
-// beforeReplicatedWrite tells the applier, if the session has one, of a change that cannot be rolled back.
+// beforeReplicatedWrite notifies the session's applier, if any, of a change that cannot be rolled back.
 func (s *Session) beforeReplicatedWrite(source *planner.Source) error {
 	if s.replica != nil {
 		if err := s.replica.beforeWrite(source); err != nil {
@@ -382,8 +384,8 @@ func (r *replicator) switchTemporaryTables(key connectionKey) {
 	}
 }
 
-// keepTemporaryTables takes a connection's temporary tables back from the session. The parameter before is their
-// previous number.
+// keepTemporaryTables takes a connection's temporary tables back from the session. The parameter `before` is the number
+// of tables that the connection had.
 func (r *replicator) keepTemporaryTables(key connectionKey, before int) {
 	c, now := r.connections, len(r.tempTables)
 	if before == 0 && now == 0 {

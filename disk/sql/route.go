@@ -53,24 +53,25 @@ type Route struct {
 	session      *Session
 	router       Router
 	shard        int // of this server
-	defaultShard int // chosen at login; HomeShard: that of the current database
+	defaultShard int // chosen at login; HomeShard means the shard of the current database
 
-	names           map[ast.Statement]*statementNames // of the ASTs that run repeatedly
+	names           map[ast.Statement]*statementNames // cached for the ASTs that run repeatedly
 	statementUnit   unit
 	transactionUnit unit
-	snapshot        TransactionState // Snapshot or Roaming in such a transaction, or else NoTransaction
-	placement       Placement        // when that snapshot was taken
+	snapshot        TransactionState // Snapshot or Roaming during such a transaction; otherwise NoTransaction
+	placement       Placement        // the placement when that snapshot was taken
 	move            Move
 	moved           bool
 
 	image    imageTracker
 	shared   SharedChanges
-	accounts *accounts.Accounts // before the statement, if that might change them
+	accounts *accounts.Accounts // the accounts before the statement, if it might change them
 }
 
-// A unit is a set of databases that one statement or transaction may combine: a spread database, or all others.
+// A unit is a set of databases that one statement or transaction may combine. Each spread database is its own unit, and
+// all other databases form one unit.
 type unit struct {
-	database string // the first that was named; "": the unit is not known yet
+	database string // the first database that was named; empty if the unit is not known yet
 	Location
 }
 
@@ -82,7 +83,7 @@ func crossesShards(what string, a, b unit) error {
 	return errno.New(errno.NotSupportedYet, what+" that uses both "+a.database+" and "+b.database+", since a spread database is independent of all others")
 }
 
-// Route makes the session one of a cluster. It must be called before the first statement.
+// Route attaches the session to a cluster. It must be called before the first statement.
 func (s *Session) Route(router Router, shard, defaultShard int) *Route {
 	s.server.clustered.Store(true)
 	s.route = &Route{session: s, router: router, shard: shard, defaultShard: defaultShard}
@@ -96,7 +97,7 @@ func (r *Route) TakeMove() (m Move, moved bool) {
 	return r.move, moved
 }
 
-// admit is called before each statement, also those of stored programs.
+// admit is called before each statement, including the statements of stored programs.
 func (r *Route) admit(statement ast.Statement, parameters []values.Value) error {
 	if ast.PropertiesOf(statement).Has(ast.Defines) {
 		r.session.noteDefining()
@@ -125,7 +126,7 @@ func (r *Route) admit(statement ast.Statement, parameters []values.Value) error 
 		r.image.notePrepared(q.Name)
 	case *ast.SetStatement:
 		unrepeatable = slices.ContainsFunc(q.Items, isServerAssignment)
-		if unrepeatable && s.client.ReadOnly { // it would change one replica only
+		if unrepeatable && s.client.ReadOnly { // the statement would change only one replica
 			return errno.New(errno.OptionPreventsStatement, "--read-only")
 		}
 	case *ast.Admin, *ast.Replication, *ast.Binlog, *ast.Kill, *ast.Purge:
@@ -147,13 +148,13 @@ func isServerAssignment(a ast.Assignment) bool {
 	return a.Scope == ast.ScopeGlobal || a.Kind == ast.AssignPassword
 }
 
-// place returns nil if a statement belongs in this shard. Otherwise it records a move, or refuses the statement.
-// runs is false if the statement is only being prepared.
+// place returns nil if a statement belongs in this shard. Otherwise it records a move, or refuses the statement. The
+// parameter `runs` is false if the statement is only being prepared.
 func (r *Route) place(statement ast.Statement, parameters []values.Value, runs bool) error {
 	s := r.session
 	created, creates := statement.(*ast.CreateSchema)
 	if creates = creates && runs; creates {
-		r.router.Locate(created.Name, true) // a pattern may be new
+		r.router.Locate(created.Name, true) // refresh the topology, because a pattern may be new
 	}
 	if r.shard == HomeShard && !r.router.Spreads() {
 		return nil
@@ -191,7 +192,7 @@ func (r *Route) place(statement ast.Statement, parameters []values.Value, runs b
 		if err := s.authorize(statement); err != nil {
 			return err
 		}
-	case !u.Exists: // so the database does not exist, and this shard can report that
+	case !u.Exists: // the shard does not exist, so neither does the database; this shard can report that
 		return nil
 	}
 	if u.Shard != r.shard {
@@ -206,8 +207,8 @@ func (r *Route) place(statement ast.Statement, parameters []values.Value, runs b
 	return nil
 }
 
-// checkStayed refuses a database that has moved since the transaction first used it, or took its snapshot. The target's
-// snapshot may have only a part of the copy.
+// checkStayed refuses a database that has moved since the transaction first used it or took its snapshot. The snapshot
+// in the target shard may contain only a part of the copy.
 func (r *Route) checkStayed(u unit) error {
 	switch {
 	case u.database == "":
@@ -256,7 +257,7 @@ func (r *Route) locate(database string) unit {
 		l = r.router.Locate(database, true)
 	}
 	switch server := r.session.server; server.moves.state(database) {
-	case MoveWaiting: // so that nothing comes to depend on it
+	case MoveWaiting: // so that no new dependency on the database can be created
 		l.Spread = true
 	case MoveSwitched, MoveDone: // the topology may be behind
 		l = Location{Shard: server.placement().Destination(database), Spread: true, Exists: true}
@@ -315,7 +316,7 @@ func (r *Route) bind(u unit, writes, commits bool) error {
 func (r *Route) shardWithoutNames(names *statementNames, parameters []values.Value) int {
 	s := r.session
 	if len(names.hints) > 0 && !r.inProgram() && r.pinnedBy() == "" && r.transactionState() != InTransaction {
-		if u, err := r.unitOf(&statementNames{conditions: names.hints}, parameters); err == nil && u.Exists { // it has the rows
+		if u, err := r.unitOf(&statementNames{conditions: names.hints}, parameters); err == nil && u.Exists { // that shard has the rows
 			return u.Shard
 		}
 	}
@@ -324,7 +325,7 @@ func (r *Route) shardWithoutNames(names *statementNames, parameters []values.Val
 		return r.shard
 	case names.affinity == prefersDefault && (r.pinnedBy() != "" || !s.txn.Pristine()):
 		return r.shard
-	case s.holdsNamedLock(): // so that it can be released after DROP DATABASE
+	case s.holdsNamedLock(): // so that the lock can be released after DROP DATABASE
 		return r.shard
 	case r.defaultShard != HomeShard:
 		return r.defaultShard
@@ -397,11 +398,11 @@ func (r *Route) pinnedBy() string {
 // InternalIDMax bounds the connection IDs that a server in a cluster gives its own sessions. Clients get higher ones.
 const InternalIDMax = 1<<21 - 1
 
-// A Kill is a KILL statement with what is needed to check it.
+// A Kill is a KILL statement, with the information needed to check its privileges.
 type Kill struct {
 	ID          uint64
 	Query       bool   // KILL QUERY
-	AccountUser string // who sent it
+	AccountUser string // the account that sent the KILL
 	Super       bool
 }
 
@@ -446,15 +447,15 @@ func (s *Server) Databases() (all []infoschema.Database, err error) {
 		return nil, err
 	}
 	for _, schema := range schemas {
-		if id, err := s.schemaCollation(schema.Name, uint16(s.variables.Number("collation_server"))); err == nil { // else it has just been dropped
+		if id, err := s.schemaCollation(schema.Name, uint16(s.variables.Number("collation_server"))); err == nil { // otherwise the database has just been dropped
 			all = append(all, infoschema.Database{Name: schema.Name, Collation: id})
 		}
 	}
 	return all, nil
 }
 
-// owns reports whether a database in the directory is visible to clients. Some are not: every shard has a mysql
-// database, but only the home shard's counts, and a moving database exists in two shards.
+// owns reports whether a database in the directory is visible to clients. Some databases are not. Every shard has a
+// mysql database, but only the home shard's is visible; and a moving database exists in two shards.
 func (r *Route) owns(database string) bool {
 	return r.router.Locate(database, false).Shard == r.shard
 }

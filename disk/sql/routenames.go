@@ -16,7 +16,7 @@ type statementNames struct {
 	needsHome  bool       // it changes what all shards share, or concerns the slave threads
 	writes     bool       // it may change or lock rows
 	affinity   affinity   // used only if it names no database
-	hints      []ast.Expr // like conditions, for a catalog that any shard can answer for
+	hints      []ast.Expr // like the conditions field, but for a catalog table that any shard can serve
 }
 
 // An affinity says whether a statement must run in the shard of the current database.
@@ -90,7 +90,7 @@ func (c *nameCollector) node(node any) bool {
 		c.visitQualified(n.Table)
 		return false
 	case *ast.CreateTable:
-		if n.Like != nil { // which may be in any shard
+		if n.Like != nil { // the source table may be in any shard
 			c.table(n.Table)
 			return false
 		}
@@ -181,7 +181,7 @@ func (c *nameCollector) definition(node any) bool {
 		}
 	case *ast.Savepoint, *ast.XA:
 		c.affinity = max(c.affinity, prefersDefault)
-	case *ast.Handler: // only OPEN names a table; the others use an alias, whose open HANDLER pins the session
+	case *ast.Handler: // only OPEN names a table; the other forms use an alias, and the open HANDLER pins the session
 		return n.Open
 	}
 	return true
@@ -255,11 +255,11 @@ func (c *nameCollector) show(q *ast.Show) {
 // finish drops the conditions that do not choose a shard.
 func (c *nameCollector) finish(statement ast.Statement) {
 	only := onlyTable(statement)
-	if c.tables > 1 { // in a subquery
+	if c.tables > 1 { // a subquery reads further tables
 		only = nil
 	}
 	switch {
-	case locksOnlyPrograms(statement): // mysqldump does so while it reads the routines of the current database
+	case locksOnlyPrograms(statement): // mysqldump takes this lock while it reads the routines of the current database
 		c.databases, c.affinity = nil, needsDefault
 	case only != nil && holdsPrograms(only.Schema, only.Name) && len(c.conditions) > 0:
 		c.databases = slices.DeleteFunc(c.databases, func(name string) bool { return name == mysqlSchema }) // routines are stored in their database's shard

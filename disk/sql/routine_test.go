@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 )
 
-// TestRoutinesAreKept: a server finds the routines that the one before it has made.
+// TestRoutinesAreKept checks that routines survive a restart.
 func TestRoutinesAreKept(t *testing.T) {
 	dir := sqltest.New()
 	connect := func() *sql.Session {

@@ -16,7 +16,7 @@ type schedulerHost interface {
 	StoreEvent(statement string) error
 	// LockEvents runs a change while no statement creates, alters or drops an event.
 	LockEvents(change func() error) error
-	// RunEvent runs an event's body and passes its warnings to say.
+	// RunEvent runs an event's body and passes its warnings to the callback.
 	RunEvent(d *programs.EventDefinition, say func(what any)) error
 	// LogDroppedEvent writes to the binary log that an event has expired.
 	LogDroppedEvent(d *programs.EventDefinition) error
@@ -36,7 +36,7 @@ type eventScheduler struct {
 	log     func(text string)
 }
 
-// Serve lets events run from now on, whenever the scheduler is enabled. log receives their warnings and errors.
+// Serve enables events, which then run whenever the scheduler is on. log receives their warnings and errors.
 func (s *eventScheduler) Serve(host schedulerHost, log func(text string)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -33,7 +33,7 @@ func (s *Server) TemporaryTables() []TemporaryTable {
 	return slices.Collect(maps.Values(s.tempStorage.names))
 }
 
-// addTempTable enters a temporary table under its present name.
+// addTempTable registers a temporary table under its current name.
 func (s *Session) addTempTable(source *planner.Source) {
 	s.tempTables[source.Schema+"."+source.Name] = source
 	t := &s.server.tempStorage
@@ -50,7 +50,7 @@ func (t *tempStorage) open(tempDir string) *datadir.Scratch {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.scratch == nil {
-		t.scratch, _ = datadir.OpenScratch(tempDir) // small tables work without it
+		t.scratch, _ = datadir.OpenScratch(tempDir) // on an error, small tables still work without a Scratch
 	}
 	return t.scratch
 }
@@ -62,7 +62,7 @@ func (t *tempStorage) opened() *datadir.Scratch {
 	return t.scratch
 }
 
-// create returns the empty rows of a table.
+// create returns empty storage for a table's rows.
 func (t *tempStorage) create(table *disk.Table, autoIncrement uint64, tempDir string) (disk.OpenTable, error) {
 	if table.Path = ""; datadir.FitsScratch(table) {
 		if scratch := t.open(tempDir); scratch != nil {

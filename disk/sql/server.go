@@ -32,7 +32,8 @@ const versionID = 50509 // the MySQL version that versioned comments are compare
 // A Server holds a data directory and the state that its sessions share.
 type Server struct {
 	OnSetGlobal func(variable string) // called for each variable that SET GLOBAL changes; may be nil
-	// MayWriteAnywhere is asked before INTO OUTFILE leaves the data directory, unless secure_file_priv is set; may be nil.
+	// MayWriteAnywhere is called before INTO OUTFILE writes outside the data directory, unless secure_file_priv is set.
+	// It may be nil.
 	MayWriteAnywhere func() error
 
 	tables      *tablecache.Cache
@@ -49,7 +50,7 @@ type Server struct {
 	accountState
 	tempStorage      tempStorage
 	shared           sharedPart
-	cluster          Cluster // nil outside one
+	cluster          Cluster // nil outside a cluster
 	shard            int
 	moves            serverMoves
 	clustered        atomic.Bool // a session has had a Route

@@ -49,7 +49,7 @@ type Session struct {
 	replica    *replicaSession // nil outside a cluster, and for the server's own sessions
 
 	tempTables        map[string]*planner.Source
-	parkedTempTables  map[uint64]map[string]*planner.Source // of other values of pseudo_thread_id
+	parkedTempTables  map[uint64]map[string]*planner.Source // the temporary tables of other values of pseudo_thread_id
 	handlers          map[string]*admin.Handler
 	prepared          map[string]*Prepared
 	preparedCount     int  // open prepared statements, including unnamed ones
@@ -80,7 +80,7 @@ type statement struct {
 	inExplain            bool                     // it is an EXPLAIN
 	outParameters        bool                     // the current result has the OUT parameters of a CALL
 	moreResults          bool                     // another result follows the current one
-	status               Status                   // of a point select or an UPDATE, which allocate none
+	status               Status                   // reused by point selects and UPDATE, so that they allocate no Status
 }
 
 func (st *statement) reset() {
@@ -107,14 +107,14 @@ func (st *statement) publishCounters(counters *variables.SessionStatus) {
 type processInfo struct {
 	sync.Mutex
 	schema    string
-	query     []byte // the running statement's text, which is borrowed from it; empty: the session is idle
+	query     []byte // the running statement's text, borrowed from the statement; empty if the session is idle
 	waitState string // the state to show while a function waits
 	inTxn     bool
 	kill      chan struct{} // closed to kill the running statement; nil once closed
 	since     time.Time
 
-	onDisk            disk.Transaction // the last one, which may have ended; nil in an idle session without one
-	checksForeignKeys bool             // at its start
+	onDisk            disk.Transaction // the latest transaction, which may have ended; nil in an idle session without a transaction
+	checksForeignKeys bool             // foreign_key_checks at the start of that transaction
 }
 
 // setProcessInfo publishes the running statement for SHOW PROCESSLIST. An empty text means that the session is
@@ -270,14 +270,14 @@ func (s *Session) runAsStatement(text []byte, do func() error) (err error) {
 	return s.recordError(err)
 }
 
-// releaseStatementLocks releases what ends with a statement of a client or a step of a procedure.
+// releaseStatementLocks releases the locks that last for one client statement or one step of a procedure.
 func (s *Session) releaseStatementLocks() {
 	s.releaseTransactionMDL()
 	s.locks.releaseStatement()
 }
 
-// beginStatement prepares the logging and replication of a statement, and returns the Output that it must use. Work
-// that no client sent has no statement and no Output.
+// beginStatement prepares the logging and replication of a statement, and returns the Output that the statement must
+// use. For internal work, which no client sent, statement and out are nil.
 func (s *Session) beginStatement(statement ast.Statement, text []byte, out Output) (Output, error) {
 	if s.binlog != nil && statement != nil {
 		out = s.binlog.beginCommand(text, out)
@@ -409,7 +409,7 @@ func (s *Session) OpenTable(schema, name, alias string) (*planner.Source, error)
 		return t, nil
 	}
 	at, err := s.server.tables.ResolveName(schema, name)
-	if err != nil && s.locks.lockedTables == nil { // ALTER TABLE may be about to put the table there
+	if err != nil && s.locks.lockedTables == nil { // ALTER TABLE may be about to install the table under this name
 		if s.locks.awaitDDL(schema + "." + name) {
 			at, err = s.server.tables.ResolveName(schema, name)
 		}
@@ -429,7 +429,7 @@ func (s *Session) OpenTable(schema, name, alias string) (*planner.Source, error)
 	}
 	found, err := s.server.tables.Open(schema, name)
 	if err == nil && found.Table != nil && isMergeTable(found.Table) {
-		if err = s.lockMergeChildren(found, mdl.SharedRead); err == nil { // DDL on a child may have closed it meanwhile
+		if err = s.lockMergeChildren(found, mdl.SharedRead); err == nil { // DDL on a child table may have closed the MERGE table meanwhile
 			found, err = s.server.tables.Open(schema, name)
 		}
 	}

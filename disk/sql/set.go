@@ -202,7 +202,7 @@ func (s setStatement) checkVariable(a *ast.Assignment, v *values.Value) (variabl
 	switch name := c.Name(); {
 	case name == "read_only" && (s.locks.lockedTables != nil || s.txn.Active()):
 		return c, errno.New(errno.LockOrActiveTransaction)
-	case name == "autocommit" && a.Scope != ast.ScopeGlobal && c.Number() != 0 && !s.variables.Autocommit: // it will commit
+	case name == "autocommit" && a.Scope != ast.ScopeGlobal && c.Number() != 0 && !s.variables.Autocommit: // enabling autocommit commits the transaction
 		return c, s.txn.CheckNoXA()
 	case isForNextTransaction(a, &c) && s.txn.Active():
 		return c, errno.New(errno.CantChangeTxCharacteristics)
@@ -302,7 +302,7 @@ func (s setStatement) applyVariable(c *variables.Change, scope ast.Scope, toDefa
 		err = s.txn.Commit()
 	}
 	now := s.evalSession.Now
-	if s.syncEvalSession(); s.calls.inSubStatement() && s.variables.Timestamp == 0 { // the calling statement has one time
+	if s.syncEvalSession(); s.calls.inSubStatement() && s.variables.Timestamp == 0 { // the current time must not advance within the calling statement
 		s.evalSession.Now = now.In(s.evalSession.Zone)
 	}
 	return err

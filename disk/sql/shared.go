@@ -19,7 +19,7 @@ type sharedPart struct {
 	mu           sync.Mutex
 	encoded      []byte
 	globals      map[string]variables.Assignment
-	copiesGrants bool // the accounts are a copy, and the server's own grant tables do not count
+	copiesGrants bool // the accounts are a copy, and the server's own grant tables are ignored
 }
 
 // SharedChanges are the changes that a statement has made to what all shards share.
@@ -61,7 +61,7 @@ func (s *Server) Shared() []byte {
 	return s.shared.encoded
 }
 
-// SharedAfter returns the state of the home shard with a statement's changes.
+// SharedAfter returns the shared state of the home shard, with a statement's changes applied.
 func (s *Server) SharedAfter(c SharedChanges) []byte {
 	s.shared.mu.Lock()
 	defer s.shared.mu.Unlock()
@@ -124,7 +124,7 @@ func (s *Server) ApplyShared(state []byte) error {
 		}
 	}
 	for _, name := range slices.Sorted(maps.Keys(globals)) {
-		if globals[name] != before[name] { // otherwise it could undo a SET GLOBAL that is about to be shared
+		if globals[name] != before[name] { // apply only changed values, so as not to undo a SET GLOBAL that is about to be shared
 			s.variables.Assign(globals[name])
 		}
 	}
@@ -155,8 +155,8 @@ func (s accountChange) checkOwnAccounts() error {
 	return nil
 }
 
-// forwardGrants forwards to the home shard the privilege changes that result from creating or dropping a routine in
-// another shard. They are applied after the statement. It does nothing on a replica that repeats the statement.
+// forwardGrants sends privilege changes to the home shard, when a routine is created or dropped in another shard. The
+// changes are applied after the statement. forwardGrants does nothing on a replica that repeats the statement.
 func (s accountChange) forwardGrants(changes []accounts.Change) {
 	for i := range changes {
 		if r := s.client.replicator; r != nil && r.servesHome {

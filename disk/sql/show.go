@@ -89,7 +89,7 @@ func (s showStatement) showColumns(q *ast.Show) (columns []Column, err error) {
 	return columns, err
 }
 
-// asQuery calls use with the query that is equivalent to a SHOW.
+// asQuery calls the callback with the query that is equivalent to a SHOW.
 func (s showStatement) asQuery(q *ast.Show, found infoschema.ShowQuery, use func(*ast.Query) error) error {
 	schema := s.resolveSchema(q.Schema)
 	if found.NeedsSchema() {
@@ -184,7 +184,7 @@ func (s showStatement) limitRows(rows [][]values.Value, limit *ast.Limit, parame
 
 func (s showStatement) showCreateTable(q *ast.Show, out Output) error {
 	alias := q.Name
-	if q.What == ast.ShowCreateView && s.isTemporary(s.resolveSchema(q.Schema), q.Name) { // the table does not hide a view
+	if q.What == ast.ShowCreateView && s.isTemporary(s.resolveSchema(q.Schema), q.Name) { // a temporary table does not hide a view
 		alias = ""
 	}
 	s.stmt.readsNoRows = true

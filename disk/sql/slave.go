@@ -47,7 +47,7 @@ func (s slaveCommands) execReplication(q *ast.Replication) error {
 		return errno.New(errno.BadSlave)
 	}
 	settings, err := slave.EvalSettings(q, func(e ast.Expr) (values.Value, error) {
-		if text, ok := e.(*ast.Literal); ok && text.Kind == ast.LiteralString { // a password is bytes
+		if text, ok := e.(*ast.Literal); ok && text.Kind == ast.LiteralString { // a password is kept as raw bytes
 			return values.OfString(text.Text), nil
 		}
 		v, _, err := s.evalExpr(e, nil)
@@ -65,7 +65,7 @@ func (s slaveCommands) execReplication(q *ast.Replication) error {
 		notes, err = s.server.slave.ChangeMaster(settings)
 	case q.Action == ast.StartSlave:
 		notes, err = s.server.slave.Start(threads, slave.UntilOf(settings))
-	case s.locks.lockedTables != nil || s.txn.Active() || s.locks.holdsGlobalReadLock(): // the SQL thread may be waiting for them
+	case s.locks.lockedTables != nil || s.txn.Active() || s.locks.holdsGlobalReadLock(): // the SQL thread may be waiting for this session's locks
 		err = errno.New(errno.LockOrActiveTransaction)
 	default:
 		notes, err = s.server.slave.Stop(threads)
@@ -139,7 +139,7 @@ func (s slaveCommands) waitForMaster(file string, position, seconds int64) (even
 	return s.server.slave.WaitFor(disk.LogPosition{File: file, Offset: uint64(max(position, 0))}, timeout, s.evalSession.Killed)
 }
 
-// checkSlaveVariable refuses to set the skip counter under a running SQL thread.
+// checkSlaveVariable refuses to set the skip counter while the SQL thread is running.
 func (s slaveCommands) checkSlaveVariable(name string, scope ast.Scope) error {
 	if s.server.slave != nil && scope == ast.ScopeGlobal && sameName(name, "sql_slave_skip_counter") && s.server.slave.Running().SQL {
 		return errno.New(errno.SlaveMustStop)

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 )
 
-// TestLittleMemory: what has no room in memory comes back from the disk as the same result.
+// TestLittleMemory checks that queries give the same results when they spill to disk.
 func TestLittleMemory(t *testing.T) {
 	h := newHouse(t)
 	g := h.guest("test")

@@ -36,7 +36,7 @@ func (c statementCatalog) Table(schema, name string, mode mdl.Mode, inView bool)
 		}
 	}
 	source, err := s.server.tables.Open(schema, name)
-	if err != nil { // the statement reports that if it gets so far
+	if err != nil { // the statement itself reports the error, if it reaches this table
 		return nil, recorder.Permanent, nil
 	}
 	return source, recorder.Permanent, nil
@@ -49,7 +49,7 @@ func (c statementCatalog) Triggers(source *planner.Source, each func(event strin
 	}
 }
 
-// routineLock is the key of the metadata lock that keeps a routine from changing under a logged transaction.
+// routineLock returns the key of the metadata lock that keeps a routine from changing during a logged transaction.
 func routineLock(schema, name string, function bool) string {
 	return programs.KindOf(function) + " " + schema + " " + strings.ToLower(name)
 }
@@ -67,7 +67,7 @@ func (c statementCatalog) Routine(schema, name string, function, lock bool) (ast
 		return nil, nil
 	}
 	p, err := s.compileRoutine(r)
-	if err != nil { // the call reports that
+	if err != nil { // the call itself reports the error
 		return nil, nil
 	}
 	return p.Body, nil

@@ -20,11 +20,11 @@ type tableLocks struct {
 	data               dataLocks
 	counters           *variables.SessionStatus
 
-	gates       []string                  // of the moving databases that the session uses
+	gates       []string                  // gate locks of the moving databases that the session uses
 	checkSchema func(schema string) error // called after a database was locked; may be nil
 }
 
-// keyOf returns the key of a table's lock. It allocates none for the table of the previous call.
+// keyOf returns the key of a table's lock. It does not allocate if the table is the same as in the previous call.
 func (l *tableLocks) keyOf(schema, name string) string {
 	if k := &l.last; k.key == "" || k.schema != schema || k.name != name {
 		k.key = schema + "." + name
@@ -161,7 +161,7 @@ func (l *tableLocks) withCatalogLock(lock string, change func() error) error {
 // changeCatalog is withCatalogLock for a change that an internal session writes to the mysql schema. It waits for a
 // global read lock first, because the internal session cannot be killed and is invisible to deadlock detection.
 func (l *tableLocks) changeCatalog(lock string, change func() error) error {
-	l.releaseData() // SET may have read the catalog's table
+	l.releaseData() // SET may hold a data lock from reading the catalog's table
 	if err := l.beginWrite(); err != nil {
 		return err
 	}

@@ -12,7 +12,7 @@ func (s *Session) switchThread() {
 	from, to := s.evalSession.PseudoThreadID, s.variables.ThreadID
 	s.evalSession.PseudoThreadID = to
 	next := s.parkedTempTables[to]
-	if len(s.tempTables) == 0 && next == nil || s.client.replicator != nil { // a slave tracks them itself, by master and thread
+	if len(s.tempTables) == 0 && next == nil || s.client.replicator != nil { // a slave tracks temporary tables itself, by master and thread
 		return
 	}
 	if s.parkedTempTables == nil {

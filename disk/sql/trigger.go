@@ -56,7 +56,7 @@ func (s *Session) loadTriggers(source *planner.Source) ([]*trigger, error) {
 			all = append(all, made)
 		}
 	}
-	if !source.Triggers.CompareAndSwap(nil, all) { // another session has read them, too
+	if !source.Triggers.CompareAndSwap(nil, all) { // another session has loaded the triggers concurrently
 		return s.loadTriggers(source)
 	}
 	return all, nil
@@ -212,7 +212,7 @@ func (s *Session) findTrigger(schema, name string) (*trigger, *planner.Source, e
 
 func (s schemaChange) dropTrigger(q *ast.DropTrigger) error {
 	found, source, err := s.findTrigger(s.resolveSchema(q.Schema), q.Name)
-	for locked := ""; found != nil && source.Name != locked; { // it may move to another table while this waits
+	for locked := ""; found != nil && source.Name != locked; { // the trigger may move to another table during the lock wait
 		locked = source.Name
 		reveal := s.ignoreTemporary(source.Schema, locked)
 		_, err = s.lockExclusive(source.Schema, locked)

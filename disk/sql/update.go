@@ -78,7 +78,7 @@ func (s *Session) materializeDerived(p *planner.Planner, tree ast.Statement, par
 	if s.plans.markUncacheable(); !s.calls.inSubStatement() {
 		s.txn.BeginStatement()
 	}
-	if err := s.lockData(); err != nil { // or the statement would hold row locks while it waits for a table
+	if err := s.lockData(); err != nil { // otherwise the statement would hold row locks while it waits for a table
 		return err
 	}
 	return s.withMaterialization(p, parameters).MaterializeDerived(parts)

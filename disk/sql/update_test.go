@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 )
 
-// What a server 5.5.9 answers.
+// The expected results are those of MySQL 5.5.9.
 func TestChanges(t *testing.T) {
 	g := newHouse(t).guest("test")
 	for _, c := range []struct{ statement, want string }{
@@ -55,7 +55,8 @@ func TestRefusedCommit(t *testing.T) {
 	})
 }
 
-// TestPartitionWaits: who changes all rows waits for one that another has changed, in any partition.
+// TestPartitionWaits checks that a statement that changes all rows waits for a row that another transaction has
+// changed, in any partition.
 func TestPartitionWaits(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		h := newHouse(t)

@@ -40,7 +40,7 @@ func (s schemaChange) createView(q *ast.CreateView) error {
 		return err
 	}
 	old, err := s.server.tables.Open(schema, q.View.Name)
-	if err != nil && !q.Alter { // a view whose text cannot be parsed exists, and can be replaced
+	if err != nil && !q.Alter { // a view whose text cannot be parsed still exists, and can be replaced
 		if isView, _ := s.server.tables.IsView(schema, q.View.Name); isView {
 			old, err = &planner.Source{View: &planner.View{}}, nil
 		}
@@ -237,7 +237,7 @@ func (s *Session) describeView(source *planner.Source) (*disk.Table, error) {
 		}
 		from, column, plain := plan.OriginColumn(i)
 		made := plan.TempColumnDefinition(i)
-		if call, ok := plan.Selects[0].Items[i].Expr.(eval.Declared); ok && plan.Union == nil { // a query takes its ENUM for a string
+		if call, ok := plan.Selects[0].Items[i].Expr.(eval.Declared); ok && plan.Union == nil { // a query would treat the function's ENUM as a string
 			made = planner.ColumnForType(c.Name, call.DeclaredType())
 			made.Flags |= disk.FlagNullable
 		}

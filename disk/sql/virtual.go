@@ -31,7 +31,7 @@ func (s *Session) checkVirtualWrite(statement ast.Statement) error {
 		return nil
 	}
 	schema, tables := privilege.TargetsInto(new([1]*ast.TableName), statement)
-	if _, updates := statement.(*ast.Update); updates && len(tables) > 1 { // only its plan tells which of them it changes
+	if _, updates := statement.(*ast.Update); updates && len(tables) > 1 { // only the plan shows which of the tables the UPDATE changes
 		return nil
 	}
 	switch q := statement.(type) {

@@ -13,13 +13,14 @@ type endless struct{ rows int }
 
 func (e *endless) Next(add func(cells ...values.Value)) (more bool, err error) {
 	if e.rows++; e.rows > 1000 {
-		panic("more rows are made than anybody wants")
+		panic("the scan generated more rows than the query needs")
 	}
 	add(values.OfString(fmt.Appendf(nil, "user:%d", e.rows)))
 	return true, nil
 }
 
-// TestForeignRowsAreNotCollected: a part of the keys is found while they are read, and LIMIT ends that.
+// TestForeignRowsAreNotCollected checks that a key range is filtered while the rows are streamed, and that LIMIT ends
+// the scan.
 func TestForeignRowsAreNotCollected(t *testing.T) {
 	h := newHouse(t)
 	f, err := virtual.New("x", virtual.Table{Definition: "CREATE TABLE t (k VARBINARY(20) NOT NULL)", Read: func([]byte, func(int) bool) virtual.Reader { return &endless{} }})

@@ -17,8 +17,8 @@ func connectWithDigits(t *testing.T) *sql.Session {
 	return s
 }
 
-// TestVolatileOncePerRow has the cases that cannot be recorded from MySQL 5.5.9, because it
-// evaluates the expression twice for a row, or not at all. Each runs often enough to use a cached plan.
+// TestVolatileOncePerRow covers the cases that cannot be recorded from MySQL 5.5.9, because MySQL evaluates the
+// expression twice for a row, or not at all. Each case runs often enough to use a cached plan.
 func TestVolatileOncePerRow(t *testing.T) {
 	s := connectWithDigits(t)
 	for statement, want := range map[string]string{
@@ -44,7 +44,7 @@ func TestVolatileOncePerRow(t *testing.T) {
 func TestConnectionsDrawDifferentNumbers(t *testing.T) {
 	const draw = "SELECT RAND(), RAND(), RAND()"
 	if first := sqltest.Run(connectWithDigits(t), draw); first == sqltest.Run(connectWithDigits(t), draw) {
-		t.Errorf("two connections begin with %s", first)
+		t.Errorf("two connections got the same first value %s", first)
 	}
 }
 

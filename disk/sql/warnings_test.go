@@ -2,8 +2,8 @@ package sql_test
 
 import "testing"
 
-// TestWarningsStay: warnings are kept as long as no statement names a table, as in 5.5.
-func TestWarningsStay(t *testing.T) {
+// TestWarningsPersist checks that warnings are kept until a statement names a table, as in 5.5.
+func TestWarningsPersist(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE t (a INT) ENGINE=InnoDB", "")
 	g.run("CREATE FUNCTION f() RETURNS INT RETURN (SELECT COUNT(*) FROM t)", "")
@@ -16,13 +16,13 @@ func TestWarningsStay(t *testing.T) {
 		g.run("SELECT CAST('12x' AS SIGNED)", "12")
 		g.run(statement, "")
 		if hasWarnings := answered(g.Session, "SHOW WARNINGS") != "ok"; hasWarnings != stay {
-			t.Errorf("after %s there are warnings: %v", statement, hasWarnings)
+			t.Errorf("after %s: has warnings = %v", statement, hasWarnings)
 		}
 	}
 }
 
-// TestStrictWarnings: in strict mode, what an expression warns of fails a change, also one that finds no row. The
-// warning is the error. Those of triggers do not count.
+// TestStrictWarnings checks that in strict mode an expression's warning becomes the error of a write statement, even if
+// no row matches. Warnings raised by triggers do not.
 func TestStrictWarnings(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE t (n INT, s VARCHAR(5)) ENGINE=InnoDB", "")

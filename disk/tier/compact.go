@@ -5,8 +5,8 @@ import "github.com/pandabeardb/panda/disk/dio"
 const (
 	// scanBytes is how much of a page is read at once, in addition to the maximum record size.
 	scanBytes = 1 << 20
-	// compactTries limits the attempts to compact a page that gives read errors. They are retryTicks (one minute)
-	// apart, which is longer than a disconnected disk needs to return.
+	// compactTries limits the attempts to compact a page that has read errors. Attempts are retryTicks (one minute)
+	// apart, which is longer than a disconnected disk needs to reconnect.
 	compactTries = 4
 	retryTicks   = 600
 )
@@ -259,8 +259,9 @@ type walker struct {
 
 func (w *walker) done() bool { return w.offset >= w.used }
 
-// walk visits the records that are entirely in b, which starts at the page offset from. It reports whether the visitor
-// wants more. Invalid data is skipped up to the next block boundary, since write buffers start on one.
+// walk visits the records that are entirely in b. The from argument is the offset of b in the page. walk returns false
+// if the visitor stops the iteration. Invalid data is skipped up to the next block boundary, since write buffers start
+// on block boundaries.
 func (w *walker) walk(b []byte, from int, visit func(*Record, Ref) bool) bool {
 	first := w.offset
 	for w.offset < w.used && w.offset-from < len(b) {

@@ -1,5 +1,5 @@
-// Package tier is the cache's second tier: it stores values on flash, addressed by references that
-// the owner keeps in memory.
+// Package tier is the cache's second tier: it stores values on flash, addressed by references that the owner keeps in
+// memory.
 //
 // The keyspace appends values that do not fit in memory, and sessions read them back. The package
 // calls disk/dio and depends on neither the keyspace nor a protocol.
@@ -9,7 +9,7 @@
 //   - Tier manages pages in files. Ref locates a value in 12 bytes.
 //   - Read is a read in progress. Bucket groups values that should share pages.
 //   - Owner reports which values are live when a page is compacted.
-//   - Policy, Stats and PageStat are the operator's settings and figures.
+//   - Policy, Stats and PageStat are the operator's settings and statistics.
 //
 // # Concurrency
 //

@@ -142,7 +142,7 @@ func TestKeptIsCompacted(t *testing.T) {
 		t.Errorf("%+v", s)
 	}
 	if n := kept(t, tier, o, value); n != 0 {
-		t.Errorf("%d cannot be read", n)
+		t.Errorf("%d values cannot be read", n)
 	}
 }
 

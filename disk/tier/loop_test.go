@@ -29,7 +29,8 @@ func TestLoopReads(t *testing.T) {
 	}
 	tier.settled()
 	const reads = 2*readsMax + 10
-	// Workers begin the reads of a loop that has none in flight, and would do all of them while this goroutine is descheduled.
+	// Workers start a loop's reads when the loop has none in flight. They would perform all the reads if this goroutine
+	// were descheduled.
 	addInFlight := func(n int) {
 		tier.lock.Lock()
 		defer tier.lock.Unlock()

@@ -96,7 +96,7 @@ func TestCompactionKeepsDamage(t *testing.T) {
 	}
 	wantErr(t, tier, ref, sizeOf("key16", value), ErrDamaged)
 	if n := kept(t, tier, o, value); n < 2 || n > 4 {
-		t.Errorf("%d cannot be read", n)
+		t.Errorf("%d values cannot be read", n)
 	}
 	if d := tier.Debt(); d.Pages != 0 {
 		t.Errorf("a page that cannot be compacted counts as debt: %+v", d)
@@ -127,7 +127,7 @@ func TestCompactionReadFails(t *testing.T) {
 		tier.settled()
 	}
 	if n := kept(t, tier, o, value); n != 0 {
-		t.Errorf("%d cannot be read", n)
+		t.Errorf("%d values cannot be read", n)
 	}
 }
 
@@ -156,13 +156,13 @@ func TestFailedWriteIsDamage(t *testing.T) {
 		t.Fatalf("%+v", s)
 	}
 	if n := kept(t, tier, o, value); n == 0 || n > 3 || len(o.refs) < 6 { // a buffer holds 3, and part of it was written
-		t.Errorf("%d of %d cannot be read", n, len(o.refs))
+		t.Errorf("%d of %d values cannot be read", n, len(o.refs))
 	}
 }
 
 // A disk error counts as transient until reads of the page have failed often enough. Failures within one second count
 // once. A checksum mismatch is never transient.
-func TestReadErrorsPass(t *testing.T) {
+func TestTransientReadErrors(t *testing.T) {
 	disk := diotest.New()
 	tier := open(t, disk, 6, nil)
 	value := text(5000, 1)
@@ -195,7 +195,7 @@ func TestReadErrorsPass(t *testing.T) {
 				continue
 			}
 			if r := read(all); !errors.Is(r.Err, syscall.EIO) || r.Passing != (failures <= failuresMax) {
-				t.Fatalf("failure %d: %v, passing %v", failures, r.Err, r.Passing)
+				t.Fatalf("failure %d: %v, transient: %v", failures, r.Err, r.Passing)
 			}
 			tier.Tick()
 		}
@@ -205,7 +205,7 @@ func TestReadErrorsPass(t *testing.T) {
 	other := all
 	other.Size += 64
 	if r := read(other); r.Err != ErrDamaged || r.Passing {
-		t.Errorf("wrong size: %v, passing %v", r.Err, r.Passing)
+		t.Errorf("wrong size: %v, transient: %v", r.Err, r.Passing)
 	}
 	tier.Delete(ref, all.Size)
 	fails = true
@@ -216,7 +216,7 @@ func TestReadErrorsPass(t *testing.T) {
 	}
 	tier.settled()
 	if r := read(Read{Ref: ref, Size: all.Size}); ref == all.Ref || !r.Passing {
-		t.Errorf("after the page was reused: %v, passing %v", r.Err, r.Passing)
+		t.Errorf("after the page was reused: %v, transient: %v", r.Err, r.Passing)
 	}
 }
 
@@ -225,7 +225,7 @@ func TestCompactionTriesAgain(t *testing.T) {
 	disk, o := diotest.New(), newOwner()
 	tier := open(t, disk, 6, func(c *Config) {
 		c.Owner = o
-		c.Lost = func(string, int64, error) { t.Error("values were given up") }
+		c.Lost = func(string, int64, error) { t.Error("values were reported as lost") }
 	})
 	value := text(5000, 1)
 	half(t, tier, o, value)
@@ -244,7 +244,7 @@ func TestCompactionTriesAgain(t *testing.T) {
 	fails.Store(false)
 	compactAll(tier)
 	if s := tier.Stats(); s.CompactRescues != 0 || tier.Debt().Pages != 2 {
-		t.Errorf("at once: %+v, %+v", s, tier.Debt())
+		t.Errorf("immediately after the failure: %+v, %+v", s, tier.Debt())
 	}
 	for range retryTicks {
 		tier.Tick()
@@ -256,7 +256,7 @@ func TestCompactionTriesAgain(t *testing.T) {
 		t.Errorf("later: %+v", s)
 	}
 	if n := kept(t, tier, o, value); n != 0 {
-		t.Errorf("%d cannot be read", n)
+		t.Errorf("%d values cannot be read", n)
 	}
 }
 
@@ -269,7 +269,7 @@ func compactAll(tier *Tier) {
 	}
 }
 
-// The unreadable values of a page are eventually given up and reported. The readable ones are moved.
+// The unreadable values of a page are eventually dropped and reported as lost. The readable ones are moved.
 func TestCompactionGivesUp(t *testing.T) {
 	disk, o := diotest.New(), newOwner()
 	var reported, files atomic.Int64
@@ -307,7 +307,7 @@ func TestCompactionGivesUp(t *testing.T) {
 	for try := range compactTries + 2 {
 		compactAll(tier)
 		if n := reported.Load(); try < compactTries-1 && n != 0 {
-			t.Errorf("try %d: %d values were given up", try, n)
+			t.Errorf("attempt %d: %d values were reported as lost", try, n)
 		}
 		for range retryTicks {
 			tier.Tick()
@@ -316,12 +316,12 @@ func TestCompactionGivesUp(t *testing.T) {
 	compactAll(tier)
 	s := tier.Stats()
 	if n := reported.Load(); n < count/3 || n > count*2/3 || files.Load() != 1 || s.CompactRescues+n != count-2 {
-		t.Errorf("%d values were given up, reported %d times, %+v", n, files.Load(), s)
+		t.Errorf("%d values were lost, in %d reports, %+v", n, files.Load(), s)
 	}
 	if d := tier.Debt(); d.Pages != 0 {
 		t.Errorf("a page that cannot be compacted counts as debt: %+v", d)
 	}
 	if n := kept(t, tier, o, value); n != 0 {
-		t.Errorf("%d cannot be read", n)
+		t.Errorf("%d values cannot be read", n)
 	}
 }

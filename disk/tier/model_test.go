@@ -197,7 +197,7 @@ func TestWalk(t *testing.T) {
 			w.walk(page[from:min(len(page), from+piece)], from, func(*Record, Ref) bool { found++; return true })
 		}
 		if found != 49 {
-			t.Errorf("pieces of %d: %d of 50, one of which is damaged", piece, found)
+			t.Errorf("pieces of %d bytes: found %d of 50 records, one of which is damaged", piece, found)
 		}
 	}
 }

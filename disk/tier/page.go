@@ -28,8 +28,9 @@ type page struct {
 }
 
 const (
-	// failuresMax is how many read failures of a page count as transient. After that, an unreadable value is given up.
-	// A path to a disk recovers within seconds, but a bad block never does, and each read of it may take seconds.
+	// failuresMax is how many read failures of a page count as transient. After that, an unreadable value is treated as
+	// lost. A failed connection to a disk recovers within seconds, but a bad block never does, and each read of it may
+	// take seconds.
 	failuresMax = 8
 	// failureTicks is one second. Failures within that time count as one, because a failing disk fails all outstanding
 	// requests.
@@ -215,8 +216,8 @@ func (t *Tier) settle(p *page) {
 	}
 }
 
-// fail stops using a file for new values after a write to the page bad has failed. Reads will find that part of the
-// page damaged. It reports whether this is the file's first failure.
+// fail stops using a file for new values after a write to the given page has failed. Reads will find that part of the
+// page damaged. fail reports whether this is the file's first failure.
 func (t *Tier) fail(bad *page) (first bool) {
 	f := bad.file
 	first, f.failed = !f.failed, true

@@ -195,8 +195,9 @@ func (t *Tier) beginOf(number int) *Read {
 	return begun.head
 }
 
-// beginWaiting hands to the workers the reads that no loop would start: those without a loop, and one for each loop
-// that has no read in flight to make it call Flush. The caller holds the lock.
+// beginWaiting passes to the workers the reads that no loop would start. These are the reads that have no loop, plus
+// one read for each loop that has no read in flight, because such a loop has no reason to call Flush. The caller holds
+// the lock.
 func (t *Tier) beginWaiting() {
 	s := &t.reader
 	if s.waiting.Load() == 0 {

@@ -27,8 +27,8 @@ const (
 	// buffersSpare is the number of write buffers in addition to one per bucket. Two are written while two fill; at 1.3
 	// GB/s, writing two buffers of 4 MB takes 6 ms.
 	buffersSpare = 4
-	// reserveFrom is the number of pages from which a tier reserves its last free page for compaction, so that it can
-	// reclaim space without evicting values.
+	// reserveFrom is the minimum number of pages at which a tier reserves its last free page for compaction, so that it
+	// can reclaim space without evicting values.
 	reserveFrom = 4
 	writers     = 1 // write workers; buffers are large, so one worker keeps a disk busy
 )
@@ -43,15 +43,15 @@ type Config struct {
 	Policy     Policy
 	Owner      Owner // owner of the values; nil disables compaction
 
-	// Keeps reserves space in the files for the trailer that CloseKeeping writes. Kept is the mark that it returned for
-	// these files. A file that has changed since then starts empty. Without Kept, all files do.
+	// Keeps reserves space in the files for the trailer that CloseKeeping writes. Kept is the mark that CloseKeeping
+	// returned for these files. A file that has changed since then starts empty. Without Kept, all files start empty.
 	Keeps bool
 	Kept  string
 
 	// Fault is called on a worker, once for each file that fails and accepts no more values. It may be nil.
 	Fault func(file string, err error)
-	// Lost receives the number of values in a page that are unreadable and have been given up. They stay until the
-	// page's space is needed, and reading them fails. It is called on the compaction goroutine, and may be nil.
+	// Lost receives the number of values in a page that are permanently unreadable. They stay until the page's space is
+	// needed, and reading them fails. Lost is called on the compaction goroutine, and may be nil.
 	Lost func(file string, values int64, err error)
 }
 

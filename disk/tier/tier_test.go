@@ -158,11 +158,11 @@ func TestLimits(t *testing.T) {
 	want(t, tier, put(t, tier, Default, "key", text(longest, 1)), "key", text(longest, 1))
 	for _, n := range []int{longest + 32, testPage} {
 		if _, ok := tier.Append(Default, nil, []byte("key"), [][]byte{make([]byte, n)}); ok {
-			t.Errorf("a value of %d bytes", n)
+			t.Errorf("a value of %d bytes was accepted", n)
 		}
 	}
 	if _, ok := tier.Append(Default, nil, nil, [][]byte{{1}}); ok {
-		t.Error("a value without a key")
+		t.Error("a value without a key was accepted")
 	}
 	ref := put(t, tier, Default, "empty", "")
 	want(t, tier, ref, "empty", "")
@@ -187,7 +187,7 @@ func TestLimits(t *testing.T) {
 }
 
 // A full tier drops its oldest pages, and their values are gone.
-func TestOldestGoes(t *testing.T) {
+func TestOldestPagesAreDropped(t *testing.T) {
 	tier := open(t, diotest.New(), 4, nil)
 	var refs []Ref
 	for i := range 100 { // 13 values fill a page
@@ -360,7 +360,7 @@ func TestGaps(t *testing.T) {
 				t.Errorf("%d bytes: record %d is at %d, want %d", c.value, i, ref.Offset, c.offsets[i])
 			}
 			if end := blocks(int(ref.Offset) + size); c.value == 4000 && end-int(ref.Offset) > dio.BlockSize {
-				t.Errorf("%d bytes at %d: two blocks", c.value, ref.Offset)
+				t.Errorf("a record of %d bytes at offset %d spans two blocks", c.value, ref.Offset)
 			}
 		}
 		tier.settled()
@@ -678,7 +678,7 @@ func TestDamage(t *testing.T) {
 }
 
 // Close waits for the queued reads, and Done is called for each.
-func TestCloseUnderWay(t *testing.T) {
+func TestCloseWithReadsInFlight(t *testing.T) {
 	disk := diotest.New()
 	c := Config{Files: []File{{FS: disk, Name: "tier", Size: 8 * testPage}}, PageSize: testPage, BufferSize: testBuffer, Readers: 2}
 	tier, err := Open(c)

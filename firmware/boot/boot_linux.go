@@ -32,12 +32,12 @@ const (
 	laterFolder = "/later"
 	dataFolder  = "/data"
 
-	versionFile = "/etc/version" // firmware/image/initrd writes these
+	versionFile = "/etc/version" // firmware/image/initrd writes these files
 	keysFile    = "/etc/keys"
 	lineFile    = "/etc/line"
 
 	diskPatience   = 10 * time.Second // how long a disk may take to appear after its driver is loaded
-	diskTime       = 3 * time.Minute  // the same for the boot disk; hundreds of disks may spin up one by one
+	diskTime       = 3 * time.Minute  // how long the boot disk may take to appear; hundreds of disks may spin up one by one
 	driverPatience = 30 * time.Second
 	timePatience   = 30 * time.Second // how long to wait for time servers if the clock is clearly wrong
 	pollEvery      = 20 * time.Millisecond
@@ -66,7 +66,7 @@ func Run() {
 	s := &system{data: errInMemory}
 	s.mount()
 	s.openConsole()
-	version, _ := os.ReadFile(versionFile) // exists only in an image
+	version, _ := os.ReadFile(versionFile) // the file exists only in an image
 	s.slots.Running = strings.TrimSpace(string(version))
 	s.journal.say("%s", s.slots.Running)
 	text, err := os.ReadFile(driversFile)
@@ -105,12 +105,12 @@ func (s *system) mount() {
 		err := os.MkdirAll(m.at, 0o755)
 		s.journal.must("mount "+m.at, errors.Join(err, unix.Mount(m.kind, m.at, m.kind, unix.MS_NOSUID, "")))
 	}
-	_ = os.Chmod("/tmp", 0o1777) // the node reports it if it cannot write there
+	_ = os.Chmod("/tmp", 0o1777) // the node reports an error if it cannot write to /tmp
 }
 
-// openConsole sends the log to the console, which is a serial port if there is one, and to the screen. If the firmware
-// has replaced the kernel's command line, the port is not a console and is opened separately. Writing to a missing port
-// has no effect.
+// openConsole sends the log to the screen and to the console, which is a serial port if there is one. If the firmware
+// has replaced the kernel's command line, the serial port is not a console and is opened separately. Writing to a
+// missing port has no effect.
 func (s *system) openConsole() {
 	const screen, port = "tty0", "ttyS0"
 	names := []string{"console"}
@@ -129,9 +129,9 @@ func (s *system) openConsole() {
 	}
 }
 
-// findDisk loads drivers until a disk with an image appears, or it seems that there is none. It continues while the
-// drivers find more devices, because the NoCloud disk may appear later. A machine that booted from a disk never serves
-// without it, since the clients' data would be lost.
+// findDisk loads drivers until a disk with an image appears or the search times out. It continues while the drivers
+// find more devices, because the NoCloud disk may appear later. A machine that booted from a disk never serves clients
+// without that disk, since the clients' data would be lost.
 func (s *system) findDisk() {
 	warned := false
 	for began := time.Now(); s.disk == ""; {
@@ -337,8 +337,9 @@ func (s *system) connect() {
 // earliestTime is a date before this program existed. A clock that shows an earlier time is wrong.
 var earliestTime = time.Date(2026, time.January, 1, 0, 0, 0, 0, time.UTC)
 
-// awaitTime waits for a time server, so that the node does not start in 1970. The node's clock continues from its start
-// time, so an item stored with a TTL of one hour would be long expired at the next start.
+// awaitTime waits for a time server, so that the node does not start in 1970. The node's clock counts from the time at
+// which the node started. If that time were 1970, an item stored with a TTL of one hour would have expired by the next
+// start.
 func (s *system) awaitTime(now func() time.Time, patience time.Duration) {
 	for began := time.Now(); now().Before(earliestTime); time.Sleep(pollEvery) {
 		if time.Since(began) > patience {
@@ -355,13 +356,14 @@ func (s *system) served() {
 		uptime = "?"
 	}
 	s.journal.say("%s serves, %s s after the kernel started%s", s.slots.Running, uptime, s.beforeKernel())
-	s.restartOnHang(false) // the watchdog takes over, and a busy hypervisor is no reason to restart
+	s.restartOnHang(false) // the watchdog now detects hangs; a stall caused by a busy hypervisor must not restart the machine
 	if s.slots.Trial() {
 		s.journal.must("the version cannot be marked as good", writable(laterFolder, s.slots.Bless))
 	}
 }
 
-// failed is called each time the node exits unexpectedly. A version on trial is not restarted in place.
+// failed is called each time the node exits unexpectedly. If the version is on trial, the whole machine is restarted
+// instead of only the node.
 func (s *system) failed(why string) {
 	s.journal.say("%s", why)
 	if s.slots.Trial() {
@@ -373,7 +375,7 @@ func (s *system) failed(why string) {
 // writing holds a lock per partition, so that one writer cannot remount it read-only while another is writing.
 var writing = map[string]*sync.Mutex{bootFolder: {}, laterFolder: {}}
 
-// writable remounts a read-only partition for writing while do runs.
+// writable remounts a read-only partition for writing while the callback runs.
 func writable(at string, do func() error) error {
 	writing[at].Lock()
 	defer writing[at].Unlock()
@@ -411,7 +413,7 @@ func (s *system) stop(how int) {
 // end syncs the disks, and then restarts or powers off the machine.
 func (s *system) end(how int) {
 	for _, at := range []string{dataFolder, laterFolder, bootFolder} {
-		_ = unix.Mount("", at, "", unix.MS_REMOUNT|unix.MS_RDONLY, "") // some may not be mounted
+		_ = unix.Mount("", at, "", unix.MS_REMOUNT|unix.MS_RDONLY, "") // some of these partitions may not be mounted
 	}
 	unix.Sync()
 	time.Sleep(200 * time.Millisecond) // lets the console print its last lines

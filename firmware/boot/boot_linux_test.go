@@ -22,7 +22,7 @@ func TestDriversWanted(t *testing.T) {
 		"pci:v00008086d000029C0sv0":                             nil,
 	} {
 		if got := d.wanted(device); !slices.Equal(got, want) {
-			t.Errorf("%s wants %q, want %q", device, got, want)
+			t.Errorf("the drivers for %s are %q, want %q", device, got, want)
 		}
 	}
 	if !slices.Equal(d.needs["e1000"], []string{"mii"}) || !slices.Equal(d.always, []string{"ext4"}) {
@@ -106,7 +106,7 @@ func TestReplacedLine(t *testing.T) {
 	} {
 		s, err := lineSettings(line, own)
 		if got := fmt.Sprint(s.Disk, " ", s.Keys); got != want || err != nil {
-			t.Errorf("%q says %s, %v; want %s", line, got, err, want)
+			t.Errorf("%q gives %s, %v; want %s", line, got, err, want)
 		}
 	}
 }

@@ -10,7 +10,7 @@ import (
 
 const (
 	journalLines = 2000 // lines kept in memory
-	journalQueue = 1000 // lines that a slow output may lag behind before it drops some
+	journalQueue = 1000 // how many lines a slow output may lag behind before lines are dropped
 	lineMax      = 64 << 10
 )
 
@@ -63,7 +63,7 @@ func (j *journal) say(format string, args ...any) {
 	}
 }
 
-// must logs err unless it is nil, and reports whether it is nil.
+// must logs err if it is not nil. It returns true if err is nil.
 func (j *journal) must(what string, err error) bool {
 	if err != nil {
 		j.say("%s: %v", what, err)

@@ -40,12 +40,14 @@ func (s *system) beforeKernel() string {
 	return "; the firmware took " + (time.Duration(us) * time.Microsecond).Round(10*time.Millisecond).String()
 }
 
-// onTrial reports whether systemd-boot counted this boot, which it does until the version has served once.
+// onTrial reports whether systemd-boot counted this boot as an attempt. It counts boots until the version has served
+// clients once.
 func (s *system) onTrial() bool { return s.loader("LoaderBootCountPath") != "" }
 
 // restartOnHang sets whether the kernel restarts the machine when a processor or a task is stuck in the kernel for two
-// minutes. That makes a version on trial fall back. Other versions keep running, because a failing disk may delay their
-// start for longer. A kernel panic always restarts the machine.
+// minutes. If the running version is on trial, the restart leads to a fallback to the previous version. Other versions
+// keep running, because a failing disk may delay their start for more than two minutes. A kernel panic always restarts
+// the machine.
 func (s *system) restartOnHang(restart bool) {
 	panics := map[bool]string{true: "1", false: "0"}[restart]
 	for _, setting := range [][2]string{{"panic", "-1"}, {"watchdog_thresh", "60"}, {"softlockup_panic", panics}, {"hung_task_panic", panics}} {

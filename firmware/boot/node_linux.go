@@ -28,12 +28,12 @@ const (
 type node struct {
 	program   string
 	arguments []string
-	user      uint32        // user ID of the child; 0 keeps that of this process
-	socket    string        // the socket that receives its notifications
+	user      uint32        // user ID of the child; if 0, the child inherits the user ID of this process
+	socket    string        // the socket that receives the child's notifications
 	patience  time.Duration // maximum time between heartbeats
 	journal   *journal
-	served    func()           // called each time it becomes ready
-	failed    func(why string) // called each time it exits unexpectedly
+	served    func()           // called each time the child becomes ready
+	failed    func(why string) // called each time the child exits unexpectedly
 
 	status        atomic.Pointer[string]
 	notifications chan string
@@ -45,7 +45,7 @@ type child struct {
 	process *exec.Cmd
 	ended   chan error
 	began   time.Time
-	last    time.Time // time of the last heartbeat; zero until it is ready
+	last    time.Time // time of the last heartbeat; zero until the child is ready
 }
 
 // listen opens the notification socket and starts reading from it.
@@ -100,7 +100,7 @@ func (n *node) start() (*child, error) {
 	return c, nil
 }
 
-// run keeps the program running. It calls alive periodically for as long as its loop makes progress.
+// run keeps the program running. It calls the `alive` callback periodically for as long as its loop makes progress.
 func (n *node) run(alive func()) {
 	tick := time.NewTicker(tickTime)
 	defer tick.Stop()
@@ -141,7 +141,7 @@ func (n *node) run(alive func()) {
 	}
 }
 
-// during runs do, which may take minutes, and keeps calling alive in the meantime.
+// during runs the callback `do`, which may take minutes, and keeps calling `alive` in the meantime.
 func during(tick *time.Ticker, alive, do func()) {
 	done := make(chan struct{})
 	go func() {
@@ -181,7 +181,7 @@ func (n *node) killIfHung(c *child) error {
 		return nil
 	}
 	n.journal.say("the node hangs: no heartbeat for %s", silent.Round(time.Second))
-	_ = c.process.Process.Signal(syscall.SIGQUIT) // it may have exited
+	_ = c.process.Process.Signal(syscall.SIGQUIT) // the process may have exited
 	select {
 	case <-c.ended:
 	case <-time.After(dumpTime):
@@ -191,12 +191,12 @@ func (n *node) killIfHung(c *child) error {
 	return errors.New("the node was killed because it hung")
 }
 
-// stopped stops the node, and calls do before it is restarted.
+// stopped stops the node, and runs the callback before the node is restarted.
 func (n *node) stopped(do func() error) error {
 	result := make(chan error)
 	n.commands <- func(c *child) {
 		if c != nil {
-			_ = c.process.Process.Signal(syscall.SIGTERM) // it may have exited
+			_ = c.process.Process.Signal(syscall.SIGTERM) // the process may have exited
 			late := time.AfterFunc(stopTime, func() {
 				n.journal.say("the node did not stop in time; killing it")
 				_ = c.process.Process.Kill()

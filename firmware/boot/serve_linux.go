@@ -52,8 +52,8 @@ func (s *system) arguments() (list []string) {
 }
 
 // dataDefaults returns the data settings as name-value pairs. If the data partition should exist but is missing, the
-// folders are unreachable and the node does not start. An empty node would lose the clients' writes, and would mark a
-// new version as good.
+// folders are unreachable and the node does not start. That is intended: a node that started empty would lose the
+// clients' writes, and would mark a new version as good.
 func (s *system) dataDefaults() [][2]string {
 	if errors.Is(s.data, errInMemory) {
 		return nil

@@ -59,8 +59,8 @@ func Prepare(name string) (devices Partitions, err error) {
 }
 
 // format creates the file systems of new partitions, and then gives the partitions their final names. Like the boot
-// partition, the one for versions uses a few large clusters, which are quick to create and quick for the firmware to
-// load.
+// partition, the partition for versions uses a few large FAT clusters, which are quick to create and quick for the
+// firmware to load.
 func (t *table) format(disk *os.File, name string, devices *Partitions) error {
 	for _, one := range []struct {
 		name   string
@@ -122,8 +122,8 @@ func MountData(device, at string) (repaired string, err error) {
 	return repaired, Mount(device, at, "ext4", unix.MS_NOATIME)
 }
 
-// check repairs everything that it can, since an operator cannot log in to do so. The files' own checksums detect any
-// remaining damage.
+// check repairs all the file system damage that it can, since an operator cannot log in to do so. The files' own
+// checksums detect any remaining damage.
 func check(device string) (repaired string, err error) {
 	const repairedMax = 2 // the highest exit code that means "repaired"
 	if err = Run("e2fsck", "-p", device); exitCode(err) > repairedMax {

@@ -13,7 +13,7 @@ const blocksFolder = "/sys/block"
 type known struct {
 	name        string
 	removable   bool
-	image, data bool // which partitions it has; an unformatted data partition does not count
+	image, data bool // which partitions the disk has; an unformatted data partition does not count
 }
 
 // knownDisks returns the known disks, sorted by name.
@@ -59,8 +59,8 @@ func findBoot(disks []known) string {
 }
 
 // FindData returns the disk that holds the data when the settings name a disk other than the image's. Names can change
-// between boots and when disks are added or removed. If the named disk has no data and exactly one other has, FindData
-// returns that one.
+// between boots and when disks are added or removed. If the named disk has no data and exactly one other disk does,
+// FindData returns that other disk.
 func FindData(named, boot string) (string, error) {
 	return findData(knownDisks(blocksFolder), named, boot)
 }

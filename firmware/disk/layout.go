@@ -57,7 +57,7 @@ func readTable(disk *os.File, sector int) (*table, error) {
 		return t, nil
 	}
 	if err == nil {
-		if _, data := t.find(dataName); data != nil { // a power failure tore the primary copy, the only one that the kernel reads
+		if _, data := t.find(dataName); data != nil { // a power failure left the primary table half written, and the kernel reads only that copy
 			t.changed = true
 			return t, nil
 		}
@@ -128,7 +128,7 @@ func (t *table) write(disk *os.File) error {
 	for _, p := range t.gpt.Partitions {
 		p.Size = (p.End - p.Start + 1) * t.sector
 	}
-	// Build a new table, because one that was read remembers the disk's old size.
+	// Build a new table, because a table that was read from the disk records the disk's old size.
 	t.gpt = &gpt.Table{LogicalSectorSize: int(t.sector), PhysicalSectorSize: int(t.sector), GUID: t.gpt.GUID, ProtectiveMBR: true, Partitions: t.gpt.Partitions}
 	t.changed = false
 	return errors.Join(t.gpt.Write(disk, int64(t.size)), disk.Sync())

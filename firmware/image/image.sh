@@ -48,7 +48,7 @@ fi
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 # A kernel panic restarts the machine. The kernel skips its cipher self-tests, which take a third of the time until
-# panda runs, and an unused key derivation, which would wait until all files are unpacked.
+# panda runs. It also skips an unused key derivation, which would wait until all files are unpacked.
 line="console=tty0 console=ttyS0 quiet panic=-1 nmi_watchdog=panic cryptomgr.notests initcall_blacklist=crypto_kdf108_init ${CMDLINE:-}"
 
 cd "$here/../.."

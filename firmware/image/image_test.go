@@ -203,7 +203,7 @@ func TestFullDisk(t *testing.T) {
 			break
 		}
 		if stored > 4000 {
-			t.Fatalf("2 GB are stored on a disk of 1 GB, and it is not full\n%s", m.log())
+			t.Fatalf("stored 2 GB on a disk of 1 GB, and the disk is not full\n%s", m.log())
 		}
 	}
 	m.await(memcachePort, "get key\r\n", "VALUE key 0 5\r\nvalue\r\nEND\r\n")

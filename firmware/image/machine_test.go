@@ -139,9 +139,9 @@ func (m *machine) start(more ...string) {
 		forwards += ",hostfwd=tcp:" + outer + "-:" + inner
 	}
 	file := func(name string) string { return filepath.Join(m.folder, name) }
-	// Disable erms and fsrm, with which the kernel would copy memory using an instruction that is emulated byte by
+	// Disable erms and fsrm. With them, the kernel would copy memory using an instruction that is emulated byte by
 	// byte.
-	m.process = exec.Command("nice", append([]string{"-n", "10", "qemu-system-x86_64", // other tests go first
+	m.process = exec.Command("nice", append([]string{"-n", "10", "qemu-system-x86_64", // give other tests priority
 		"-accel", "tcg,thread=multi", "-cpu", "max,-erms,-fsrm", "-M", "q35", "-m", "1024", "-smp", "2", "-nodefaults", "-display", "none",
 		"-drive", "if=pflash,format=raw,unit=0,readonly=on,file=" + firmware + "CODE_4M.fd", "-drive", "if=pflash,format=raw,unit=1,file=" + file("vars"),
 		"-serial", "file:" + file("console"), "-netdev", "user,id=n0,restrict=on" + forwards, "-device", "virtio-net-pci,netdev=n0,romfile=",
@@ -164,7 +164,7 @@ func (m *machine) start(more ...string) {
 // kill simulates a power failure.
 func (m *machine) kill() {
 	if m.process != nil {
-		_ = m.process.Process.Kill() // it may have exited
+		_ = m.process.Process.Kill() // the process may have exited
 		m.ended.Wait()
 	}
 }
@@ -185,7 +185,7 @@ func (m *machine) await(port, request, want string) time.Duration {
 	})
 }
 
-// until retries until try reports no problem, and returns the machine's uptime.
+// until calls the callback repeatedly until it reports no problem, and returns the machine's uptime.
 func (m *machine) until(try func() (problem string)) time.Duration {
 	m.t.Helper()
 	problem := ""
@@ -238,10 +238,10 @@ func talk(address, request string, size int) string {
 	return string(reply[:n])
 }
 
-// long skips the test unless make image-test is running it. CI does not.
+// long skips the test unless make image-test is running it. CI does not run that target.
 func long(t *testing.T) {
 	t.Helper()
 	if os.Getenv("PANDA_IMAGE_LONG") == "" {
-		t.Skip("PANDA_IMAGE_LONG is not set: make image-test takes some minutes for this")
+		t.Skip("PANDA_IMAGE_LONG is not set: this test takes a few minutes, and runs in make image-test")
 	}
 }

@@ -28,7 +28,7 @@ type cloudMeta struct {
 type cloudUser struct {
 	Hostname string   `yaml:"hostname"`
 	Keys     []string `yaml:"ssh_authorized_keys"`
-	User     any      `yaml:"user"` // the default user, if it is described
+	User     any      `yaml:"user"` // the default user, if the file describes one
 	Users    []any    `yaml:"users"`
 	NTP      struct {
 		Servers, Pools []string
@@ -127,8 +127,8 @@ func rsyslogAddress(target string) string {
 	return strings.TrimPrefix(address, "@")
 }
 
-// isAdmin reports whether cloud-init would give the user full privileges. It is not needed for the default user, who
-// owns the top-level keys and has them implicitly.
+// isAdmin reports whether cloud-init would give the user full privileges. The check is not needed for the default user,
+// who owns the top-level keys and has full privileges implicitly.
 func isAdmin(user map[string]any) bool {
 	return user["name"] == "root" || slices.ContainsFunc(texts(user["sudo"]), func(rule string) bool {
 		// Accept "ALL=(ALL) NOPASSWD: ALL", but not a rule for specific commands.

@@ -12,8 +12,8 @@ import (
 	"go.yaml.in/yaml/v3"
 )
 
-// A cloudNetwork is NoCloud's network-config. Version 2 names cards as netplan does; version 1 is a list of parts.
-// Each Other collects the keys that have no field, so that they can be reported.
+// A cloudNetwork is NoCloud's network-config. Version 2 names cards as netplan does; version 1 is a list of parts. Each
+// field named Other collects the unknown keys, so that they can be reported.
 type cloudNetwork struct {
 	Network   *cloudNetwork // the whole file may be nested under this key
 	Version   int

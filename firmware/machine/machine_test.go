@@ -152,7 +152,7 @@ config:
 }
 
 // Supported keys are applied even if unsupported or invalid ones are present.
-func TestCloudOfOthers(t *testing.T) {
+func TestCloudWithUnsupportedKeys(t *testing.T) {
 	s, err := Cloud(CloudFiles{
 		Meta:    "public-keys:\n  0: {openssh-key: ssh-ed25519 AAAA a}\n",
 		User:    "#cloud-config\nrsyslog: [no map]\nssh_authorized_keys: [ssh-ed25519 AAAA b]\nwrite_files:\n  - {path: /etc/panda/panda.toml, encoding: b64, content: bG9vcHMgPSAy}\n",
@@ -161,7 +161,7 @@ func TestCloudOfOthers(t *testing.T) {
 	check(t, s, err, "ip=[10.0.0.5/24]; key=[ssh-ed25519 AAAA a ssh-ed25519 AAAA b]; config=loops = 2", "user-data: yaml: unmarshal errors")
 }
 
-// A user who would not be an administrator under cloud-init is not one here either.
+// A user who would not be an administrator under cloud-init is not an administrator here either.
 func TestCloudUsers(t *testing.T) {
 	s, err := Cloud(CloudFiles{User: `#cloud-config
 user: {name: admin, ssh_authorized_keys: [default]}

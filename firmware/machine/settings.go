@@ -189,7 +189,7 @@ func File(text string) (s Settings, err error) {
 	return s, err
 }
 
-// Over returns s, with its unset fields taken from under.
+// Over returns s, with its unset fields filled in from the argument.
 func (s Settings) Over(under Settings) Settings {
 	for _, v := range []struct{ have, other *string }{
 		{&s.Hostname, &under.Hostname}, {&s.Card, &under.Card}, {&s.Syslog, &under.Syslog}, {&s.Disk, &under.Disk}, {&s.Config, &under.Config},

@@ -30,8 +30,8 @@ var (
 	cardPatience = 30 * time.Second // allows for slow drivers, and for switches that run spanning tree first
 )
 
-// Connect brings up loopback and one network card, and maintains the card's address until the context ends. It reports
-// each change to notify, together with the time servers that DHCP names.
+// Connect brings up loopback and one network card, and maintains the card's address until the context ends. It passes
+// each change to the notify callback, together with the time servers that DHCP supplies.
 func Connect(ctx context.Context, s machine.Settings, notify func(text string, timeServers []string)) error {
 	lo, err := netlink.LinkByName("lo")
 	if err != nil {
@@ -65,9 +65,9 @@ func Connect(ctx context.Context, s machine.Settings, notify func(text string, t
 	return keepLease(ctx, card, s, notify)
 }
 
-// findCard waits for the card with the given name or hardware address. If wanted is empty, it waits for the first card
+// findCard waits for the card with the given name or hardware address. If none is given, it waits for the first card
 // with a link, since switches may start long after the machine when power returns. A card without a link is chosen only
-// if it is the only one. All candidates are brought up, because a card that is down shows no link.
+// if it is the only card. All candidates are brought up, because a card that is down shows no link.
 func findCard(ctx context.Context, wanted string) (netlink.Link, error) {
 	for began := time.Now(); ctx.Err() == nil; {
 		links, err := netlink.LinkList()
@@ -135,7 +135,7 @@ func setAddress(card netlink.Link, a netip.Prefix, valid time.Duration) error {
 
 const flagNoDAD = 0x02 // IFA_F_NODAD: the address is usable immediately
 
-// setMTU leaves the card as it is if mtu is 0.
+// setMTU sets the card's MTU. It does nothing if mtu is 0.
 func setMTU(card netlink.Link, mtu int) error {
 	if mtu == 0 {
 		return nil
@@ -225,7 +225,7 @@ func requestOptions(hostname string) []dhcpv4.Modifier {
 	return options
 }
 
-// leaseMTUMin is the smallest MTU taken from a lease: some routers announce 576, and IPv6 stops below 1280.
+// leaseMTUMin is the smallest MTU accepted from a lease. Some routers announce 576, but IPv6 needs at least 1280.
 const leaseMTUMin = 1280
 
 // leaseRoutes returns a lease's routes and default gateways. Classless routes replace the router option (RFC 3442).

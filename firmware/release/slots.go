@@ -73,7 +73,7 @@ func (s *Slots) Entries() (list []Entry) {
 	return list
 }
 
-// Trial reports whether the running version has not served yet.
+// Trial reports whether the running version is on trial, which means that it has not served clients yet.
 func (s *Slots) Trial() bool {
 	return slices.ContainsFunc(s.Entries(), func(e Entry) bool { return e.Runs && e.Left >= 0 })
 }
@@ -110,7 +110,8 @@ func (s *Slots) Install(f *File) error {
 	return write(filepath.Join(s.Later, entriesFolder, fmt.Sprintf("%s+%d.conf", f.Version, triesFirst)), strings.NewReader(text))
 }
 
-// clear removes the later versions that are not running, entries before programs, and returns the next entry number.
+// clear removes the later versions that are not running, and returns the next entry number. It removes the boot entries
+// before the programs.
 func (s *Slots) clear() (number int, err error) {
 	runs := filepath.Join(s.Later, programFolder, s.Running+".efi")
 	for _, e := range s.Entries() {

@@ -27,7 +27,7 @@ type Client struct {
 	Tell    func(text string)
 }
 
-// Call sends a command and waits for it to finish. in may be nil.
+// Call sends a command and waits for it to finish. The input reader may be nil.
 func (c *Client) Call(command string, in io.Reader, out io.Writer) error {
 	address := c.Address
 	if _, _, err := net.SplitHostPort(address); err != nil {

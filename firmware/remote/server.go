@@ -16,10 +16,11 @@ import (
 const (
 	connectionsMax = 16
 	loginTime      = 20 * time.Second
-	stallMax       = 2 * time.Minute // how long a client may stall; during `data` the node is stopped
+	stallMax       = 2 * time.Minute // how long a client may stall; a limit is needed because the node is stopped during `data`
 )
 
-// Machine is the machine being managed. in is the client's input, and errors are sent to the client.
+// Machine is the machine being managed. A method's io.Reader is the client's input, and any error that it returns is
+// sent to the client.
 type Machine interface {
 	Status(out io.Writer) error
 	Log(out io.Writer) error

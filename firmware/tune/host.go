@@ -143,7 +143,7 @@ func (h *Host) readInterfaces() {
 			number, rest, _ := strings.Cut(strings.TrimSpace(line), ":")
 			f := strings.Fields(rest)
 			if len(f) == 0 || f[len(f)-1] == name || !strings.HasPrefix(f[len(f)-1], name) && !slices.Contains(vectors, number) || isControl(f[len(f)-1]) {
-				continue // an interrupt named just after the card does not belong to a queue
+				continue // an interrupt that has only the card's name does not belong to a queue
 			}
 			if irq, err := strconv.Atoi(number); err == nil {
 				i.IRQs = append(i.IRQs, irq)

@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// Setting is a kernel setting that a host should have. A reason that gives figures is based on a measurement. The
-// others follow the hardware vendors' advice and were not measured.
+// Setting is a kernel setting that a host should have. If its reason gives figures, the setting is based on a
+// measurement. The other settings follow the hardware vendors' advice and were not measured.
 type Setting struct {
 	File   string `json:"file"` // a path under proc or sys
 	Now    string `json:"now"`

@@ -7,12 +7,12 @@ import (
 	"github.com/pandabeardb/panda/internal/invariant"
 )
 
-// Runs is how often a measured function is called per attempt.
+// Runs is the number of calls of a measured function per attempt.
 const Runs = 200
 
 // attempts is the number of measurements before a check fails. The runtime and exiting goroutines allocate
-// occasionally, whereas code that allocates does so every time. A collection between attempts gives those goroutines
-// time to exit, since the attempts alone may take less than a millisecond.
+// occasionally, whereas code that allocates does so every time. A garbage collection between attempts gives those
+// goroutines time to exit; the attempts alone may take less than a millisecond.
 const attempts = 5
 
 // Zero fails t unless f allocates nothing at all.
@@ -32,7 +32,7 @@ func AtMost(t testing.TB, name string, most int, f func()) {
 		}
 		runtime.GC()
 	}
-	t.Errorf("%s: %d allocations in %d calls, want at most %d a call", name, got, Runs, most)
+	t.Errorf("%s: %d allocations in %d calls, want at most %d per call", name, got, Runs, most)
 }
 
 // SkipUnderRace skips t in race builds, and says why.

@@ -30,7 +30,7 @@ func TestZeroRefusesOneInFiftyCalls(t *testing.T) {
 		}
 	})
 	if len(r.failures) != 1 {
-		t.Errorf("an allocation in every fiftieth call passed the gate")
+		t.Errorf("an allocation in every fiftieth call was not detected")
 	}
 }
 
@@ -39,7 +39,7 @@ func TestAtMost(t *testing.T) {
 	r := &recorder{TB: t}
 	AtMost(r, "two", 1, func() { sink = make([]byte, 64); sink = make([]byte, 64) })
 	if len(r.failures) != 1 {
-		t.Errorf("two allocations a call passed a gate of one")
+		t.Errorf("two allocations per call passed a limit of one")
 	}
 	AtMost(t, "one", 1, func() { sink = make([]byte, 64) })
 }

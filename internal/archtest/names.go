@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// quotedName is `package.Name` or `package.Type.Method` in a text.
+// quotedName matches `package.Name` or `package.Type.Method` in a text.
 var quotedName = regexp.MustCompile("`([a-z]+)((?:\\.[A-Za-z]+)+)`")
 
 // Names finds names in a text that the source does not declare. It checks each `package.Name` whose package is in this

@@ -13,14 +13,14 @@ type Policy struct {
 	light []string // third-party modules that several packages may import
 }
 
-// rule is a package's line.
+// A rule is one package's line in the policy.
 type rule struct {
 	local []string // packages of this module, which must be on earlier lines
 	third []string // third-party modules
 	tests []string // additional imports for its tests, local or third-party
 }
 
-// alwaysForTests is what any package's tests may import.
+// alwaysForTests lists the packages that any test may import.
 var alwaysForTests = []string{"internal/alloctest", "internal/invariant", "internal/ports", "internal/testenv"}
 
 // ParsePolicy parses a policy. The findings are errors in the text itself: a dependency that is not on an earlier line,
@@ -87,7 +87,7 @@ func (r rule) allows(pkg string, test bool, imported string) bool {
 	local, ours := strings.CutPrefix(imported, Module)
 	if !ours {
 		first, _, _ := strings.Cut(imported, "/")
-		return !strings.Contains(first, ".") || // the standard library
+		return !strings.Contains(first, ".") || // a package of the standard library
 			hasModule(r.third, imported) || test && hasModule(r.tests, imported)
 	}
 	if slices.Contains(r.local, local) {
@@ -96,7 +96,7 @@ func (r rule) allows(pkg string, test bool, imported string) bool {
 	return test && (local == pkg || slices.Contains(r.tests, local) || slices.Contains(alwaysForTests, local))
 }
 
-// hasModule reports whether one of modules is imported's path or a prefix of it.
+// hasModule reports whether an import path belongs to one of the modules.
 func hasModule(modules []string, imported string) bool {
 	return slices.ContainsFunc(modules, func(m string) bool {
 		return imported == m || strings.HasPrefix(imported, m+"/")

@@ -156,7 +156,7 @@ func (t *Tree) PackageNames() (findings []string) {
 		for _, part := range strings.Split(name, "/") {
 			switch part {
 			case "util", "utils", "common", "helper", "helpers", "types", "manager", "misc", "shared", "base", "lib", "pkg":
-				findings = append(findings, fmt.Sprintf("%s: a package is named for one thing of its domain", name))
+				findings = append(findings, fmt.Sprintf("%s: the package name is too generic; name it after a domain concept", name))
 			}
 		}
 	}
@@ -235,7 +235,7 @@ func (t *Tree) MethodCount(dir, name string, limit int) (findings []string) {
 		}
 	}
 	if count > limit {
-		findings = append(findings, fmt.Sprintf("%s: %s has %d methods, more than %d; give a family of them its own type", dir, name, count, limit))
+		findings = append(findings, fmt.Sprintf("%s: %s has %d methods, more than %d; move a group of related methods to a new type", dir, name, count, limit))
 	}
 	return findings
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 )
 
-// repository is the tree that all rules look at, parsed once.
+// repository returns the tree that all rules check. It is parsed once.
 var repository = sync.OnceValues(func() (*Tree, error) { return Load(os.DirFS("../..")) })
 
 func loadRepository(t *testing.T) *Tree {

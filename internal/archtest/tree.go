@@ -82,7 +82,7 @@ func (t *Tree) add(root fs.FS, name string) error {
 	return nil
 }
 
-// packages returns the folders that hold Go files, sorted by name, and which of them hold only tests.
+// packages returns the folders that hold Go files, sorted by name. It also reports which folders hold only tests.
 func (t *Tree) packages() (names []string, testOnly map[string]bool) {
 	testOnly = map[string]bool{}
 	for _, f := range t.files {

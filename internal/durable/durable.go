@@ -24,7 +24,7 @@ func WriteFile(name string, data []byte, mode fs.FileMode) error {
 	return err
 }
 
-// chmod accepts file systems without permissions, such as FAT.
+// chmod sets a file's mode. It tolerates file systems without permissions, such as FAT.
 func chmod(f *os.File, mode fs.FileMode) error {
 	if err := f.Chmod(mode); !errors.Is(err, fs.ErrPermission) && !errors.Is(err, errors.ErrUnsupported) {
 		return err
@@ -32,7 +32,7 @@ func chmod(f *os.File, mode fs.FileMode) error {
 	return nil
 }
 
-// Rename is os.Rename followed by a sync of both directories. The caller has synced the file.
+// Rename calls os.Rename and then syncs both directories. The caller must already have synced the file.
 func Rename(source, target string) error {
 	if err := os.Rename(source, target); err != nil {
 		return err
@@ -44,7 +44,7 @@ func Rename(source, target string) error {
 	return err
 }
 
-// MkdirAll is os.MkdirAll followed by a sync of every directory that gained an entry.
+// MkdirAll is like os.MkdirAll, but also syncs every directory that gained an entry.
 func MkdirAll(dir string, mode fs.FileMode) error {
 	var parents []string
 	for path := filepath.Clean(dir); path != filepath.Dir(path); path = filepath.Dir(path) {

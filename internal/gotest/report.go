@@ -21,9 +21,9 @@ type event struct {
 // report prints a readable summary of test events.
 type report struct {
 	to      io.Writer
-	outputs map[testName][]string // of tests that have not ended
+	outputs map[testName][]string // output of the tests that have not ended
 	slow    []event               // top-level tests that took at least slowSeconds
-	tiers   map[string]int        // how many tests were left to each other tier
+	tiers   map[string]int        // for each other tier, the number of tests that were skipped because they belong to it
 }
 
 const (
@@ -31,7 +31,7 @@ const (
 	slowListed  = 15
 )
 
-// otherTier matches the reason of a test that internal/testenv leaves to another tier.
+// otherTier matches the skip reason that internal/testenv gives for a test of another tier.
 var otherTier = regexp.MustCompile(`: runs in (make [a-z-]+)$`)
 
 // testName identifies a test, or the package itself if test is "".

@@ -1,7 +1,7 @@
 package invariant
 
-// That panics if assertions are on and ok is false. what should be a constant, because building a string would cost
-// time even with assertions off.
+// That panics if assertions are on and ok is false. The message should be a constant, because building a string would
+// cost time even with assertions off.
 func That(ok bool, what string) {
 	if On && !ok {
 		panic("BUG: " + what)

@@ -24,20 +24,20 @@ func TestThatPanicsOnlyWhereOn(t *testing.T) {
 		want = "BUG: broken"
 	}
 	if got := panicText(func() { That(false, "broken") }); got != want {
-		t.Errorf("That(false) said %q, want %q (On = %v)", got, want, On)
+		t.Errorf("That(false) panicked with %q, want %q (On = %v)", got, want, On)
 	}
 }
 
 func TestUnreachablePanicsAlways(t *testing.T) {
 	got := panicText(func() { Unreachable("here") })
 	if !strings.HasPrefix(got, "BUG: ") {
-		t.Errorf("Unreachable said %q, want a text that begins BUG:", got)
+		t.Errorf("Unreachable panicked with %q, want a text that begins with BUG:", got)
 	}
 }
 
 func TestThatAllocatesNothing(t *testing.T) {
 	n := 0
 	if got := testing.AllocsPerRun(100, func() { n++; That(n > 0, "counted") }); got != 0 {
-		t.Errorf("That allocated %v times a call", got)
+		t.Errorf("That allocated %v times per call", got)
 	}
 }

@@ -16,22 +16,22 @@ const (
 
 	// garbageMin is the garbage that a large heap may always accumulate between collections.
 	garbageMin = 256 << 20
-	// cacheGarbageMin replaces garbageMin if there is a small cache, whose size indicates how much memory the process
-	// should use.
+	// cacheGarbageMin replaces garbageMin if the cache is small, because the cache's size indicates how much memory the
+	// process should use.
 	cacheGarbageMin = 32 << 20
 )
 
 // A collector adjusts the runtime's settings after each collection.
 type collector struct {
-	total       int64 // 0: unknown
+	total       int64 // the memory that the process may use; 0 if unknown
 	environment int64 // GOMEMLIMIT; math.MaxInt64 if it is not set
-	percent     int   // the current setting; 0: GOGC is set
-	limit       int64 // the current setting
+	percent     int   // the current GC percentage; 0 if GOGC is set
+	limit       int64 // the current memory limit
 }
 
 var start sync.Once
 
-// Start limits the Go heap of a process that may use total bytes in all; 0 means unknown. Only
+// Start limits the Go heap. The parameter is the memory that the whole process may use, in bytes; 0 means unknown. Only
 // the first call has an effect.
 func Start(total int64) {
 	start.Do(func() {
@@ -44,7 +44,7 @@ func Start(total int64) {
 	})
 }
 
-// adjust runs now, and again after the next collection.
+// adjust updates the runtime's settings, and arranges to run again after the next collection.
 func (c *collector) adjust() {
 	state := readHeap()
 	if percent := gcPercent(state.live, cacheUsed.Load()); c.percent != 0 && differs(int64(percent), int64(c.percent)) {
@@ -63,7 +63,7 @@ func (c *collector) adjust() {
 	runtime.AddCleanup(new(*collector), (*collector).adjust, c)
 }
 
-// differs reports whether a new setting is worth stopping the world for.
+// differs reports whether a setting has changed enough to justify the stop-the-world pause of applying it.
 func differs(wanted, current int64) bool { return max(wanted-current, current-wanted) > current/32 }
 
 // gcPercent returns the GC percentage that lets garbage grow to the size of the live heap, excluding the cache. The
@@ -88,6 +88,6 @@ const (
 
 var keyspaceLimit atomic.Int64
 
-// SetKeyspaceLimit keeps the garbage small relative to the keyspace, for a process whose size should follow the
-// keyspace's limit.
+// SetKeyspaceLimit keeps the garbage small relative to the keyspace's limit, so that the size of the process follows
+// that limit.
 func SetKeyspaceLimit(bytes int64) { keyspaceLimit.Store(bytes) }

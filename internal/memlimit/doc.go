@@ -12,12 +12,12 @@
 //	heap       nine tenths of (total - memory outside the Go heap, such as the keyspace)
 //	available  heap, less the buffer pool
 //
-// Requests may keep two thirds of available alive. The rest is for garbage and for untracked
-// allocations. After each collection the package sets the runtime's memory limit to heap,
+// Requests may hold two thirds of "available" as live data. The rest is for garbage and for untracked
+// allocations. After each collection the package sets the runtime's memory limit to "heap",
 // and lowers the GC percentage as the live heap grows.
 //
 // # Invariants
 //
 //  1. Fits returns false only after a collection has confirmed that the memory is in use.
-//  2. GOGC and GOMEMLIMIT in the environment are never overridden. GOMEMLIMIT also caps heap.
+//  2. GOGC and GOMEMLIMIT in the environment are never overridden. GOMEMLIMIT also caps "heap".
 package memlimit

@@ -8,8 +8,9 @@ import (
 	"sync/atomic"
 )
 
-// A cache server that allocates little would still fill its whole allowance of garbage, and keep that memory resident.
-// Collecting its small heap early takes a few milliseconds, so doing it every few seconds costs a thousandth of a core.
+// A cache server that allocates little would still fill its whole garbage allowance eventually, and keep that memory
+// resident. Collecting its small heap takes a few milliseconds, so an early collection every few seconds costs a
+// thousandth of a core.
 const (
 	earlyEveryMS    = 5000
 	earlyGarbageMin = 512 << 10

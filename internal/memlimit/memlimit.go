@@ -20,7 +20,7 @@ var (
 // PlanCache declares a cache on the Go heap that will grow to the given size and never shrink.
 func PlanCache(bytes int64) { cachePlanned.Store(bytes) }
 
-// GrowCache records that such a cache has allocated more.
+// GrowCache records that the cache declared by PlanCache has allocated more bytes.
 func GrowCache(bytes int64) { cacheUsed.Add(bytes) }
 
 // Available returns the memory that all requests share, or 0 if no limit is known.
@@ -29,7 +29,7 @@ func Available() int64 {
 	if heap == 0 {
 		return 0
 	}
-	// A cache that is planned larger than the machine is rarely filled.
+	// A cache that is configured to be larger than the machine's memory is rarely filled.
 	cache := max(cacheUsed.Load(), min(cachePlanned.Load(), heap/4*3))
 	return max(heap-cache, availableMin)
 }
@@ -62,7 +62,7 @@ func Fits(n int64) bool {
 	}
 }
 
-// meterStep is how much a Meter counts between two calls of Fits, which costs about a microsecond.
+// meterStep is the number of bytes that a Meter counts between calls of Fits. One call costs about a microsecond.
 const meterStep = 256 << 10
 
 // A Meter counts the small allocations of one owner. The zero value is ready for use.
@@ -82,7 +82,7 @@ type heapState struct {
 	live      int64 // heap objects and stacks at the last collection
 	allocated int64 // heap objects and stacks now, including garbage
 	mapped    int64 // everything that the runtime has mapped
-	released  int64 // the part of mapped that is not resident
+	released  int64 // the mapped memory that is not resident
 	forced    int64 // number of calls of runtime.GC
 }
 

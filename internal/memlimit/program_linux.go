@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// ReleaseProgramPages unmaps the resident pages of the program file. Initializing all packages touches half of them, and
-// a server uses few of those again. The pages stay in the page cache, so the next use of one costs a minor fault.
+// ReleaseProgramPages unmaps the resident pages of the executable. Package initialization touches half of its pages,
+// and a server uses few of them again. The pages stay in the page cache, so using one again costs only a minor fault.
 func ReleaseProgramPages() {
 	program, err := os.Readlink("/proc/self/exe")
 	if err != nil {

@@ -19,9 +19,9 @@ const (
 
 var large struct {
 	bytes     atomic.Int64 // noted since the last release
-	seen      atomic.Int64 // bytes, as of changedMS
+	seen      atomic.Int64 // value of the bytes field at changedMS
 	changedMS atomic.Int64
-	againMS   atomic.Int64 // when the second release is due; 0: none is
+	againMS   atomic.Int64 // when the second release is due; 0: none is pending
 }
 
 // NoteLarge records a buffer of n bytes that will soon be garbage.
@@ -56,13 +56,13 @@ func isReleaseDue(nowMS int64) bool {
 	return false
 }
 
-// A buffer for a message of announced size may grow ahead of the data: to trustedBytes, or to trustFactor times its
-// present length.
+// A buffer for a message of announced size may grow ahead of the received data, up to trustedBytes or up to trustFactor
+// times its current length.
 const trustedBytes, trustFactor = 1 << 20, 16
 
 // NextCapacity returns the next capacity for a buffer. `have` is its current length, and `want` is the announced final
-// length. The last step is exactly the final length, and the discarded buffers total a fifteenth of it. A sender that
-// stops early costs at most 16 times what it sent.
+// length. The last capacity is exactly the final length, and the discarded buffers add up to a fifteenth of that. If a
+// sender stops early, the buffer is at most 16 times as large as the data that it sent.
 func NextCapacity(have, want int) int {
 	for want > trustedBytes && want/trustFactor > have {
 		want /= trustFactor

@@ -22,8 +22,8 @@ var taken sync.Map
 
 var errNone = errors.New("no two free ports")
 
-// Find returns the first of two consecutive free ports. Find in other processes does not return them while this process
-// runs.
+// Find returns the first of two consecutive free ports. While this process runs, Find in other processes does not
+// return these ports.
 func Find() (int, error) {
 	for range tries {
 		port := first + 2*rand.IntN(pairs)

@@ -24,7 +24,7 @@ const (
 	And Op = iota
 	Or
 	Xor
-	Not // of the first operand
+	Not // complements the first operand
 )
 
 // Combine sets dst to a op b. The operands are at least as long as dst, and either may be dst itself.
@@ -97,7 +97,8 @@ func vectorRegisters(n int) int {
 	return max(0, n/blockRegisters-1) * blockRegisters
 }
 
-// MaxUnpacked raises each register to at least its value in packed. The number of registers is a multiple of 4.
+// MaxUnpacked sets each register to the maximum of its own value and the corresponding packed value. The number of
+// registers must be a multiple of 4.
 func MaxUnpacked(registers, packed []byte) {
 	packed = packed[:len(registers)/4*3]
 	if n := vectorRegisters(len(registers)); n > 0 {
@@ -113,7 +114,7 @@ func MaxUnpacked(registers, packed []byte) {
 	}
 }
 
-// Pack packs registers, which are below 64. Their number is a multiple of 4.
+// Pack packs registers into 6 bits each. Each register must be below 64, and their number must be a multiple of 4.
 func Pack(packed, registers []byte) {
 	packed = packed[:len(registers)/4*3]
 	if n := vectorRegisters(len(registers)); n > 0 {

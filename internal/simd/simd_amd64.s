@@ -133,7 +133,7 @@ next:
 	RET
 
 // func spanBlocks(p *byte, n int, word uint64) int
-// It returns the offset of the first block with another word, or n.
+// It returns the offset of the first block that contains a different word, or n if there is none.
 TEXT ·spanBlocks(SB), NOSPLIT, $0-32
 	MOVQ         p+0(FP), SI
 	MOVQ         n+8(FP), DX

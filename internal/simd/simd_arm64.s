@@ -55,7 +55,7 @@ next:
 	RET
 
 // func spanBlocks(p *byte, n int, word uint64) int
-// It returns the offset of the first block with another word, or n.
+// It returns the offset of the first block that contains a different word, or n if there is none.
 TEXT ·spanBlocks(SB), NOSPLIT, $0-32
 	MOVD p+0(FP), R0
 	MOVD n+8(FP), R1

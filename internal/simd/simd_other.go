@@ -4,7 +4,7 @@ package simd
 
 func supported() []level { return []level{plain} }
 
-// At level plain none of these is called.
+// These functions are never called, because the only level here is plain.
 
 const errNoVectors = "BUG: simd: no vector routines on this architecture"
 

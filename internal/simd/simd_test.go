@@ -8,7 +8,8 @@ import (
 	"testing"
 )
 
-// forEachInput calls f at every supported level, for every length up to 600. Its random function returns unaligned bytes.
+// forEachInput calls f at every supported level, for every length up to 600. It passes f a function that returns
+// random, unaligned bytes.
 func forEachInput(t *testing.T, f func(t *testing.T, n int, random func(n int) []byte)) {
 	defer func(best level) { selected = best }(selected)
 	for _, selected = range supported() {

@@ -19,9 +19,9 @@ const (
 
 // A Group is a set of options that share a note.
 type Group struct {
-	Note string // the topic of working options; for the others, the reason
-	// Names are separated by white space. An unsupported option may be written name=a|b: the values a and b
-	// describe what panda does anyway, and are not reported.
+	Note string // for working options, their topic; for other options, the reason
+	// Names lists the options, separated by white space. An unsupported option may be written name=a|b. The values a
+	// and b then describe what panda does anyway, so setting the option to one of them is not reported.
 	Names   string
 	Refused bool // the server refuses to start instead of logging a warning
 }
@@ -74,7 +74,7 @@ func (l Lists) Index() map[string]Entry {
 	return index
 }
 
-// Join returns the lists followed by more.
+// Join returns the concatenation of two sets of lists.
 func (l Lists) Join(more Lists) Lists {
 	return Lists{slices.Concat(l.Working, more.Working), slices.Concat(l.NoEffect, more.NoEffect), slices.Concat(l.Unsupported, more.Unsupported)}
 }

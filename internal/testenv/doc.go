@@ -25,8 +25,9 @@
 // there, through faults. Process tests poll with a deadline instead of sleeping. internal/alloctest keeps hot paths
 // free of allocations. Race builds put the arena in Go memory and enable internal/invariant.
 //
-// redishistory checks that one thread could have given concurrent Redis clients their replies, messages and dumps.
+// redishistory checks that the replies, messages and dumps that concurrent Redis clients receive are consistent with
+// single-threaded execution.
 //
 // Three packages look for wrong SQL results. mysqlsuite replays MySQL's test files statement by statement, mysqlapps
-// generates whole applications, and mysqlhistory plays concurrent sessions.
+// generates whole applications, and mysqlhistory runs concurrent sessions.
 package testenv

@@ -10,7 +10,7 @@ import (
 	"time"
 )
 
-// gateSeed is the seed of every random test in the gate.
+// gateSeed is the seed of every random test in the default tier (`make test`).
 const gateSeed = 1
 
 func tier() string {
@@ -43,7 +43,8 @@ func BenchOnly(t testing.TB) {
 	}
 }
 
-// Scale returns the size of a test: the first argument in the gate, and the second in the other tiers.
+// Scale returns the size of a test: the first argument in the default tier (`make test`), and the second in the other
+// tiers.
 func Scale(gate, long int) int {
 	n := long
 	if tier() == "" {

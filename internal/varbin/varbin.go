@@ -19,12 +19,12 @@ func AppendUints(dst []byte, numbers ...uint64) []byte {
 // AppendInt appends a number that may be negative.
 func AppendInt(dst []byte, n int64) []byte { return binary.AppendVarint(dst, n) }
 
-// AppendBytes appends a string after its length.
+// AppendBytes appends a length-prefixed string.
 func AppendBytes[T string | []byte](dst []byte, text T) []byte {
 	return append(binary.AppendUvarint(dst, uint64(len(text))), text...)
 }
 
-// AppendFlags appends up to 64 booleans as one number, so more may be added at the end of the list.
+// AppendFlags appends up to 64 booleans as one number, so a later release can add flags at the end of the list.
 func AppendFlags(dst []byte, flags ...bool) []byte {
 	var bits uint64
 	for i, set := range flags {
@@ -58,7 +58,7 @@ func (r *Reader) Err() error {
 // More reports whether unread bytes remain.
 func (r *Reader) More() bool { return len(r.rest) > 0 }
 
-// Uint reads one number of AppendUints.
+// Uint reads one number that AppendUints wrote.
 func (r *Reader) Uint() uint64 {
 	n, size := binary.Uvarint(r.rest)
 	if size <= 0 {
@@ -69,13 +69,14 @@ func (r *Reader) Uint() uint64 {
 	return n
 }
 
-// Int reads the number of AppendInt.
+// Int reads a number that AppendInt wrote.
 func (r *Reader) Int() int64 {
 	n := r.Uint()
 	return int64(n>>1) ^ -int64(n&1)
 }
 
-// Count reads the length of a list whose elements take at least one byte each. It never exceeds the rest of the message.
+// Count reads the length of a list whose elements take at least one byte each. The result never exceeds the number of
+// remaining bytes.
 func (r *Reader) Count() int {
 	n := r.Uint()
 	if n > uint64(len(r.rest)) {
@@ -100,7 +101,7 @@ func (r *Reader) Text(to *string) {
 	}
 }
 
-// Flags reads the booleans of AppendFlags.
+// Flags reads the booleans that AppendFlags wrote.
 func (r *Reader) Flags(flags ...*bool) {
 	bits := r.Uint()
 	for i, flag := range flags {

@@ -47,7 +47,7 @@ type Queue struct {
 	notify  int // eventfd
 	depth   int
 	count   int // reads that have no Event yet
-	added   int // those among them that Flush has not yet submitted
+	added   int // reads that Flush has not submitted yet
 	refused []Event
 	blocks  [addedMax]block
 	list    [addedMax]*block
@@ -95,7 +95,7 @@ func (q *Queue) Add(fd uintptr, buffer []byte, offset int64, tag uint64) bool {
 	return true
 }
 
-// noWaitKey has RWF_NOWAIT in aio_rw_flags.
+// noWaitKey is the value of block.key that sets RWF_NOWAIT in aio_rw_flags.
 var noWaitKey = func() (key [2]uint32) {
 	at := 1
 	if one := uint16(1); *(*byte)(unsafe.Pointer(&one)) == 0 {
@@ -126,7 +126,7 @@ func (q *Queue) Flush() {
 // signal writes to the eventfd for a refused read, which the kernel does not announce.
 func (q *Queue) signal() {
 	one := uint64(1)
-	_, _ = unix.Write(q.notify, unsafe.Slice((*byte)(unsafe.Pointer(&one)), 8)) // it fails only if the counter is full, and so readable
+	_, _ = unix.Write(q.notify, unsafe.Slice((*byte)(unsafe.Pointer(&one)), 8)) // fails only if the counter is full, in which case the eventfd is already readable
 }
 
 // Take stores completed reads in events without waiting. If n < len(events), no more are ready.

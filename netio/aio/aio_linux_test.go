@@ -40,7 +40,7 @@ func newQueue(t testing.TB, depth int) *Queue {
 	return q
 }
 
-// direct opens, with O_DIRECT, a file of n blocks that are each filled with their number.
+// direct creates a file of n blocks, each filled with its block number, and opens it with O_DIRECT.
 func direct(t testing.TB, n int) *os.File {
 	t.Helper()
 	name := filepath.Join(t.TempDir(), "file")
@@ -155,7 +155,7 @@ func TestQueueAllocs(t *testing.T) {
 	})
 }
 
-// A loop calls Take only after the descriptor was written to, so a read that the kernel refuses must do that too.
+// A loop calls Take only after the eventfd is signaled, so a read that the kernel refuses must signal it too.
 func TestRefusalIsAnnounced(t *testing.T) {
 	q := newQueue(t, 1)
 	defer q.Close()

@@ -13,9 +13,9 @@ type Client struct {
 	session *watched
 
 	in         []byte // sent, not yet read by the loop
-	ended      bool   // CloseWrite was called, so the stream ends after in
+	ended      bool   // CloseWrite was called, so the stream ends after Client.in
 	out        []byte // written by the loop, not yet received
-	window     int    // the most bytes that out may hold; < 0: unlimited
+	window     int    // capacity of Client.out in bytes; < 0: unlimited
 	wantWrite  bool
 	writeEnded bool // the loop has shut down its write side
 	closed     bool // the loop has closed its end
@@ -70,7 +70,7 @@ func (c *Client) RecvOnce() string {
 	return got
 }
 
-// Request is Send, then Recv.
+// Request calls Send and then Recv.
 func (c *Client) Request(b string) string {
 	c.loop.t.Helper()
 	c.Send(b)

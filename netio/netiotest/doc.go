@@ -1,6 +1,5 @@
-// Package netiotest runs sessions through netio's real connection code over simulated sockets. It
-// makes no system calls, starts no goroutines except in DialTLS, and uses a fake clock, so results
-// are deterministic.
+// Package netiotest runs sessions through netio's real connection code over simulated sockets. It makes no system
+// calls, starts no goroutines except in DialTLS, and uses a fake clock, so results are deterministic.
 //
 // It is the Host of a netio.Core, and differs from a server only in its sockets. The tests of netio
 // and of the protocols use it:
@@ -21,13 +20,13 @@
 //
 // # Invariants
 //
-//  1. Events are edge-triggered, as on real sockets: one per arrival, and none for data that is
-//     still unread. A read that Options.ReadMax cut short gets another event.
-//  2. A socket that is closed with unread input, or receives data after closing, is reset, and the
-//     client loses what it has not yet received. This is TCP's worst case.
-//  3. The test fails unless every session is closed exactly once by its end, and is not called
-//     afterwards.
+//  1. Events are edge-triggered, as on real sockets: one per arrival, and none for data that is still unread. A read
+//     that Options.ReadMax cut short gets another event.
+//  2. A socket that is closed with unread input, or receives data after closing, is reset, and the client loses what it
+//     has not yet received. This is TCP's worst case.
+//  3. The test fails unless every session has been closed exactly once when the test ends. It also fails if a session
+//     is called after it was closed.
 //  4. The test fails if a loop does not become idle within stepsMax batches.
-//  5. The test fails if a connection is written, fed or resumed before Options.Barrier has reached
-//     the position that its session waits for.
+//  5. The test fails if a connection is written, fed or resumed before Options.Barrier has reached the position that
+//     its session waits for.
 package netiotest

@@ -11,14 +11,14 @@ import (
 )
 
 const (
-	stepsMax  = 1_000_000              // batches of one Run
+	stepsMax  = 1_000_000              // limit on the batches in one Run
 	startMS   = 1_800_000_000_000      // the clock's initial value
 	tickEvery = 100 * time.Millisecond // the server's default
 	fdFirst   = 100                    // the first connection's descriptor
 )
 
-// Options say how a Loop and its sockets behave. The zero value is a server
-// with its defaults and sockets without limits.
+// Options configures a Loop and its sockets. The zero value gives a server with default settings and sockets without
+// limits.
 type Options struct {
 	OutCap      int
 	IdleTimeout time.Duration
@@ -42,7 +42,7 @@ type Loop struct {
 	open    func(wire.Peer) wire.Session
 	options Options
 	nowMS   int64
-	clients []*Client // by fd - fdFirst
+	clients []*Client // indexed by fd - fdFirst
 	events  []event   // pending, in order
 	batch   []event   // being handled
 	signals int
@@ -51,7 +51,7 @@ type Loop struct {
 }
 
 type event struct {
-	client *Client // nil: the ready list
+	client *Client // nil for a run of the ready list
 	what   netio.Events
 	asked  func(*netio.Core, *netio.Conn) // a request to resume the session; nil for a socket event
 }
@@ -94,7 +94,7 @@ func (l *Loop) check() {
 // NowMS implements netio.Clock.
 func (l *Loop) NowMS() int64 { return l.nowMS }
 
-// Signals returns how often the Core has requested a run of its ready list.
+// Signals returns the number of times that the Core has requested a run of its ready list.
 func (l *Loop) Signals() int { return l.signals }
 
 // Dial opens a connection.
@@ -212,7 +212,7 @@ func (l *Loop) Run() {
 			return
 		}
 	}
-	l.t.Fatalf("the loop is not done after %d batches", stepsMax)
+	l.t.Fatalf("the loop is still not idle after %d batches", stepsMax)
 }
 
 // Stop closes all connections in an orderly way, as Server.Stop does. Recently active connections linger until Advance
@@ -278,7 +278,7 @@ func (w *watched) Resume(out *wire.Out) wire.Next {
 		w.t.Fatal("a session that does not implement wire.Parked returned Park")
 	}
 	if out.Len() > 0 {
-		w.t.Errorf("Resume with %d bytes waiting", out.Len())
+		w.t.Errorf("Resume was called while %d bytes of output were pending", out.Len())
 	}
 	next := s.Resume(out)
 	w.returned(out)

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/netio"
 )
 
-// TLSClient is a Client that uses TLS. Its own methods send and receive plaintext. Those of the embedded Client send
+// TLSClient is a Client that uses TLS. Its own methods send and receive plaintext. The embedded Client's methods send
 // and receive raw records, and can split them at any byte.
 type TLSClient struct {
 	*Client
@@ -87,7 +87,7 @@ func (c *TLSClient) Send(b string) {
 	c.Client.Send(c.Seal(b))
 }
 
-// SendSplit sends plaintext whose records are split, as Client.SendSplit does.
+// SendSplit encrypts plaintext and sends the records in pieces, as Client.SendSplit does.
 func (c *TLSClient) SendSplit(b string, sizes ...int) {
 	c.loop.t.Helper()
 	c.Client.SendSplit(c.Seal(b), sizes...)
@@ -99,7 +99,7 @@ func (c *TLSClient) Recv() string {
 	return c.Open(c.Client.Recv())
 }
 
-// Request is Send, then Recv.
+// Request calls Send and then Recv.
 func (c *TLSClient) Request(b string) string {
 	c.loop.t.Helper()
 	c.Send(b)

@@ -15,7 +15,8 @@ const (
 	policyInterleave = 3 // MPOL_INTERLEAVE
 )
 
-// PinLoop locks the calling goroutine to its thread, and the thread to the loop's node, until unpin is called.
+// PinLoop locks the calling goroutine to its thread, and pins the thread to the loop's NUMA node, until the returned
+// function is called.
 func (p *Plan) PinLoop(loop int) (unpin func()) {
 	if p.Reason != "" {
 		return func() {}
@@ -29,7 +30,7 @@ func (p *Plan) PinLoop(loop int) (unpin func()) {
 		for _, n := range p.Nodes {
 			all = append(all, n.CPUs...)
 		}
-		_ = setAffinity(all) // if it fails, so did the first call
+		_ = setAffinity(all) // this can fail only if the first call failed too
 		runtime.UnlockOSThread()
 	}
 }
@@ -56,7 +57,7 @@ func bitMask(set []int) []uint64 {
 	return mask
 }
 
-// setAffinity does not use unix.CPUSet, which ends at 1,024 processors.
+// setAffinity sets the thread's CPU affinity. It does not use unix.CPUSet, which is limited to 1,024 processors.
 func setAffinity(cpus []int) error {
 	mask := bitMask(cpus)
 	if _, _, e := unix.Syscall(unix.SYS_SCHED_SETAFFINITY, 0, uintptr(8*len(mask)), uintptr(unsafe.Pointer(&mask[0]))); e != 0 {
@@ -76,9 +77,9 @@ func bindMemory(mapping []byte, policy int, nodes []int) error {
 	return nil
 }
 
-// A seccomp filter may end the process for a call instead of refusing it. The one in Debian's unit
-// for redis-server does that for both calls above. A process cannot read its filter, so a copy of
-// the program, started with probeVariable, tries them and exits before main.
+// A seccomp filter may kill the process on a forbidden system call instead of returning an error. The filter in
+// Debian's unit for redis-server does that for both calls above. A process cannot read its own filter, so it starts a
+// copy of the program with probeVariable set. The copy makes the calls and exits before main.
 const probeVariable = "PANDA_NUMA_PROBE"
 
 func init() {
@@ -89,7 +90,7 @@ func init() {
 	}
 }
 
-// CheckFilter withdraws the plan if its system calls would end the process.
+// CheckFilter disables the plan if a seccomp filter would kill the process for the plan's system calls.
 func (p *Plan) CheckFilter() {
 	if p.Reason != "" {
 		return

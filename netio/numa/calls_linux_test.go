@@ -17,7 +17,7 @@ const filterVariable = "PANDA_TEST_FILTER"
 func TestFilterThatKills(t *testing.T) {
 	if os.Getenv(filterVariable) == "" {
 		child := exec.Command(os.Args[0], "-test.v", "-test.run=^"+t.Name()+"$")
-		child.Env, child.Dir = append(os.Environ(), filterVariable+"=1"), t.TempDir() // for a core file
+		child.Env, child.Dir = append(os.Environ(), filterVariable+"=1"), t.TempDir() // so that a core file goes into a temporary directory
 		if out, err := child.CombinedOutput(); err != nil {
 			t.Fatalf("%v\n%s", err, out)
 		} else if strings.Contains(string(out), "--- SKIP") {

@@ -4,7 +4,7 @@ package numa
 
 import "errors"
 
-// Only Linux reports nodes, so plans place nothing here.
+// Only Linux reports NUMA nodes, so plans have no effect on other systems.
 
 // PinLoop is not supported.
 func (p *Plan) PinLoop(int) (unpin func()) {

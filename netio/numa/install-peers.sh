@@ -1,12 +1,12 @@
 #!/bin/sh
 # Installs what TestInQEMU needs: QEMU, and Debian's kernel as .cache/peers/numa-kernel/vmlinuz.
-# It may be run again, and never fails: it names what is missing, and the test then skips.
+# It can be run repeatedly, and never fails: it prints what it could not install, and the test is then skipped.
 set -u
 [ "${PANDA_TEST:-}" = long ] || exit 0
 
 kernel=$(cd "$(dirname "$0")/../.." && pwd)/.cache/peers/numa-kernel/vmlinuz
 
-missing() { # what, why
+missing() { # arguments: the missing item, and the reason
 	echo "install-peers: not had: $1 ($2)"
 	exit 0
 }

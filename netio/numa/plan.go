@@ -22,7 +22,7 @@ type Request struct {
 	Mode        Mode
 	Loops       int
 	MemoryBytes int64 // size of the arena
-	HasQuota    bool  // the process has less CPU time than its processors would give
+	HasQuota    bool  // a CPU quota gives the process less time than its processors could supply
 }
 
 // A Plan says where loops and memory go. Its methods do nothing if Reason is set.
@@ -30,7 +30,7 @@ type Plan struct {
 	*Topology
 	Reason      string // why placement is off; "" if it is on
 	LoopNodes   []int  // for each loop, the index of its node in Nodes
-	MemoryNodes []int  // node IDs for the arena: several are interleaved, a single one is preferred, none sets no policy
+	MemoryNodes []int  // node IDs for the arena; with several IDs memory is interleaved, with one that node is preferred, and with none no policy is set
 
 	cpuNodes []int // for each processor, the index of its node in Nodes, or -1
 

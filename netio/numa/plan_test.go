@@ -9,11 +9,11 @@ import (
 	"testing/fstest"
 )
 
-// machine is the source of a constructed /sys and /proc.
+// A machine describes the hardware from which a test builds a fake /sys and /proc.
 type machine struct {
-	siblings string         // of processor 0
+	siblings string         // thread siblings of processor 0
 	nodes    map[int]string // processors by node
-	noMemory []int          // nodes without the 64 GB that all others have
+	noMemory []int          // nodes without memory; all others have 64 GB
 }
 
 var (
@@ -21,7 +21,7 @@ var (
 	power      = machine{"0-7", map[int]string{0: "0-79", 1: "80-159", 6: "160-239", 7: "240-319"}, nil}
 	graceGPU   = machine{"0", map[int]string{0: "0-71", 2: "", 3: "", 4: "", 5: "", 6: "", 7: "", 8: ""}, nil}
 	nodePerL3  = machine{"0,32", map[int]string{0: "0-3,32-35", 1: "4-7,36-39", 2: "8-11,40-43", 3: "12-15,44-47", 4: "16-19,48-51", 5: "20-23,52-55", 6: "24-27,56-59", 7: "28-31,60-63"}, nil}
-	twoSockets = machine{"0,48", map[int]string{0: "0-23,48-71", 1: "24-47,72-95", 2: ""}, nil} // and CXL memory
+	twoSockets = machine{"0,48", map[int]string{0: "0-23,48-71", 1: "24-47,72-95", 2: ""}, nil} // node 2 is CXL memory
 	halfMemory = machine{"0,32", map[int]string{0: "0-7,32-39", 1: "16-23,48-55", 2: "8-15,40-47", 3: "24-31,56-63"}, []int{1, 3}}
 )
 

@@ -36,11 +36,11 @@ func TestInQEMU(t *testing.T) {
 	kernel := filepath.Join(testenv.Root(t), ".cache/peers/numa-kernel/vmlinuz")
 	qemu, err := exec.LookPath("qemu-system-x86_64")
 	if _, missing := os.Stat(kernel); err != nil || missing != nil || runtime.GOARCH != "amd64" {
-		t.Skip("it needs amd64, and QEMU and a kernel from install-peers.sh: ", errors.Join(err, missing))
+		t.Skip("this test needs amd64, and QEMU and a kernel from install-peers.sh: ", errors.Join(err, missing))
 	}
 	self, _ := os.Executable()
 	if f, err := elf.Open(self); err != nil || f.Section(".interp") != nil {
-		t.Skip("it needs a static test binary: CGO_ENABLED=0")
+		t.Skip("this test needs a static test binary: CGO_ENABLED=0")
 	}
 	initrd := filepath.Join(t.TempDir(), "initrd")
 	writeArchive(t, initrd, map[string]string{"init": self, "panda": testenv.Binary(t)})
@@ -152,7 +152,7 @@ func (g *guestServer) placement() *placementStatus {
 	return status.IO.Placement
 }
 
-// connectFrom opens a connection whose packets arrive on a processor, as they do on loopback, and stores 4 MB.
+// connectFrom opens a loopback connection from the given processor, so that its packets arrive there, and stores 4 MB.
 func (g *guestServer) connectFrom(cpu int) {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()

@@ -19,7 +19,7 @@ const cpusMax = 1 << 16
 type Topology struct {
 	Processor      string // the brand name; "" if unknown
 	ThreadsPerCore int
-	CPUs           int    // online
+	CPUs           int    // number of online processors
 	Nodes          []Node // only those with processors that the process may use
 	Restricted     bool   // a cpuset or an affinity mask excludes some processors
 	MemoryPolicy   string // inherited, for example from numactl; "": none
@@ -41,11 +41,11 @@ func Read() *Topology {
 	return t
 }
 
-// readFiles reads /sys and /proc below root. The kernel's count of threads per core overrides that of
-// cpuid, which does not know whether SMT is turned off.
+// readFiles reads /sys and /proc below root. The kernel's count of threads per core overrides the count from cpuid,
+// because cpuid does not report whether SMT is turned off.
 func readFiles(root fs.FS, threadsPerCore int) *Topology {
 	read := func(name string) string {
-		text, _ := fs.ReadFile(root, name) // a missing file is an empty one
+		text, _ := fs.ReadFile(root, name) // a missing file is treated as empty
 		return strings.TrimSpace(string(text))
 	}
 	const system = "sys/devices/system/"
@@ -60,7 +60,7 @@ func readFiles(root fs.FS, threadsPerCore int) *Topology {
 	for _, id := range parseList(read(system + "node/online")) {
 		dir := fmt.Sprintf("%snode/node%d/", system, id)
 		n := Node{ID: id, CPUs: slices.DeleteFunc(parseList(read(dir+"cpulist")), isExcluded)}
-		if allowedMemory == nil || slices.Contains(allowedMemory, id) { // nil: a kernel without cpusets
+		if allowedMemory == nil || slices.Contains(allowedMemory, id) { // the list is nil on a kernel without cpusets
 			kilobytes, _ := strconv.ParseInt(fieldAfter(read(dir+"meminfo"), "MemTotal:"), 10, 64)
 			n.MemoryBytes = kilobytes << 10
 		}

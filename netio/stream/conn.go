@@ -30,12 +30,12 @@ type Conn struct {
 	eager       bool // the last request arrived within directWait of the previous reply
 	socket      int
 	polled      [1]unix.PollFd // scratch space for receiveBlocking
-	blockingMax int32          // with more direct connections than this, wait in the parker instead
+	blockingMax int32          // if there are more direct connections than this, they wait in the parker instead of a system call
 	parker      *parker        // nil until first needed
 	parked      parkedRead
 
 	release  sync.Mutex
-	released bool // netpoll closes the descriptor, whose number may then be reused
+	released bool // netpoll is closing the descriptor, so its number may be reused
 
 	readTimeout time.Duration
 
@@ -57,7 +57,7 @@ func (c *Conn) LocalAddr() net.Addr { return c.raw.LocalAddr() }
 // Close closes the connection. Blocked reads and writes return an error.
 func (c *Conn) Close() { c.raw.Close() }
 
-// Abort is Close with the socket shut down before it returns. Close alone leaves the socket open until a running
+// Abort is like Close, but shuts the socket down before it returns. Close alone leaves the socket open until a running
 // request ends, so a client could still send a statement and could not know whether it ran.
 func (c *Conn) Abort() {
 	c.release.Lock()
@@ -78,9 +78,9 @@ func (c *Conn) ReadTimeout(d time.Duration) {
 // have to grow its stack, which takes a quarter of the time of SELECT 1.
 const lingerTime = 10 * time.Millisecond
 
-// yieldTime is how long a goroutine serves consecutive requests before it yields to the scheduler. After 10 ms the
-// runtime would take its processor away during the next system call, and then scan for others every 20 µs, which adds
-// up to a seventh of the cost of a commit.
+// yieldTime is how long a goroutine serves consecutive requests before it yields to the scheduler. Without a yield, the
+// runtime would take the goroutine's processor away after 10 ms, during its next system call. The runtime would then
+// scan for other such goroutines every 20 µs, which adds as much as a seventh to the cost of a commit.
 const yieldTime = 4 * time.Millisecond
 
 // linger waits briefly for another request, and reports whether one has arrived.
@@ -146,7 +146,7 @@ func (c *Conn) Next(n int) ([]byte, error) {
 // crypto/tls, where it would raise no event.
 const recordMax = 16 << 10
 
-// open reads more input into plain, for a request of n bytes. Slices returned earlier stay valid.
+// open reads more input into c.plain, for a request of n bytes. Slices returned earlier stay valid.
 func (c *Conn) open(n int) error {
 	if cap(c.plain)-len(c.plain) < recordMax {
 		rest := c.plain[c.plainAt:]
@@ -244,8 +244,8 @@ func (c *Conn) TLS() *tls.ConnectionState {
 	return &state
 }
 
-// records passes one record at a time to crypto/tls, so that it never buffers the next one. netpoll raises events only
-// for input that is still in its own buffer.
+// records passes one TLS record at a time to crypto/tls, so that crypto/tls never buffers the next record. netpoll
+// raises events only for input that is still in netpoll's own buffer.
 type records struct {
 	net.Conn
 	reader netpoll.Reader

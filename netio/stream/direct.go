@@ -13,12 +13,12 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Passing a request from netpoll's poller to its session's goroutine costs as much as a short request itself. A connection
-// that sends one request after another is therefore taken from the poller, and its goroutine reads the socket directly
-// until the client is quiet for directWait.
+// Passing a request from netpoll's poller to its session's goroutine costs as much as a short request itself. A
+// connection that sends requests back to back is therefore detached from the poller, and its goroutine reads the socket
+// directly until the client is quiet for directWait.
 //
-// While such connections are few, each waits in a system call, and the kernel wakes exactly the thread that serves it.
-// More of them would fight for the runtime's processors, so they park in the runtime's poller instead.
+// While there are few such connections, each waits in a system call, and the kernel wakes exactly the thread that serves
+// it. Many of them would contend for the runtime's processors, so they then park in the runtime's poller instead.
 
 // directMax is how many connections at a time are read directly. Each holds a thread or a second descriptor.
 const directMax = 256
@@ -90,7 +90,7 @@ func (c *Conn) receive(p []byte, now time.Time) (int, error) {
 
 // A parkedRead is the argument and the result of Conn.tryRead.
 type parkedRead struct {
-	try    func(uintptr) bool // Conn.tryRead, which is allocated once
+	try    func(uintptr) bool // the method value Conn.tryRead, cached to avoid an allocation
 	buffer []byte
 	n      int
 	err    error

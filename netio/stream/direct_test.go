@@ -59,7 +59,7 @@ func testDirect(t *testing.T, blockingMax int32) {
 	}
 	ask("firstsecon", "FIRSTSECON")
 	io.WriteString(c, "th")
-	quiet() // returns it to the poller in the middle of a request
+	quiet() // returns the connection to the poller in the middle of a request
 	ask("ird", "THIRD")
 	io.WriteString(c, "large")
 	quiet()
@@ -68,7 +68,7 @@ func testDirect(t *testing.T, blockingMax int32) {
 	}
 	ask("after", "AFTER")
 	direct()
-	io.WriteString(c, "leave") // the session ends, and netpoll lets go of the socket
+	io.WriteString(c, "leave") // the session ends, and netpoll releases the socket
 	<-s.closed
 	if n := directs.Load(); n != 0 {
 		t.Errorf("%d connections are still counted", n)

@@ -14,7 +14,7 @@ import (
 	"github.com/cloudwego/netpoll"
 )
 
-// A listener wraps netpoll's, so that child processes do not inherit the accepted sockets.
+// A listener wraps netpoll's listener, so that child processes do not inherit the accepted sockets.
 type listener struct {
 	netpoll.Listener
 	original net.Listener
@@ -32,8 +32,9 @@ func (l *listener) Fd() int {
 }
 
 // Close replaces netpoll's Close, which closes one descriptor twice and so may close an unrelated file that has just
-// been opened. Only netpoll's own os.File can remove that descriptor from the runtime's epoll set. If the entry stayed
-// there while the socket is still open, the next listener with the same socket and descriptor number would fail.
+// been opened. The descriptor must be closed through netpoll's own os.File, because only that removes it from the
+// runtime's epoll set. If the entry stayed in that set while the socket is still open, the next listener with the same
+// socket and descriptor number would fail.
 func (l *listener) Close() error {
 	l.closing.Lock()
 	defer l.closing.Unlock()
@@ -42,8 +43,8 @@ func (l *listener) Close() error {
 	return errors.Join(file.Close(), l.original.Close())
 }
 
-// Accept does not block. While the server drains it reports a closed listener, which makes netpoll stop polling the
-// socket and leaves new connections in the kernel's queue.
+// Accept does not block. While the server drains, Accept reports that the listener is closed. netpoll then stops
+// polling the socket, and new connections stay in the kernel's queue.
 func (l *listener) Accept() (net.Conn, error) {
 	l.closing.RLock()
 	defer l.closing.RUnlock()
@@ -67,8 +68,8 @@ func (s *Server) Descriptors() []int {
 }
 
 const (
-	// drainGrace is how long a new connection may stay while the server drains: enough for a client that
-	// connects for a few statements.
+	// drainGrace is how long a new connection may stay open while the server drains. It is enough for a client that
+	// connects to run a few statements.
 	drainGrace    = 250 * time.Millisecond
 	drainInterval = 5 * time.Millisecond
 )

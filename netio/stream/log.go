@@ -12,8 +12,8 @@ func init() { netpoll.SetLoggerOutput(pollerLog{}) }
 
 var warn atomic.Pointer[func(message string)]
 
-// OnWarning sets the function that receives the problems of all servers' sockets, such as a lack of descriptors. Until
-// then they are dropped.
+// OnWarning sets the function that receives socket warnings from all servers, such as a lack of descriptors. Until it
+// is set, warnings are dropped.
 func OnWarning(f func(message string)) { warn.Store(&f) }
 
 // A pollerLog receives netpoll's log, one line at a time.

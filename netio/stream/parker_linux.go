@@ -8,11 +8,11 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// A parker lets a goroutine wait for a socket in the Go runtime's own poller. It holds no thread meanwhile, and one thread
-// serves many ready connections in turn without a context switch.
+// A parker lets a goroutine wait for a socket in the Go runtime's own poller. The goroutine holds no thread meanwhile,
+// and one thread serves many ready connections in turn without a context switch.
 //
-// The runtime is given an epoll instance that contains only the socket. It would watch the socket itself for output too,
-// and a Unix socket would then wake it each time the client reads a reply.
+// The runtime is given an epoll instance that contains only the socket. If it were given the socket itself, it would
+// also watch for writability, and a Unix socket would then wake the runtime each time the client reads a reply.
 type parker struct {
 	file     *os.File
 	raw      syscall.RawConn
@@ -37,8 +37,8 @@ func newParker(socket int) *parker {
 	return p
 }
 
-// wait calls read now and whenever the socket may have input, until it returns true. It reports false after a time
-// between directWait and twice that.
+// wait calls the callback at once, and again whenever the socket may have input, until the callback returns true. It
+// returns false after a timeout of between one and two times directWait.
 func (p *parker) wait(now time.Time, read func(uintptr) bool) bool {
 	if p.deadline.Sub(now) < directWait {
 		p.deadline = now.Add(2 * directWait)

@@ -28,13 +28,13 @@ type Server struct {
 	mu          sync.Mutex
 	conns       map[*Conn]struct{}
 	loops       []netpoll.EventLoop
-	descriptors []int // of the listeners
+	descriptors []int // the listeners' descriptors
 	draining    atomic.Bool
 	ended       chan struct{}
 	work        sync.WaitGroup // counts goroutines and open connections
 }
 
-// NewServer makes a server without listeners. open gives each connection its Session.
+// NewServer returns a server without listeners. The callback creates the Session for each connection.
 func NewServer(open func(*Conn) Session) *Server {
 	s := &Server{open: open, conns: map[*Conn]struct{}{}, ended: make(chan struct{})}
 	s.work.Go(s.watch)
@@ -57,7 +57,7 @@ func (s *Server) Listen(l net.Listener) error {
 	started := make(chan struct{})
 	served := &listener{Listener: polled, original: l, draining: &s.draining, polled: sync.OnceFunc(func() { close(started) })}
 	s.work.Go(func() { loop.Serve(served) })
-	<-started // a loop ignores a Shutdown that precedes its start
+	<-started // netpoll's event loop ignores a Shutdown that comes before it has started
 	return nil
 }
 
@@ -152,8 +152,8 @@ func (s *Server) request(ctx context.Context, _ netpoll.Connection) error {
 	}
 }
 
-// fatal exits the process after a panic, as Go normally does. netpoll's goroutines would recover, and continue with
-// inconsistent state.
+// fatal exits the process after a panic, as Go normally does. Otherwise netpoll's goroutines would recover and continue
+// with inconsistent state.
 func fatal() {
 	if r := recover(); r != nil {
 		os.Stderr.WriteString("panic: ")

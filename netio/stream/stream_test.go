@@ -83,7 +83,7 @@ func TestServe(t *testing.T) {
 	<-s.closed
 }
 
-func TestCloseWakesWhoWaits(t *testing.T) {
+func TestCloseUnblocksWaiters(t *testing.T) {
 	waits := make(chan struct{})
 	c, s := dial(t, func(c *Conn) error {
 		close(waits)
@@ -96,7 +96,7 @@ func TestCloseWakesWhoWaits(t *testing.T) {
 	<-s.closed
 }
 
-// TestAbort: the client sees the end of the connection while the request is still running.
+// TestAbort checks that the client sees the end of the connection while the request is still running.
 func TestAbort(t *testing.T) {
 	finish := make(chan struct{})
 	c, s := dial(t, func(c *Conn) error {
@@ -122,7 +122,7 @@ func TestReadTimeout(t *testing.T) {
 	})
 	io.WriteString(c, "x")
 	if err := <-failed; err == nil {
-		t.Fatal("it read what was never sent")
+		t.Fatal("the server read data that was never sent")
 	}
 }
 
@@ -180,7 +180,7 @@ func certificate(t *testing.T) tls.Certificate {
 	return tls.Certificate{Certificate: [][]byte{der}, PrivateKey: key}
 }
 
-// TestTLS: requests that come together, or in pieces, are all served.
+// TestTLS checks that requests are served whether they arrive together or in pieces.
 func TestTLS(t *testing.T) {
 	config := &tls.Config{Certificates: []tls.Certificate{certificate(t)}}
 	c, _ := dial(t, func(c *Conn) error {

@@ -27,7 +27,8 @@ func init() {
 	os.Exit(0)
 }
 
-// checkFilter returns an error that matches syscall.EPERM unless the process is known to survive the calls.
+// checkFilter returns nil if the process is known to survive the io_uring calls. Otherwise its error matches
+// syscall.EPERM.
 var checkFilter = sync.OnceValue(func() error {
 	if status, _ := os.ReadFile("/proc/self/status"); !bytes.Contains(status, []byte("Seccomp:\t2")) {
 		return nil

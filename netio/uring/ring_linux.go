@@ -12,7 +12,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Entries is how many operations one Submit takes.
+// Entries is the maximum number of operations in one Submit.
 const Entries = 64
 
 const (
@@ -64,7 +64,7 @@ type completion struct {
 // A Ring is one io_uring instance.
 type Ring struct {
 	fd             int
-	rings, entries []byte // mapped
+	rings, entries []byte // memory that is mapped from the kernel
 
 	sqTail, cqHead, cqTail *uint32
 	submissions            *[Entries]submission
@@ -161,8 +161,8 @@ func (r *Ring) Close() {
 // Receive queues a recv into p, which belongs to the Ring until Submit returns.
 func (r *Ring) Receive(fd int, p []byte) { r.queue(opRecv, fd, p, unix.MSG_DONTWAIT) }
 
-// Send queues a send of p, which belongs to the Ring until Submit returns. A socket may have only
-// one send in a submission: a second one could succeed after the first was short.
+// Send queues a send of p, which belongs to the Ring until Submit returns. A socket may have only one send in a
+// submission, because a second send could succeed after the first was only partly accepted.
 func (r *Ring) Send(fd int, p []byte) { r.queue(opSend, fd, p, unix.MSG_DONTWAIT|unix.MSG_NOSIGNAL) }
 
 func (r *Ring) queue(op uint8, fd int, p []byte, msgFlags uint32) {

@@ -35,7 +35,7 @@ func start(t *testing.T, spec peer.Spec) *peer.Server {
 	return s
 }
 
-// lasts is the time for one check in a test.
+// lasts returns the duration of one check in a test.
 func lasts(full time.Duration) time.Duration {
 	if !testenv.Long() {
 		return full / 2
@@ -43,7 +43,7 @@ func lasts(full time.Duration) time.Duration {
 	return full
 }
 
-// config keeps a machine that runs other tests as well usable: few clients.
+// config returns a configuration with few clients, so that other tests can run on the same machine.
 func config(t *testing.T, s *peer.Server, d time.Duration) Config {
 	return Config{
 		Network: s.Network, Address: s.Address, Duration: d, Clients: 4, Keys: 4000, MemoryMB: 64,
@@ -51,7 +51,7 @@ func config(t *testing.T, s *peer.Server, d time.Duration) Config {
 	}
 }
 
-// Everything that makes memory move, with every answer checked.
+// TestUnderEviction checks every reply while evictions, rebalancing and limit changes move memory.
 func TestUnderEviction(t *testing.T) {
 	s := start(t, peer.Spec{Kind: peer.Panda, Binary: testenv.Binary(t), Threads: 2, MemoryMB: 64})
 	c := config(t, s, lasts(8*time.Second))
@@ -66,11 +66,11 @@ func TestUnderEviction(t *testing.T) {
 	}
 }
 
-// Memory exhausted, with -M.
+// TestExhausted exhausts the memory of a server that runs with -M.
 func TestExhausted(t *testing.T) {
 	s := start(t, peer.Spec{Kind: peer.Panda, Binary: testenv.Binary(t), Threads: 2, MemoryMB: 64, Extra: []string{"-M"}})
 	c := config(t, s, lasts(5*time.Second))
-	c.Keys = 16_000 // of 6 KB: each client alone exhausts the memory, however late the others are
+	c.Keys = 16_000 // values of 6 KB, so each client can exhaust the memory alone, however slow the others are
 	report, err := Exhaust(t.Context(), c)
 	if err != nil {
 		t.Fatalf("seed %d: %v", c.Seed, err)
@@ -81,7 +81,7 @@ func TestExhausted(t *testing.T) {
 	}
 }
 
-// The original passes, so that what is checked is its behaviour.
+// memcached itself must pass, which shows that the checker tests memcached's behavior.
 func TestOriginal(t *testing.T) {
 	testenv.LongOnly(t)
 	s := start(t, peer.Spec{Kind: peer.Memcached, Threads: 2, MemoryMB: 64})
@@ -98,7 +98,7 @@ func TestOriginal(t *testing.T) {
 type faulty struct {
 	listener net.Listener
 	server   *peer.Server
-	spoil    func(reply []byte) bool // changes it in place, true when it did
+	spoil    func(reply []byte) bool // corrupts a reply in place, and reports whether it did
 	done     atomic.Bool
 }
 
@@ -126,7 +126,7 @@ func (f *faulty) accept() {
 			return
 		}
 		go func() {
-			_, _ = io.Copy(server, client) // an end of the one is the other's
+			_, _ = io.Copy(server, client) // when the client closes, close the server's side too
 			server.Close()
 		}()
 		go f.answer(client, server)
@@ -150,7 +150,7 @@ func (f *faulty) answer(client, server net.Conn) {
 	}
 }
 
-// replace spoils the first occurrence of a text.
+// replace returns a function that corrupts the first occurrence of a text.
 func replace(old, with string) func([]byte) bool {
 	return func(reply []byte) bool {
 		i := bytes.Index(reply, []byte(old))
@@ -162,7 +162,7 @@ func replace(old, with string) func([]byte) bool {
 }
 
 // Each injected fault is detected, and reported with its transcript.
-func TestLiesAreFound(t *testing.T) {
+func TestCorruptRepliesAreDetected(t *testing.T) {
 	s := start(t, peer.Spec{Kind: peer.Panda, Binary: testenv.Binary(t), Threads: 2, MemoryMB: 64})
 	for _, lie := range []struct {
 		name  string

@@ -14,12 +14,12 @@ import (
 // A request is one command and the check of its reply.
 type request struct {
 	text   string // for the transcript
-	entry  *entry // nil: several keys, or a shared key
+	entry  *entry // nil if the request has several keys or a shared key
 	key    string
 	answer func(at span) (string, error) // reads and checks the reply, and returns its text
 }
 
-// spoken is a line of the transcript.
+// A spoken is one line of the transcript: a request and its reply.
 type spoken struct {
 	key  string
 	text string
@@ -29,7 +29,7 @@ type spoken struct {
 // in the CPU cache.
 const conversationMax = 1 << 15
 
-// A client makes one connection after another, and has keys that only it writes.
+// A client owns a set of keys that no other client writes. It reconnects from time to time.
 type client struct {
 	run    *run
 	id     int
@@ -55,7 +55,7 @@ func newClient(r *run, id int) *client {
 	return c
 }
 
-// keyName makes keys of many lengths, each with its client's number.
+// keyName returns the name of key i. Names vary in length and contain the client's number.
 func (c *client) keyName(i int) string {
 	name := fmt.Sprintf("c%d:%d:", c.id, i)
 	return name + strings.Repeat("x", i%37)
@@ -150,7 +150,7 @@ func (c *client) conversation(key string) (lines []string) {
 	return append([]string{"-- about " + key + ":"}, lines...)
 }
 
-// now completes a span when the reply has been read.
+// now returns the span with its end set to the current time. It is called when the reply has been read.
 func (c *client) now(at span) span { return span{at.sent, c.run.now()} }
 
 // value compares a received value with the entry's expected value.
@@ -174,7 +174,7 @@ func (c *client) value(e *entry, flags uint64, value []byte) error {
 	return nil
 }
 
-// hit and miss check whether the entry may be present or absent, and record the outcome.
+// hit returns an error if the entry must be absent, and otherwise records the hit. miss does the same for a miss.
 func (c *client) hit(e *entry, at span) error {
 	at, c.judged = c.now(at), e
 	c.counts.Hits++

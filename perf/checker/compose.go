@@ -65,7 +65,7 @@ func (c *client) size() int {
 	}
 }
 
-// exptime draws a time to live: most never expire, some soon.
+// exptime returns a random expiry time. Most items never expire, and some expire soon.
 func (c *client) exptime() int {
 	switch n := c.random.IntN(100); {
 	case n < 70:
@@ -97,7 +97,7 @@ func (c *client) drawnNumber() change {
 	return change{numeric: true, number: n, flags: uint32(c.random.IntN(2)), exptime: c.exptime()}
 }
 
-// appendBody appends the bytes of a change and the end of line.
+// appendBody appends the change's value and the line terminator.
 func (c *client) appendBody(e *entry, ch *change) {
 	if ch.numeric {
 		c.out = strconv.AppendUint(c.out, ch.number, 10)

@@ -14,15 +14,15 @@ type Config struct {
 	Duration time.Duration
 
 	Clients    int  // connections that own keys
-	Keys       int  // per client
+	Keys       int  // keys per client
 	SharedKeys int  // keys that all clients write
 	Depth      int  // maximum requests in one write
-	Evicts     bool // the server evicts: then any read may miss
+	Evicts     bool // the server evicts, so any read may miss
 	Original   bool // the server is memcached, whose quirks (see the package comment) are accepted
 	Flash      bool // values may be on flash, where append and prepend fail, as in memcached
-	MemoryMB   int  // the server's -m, around which LimitMoves varies the limit
+	MemoryMB   int  // the server's -m option; LimitMoves varies the limit around this value
 	LimitMoves bool
-	FlushEvery time.Duration // 0: never
+	FlushEvery time.Duration // interval between flush_all requests; 0: never
 	Phase      time.Duration // how long one mix of sizes lasts
 	// Slack is the tolerance for expiry times, which covers delays of the machine and of the server's clock. memcached
 	// needs more than a second.
@@ -45,7 +45,7 @@ const (
 	valueMax = 1_000_000
 	// largeValue is the size of a large value in the acceptance criteria.
 	largeValue = 500_000
-	// partsMax is the most segments that append and prepend build a value from.
+	// partsMax limits the number of segments in a value that append and prepend build.
 	partsMax = 6
 )
 

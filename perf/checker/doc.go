@@ -1,5 +1,4 @@
-// Package checker runs many concurrent clients against a server and verifies every reply against a
-// model.
+// Package checker runs many concurrent clients against a server and verifies every reply against a model.
 //
 // perf/cmd/pandaperf runs it for as long as requested, against a server from perf/peer. It uses
 // only sockets. Config.Restart restarts a persistent server: the model carries over, and removed
@@ -9,7 +8,7 @@
 //
 //   - Run and Exhaust are the checks. Config selects what to check, and Report says what was done.
 //   - Wrong is an incorrect reply, with the exchange that led to it.
-//   - client makes one connection after another, and has keys that only it writes.
+//   - client owns keys that no other client writes, and reconnects from time to time.
 //   - entry models one such key, and shared models a key that all clients write.
 //   - operator is a connection that changes server settings during the run.
 //
@@ -21,18 +20,18 @@
 // Every byte of a value is derived from the key, the writer, a version and the length
 // (perf/dialogue), so a wrong, torn, mixed or stale value never compares equal.
 //
-// A client knows the values of its own keys. It also knows whether they exist, except around an
-// expiry, which is known within bounds, during a flush_all, when both orders are allowed, and under
-// eviction. A key that was once missing must stay missing until it is stored again.
+// A client knows the values of its own keys. It also knows whether they exist, with three exceptions: near an expiry
+// time, which is known only within bounds; during a flush_all, when both orders are allowed; and under eviction. A key
+// that was once missing must stay missing until it is stored again.
 //
-// For a shared key, the versions of one writer never go backwards, and a CAS token identifies one
-// value and lets only one swap succeed.
+// For a shared key, the versions of one writer never go backwards, and a CAS token identifies one value and allows only
+// one cas to succeed.
 //
 // # Accepted behavior of memcached
 //
 // With Config.Original, two quirks are accepted. An append or prepend that runs out of memory
 // returns NOT_STORED and keeps the value. A number of 2^63 or more may be rejected as non-numeric,
-// because memcached looks for '-' beyond its end.
+// because memcached looks for '-' beyond the end of the number.
 //
 // # Limits
 //

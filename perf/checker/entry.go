@@ -12,21 +12,21 @@ import (
 // An entry is the owning client's model of a key. Times are relative to the start of the check.
 type entry struct {
 	key     string
-	version uint64 // of the last segment; never reused
+	version uint64 // version of the last segment; never reused
 
-	present  bool // may be present
-	doubtful bool // may be absent, because a store had no reply
+	present  bool // the key may be present
+	doubtful bool // the key may be absent, because a store request had no reply
 	segments []dialogue.Part
-	numeric  bool // the value is number in decimal, possibly with trailing spaces
+	numeric  bool // the value is the number field in decimal, possibly with trailing spaces
 	number   uint64
 	flags    uint32
 
-	expiresFrom, expiresBy time.Duration // the bounds of when it expires; 0: never
-	storedFrom, storedBy   time.Duration // the bounds of its last store
+	expiresFrom, expiresBy time.Duration // earliest and latest possible expiry time; 0: never
+	storedFrom, storedBy   time.Duration // earliest and latest possible time of the last store
 
-	token     uint64 // its CAS token, 0 when not known
+	token     uint64 // the item's CAS token; 0 if unknown
 	tokenSeen uint64 // the greatest token seen for the key
-	renewed   bool   // changed since tokenSeen, so the next token is greater
+	renewed   bool   // the item has changed since tokenSeen, so the next token must be greater
 }
 
 func (e *entry) length() int { return dialogue.Length(e.segments) }
@@ -37,10 +37,10 @@ type change struct {
 	numeric  bool
 	number   uint64
 	flags    uint32
-	exptime  int // seconds, 0: never, negative: at once
+	exptime  int // in seconds; 0 means never, and a negative value means at once
 }
 
-// relativeMax is the longest exptime that counts from now.
+// relativeMax is the largest exptime that is relative to the current time.
 const relativeMax = 30 * 24 * 3600
 
 // clock measures the time since the start of a check.
@@ -51,10 +51,10 @@ type clock struct {
 
 func (k *clock) now() time.Duration { return time.Since(k.start) }
 
-// A span holds when a request was sent and when its reply arrived.
+// A span is the interval from the sending of a request to the arrival of its reply.
 type span struct{ sent, got time.Duration }
 
-// store notes that a change was made within at.
+// store records a change that was made during the given span.
 func (e *entry) store(c change, at span, k *clock) {
 	e.present, e.doubtful = true, false
 	e.segments, e.numeric, e.number, e.flags = slices.Clone(c.segments), c.numeric, c.number, c.flags
@@ -62,7 +62,7 @@ func (e *entry) store(c change, at span, k *clock) {
 	e.mutate(at)
 }
 
-// expire notes a new time of expiry.
+// expire records a new expiry time.
 func (e *entry) expire(exptime int, at span, k *clock) {
 	switch {
 	case exptime == 0:
@@ -87,13 +87,14 @@ func (e *entry) mutate(at span) {
 
 func (e *entry) remove() { e.present = false }
 
-// mayHit reports whether a request within at may find the entry.
+// mayHit reports whether a request during the given span may find the entry.
 func (e *entry) mayHit(at span, f *flushes) bool {
 	expired := e.expiresBy > 0 && at.sent > e.expiresBy
 	return e.present && !expired && !f.killed(e.storedBy, at.sent)
 }
 
-// mayMiss reports whether a request within at may miss the entry. evicts means that the server may have evicted it.
+// mayMiss reports whether a request during the given span may miss the entry. Pass true for `evicts` if the server may
+// have evicted it.
 func (e *entry) mayMiss(at span, f *flushes, evicts bool) bool {
 	expires := e.expiresFrom > 0 && at.got >= e.expiresFrom
 	return !e.present || e.doubtful || evicts || expires || f.mayKill(e.storedFrom, at.got)
@@ -119,10 +120,10 @@ func (e *entry) seeToken(token uint64) error {
 	return nil
 }
 
-// flushes are the times of the flush_alls.
+// flushes records the time span of each flush_all.
 type flushes struct {
 	mu    sync.RWMutex
-	spans []span // got is 0 while there is no reply
+	spans []span // span.got is 0 until the reply arrives
 }
 
 func (f *flushes) begin(now time.Duration) {
@@ -137,21 +138,21 @@ func (f *flushes) end(now time.Duration) {
 	f.spans[len(f.spans)-1].got = now
 }
 
-// killed reports whether a flush ran entirely between a store that had completed by storedBy and a request that was
-// sent at sent.
+// killed reports whether a flush certainly ran between a store and a request. storedBy is the time by which the store
+// had completed, and `sent` is the request's send time.
 func (f *flushes) killed(storedBy, sent time.Duration) bool {
 	f.mu.RLock()
 	defer f.mu.RUnlock()
 	for _, s := range slices.Backward(f.spans) {
 		if s.got != 0 && s.got < sent {
-			return s.sent > storedBy // all earlier flushes began earlier still
+			return s.sent > storedBy // the earlier flushes began before this one
 		}
 	}
 	return false
 }
 
-// mayKill reports whether a flush may have run between a store that began no earlier than storedFrom and a reply that
-// arrived at got.
+// mayKill reports whether a flush may have run between a store and a reply. storedFrom is the earliest time at which
+// the store may have begun, and `got` is the reply's arrival time.
 func (f *flushes) mayKill(storedFrom, got time.Duration) bool {
 	f.mu.RLock()
 	defer f.mu.RUnlock()

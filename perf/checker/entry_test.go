@@ -33,7 +33,7 @@ func TestExpiryIsKnownWithinBounds(t *testing.T) {
 	want(t, "expired when stored", e.mayHit(early, f), false)
 }
 
-func TestFlushTakesWhatWasStoredBefore(t *testing.T) {
+func TestFlushRemovesEarlierStores(t *testing.T) {
 	f := &flushes{}
 	before, during, after := &entry{}, &entry{}, &entry{}
 	before.store(change{}, span{10 * ms, 20 * ms}, newClock())

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// ErrConfig says that a check cannot be run as asked.
+// ErrConfig means that a check cannot run with the given configuration.
 var ErrConfig = errors.New("checker: impossible configuration")
 
-// Wrong is a wrong answer, with the conversation that led to it.
+// Wrong describes an incorrect reply and the requests that led to it.
 type Wrong struct {
 	Client       int
 	Why          string

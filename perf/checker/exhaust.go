@@ -105,7 +105,7 @@ func (c *client) makeRoom(replaced *atomic.Int64) error {
 	})
 	refused := c.counts.Refused - before
 	if err == nil && refused > tried/2 {
-		err = fmt.Errorf("checker: of %d values whose predecessors of the same size were deleted, %d were refused", tried, refused)
+		err = fmt.Errorf("checker: of %d values that each replaced a deleted value of the same size, %d were refused", tried, refused)
 	}
 	replaced.Add(tried - refused)
 	return err
@@ -146,7 +146,7 @@ func (r *run) noEvictions() error {
 		}
 		if text, ok := strings.CutPrefix(string(line), "STAT evictions "); ok {
 			if n, err := strconv.Atoi(text); err != nil || n != 0 {
-				return fmt.Errorf("checker: %s evictions of a server that must not evict", text)
+				return fmt.Errorf("checker: %s evictions on a server that must not evict", text)
 			}
 			return nil
 		}

@@ -47,7 +47,7 @@ func wantFlag(flags map[byte]string, flag byte, want string) error {
 	return nil
 }
 
-// metaSet sets, adds or replaces.
+// metaSet sends an ms in set, add or replace mode.
 func (c *client) metaSet(e *entry) {
 	ch := c.drawn(e, c.size())
 	if c.random.IntN(8) == 0 {
@@ -100,7 +100,7 @@ func (c *client) metaStored(e *entry, ch *change, mode byte, opaque, reply strin
 	case code == "NS" && mode == 'R':
 		return c.miss(e, at)
 	case code != "HD":
-		return fmt.Errorf("want HD, or NS for a condition")
+		return fmt.Errorf("want HD, or NS for a conditional store")
 	}
 	if err == nil {
 		e.store(*ch, c.now(at), &c.run.clock)
@@ -141,7 +141,7 @@ func (c *client) metaGet(e *entry) {
 	})
 }
 
-// metaReceive checks the value and the flags s, f, c and k of a reply, and t if timed is set.
+// metaReceive checks a reply's value and its flags s, f, c and k. If timed is set, it also checks flag t.
 func (c *client) metaReceive(e *entry, length int, flags map[byte]string, at span, timed bool) error {
 	if err := wantFlag(flags, 's', strconv.Itoa(length)); err != nil {
 		return err
@@ -244,7 +244,7 @@ func (c *client) metaDelete(e *entry) {
 			return reply, c.hit(e, at)
 		}
 		if err == nil && reply == "HD" && token != 0 && !current {
-			err = fmt.Errorf("the token is old")
+			err = fmt.Errorf("the CAS token is stale")
 		}
 		if err != nil {
 			return reply, err

@@ -58,7 +58,7 @@ func (o *operator) crawl() {
 	})
 }
 
-// refused records that the server refused a crawl or dump, unless the reason was that one is running.
+// refused records that the server refused a crawl or dump, unless the reason was that the crawler was busy.
 func (o *operator) refused(what, reply string) {
 	switch reply {
 	case "BUSY currently processing crawler request", "ERROR locked try again later", "NOTSTARTED no items to crawl":

@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// kept starts a server that keeps a log, with snapshots all the time, and returns how it
-// is started again.
+// kept starts a server that has a log and takes snapshots constantly. It also returns a function that restarts the
+// server.
 func kept(t *testing.T, fsync string, forget bool) (server *peer.Server, again func() (string, error)) {
 	t.Helper()
 	if runtime.GOOS != "linux" {
@@ -49,8 +49,7 @@ func kept(t *testing.T, fsync string, forget bool) (server *peer.Server, again f
 	}
 }
 
-// Everything goes on behind a restart: values, tokens, times; and nothing that was gone
-// is there again.
+// Values, CAS tokens and expiry times survive a restart, and no removed key reappears.
 func TestRestarts(t *testing.T) {
 	for _, fsync := range []string{"always", "everysec"} {
 		s, again := kept(t, fsync, false)
@@ -68,8 +67,8 @@ func TestRestarts(t *testing.T) {
 	}
 }
 
-// A server that forgets what it had is found out where it may not evict.
-func TestForgettingIsFound(t *testing.T) {
+// The checker detects a server that loses its data, if that server is not allowed to evict.
+func TestDataLossIsDetected(t *testing.T) {
 	s, again := kept(t, "everysec", true)
 	c := config(t, s, time.Second)
 	c.Keys, c.Restart = 100, again

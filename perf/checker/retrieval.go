@@ -17,7 +17,7 @@ type found struct {
 	token  uint64
 }
 
-// parseValue reads "VALUE key flags bytes [cas]", nil for "END".
+// parseValue parses "VALUE key flags bytes [cas]". It returns nil for "END".
 func parseValue(line []byte, withToken bool) (*found, error) {
 	if string(line) == "END" {
 		return nil, nil
@@ -73,7 +73,7 @@ func (c *client) retrieve(text string, entries []*entry, withToken bool, seen fu
 				return reply.String(), nil
 			}
 			if next == len(entries) {
-				return reply.String(), fmt.Errorf("value of a key that was not asked for, or not in this order")
+				return reply.String(), fmt.Errorf("value of a key that was not requested, or that is out of order")
 			}
 			if err := c.receive(entries[next], f, withToken, at); err != nil {
 				return reply.String(), fmt.Errorf("%s: %w", f.key, err)
@@ -88,7 +88,7 @@ func (c *client) retrieve(text string, entries []*entry, withToken bool, seen fu
 	c.batch = append(c.batch, r)
 }
 
-// receive reads the value that a VALUE line announced and judges it.
+// receive reads and checks the value that follows a VALUE line.
 func (c *client) receive(e *entry, f *found, withToken bool, at span) error {
 	value, err := c.Data(f.length, valueMax+partsMax)
 	if err != nil {
@@ -108,7 +108,7 @@ func (c *client) receive(e *entry, f *found, withToken bool, at span) error {
 func (c *client) get(e *entry)  { c.retrieve("get "+e.key, []*entry{e}, false, nil) }
 func (c *client) gets(e *entry) { c.retrieve("gets "+e.key, []*entry{e}, true, nil) }
 
-// manyMax is the most keys in one get. Some of them are absent, and some were never stored.
+// manyMax limits the number of keys in one get. Some of the keys are absent, and some were never stored.
 const manyMax = 40
 
 func (c *client) multiget(*entry) {

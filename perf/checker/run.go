@@ -19,7 +19,7 @@ import (
 type Counts struct {
 	Requests   int64
 	Values     int64 // compared byte for byte
-	Bytes      int64 // total size of Values
+	Bytes      int64 // total size of the compared values
 	Hits       int64
 	Misses     int64
 	Refused    int64 // SERVER_ERROR out of memory
@@ -43,11 +43,11 @@ type Report struct {
 	Counts
 	Elapsed time.Duration
 	Flushes int
-	Limits  int // cache_memlimit
+	Limits  int // cache_memlimit commands
 	Crawls  int
-	Dumps   int // lru_crawler metadump, read to the end
+	Dumps   int // number of lru_crawler metadump commands whose output was read to the end
 	Dumped  int // lines in those dumps
-	// Restarts counts the server's restarts, and Kept the correct values that were found after them.
+	// Restarts counts the server's restarts. Kept counts the correct values that were found after a restart.
 	Restarts int
 	Kept     int64
 	Refusal  string
@@ -63,7 +63,7 @@ type run struct {
 	shared  []*shared
 	clients []*client
 	script  func(c *client) error // what each client runs until the time is up
-	until   time.Duration         // the end of the script
+	until   time.Duration         // when the script ends
 
 	nextFlush time.Duration // when the operator flushes next
 }
@@ -84,7 +84,8 @@ func Run(ctx context.Context, config Config) (*Report, error) {
 	return r.do(ctx)
 }
 
-// do runs the clients' script, with the probe and the operator, once or between restarts. The report is never nil.
+// do runs the clients' script together with the probe and the operator. The script runs once or, if the server is
+// restarted, once in each interval between restarts. The report is never nil.
 func (r *run) do(ctx context.Context) (*Report, error) {
 	report := &Report{}
 	defer context.AfterFunc(ctx, func() { r.stopped.Store(true) })()
@@ -113,7 +114,7 @@ func (r *run) do(ctx context.Context) (*Report, error) {
 	return report, errors.Join(err, context.Cause(ctx))
 }
 
-// part is one run of the script, and the probe beside it.
+// part runs the script once, while the latency probe runs concurrently.
 func (r *run) part(report *Report) error {
 	p, err := probe.Start(r.config.Network, r.config.Address, r.start, probeEvery, "get probe\r\n", "END\r\n")
 	if err != nil {
@@ -176,7 +177,7 @@ func (r *run) each(f func(*client) error) error {
 // probeEvery is the interval between the latency probe's requests.
 const probeEvery = 5 * time.Millisecond
 
-// talk runs all clients, and the operator beside them.
+// talk runs all clients and the operator concurrently.
 func (r *run) talk(report *Report) error {
 	operated := make(chan error, 1)
 	go func() {
@@ -193,7 +194,7 @@ func (r *run) talk(report *Report) error {
 // interrupt closes the connection in one of the ways that real clients do.
 func (c *client) interrupt() error {
 	switch c.random.IntN(3) {
-	case 0: // half of a value: the old one must stay, unless memory was refused for the new one
+	case 0: // send half of a value: the old value must remain, unless the server had no memory for the new one
 		e := dialogue.Pick(c.random, c.entries)
 		e.doubtful = true
 		ch := c.drawn(e, 10+c.size())

@@ -9,12 +9,12 @@ import (
 	"github.com/pandabeardb/panda/perf/dialogue"
 )
 
-// shared is a key that all clients write. Each writer numbers its versions. A read must not return an older version of
-// a writer than one that was read or acknowledged before the read was sent.
+// shared is a key that all clients write. Each writer numbers its versions. Once a writer's version has been read or
+// acknowledged, no later read may return an older version from that writer.
 type shared struct {
 	key     string
-	issued  []atomic.Uint64 // by writer
-	settled []atomic.Uint64 // by writer: stored or seen
+	issued  []atomic.Uint64 // for each writer, the last version issued
+	settled []atomic.Uint64 // for each writer, the last version that was acknowledged or read
 
 	mu     sync.Mutex
 	tokens map[uint64]tokenUse
@@ -23,10 +23,10 @@ type shared struct {
 // tokenUse is what is known of a CAS token of a shared key.
 type tokenUse struct {
 	segment dialogue.Part
-	won     bool // a cas with it has succeeded
+	won     bool // a cas with this token has succeeded
 }
 
-// tokensMax limits the remembered tokens. When it is reached, they are forgotten.
+// tokensMax limits the number of remembered tokens. At the limit, all tokens are forgotten.
 const tokensMax = 1 << 14
 
 func newShared(i, writers int) *shared {
@@ -85,7 +85,7 @@ func (s *shared) won(token uint64, g dialogue.Part) error {
 
 func (c *client) pickShared() *shared { return c.run.shared[c.random.IntN(len(c.run.shared))] }
 
-// sharedMin leaves room for a segment's header, which readers need.
+// sharedMin is the minimum size of a shared key's value. It leaves room for the segment header, which readers need.
 const sharedMin = 120
 
 // issue makes the client's next segment for a shared key.
@@ -128,7 +128,7 @@ func (c *client) sharedSwap(*entry) {
 	s.mu.Lock()
 	var token uint64
 	var old dialogue.Part
-	for t, use := range s.tokens { // any token, since old ones must fail
+	for t, use := range s.tokens { // pick any token, because stale tokens must fail
 		token, old = t, use.segment
 		if t > token {
 			break

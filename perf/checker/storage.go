@@ -17,7 +17,7 @@ const (
 	// noMemoryRead is memcached's reply when it cannot allocate the chunks of a large value while reading it. The old
 	// value remains.
 	noMemoryRead = "SERVER_ERROR Out of memory during read"
-	// The replies when memory is lacking for a longer number, and for a number that ma creates.
+	// The out-of-memory replies when a number grows longer, and when ma creates a number.
 	noMemoryCount = "SERVER_ERROR out of memory"
 	noMemoryBegin = "SERVER_ERROR Out of memory allocating new item"
 )
@@ -66,8 +66,8 @@ func (c *client) stored(e *entry, ch *change, reply string, at span) error {
 	return fmt.Errorf("want %s", stored)
 }
 
-// setNoreply sends a set with noreply, followed by an mn whose reply shows that it has completed. It uses small values:
-// memcached can refuse larger ones in two ways, only one of which keeps the old value.
+// setNoreply sends a set with noreply, followed by an mn whose reply shows that the set has completed. It uses small
+// values, because memcached can refuse larger values in two ways, and only one of those keeps the old value.
 func (c *client) setNoreply(e *entry) {
 	ch := c.drawn(e, min(c.size(), largeValue))
 	text := c.appendStore("set", e, &ch, 0, true)
@@ -78,7 +78,7 @@ func (c *client) setNoreply(e *entry) {
 			err = fmt.Errorf("want MN")
 		}
 		e.store(ch, c.now(at), &c.run.clock)
-		e.doubtful = true // it may have been refused
+		e.doubtful = true // the set may have been refused
 		return string(reply), err
 	})
 }
@@ -126,7 +126,8 @@ func (c *client) replace(e *entry) {
 	}))
 }
 
-// conditional reads a reply line and passes it to judge, unless it is an out-of-memory error, which changes nothing.
+// conditional returns a function that reads a reply line and passes it to the judge callback. An out-of-memory error is
+// not passed on, because it changes nothing.
 func (c *client) conditional(e *entry, judge func(reply string, at span) error) func(span) (string, error) {
 	return func(at span) (string, error) {
 		b, err := c.Line()
@@ -254,7 +255,7 @@ func (c *client) touch(e *entry) {
 	}))
 }
 
-// arithmetic is incr and decr.
+// arithmetic sends an incr or a decr.
 func (c *client) arithmetic(e *entry) {
 	verb, delta := "incr", c.random.Uint64()>>c.random.IntN(64)
 	if c.random.IntN(2) == 0 {

@@ -15,10 +15,10 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// replyTimeout only catches a server that hangs.
+// replyTimeout is long, because its only purpose is to detect a server that hangs.
 const replyTimeout = time.Minute
 
-// A client is a server and the connections to it.
+// A client holds a server and the connections to it.
 type client struct {
 	*peer.Server
 	conns   []*os.File
@@ -42,7 +42,8 @@ func start(spec peer.Spec, connections int) (*client, error) {
 	return c, nil
 }
 
-// dial returns a blocking socket. Go's poller would make the server wake the client for every reply, and pay for it.
+// dial returns a blocking socket. With Go's poller, the server would have to wake the client for every reply, which
+// costs the server CPU time.
 func dial(server *peer.Server) (*os.File, error) {
 	conn, err := net.Dial(server.Network, server.Address)
 	if err != nil {
@@ -72,7 +73,7 @@ func (c *client) close() {
 	c.Kill()
 }
 
-// A pipeline is requests that are sent at once.
+// A pipeline is a batch of requests that are sent together.
 type pipeline struct {
 	bytes []byte
 	count int
@@ -86,8 +87,8 @@ func (c *client) exchange(p pipeline) error {
 	return skipReplies(c.readers[0], p.count)
 }
 
-// advance reads each connection's replies to one wave and at once sends it the next, so that the server stays busy.
-// Either wave may be empty.
+// advance reads each connection's replies to one wave of pipelines, and immediately sends that connection's pipeline of
+// the next wave, so that the server stays busy. Either wave may be empty.
 func (c *client) advance(sent, next []pipeline) error {
 	for i := range max(len(sent), len(next)) {
 		if len(sent) > 0 {
@@ -144,7 +145,7 @@ func (c *client) fill(request string, keys, members int) error {
 	return nil
 }
 
-// A template is a workload's requests, with the placeholders that family describes.
+// A template holds a workload's requests. See type family for the placeholders.
 type template struct {
 	requests [][]string
 	random   *rand.Rand

@@ -15,9 +15,10 @@ import (
 const (
 	connections = 50
 	depth       = 16
-	// waves is how many different pipelines each connection has: enough to name most of 100,000 keys.
+	// waves is the number of different pipelines per connection. A wave is one pipeline for each connection. There are
+	// enough waves to cover most of 100,000 keys.
 	waves = 128
-	// slowWave is the time for one pipeline above which a workload uses fewer connections, so that a sample stays short.
+	// A workload uses fewer connections if one pipeline takes longer than slowWave, so that a sample stays short.
 	slowWave = 200 * time.Microsecond
 
 	memoryLimit = 0.85
@@ -28,7 +29,7 @@ type Options struct {
 	Panda, Peer peer.Spec
 	Rows        *regexp.Regexp // nil: all
 	Rounds      int
-	Sample      time.Duration // of one server in one round
+	Sample      time.Duration // time for which one server is measured in one round
 	Out         io.Writer
 }
 
@@ -124,13 +125,13 @@ func (r *run) compareWorkload(clients [2]*client, f *family, workload string) (r
 	return results[len(results)/2], nil
 }
 
-// A load is the pipelines of one workload, which both servers get in the same order.
+// A load holds the pipelines of one workload. Both servers receive them in the same order.
 type load struct {
 	*family
 	*template
 	width int // connections in use
 	waves [][]pipeline
-	next  [2]int // wave of each server
+	next  [2]int // index of each server's next wave
 }
 
 func (l *load) newPipeline() (p pipeline) {
@@ -140,7 +141,7 @@ func (l *load) newPipeline() (p pipeline) {
 	return p
 }
 
-// calibrate warms a server up, and narrows the load if its commands are slow.
+// calibrate warms a server up, and reduces the number of connections if the commands are slow.
 func (l *load) calibrate(c *client) error {
 	fastest := time.Hour
 	for range 3 {
@@ -199,7 +200,7 @@ func (r *run) compareMemory(keys, size int) error {
 	return nil
 }
 
-// settleTime lets a server finish its start, or the growth of its index.
+// settleTime gives a server time to finish starting up or growing its index.
 const settleTime = 500 * time.Millisecond
 
 func measureGrowth(spec peer.Spec, keys, size int) (int64, error) {

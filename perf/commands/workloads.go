@@ -16,7 +16,7 @@ type family struct {
 	workloads     []string
 }
 
-// limits are the highest ratios of the most common commands. Any other command's limit is 1.
+// limits holds the maximum ratios for the most common commands. Any other command's limit is 1.
 var limits = map[string]float64{
 	"string/GET key:%k": 0.4, "string/SET key:%k %v": 0.4, "string/INCR n:%k": 0.6,
 	"large-hash/HSET hash f:%m value": 0.6, "queue/LPUSH list value": 0.6, "large-set/SADD set m:%m": 0.6,

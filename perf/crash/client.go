@@ -28,7 +28,7 @@ type client struct {
 // A request is a sent command that awaits its reply.
 type request struct {
 	text   string
-	tells  int // number of the change that the reply acknowledges; < 0: another client's change
+	tells  int // number of the change that the reply acknowledges; negative for another client's change
 	answer func() error
 }
 

@@ -27,18 +27,18 @@ type course struct {
 	clients []*client
 	gate    sync.RWMutex // held exclusively during a flush_all
 	dying   atomic.Bool  // the server is being killed
-	flushes []flush      // of this round
+	flushes []flush      // the flush_all requests of this round
 	took    time.Duration
 
 	sums struct {
 		crashes, stops, recoveries, flushes, snapshots, asked int64
 		requests, changes, unacknowledged                     int64
-		missing, recovery                                     time.Duration // maximums
+		missing, recovery                                     time.Duration // the highest values so far
 	}
-	snapshot string // the name of the last one that was seen
+	snapshot string // the name of the most recently seen snapshot
 }
 
-// A flush is a flush_all, with its request number at each client.
+// A flush records one flush_all and its request number in each client's history.
 type flush struct{ numbers []int }
 
 func newCourse(o *Options, folder string) *course {
@@ -66,8 +66,8 @@ func (c *course) spec() peer.Spec {
 	return s
 }
 
-// stopEvery is how often a round ends with SIGTERM. After that, every acknowledged change must be present, whatever the
-// fsync setting.
+// One in every stopEvery rounds ends with SIGTERM. After such a round, every acknowledged change must be present,
+// whatever the fsync setting.
 const stopEvery = 10
 
 func (c *course) run(ctx context.Context) (err error) {
@@ -112,7 +112,7 @@ func (c *course) launch() (err error) {
 	return nil
 }
 
-// load runs all clients for a while and ends the server under their load.
+// load runs all clients for a while and stops or kills the server while they are running.
 func (c *course) load(ctx context.Context, stops bool) (killed time.Duration, err error) {
 	c.dying.Store(false)
 	c.flushes = c.flushes[:0]
@@ -224,12 +224,12 @@ func (c *course) askSnapshot(ctx context.Context, server *peer.Server) {
 		return
 	case <-time.After(time.Duration(rand.Int64N(int64(c.LoadMost)))):
 	}
-	if server.Snapshot(ctx) == nil { // fails if the server is killed or already taking one
+	if server.Snapshot(ctx) == nil { // fails if the server has been killed or is already taking a snapshot
 		c.sums.asked++
 	}
 }
 
-// recover restarts the server. Sometimes it first kills the recovery once or twice.
+// recover restarts the server. Sometimes it first kills the server once or twice during recovery.
 func (c *course) recover() error {
 	for range c.random.IntN(3) {
 		server, err := peer.Launch(c.spec())
@@ -259,8 +259,8 @@ func (c *course) countSnapshots() {
 // report summarizes the check.
 func (c *course) report() *verdict.Report {
 	r, s := &verdict.Report{}, &c.sums
-	r.Say("fsync=%s: %d crashes, %d of recoveries, %d orderly stops; %d clients of %d keys", c.Fsync, s.crashes, s.recoveries, s.stops, len(c.clients), c.keys)
-	r.Say("%d requests, %d of them changes; %d flush_all; snapshots in at least %d rounds, %d asked for; slowest start %v",
+	r.Say("fsync=%s: %d crashes, %d crashes during recovery, %d clean shutdowns; %d clients with %d keys each", c.Fsync, s.crashes, s.recoveries, s.stops, len(c.clients), c.keys)
+	r.Say("%d requests, including %d changes; %d flush_all; snapshots in at least %d rounds, %d requested; slowest start %v",
 		s.requests, s.changes, s.flushes, s.snapshots, s.asked, s.recovery.Round(time.Millisecond))
 	r.Say("%d unacknowledged changes were recovered", s.unacknowledged)
 	if c.Fsync != "always" {

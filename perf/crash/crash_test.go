@@ -21,7 +21,8 @@ func options(t *testing.T, fsync string) Options {
 	}
 }
 
-// Crashes under load, with recoveries that crash, too: nothing that was promised is missing.
+// TestCrashes kills the server under load, and also during recovery. No change that was guaranteed to be durable may be
+// missing.
 func TestCrashes(t *testing.T) {
 	for _, fsync := range []string{"always", "everysec", "always and flash"} {
 		t.Run(fsync, func(t *testing.T) {
@@ -40,16 +41,16 @@ func TestCrashes(t *testing.T) {
 	}
 }
 
-// A server that promises less than it is judged by is found out: what it answers before
-// it is written is missing behind a crash.
-func TestBrokenPromiseIsFound(t *testing.T) {
+// The check must fail if the server runs with a weaker fsync mode than the one being checked. Changes that were
+// acknowledged before they were written are then missing after a crash.
+func TestWeakerFsyncModeIsDetected(t *testing.T) {
 	testenv.LongOnly(t)
 	o := options(t, "everysec")
 	o.Judge, o.Rounds, o.LoadMost = "always", 20, 300*time.Millisecond
 	_, err := Run(t.Context(), o)
 	var wrong *Wrong
 	if !errors.As(err, &wrong) {
-		t.Fatalf("seed %d: it passed as always: %v", o.Seed, err)
+		t.Fatalf("seed %d: a weaker fsync mode passed the check for fsync=always: %v", o.Seed, err)
 	}
 	t.Log(wrong)
 }

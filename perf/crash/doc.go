@@ -1,5 +1,5 @@
-// Package crash repeatedly kills a server under load and checks what it recovers: no acknowledged
-// change may be missing, and none may be partly applied.
+// Package crash repeatedly kills a server under load and checks what it recovers: no acknowledged change may be
+// missing, and none may be partly applied.
 //
 // `pandaperf crash` runs it. It starts servers with a data directory through perf/peer, kills them
 // with SIGKILL, and uses only sockets.
@@ -20,11 +20,11 @@
 // number of the request that wrote it, so each recovered key allows certain values of p, and at
 // least one p must be allowed by all keys.
 //
-// Any reply, including that to a read by another client, acknowledges the last change of its key.
-// With fsync=always, p is at least every acknowledged number. With everysec, it is at least every
-// number acknowledged a second before the crash. The prefixes also belong to one global order: if a
-// request was recovered, so was every request of any client that was answered before it was sent. A
-// flush_all, which is sent while the clients are idle, is recovered for all clients or for none.
+// Any reply acknowledges the last change to its key, even a reply to another client's read. With fsync=always, p is at
+// least every acknowledged number. With everysec, it is at least every number acknowledged a second before the crash.
+// The prefixes also belong to one global order: if request R was recovered, then so was every request, from any client,
+// that was answered before R was sent. A flush_all, which is sent while the clients are idle, is recovered for all
+// clients or for none.
 //
 // TTLs and CAS tokens must be unchanged, and new tokens must exceed all that were seen before. Keys
 // of the class mortal expire during the check: they may be missing, but must not exist past their

@@ -7,7 +7,7 @@ import (
 )
 
 var (
-	// ErrOptions says that the check cannot be run as asked.
+	// ErrOptions means that the check cannot run with the given options.
 	ErrOptions = errors.New("crash: impossible options")
 	// ErrReply means that a reply differed from the expected one.
 	ErrReply = errors.New("crash: wrong reply")

@@ -5,27 +5,27 @@ import (
 	"time"
 )
 
-// class is what a key is for.
+// A class determines how a key is used.
 type class int
 
 const (
 	plain  class = iota
 	number       // for arithmetic
 	large        // for values too large to be copied
-	mortal       // only stored, with a short TTL
+	mortal       // these keys are only stored, with a short TTL
 )
 
 // An entry is a key and its changes since the last crash.
 type entry struct {
 	key      string
 	class    class
-	current  *state   // after all sent requests
-	changed  int      // the number of its last change
+	current  *state   // the state after all requests sent so far
+	changed  int      // the request number of the key's last change
 	tokenMax uint64   // the greatest token that the key ever had
-	changes  []change // since the last crash, beginning with the recovered state
+	changes  []change // the changes since the last crash, beginning with the recovered state
 }
 
-// A change is the state of a key after the request with that number.
+// A change is the state of a key after the request with a given number.
 type change struct {
 	number int
 	state  *state
@@ -47,9 +47,9 @@ type foreignAck struct {
 type history struct {
 	from        int             // number of the last request before the crash
 	last        int             // number of the last request sent
-	sent        []time.Duration // send time of each request after from
+	sent        []time.Duration // send time of each request after history.from
 	answers     []answer        // replies, in their order
-	foreignAcks []foreignAck    // of other clients' changes
+	foreignAcks []foreignAck    // acknowledgements of other clients' changes
 }
 
 // send records the send time of the new requests.
@@ -68,13 +68,13 @@ func (h *history) restart() {
 	h.sent, h.answers, h.foreignAcks = h.sent[:0], h.answers[:0], h.foreignAcks[:0]
 }
 
-// An answer records that a reply acknowledged the change with that number, or an earlier one.
+// An answer records that a reply acknowledged the change with a given number, or an earlier one.
 type answer struct {
 	number int
 	at     time.Duration
 }
 
-// allowed tracks which request numbers may be the last one that was recovered.
+// allowed tracks the possible numbers of the last recovered request.
 type allowed struct {
 	from   int
 	misses []int // for each number, how many keys rule it out
@@ -107,7 +107,7 @@ func (a *allowed) restrict(e *entry, f *found, scratch *[]byte) bool {
 	return any
 }
 
-// bounds returns the first and last allowed numbers that are not below least.
+// bounds returns the lowest and the highest allowed number, ignoring numbers below the given minimum.
 func (a *allowed) bounds(least int) (first, last int, ok bool) {
 	first = -1
 	for i, misses := range a.misses {
@@ -121,7 +121,8 @@ func (a *allowed) bounds(least int) (first, last int, ok bool) {
 	return first, last, first >= 0
 }
 
-// best returns the number that the most keys allow, and how many do not, for error messages.
+// best returns the number that is consistent with the most keys, and how many keys contradict it. It is used for error
+// messages.
 func (a *allowed) best() (number, misses int) {
 	misses = 1 << 62
 	for i, m := range a.misses {
@@ -132,7 +133,7 @@ func (a *allowed) best() (number, misses int) {
 	return number, misses
 }
 
-// at returns the entry's state after the request with that number.
+// at returns the entry's state after the request with the given number.
 func (e *entry) at(number int) *state {
 	s := e.changes[0].state
 	for _, c := range e.changes {

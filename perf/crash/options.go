@@ -17,7 +17,7 @@ type Options struct {
 	Panda  string // path of the binary
 	Fsync  string // always, everysec or no
 	Judge  string // the fsync mode whose guarantee is checked; empty: Fsync
-	Rounds int    // crashes; 0: 100
+	Rounds int    // number of crashes; 0: 100
 	Seed   uint64
 	Folder string    // parent of the data directory; empty: the system's temporary directory
 	Flash  bool      // also move values that are idle for a second to flash
@@ -33,13 +33,13 @@ const (
 	loadLeast    = 50 * time.Millisecond
 
 	clientsOf = 8   // connections that own keys
-	keysOf    = 512 // per client
+	keysOf    = 512 // keys per client
 	depthOf   = 16  // maximum requests in one write
 	threads   = 2
 	memoryMB  = 512 // several times what the clients store
 	// snapshotAfter is the lowest possible setting, so that snapshots run constantly.
 	snapshotAfter = 1 << 20
-	// flashMB is also large enough for all values, so that none is dropped.
+	// flashMB is large enough for all values, so that none is dropped.
 	flashMB = 1024
 )
 

@@ -12,7 +12,7 @@ import (
 const (
 	// valueMax keeps an item, including its overhead, below 1 MiB.
 	valueMax = 900_000
-	// partMax is the longest part that append and prepend add, and partsMax is the most parts in a value.
+	// partMax limits the length of a part that append or prepend adds. partsMax limits the number of parts in a value.
 	partMax, partsMax = 3000, 6
 	// flashLeast is the shortest value that moves to flash. As in memcached, append and prepend fail for values on
 	// flash, and a client cannot know when a value has moved.
@@ -33,8 +33,8 @@ var commands = dialogue.Mix[func(*client, *entry)]{
 	{8, (*client).gets}, {6, (*client).metaGet}, {10, (*client).getOthers},
 }
 
-// compose adds a request to the batch. A large value is rare: it is as much work as
-// thousands of small ones.
+// compose adds a request to the batch. Large values are rare, because one takes as much work as thousands of small
+// ones.
 func (l *client) compose() {
 	e := dialogue.Pick(l.random, l.entries)
 	switch {
@@ -52,7 +52,7 @@ func (l *client) next() int {
 	return l.history.last
 }
 
-// drawn returns a new random state of an entry, which the next request stores.
+// drawn returns a new random state for an entry. The next request stores that state.
 func (l *client) drawn(e *entry) (s *state, exptime int) {
 	s = &state{present: true}
 	if l.random.IntN(3) == 0 {
@@ -85,7 +85,7 @@ func (l *client) expire(s *state) (exptime int) {
 	return exptime
 }
 
-// live sets a state to expire exptime seconds after the request arrives, which is no earlier than now.
+// live sets a state's expiry to exptime seconds after the request arrives. `now` is the earliest possible arrival time.
 func (s *state) live(exptime int, now time.Duration) {
 	s.expiresFrom = now + time.Duration(exptime)*time.Second
 	s.expiresBy = s.expiresFrom + dialogue.Stall
@@ -115,7 +115,7 @@ func (s *state) bodyLength() int {
 	return s.length()
 }
 
-// storeIf sends a conditional store, which is expected to succeed if may is set.
+// storeIf sends a conditional store, which is expected to succeed if the parameter `may` is true.
 func (l *client) storeIf(verb string, e *entry, may bool) {
 	s, exptime := l.drawn(e)
 	text := l.write("%s %s %d %d %d", verb, e.key, s.flags, exptime, s.bodyLength())
@@ -157,7 +157,7 @@ func (l *client) setMortal(e *entry) {
 	})
 }
 
-// metaSet asks for the new token, too.
+// metaSet sends an ms that also requests the new CAS token.
 func (l *client) metaSet(e *entry) {
 	s, exptime := l.drawn(e)
 	text := l.write("ms %s %d F%d T%d c", e.key, s.bodyLength(), s.flags, exptime)
@@ -252,7 +252,7 @@ func (l *client) arithmetic(e *entry) {
 	l.ask(e, text, l.expect(strconv.FormatUint(n, 10)))
 }
 
-// calculated notes a new number.
+// calculated records the entry's value after an incr or decr.
 func (l *client) calculated(e *entry, delta uint64, up bool) uint64 {
 	s := *e.current
 	s.token, s.number = 0, calculate(s.number, delta, up)

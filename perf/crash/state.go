@@ -9,10 +9,10 @@ import (
 	"github.com/pandabeardb/panda/perf/dialogue"
 )
 
-// A state is a possible state of a key. Only its token changes, when it is read.
+// A state is a possible state of a key. It is immutable except for its token, which is recorded when the key is read.
 type state struct {
 	present bool
-	numeric bool // the value is number in decimal, possibly with trailing spaces
+	numeric bool // the value is the number field in decimal, possibly with trailing spaces
 	number  uint64
 	parts   []dialogue.Part
 	flags   uint32
@@ -20,7 +20,7 @@ type state struct {
 	expiresFrom, expiresBy time.Duration // since the check's beginning; 0: never
 
 	token      uint64 // 0: not seen
-	tokenAbove uint64 // the key's greatest earlier token, which token must exceed
+	tokenAbove uint64 // the key's greatest earlier token; the token field must exceed it
 }
 
 func (s *state) length() int { return dialogue.Length(s.parts) }
@@ -43,7 +43,7 @@ func (s *state) String() string {
 	return fmt.Sprintf("%v flags %d expires %v", s.parts, s.flags, s.expiresBy)
 }
 
-// found is what a read of a key returned.
+// A found holds the result of reading a key.
 type found struct {
 	present bool
 	value   []byte
@@ -55,7 +55,7 @@ type found struct {
 // expirySlack is the tolerance for a TTL that is reported in seconds.
 const expirySlack = 3 * time.Second
 
-// is reports whether f matches the state. scratch is a buffer for the expected value.
+// The `is` method reports whether f matches the state. scratch is a buffer for the expected value.
 func (s *state) is(f *found, key string, scratch *[]byte) bool {
 	if s.present != f.present || !s.present {
 		return s.present == f.present

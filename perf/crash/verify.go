@@ -11,9 +11,9 @@ import (
 )
 
 const (
-	// readBatch is how many keys are asked for at once.
+	// readBatch is the number of keys that are requested in one batch.
 	readBatch = 64
-	// clockTick is how late a server may see that an item has expired.
+	// clockTick is the longest delay before a server notices that an item has expired.
 	clockTick = 1500 * time.Millisecond
 	// promised is the maximum age of a lost change with fsync=everysec.
 	promised = time.Second
@@ -97,10 +97,10 @@ type check struct {
 	client      *client
 	round       int
 	killed      time.Duration
-	found       []found // of each entry
+	found       []found // the read result for each entry
 	mortals     []*state
 	allowed     *allowed
-	first, last int // range of the possible last recovered request
+	first, last int // range of possible numbers of the last recovered request
 	err         error
 }
 
@@ -135,7 +135,7 @@ func (k *check) read() error {
 	return nil
 }
 
-// judge finds the possible numbers of the last recovered request, which must not be below least.
+// judge finds the possible numbers of the last recovered request. They must not be below the given minimum.
 func (k *check) judge(least int) error {
 	l := k.client
 	k.allowed = newAllowed(&l.history)
@@ -172,7 +172,7 @@ func (k *check) judgeMortal(e *entry, f *found) *state {
 	}
 	for _, c := range e.changes {
 		s := *c.state
-		by := min(s.expiresBy, k.killed+mortalMax*time.Second) // it was stored before the kill
+		by := min(s.expiresBy, k.killed+mortalMax*time.Second) // the key was stored before the kill
 		s.expiresBy = s.expiresFrom + dialogue.Stall           // the TTL does not identify the state here
 		if s.present && s.is(f, e.key, &k.client.scratch) && k.client.now() <= by+clockTick {
 			c.state.expiresBy = by
@@ -182,7 +182,7 @@ func (k *check) judgeMortal(e *entry, f *found) *state {
 	return nil
 }
 
-// unlike describes some keys that differ from their state after the request with that number.
+// unlike describes some keys whose recovered state differs from their state after the request with the given number.
 func (k *check) unlike(number int) (keys []string) {
 	const most = 5
 	for i, e := range k.client.entries {
@@ -193,8 +193,8 @@ func (k *check) unlike(number int) (keys []string) {
 	return keys
 }
 
-// inOrder checks the order across clients. If a request was recovered, so must be every request that was answered
-// before it was sent. A flush_all must be recovered for all clients or for none.
+// inOrder checks the order across clients. If a request was recovered, then every request that was answered before that
+// request was sent must also have been recovered. A flush_all must be recovered for all clients or for none.
 func (c *course) inOrder(round int, checks []check) error {
 	for i := range checks {
 		b := &checks[i]
@@ -247,9 +247,9 @@ func (k *check) adopt() error {
 	return nil
 }
 
-// adopted returns the entry's recovered state, choosing among those that look alike.
+// adopted returns the entry's recovered state. If several states match what was read, it chooses one.
 func (k *check) adopted(e *entry, f *found) (*state, error) {
-	errs := errors.New("none of the key's states matches") // cannot happen, because a number was allowed
+	errs := errors.New("none of the key's states matches") // cannot happen, because judge found a request number that fits all keys
 	for n := len(e.changes) - 1; n >= 0; n-- {
 		c := e.changes[n]
 		before := n+1 < len(e.changes) && e.changes[n+1].number <= k.first

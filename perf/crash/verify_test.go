@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// scene is a client whose requests were all answered, one a millisecond, and whose keys
-// are as they should be behind the last one.
+// scene returns a client whose requests were all answered, one per millisecond. Its keys are in the state after the
+// last request.
 func scene(t *testing.T) (*course, *check) {
 	t.Helper()
 	c := newCourse(&Options{Judge: "always"}, "")
@@ -39,7 +39,7 @@ func foundOf(e *entry, s *state) found {
 	return f
 }
 
-// changed is the number of an entry that changed n times at least, and is there.
+// changed returns the index of an entry that is present and has changed at least n times.
 func changed(t *testing.T, k *check, n int) int {
 	t.Helper()
 	for i, e := range k.client.entries {
@@ -47,7 +47,7 @@ func changed(t *testing.T, k *check, n int) int {
 			return i
 		}
 	}
-	t.Fatal("no key changed so often")
+	t.Fatal("no key changed often enough")
 	return 0
 }
 
@@ -69,7 +69,7 @@ func TestWhole(t *testing.T) {
 	}
 }
 
-// The state behind any number is a prefix, and is found, but not as one that has all.
+// The state after any request is recognized as a prefix, but is rejected if later requests were acknowledged.
 func TestPrefix(t *testing.T) {
 	c, k := scene(t)
 	number := k.client.history.last / 2
@@ -133,7 +133,8 @@ func TestMortals(t *testing.T) {
 	t.Fatal("no mortal")
 }
 
-// Prefixes of different times, and half a flush_all.
+// TestOrderOfClients checks that prefixes from different points in time are rejected, as is a flush_all that only some
+// clients recovered.
 func TestOrderOfClients(t *testing.T) {
 	c, a := scene(t)
 	_, b := scene(t)

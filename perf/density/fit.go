@@ -11,19 +11,19 @@ import (
 
 const (
 	fitMemory = 64 // MB
-	// fitItems is three to four times what fits.
+	// fitItems is three to four times the number of items that fit.
 	fitItems = 1_500_000
-	// fitMixed values, of 7.2 KB on average, are more than four times the memory.
+	// fitMixed is the number of mixed-size values. At 7.2 KB on average, they total more than four times the memory.
 	fitMixed = 40_000
 )
 
 // fitThreads are the thread counts that are compared.
 var fitThreads = []int{2, 8}
 
-// kept counts what a server has retained.
+// A kept value counts the items and bytes that a server has retained.
 type kept struct{ items, bytes int64 }
 
-// Fit measures how many items, and how many bytes of mixed sizes, -m 64 holds.
+// Fit measures how many small items fit in -m 64, and how many bytes of mixed-size items.
 func Fit(ctx context.Context, o Options) (*verdict.Report, error) {
 	r := &verdict.Report{}
 	for _, threads := range fitThreads {

@@ -10,14 +10,14 @@ import (
 )
 
 const (
-	// keyPrefix and eight digits are a key of 20 bytes.
+	// keyPrefix followed by eight digits forms a 20-byte key.
 	keyPrefix  = "panda:items:"
 	keyLength  = len(keyPrefix) + 8
 	valueBytes = 100
 
 	itemsFull   = 5_000_000
 	itemsQuick  = 500_000
-	itemsMemory = 2048 // MB: more than either needs
+	itemsMemory = 2048 // MB: more than either server needs
 	// itemsBar is the maximum ratio of RSS per item to memcached's.
 	itemsBar = 0.78
 )
@@ -67,7 +67,7 @@ func (o *Options) rssOfItems(ctx context.Context, r *verdict.Report, s *peer.Ser
 	}
 	// The empty server's RSS is not subtracted, because items now use that memory.
 	perItem := float64(after.RSS) / float64(items)
-	r.Say("%-9s %d items of %d + %d bytes: RSS %.1f MB (%.1f MB when empty): %.1f bytes an item, %.1f of overhead",
+	r.Say("%-9s %d items of %d + %d bytes: RSS %.1f MB (%.1f MB when empty): %.1f bytes per item, %.1f of overhead",
 		s.Spec.Kind, items, keyLength, valueBytes, mb(after.RSS), mb(before.RSS), perItem, perItem-float64(keyLength+valueBytes))
 	return perItem, nil
 }
@@ -87,7 +87,7 @@ func store(ctx context.Context, s *peer.Server, n int) (refused int64, err error
 	return result.Errors, nil
 }
 
-// readBack gets n items and returns how many are there.
+// readBack requests n items and returns the number of hits.
 func readBack(ctx context.Context, s *peer.Server, n int) (int64, error) {
 	result, err := load.Run(ctx, load.Config{
 		Network: s.Network, Address: s.Address, Connections: 16, Depth: 64,

@@ -15,7 +15,7 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// connections share the work, so that every thread of a server gets some.
+// connections is the number of connections that share the work. It is large enough to keep every server thread busy.
 const connections = 16
 
 // stall is how long a server may take for a batch.
@@ -23,11 +23,11 @@ const stall = 30 * time.Second
 
 // mixed generates keys and values of different sizes from their numbers.
 type mixed struct {
-	low, high int // bytes of a value, log-uniform between them
+	low, high int // range of value sizes in bytes; the distribution is log-uniform
 	seed      uint64
 }
 
-// size of value i.
+// size returns the size of value i.
 func (m mixed) size(i int) int {
 	x := (uint64(i) + m.seed) * 0x9e3779b97f4a7c15
 	x ^= x >> 30
@@ -41,7 +41,7 @@ func (m mixed) size(i int) int {
 
 func mixedKey(dst []byte, i int) []byte { return fmt.Appendf(dst, "panda:mixed:%08d", i) }
 
-// appendMixed appends a value: its number, then noise that repeats it.
+// appendMixed appends value i: its number, followed by filler that is derived from the number.
 func (m mixed) appendMixed(dst []byte, i int) []byte {
 	end := len(dst) + m.size(i)
 	for n := 0; len(dst) < end; n++ {
@@ -112,7 +112,7 @@ func (l *line) send() (wait func() error) {
 	return func() error { return <-done }
 }
 
-// set stores the numbered values. refused counts those that did not fit in memory.
+// set stores the numbered values. It returns how many were refused for lack of memory.
 func (m mixed) set(l *line, numbers []int) (refused int, err error) {
 	l.out = l.out[:0]
 	for _, i := range numbers {

@@ -35,7 +35,7 @@ func TestSizesAreLogUniform(t *testing.T) {
 	}
 }
 
-// answers is a line whose server says a text.
+// answers returns a connection whose server replies with the given text.
 func answers(text string) *line {
 	client, server := net.Pipe()
 	server.Close()
@@ -43,7 +43,7 @@ func answers(text string) *line {
 	return &line{conn: client, in: bufio.NewReader(strings.NewReader(text))}
 }
 
-// What comes back is compared byte for byte.
+// Returned values are compared byte for byte.
 func TestValuesAreCompared(t *testing.T) {
 	m := mixed{low: 50, high: 60}
 	value := string(m.appendMixed(nil, 3))
@@ -67,7 +67,7 @@ func TestValuesAreCompared(t *testing.T) {
 
 func itoa(n int) string { return string([]byte{byte('0' + n/10), byte('0' + n%10)}) }
 
-// A small load through a real server: what is stored comes back.
+// TestMixedLoad stores a small load in a real server and reads it back.
 func TestMixedLoad(t *testing.T) {
 	s, err := peer.Start(peer.Spec{Kind: peer.Memcached, MemoryMB: 64})
 	if errors.Is(err, peer.ErrMissing) {

@@ -11,8 +11,8 @@ import (
 // Options say what to measure.
 type Options struct {
 	Panda     string    // path of the binary
-	Memcached string    // its binary; empty: from PATH
-	Quick     bool      // small, for development
+	Memcached string    // path of the memcached binary; empty: search PATH
+	Quick     bool      // use small sizes, for development
 	Log       io.Writer // progress; nil: none
 }
 
@@ -22,7 +22,7 @@ func (o *Options) logf(format string, args ...any) {
 	}
 }
 
-// kinds are the servers of a comparison, ours last.
+// kinds lists the servers that are compared, with panda last.
 var kinds = []peer.Kind{peer.Memcached, peer.Panda}
 
 func (o *Options) spec(kind peer.Kind, threads, memoryMB int) peer.Spec {
@@ -33,7 +33,7 @@ func (o *Options) spec(kind peer.Kind, threads, memoryMB int) peer.Spec {
 	return s
 }
 
-// with runs f on a server that is started before and stopped after it.
+// with starts a server, calls f, and stops the server.
 func (o *Options) with(spec peer.Spec, f func(s *peer.Server) error) error {
 	s, err := peer.Start(spec)
 	if err != nil {

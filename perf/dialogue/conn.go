@@ -13,7 +13,8 @@ import (
 const (
 	// Stall is the timeout for a reply. It allows for a machine that is busy with other work.
 	Stall = 30 * time.Second
-	// atOnce is the largest batch that is written before any reply is read. It always fits the socket's buffer.
+	// atOnce is the largest batch that is written before any reply is read. A batch of this size always fits into the
+	// socket's buffer.
 	atOnce = 16 << 10
 )
 
@@ -24,7 +25,7 @@ var ErrFormat = errors.New("malformed reply")
 type Conn struct {
 	net.Conn
 	In   *bufio.Reader
-	body []byte // of a reply
+	body []byte // buffer for the value in a reply
 }
 
 // Dial connects, replacing any previous connection.
@@ -37,15 +38,15 @@ func (c *Conn) Dial(network, address string) (err error) {
 	return nil
 }
 
-// Hang ends the connection, if there is one.
+// Hang closes the connection, if there is one.
 func (c *Conn) Hang() {
 	if c.Conn != nil {
 		c.Conn.Close()
 	}
 }
 
-// Speak sends requests and calls hear to read their replies. A large batch is written concurrently, because the server
-// may stop reading until its replies are read.
+// Speak sends requests, and calls the `hear` callback to read their replies. A large batch is written concurrently,
+// because the server may stop reading until its replies are read.
 func (c *Conn) Speak(requests []byte, hear func() error) error {
 	if err := c.SetDeadline(time.Now().Add(Stall)); err != nil {
 		return err
@@ -89,7 +90,8 @@ func (c *Conn) Line() ([]byte, error) {
 	return b[:len(b)-2], nil
 }
 
-// Data reads a value of n bytes and its terminator. n must not exceed most. The value is valid until the next call.
+// Data reads a value of n bytes and its terminator. n must not exceed the given maximum. The value is valid until the
+// next call.
 func (c *Conn) Data(n, most int) ([]byte, error) {
 	if n < 0 || n > most {
 		return nil, fmt.Errorf("%w: a value of %d bytes", ErrFormat, n)

@@ -34,7 +34,7 @@ func Pick[E any](random *rand.Rand, all []E) E {
 	return all[random.IntN(n)]
 }
 
-// LogUniform draws a size between low and high, as many small ones as large.
+// LogUniform returns a random size between low and high, with a log-uniform distribution.
 func LogUniform(random *rand.Rand, low, high int) int {
 	span := math.Log(float64(high) / float64(low))
 	return min(high, int(float64(low)*math.Exp(random.Float64()*span)))

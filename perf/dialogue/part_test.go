@@ -15,14 +15,14 @@ func TestPartsAreKnown(t *testing.T) {
 	refuse := func(what string, value []byte, key string) {
 		t.Helper()
 		if _, _, err := ParsePart(value, scratch, key); err == nil {
-			t.Errorf("%s was taken", what)
+			t.Errorf("%s was accepted", what)
 		}
 	}
 	if v := VersionOf(value[:10]); v != 7 {
 		t.Errorf("version %d", v)
 	}
 	if v := VersionOf([]byte("1")); v != 0 {
-		t.Errorf("version %d of what is too short", v)
+		t.Errorf("got version %d for a value that is too short", v)
 	}
 	refuse("another key's", value, "kez")
 	refuse("a short one", value[:4999], "key")
@@ -32,7 +32,7 @@ func TestPartsAreKnown(t *testing.T) {
 	refuse("none", []byte("what is this"), "key")
 }
 
-// Each kind is made as often as its weight says.
+// Each kind is drawn in proportion to its weight.
 func TestMix(t *testing.T) {
 	m := Mix[int]{{1, 0}, {0, 1}, {3, 2}}
 	random := rand.New(rand.NewPCG(1, 2))

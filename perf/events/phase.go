@@ -10,19 +10,20 @@ import (
 )
 
 const (
-	// late is the highest acceptable latency.
+	// The constant `late` is the highest acceptable latency.
 	late = 5 * time.Millisecond
-	// excuse is the delay of the idle server, or of a probe's wake-up, from which the machine counts as busy.
+	// The machine counts as busy if the idle server's reply, or a probe's wake-up, is delayed by at least the duration
+	// `excuse`.
 	excuse = late / 2
 )
 
 // A phase holds the probes' results for a period.
 type phase struct {
 	server, idle []probe.Sample
-	unexplained  []probe.Sample // the server's replies that exceeded late without an excuse
+	unexplained  []probe.Sample // replies slower than the constant `late` that a busy machine does not explain
 }
 
-// add puts the samples of a run between two moments into the phase.
+// add adds the samples in the given time range to the phase.
 func (p *phase) add(server, idle []probe.Sample, from, to time.Duration) {
 	inside := func(all []probe.Sample) (some []probe.Sample) {
 		for _, s := range all {
@@ -88,7 +89,7 @@ func (p *phase) String() string {
 		slow(p.server), len(p.unexplained), ms(u[0]), ms(i[0]), ms(i[1]), ms(i[2]), slow(p.idle))
 }
 
-// heading names the columns of a phase, times in milliseconds.
+// heading names the columns of a phase. Times are in milliseconds.
 const heading = "replies    p50    p99.9      max  >5ms unexp      max |    p50    p99.9      max  >5ms  (ms; right: an idle server)"
 
 func ms(d time.Duration) string { return fmt.Sprintf("%.2f", float64(d.Microseconds())/1000) }

@@ -15,7 +15,7 @@ func at(sent, took, late time.Duration) probe.Sample {
 	return probe.Sample{At: sent * msec, Took: took * msec, Late: late * msec}
 }
 
-// A late reply is excused by what was late at the same moment, and by nothing else.
+// A slow reply is excused only if the idle server or a probe was delayed at the same moment.
 func TestLateRepliesAreExcused(t *testing.T) {
 	slow := at(100, 20, 0)
 	for _, c := range []struct {
@@ -39,7 +39,7 @@ func TestLateRepliesAreExcused(t *testing.T) {
 	var p phase
 	p.add([]probe.Sample{slow}, nil, 200*msec, time.Second)
 	if len(p.server) != 0 {
-		t.Error("a sample of another phase was taken")
+		t.Error("a sample of another phase was included")
 	}
 }
 

@@ -16,13 +16,13 @@ import (
 const (
 	// recoveryBar is the minimum number of items recovered per second of CPU time.
 	recoveryBar = 1_000_000
-	// recoveryStarts is how often each recovery is measured. The median is used.
+	// recoveryStarts is the number of times that each recovery is measured. The median is used.
 	recoveryStarts = 3
 	// recoveryLimit is how long a start may take.
 	recoveryLimit = 2 * time.Minute
 )
 
-// Recover measures the elapsed and CPU time until a server serves, when it recovers all its items from a snapshot or
+// Recover measures the elapsed time and the CPU time that a server needs to recover all its items, from a snapshot or
 // from the log.
 func Recover(ctx context.Context, o Options) (*verdict.Report, error) {
 	r := &verdict.Report{}
@@ -71,7 +71,7 @@ func (o *Options) recover(ctx context.Context, r *verdict.Report, source string)
 	slices.Sort(cpus)
 	wall, cpu := walls[len(walls)/2], cpus[len(cpus)/2]
 	rate := float64(n) / cpu.Seconds()
-	r.Hold(rate >= recoveryBar, "%s: %d items served %v after the start, for %v of CPU: %.2f M/s and core (bar %.2f)",
+	r.Hold(rate >= recoveryBar, "%s: %d items available %v after the start, using %v of CPU: %.2f M/s per core (bar %.2f)",
 		source, n, wall.Round(time.Millisecond), cpu.Round(time.Millisecond), rate/1e6, float64(recoveryBar)/1e6)
 	return nil
 }

@@ -19,16 +19,16 @@ import (
 // Options say what to measure.
 type Options struct {
 	Panda     string // path of the binary
-	Memcached string // its binary; empty: from PATH
-	Quick     bool   // small, for development
-	Alone     bool   // ours only, one round: for development
+	Memcached string // path of the memcached binary; empty: search PATH
+	Quick     bool   // use small sizes, for development
+	Alone     bool   // run one round on panda only, for development
 	Scenes    *regexp.Regexp
 	Folder    string    // parent of the data directory; empty: the system's temporary directory
 	Log       io.Writer // progress; nil: none
 }
 
 const (
-	// threads is the number of threads of each server, and of its probes.
+	// threads is the number of threads in each server, and also the number of probes per server.
 	threads = 2
 	// probeEvery is the interval between a probe's requests.
 	probeEvery = 2 * time.Millisecond
@@ -43,7 +43,7 @@ type outcome struct {
 	grown            float64 // peak RSS during the event, relative to the baseline; 0: not measured
 }
 
-// Run plays the scenes.
+// Run runs the selected scenarios.
 func Run(ctx context.Context, o Options) (*verdict.Report, error) {
 	r := &verdict.Report{}
 	order := []peer.Kind{peer.Panda, peer.Memcached, peer.Memcached, peer.Panda}
@@ -85,20 +85,20 @@ func judge(r *verdict.Report, sc *scene, all map[peer.Kind]*outcome) {
 		r.Say("       %-9s baseline  %s", kind, &all[kind].baseline)
 		r.Say("       %-9s event     %s  %s", "", &all[kind].action, all[kind].note)
 		if worst := all[kind].action.worst(); worst != "" {
-			r.Say("       %-9s the longest without explanation:%s", "", worst)
+			r.Say("  %-9s slowest unexplained replies:%s", "", worst)
 		}
 	}
 	ours := all[peer.Panda]
 	expected := float64(len(ours.baseline.unexplained)) * float64(len(ours.action.server)) / float64(max(1, len(ours.baseline.server)))
 	allowed := expected + 1 + 2*math.Sqrt(expected)
 	if ours.grown > 0 {
-		r.Hold(ours.grown <= memoryBar, "%s: RSS %.3f times what it was before, at most (bar %.2f)", sc.name, ours.grown, memoryBar)
+		r.Hold(ours.grown <= memoryBar, "%s: peak RSS is %.3f times the baseline (bar %.2f)", sc.name, ours.grown, memoryBar)
 	}
-	r.Hold(float64(len(ours.action.unexplained)) <= allowed, "%s: %d replies of %d later than %v without explanation (baseline suggests %.1f, so up to %.1f are the machine's)",
+	r.Hold(float64(len(ours.action.unexplained)) <= allowed, "%s: %d replies of %d were slower than %v and unexplained (the baseline predicts %.1f, so up to %.1f count as noise)",
 		sc.name, len(ours.action.unexplained), len(ours.action.server), late, expected, allowed)
 }
 
-// play runs a scene once on a server of a kind, beside an idle one.
+// play runs a scene once on a server of the given kind. An idle server runs beside it as a control.
 func (o *Options) play(ctx context.Context, sc *scene, kind peer.Kind, out *outcome) (err error) {
 	spec := peer.Spec{Kind: kind, Binary: o.Panda, Threads: threads, MemoryMB: sc.memoryMB}
 	if kind == peer.Memcached {
@@ -132,13 +132,14 @@ func (o *Options) play(ctx context.Context, sc *scene, kind peer.Kind, out *outc
 	return errors.Join(err, idle.Stop(), server.Stop())
 }
 
-// measure prepares, then runs both loads with the probes beside them.
+// measure stores the scene's initial data, and then runs the baseline and the event load while the probes measure
+// latency.
 func (sc *scene) measure(ctx context.Context, s *stage, idle *peer.Server, out *outcome) error {
 	if err := sc.prepare(ctx, s); err != nil {
 		return err
 	}
 	start := time.Now()
-	var probes []*probe.Probe // server, idle, server, idle
+	var probes []*probe.Probe // the probes alternate between the server under load and the idle server
 	var err error
 	for i := 0; i < 2*threads && err == nil; i++ {
 		to := [2]*peer.Server{s.server, idle}[i%2]

@@ -13,17 +13,17 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// scene is an event and the load around it.
+// A scene is a scenario: an event and the load that runs around it.
 type scene struct {
 	name             string
-	memoryMB, quick  int                                           // -m
+	memoryMB, quick  int                                           // the -m of a full run and of a quick run
 	prepare          func(ctx context.Context, s *stage) error     // stores the initial data
 	baseline, action func(ctx context.Context, s *stage) error     // the load without and with the event
 	note             func(s *stage, stats map[string]int64) string // evidence that the event occurred
-	keeps            bool                                          // needs persistence, which memcached lacks
+	keeps            bool                                          // the scene needs persistence, which memcached lacks
 }
 
-// A stage is the loaded server of one run.
+// A stage holds the server under load in one run.
 type stage struct {
 	server  *peer.Server
 	quick   bool
@@ -33,7 +33,7 @@ type stage struct {
 	within  int64         // peak RSS during the event
 }
 
-// pick chooses a size.
+// pick returns the size for a quick run or for a full run.
 func (s *stage) pick(full, quick int) int {
 	if s.quick {
 		return quick
@@ -46,7 +46,7 @@ const (
 	smallValue = 10
 	growFrom   = 1_000_000
 	growTo     = 16_000_000
-	growQuick  = 16 // times smaller
+	growQuick  = 16 // divisor of the size in a quick run
 	expiring   = 1_000_000
 
 	keptItems = 5_000_000
@@ -62,7 +62,7 @@ var scenes = []scene{
 			return s.store(ctx, "old:", smallValue, s.pick(growFrom, growFrom/growQuick))
 		},
 		baseline: func(ctx context.Context, s *stage) error {
-			for range 3 { // stored again: the same work without growth
+			for range 3 { // overwrite the items: the same work without index growth
 				if err := s.store(ctx, "old:", smallValue, s.pick(growFrom, growFrom/growQuick)); err != nil {
 					return err
 				}
@@ -79,7 +79,7 @@ var scenes = []scene{
 	{
 		name: "moves", memoryMB: 1024, quick: 128,
 		prepare: func(ctx context.Context, s *stage) error {
-			return s.store(ctx, "a:", 100, s.pick(9_000_000, 1_200_000)) // more than fits
+			return s.store(ctx, "a:", 100, s.pick(9_000_000, 1_200_000)) // more items than fit in memory
 		},
 		baseline: func(ctx context.Context, s *stage) error {
 			return s.storeFor(ctx, "b:", 100, s.pick(15, 3))
@@ -122,7 +122,7 @@ var scenes = []scene{
 	},
 }
 
-// overwrite rewrites existing items for the duration d, and records the peak RSS in most.
+// overwrite rewrites existing items for the duration d, and records the peak RSS through the last parameter.
 func (s *stage) overwrite(ctx context.Context, d time.Duration, most *int64) error {
 	const piece = 500 * time.Millisecond // interval between RSS readings
 	for end := time.Now().Add(d); time.Now().Before(end); {
@@ -143,7 +143,7 @@ func (s *stage) overwrite(ctx context.Context, d time.Duration, most *int64) err
 	return nil
 }
 
-// snapshotWhileWriting takes one snapshot after another for the duration of the baseline, and at least one.
+// snapshotWhileWriting takes snapshots back to back for as long as the baseline ran. It takes at least one.
 func snapshotWhileWriting(ctx context.Context, s *stage) error {
 	begun := time.Now()
 	for time.Since(begun) < time.Duration(s.pick(10, 2))*time.Second {

@@ -1,10 +1,10 @@
 //go:build ignore
 
 /*
- * The floor: what the kernel alone asks of a server. It reads what the epoll
- * reports, answers every line that begins with 'g' with one canned value and
- * every other line with STORED, passes over the data block that follows, and
- * writes once per read. It parses no key and stores nothing, on one thread.
+ * The floor: a server whose only cost is the kernel's. It reads the sockets that
+ * epoll reports. It answers every line that begins with 'g' with one canned value.
+ * It answers every other line with STORED, and skips the data block that follows.
+ * It writes once per read, parses no keys, stores nothing, and has one thread.
  *
  * floor PORT VALUE_SIZE: listens on 127.0.0.1:PORT; all values have that size.
  */
@@ -29,7 +29,7 @@ enum {
 	OUT_SIZE = IN_SIZE / 16 * REPLY_MAX, /* all gets of one read: 16 bytes or more each */
 };
 
-/* What one connection's last read ended in. */
+/* A connection's parser state at the end of its last read. */
 struct rest {
 	int skip;  /* bytes of a data block still to come */
 	char verb; /* the first letter of an unfinished line, or 0 */

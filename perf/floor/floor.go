@@ -12,7 +12,7 @@ import (
 //go:embed floor.c
 var source string
 
-// ErrNoCompiler says that the machine has no C compiler.
+// ErrNoCompiler means that the machine has no C compiler.
 var ErrNoCompiler = errors.New("floor: no C compiler (cc) on this machine")
 
 // ValueMax is the largest value that the floor serves.

@@ -10,8 +10,7 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// The floor answers every request of a load, at any depth and however the
-// reads cut them.
+// The floor answers every request of a load, at any depth, and wherever reads split the requests.
 func TestFloorAnswers(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("SKIP: the floor needs epoll")

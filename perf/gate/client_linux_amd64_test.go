@@ -10,9 +10,9 @@ import (
 	"strings"
 )
 
-// A protocol is what the gate needs of one: where the server handles a request, and the bytes.
+// A protocol describes a wire protocol to the gate: the server function that handles a request, and the encoding.
 type protocol struct {
-	name      string // also that of its unix socket, if it has one
+	name      string // also the name of its unix socket, if it has one
 	function  string
 	encode    func(request string) []byte
 	readReply func(*bufio.Reader) error // fails for an error reply or a miss

@@ -1,31 +1,31 @@
-// Package gate is the benchmark gate: a test that fails when a request does more work than
-// testdata/counts.txt records. It measures no time, so a loaded machine gives the same verdict.
+// Package gate is the benchmark gate: a test that fails when a request does more work than testdata/counts.txt records.
+// It measures no time, so the result is the same on a busy machine.
 //
-//	make counts                                                rewrites testdata/counts.txt
-//	go test ./perf/gate -run TestCounts -v                     prints the counts and the shared cache lines
-//	go test ./perf/gate -run TestCounts -v -rows redis/get -functions 30     shows where the instructions are
+//	make counts                                                             rewrites testdata/counts.txt
+//	go test ./perf/gate -run TestCounts -v                                  prints the counts and the shared cache lines
+//	go test ./perf/gate -run TestCounts -v -rows redis/get -functions 30    shows the instructions by function
 //
-// The test starts the real binary with two event loops, and perf/steps single-steps requests of two
-// connections, one on each loop. A row of the table is one kind of request:
+// The test starts the real binary with two event loops, and perf/steps single-steps the requests of two
+// connections, one on each loop. Each row of the table is one kind of request, with these columns:
 //
-//   - instructions: from the loop's wake-up until it waits again, or for SQL from reading the
-//     statement to sending its result. own is the part in this module's functions.
-//   - allocations, locked instructions and system calls, without the wait for the next request.
-//   - shared: the 8-byte words that the request of one connection writes and that of the other
-//     uses. Each makes a cache line travel between cores. Lines that are shared only through
-//     neighbouring variables are printed too, but cannot fail the test, since the allocator decides them.
+//   - instructions: counted from the loop's wake-up until it waits again, or for SQL from reading the
+//     statement to sending its result. The column "own" counts only this module's functions.
+//   - allocations, locked instructions and system calls, excluding the wait for the next request.
+//   - shared: the 8-byte words that one connection's request writes and the other connection's request
+//     accesses. Each such word moves a cache line between cores. False sharing is printed too, but
+//     cannot fail the test, because it depends on the allocator.
 //
 // # Why it does not fail by chance
 //
-// The server's clock is frozen and its garbage collector is off. It runs the code for the first
-// amd64 processors, whatever cpuid says. What remains, such as hash collisions and sampling, only
-// adds work. So each figure is the least that was seen, and a row that is over its limit is
+// The server's clock is frozen and its garbage collector is off. It runs baseline amd64 code, whatever
+// cpuid reports. The remaining sources of variation, such as hash collisions and sampling, can only
+// add work. So each figure is the minimum observed, and a row that exceeds its limit is
 // measured again in up to three new processes before it fails.
 //
-// Instructions may exceed the table by 3 %, and the other figures not at all. With another Go
-// release than the table's, only own instructions are compared, and all figures have 10 % to spare.
-// The test fails for a stripped binary, skips where ptrace is refused, and exists only for Linux on amd64.
+// Instructions may exceed the table by 3 %; the other figures may not exceed it. If the Go release differs
+// from the table's, only this module's instructions are compared, and all figures have a tolerance of 10 %.
+// The test fails for a stripped binary, is skipped if ptrace is refused, and exists only for Linux on amd64.
 //
-// Counts do not show cache misses, work that is rare such as eviction, or the kernel's time. The
+// The counts do not show cache misses, rare work such as eviction, or the kernel's time. The
 // timed comparisons of `make bench` cover those.
 package gate

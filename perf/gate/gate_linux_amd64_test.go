@@ -29,9 +29,9 @@ var (
 
 const (
 	tableFile = "testdata/counts.txt"
-	// attempts is in how many processes a row must be over its limits before it fails.
+	// attempts is the number of processes in which a row must exceed its limits before it fails.
 	attempts = 4
-	// rewriteSamples is how many measurements of a row the table takes the least of.
+	// rewriteSamples is the number of measurements per row when the table is rewritten. The table gets their minimum.
 	rewriteSamples = 2
 )
 
@@ -42,7 +42,7 @@ type run struct {
 	environment []string
 	toolchain   string
 	committed   *table
-	results     map[string]*measurement // the least of all samples
+	results     map[string]*measurement // the minimum of all samples
 	samples     map[string]int
 	failures    map[string]error // why the last attempt gave no sample
 }
@@ -56,7 +56,7 @@ func newRun(t *testing.T, binary string) *run {
 	for _, s := range info.Settings {
 		switch {
 		case s.Key == "-race" || s.Key == "-pgo" || s.Key == "-cover":
-			t.Skipf("the counts are those of a plain build, and this one has %s", s.Key)
+			t.Skipf("the recorded counts are for a plain build, but this build has %s", s.Key)
 		case s.Key == "GOAMD64":
 			r.toolchain += " " + s.Value
 		}
@@ -83,8 +83,8 @@ func (r *run) excess(name string) []string {
 	return r.results[name].excess(committed, r.toolchain == r.committed.toolchain)
 }
 
-// measure takes samples of the rows that match filter until done accepts them, or the attempts are used up.
-// It returns the rows that this machine can measure.
+// measure samples the rows that match the filter, until the callback accepts them or the attempts are used up. It
+// returns the rows that this machine can measure.
 func (r *run) measure(filter string, done func(name string) bool) []row {
 	matches := regexp.MustCompile(filter).MatchString
 	wanted := slices.DeleteFunc(slices.Clone(rows), func(x row) bool { return !matches(x.name) })
@@ -112,8 +112,8 @@ func (r *run) measure(filter string, done func(name string) bool) []row {
 	return wanted
 }
 
-// sample measures each open row once, and replays the others that precede it. After a row that fails,
-// it continues with a new server.
+// sample measures each unfinished row once, and replays the finished rows that precede it. After a row fails, it
+// continues with a new server.
 func (r *run) sample(list []row, open map[string]bool, attempt int) error {
 	for len(open) > 0 {
 		for !open[list[len(list)-1].name] {
@@ -175,7 +175,7 @@ func (m *measurement) details() string {
 
 func TestCounts(t *testing.T) {
 	if invariant.On {
-		t.Skip("the counts are those of a build without the race detector")
+		t.Skip("the recorded counts are for a build without the race detector")
 	}
 	r := newRun(t, testenv.Binary(t))
 	wanted := r.measure(*rowFilter, func(name string) bool {

@@ -36,14 +36,14 @@ var rows = []row{
 	{name: "sql/point-select", protocol: mysql, request: "SELECT c FROM gate.t WHERE id = #"},
 }
 
-// The numbers for # all have four digits. Those of the two loops are rows on different pages.
+// The numbers for # all have four digits. The two loops use table rows that are on different pages.
 const (
 	firstNumber = 1000
 	numberStep  = 500
 	tableRows   = 2 * numberStep
 )
 
-// requests returns what a connection sends in each turn, from text.
+// requests expands a text into the requests that a connection sends in each turn.
 func (r *row) requests(text string, connection int) (list []string) {
 	first := firstNumber + connection%2*numberStep + connection/2
 	for i := range max(r.depth, 1) {
@@ -52,8 +52,8 @@ func (r *row) requests(text string, connection int) (list []string) {
 	return list
 }
 
-// groups returns the connections that send together, for each trace. A pipeline shares nothing that
-// its requests do not, so one connection is enough for it.
+// groups returns, for each trace, the connections that send together. A pipeline shares no more memory than its single
+// requests do, so one connection is enough to measure it.
 func (r *row) groups() [][]int {
 	switch {
 	case r.depth > 0:

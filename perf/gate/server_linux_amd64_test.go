@@ -17,8 +17,8 @@ import (
 )
 
 const (
-	warmRounds   = 4 // of all requests, which fill the server's caches and pools
-	skippedTurns = 2 // before a connection's trace: a MySQL connection then reads its socket directly
+	warmRounds   = 4 // rounds of all requests, to fill the server's caches and pools
+	skippedTurns = 2 // turns before a connection is traced; by then a MySQL connection reads its socket directly
 
 	// hangLimit ends a server that makes no progress.
 	hangLimit = 2 * time.Minute
@@ -35,7 +35,7 @@ type server struct {
 	clients      map[*protocol][]*client
 }
 
-// startServer starts a server for rows, which either all have a batch or have none.
+// startServer starts a server for the given rows. Either all of the rows use a batch, or none does.
 func startServer(binary string, rows []row, environment []string) (_ *server, err error) {
 	s := &server{clients: map[*protocol][]*client{}}
 	if s.dir, err = os.MkdirTemp("", "gate"); err != nil {
@@ -55,7 +55,8 @@ func startServer(binary string, rows []row, environment []string) (_ *server, er
 		err = s.Attach()
 	}
 	if err == nil {
-		// Instructions must not depend on the processor. GODEBUG does the same for Go's own code.
+		// The instruction counts must not depend on the processor. GODEBUG ensures that for Go's own code, and this
+		// setting ensures it for package simd.
 		err = s.Set(module+"internal/simd.selected", 0)
 	}
 	if err != nil {
@@ -103,8 +104,8 @@ func (s *server) close() {
 	os.RemoveAll(s.dir)
 }
 
-// connect opens the connections of all rows. The server gives each to the loop with the fewest, so
-// the two of a protocol are on different loops.
+// connect opens the connections of all rows. The server assigns each to the loop with the fewest connections, so a
+// protocol's two connections are on different loops.
 func (s *server) connect(rows []row) error {
 	for _, r := range rows {
 		for len(s.clients[r.protocol]) < max(r.batch, 2) {
@@ -150,8 +151,8 @@ func (s *server) dial(p *protocol) (net.Conn, error) {
 	}
 }
 
-// shiftSampling sends requests that change nothing. The server times one wake-up in 64, which must
-// not be the traced one in every attempt.
+// shiftSampling sends requests that change nothing. The server times one wake-up in 64, and the traced wake-up must not
+// be the timed one in every attempt.
 func (s *server) shiftSampling(attempt int) error {
 	const shift = 7
 	return s.While(func() (err error) {
@@ -206,7 +207,7 @@ func warmUp(r *row, clients []*client) error {
 	return nil
 }
 
-// replay sends what measure would, so that later rows find the server in the same state.
+// replay sends the same requests as a measurement, so that later rows find the server in the same state.
 func (s *server) replay(r *row) error {
 	clients := s.clients[r.protocol]
 	return s.While(func() error {
@@ -224,7 +225,7 @@ func (s *server) replay(r *row) error {
 func (s *server) traceRow(r *row, clients []*client) (traces []*steps.Trace, err error) {
 	for _, group := range r.groups() {
 		t, thread, err := s.traceTurn(r, clients, group)
-		// It stays stopped, so that the other connection gets another of Go's processors, and with it other pools.
+		// The thread stays stopped, so that the other connection runs on a different P and uses different pools.
 		defer thread.Resume()
 		switch {
 		case err != nil:
@@ -239,7 +240,7 @@ func (s *server) traceRow(r *row, clients []*client) (traces []*steps.Trace, err
 	return traces, nil
 }
 
-// traceTurn sends each turn's requests while the server's thread is stopped at the end of the turn before.
+// traceTurn sends each turn's requests while the server's thread is stopped at the end of the previous turn.
 func (s *server) traceTurn(r *row, clients []*client, group []int) (_ *steps.Trace, thread steps.Thread, err error) {
 	send := func() (err error) {
 		defer thread.Resume()
@@ -250,7 +251,7 @@ func (s *server) traceTurn(r *row, clients []*client, group []int) (_ *steps.Tra
 		for _, i := range senders {
 			err = errors.Join(err, clients[i].send(r.requests(r.request, i)...))
 		}
-		if thread == 0 && r.protocol == mysql { // its goroutine may wait in Go's poller
+		if thread == 0 && r.protocol == mysql { // the connection's goroutine may be waiting in Go's poller
 			err = errors.Join(err, s.AdvanceClock())
 		}
 		return err

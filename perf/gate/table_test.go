@@ -23,7 +23,7 @@ const (
 var columnNames = [columns]string{"instructions", "own", "allocations", "locked", "syscalls", "shared"}
 
 const (
-	// instructionSlack covers hash collisions that last for a process's life, in the shortest rows.
+	// instructionSlack allows, in the shortest rows, for hash collisions that persist for the life of a process.
 	instructionSlack   = 20
 	instructionPercent = 3
 	otherGoPercent     = 10
@@ -38,7 +38,7 @@ func (c counts) least(other counts) counts {
 	return c
 }
 
-// excess describes the figures of c that are over the limits which follow from committed.
+// excess describes the figures of c that exceed the limits derived from the committed counts.
 func (c counts) excess(committed counts, sameGo bool) (over []string) {
 	for column, limit := range committed {
 		switch isInstructions := column == instructions || column == ownInstructions; {

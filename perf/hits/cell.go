@@ -10,20 +10,20 @@ import (
 // batchSize is the number of keys of one get.
 const batchSize = 50
 
-// warmUpVisits is the footprint, in multiples of the memory, that the warm-up
-// visits once before the trace begins: enough to fill memory twice.
+// Before the trace begins, the warm-up visits many keys once each. warmUpVisits is their total size, as a multiple of
+// the memory.
 const warmUpVisits = 2
 
 // Side holds one server's results.
 type Side struct {
 	Count
-	Items int64 // at the end
+	Items int64 // item count at the end
 }
 
 // Cell holds the results of a row.
 type Cell struct {
 	Name       string
-	Keys       int // of the footprint
+	Keys       int // number of keys in the footprint
 	Ours, Peer Side
 }
 
@@ -66,7 +66,7 @@ func (o *Options) drive(ctx context.Context, row Row, c *client) (s Side, err er
 	return s, err
 }
 
-// readThrough drives n requests of a source.
+// readThrough sends n requests from a source and stores the keys that miss.
 func readThrough(ctx context.Context, c *client, source trace.Source, n int) (sum Count, err error) {
 	var keys [batchSize]uint32
 	for n > 0 && err == nil {

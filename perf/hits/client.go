@@ -14,10 +14,10 @@ import (
 )
 
 const (
-	keyPrefix = "object:hits:" // with the digits, keys of 20 bytes
+	keyPrefix = "object:hits:" // this prefix and the digits form a 20-byte key
 	keyDigits = 8
 	keySize   = len(keyPrefix) + keyDigits
-	// valueMax limits values, which are slices of pattern.
+	// valueMax is the maximum size of a value. Values are slices of the `pattern` buffer.
 	valueMax = 64 << 10
 	// replyLimit is the timeout for a reply.
 	replyLimit = 30 * time.Second
@@ -28,7 +28,7 @@ const noMemory = "SERVER_ERROR out of memory storing object\r\n"
 
 var valueHeader = []byte("VALUE ")
 
-// client reads through one cache. It is used from one goroutine.
+// A client uses one server as a read-through cache. It is not safe for concurrent use.
 type client struct {
 	conn    net.Conn
 	in      *bufio.Reader
@@ -36,7 +36,7 @@ type client struct {
 	missed  []uint32
 	size    func(key uint32) int
 	pattern []byte
-	total   Count // since dial, for the check against the server's counts
+	total   Count // totals since the connection was opened, to compare with the server's counts
 
 	// mayRefuse allows failed sets. memcached refuses a set while all memory belongs to other classes, until it has
 	// moved pages. The item then counts as a miss.
@@ -83,8 +83,7 @@ func (c *client) batch(keys []uint32) (Count, error) {
 // settle stores the last batch's misses.
 func (c *client) settle() error { return c.exchange(nil) }
 
-// exchange sends the sets of what was missed and a get of keys, if any, and
-// reads the replies to the sets.
+// exchange sends a set for each missed key, followed by a get if keys is not empty. It reads the replies to the sets.
 func (c *client) exchange(keys []uint32) error {
 	c.out = c.out[:0]
 	for _, key := range c.missed {
@@ -109,7 +108,7 @@ func (c *client) exchange(keys []uint32) error {
 			return err
 		}
 		if string(line) != "STORED\r\n" && !(c.mayRefuse && string(line) == noMemory) {
-			return fmt.Errorf("%w: to a set: %q", ErrReply, line)
+			return fmt.Errorf("%w: in response to a set: %q", ErrReply, line)
 		}
 	}
 	c.missed = c.missed[:0]
@@ -139,7 +138,7 @@ func (c *client) value(key uint32) []byte {
 	return c.pattern[at : at+c.size(key)]
 }
 
-// readValues reads the reply to a get of keys, which comes in their order.
+// readValues reads the reply to a multi-key get. The values arrive in the order of the keys.
 func (c *client) readValues(keys []uint32) (n Count, err error) {
 	n.Gets = int64(len(keys))
 	for {
@@ -153,7 +152,7 @@ func (c *client) readValues(keys []uint32) (n Count, err error) {
 		}
 		name, size, ok := parseHeader(line)
 		if !ok {
-			return n, fmt.Errorf("%w: to a get: %q", ErrReply, line)
+			return n, fmt.Errorf("%w: in response to a get: %q", ErrReply, line)
 		}
 		var scratch [keySize]byte
 		for len(keys) > 0 && !bytes.Equal(name, appendKey(scratch[:0], keys[0])) {
@@ -171,7 +170,8 @@ func (c *client) readValues(keys []uint32) (n Count, err error) {
 	}
 }
 
-// appendNew adds the keys that are not in missed yet: batches are small.
+// appendNew appends the keys that the missed list does not contain yet. A linear search suffices, because batches are
+// small.
 func appendNew(missed, keys []uint32) []uint32 {
 next:
 	for _, key := range keys {
@@ -206,7 +206,7 @@ func (c *client) readValue(key uint32, size int) error {
 		return err
 	}
 	if !bytes.Equal(got[:size], want) || string(got[size:]) != "\r\n" {
-		return fmt.Errorf("%w: key %d has another value", ErrReply, key)
+		return fmt.Errorf("%w: key %d has the wrong value", ErrReply, key)
 	}
 	_, err = c.in.Discard(size + 2)
 	return err
@@ -228,7 +228,7 @@ func (c *client) stats() (map[string]int64, error) {
 		case string(line) == "END\r\n":
 			return all, nil
 		case len(f) < 2 || string(f[0]) != "STAT":
-			return nil, fmt.Errorf("%w: to stats: %q", ErrReply, line)
+			return nil, fmt.Errorf("%w: in response to stats: %q", ErrReply, line)
 		case len(f) == 3:
 			if n, err := strconv.ParseInt(string(f[2]), 10, 64); err == nil {
 				all[string(f[1])] = n
@@ -244,7 +244,7 @@ func (c *client) check() (items int64, err error) {
 		return 0, err
 	}
 	if gets, hits := all["cmd_get"], all["get_hits"]; gets != c.total.Gets || hits != c.total.Hits {
-		return 0, fmt.Errorf("%w: the server counts %d gets and %d hits, we %+v", ErrReply, gets, hits, c.total)
+		return 0, fmt.Errorf("%w: the server counted %d gets and %d hits, but the client counted %+v", ErrReply, gets, hits, c.total)
 	}
 	return all["curr_items"], nil
 }

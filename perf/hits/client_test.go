@@ -9,8 +9,8 @@ import (
 	"testing"
 )
 
-// script is a server that reads a request up to a line that begins with last,
-// and answers with reply, for each pair.
+// A script drives a fake server. For each pair, the server reads up to a line with the given prefix, and then sends the
+// reply.
 type script []struct{ last, reply string }
 
 // play runs a client against a script and returns the requests it sent.
@@ -97,7 +97,7 @@ func TestWrongRepliesAreFound(t *testing.T) {
 				t.Fatal(err)
 			}
 			if err := c.settle(); errors.Is(err, ErrReply) == mayRefuse {
-				t.Errorf("refused set: error %v, and that it may is %v", err, mayRefuse)
+				t.Errorf("refused set: error %v, mayRefuse %v", err, mayRefuse)
 			}
 		})
 	}
@@ -106,7 +106,7 @@ func TestWrongRepliesAreFound(t *testing.T) {
 			t.Fatal(err)
 		}
 		if _, err := c.check(); !errors.Is(err, ErrReply) {
-			t.Errorf("other counts: error %v", err)
+			t.Errorf("mismatched counts: error %v", err)
 		}
 	})
 }

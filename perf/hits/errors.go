@@ -3,7 +3,7 @@ package hits
 import "errors"
 
 var (
-	// ErrOptions says that the options ask for nothing that can be measured.
+	// ErrOptions means that the options select nothing that can be measured.
 	ErrOptions = errors.New("hits: bad options")
 	// ErrReply means that a server returned a wrong value, an error, or counts that differ from the client's.
 	ErrReply = errors.New("hits: wrong reply")

@@ -21,12 +21,12 @@ var rewrite = flag.Bool("rewrite", false, "regenerate the expected texts")
 
 func itoa(n int) string { return strconv.Itoa(n) }
 
-func TestVerdictIsByWhatIsPrinted(t *testing.T) {
+func TestVerdictUsesPrintedPrecision(t *testing.T) {
 	for _, c := range []struct {
 		ours, peer int64
 		pass       bool
 	}{
-		{5000, 5000, true}, {5001, 5000, true}, {4999, 5000, false}, // of 10,000: a hundredth of a percent
+		{5000, 5000, true}, {5001, 5000, true}, {4999, 5000, false}, // out of 10,000, so the difference is 0.01 %
 		{0, 0, true}, {0, 1, false},
 	} {
 		cell := Cell{Ours: Side{Count: Count{10_000, c.ours}}, Peer: Side{Count: Count{10_000, c.peer}}}
@@ -37,7 +37,7 @@ func TestVerdictIsByWhatIsPrinted(t *testing.T) {
 			t.Errorf("minute of %d against %d: %v", c.ours, c.peer, m.Pass())
 		}
 	}
-	// What is not seen in print is no difference.
+	// A difference below the printed precision does not count.
 	if !notBelow(0.90001, 0.900049) || notBelow(0.90001, 0.90006) {
 		t.Error("not rounded as printed")
 	}
@@ -122,7 +122,7 @@ func TestPhases(t *testing.T) {
 	}
 }
 
-// Both parts in small, memcached against itself.
+// TestMemcachedAgainstItself runs both parts at a small scale, with memcached on both sides.
 func TestMemcachedAgainstItself(t *testing.T) {
 	testenv.LongOnly(t)
 	if runtime.GOOS != "linux" {
@@ -156,7 +156,7 @@ func TestMemcachedAgainstItself(t *testing.T) {
 	}
 }
 
-// What fails on one side ends the other, and is what is reported.
+// A failure on one side cancels the other side, and is the error that is reported.
 func TestOneSideEndsTheOther(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("SKIP: servers are started on Linux")

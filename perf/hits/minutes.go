@@ -8,10 +8,10 @@ import (
 	"github.com/pandabeardb/panda/perf/trace"
 )
 
-// Calcification is a workload whose values change their size and change back.
+// Calcification is a workload in which the value size changes and later changes back.
 type Calcification struct {
-	Minute time.Duration // how long one of its minutes is
-	Rate   int           // requests a second, of each server
+	Minute time.Duration // actual duration of one "minute"
+	Rate   int           // requests per second to each server
 	Phases []Phase
 }
 
@@ -22,7 +22,7 @@ type Phase struct {
 	firstKey  uint32
 }
 
-// The keys of a phase: zipf, with a footprint of twice the memory.
+// The keys of a phase follow a Zipf distribution, with a footprint of twice the memory.
 const (
 	minuteSkew      = 0.9
 	minuteFootprint = 2
@@ -34,7 +34,7 @@ func DefaultCalcification() *Calcification {
 	return &Calcification{Minute: time.Minute, Rate: 20_000, Phases: []Phase{{2, 100, 0}, {3, 4096, largeKeys}, {2, 100, 0}}}
 }
 
-// largeKeys is where the keys of large values begin.
+// largeKeys is the first key number for large values.
 const largeKeys = 50_000_000
 
 // keys is the number of keys of a phase.
@@ -83,8 +83,7 @@ func (o *Options) minutes(ctx context.Context) ([]Minute, error) {
 	return all, err
 }
 
-// drivePhases fills memory with the first phase's values, then goes on at the
-// fixed rate.
+// drivePhases fills memory with the first phase's values, and then runs all phases at the fixed rate.
 func (o *Options) drivePhases(ctx context.Context, c *client, done func(minute int, n Count)) error {
 	w := o.Minutes
 	keys := w.Phases[0].keys()

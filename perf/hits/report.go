@@ -23,10 +23,10 @@ type Report struct {
 	Minutes       []Minute
 }
 
-// notBelow compares ratios as they are printed.
+// notBelow compares two ratios at the printed precision.
 func notBelow(ours, other float64) bool { return math.Round(ours*1e4) >= math.Round(other*1e4) }
 
-// Failed counts the figures where ours is below the other.
+// Failed counts the figures in which our hit ratio is below the peer's.
 func (r *Report) Failed() (n int) {
 	for i := range r.Cells {
 		if !r.Cells[i].Pass() {
@@ -41,7 +41,7 @@ func (r *Report) Failed() (n int) {
 	return n
 }
 
-// WriteTable prints a report for people.
+// WriteTable prints a report as a human-readable table.
 func WriteTable(w io.Writer, r *Report) error {
 	fmt.Fprintf(w, "%s %s, %s\n", r.Label, r.When.UTC().Format(time.DateOnly), r.Machine)
 	for _, v := range r.Versions {
@@ -87,7 +87,7 @@ func (r *Report) writeMinutes(w io.Writer) error {
 	return t.Flush()
 }
 
-// columns are both ratios in percent, and their difference.
+// columns formats both ratios in percent, and their difference.
 func columns(ours, other Count) string {
 	a, b := 100*ours.Ratio(), 100*other.Ratio()
 	return fmt.Sprintf("%.2f\t%.2f\t%+.2f", a, b, a-b)

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/perf/trace"
 )
 
-// MemoryMB is -m of both servers: memcached's default.
+// MemoryMB is the -m option of both servers. It is memcached's default.
 const MemoryMB = 64
 
 // sizes is the distribution of value sizes for all rows: 50 bytes to 2 KB, with a mean of 529 bytes.
@@ -16,10 +16,10 @@ var sizes = trace.LogUniform{Min: 50, Max: 2000}
 // Row is a trace at one footprint.
 type Row struct {
 	Trace     trace.Trace
-	Footprint float64 // size of all keys except a scan's, as a multiple of the memory
+	Footprint float64 // total size of all keys, excluding those of scans, as a multiple of the memory
 }
 
-// Name is what the table calls the row.
+// Name returns the row's name in the table.
 func (r Row) Name() string { return fmt.Sprintf("%s/%gx", r.Trace.Name, r.Footprint) }
 
 // keys returns the number of keys whose total size equals the row's footprint.

@@ -15,13 +15,13 @@ import (
 
 // Options say what to run.
 type Options struct {
-	Panda     string // its binary; empty: built from this module's source
-	Memcached string // its binary; empty: from PATH
+	Panda     string // path of the binary; empty: built from this module's source
+	Memcached string // path of the memcached binary; empty: search PATH
 	Base      string // another panda to compare with, in place of memcached
 	Subject   peer.Kind
 	Threads   int
 
-	Rows     *regexp.Regexp // of the table; nil: all
+	Rows     *regexp.Regexp // selects rows of the table; nil: all
 	Requests int            // counted requests per row; the warm-up uses at most as many
 	Seed     uint64
 
@@ -47,7 +47,7 @@ func (o *Options) check() error {
 	return nil
 }
 
-// Run measures what the options say.
+// Run runs the measurements that the options select.
 func Run(ctx context.Context, o Options) (*Report, error) {
 	if o.Subject == "" {
 		o.Subject = peer.Panda
@@ -86,7 +86,7 @@ func Run(ctx context.Context, o Options) (*Report, error) {
 	return r, nil
 }
 
-// specs are the two servers: ours, and the one it is compared with.
+// specs returns the Specs of our server and of the peer.
 func (o *Options) specs() [2]peer.Spec {
 	ours := peer.Spec{Kind: o.Subject, Binary: o.Panda, Threads: o.Threads, MemoryMB: MemoryMB}
 	if o.Subject != peer.Panda {
@@ -136,7 +136,7 @@ func (o *Options) pair(ctx context.Context, size func(uint32) int, drive func(ct
 	return context.Cause(ctx)
 }
 
-// one runs one server.
+// one starts a server, calls drive with a client for it, and stops the server.
 func one(spec peer.Spec, size func(uint32) int, drive func(*client) error) (err error) {
 	server, err := peer.Start(spec)
 	if err != nil {

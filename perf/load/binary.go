@@ -15,11 +15,11 @@ const (
 	opGetKeyQ  = 0x0d
 	opSetQ     = 0x11
 	setExtras  = 8 // flags, expiry
-	getExtras  = 4 // flags, of a reply
+	getExtras  = 4 // flags, in a reply
 	opaqueAt   = 12
 	statusMiss = 1
 	statusAuth = 0x20 // the client is not authenticated
-	statusBusy = 0x80 // statuses from here on, and 3, are server errors, not wrong replies
+	statusBusy = 0x80 // status 3 and all statuses from this one up are server errors, not wrong replies
 )
 
 // binaryTemplate is a request of the binary protocol.
@@ -91,8 +91,8 @@ func (s *stream) binaryReply(b []byte, now int64) (n int, err error) {
 	return n, s.status(b, status, now)
 }
 
-// settle completes the quiet requests before the answered one. An unanswered get was a miss, and an unanswered set
-// succeeded.
+// settle completes the quiet requests that precede the request that was answered. An unanswered get was a miss, and an
+// unanswered set succeeded.
 func (s *stream) settle(opaque uint32, now int64, b []byte) error {
 	for s.head != s.tail && uint32(s.head) != opaque {
 		switch r := s.waiting[s.head&uint(len(s.waiting)-1)]; {

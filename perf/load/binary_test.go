@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/internal/alloctest"
 )
 
-// packet is a reply of the binary protocol.
+// packet returns a reply in the binary protocol.
 func packet(opcode byte, status uint16, opaque uint32, extras, key, value string) string {
 	b := make([]byte, headerLen)
 	b[0], b[1], b[4] = magicReply, opcode, byte(len(extras))

@@ -17,7 +17,7 @@ const (
 	ConnectionsMax = 1000
 	// DepthMax bounds the requests and keys that a stream remembers.
 	DepthMax = 4096
-	// ValueSizeMax keeps a request's template (one per stream) affordable.
+	// ValueSizeMax limits the memory of request templates. Each stream has one.
 	ValueSizeMax = 8 << 20
 	// DatagramValueMax is the largest value that fits into a datagram with its request, on any network.
 	DatagramValueMax = 1000
@@ -28,8 +28,7 @@ const (
 	OutstandingMax = 1024
 )
 
-// Config says what to send. The zero value of a field is its default where one
-// is named.
+// Config describes the requests to send. If a field's comment names a default, the zero value selects it.
 type Config struct {
 	Network, Address string      // "tcp", "unix" or "udp"
 	TLS              *tls.Config // nil: plain text
@@ -38,33 +37,34 @@ type Config struct {
 	Login func(net.Conn) error
 
 	Connections int // default 50
-	Workers     int // goroutines that drive them, default 1
+	Workers     int // goroutines that drive the connections, default 1
 	Depth       int // requests per write of the closed loop, default 1
 
 	Meta       bool    // mg and ms instead of get and set
 	Binary     bool    // the binary protocol; pipelines use quiet requests and end with a noop
 	RESP       bool    // redis's protocol: GET and SET
-	SetShare   float64 // share of requests that store: 0 all GET, 1 all SET
+	SetShare   float64 // share of requests that store; 0 means only GET, and 1 means only SET
 	KeysPerGet int     // keys of one get, default 1
 
 	KeyPrefix  string  // default "key:", then 8 digits
 	KeyCount   int     // keys 0 … KeyCount-1
 	Zipf       float64 // skew; 0 is uniform
-	Sequential bool    // keys in order, each once: loads KeyCount keys
+	Sequential bool    // use each key once, in order, to load KeyCount keys
 	ValueSize  int     // bytes, default 100
 
 	Requests int64         // stop after this many requests
-	Duration time.Duration // or after this time
-	Rate     float64       // requests per second of the open loop; 0: closed
+	Duration time.Duration // stop after this time
+	Rate     float64       // requests per second of the open loop; 0 selects a closed loop
 	Burst    int           // requests of the open loop that are due together, on one connection; default 1
 
-	// Saturate makes the generator faster than the server, which then never waits. It polls instead of
-	// sleeping, and a closed loop batches its writes where io_uring is available. It needs a processor of its own.
+	// Saturate makes the generator faster than the server, so that the server never waits. The generator polls instead
+	// of sleeping, and a closed loop batches its writes if io_uring is available. The generator then needs a processor
+	// of its own.
 	Saturate bool
 
 	Latency bool   // fill Result.Latency (an open loop always does)
-	AnyKey  bool   // accept any key's reply of the right size: for the floor
-	Seed    uint64 // of keys and of the mix
+	AnyKey  bool   // accept a reply of the right size for any key; needed for perf/floor
+	Seed    uint64 // random seed for the keys and the request mix
 }
 
 // Result holds the totals of a run. A multiget is one request, but each of its keys counts in Hits or Misses.
@@ -73,8 +73,8 @@ type Result struct {
 	Hits     int64
 	Misses   int64
 	Stores   int64
-	Errors   int64  // replies ERROR, CLIENT_ERROR and SERVER_ERROR
-	Refusal  string // the first of them
+	Errors   int64  // number of ERROR, CLIENT_ERROR and SERVER_ERROR replies
+	Refusal  string // text of the first error reply
 	Elapsed  time.Duration
 	// Latency is in nanoseconds, from the due time (open loop) or from the
 	// write (closed loop) to the read of the reply.
@@ -84,7 +84,7 @@ type Result struct {
 // PerSecond is the rate of requests.
 func (r *Result) PerSecond() float64 { return float64(r.Requests) / r.Elapsed.Seconds() }
 
-// Quantile returns the latency at q in 0..1, zero without a histogram.
+// Quantile returns the latency at quantile q, which is between 0 and 1. It returns zero if there is no histogram.
 func (r *Result) Quantile(q float64) time.Duration {
 	if r.Latency == nil {
 		return 0
@@ -92,8 +92,8 @@ func (r *Result) Quantile(q float64) time.Duration {
 	return time.Duration(r.Latency.ValueAtQuantile(q * 100))
 }
 
-// Bounds of the histogram: from 1 µs, below which loopback never answers, to
-// a minute, above which StallLimit has ended the run; 3 digits are ±0.05 %.
+// The histogram ranges from 1 µs to a minute. Loopback never answers faster, and StallLimit ends the run before a reply
+// can be slower. Three significant digits give a precision of ±0.05 %.
 const (
 	latencyMin    = int64(time.Microsecond)
 	latencyMax    = int64(time.Minute)
@@ -160,7 +160,7 @@ func (c Config) check() error {
 	case c.Meta && c.KeysPerGet > 1:
 		return fmt.Errorf("%w: mg takes one key", ErrConfig)
 	case c.Binary && (c.Meta || c.KeysPerGet > 1 || c.Rate > 0 && c.Depth > 1 || c.AnyKey):
-		return fmt.Errorf("%w: binary requests have one key, and an open loop is not quiet", ErrConfig)
+		return fmt.Errorf("%w: binary requests take one key, and an open loop cannot use quiet requests", ErrConfig)
 	case c.Network == "udp" && (c.Depth > 1 || c.Rate > 0 || c.TLS != nil || c.ValueSize > DatagramValueMax):
 		return fmt.Errorf("%w: a datagram holds one small request, and the next one waits for its reply", ErrConfig)
 	case c.Sequential && c.KeysPerGet > 1:

@@ -6,13 +6,13 @@ import (
 )
 
 var (
-	// ErrConfig says that a Config cannot be run.
+	// ErrConfig means that a Config is invalid.
 	ErrConfig = errors.New("load: bad config")
 	// ErrReply means that a reply does not match its request.
 	ErrReply = errors.New("load: wrong reply")
-	// ErrStalled says that no reply came within StallLimit.
+	// ErrStalled means that no reply arrived within StallLimit.
 	ErrStalled = errors.New("load: the server stopped answering")
-	// ErrClosed says that the server closed a connection in mid-run.
+	// ErrClosed means that the server closed a connection during the run.
 	ErrClosed = errors.New("load: the server closed the connection")
 )
 

@@ -10,8 +10,8 @@ import (
 // exponential.
 const zipfDraws = 1 << 20
 
-// keyTable draws zipf keys, hot ones scattered over the key numbers, since
-// neighbours were stored together and would share cache lines and pages.
+// keyTable draws keys from a Zipf distribution. It scatters the hot keys over the key numbers, because adjacent keys
+// were stored together and would share cache lines and pages.
 func keyTable(count int, skew float64, seed uint64) []uint32 {
 	r := rand.New(rand.NewPCG(seed, 'z'))
 	z := trace.NewZipf(count, skew)
@@ -26,9 +26,9 @@ func keyTable(count int, skew float64, seed uint64) []uint32 {
 type picker struct {
 	rng   rand.PCG
 	count uint64
-	next  uint64   // sequential: the next key; zipf: position in the table
-	step  uint64   // sequential: distance to the one after; 0: random
-	table []uint32 // zipf: shared, read-only
+	next  uint64   // the next key for a sequential load, or the position in the table for a Zipf load
+	step  uint64   // distance between consecutive keys of a sequential load; 0 if keys are random
+	table []uint32 // the keys of a Zipf load; shared and read-only
 }
 
 func newPicker(c *Config, table []uint32, stream int) picker {
@@ -53,14 +53,14 @@ func (p *picker) pick() uint32 {
 		p.next++
 		return k
 	}
-	// Multiply-shift: a bias of count/2^32 at most, and no division.
+	// Multiply-shift needs no division, and its bias is at most count/2^32.
 	return uint32((p.rng.Uint64() >> 32) * p.count >> 32)
 }
 
-// digits is the length of a key's number, fixed so that requests are templates.
+// digits is the length of a key's number. It is fixed, so that requests can be built from templates.
 const digits = 8
 
-// putDigits writes n into the digits places of dst.
+// putDigits writes n to the start of dst as a zero-padded decimal number.
 func putDigits(dst []byte, n uint32) {
 	_ = dst[digits-1]
 	for i := digits - 1; i >= 0; i-- {

@@ -16,7 +16,7 @@ func TestUniformCoversAllKeys(t *testing.T) {
 	}
 }
 
-// Streams of a sequential load store every key exactly once between them.
+// Together, the streams of a sequential load store every key exactly once.
 func TestSequentialCoversEachKeyOnce(t *testing.T) {
 	for _, keys := range []int{1, 6, 7, 8, 100} {
 		c := Config{KeyCount: keys, Connections: 7, Sequential: true}.withDefaults()

@@ -24,7 +24,8 @@ type poller struct {
 	queued []*conn
 }
 
-// sendsMax is how many writes share a system call: few enough that the server has work meanwhile.
+// sendsMax is the number of writes that share a system call. It is small, so that the server does not idle while a
+// batch is built.
 const sendsMax = 8
 
 // openRing reports whether queueSend may be used.
@@ -52,7 +53,7 @@ func (p *poller) sendQueued() error {
 	}
 	for i, n := range p.ring.Submit() {
 		queued[i].sent += int(max(n, 0))
-		if err := queued[i].flush(); err != nil { // it writes the rest, or finds the error
+		if err := queued[i].flush(); err != nil { // flush writes the rest, or reports the error
 			return err
 		}
 	}
@@ -83,7 +84,7 @@ func (p *poller) add(fd, id int) error {
 	})
 }
 
-// wait returns the number of ready events, 0 after the timeout.
+// wait returns the number of ready events, or 0 if the timeout expires.
 func (p *poller) wait(timeout time.Duration) (int, error) {
 	n, err := unix.EpollWait(p.epoll, p.events[:], int(timeout/time.Millisecond))
 	if err == unix.EINTR {
@@ -99,7 +100,7 @@ func (p *poller) ready(i int) (id int, readable, writable bool) {
 	return int(e.Fd), e.Events&in != 0, e.Events&unix.EPOLLOUT != 0
 }
 
-// wake makes a wait end after d, once.
+// wake sets a one-shot timer that ends a wait after d.
 func (p *poller) wake(d time.Duration) error {
 	return unix.TimerfdSettime(p.timer, 0, &unix.ItimerSpec{
 		Value: unix.NsecToTimespec(max(int64(d), 1)),

@@ -8,5 +8,5 @@ func NewResult() *Result { return &Result{Latency: newHistogram()} }
 // Count adds a request with its latency.
 func (r *Result) Count(took time.Duration) {
 	r.Requests++
-	_ = r.Latency.RecordValue(min(int64(took), latencyMax)) // it is within the bounds
+	_ = r.Latency.RecordValue(min(int64(took), latencyMax)) // cannot fail, because the value is within the histogram's bounds
 }

@@ -75,7 +75,7 @@ func newWorkers(c *Config, stop *atomic.Bool) ([]*worker, error) {
 	return workers, nil
 }
 
-// planned is the number of requests of an open loop.
+// planned returns the number of requests in an open loop.
 func (c *Config) planned() int64 {
 	n := int64(c.Rate * c.Duration.Seconds())
 	if n == 0 || c.Requests > 0 && c.Requests < n {
@@ -84,7 +84,7 @@ func (c *Config) planned() int64 {
 	return n
 }
 
-// runAll runs the workers side by side; one that fails stops the others.
+// runAll runs the workers concurrently. If one fails, the others stop.
 func runAll(workers []*worker, start time.Time, stop *atomic.Bool) error {
 	errs := make([]error, len(workers))
 	var wg sync.WaitGroup
@@ -108,7 +108,7 @@ func runAll(workers []*worker, start time.Time, stop *atomic.Bool) error {
 	return stopped
 }
 
-// total adds up what the streams counted.
+// total sums the streams' counts.
 func total(workers []*worker, elapsed time.Duration) *Result {
 	r := &Result{Elapsed: elapsed}
 	for _, w := range workers {

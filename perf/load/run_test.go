@@ -165,7 +165,7 @@ func TestRunLargeValues(t *testing.T) {
 	}
 }
 
-// A run of a fixed time keeps to it, closed and open.
+// A timed run lasts for the given duration, with both a closed and an open loop.
 func TestRunDuration(t *testing.T) {
 	address := new(fake).serve(t, "tcp")
 	for _, rate := range []float64{0, 2000} {

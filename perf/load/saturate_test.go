@@ -2,7 +2,7 @@ package load
 
 import "testing"
 
-// TestSaturate has more connections than one system call takes, and values that a socket does not take at once.
+// TestSaturate uses more connections than fit in one system call, and values too large for one write.
 func TestSaturate(t *testing.T) {
 	c := Config{Network: "unix", Address: new(fake).serve(t, "unix"), Connections: 11, KeyCount: 22, ValueSize: 300_000, Sequential: true, SetShare: 1, Saturate: true}
 	if r, err := Run(t.Context(), c); err != nil || r.Stores != 22 {

@@ -5,13 +5,13 @@ package load
 type schedule struct {
 	start    int64
 	interval float64
-	index    int64 // of the next request
-	count    int64 // of requests in the plan
+	index    int64 // index of the next request
+	count    int64 // number of requests in the plan
 	burst    int64 // requests that are due together
 }
 
-// newSchedule plans count requests of all workers together, at a rate per
-// second that they share: each worker takes every workers-th request.
+// newSchedule returns one worker's part of a plan. count and perSecond are totals for all workers, which take the
+// requests in round-robin order.
 func newSchedule(count int64, perSecond float64, worker, workers int) schedule {
 	interval := 1e9 / perSecond
 	return schedule{
@@ -22,13 +22,14 @@ func newSchedule(count int64, perSecond float64, worker, workers int) schedule {
 	}
 }
 
-// quota returns the share of worker one in count: the number of indexes that equal one modulo of.
+// quota returns one worker's share of count requests when they are distributed in round-robin order. The other
+// parameters are the worker's index and the number of workers.
 func quota(count int64, one, of int) int64 {
 	return (count - int64(one) + int64(of) - 1) / int64(of)
 }
 
-// due is when the next request is to be sent. It is computed from the index,
-// not from the request before, so that rounding does not add up.
+// due returns the scheduled time of the next request. It is computed from the index, not from the previous request, so
+// that rounding errors do not accumulate.
 func (s *schedule) due() int64 {
 	return s.start + int64(float64(s.index-s.index%s.burst)*s.interval)
 }

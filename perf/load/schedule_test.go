@@ -28,7 +28,7 @@ func TestScheduleShares(t *testing.T) {
 	}
 }
 
-// Due times do not drift: the millionth is where it belongs.
+// Due times do not drift: the millionth request is exactly on schedule.
 func TestScheduleDoesNotDrift(t *testing.T) {
 	s := newSchedule(1<<40, 300_000, 0, 1)
 	s.index = 300_000 * 60
@@ -37,7 +37,7 @@ func TestScheduleDoesNotDrift(t *testing.T) {
 	}
 }
 
-// A burst is due with its first request, and the rate is the same.
+// All requests of a burst are due together with the first, and the overall rate is unchanged.
 func TestBurst(t *testing.T) {
 	s := newSchedule(9, 1000, 0, 1)
 	s.burst = 4
@@ -49,8 +49,8 @@ func TestBurst(t *testing.T) {
 	}
 }
 
-// A server that stalls for 10 ms delays the requests that were due meanwhile,
-// and each counts from when it was due: nothing is omitted.
+// A server that stalls for 10 ms delays the requests that were due meanwhile. Each latency counts from the due time, so
+// there is no coordinated omission.
 func TestStallCountsAgainstAllDelayed(t *testing.T) {
 	s := newTestStream(t, Config{Rate: 1000, Requests: 100})
 	plan := newSchedule(10, 1000, 0, 1)
@@ -61,7 +61,7 @@ func TestStallCountsAgainstAllDelayed(t *testing.T) {
 	}
 	issueAll() // request 0, at 0
 	now = 9 * ms
-	issueAll() // the generator itself was away: requests 1 to 9 go late
+	issueAll() // the generator itself stalled, so requests 1 to 9 are sent late
 	if s.outstanding() != 10 {
 		t.Fatalf("%d outstanding, want 10", s.outstanding())
 	}
@@ -78,7 +78,7 @@ func TestStallCountsAgainstAllDelayed(t *testing.T) {
 	}
 }
 
-// What has no room keeps its due time.
+// A request that does not fit in the stream keeps its due time.
 func TestFullStreamKeepsPlan(t *testing.T) {
 	s := newTestStream(t, Config{Rate: 1000, Requests: 2 * OutstandingMax})
 	plan := newSchedule(2*OutstandingMax, 1000, 0, 1)

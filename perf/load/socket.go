@@ -15,17 +15,17 @@ type conn struct {
 	*stream
 	file   *os.File
 	fd     int
-	carry  []byte  // the start of a line that the last read ended in
+	carry  []byte  // incomplete line at the end of the last read
 	secure *secure // nil: plain text
 	udp    bool
-	frame  []byte // udp: the request on its way
+	frame  []byte // udp: the request in flight
 }
 
 // frameLen is the length of a datagram's header: request ID, sequence number, number of datagrams, and a reserved
 // field.
 const frameLen = 8
 
-// open makes a conn of a connected socket.
+// open creates a conn for a connected socket.
 func (w *worker) open(nc net.Conn, s *stream) (*conn, error) {
 	c := &conn{stream: s, udp: w.c.Network == "udp"}
 	var err error
@@ -54,7 +54,7 @@ func (c *conn) waits() bool {
 	return len(c.unsent()) > 0 || c.secure != nil && c.secure.sent < len(c.secure.out)
 }
 
-// flush writes what the socket takes; the rest goes when it is writable again.
+// flush writes as much as the socket accepts. The rest is written when the socket becomes writable again.
 func (c *conn) flush() error {
 	switch {
 	case c.udp:
@@ -76,7 +76,7 @@ func (c *conn) flush() error {
 	return err
 }
 
-// flushDatagram sends the one request of a datagram.
+// flushDatagram sends one request as a datagram.
 func (c *conn) flushDatagram() error {
 	b := c.unsent()
 	if len(b) == 0 {
@@ -109,8 +109,8 @@ func writeAll(fd int, b []byte) (n int, err error) {
 	return n, nil
 }
 
-// receive reads from the socket into p. It returns 0 if no data is available, and ErrClosed instead of io.EOF. more
-// means that another read may return data immediately.
+// receive reads from the socket into p. It returns 0 if no data is available, and ErrClosed instead of io.EOF. The
+// result `more` is true if another read may return data immediately.
 func (c *conn) receive(p []byte) (n int, more bool, err error) {
 	n, err = unix.Read(c.fd, p)
 	switch {
@@ -126,7 +126,7 @@ func (c *conn) receive(p []byte) (n int, more bool, err error) {
 	return n, n == len(p), nil
 }
 
-// unframe takes a datagram's header off.
+// unframe removes a datagram's header.
 func (c *conn) unframe(p []byte) (n int, more bool, err error) {
 	if len(p) < frameLen || binary.BigEndian.Uint16(p) != uint16(c.tail) {
 		return 0, false, wrongReply("a datagram of the request", p)

@@ -15,32 +15,33 @@ type request struct {
 	noop  bool // the end of a quiet batch
 }
 
-// stream is one connection's requests and expected replies. It does no I/O:
-// the worker sends out and passes what it read to replies.
+// A stream holds one connection's requests and expected replies. It does no I/O: the worker writes the out buffer to
+// the socket, and passes received bytes to the replies method.
 type stream struct {
 	t     *templates
 	keys  picker
-	share uint64 // of sets, in 2^-32; 0 and 1<<32 are pure
+	share uint64 // fraction of sets, in units of 2^-32; 0 means only gets, and 1<<32 means only sets
 
 	out  []byte // formatted requests
-	sent int    // bytes of out that were written
+	sent int    // bytes of stream.out that were written
 
-	// waiting and asked are ring buffers whose lengths are powers of two. Their heads and tails only grow.
+	// stream.waiting and stream.asked are ring buffers whose lengths are powers of two. Their heads and tails only
+	// grow.
 	waiting          []request
 	head, tail       uint
 	asked            []uint32
 	asking, answered uint
 
-	body  int // bytes of the data block that are to come
+	body  int // remaining bytes of the data block
 	key   uint32
 	found int // keys of the oldest get that were answered or skipped
 
 	left    int64 // requests that may still be made
 	counts  Result
-	latency *hdrhistogram.Histogram // the worker's; nil: not wanted
+	latency *hdrhistogram.Histogram // the worker's histogram; nil: latency is not recorded
 }
 
-// pureSets is the share of a stream that only stores.
+// pureSets is the value of stream.share for a stream that sends only sets.
 const pureSets = 1 << 32
 
 func newStream(c *Config, t *templates, table []uint32, i int, latency *hdrhistogram.Histogram) *stream {
@@ -71,15 +72,14 @@ func powerOfTwo(n int) int {
 // outstanding is the number of requests without a reply.
 func (s *stream) outstanding() int { return int(s.tail - s.head) }
 
-// full reports that no further request can be remembered.
+// full reports whether the ring of outstanding requests is full.
 func (s *stream) full() bool { return s.outstanding() == len(s.waiting) }
 
 // unsent returns the formatted bytes that were not written yet.
 func (s *stream) unsent() []byte { return s.out[s.sent:] }
 
-// batch formats n requests of a closed loop. All earlier ones have their
-// replies. A stream of one kind of request rewrites only the digits of the
-// batch before, so that large values are not copied again.
+// batch formats n requests for a closed loop. All earlier requests must have been answered. If the stream sends only
+// one kind of request, batch rewrites just the digits in the previous batch, so that large values are not copied again.
 func (s *stream) batch(n int, now int64) {
 	s.sent = 0
 	t, pure := s.pure()
@@ -92,7 +92,7 @@ func (s *stream) batch(n int, now int64) {
 		return
 	}
 	length := n * len(t.bytes)
-	s.out = s.out[:len(s.out)/len(t.bytes)*len(t.bytes)] // without a noop, which is shorter
+	s.out = s.out[:len(s.out)/len(t.bytes)*len(t.bytes)] // drop a trailing noop, which is shorter than a request
 	for len(s.out) < length {
 		s.out = append(s.out, t.bytes...)
 	}
@@ -110,7 +110,7 @@ func (s *stream) endBatch(now int64) {
 	}
 }
 
-// pure returns the only template of the stream, if it has only one.
+// pure returns the stream's template if the stream uses only one.
 func (s *stream) pure() (*template, bool) {
 	if s.share == pureSets {
 		return &s.t.set, true
@@ -186,7 +186,7 @@ func (s *stream) replies(b []byte, now int64) (n int, err error) {
 	return n, nil
 }
 
-// lineMax is longer than any line of a reply: a key has 250 bytes at most.
+// lineMax exceeds the length of any reply line, because a key has at most 250 bytes.
 const lineMax = 512
 
 // line checks one line of a reply.
@@ -208,8 +208,8 @@ func (s *stream) line(line []byte, now int64) error {
 	return nil
 }
 
-// valueLine checks a line of a get's reply, which is the end or a value's header. Keys that the server skipped are
-// misses.
+// valueLine checks one line of a get's reply: either the terminator or a value's header. Keys that the server skipped
+// count as misses.
 func (s *stream) valueLine(line []byte, now int64) error {
 	if string(line) == s.t.end {
 		s.counts.Misses += int64(len(s.t.get.keys) - s.found)
@@ -241,7 +241,7 @@ func (s *stream) valueLine(line []byte, now int64) error {
 // comparing 500 KB would cost as much as reading it.
 const compareMax = 256
 
-// block checks the part of a data block that b begins with.
+// block checks the piece of a data block at the start of b.
 func (s *stream) block(b []byte) (n int, err error) {
 	at := len(s.t.value) - s.body
 	n = min(s.body, len(b))
@@ -300,7 +300,7 @@ func isError(line []byte) bool {
 		return bytes.HasPrefix(line, []byte("CLIENT_ERROR "))
 	case 'S':
 		return bytes.HasPrefix(line, []byte("SERVER_ERROR "))
-	case '-': // RESP's
+	case '-': // RESP error
 		return true
 	}
 	return false

@@ -61,7 +61,7 @@ func TestRequestsRewritten(t *testing.T) {
 	}
 }
 
-// A mix holds about the share of sets that it should, and each is answered.
+// A mix contains about the configured share of sets, and each request is answered.
 func TestMix(t *testing.T) {
 	s := newTestStream(t, Config{Depth: 1000, SetShare: 0.1, ValueSize: 8, KeyCount: 1000})
 	s.batch(1000, 0)
@@ -71,7 +71,7 @@ func TestMix(t *testing.T) {
 	}
 }
 
-// replyCase is a reply to requests for the keys 0, 1, 2 …, and what it counts.
+// A replyCase is a reply to requests for the keys 0, 1, 2 …, together with the expected counts.
 type replyCase struct {
 	name  string
 	load  Config
@@ -162,7 +162,7 @@ func TestWrongReplies(t *testing.T) {
 	}
 }
 
-// A large value is checked at the head of every piece.
+// A large value is checked at the start of every piece.
 func TestLargeValue(t *testing.T) {
 	const size = 100_000
 	s := newTestStream(t, Config{Depth: 1, ValueSize: size})

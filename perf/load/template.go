@@ -5,10 +5,10 @@ import "strconv"
 // template is a request in which only the digits of keys change.
 type template struct {
 	bytes []byte
-	keys  []int // where a key's digits go, one place per key
-	value int   // where the stored value's digits go, 0 for none
+	keys  []int // offset of each key's digits
+	value int   // offset of the digits in the stored value; 0: none
 
-	opaque int // where the request's number goes, 0 for none
+	opaque int // offset of the request's number; 0: none
 }
 
 // put writes the digits of key i of a request that starts at dst.
@@ -19,18 +19,18 @@ func (t *template) put(dst []byte, i int, key uint32) {
 	}
 }
 
-// templates is what the streams of a run share; it is read-only.
+// templates holds the read-only data that all streams of a run share.
 type templates struct {
 	get, set template
-	bare     bool // a value's line names no key, and nothing follows the value: meta, RESP
+	bare     bool // a value's header has no key, and no terminator follows the value, as in the meta protocol and RESP
 	binary   bool
-	quiet    bool // binary, and only hits and noops are answered
+	quiet    bool // the binary protocol with quiet requests, so only hits and noops are answered
 	anyKey   bool
 
 	// head and tail are the text before and after the digits in a value's header line ("VALUE key:" and " 0 100\r\n").
 	// If bare is set, head is the whole line ("VA 100\r\n").
 	head, tail string
-	end        string // what ends a get's reply, or says that it missed
+	end        string // the line that ends a get's reply or reports a miss
 	stored     string
 	// value is a reply's data block with its line end. If it is long enough, it begins with the key's digits.
 	value []byte
@@ -84,9 +84,8 @@ func newTemplate(verb, prefix string, keys int, tail string, value []byte) templ
 	return t
 }
 
-// valueOf returns a value of size bytes and its line end. The letters cycle
-// with a length that divides no buffer size, so that a block which was lost or
-// moved shows.
+// valueOf returns a value of the given size, followed by a line terminator. Its letters repeat with a period that does
+// not divide any buffer size, so that a lost or misplaced block is detected.
 func valueOf(size int) []byte {
 	v := make([]byte, size, size+2)
 	for i := range v {

@@ -10,11 +10,11 @@ import (
 // memory buffers, which the worker's own reads and writes fill and drain.
 type secure struct {
 	conn   *tls.Conn
-	socket net.Conn // of the handshake; nil afterwards
-	in     []byte   // ciphertext that came
-	read   int      // bytes of in that were taken
+	socket net.Conn // used for the handshake; nil afterwards
+	in     []byte   // received ciphertext
+	read   int      // number of consumed bytes of secure.in
 	out    []byte   // ciphertext to be written
-	sent   int      // bytes of out that were written
+	sent   int      // number of written bytes of secure.out
 }
 
 // handshake starts TLS on a connected socket, and logs in.
@@ -65,7 +65,7 @@ func (s *secure) Write(p []byte) (int, error) {
 	return len(p), nil
 }
 
-// Close and what follows implement net.Conn; the socket is the worker's.
+// Close and the following methods implement net.Conn. The worker owns the socket.
 func (s *secure) Close() error                     { return nil }
 func (s *secure) LocalAddr() net.Addr              { return nil }
 func (s *secure) RemoteAddr() net.Addr             { return nil }

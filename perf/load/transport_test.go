@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// memcached starts the original, with TLS or UDP.
+// memcached starts a real memcached, with TLS or UDP.
 func memcached(t *testing.T, spec peer.Spec) *peer.Server {
 	t.Helper()
 	spec.Kind, spec.Threads = peer.Memcached, 2
@@ -45,7 +45,7 @@ func TestBinaryWithMemcached(t *testing.T) {
 		transfer(t, s, Config{Binary: true, Depth: depth, SetShare: 1, Sequential: true})
 		transfer(t, s, Config{Binary: true, Depth: depth, Requests: 2000})
 		transfer(t, s, Config{Binary: true, Depth: depth, SetShare: 0.3, Requests: 2000})
-		transfer(t, s, Config{Depth: depth, Requests: 2000}) // text reads what binary wrote
+		transfer(t, s, Config{Depth: depth, Requests: 2000}) // the text protocol reads what the binary protocol wrote
 	}
 	transfer(t, s, Config{Binary: true, SetShare: 0.3, Requests: 2000, Rate: 20_000})
 }

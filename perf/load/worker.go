@@ -27,8 +27,8 @@ type worker struct {
 	records  []byte // TLS records from the last read, still encrypted
 	latency  *hdrhistogram.Histogram
 	start    time.Time
-	deadline int64 // when no further request may start
-	heard    int64 // when the last bytes came
+	deadline int64 // the time after which no further request may start
+	heard    int64 // when bytes last arrived
 	busy     int   // closed loop: connections that have not finished
 	stop     *atomic.Bool
 	batching bool // nextBatch leaves its write to sendQueued
@@ -77,7 +77,7 @@ func (w *worker) close() {
 
 func (w *worker) now() int64 { return int64(time.Since(w.start)) }
 
-// run sends and receives until every request that was made has its reply.
+// run sends and receives until every request has been answered.
 func (w *worker) run() error {
 	w.heard = w.now()
 	if w.c.Rate > 0 {
@@ -139,8 +139,7 @@ func (w *worker) outstanding() (n int) {
 	return n
 }
 
-// turn waits for events and serves them, and ends a run that is cancelled or
-// stalled.
+// turn waits for events and handles them. It ends the run if the run is cancelled or has stalled.
 func (w *worker) turn() error {
 	if err := w.poll.sendQueued(); err != nil {
 		return err

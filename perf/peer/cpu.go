@@ -12,7 +12,7 @@ import (
 // threadTimes holds the last seen CPU time of each thread of a process.
 type threadTimes map[string]int64 // by thread id
 
-// read brings the times up to date and returns their sum.
+// read updates the times and returns their sum.
 func (t threadTimes) read(proc string) (time.Duration, error) {
 	tasks, err := os.ReadDir(filepath.Join(proc, "task"))
 	if err != nil {
@@ -21,7 +21,7 @@ func (t threadTimes) read(proc string) (time.Duration, error) {
 	for _, task := range tasks {
 		b, err := os.ReadFile(filepath.Join(proc, "task", task.Name(), "schedstat"))
 		if err != nil {
-			continue // the thread has just ended: its last figure stays
+			continue // the thread has just exited; keep its last reading
 		}
 		ns, err := parseSchedstat(b)
 		if err != nil {
@@ -50,19 +50,18 @@ func parseSchedstat(b []byte) (int64, error) {
 	return ns, nil
 }
 
-// statTick is the unit of /proc/PID/stat: USER_HZ, 100 a second on every
-// architecture that Go knows.
+// statTick is the time unit of /proc/PID/stat. USER_HZ is 100 on every architecture that Go supports.
 const statTick = 10 * time.Millisecond
 
-// Positions of the user time in /proc/PID/stat, counted from after the program name; the system time follows it. One is
-// for the process, the other for its children that have exited and were reaped.
+// Positions of the user time in /proc/PID/stat, counted from the field after the program name. The system time is the
+// next field. statOwn is for the process itself, and statGone for its reaped children.
 const (
 	statOwn  = 11 // fields 14 and 15
 	statGone = 13 // fields 16 and 17
 )
 
-// parseStat returns user plus system time of a /proc/PID/stat file, threads
-// that ended included. The program's name may hold spaces and parentheses.
+// parseStat returns the sum of user and system time from a /proc/PID/stat file, including that of exited threads. The
+// program's name may contain spaces and parentheses.
 func parseStat(b []byte, field int) (time.Duration, error) {
 	f := bytes.Fields(b[bytes.LastIndexByte(b, ')')+1:])
 	if len(f) < field+2 {
@@ -79,7 +78,7 @@ func parseStat(b []byte, field int) (time.Duration, error) {
 	return time.Duration(ticks) * statTick, nil
 }
 
-// CPU returns the CPU time of all threads since the server started, including its child processes. Redis forks one to
+// CPU returns the CPU time of all threads since the server started, including child processes. Redis forks a child to
 // rewrite its file.
 func (s *Server) CPU() (time.Duration, error) {
 	own, err := s.times.read(s.proc())
@@ -105,7 +104,7 @@ func (s *Server) children() (time.Duration, error) {
 		return 0, err
 	}
 	for _, pid := range bytes.Fields(list) {
-		// A child that has just exited is counted with the reaped ones next time.
+		// If a child has just exited, the next call counts it among the reaped children.
 		if running, err := (threadTimes{}).read(filepath.Join("/proc", string(pid))); err == nil {
 			sum += running
 		}

@@ -13,8 +13,7 @@ import (
 
 const (
 	groupsRoot = "/sys/fs/cgroup"
-	// groupEnds is how long the kernel may take until a group whose processes have ended
-	// can be removed.
+	// groupEnds is how long to wait for the kernel to allow a group's removal after its processes have exited.
 	groupEnds = 2 * time.Second
 )
 
@@ -74,7 +73,7 @@ func (g *memoryGroup) add(pid int) error {
 	return os.WriteFile(filepath.Join(g.path, "cgroup.procs"), strconv.AppendInt(nil, int64(pid), 10), 0)
 }
 
-// remove ends the group, whose processes have ended.
+// remove deletes the group. Its processes must have exited.
 func (g *memoryGroup) remove() {
 	for limit := time.Now().Add(groupEnds); os.Remove(g.path) != nil && time.Now().Before(limit); {
 		time.Sleep(dialEvery) // the kernel sends no notification when it has released the last process

@@ -25,7 +25,7 @@ func TestMemoryGroups(t *testing.T) {
 	}
 }
 
-// A server in a box is in it, and takes it along when it ends.
+// A server with BoxMB runs in its control group, and the group is removed when the server exits.
 func TestBox(t *testing.T) {
 	s, err := Start(Spec{Kind: Memcached, BoxMB: 100})
 	if errors.Is(err, ErrMissing) || errors.Is(err, ErrNoGroup) {
@@ -43,6 +43,6 @@ func TestBox(t *testing.T) {
 		t.Error(err)
 	}
 	if _, err := os.Stat(path); !errors.Is(err, os.ErrNotExist) {
-		t.Errorf("it is still there: %v", err)
+		t.Errorf("the control group still exists: %v", err)
 	}
 }

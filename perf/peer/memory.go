@@ -8,13 +8,13 @@ import (
 	"strconv"
 )
 
-// Memory is what a server occupies, in bytes.
+// Memory is a server's memory use in bytes.
 type Memory struct {
-	RSS int64 // all that is mapped and present
-	PSS int64 // the same, with shared pages divided among their users
+	RSS int64 // resident set size
+	PSS int64 // proportional set size: shared pages are divided among their processes
 }
 
-// Memory reads what the server occupies now.
+// Memory returns the server's current memory use.
 func (s *Server) Memory() (Memory, error) {
 	rollup, err := os.ReadFile(filepath.Join(s.proc(), "smaps_rollup"))
 	if err != nil {
@@ -45,7 +45,7 @@ func parseRollup(b []byte) (m Memory, err error) {
 	return m, err
 }
 
-// kilobytes returns the bytes of a line "NAME:   123 kB".
+// kilobytes finds the line "NAME: 123 kB" and returns its value in bytes.
 func kilobytes(b []byte, name string) (int64, error) {
 	for line := range bytes.Lines(b) {
 		f := bytes.Fields(line)

@@ -39,7 +39,7 @@ func TestPandaThatKeeps(t *testing.T) {
 	}
 }
 
-func TestPandaThatKeepsNothing(t *testing.T) {
+func TestPandaWithoutPersistence(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("SKIP: readings need Linux's /proc")
 	}
@@ -50,6 +50,6 @@ func TestPandaThatKeepsNothing(t *testing.T) {
 	}
 	defer s.Stop()
 	if err := s.Snapshot(t.Context()); !errors.Is(err, ErrSnapshot) {
-		t.Errorf("a snapshot of nothing: %v", err)
+		t.Errorf("a snapshot without persistence: %v", err)
 	}
 }

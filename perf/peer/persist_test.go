@@ -32,7 +32,7 @@ func TestPersistArguments(t *testing.T) {
 	}
 }
 
-// CPU counts the process that rewrites redis's file, while it runs and behind it.
+// CPU includes the child process that rewrites Redis's file, both while it runs and after it has exited.
 func TestRedisRewriteCounts(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("SKIP: readings need Linux's /proc")
@@ -94,6 +94,6 @@ func TestLaunchKill(t *testing.T) {
 	}
 	s.Kill()
 	if _, err := os.Stat(filepath.Join(s.proc(), "task")); err == nil {
-		t.Error("it is still there")
+		t.Error("the process still exists")
 	}
 }

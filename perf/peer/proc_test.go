@@ -20,7 +20,7 @@ func TestParseSchedstat(t *testing.T) {
 }
 
 func TestParseStat(t *testing.T) {
-	// The name holds what could be taken for the end of it.
+	// The program name contains parentheses that could be mistaken for its end.
 	const stat = "3713 (a) b (c) S 3696 3713 3713 0 -1 4194560 2483 48411 0 17 123 45 44 191 20 0 1 0 97750"
 	if d, err := parseStat([]byte(stat), statOwn); err != nil || d != 1680*time.Millisecond {
 		t.Fatalf("%v, %v, want 1.68s", d, err)
@@ -41,7 +41,7 @@ func TestParseRollup(t *testing.T) {
 	}
 }
 
-// A thread that ends takes nothing off the sum.
+// The sum does not decrease when a thread exits.
 func TestThreadTimesKeepEndedThreads(t *testing.T) {
 	proc := t.TempDir()
 	write := func(tid, schedstat string) {

@@ -25,7 +25,7 @@ const (
 	dialEvery = 5 * time.Millisecond
 	// portAttempts allows retries, because another process may take a free port before the server does.
 	portAttempts = 3
-	// logMax is how much of a server's last output an error quotes.
+	// logMax is the number of bytes from the end of a server's output that an error quotes.
 	logMax = 4 << 10
 )
 
@@ -39,10 +39,10 @@ type Server struct {
 	TLS     *tls.Config // for clients, if Spec.TLS is set
 
 	command *exec.Cmd
-	ended   chan error // gets the one result of Wait
+	ended   chan error // receives the result of Wait
 	times   threadTimes
 	log     *tail
-	dir     string // of a unix socket
+	dir     string // directory of the unix socket
 	group   *memoryGroup
 }
 
@@ -89,7 +89,7 @@ func Launch(spec Spec) (*Server, error) {
 	}
 	s.command = exec.Command(program, arguments...)
 	s.command.SysProcAttr = attributes()
-	if spec.RESP && spec.Threads > 0 { // redis-server has no parameter for it
+	if spec.RESP && spec.Threads > 0 { // redis-server has no option for the thread count
 		s.command.Env = append(os.Environ(), "GOMAXPROCS="+strconv.Itoa(spec.Threads))
 	}
 	s.command.Stdout, s.command.Stderr = s.log, s.log
@@ -138,7 +138,7 @@ func (s *Server) place() (argument string, err error) {
 	return strconv.Itoa(port), err
 }
 
-// secure makes a certificate, and returns the arguments that name it.
+// secure creates a certificate, and returns the server arguments that refer to it.
 func (s *Server) secure() (arguments []string, err error) {
 	if s.dir, err = os.MkdirTemp("", "peer"); err != nil {
 		return nil, err
@@ -177,8 +177,7 @@ func (s *Server) reach(network, address string) error {
 	}
 }
 
-// Stop ends the server. It returns an error when the server had ended by
-// itself or had to be killed.
+// Stop stops the server. It returns an error if the server had already exited or had to be killed.
 func (s *Server) Stop() error { return s.StopBy(syscall.SIGTERM, stopLimit) }
 
 // StopBy is like Stop, with the given signal and timeout.
@@ -187,7 +186,7 @@ func (s *Server) StopBy(signal syscall.Signal, within time.Duration) error {
 	select {
 	case err := <-s.ended:
 		s.ended <- err
-		return fmt.Errorf("%w: %s had ended by itself: %v: %s", ErrStop, s.Spec.Kind, err, s.log)
+		return fmt.Errorf("%w: %s had already exited: %v: %s", ErrStop, s.Spec.Kind, err, s.log)
 	default:
 	}
 	if err := s.command.Process.Signal(signal); err != nil {
@@ -206,7 +205,7 @@ func (s *Server) StopBy(signal syscall.Signal, within time.Duration) error {
 	}
 }
 
-// Kill ends the server as a crash does, by SIGKILL, and waits until it is gone.
+// Kill simulates a crash with SIGKILL, and waits until the process has exited.
 func (s *Server) Kill() {
 	s.kill()
 	s.clean()
@@ -216,7 +215,7 @@ func (s *Server) Kill() {
 func (s *Server) Said() string { return s.log.String() }
 
 func (s *Server) kill() {
-	_ = s.command.Process.Kill() // it may have ended meanwhile
+	_ = s.command.Process.Kill() // the process may have exited meanwhile
 	err := <-s.ended
 	s.ended <- err
 }

@@ -66,7 +66,7 @@ func TestStartStop(t *testing.T) {
 	}
 }
 
-// The nanoseconds agree with the kernel's hundredths of a second.
+// The CPU time from schedstat, in nanoseconds, agrees with that from stat, in hundredths of a second.
 func TestCPUAgreesWithStat(t *testing.T) {
 	s := startMemcached(t, Spec{Threads: 2})
 	defer s.Stop()
@@ -90,7 +90,7 @@ func TestCPUAgreesWithStat(t *testing.T) {
 	}
 }
 
-func TestStartReportsLastWords(t *testing.T) {
+func TestStartReportsServerOutput(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("SKIP: readings need Linux's /proc")
 	}

@@ -12,7 +12,7 @@ import (
 // Kind is a kind of server that the package can start.
 type Kind string
 
-// The kinds. The name is also what reports call the server.
+// The server kinds. Reports use these strings as server names.
 const (
 	Memcached Kind = "memcached"
 	Panda     Kind = "panda"
@@ -23,15 +23,15 @@ const (
 // Spec says which server to start.
 type Spec struct {
 	Kind      Kind
-	Binary    string // Memcached, Redis: default from PATH; Panda, Floor: required
-	Threads   int    // -t; the floor has one
-	MemoryMB  int    // -m, default 64 as memcached's
+	Binary    string // required for Panda and Floor; for Memcached and Redis, the default is found in PATH
+	Threads   int    // the -t option; the floor always has one thread
+	MemoryMB  int    // the -m option; the default is 64, as in memcached
 	Unix      bool   // a unix socket instead of a port
-	TLS       bool   // on the port, with a generated certificate; see Server.TLS
-	UDP       bool   // at the same port, too
+	TLS       bool   // TLS on the port, with a generated certificate; see Server.TLS
+	UDP       bool   // also serve UDP on the same port
 	ValueSize int    // size of the values that the floor returns
-	Pprof     bool   // Panda: serve profiles, see Server.Pprof
-	RESP      bool   // Panda: under redis-server's name
+	Pprof     bool   // for Panda: serve profiles; see Server.Pprof
+	RESP      bool   // for Panda: start it under the name redis-server
 	// Persist configures the persistence of Panda and Redis; nil means none. With it, panda is started under its own
 	// name and always serves profiles.
 	Persist *Persist

@@ -19,8 +19,8 @@ type Sample struct {
 	Late time.Duration // delay of the send, caused by the machine or by a slow previous reply
 }
 
-// Probe is one connection, with a thread of its own that waits in the kernel and
-// not in Go's scheduler, which is busy with load.
+// A Probe is one connection with a dedicated thread. The thread waits in the kernel rather than in Go's scheduler,
+// which is busy with the load.
 type Probe struct {
 	file    *os.File
 	fd      int
@@ -37,8 +37,8 @@ type Probe struct {
 // stall is the timeout for a reply.
 const stall = 30 * time.Second
 
-// Start connects, and then sends request at the interval every and expects reply, until Stop. Sample.At is relative to
-// start.
+// Start connects, and then sends the request at the given interval until Stop is called. Each response must equal the
+// reply parameter. Sample.At is relative to start.
 func Start(network, address string, start time.Time, every time.Duration, request, reply string) (*Probe, error) {
 	conn, err := net.DialTimeout(network, address, stall)
 	if err != nil {

@@ -8,8 +8,8 @@ import (
 	"time"
 )
 
-// serve answers each line with a text until its peer ends. The nth one (from 0) it
-// says it reached, and answers when it is let.
+// serve answers each line with the given reply until its peer closes. At the nth line, counted from 0, it signals the
+// "reached" channel and waits for the "let" channel before it answers.
 func serve(t *testing.T, reply string, nth int, reached chan<- struct{}, let <-chan struct{}, asked chan<- int) net.Addr {
 	t.Helper()
 	l, err := net.Listen("tcp", "127.0.0.1:0")
@@ -53,7 +53,7 @@ func TestProbe(t *testing.T) {
 	}
 	const hold = 30 * time.Millisecond
 	<-reached
-	<-time.After(hold) // the server's delay, which the probe is to see
+	<-time.After(hold) // the server's delay, which the probe must measure
 	close(let)
 	for i := range asked {
 		if i >= 6 {
@@ -83,7 +83,7 @@ func TestProbeSeesWrongReplies(t *testing.T) {
 	err = <-p.done
 	p.done <- err
 	if _, stopped := p.Stop(); err == nil || stopped == nil {
-		t.Errorf("a wrong reply was taken: %v, %v", err, stopped)
+		t.Errorf("a wrong reply was accepted: %v, %v", err, stopped)
 	}
 }
 
@@ -99,6 +99,6 @@ func TestQuantiles(t *testing.T) {
 		}
 	}
 	if got := Quantiles(nil, 0.5); got[0] != 0 {
-		t.Errorf("of nothing: %v", got)
+		t.Errorf("quantiles without samples: %v", got)
 	}
 }

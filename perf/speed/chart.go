@@ -12,7 +12,7 @@ import (
 const (
 	chartWidth = 760
 	barsLeft   = 350
-	barsWidth  = 380 // of the largest ratio, or of 1
+	barsWidth  = 380 // width of the largest ratio's bar, or of ratio 1 if that is larger
 	barsTop    = 58
 	barHeight  = 14
 	barPitch   = 18

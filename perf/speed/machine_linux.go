@@ -26,7 +26,7 @@ func majorMinor(release string) string {
 	return fmt.Sprintf("%d.%d", major, minor)
 }
 
-// systemCallNS is the time of a system call that does nothing, in the fastest of some runs.
+// systemCallNS returns the duration of an empty system call, taken from the fastest of several runs.
 func systemCallNS() int64 {
 	const calls = 2000
 	fastest := time.Hour
@@ -62,7 +62,7 @@ func separate(servers []*peer.Server) (restore func(), err error) {
 	return func() { _ = pin(os.Getpid(), &all) }, pin(os.Getpid(), &others)
 }
 
-// pin pins all threads of a process. Later ones inherit their creator's processors.
+// pin pins all threads of a process. Threads that are created later inherit the affinity.
 func pin(pid int, cpus *unix.CPUSet) error {
 	threads, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", pid))
 	for _, thread := range threads {

@@ -17,20 +17,20 @@ type Report struct {
 // Row is one workload on all servers of a protocol.
 type Row struct {
 	Name   string   `json:"name"`
-	Rate   float64  `json:"rate,omitempty"` // requests a second at half load; 0: the servers are busy
+	Rate   float64  `json:"rate,omitempty"` // requests per second in a half-load row; 0 in a full-load row
 	Series []Series `json:"series"`
 }
 
-// Series is one server's samples, a round each.
+// Series holds one server's samples, one per round.
 type Series struct {
 	Server  string   `json:"server"`
 	IsPeer  bool     `json:"peer"`
 	Samples []Sample `json:"samples"`
 }
 
-// Sample is one server in one round.
+// Sample holds the results of one server in one round.
 type Sample struct {
-	CPUNS     float64 `json:"cpu_ns"` // for each request
+	CPUNS     float64 `json:"cpu_ns"` // CPU time per request
 	PerSecond float64 `json:"per_second"`
 	P50NS     float64 `json:"p50_ns,omitempty"`
 	P99NS     float64 `json:"p99_ns,omitempty"`
@@ -53,7 +53,7 @@ func (s *Series) median(figure func(Sample) float64) float64 {
 	return median(values)
 }
 
-// A comparison is one of panda's series beside a peer's.
+// A comparison pairs one of panda's series with a peer's series.
 type comparison struct {
 	*Row
 	ours, theirs *Series

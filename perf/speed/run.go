@@ -31,10 +31,10 @@ const (
 // Options says what to compare.
 type Options struct {
 	Panda      string
-	Peers      []peer.Spec    // of the kinds Memcached and Redis
+	Peers      []peer.Spec    // servers of kind Memcached or Redis
 	Rows       *regexp.Regexp // nil: all
 	Rounds     int
-	Sample     time.Duration // of one server in one round
+	Sample     time.Duration // time for which one server is measured in one round
 	ProfileDir string        // for a CPU profile of panda in each busy row; "": none
 }
 
@@ -104,7 +104,7 @@ func Run(ctx context.Context, o Options) (_ *Report, err error) {
 
 var versionNumber = regexp.MustCompile(`\d+\.\d+\.\d+`)
 
-// start adds each server that it starts to servers, and returns panda's endpoints before the peers'.
+// start starts the servers and appends each one to *servers. It returns their endpoints, with panda's first.
 func start(o *Options, servers *[]*peer.Server) (endpoints []*endpoint, err error) {
 	for _, variant := range [][2]string{{subject, "io.mode=auto"}, {unbatched, "io.mode=epoll"}, {gathering, "io.gather_us=200"}} {
 		port, err := ports.Find()
@@ -203,7 +203,7 @@ func (e *endpoint) measure(ctx context.Context, l load.Config) (Sample, error) {
 	}, err
 }
 
-// profile saves a CPU profile in a run of its own, so that it disturbs no figure.
+// profile saves a CPU profile. It uses a separate run, so that profiling does not affect the measurements.
 func (e *endpoint) profile(ctx context.Context, l load.Config, path string) error {
 	if err := os.MkdirAll(filepath.Dir(path), 0o755); err != nil {
 		return err

@@ -11,7 +11,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// stepsMax ends the trace of a call that spins.
+// stepsMax limits the length of a trace, in case the call spins.
 const stepsMax = 2_000_000
 
 // Thread is a stopped thread of a Process. Its goroutine keeps its processor until Resume.
@@ -20,11 +20,12 @@ type Thread int
 // Resume lets the thread continue. It does nothing for the zero Thread.
 func (t Thread) Resume() {
 	if t != 0 {
-		_ = syscall.PtraceCont(int(t), 0) // the next wait reports a process that has ended
+		_ = syscall.PtraceCont(int(t), 0) // if the process has exited, the next wait reports it
 	}
 }
 
-// Skip runs cause, and lets the next call of function run at full speed until it returns.
+// Skip calls the `cause` callback, and then lets the next call of the named function run at full speed until it
+// returns.
 func (p *Process) Skip(function string, cause func() error) (Thread, error) {
 	tid, r, err := p.awaitCall(function, cause)
 	if err != nil {
@@ -38,7 +39,8 @@ func (p *Process) Skip(function string, cause func() error) (Thread, error) {
 	return Thread(tid), err
 }
 
-// Trace runs cause, and single-steps the next call of function, which must not be recursive.
+// Trace calls the `cause` callback, and then single-steps the next call of the named function, which must not be
+// recursive.
 func (p *Process) Trace(function string, cause func() error) (*Trace, Thread, error) {
 	tid, r, err := p.awaitCall(function, cause)
 	if err != nil {
@@ -60,7 +62,7 @@ func (p *Process) awaitCall(function string, cause func() error) (tid int, r sys
 	return tid, r, err
 }
 
-// runTo sets a breakpoint, runs cause, and returns the first thread that arrives.
+// runTo sets a breakpoint, calls the `cause` callback, and returns the first thread that reaches the breakpoint.
 func (p *Process) runTo(address uint64, cause func() error) (tid int, err error) {
 	const int3 = 0xcc
 	if _, err := p.memory.ReadAt(p.replaced[:], int64(address)); err != nil {
@@ -82,8 +84,8 @@ func (p *Process) runTo(address uint64, cause func() error) (tid int, err error)
 	return tid, errors.Join(err, restored)
 }
 
-// shareCore puts the tracer and a thread on one core, where a step wakes no other core and takes
-// a fraction of the time. It returns the function that undoes it.
+// shareCore pins the tracer and a thread to the same core. A step then wakes no other core and is several times faster.
+// It returns a function that undoes the pinning.
 func shareCore(tid int) (undo func()) {
 	var all, one unix.CPUSet
 	if unix.SchedGetaffinity(0, &all) != nil {
@@ -105,7 +107,7 @@ func shareCore(tid int) (undo func()) {
 func (p *Process) follow(tid int, r *syscall.PtraceRegs) (*Trace, error) {
 	t := &Trace{Receiver: r.Rax, Instructions: map[string]int{}, lines: map[uint64]lineUse{}}
 	end, err := p.word(r.Rsp)
-	var previous, countFrom uint64 // the last instruction; where an uncounted function returns to
+	var previous, countFrom uint64 // `previous` is the address of the previous instruction, and countFrom is the return address of an uncounted function
 	for steps := 0; err == nil && r.Rip != end; steps++ {
 		if steps%256 == 0 {
 			p.noteProgress()
@@ -160,7 +162,7 @@ func (p *Process) instruction(pc uint64) *instruction {
 	in := p.decoded[pc]
 	if in == nil {
 		var code [15]byte
-		_, _ = p.memory.ReadAt(code[:], int64(pc)) // short at the end of a mapping
+		_, _ = p.memory.ReadAt(code[:], int64(pc)) // the read is short at the end of a mapping
 		in = p.decode(pc, code[:])
 		p.decoded[pc] = in
 	}

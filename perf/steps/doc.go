@@ -1,5 +1,5 @@
-// Package steps counts exactly what one call of a function does in a running Go program:
-// instructions, locked instructions, allocations, system calls, and the memory that it touches.
+// Package steps counts exactly what one call of a function does in a running Go program: instructions, locked
+// instructions, allocations, system calls, and the memory that it touches.
 //
 // It single-steps the call with ptrace, so the counts do not depend on what else the machine is
 // doing, and need no hardware counters. perf/gate uses it on panda's requests.
@@ -16,7 +16,7 @@
 // Attach freezes the program's clock, so no timer fires, nothing expires and the scheduler preempts
 // no goroutine. The instructions of the allocator, of stack growth and of the scheduler's bookkeeping
 // around system calls depend on the runtime's history, and are left out. An instruction with a REP
-// prefix counts once. The kernel's work is not seen, nor are the operands of AVX instructions.
+// prefix counts once. The trace does not include the kernel's work or the operands of AVX instructions.
 //
 // # Limits
 //

@@ -3,7 +3,8 @@ package steps
 import "errors"
 
 var (
-	// ErrUnavailable means that this machine or this build cannot be traced, as where ptrace is refused.
+	// ErrUnavailable means that tracing is not possible on this machine or with this build, for example because ptrace
+	// is refused.
 	ErrUnavailable = errors.New("steps: tracing is not available")
 	// ErrNoSymbol means that the program has no function or variable of that name.
 	ErrNoSymbol = errors.New("steps: no such symbol")

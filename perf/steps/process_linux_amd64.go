@@ -25,7 +25,7 @@ type Process struct {
 	patience time.Duration
 	watchdog *time.Timer
 
-	clockAt    int64 // the top byte of the frozen clock's nanoseconds
+	clockAt    int64 // address of the top byte of the frozen clock's nanoseconds
 	clockSteps byte
 
 	breakpoint uint64 // 0: none is set
@@ -33,15 +33,15 @@ type Process struct {
 	arrived    []int // threads that wait at the breakpoint
 }
 
-// Start starts a command, which runs undisturbed until Attach. Its output must go to files, if
-// anywhere, and the caller must not wait for it. Close must be called. If the tracing makes no progress
-// for the duration patience, the program prints its goroutines and ends, and a method that waits returns ErrEnded.
+// Start starts a command, which runs untraced until Attach. Any output must go to files. The caller must not wait for
+// the command, and must call Close. If tracing makes no progress within the patience timeout, the program prints its
+// goroutines and exits, and any waiting method returns ErrEnded.
 func Start(command *exec.Cmd, patience time.Duration) (*Process, error) {
 	program, err := readProgram(command.Path)
 	if err != nil {
 		return nil, err
 	}
-	runtime.LockOSThread() // a tracer is a thread
+	runtime.LockOSThread() // ptrace ties the tracee to one thread
 	command.SysProcAttr = &syscall.SysProcAttr{Setpgid: true, Pdeathsig: syscall.SIGKILL}
 	if err := command.Start(); err != nil {
 		runtime.UnlockOSThread()
@@ -56,7 +56,7 @@ func (p *Process) noteProgress() { p.watchdog.Reset(p.patience) }
 
 func (p *Process) abort() {
 	_ = p.process.Signal(syscall.SIGQUIT)
-	time.AfterFunc(2*time.Second, func() { _ = p.process.Kill() }) // a stopped thread can hold up the printing
+	time.AfterFunc(2*time.Second, func() { _ = p.process.Kill() }) // a stopped thread can block the goroutine dump
 }
 
 // Close ends the process and waits for all its threads.
@@ -74,8 +74,8 @@ func (p *Process) Close() {
 	runtime.UnlockOSThread()
 }
 
-// Attach freezes the program's clock and takes control of its threads. From then on, whatever waits
-// for the program must do so within While.
+// Attach freezes the program's clock and takes control of its threads. After that, any code that waits for the program
+// must run inside While.
 func (p *Process) Attach() (err error) {
 	if p.memory, err = os.OpenFile(fmt.Sprintf("/proc/%d/mem", p.pid), os.O_RDWR, 0); err != nil {
 		return fmt.Errorf("%w: %w", ErrUnavailable, err)
@@ -83,7 +83,7 @@ func (p *Process) Attach() (err error) {
 	if err := p.freezeClock(); err != nil {
 		return err
 	}
-	for seized, found := map[int]bool{}, true; found; { // until no thread has appeared meanwhile
+	for seized, found := map[int]bool{}, true; found; { // repeat until a pass finds no new thread
 		tasks, err := os.ReadDir(fmt.Sprintf("/proc/%d/task", p.pid))
 		if err != nil {
 			return err
@@ -95,7 +95,7 @@ func (p *Process) Attach() (err error) {
 				continue
 			}
 			_, _, e := syscall.Syscall6(syscall.SYS_PTRACE, unix.PTRACE_SEIZE, uintptr(tid), 0, unix.PTRACE_O_TRACECLONE|unix.PTRACE_O_EXITKILL, 0, 0)
-			if e != 0 && len(seized) == 0 { // a later thread may have ended, or be traced as a clone already
+			if e != 0 && len(seized) == 0 { // errors for later threads are ignored, because such a thread may have exited or may already be traced as a clone
 				return fmt.Errorf("%w: ptrace: %w", ErrUnavailable, e)
 			}
 			seized[tid], found = true, true
@@ -104,8 +104,8 @@ func (p *Process) Attach() (err error) {
 	return nil
 }
 
-// freezeClock replaces the runtime's clock_gettime with a function that returns constant times. That
-// function overwrites the runtime's start-up code, which has run.
+// freezeClock replaces the runtime's clock_gettime with a function that returns constant times. The new function is
+// written over the runtime's start-up code, which is no longer needed.
 func (p *Process) freezeClock() error {
 	place, err := p.symbol("runtime.rt0_go")
 	if err != nil {
@@ -134,8 +134,8 @@ func (p *Process) freezeClock() error {
 	return p.Set("runtime.vdsoClockgettimeSym", place.Value)
 }
 
-// AdvanceClock moves the frozen clock forward by 17 ms, at most 59 times. The runtime's monitor then polls the network
-// once, which no other thread may do while a Thread is stopped.
+// AdvanceClock moves the frozen clock forward by 17 ms, which makes the runtime's monitor thread poll the network once.
+// That is needed because no other thread may be polling while a Thread is stopped. It can be called at most 59 times.
 func (p *Process) AdvanceClock() error {
 	if p.clockSteps++; int(p.clockSteps)<<24 >= int(time.Second) {
 		return errors.New("steps: the clock cannot advance any further")
@@ -153,7 +153,7 @@ func (p *Process) Set(variable string, value uint64) error {
 	return err
 }
 
-// While lets the program run until f, on another goroutine, has returned.
+// While calls f on another goroutine, and lets the program run until f returns.
 func (p *Process) While(f func() error) error {
 	p.noteProgress()
 	done := make(chan error, 1)
@@ -182,9 +182,9 @@ func (p *Process) wait(options int) (tid int, status syscall.WaitStatus, err err
 	}
 }
 
-// nextStop handles one event of any thread, and returns the thread; with WNOHANG that is 0 if there
-// was none. done reports that the thread stepping has completed its step. Threads that reach the
-// breakpoint join arrived, and all others continue.
+// nextStop handles one event from any thread, and returns that thread's ID. With WNOHANG, the ID is 0 if there was no
+// event. The done result is true if the single-stepped thread has completed its step. Threads that reach the breakpoint
+// are added to p.arrived, and all others are resumed.
 func (p *Process) nextStop(stepping, options int) (tid int, done bool, err error) {
 	tid, status, err := p.wait(options)
 	switch {
@@ -211,13 +211,13 @@ func (p *Process) nextStop(stepping, options int) (tid int, done bool, err error
 			p.arrived = append(p.arrived, tid)
 			return tid, false, err
 		}
-		signal = 0 // the breakpoint has been removed since
+		signal = 0 // the breakpoint was removed after the thread hit it
 	}
 	_ = syscall.PtraceCont(tid, int(signal)) // the thread may have been killed
 	return tid, false, nil
 }
 
-// HasEnded reports whether the process has ended, before Attach.
+// HasEnded reports whether the process has exited. It is for use before Attach.
 func (p *Process) HasEnded() bool {
 	var info unix.Siginfo
 	err := unix.Waitid(unix.P_PID, p.pid, &info, unix.WEXITED|unix.WNOHANG|unix.WNOWAIT, nil)

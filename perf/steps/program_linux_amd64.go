@@ -11,10 +11,10 @@ import (
 	"golang.org/x/arch/x86/x86asm"
 )
 
-// program is the symbols of an executable.
+// A program holds the symbols of an executable.
 type program struct {
 	symbols   map[string]elf.Symbol
-	functions []elf.Symbol // by address
+	functions []elf.Symbol // sorted by address
 }
 
 func readProgram(path string) (*program, error) {
@@ -49,7 +49,7 @@ func (p *program) symbol(name string) (elf.Symbol, error) {
 	return s, nil
 }
 
-// role is what an instruction means to a trace, beyond being counted.
+// A role is an instruction's special meaning for a trace, if it has one.
 type role uint8
 
 const (
@@ -88,7 +88,7 @@ func (p *program) decode(pc uint64, code []byte) *instruction {
 		}
 	}
 	if isAVX := code[0] == 0xc4 || code[0] == 0xc5 || code[0] == 0x62; !isAVX {
-		in.Inst, _ = x86asm.Decode(code, 64) // an unknown one is counted without operands
+		in.Inst, _ = x86asm.Decode(code, 64) // an unknown instruction is counted without its operands
 	}
 	_, first := in.Args[0].(x86asm.Mem)
 	_, second := in.Args[1].(x86asm.Mem)
@@ -108,7 +108,7 @@ func (in *instruction) noteAccesses(t *Trace, r *syscall.PtraceRegs) {
 	}
 	for i, argument := range in.Args {
 		m, isMemory := argument.(x86asm.Mem)
-		if !isMemory || m.Segment == x86asm.FS || m.Base == x86asm.RSP { // the thread's and the goroutine's own
+		if !isMemory || m.Segment == x86asm.FS || m.Base == x86asm.RSP { // thread-local storage and the goroutine's stack are never shared
 			continue
 		}
 		address := in.register(m.Base, r) + in.register(m.Index, r)*uint64(m.Scale) + uint64(int32(m.Disp))

@@ -8,7 +8,7 @@ import (
 
 const lineBytes = 64
 
-// Trace is what one call did.
+// A Trace records the work of one call.
 type Trace struct {
 	Receiver     uint64         // the call's first argument
 	Instructions map[string]int // by function
@@ -19,7 +19,7 @@ type Trace struct {
 	lines map[uint64]lineUse
 }
 
-// lineUse is what a call did with a cache line. The masks have a bit for each byte.
+// A lineUse records a call's accesses to a cache line. The masks have one bit per byte.
 type lineUse struct {
 	used, written uint64
 	writer        string // the last function that wrote
@@ -36,12 +36,12 @@ func (t *Trace) access(address uint64, size int, writes bool, function string) {
 	}
 }
 
-// Line is a cache line that would move between two cores: one writes it, and the other uses it.
+// A Line is a cache line that would move between two cores, because one core writes it and the other accesses it.
 type Line struct {
 	Address uint64
 	Writer  string
-	// Words is the number of its 8-byte words that both use. With 0 they only use neighbouring
-	// variables (false sharing), which can depend on where the allocator happened to put them.
+	// Words is the number of 8-byte words in the line that both calls access. 0 means false sharing, which can depend
+	// on where the allocator happened to place the variables.
 	Words int
 }
 

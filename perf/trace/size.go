@@ -20,7 +20,7 @@ func (l LogUniform) Mean() float64 {
 	return (l.Max - l.Min) / math.Log(l.Max/l.Min)
 }
 
-// Hash scrambles a key's number: the finalizer of SplitMix64.
+// Hash scrambles a key's number with the finalizer of SplitMix64.
 func Hash(key uint32) uint64 {
 	x := uint64(key) + 0x9e3779b97f4a7c15
 	x = (x ^ x>>30) * 0xbf58476d1ce4e5b9

@@ -8,15 +8,15 @@ import (
 // Trace is a named sequence of keys.
 type Trace struct {
 	Name string
-	// Source starts the sequence over keys 0 … keys-1. Scans and new keys go on beyond them.
+	// Source starts the sequence over the keys 0 to keys-1. Scans and new keys use higher numbers.
 	Source func(keys uint32, seed uint64) Source
 }
 
 // Source yields the keys of one run, without end.
 type Source interface{ Next() uint32 }
 
-// A scan is about half of what a cache of 64 MB holds, and the zipf draws
-// between two of them about as many as it holds: a nightly job over a live cache.
+// These constants model a nightly job on a live cache. A scan covers about half as many keys as a 64 MB cache holds.
+// The number of Zipf draws between two scans is about the number of keys that such a cache holds.
 const (
 	scanEvery  = 100_000
 	scanLength = 50_000
@@ -29,14 +29,14 @@ func ZipfTrace(skew float64) Trace {
 	}}
 }
 
-// ScanTrace is ZipfTrace, polluted by scans.
+// ScanTrace is like ZipfTrace, but is interrupted by scans that pollute the cache.
 func ScanTrace(skew float64) Trace {
 	return Trace{"zipf-scan", func(keys uint32, seed uint64) Source {
 		return &scanSource{draws: newZipfSource(keys, skew, seed), fresh: keys}
 	}}
 }
 
-// LoopTrace asks for all keys in one order, again and again.
+// LoopTrace requests all keys repeatedly, always in the same order.
 func LoopTrace() Trace {
 	return Trace{"loop", func(keys uint32, _ uint64) Source { return &loopSource{keys: keys} }}
 }
@@ -73,8 +73,8 @@ func newZipfSource(keys uint32, skew float64, seed uint64) *zipfSource {
 
 func (s *zipfSource) Next() uint32 { return Scatter(uint32(s.zipf.Rank(s.rng)), s.keys) }
 
-// Scatter maps ranks onto keys one to one, so that a key's number says nothing
-// of how hot it is: the factor is a prime above every number of keys.
+// Scatter maps ranks to keys one to one, so that a key's number is unrelated to its popularity. It multiplies by a
+// prime that is larger than any key count.
 func Scatter(rank, keys uint32) uint32 {
 	const prime = 2_654_435_761
 	return uint32(uint64(rank) * prime % uint64(keys))
@@ -82,7 +82,7 @@ func Scatter(rank, keys uint32) uint32 {
 
 type scanSource struct {
 	draws *zipfSource
-	turn  int    // in the cycle of draws and scan
+	turn  int    // position in the cycle of draws and scan
 	fresh uint32 // the next key that has never been requested
 }
 

@@ -19,7 +19,7 @@ func TestSameSeedSameKeys(t *testing.T) {
 		const n = 200_000
 		a := take(trace.Source(5000, 7), n)
 		if !slices.Equal(a, take(trace.Source(5000, 7), n)) {
-			t.Errorf("%s: not the same keys again", trace.Name)
+			t.Errorf("%s: the same seed gave different keys", trace.Name)
 		}
 		if trace.Name != "loop" && slices.Equal(a, take(trace.Source(5000, 8), n)) {
 			t.Errorf("%s: the seed changes nothing", trace.Name)
@@ -27,8 +27,8 @@ func TestSameSeedSameKeys(t *testing.T) {
 	}
 }
 
-// The share of the hottest hundredth of the keys is the distribution's, and the
-// hottest keys do not lie side by side.
+// The hottest 1 % of the keys get the share of draws that the distribution predicts, and the hottest keys are not
+// adjacent.
 func TestZipfTraceShare(t *testing.T) {
 	const keys, draws = 10_000, 400_000
 	for _, skew := range []float64{0.8, 1, 1.2} {
@@ -37,7 +37,7 @@ func TestZipfTraceShare(t *testing.T) {
 			count[k]++
 		}
 		if count[0] < count[1] || count[0] < count[2] {
-			t.Errorf("skew %g: key 0 is rank 0 and not the hottest", skew)
+			t.Errorf("skew %g: key 0 has rank 0, but is not the hottest", skew)
 		}
 		if slices.IsSortedFunc(count[:100], func(a, b int) int { return b - a }) {
 			t.Errorf("skew %g: hot keys are neighbours", skew)
@@ -100,7 +100,7 @@ func TestLogUniformSizes(t *testing.T) {
 	l := LogUniform{50, 2000}
 	const n = 200_000
 	var sum float64
-	var decades [2]int // 50 … 316, 316 … 2000: the same number in both
+	var decades [2]int // sizes 50 … 316 and 316 … 2000 should be equally frequent
 	for k := range uint32(n) {
 		size := l.Of(k)
 		if size < 50 || size >= 2000 || size != l.Of(k) {
@@ -117,7 +117,7 @@ func TestLogUniformSizes(t *testing.T) {
 		t.Errorf("mean %.1f, want %.1f", mean, l.Mean())
 	}
 	if math.Abs(float64(decades[0]-decades[1])) > n/100 {
-		t.Errorf("halves of the logarithm hold %v", decades)
+		t.Errorf("the two halves of the logarithmic range hold %v", decades)
 	}
 	if fixed := (LogUniform{100, 100}); fixed.Of(9) != 100 || fixed.Mean() != 100 {
 		t.Errorf("one size: %d, mean %g", fixed.Of(9), fixed.Mean())

@@ -5,17 +5,16 @@ import (
 	"math/rand/v2"
 )
 
-// Zipf draws ranks 0 … n-1 with probability proportional to 1/(rank+1)^s, for
-// any s > 0, by rejection-inversion (Hörmann and Derflinger 1996): constant
-// time and no table, unlike summing the weights of a million keys.
+// Zipf draws ranks 0 … n-1 with probability proportional to 1/(rank+1)^s, for any s > 0. It uses rejection-inversion
+// (Hörmann and Derflinger 1996), which takes constant time and needs no table of cumulative weights.
 type Zipf struct {
 	s         float64
-	low, span float64 // image under the integral of the range that is inverted
-	accept    float64 // a rank this close to its draw needs no test
+	low, span float64 // start and width of the range of integral values from which Rank draws
+	accept    float64 // a rank within this distance of the drawn value is accepted without a test
 	n         float64
 }
 
-// NewZipf returns one of n > 0 ranks with exponent s > 0.
+// NewZipf returns a distribution over n > 0 ranks with exponent s > 0.
 func NewZipf(n int, s float64) Zipf {
 	z := Zipf{s: s, n: float64(n)}
 	first := z.integral(1.5) - 1
@@ -51,7 +50,7 @@ func (z *Zipf) integral(x float64) float64 {
 	return math.Expm1(t) / t * l
 }
 
-// inverse undoes integral.
+// inverse is the inverse function of z.integral.
 func (z *Zipf) inverse(y float64) float64 {
 	t := y * (1 - z.s)
 	if t < -1 {

@@ -25,7 +25,7 @@ const (
 	bgsaveRepeats = 3
 )
 
-// randomText gives values that compression does not shrink much.
+// randomText supplies values that compress poorly.
 var randomText = func() string {
 	var b strings.Builder
 	for g := rand.New(rand.NewPCG(1, 1)); b.Len() < 1<<16; {
@@ -127,7 +127,7 @@ func (x *saver) measure() {
 
 func median[T ~int64](list []T) T { return slices.Sorted(slices.Values(list))[len(list)/2] }
 
-// spread shows the median, the least and the most.
+// spread formats the median, the minimum and the maximum.
 func spread[T ~int64](list []T, unit T) string {
 	in := func(n T) float64 { return float64(n) / float64(unit) }
 	return fmt.Sprintf("%.2f (%.2f-%.2f)", in(median(list)), in(slices.Min(list)), in(slices.Max(list)))

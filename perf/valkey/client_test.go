@@ -67,7 +67,8 @@ func (c *client) flush() {
 	c.out.Buf = c.out.Buf[:0]
 }
 
-// next reads a line, and the string that it announces. The result is valid until the next call, and nil for a missing value.
+// next reads a line and, for a bulk reply, the string that follows it. The result is valid until the next call, and is
+// nil for a missing value.
 func (c *client) next() []byte {
 	var line []byte
 	if c.err == nil {

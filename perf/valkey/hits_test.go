@@ -20,12 +20,14 @@ var (
 
 const (
 	batchKeys = 100
-	// A run has so many rounds of one second at least. Each requests a quarter as many keys as the memory holds.
+	// A run has this many rounds, each lasting at least one second. Each round requests a quarter as many keys as the
+	// memory holds.
 	warmRounds, countedRounds = 15, 6
 	roundsPerMemory           = 4
-	// The count begins again, with more memory for Valkey, if panda was the larger one.
+	// If panda was the larger server, counting restarts with more memory for Valkey, up to countsMax times.
 	countsMax = 4
-	// Panda's limit changes settledRounds before the counted ones. Valkey's follows it in the first chasedRounds, and after that change.
+	// Panda's limit is adjusted settledRounds before the counted rounds. Valkey's limit tracks panda's size during the
+	// first chasedRounds, and again after that adjustment.
 	chasedRounds, settledRounds = 4, 4
 )
 
@@ -33,8 +35,8 @@ type workload struct {
 	name      string
 	trace     trace.Trace
 	sizes     trace.LogUniform
-	footprint int  // of all values, in multiples of the memory
-	mixedTTLs bool // a tenth of the keys never expire, and a tenth within seconds
+	footprint int  // total size of all values, as a multiple of the memory
+	mixedTTLs bool // a tenth of the keys never expire, and a tenth expire within seconds
 }
 
 var workloads = []workload{
@@ -51,7 +53,7 @@ type side struct {
 	server         *peer.Server
 	limit          int64
 	hits, requests int
-	meanResidentMB float64 // of the counted rounds
+	meanResidentMB float64 // mean over the counted rounds
 }
 
 func (s *side) residentBytes() int64 { return procBytes(s.server.PID, "status", "RssAnon") }
@@ -83,7 +85,7 @@ func (w *workload) store(s *side, key uint32) {
 	}
 }
 
-// request reads keys from both servers, and stores in each those that it has missed.
+// request reads keys from both servers, and stores the missed keys in each.
 func (w *workload) request(sides *[2]side, next func() uint32) {
 	keys, mget := make([]uint32, batchKeys), []string{"mget"}
 	for i := range keys {
@@ -156,11 +158,12 @@ func (w *workload) run(sides *[2]side) {
 	}
 }
 
-// marginBytes is how much larger than panda Valkey is made, so that panda's garbage does not make it the larger one.
+// marginBytes is the amount by which Valkey is made larger than panda, so that panda's garbage does not make panda the
+// larger server.
 const marginBytes = 512 << 10
 
-// equalize gives Valkey, which is the smaller one at the same maxmemory, half of what its resident size lacks. Panda's
-// grows in steps of a huge page, and Valkey's does not shrink promptly.
+// equalize raises Valkey's maxmemory by half of the gap in resident size. Valkey is the smaller server at the same
+// maxmemory. Panda's resident size grows in steps of a huge page, and Valkey's does not shrink promptly.
 func equalize(sides *[2]side) {
 	if valkey, lack := &sides[1], sides[0].residentBytes()+marginBytes-sides[1].residentBytes(); lack > 0 {
 		valkey.limit += lack / 2
@@ -168,7 +171,7 @@ func equalize(sides *[2]side) {
 	}
 }
 
-// catchUp gives panda the whole huge pages that it lacks once it has returned the garbage of its start.
+// catchUp raises panda's maxmemory by whole huge pages, if panda has fallen behind after releasing its startup garbage.
 func catchUp(sides *[2]side) {
 	const hugePage = 2 << 20
 	if panda, lack := &sides[0], sides[1].residentBytes()-marginBytes-sides[0].residentBytes(); lack > hugePage*3/4 {

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// Report is lines of figures and verdicts.
+// A Report is a list of lines with figures and verdicts.
 type Report struct {
 	lines  []string
 	failed int
@@ -29,5 +29,5 @@ func (r *Report) Hold(held bool, format string, args ...any) {
 // Held reports whether all figures met their thresholds.
 func (r *Report) Held() bool { return r.failed == 0 }
 
-// String is the report as text, lines with their ends.
+// String returns the report as text. Each line ends with a newline.
 func (r *Report) String() string { return strings.Join(r.lines, "\n") + "\n" }

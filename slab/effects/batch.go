@@ -18,11 +18,11 @@ type Batch struct {
 // NewBatch returns an empty Batch, for use by one goroutine.
 func (s *Stream) NewBatch() *Batch { return &Batch{s: s} }
 
-// room returns a block with space for a record of need bytes and a pinned value of large bytes.
+// room returns a block with space for a record of `need` bytes and a pinned value of `large` bytes.
 func (b *Batch) room(need, large int) *block {
 	if n := len(b.blocks); n > 0 {
 		last := b.blocks[n-1]
-		alone := last.valueBytes > blockValuesMax // such a large Chunk holds only one record
+		alone := last.valueBytes > blockValuesMax // a Chunk of this size holds only one record
 		if !alone && cap(last.bytes)-len(last.bytes) >= need && (large == 0 || last.valueBytes+int64(large) <= blockValuesMax) {
 			return last
 		}
@@ -49,9 +49,10 @@ func (b *Batch) Add(it slab.Item) (size int) {
 	return b.set(r, it)
 }
 
-// AddPacked adds about most bytes of a container, starting at position from. The first part is a KindSet, and later
-// parts carry the same stamp. next is the position of the following part, or nil after the last. The container may
-// change between parts, provided that all changes since the first part are replayed after them. The shard is locked.
+// AddPacked adds one part of a container. The part begins at the position `from`, and its size is about `most` bytes.
+// The first part is a KindSet, and later parts carry the same stamp. next is the position of the following part, or nil
+// after the last. The container may change between parts, provided that all changes since the first part are replayed
+// after them. The shard is locked.
 func (b *Batch) AddPacked(it slab.Item, stamp uint64, from []byte, most int) (next []byte, size int) {
 	r := &b.record
 	Describe(r, slab.KindSet, stamp, it)
@@ -65,7 +66,7 @@ func (b *Batch) AddPacked(it slab.Item, stamp uint64, from []byte, most int) (ne
 	return next, size
 }
 
-// All makes AddPacked add a whole container. It exceeds the size of any container.
+// All, passed as the size to AddPacked, selects the whole container. It exceeds the size of any container.
 const All = 1 << 50
 
 // set adds a record with the item's value.
@@ -82,7 +83,7 @@ func (b *Batch) set(r *record.Record, it slab.Item) (size int) {
 	return len(to.bytes) - from
 }
 
-// setLarge is set for a large value, which it pins instead of copying. block.chunk computes the checksum later.
+// setLarge is like set, but pins a large value instead of copying it. block.chunk computes the checksum later.
 func (b *Batch) setLarge(r *record.Record, it slab.Item) (size int) {
 	n := it.ValueLen()
 	to := b.room(recordRoom+len(r.Key), n)
@@ -104,7 +105,7 @@ func (b *Batch) effect(e *slab.Effect) (size int) {
 	Describe(r, e.Kind, e.Stamp(), it)
 	switch {
 	case e.Kind == slab.KindSet && it.IsObject() && (e.Change == nil || len(e.Change) > b.s.packedMost):
-		return b.wholeObject(e) // changes were not logged when the command began, or exceed one record
+		return b.wholeObject(e) // changes were not being logged when the command began, or they do not fit in one record
 	case e.Change != nil:
 		r.Type, r.Value = record.TypePacked, e.Change
 	case e.Kind == slab.KindSet:

@@ -22,7 +22,7 @@ const (
 // block holds complete records. Large values stay pinned in the store.
 type block struct {
 	memory     []byte // the I/O buffer, with room for a header; nil if bytes was allocated separately
-	kept       bool   // it is one of the preallocated blocks
+	kept       bool   // the block is one of the preallocated blocks
 	bytes      []byte
 	values     []largeValue
 	valueBytes int64
@@ -37,18 +37,18 @@ type largeValue struct {
 	pinned slab.Pinned
 }
 
-// blocks is the pool of unused blocks. The first blocksKept share one allocation and always return to free. More are
-// needed during bursts, and always with many loops, since each loop has one block in the open group and one in the
-// group being read. The pool keeps such extra blocks while it has room, or every group would allocate them under a
-// shard lock.
+// blocks is the pool of unused blocks. The first blocksKept blocks share one allocation, and always return to
+// blocks.free. More blocks are needed during bursts. With many loops they are needed all the time, since each loop has
+// one block in the open group and one in the group being read. The pool keeps such extra blocks while it has room;
+// otherwise every group would allocate them under a shard lock.
 type blocks struct {
 	memory func(bytes int, stays bool) []byte
 	mu     sync.Mutex
 	free   []*block
-	more   []*block // with free, at most blocksKept
+	more   []*block // extra blocks; this list and blocks.free together hold at most blocksKept
 }
 
-// prepare preallocates the first blocks, so that no loop has to under a shard lock.
+// prepare preallocates the first blocks, so that no loop has to allocate them under a shard lock.
 func (p *blocks) prepare() {
 	memory := p.memory(blocksKept*blockBytes, true)
 	clear(memory)
@@ -59,9 +59,9 @@ func (p *blocks) prepare() {
 	}
 }
 
-// take returns an empty block with room for need bytes.
+// take returns an empty block with room for at least the given number of bytes.
 func (p *blocks) take(need int) *block {
-	if need > blockBytes-record.HeadRoom { // a protocol's state, or a container
+	if need > blockBytes-record.HeadRoom { // only a protocol's state or a container can be this large
 		return &block{bytes: make([]byte, 0, need)}
 	}
 	if b := p.kept(); b != nil {
@@ -70,7 +70,7 @@ func (p *blocks) take(need int) *block {
 	return newBlock(p.memory(blockBytes, false)) // allocate without the lock, which other loops need too
 }
 
-// kept returns a block from the pool, or nil if it is empty.
+// kept returns a block from the pool, or nil if the pool is empty.
 func (p *blocks) kept() *block {
 	p.mu.Lock()
 	defer p.mu.Unlock()

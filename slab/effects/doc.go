@@ -1,5 +1,5 @@
-// Package effects is the store's change stream. It delivers every change, in atomic groups, to the
-// code that logs, displays or replicates it.
+// Package effects is the store's change stream. It delivers every change, in atomic groups, to the code that logs,
+// displays or replicates it.
 //
 // A Stream is the slab.EffectLog of its store. Its readers include the write-ahead log
 // (disk/persist), `watch evictions` (wire/memcache), replication and notifications.
@@ -41,9 +41,9 @@
 //
 // # Invariants
 //
-//  1. An effect's group number is read under its buffer's lock, which a loop may hold for a whole
-//     turn and which Cut takes after closing the group. A collected group is therefore complete,
-//     and a change that a client made because of a reply is never in an earlier group.
+//  1. An effect's group number is read under its buffer's lock. A loop may hold that lock for a whole turn, and Cut
+//     takes it after closing the group. A collected group is therefore complete. If a client makes a change in
+//     response to a reply, the change is never in an earlier group than the changes that the reply reflects.
 //  2. All changes of one command are in one group.
 //  3. No code waits for a reader under a shard lock. The lock order is shard, buffer, blocks.
 //  4. Within a group the effects of one slot may be in any order. Players sorts them by sequence.
@@ -58,7 +58,7 @@
 //
 // # Slow readers
 //
-// Take must not block, and its bytes are borrowed. The log applies backpressure to the loops
-// through Source.Pending. A full Queue discards its content and reports the loss, and its reader
-// starts over with a scan. watch drops lines and counts them.
+// Take must not block, and its bytes are borrowed. The log applies backpressure to the loops through Source.Pending. A
+// full Queue discards its content and reports the loss, and its reader starts over with a scan. The watch command
+// drops lines and counts them.
 package effects

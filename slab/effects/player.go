@@ -37,11 +37,11 @@ type Players struct {
 type player struct {
 	handle *slab.Handle
 	nowMS  int64
-	work   chan played // batches to apply; at lists this player's records in them
+	work   chan played // batches to apply; the field `at` lists this player's records in each batch
 	at     []place
 	err    error
 
-	// The entries of at, sorted by shard.
+	// inOrder holds the entries of the field `at`, sorted by shard.
 	inOrder []place
 	shards  int // number of shards assigned to this player
 	shift   int // (slot >> shift) % shards selects one of them
@@ -53,7 +53,7 @@ type player struct {
 // played is a batch of records to apply.
 type played struct {
 	records []byte
-	sorted  bool // the records need sorting; otherwise each key occurs once, in shard order
+	sorted  bool // if true, the records must be sorted; if false, each key occurs once and the records are in shard order
 }
 
 // place is a record's offset and its sort key, which is the slot followed by the sequence.
@@ -62,9 +62,9 @@ type place struct {
 	at  int
 }
 
-// NewPlayers returns Players that use the given handles. These belong to loops that are not running yet, or the single
-// handle belongs to the loop that calls Play, in which case no goroutine is started. nowMS is the access time of
-// restored items.
+// NewPlayers returns Players that use the given handles. The handles must belong to loops that are not running yet.
+// Alternatively, a single handle may belong to the loop that calls Play, in which case no goroutine is started. nowMS
+// is the access time of restored items.
 func NewPlayers(store *slab.Store, nowMS int64, handles ...*slab.Handle) *Players {
 	n := 1
 	for n*2 <= len(handles) { // a power of two, so that a shard has one player
@@ -93,9 +93,9 @@ func (p *Players) End() {
 	}
 }
 
-// Play applies complete records and waits until they are done. Pass sorted for effects, which Play sorts by sequence
-// within each slot, so records must hold whole groups. Otherwise the records come from a snapshot, which has no key
-// twice. The errors are ErrForeign and those of package slab.
+// Play applies complete records and waits until they are done. If the records are effects, pass true for `sorted`. Play
+// then sorts them by sequence within each slot, so they must form whole groups. Pass false for the records of a
+// snapshot, in which each key occurs once. The errors are ErrForeign and those of package slab.
 func (p *Players) Play(records []byte, sorted bool) error {
 	p.clear()
 	for at := 0; at < len(records); {
@@ -128,7 +128,7 @@ func (p *Players) clear() {
 	}
 }
 
-// playAll makes each player apply the records listed in its at.
+// playAll makes each player apply the records that are listed in player.at.
 func (p *Players) playAll(records []byte, sorted bool) error {
 	if len(p.players) == 1 {
 		return p.players[0].play(records, sorted)
@@ -159,7 +159,7 @@ func resetsSequences(b []byte) bool {
 }
 
 // flush applies a FlushAll record. Its position among other effects does not matter, because its marks determine which
-// of them it covers.
+// effects it covers.
 func (p *Players) flush(b []byte) {
 	r, _ := record.ParseChecked(b)
 	for marks := r.Value; len(marks) >= 8; marks = marks[8:] {
@@ -177,8 +177,8 @@ func (q *player) run(wait *sync.WaitGroup) {
 	}
 }
 
-// play applies the player's records shard by shard, and in sequence order within each slot. A group lists them loop by
-// loop.
+// play applies the player's records shard by shard, and in sequence order within each slot. That differs from their
+// order in a group, which is by loop.
 func (q *player) play(records []byte, sorted bool) error {
 	if sorted {
 		q.sort()
@@ -233,7 +233,7 @@ func (q *player) sort() {
 	}
 }
 
-// insertMost is the longest list that is sorted by insertion, since the input may be completely unsorted.
+// insertMost is the maximum list length for insertion sort, which is slow on a long list that is completely unsorted.
 const insertMost = 64
 
 // sortShard puts a shard's places in the order of their keys.

@@ -22,7 +22,7 @@ type queued struct {
 	records []byte
 }
 
-// NewQueue returns a Queue that buffers up to most bytes. If wake is not nil, Cut's goroutine calls it after each
+// NewQueue returns a Queue with the given capacity in bytes. If wake is not nil, Cut's goroutine calls it after each
 // group.
 func NewQueue(most int, wake func()) *Queue { return &Queue{most: most, wake: wake} }
 

@@ -10,7 +10,7 @@ import (
 // A Reader receives complete groups in order.
 type Reader interface {
 	// Take receives the records of a non-empty group, which may include kinds that the reader did not request. It must
-	// copy what it needs and must not block, because the log writes only after it returns.
+	// copy what it needs and must not block, because the log is written only after Take returns.
 	Take(group record.Group, chunks []record.Chunk)
 }
 
@@ -30,12 +30,13 @@ func (s *Stream) Attach(r Reader, kinds slab.Kinds) { s.attach(r, kinds, func() 
 // visible in the store. The caller must hold no shard.
 func (s *Stream) Follow(r Reader) { s.follow(r, slab.AllKinds) }
 
-// FollowGone is Follow with slab.KindGone added. It is for replicating to stores that evict independently.
+// FollowGone is like Follow, but also subscribes r to slab.KindGone. It is for replicating to stores that evict
+// independently.
 func (s *Stream) FollowGone(r Reader) { s.follow(r, slab.AllKinds|1<<slab.KindGone) }
 
 func (s *Stream) follow(r Reader, kinds slab.Kinds) {
 	s.attach(r, kinds, func() {
-		s.store.Sequences() // locks each shard briefly, which waits for commands that began unlogged
+		s.store.Sequences() // locks each shard briefly, and so waits for commands that began before logging was enabled
 	})
 }
 

@@ -11,29 +11,29 @@ import (
 // takeEvery is how often Cut polls for the end of a loop's turn, in case it is not notified.
 const takeEvery = time.Millisecond
 
-// Source buffers the effects of one producer until Cut takes them. Each loop has one, and another serves all other
-// goroutines. Effects are appended under the shard lock. A loop that calls BeginTurn and EndTurn holds the source's
-// lock from its first effect to the end of the turn, which saves 13 of 60 ns per effect. The holder of a shard lock
-// must never wait for another loop's source.
+// Source buffers the effects of one producer until Cut takes them. Each loop has its own Source, and one more serves
+// all other goroutines. Effects are appended under the shard lock. A loop that calls BeginTurn and EndTurn holds the
+// source's lock from its first effect to the end of the turn, which saves 13 of the 60 ns that an effect takes. The
+// holder of a shard lock must never wait for another loop's source.
 type Source struct {
 	mu     sync.Mutex
-	turn   bool          // loop only: keep mu until the turn ends
-	kept   bool          // loop only: mu is held
+	turn   bool          // used only by the loop: keep mu locked until the turn ends
+	kept   bool          // used only by the loop: mu is held
 	wanted atomic.Uint64 // the group that Cut is waiting for, or 0
-	given  chan struct{} // signals that taken is ready
+	given  chan struct{} // signals that Source.taken is ready
 	halves [2]Batch      // the open group, and the previous one until Cut takes it
 	taken  Batch         // owned by Cut until Done; otherwise empty
 
-	// appended and read count bytes. A loop reads its own appended without the lock.
+	// Source.appended and Source.read are byte counts. A source's own loop may read Source.appended without the lock.
 	appended int64
 	read     atomic.Int64 // bytes that all readers have consumed
 	seen     atomic.Int64 // the last result of pending
 
-	touched record.Group // loop only: the group of the turn's last effect, or 0
+	touched record.Group // used only by the loop: the group of the turn's last effect, or 0
 
 	atomic bool         // the current effects belong to one command
-	widens bool         // and no group may close between its first effect and its end
-	pinned record.Group // the group of that command's effects; 0 before the first
+	widens bool         // no group may close between that command's first effect and its end
+	pinned record.Group // the group of that command's effects; 0 until its first effect
 	_      [64]byte
 }
 
@@ -71,10 +71,10 @@ func (b *Source) release() {
 	b.mu.Unlock()
 }
 
-// Pending returns the bytes that not all readers have consumed. Only the source's own loop may call it.
+// Pending returns the number of bytes that some reader has yet to consume. Only the source's own loop may call it.
 func (b *Source) Pending() int64 { return b.appended - b.read.Load() }
 
-// pending is Pending for any goroutine. During the loop's turn it returns the last known value.
+// pending is like Pending, but any goroutine may call it. During the loop's turn it returns the last known value.
 func (b *Source) pending() int64 {
 	if b.mu.TryLock() {
 		b.seen.Store(b.appended - b.read.Load())
@@ -83,7 +83,7 @@ func (b *Source) pending() int64 {
 	return b.seen.Load()
 }
 
-// idle reports whether the source has no unread records. Only the goroutine that cuts may call it.
+// idle reports whether the source has no unread records. Only the goroutine that calls Cut may call it.
 func (b *Source) idle() bool {
 	if !b.mu.TryLock() {
 		return false
@@ -92,9 +92,9 @@ func (b *Source) idle() bool {
 	return b.appended == b.read.Load()
 }
 
-// take returns the source's records of a closed group. If the loop is in a turn, it hands them over when the turn ends.
-// take never blocks on the lock, because the Mutex could then pass to Cut, and the loop would stall until Cut is
-// scheduled.
+// take returns the source's records of a closed group. If the loop is in a turn, the loop hands the records over when
+// the turn ends. take never blocks on the lock, because the Mutex could then pass to Cut, and the loop would stall
+// until Cut is scheduled.
 func (b *Source) take(group record.Group, wait *time.Timer) *Batch {
 	b.wanted.Store(uint64(group))
 	for {
@@ -114,7 +114,7 @@ func (b *Source) take(group record.Group, wait *time.Timer) *Batch {
 	}
 }
 
-// handOver passes the closed group to take, if it is waiting. The lock is held.
+// handOver passes the closed group to a waiting call of take, if there is one. The lock is held.
 func (b *Source) handOver() {
 	if group := b.wanted.Swap(0); group != 0 {
 		b.taken, b.halves[group&1] = b.halves[group&1], b.taken

@@ -13,8 +13,8 @@ import (
 // Config configures a Stream.
 type Config struct {
 	Loops int // the store's number of loops
-	// Memory allocates page-aligned buffers for records, for direct I/O. stays means that the buffer is never freed. If
-	// Memory is nil, buffers come from the Go heap.
+	// Memory allocates page-aligned buffers for records, for direct I/O. The parameter `stays` is true if the buffer
+	// will never be freed. If Memory is nil, buffers come from the Go heap.
 	Memory func(bytes int, stays bool) []byte
 }
 
@@ -33,13 +33,13 @@ type Stream struct {
 	readers  atomic.Pointer[[]attached]
 	changing sync.Mutex  // serializes changes to readers
 	evicted  atomic.Bool // a reader has requested EvictedItems
-	hurry    func()      // wakes the log's writer, which then is the only caller of Cut; nil without a log
+	hurry    func()      // wakes the log's writer, which is then the only caller of Cut; nil if there is no log
 
 	cutting sync.Mutex // serializes Flush
 	chunks  []record.Chunk
 	wait    *time.Timer // used by Cut
 
-	packedMost int // tests lower it
+	packedMost int // maximum size of one part of a container; tests lower it
 }
 
 // New creates the stream of a store that is not in use yet. It records nothing until there is a reader.
@@ -60,8 +60,8 @@ func New(store *slab.Store, c Config) *Stream {
 // GoOn sets the open group, to continue the numbering of an earlier process. It is called before the loops run.
 func (s *Stream) GoOn(group record.Group) { s.group.Store(uint64(group)) }
 
-// Log attaches the log. All effects are then recorded, and only the log's writer closes groups, by calling Cut. hurry
-// asks it to do so soon. Log is called before the loops run.
+// Log attaches the log. All effects are then recorded, and only the log's writer closes groups, by calling Cut. The
+// hurry callback asks the writer to call Cut soon. Log is called before the loops run.
 func (s *Stream) Log(hurry func()) {
 	s.hurry = hurry
 	s.blocks.prepare()
@@ -136,7 +136,8 @@ const ownRemovals = 1<<slab.KindExpire | 1<<slab.KindEvict | 1<<slab.KindFlush
 // and is ignored on replay. Own is called before the loops run.
 func (s *Stream) Own(own func(slot uint16) bool) { s.own = own }
 
-// Keep writes records that were applied to the store to the log, in call order. Other readers do not receive them.
+// Keep writes records to the log, in call order. The caller has already applied them to the store. Other readers do not
+// receive them.
 func (s *Stream) Keep(records []byte) {
 	b := &s.sources[len(s.sources)-1]
 	b.mu.Lock()
@@ -172,8 +173,8 @@ func (s *Stream) openFor(b *Source) record.Group {
 	return b.pinned
 }
 
-// BeginAtomic implements slab.EffectLog. A command normally holds all its shards at its first effect, so nothing that
-// it depends on can be in a later group. If it may lock more shards afterwards, the group is kept open instead.
+// BeginAtomic implements slab.EffectLog. A command normally holds all its shards at its first effect, so it cannot
+// depend on a change in a later group. If the command may lock more shards afterwards, the group is kept open instead.
 func (s *Stream) BeginAtomic(source uint16, widens bool) {
 	b := &s.sources[source]
 	b.atomic, b.widens = true, widens
@@ -233,7 +234,7 @@ func (s *Stream) Put(records ...*record.Record) {
 	b.mu.Unlock()
 }
 
-// Pending returns the bytes that not all readers have consumed.
+// Pending returns the number of bytes that some reader has yet to consume.
 func (s *Stream) Pending() (n int64) {
 	for i := range s.sources {
 		n += s.sources[i].pending()
@@ -241,7 +242,7 @@ func (s *Stream) Pending() (n int64) {
 	return n
 }
 
-// Idle reports whether the open group is empty. Only the goroutine that cuts may call it.
+// Idle reports whether the open group is empty. Only the goroutine that calls Cut may call it.
 func (s *Stream) Idle() bool {
 	for i := range s.sources {
 		if !s.sources[i].idle() {
@@ -289,9 +290,9 @@ func (s *Stream) Done() (bytes int64) {
 	return bytes
 }
 
-// FlushSoon is Flush for an event loop, which must not wait for a script or transaction on another loop. It returns
-// false if one is holding the group open, or if another flush is in progress. With a log it returns true at once,
-// because the writer cuts within a few milliseconds.
+// FlushSoon is like Flush, but for an event loop, which must not wait for a script or transaction on another loop. It
+// returns false if such a command is holding the group open, or if another flush is in progress. With a log it returns
+// true at once, because the writer calls Cut within a few milliseconds.
 func (s *Stream) FlushSoon() bool {
 	if s.hurry != nil {
 		return true
@@ -328,8 +329,8 @@ func (s *Stream) Flush() (group record.Group) {
 // settleEvery is the polling interval of Settle.
 const settleEvery = 200 * time.Microsecond
 
-// Settle waits until the readers have received all earlier changes. It returns false after the timeout most, for
-// example if the log's disk is full and no group can close.
+// Settle waits until the readers have received all earlier changes. It returns false if the given timeout expires, for
+// example because the log's disk is full and no group can close.
 func (s *Stream) Settle(most time.Duration) bool {
 	for open, end := s.Open(), time.Now().Add(most); s.Flush() < open; time.Sleep(settleEvery) {
 		if time.Now().After(end) {

@@ -93,7 +93,8 @@ func (c *container) logDrop(q *sequence, p place, count int) {
 	}
 }
 
-// spliced records that an element was inserted into a list, replacing removed others.
+// spliced records that an element was inserted into a list. The parameter `removed` is the number of elements that the
+// new element replaced.
 func (c *container) spliced(index, removed int, element []byte) {
 	c.changed = true
 	if c.logsSteps {

@@ -22,15 +22,15 @@ type Doing uint8
 
 // A put replaces any entry with the same name. A drop may name an entry that does not exist.
 const (
-	PutEntry      Doing = stepPut      // Name, and a hash's Value or a sorted set's Score; for a stream, ID with the fields in Name
-	DropEntry     Doing = stepDrop     // Name, or a stream's ID
-	PutSide       Doing = stepPutSide  // Side
-	DropSide      Doing = stepDropSide // Side without its values
+	PutEntry      Doing = stepPut      // uses Name, with Value for a hash or Score for a sorted set; for a stream, uses ID, with the fields in Name
+	DropEntry     Doing = stepDrop     // uses Name, or ID for a stream
+	PutSide       Doing = stepPutSide  // uses Step.Side
+	DropSide      Doing = stepDropSide // uses only the key fields of Step.Side
 	SpliceList    Doing = stepSplice   // replaces Removed elements at Index with Elements
 	DropEntriesTo Doing = stepDropTo   // removes a stream's entries up to ID
-	SetHead       Doing = stepHead     // ID, MaxDeleted, Added: as Stream.SetHead
-	WriteString   Doing = stepWrite    // Value, from Index on
-	ExpireField   Doing = stepExpire   // Name, ExpiresAtMS; it follows every PutEntry of a field that expires
+	SetHead       Doing = stepHead     // uses ID, MaxDeleted and Added, as Stream.SetHead does
+	WriteString   Doing = stepWrite    // writes Value at offset Index
+	ExpireField   Doing = stepExpire   // uses Name and ExpiresAtMS; this step follows every PutEntry of a field that expires
 )
 
 // Step is one operation of a change. Its bytes are borrowed from the change, and the Elements slice is valid until the
@@ -51,7 +51,7 @@ type Step struct {
 type Side struct {
 	Kind     SideKind
 	Group    uint32 // the group of a consumer or pending entry
-	Number   uint32 // the number of the group or consumer; for a pending entry, of its consumer
+	Number   uint32 // the number of the group or consumer; for a pending entry, the number of its consumer
 	Name     []byte
 	ID       ID    // a group's last delivered ID, or the pending entry's ID
 	Read     int64 // Group.EntriesRead
@@ -65,7 +65,7 @@ const (
 	SideGroup    SideKind = keyGroup
 	SideConsumer SideKind = keyConsumer
 	SidePending  SideKind = keyPending
-	SideOwned    SideKind = keyOwned // a pending entry's index by consumer; it carries no information
+	SideOwned    SideKind = keyOwned // an entry of the index of pending entries by consumer; it carries no new information
 )
 
 // Number returns the number that identifies the group in changes.
@@ -77,7 +77,7 @@ func (c Consumer) Number() uint32 { return c.number }
 // Stamp returns the stamp of the last change to the value.
 func (v *View) Stamp() uint64 { return v.it.Stamp() }
 
-// SelectStored is Select for an internal database, as used in effects.
+// SelectStored is like Select, but takes an internal database number, as used in effects.
 func (s *Space) SelectStored(db uint16) { s.db, s.follows = db, false }
 
 // Next reads the next step. It returns false at the end or after an error; see Damaged.

@@ -40,7 +40,7 @@ const (
 	streamHeadAt = countsAt + 16
 	smallAt      = 2
 
-	flagTable = 1                // a threshold was passed, so OBJECT ENCODING reports the large encoding; never cleared
+	flagTable = 1                // a size threshold was exceeded, so OBJECT ENCODING reports the large encoding; never cleared
 	flagTimed = slab.ObjectTimed // a hash has fields that expire
 	flagShort = 1 << 5           // scores are short: see score.go
 	flagTree  = 1 << 6           // entries are in a tree, even if it is empty
@@ -166,8 +166,8 @@ func (c *container) small() leaf {
 	return leaf(c.v[c.leafAt():])
 }
 
-// makeRoom grows a small container's leaf by more bytes, for record r. fits is false if the container must become a
-// tree instead.
+// makeRoom grows a small container's leaf by the given number of bytes, to hold record r. fits is false if the
+// container must become a tree instead.
 func (c *container) makeRoom(more int, r *record) (fits bool, err error) {
 	b, most := c.small(), packedMax
 	if c.kind == TypeList {
@@ -225,7 +225,7 @@ func (c *container) editInTree(p place, replaces bool, r *record) error {
 	switch q.order {
 	case byHash:
 		p, replaces = q.find(r.key)
-	case byKey: // its rank could put it in the next leaf, where a search would miss it
+	case byKey: // inserting by rank could put the entry in the next leaf, where a search would miss it
 		p, _ = q.seek(r.fixed, r.key)
 	case byPlace:
 		p = q.place(p.i)
@@ -271,7 +271,7 @@ func (c *container) spread() error {
 	if wasWide {
 		b.set(0, 0)
 	} else {
-		clear(c.v[slab.ObjectBytes:][:8]) // these bytes held an entry, and save must count from 0
+		clear(c.v[slab.ObjectBytes:][:8]) // these bytes held an entry, but the save method expects the count to start at 0
 	}
 	c.flags |= flagTree | flagWide
 	if it, ok := c.l.Resize(c.it, least); ok { // on failure the item keeps its size
@@ -372,7 +372,7 @@ func (q *sequence) scan(cursor uint64, count int, f func(p place)) (next uint64)
 	}
 }
 
-// nextOrder returns the order at which the leaf after the path's leaf begins, or 0 if there is none.
+// nextOrder returns the starting order of the leaf that follows the path's leaf, or 0 if there is none.
 func (q *sequence) nextOrder() uint64 {
 	h := q.c.s.h
 	for level := range h.Level(q.root) {

@@ -301,7 +301,7 @@ func TestStreamAgainstModel(t *testing.T) {
 	})
 }
 
-// anyScore usually returns one of a few scores that have a short form, and rarely one that has none.
+// anyScore usually returns one of a few scores that have a short form, and rarely a score without a short form.
 func anyScore(r *rand.Rand) float64 {
 	switch r.IntN(200) {
 	case 0:

@@ -57,8 +57,8 @@ func (s *Space) move(source []byte, db uint16, target []byte) (ok bool, err erro
 	return true, nil
 }
 
-// replaceBy stores a copy of an item under key k, and transfers the item's nodes to the copy. If it fails, the
-// item keeps them.
+// replaceBy stores a copy of an item under key k, and transfers the item's nodes to the copy. If it fails, the original
+// item keeps its nodes.
 func (s *Space) replaceBy(from, to *slab.Locked, k *slab.Key, it slab.Item) (slab.Item, error) {
 	spec := s.spec(it, 0)
 	spec.ValueLen, spec.Evictable, spec.Object = it.ValueLen(), it.Evictable(), it.IsObject()
@@ -101,7 +101,7 @@ func (s *Space) Copy(source, target []byte) (ok bool, err error) {
 	return s.copy(source, s.db, target)
 }
 
-// CopyTo is Copy into another database.
+// CopyTo is like Copy, but copies into another database.
 func (s *Space) CopyTo(source []byte, db uint16, target []byte) (ok bool, err error) {
 	return s.copy(source, s.stored(db), target)
 }

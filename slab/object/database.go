@@ -18,8 +18,8 @@ func (s *Space) Flush(dbs ...uint16) error {
 	return s.moved(s.held.FlushDatabases(s.nowMS, dbs...))
 }
 
-// FlushInPlace is Flush for a store with replicas, which follow removals but not changes to the database mapping. It
-// removes the keys one by one. The caller has called LockEvery.
+// FlushInPlace is like Flush, but for a store with replicas, which receive removals but not changes to the database
+// mapping. It removes the keys one by one. The caller has called LockEvery.
 func (s *Space) FlushInPlace(dbs ...uint16) (err error) {
 	var names [][]byte
 	for _, db := range dbs {
@@ -32,7 +32,7 @@ func (s *Space) FlushInPlace(dbs ...uint16) (err error) {
 		for cursor, more := uint64(0), count[0].Keys > 0; more; more = cursor != 0 {
 			names = names[:0]
 			s.End()
-			cursor = s.h.Scan(s.db, cursor, s.nowMS, 64, true, func(it slab.Item) { // Walk would skip hashes of expired fields
+			cursor = s.h.Scan(s.db, cursor, s.nowMS, 64, true, func(it slab.Item) { // Walk would skip hashes whose fields have all expired
 				names = append(names, bytes.Clone(it.Key()))
 			})
 			for _, name := range names {
@@ -58,7 +58,7 @@ func (s *Space) moved(err error) error {
 	return nil
 }
 
-// Count fills counts for the databases from first on: see slab.Store.CountKeys.
+// Count fills counts for consecutive databases, starting at the number `first`. See slab.Store.CountKeys.
 func (s *Space) Count(counts []slab.KeyCount, first uint16, nowMS int64) (exact bool) {
 	if s.held.Any() {
 		s.End()

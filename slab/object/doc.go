@@ -1,6 +1,5 @@
-// Package object stores Redis's data types in the slab keyspace: strings, hashes, sets, sorted
-// sets, lists and streams. A small container is a run of packed entries inside its item; a large
-// one is a counted B-tree of such runs.
+// Package object stores Redis's data types in the slab keyspace: strings, hashes, sets, sorted sets, lists and streams.
+// A small container is a run of packed entries inside its item; a large one is a counted B-tree of such runs.
 //
 // The command dispatcher locks and unlocks a command's keys. The handler in between refers to keys
 // by name and never locks:
@@ -13,7 +12,7 @@
 //	s.Changes()                     // for waking clients and sending notifications
 //	s.Unlock()
 //
-// Peek, Rewrite and Increment do the usual case of GET, SET and INCR in one step, without Lock (inplace.go).
+// Peek, Rewrite and Increment handle the common case of GET, SET and INCR in one step, without Lock (inplace.go).
 //
 // # Types
 //
@@ -47,11 +46,10 @@
 //
 // # Ownership
 //
-// A Space is for one goroutine. Key names must not change until Unlock. Bytes that a container or a
-// String returns are borrowed. Most point into the key's memory and are valid until the key
-// changes. Those from Take and Pop, and strings too long for one piece of memory, point into the
-// Space and are valid until the next such call. A container is open until End or Unlock, or until
-// its key is removed or renamed.
+// A Space is for one goroutine. Key names must not change until Unlock. Bytes that a container or a String returns are
+// borrowed. Most point into the key's memory and are valid until the key changes. The results of Take and Pop point
+// into the Space instead, as do strings that are too long for one piece of memory. They are valid until the next call
+// that returns such a result. A container is open until End or Unlock, or until its key is removed or renamed.
 //
 // # Invariants
 //

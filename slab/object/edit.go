@@ -27,7 +27,8 @@ func (q *sequence) insert(p place, r *record) error { return q.edit(p, 0, r) }
 // replace replaces the entry at p with a record that has the same key or order.
 func (q *sequence) replace(p place, r *record) error { return q.edit(p, q.size(q.raw(p)), r) }
 
-// edit replaces the entry at p, whose size is old, with a record. If old is 0, it inserts the record before p.
+// edit replaces the entry at p with a record. The parameter `old` is the size of that entry. If it is 0, edit inserts
+// the record before p.
 func (q *sequence) edit(p place, old int, r *record) error {
 	size := q.recordSize(r)
 	if !q.inTree {
@@ -76,7 +77,7 @@ func (q *sequence) recount(n slab.Node, by int) {
 	}
 }
 
-// handOver subtracts entries from the count of the path's leaf, because they move to a new sibling.
+// handOver subtracts the entries that move to a new sibling from the count of the path's leaf.
 func (q *sequence) handOver(count int) {
 	if h := q.c.s.h; h.Level(q.root) > 0 {
 		inner(h.Content(q.path[0].node)).add(q.path[0].i, -count)
@@ -144,7 +145,7 @@ func (q *sequence) rebuild(p place, old, size int, r *record) error {
 	return nil
 }
 
-// isEdge reports whether the path leads to the first leaf (end is 0) or the last (end is 1).
+// isEdge reports whether the path leads to the first leaf (if end is 0) or to the last leaf (if end is 1).
 func (q *sequence) isEdge(end int) bool {
 	h := q.c.s.h
 	for level := range h.Level(q.root) {
@@ -198,8 +199,8 @@ func (q *sequence) setOrder(order uint64) {
 	}
 }
 
-// swap replaces p's leaf with new leaves built from Space.packed. It returns false if there is no memory, in which case
-// only the parents of long strings have changed.
+// swap replaces p's leaf with new leaves built from Space.packed. It returns false if there is no memory. In that case
+// nothing has changed except the parent references of long strings.
 func (q *sequence) swap(p place, old, count int) bool {
 	s, b := q.c.s, q.c.s.packed
 	cut, at, order := 0, 0, uint64(0)
@@ -234,7 +235,7 @@ func (q *sequence) swap(p place, old, count int) bool {
 	return true
 }
 
-// slack returns the size of a leaf for used bytes of entries, with some room for later inserts.
+// slack returns the size of a leaf whose entries take the given number of bytes, with some room for later inserts.
 func (q *sequence) slack(used int) int {
 	if q.order == byPlace {
 		return max(used, q.leafMax())
@@ -242,8 +243,8 @@ func (q *sequence) slack(used int) int {
 	return used + used/16
 }
 
-// leave replaces p's leaf with n and frees it. If old is 0, n has one more entry. Otherwise n has replaced the entry at
-// p, whose long strings are freed.
+// leave replaces p's leaf with n, and frees the old leaf. If the parameter `old` is 0, n has one more entry than the
+// old leaf. Otherwise the entry at p has been replaced in n, and its long strings are freed.
 func (q *sequence) leave(p place, old int, n slab.Node) {
 	if old > 0 {
 		q.dropLongs(p)
@@ -298,7 +299,7 @@ func (q *sequence) packedKey(e []byte) []byte {
 	return s.readLong(s.longs[binary.LittleEndian.Uint16(e[q.fixed+size:])], n, longOther)
 }
 
-// A hash-ordered leaf begins at an order with only the bits of orderMask set, so that a SCAN cursor is small enough for
+// The starting order of a hash-ordered leaf has no bits set outside orderMask. This keeps SCAN cursors small enough for
 // every client.
 const orderMask = ^uint64(1<<cursorShift - 1)
 

@@ -22,7 +22,7 @@ import (
 const (
 	baseAt    = streamHeadAt + streamHeadSize
 	listsAt   = baseAt + 8 + 2
-	listsMax  = 7    // the range of 3 bits
+	listsMax  = 7    // the largest number that fits in 3 bits
 	listsSize = 1000 // longer lists would not save memory
 
 	howSize    = 1
@@ -93,7 +93,7 @@ func (c *container) pack(id ID, fields []byte) ([]byte, error) {
 	return b, nil
 }
 
-// appendValues appends the values of fields, each but the last after its length.
+// appendValues appends the values of fields. Each value except the last is preceded by its length.
 func appendValues(dst, fields []byte) []byte {
 	for {
 		n, size := length(fields)
@@ -106,7 +106,7 @@ func appendValues(dst, fields []byte) []byte {
 	}
 }
 
-// appendNames appends the names of fields, each after its length.
+// appendNames appends the names of fields, each preceded by its length.
 func appendNames(dst, fields []byte) []byte {
 	for len(fields) > 0 {
 		n, size := length(fields)

@@ -13,7 +13,8 @@ import (
 //	1, field                time 8
 //
 // Times are milliseconds since the epoch, with the highest byte first. The item has a copy of the earliest one, so a
-// hash without expired fields is read as fast as any other. Its fields stay in the item while they are few.
+// hash without expired fields is read as fast as any other. The fields themselves stay in the item as long as there
+// are few of them.
 const (
 	keyByTime  = 0
 	keyByField = 1
@@ -38,7 +39,7 @@ func (h *Hash) EarliestExpiryMS() int64 {
 	return int64(binary.LittleEndian.Uint64(h.v[slab.ObjectDue:]))
 }
 
-// HasExpired reports whether there are fields for RemoveExpired.
+// HasExpired reports whether any field has expired, so that RemoveExpired has work to do.
 func (h *Hash) HasExpired() bool { return h.isTimed() && h.s.Over(h.EarliestExpiryMS()) }
 
 // MayExpireFields returns an error if Expire would currently refuse to set any expiry time.
@@ -65,7 +66,7 @@ func (h *Hash) Expire(field []byte, atMS int64) error {
 	return nil
 }
 
-// RemoveExpired removes up to most expired fields, and returns how many.
+// RemoveExpired removes expired fields, up to the given number, and returns how many it removed.
 func (h *Hash) RemoveExpired(most int) (removed int) {
 	c := (*container)(h)
 	for ; removed < most && h.HasExpired(); removed++ {
@@ -120,7 +121,7 @@ func (c *container) countExpired() int {
 	return c.side.rank(p)
 }
 
-// storedRank converts a rank among the fields that have not expired to one among all.
+// storedRank converts a rank among the unexpired fields to a rank among all fields.
 func (c *container) storedRank(rank int) int {
 	if c.liveRanks == nil || c.writes {
 		c.liveRanks = c.liveRanks[:0]
@@ -131,7 +132,7 @@ func (c *container) storedRank(rank int) int {
 	return c.liveRanks[rank]
 }
 
-// putTimed is Put or Update in a hash with expiry times.
+// putTimed implements Put and Update for a hash with expiry times.
 func (c *container) putTimed(field, value []byte, keepsExpiry bool) (added bool, err error) {
 	atMS := c.expiryOf(field)
 	if added, err = c.putField(field, value); err != nil || atMS == 0 {
@@ -239,7 +240,7 @@ func appendExpiry(dst, field []byte, atMS int64) []byte {
 	return binary.AppendUvarint(appendString(append(dst, stepExpire), field), uint64(atMS))
 }
 
-// restoreExpiry applies a stepExpire. A snapshot may already lack the field, which a later step drops.
+// restoreExpiry applies a stepExpire. The field may be missing from a snapshot, if a later step drops it.
 func (c *container) restoreExpiry(field []byte, atMS int64) error {
 	if _, ok := c.main.find(field); !ok {
 		return nil

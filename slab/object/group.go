@@ -321,7 +321,7 @@ func (g *Group) PendingFrom(id ID, count int) (list []Pending) {
 	return list
 }
 
-// PendingOf is PendingFrom for one consumer's entries.
+// PendingOf is like PendingFrom, but returns only one consumer's entries.
 func (g *Group) PendingOf(c Consumer, id ID, count int) (list []Pending) {
 	b := id.bytes()
 	from, _ := g.c.side.seek(nil, g.c.groupKey(keyOwned, []uint32{g.number, c.number}, b[:]))

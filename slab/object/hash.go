@@ -37,7 +37,7 @@ func (h *Hash) Put(field, value []byte) (added bool, err error) {
 	return (*container)(h).putField(field, value)
 }
 
-// Update is Put that keeps the field's expiry time.
+// Update is like Put, but keeps the field's expiry time.
 func (h *Hash) Update(field, value []byte) (added bool, err error) {
 	if h.isTimed() {
 		return (*container)(h).putTimed(field, value, true)

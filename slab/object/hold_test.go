@@ -39,7 +39,7 @@ func BenchmarkLongestHold(b *testing.B) {
 	}
 }
 
-// holdSteps builds a set, and then deletes it or lets it expire. It calls done after each step with keys locked.
+// holdSteps builds a set, and then deletes it or lets it expire. It calls done after each step that locks keys.
 func holdSteps(b *testing.B, end string, done func(what string)) {
 	s, name, member, at := newSpace(b, 2<<30), []byte("set"), make([]byte, 8), int64(now)
 	held := func(what string, f func()) {
@@ -58,7 +58,7 @@ func holdSteps(b *testing.B, end string, done func(what string)) {
 		held(end, func() { s.Expire(name, at+1); at += 2 })
 		held(end, func() { s.Exists(name) })
 	}
-	for quiet, used := 0, int64(0); quiet < 20; quiet++ { // until ticks find nothing more
+	for quiet, used := 0, int64(0); quiet < 20; quiet++ { // until ticks free no more memory
 		s.h.Tick(at)
 		done("tick")
 		at += 100

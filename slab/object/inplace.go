@@ -7,13 +7,14 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// These methods work on one key that was passed to Expect and is not locked, and record no Change. Each reports whether
-// it could complete at once. If not, nothing has happened, and the caller locks the key and uses the other methods.
+// The methods in this file work on one unlocked key that was passed to Expect. They record no Change. Each method
+// reports whether it could complete at once. If not, it has changed nothing, and the caller locks the key and uses the
+// regular methods.
 
 // Peeked is a string that Peek has found.
 type Peeked = slab.Peeked
 
-// Peek is String without a lock, for a small string: see slab.Handle.Peek.
+// Peek is like String, but reads a small string without a lock; see slab.Handle.Peek.
 func (s *Space) Peek(key int, nowMS int64, p *Peeked) (found, ok bool) {
 	k := s.foreseen(key)
 	if k == nil {
@@ -32,7 +33,8 @@ func (s *Space) foreseen(key int) *slab.Key {
 	return nil
 }
 
-// Rewrite is SetString without an expiry, for a key that holds a bare string (slab.Item.Bare) of the same length.
+// Rewrite is a fast path for SetString without an expiry. The key must hold a bare string (slab.Item.Bare) of the same
+// length.
 func (s *Space) Rewrite(key int, value []byte, nowMS int64) bool {
 	k, e := s.foreseen(key), &s.inPlace
 	if k == nil || !s.h.TryInPlace(k, nowMS, e) {
@@ -47,8 +49,8 @@ func (s *Space) Rewrite(key int, value []byte, nowMS int64) bool {
 	return true
 }
 
-// Increment adds 1 to a key's integer if its text keeps its length, and returns that text. It is borrowed until the
-// next call.
+// Increment adds 1 to a key's integer if that does not change the length of its text. It returns the new text, which is
+// borrowed until the next call.
 func (s *Space) Increment(key int, nowMS int64) (text []byte, ok bool) {
 	k, e := s.foreseen(key), &s.inPlace
 	if k == nil || !s.h.TryInPlace(k, nowMS, e) {

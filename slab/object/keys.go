@@ -34,7 +34,8 @@ func (s *Space) Info(name []byte) (i Info, ok bool) {
 	return i, true
 }
 
-// EvictionRank orders a key among those that the policy covers. The lowest should be evicted first.
+// EvictionRank returns a key's rank among the keys that the policy covers. The key with the lowest rank should be
+// evicted first.
 func (s *Space) EvictionRank(name []byte) int64 {
 	l, it := s.look(s.closed(name))
 	defer l.Settle()

@@ -21,16 +21,16 @@ func (b leaf) set(count, used int) {
 	binary.LittleEndian.PutUint16(b[2:], uint16(used))
 }
 
-// splice resizes the old bytes at offset at to size bytes, and adds count to the number of entries. The leaf must have
-// room.
+// splice resizes a range of the leaf from `old` bytes to `size` bytes, and adds count to the number of entries. The
+// range begins at offset `at`. The leaf must have room.
 func (b leaf) splice(at, old, size, count int) {
 	used := b.used()
 	copy(b[leafHead+at+size:], b[leafHead+at+old:leafHead+used])
 	b.set(b.count()+count, used-old+size)
 }
 
-// An inner node has a record for each child: the node, the number of entries below it, and the order at which they
-// begin.
+// An inner node has a record for each child. The record holds the child node, the number of entries below it, and the
+// order of its first entry.
 type inner []byte
 
 const (
@@ -58,12 +58,12 @@ func (b inner) set(i int, c child) {
 	binary.LittleEndian.PutUint64(r[childOrder:], c.order)
 }
 
-// open makes room for a record at index i of n.
+// open makes room for a record at index i in a node that has n records.
 func (b inner) open(i, n int) {
 	copy(b[slab.ChildrenAt+(i+1)*slab.ChildSize:], b[slab.ChildrenAt+i*slab.ChildSize:slab.ChildrenAt+n*slab.ChildSize])
 }
 
-// close removes record i of n.
+// close removes the record at index i from a node that has n records.
 func (b inner) close(i, n int) {
 	copy(b[slab.ChildrenAt+i*slab.ChildSize:], b[slab.ChildrenAt+(i+1)*slab.ChildSize:slab.ChildrenAt+n*slab.ChildSize])
 }

@@ -72,8 +72,8 @@ func (l *List) Delete(index, count int) {
 	}
 }
 
-// Remove removes occurrences of element: count of them from the head, -count from the tail, or all if count is 0. It
-// returns the number removed.
+// Remove removes occurrences of an element, and returns how many it removed. A positive count removes that many from
+// the head, a negative count removes that many from the tail, and 0 removes all.
 func (l *List) Remove(element []byte, count int) (removed int) {
 	back := count < 0
 	if count < 0 {
@@ -100,8 +100,8 @@ func (l *List) Remove(element []byte, count int) (removed int) {
 	return removed
 }
 
-// Index returns the index of the first occurrence of element from index on, or -1. It searches towards the head if back
-// is true.
+// Index returns the position of the first occurrence of an element, or -1. The search starts at the given index, and
+// goes towards the head if back is true.
 func (l *List) Index(element []byte, index int, back bool) int {
 	for e := l.Range(index, l.Len(), back); e.Next(); {
 		if bytes.Equal(e.Key(), element) {

@@ -8,8 +8,8 @@ import (
 )
 
 // A long string is stored in its own tree of nodes, all of which are full except the last. Its leaves have no header,
-// and its inner nodes count bytes instead of entries. The tree's parent is the leaf that holds the string's entry and
-// refers to it.
+// and its inner nodes count bytes instead of entries. The parent of the tree's root is the leaf that holds the string's
+// entry, and that leaf refers to the root.
 
 // piecesMax is the maximum number of children in an inner node of a long string.
 const piecesMax = (slab.MaxContent - slab.ChildrenAt) / slab.ChildSize
@@ -84,13 +84,13 @@ func (s *Space) appendLong(dst []byte, n slab.Node, size int) []byte {
 	return dst
 }
 
-// longAt reads the long string whose reference number is at the start of b, in an entry of leaf n.
+// longAt reads a long string of an entry in leaf n. b starts with the string's reference number.
 func (c *container) longAt(n slab.Node, b []byte, size, memory int) []byte {
 	return c.s.readLong(c.s.h.Reference(n, int(binary.LittleEndian.Uint16(b))), size, memory)
 }
 
-// gatherLongs lists the long strings of leaf n (if not 0) in Space.longs, and then stores and appends those of r. It
-// returns false if there is no memory.
+// gatherLongs collects long strings in Space.longs. It first adds those of leaf n, unless n is 0. It then stores the
+// long strings of r in new nodes, and adds them too. It returns false if there is no memory.
 func (q *sequence) gatherLongs(n slab.Node, r *record) bool {
 	s := q.c.s
 	s.longs = s.longs[:0]
@@ -153,8 +153,8 @@ func (q *sequence) dropLongs(p place) {
 	}
 }
 
-// makeLeaf creates a leaf with at least room bytes from packed entries, whose long strings are indexes into
-// Space.longs. It returns 0 if there is no memory.
+// makeLeaf creates a leaf of at least `room` bytes from packed entries. The entries refer to their long strings by
+// index into Space.longs. It returns 0 if there is no memory.
 func (q *sequence) makeLeaf(entries []byte, count, room int) slab.Node {
 	s, longs := q.c.s, 0
 	if len(s.longs) > 0 {

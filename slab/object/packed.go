@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// openAs opens a container. It returns nil and no error if the key does not exist and writes is false.
+// openAs opens a container. It returns nil and no error if the key does not exist and the parameter `writes` is false.
 func (s *Space) openAs(name []byte, kind Type, writes bool) (*container, error) {
 	k := s.find(name)
 	if c := s.opened(k); c != nil {
@@ -47,7 +47,7 @@ func (s *Space) openAs(name []byte, kind Type, writes bool) (*container, error) 
 	return c, nil
 }
 
-// openOverOtherType is openAs for a key whose item has another type.
+// openOverOtherType implements openAs for a key whose item has another type.
 func (s *Space) openOverOtherType(name []byte, it slab.Item, kind Type, writes bool) (*container, error) {
 	switch {
 	case !s.isExpiredHash(it):
@@ -78,7 +78,7 @@ func (c *container) save() error {
 	defer c.l.Settle()
 	s := c.s
 	switch {
-	case c.v == nil && !(c.changed && c.kind == TypeStream): // a new one that stayed empty
+	case c.v == nil && !(c.changed && c.kind == TypeStream): // a new container that stayed empty
 		return nil
 	case c.v == nil:
 		if err := c.resize(c.leafAt() + leafHead); err != nil {

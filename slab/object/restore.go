@@ -11,7 +11,7 @@ import (
 // Handle.
 type Keeper struct {
 	spaces  []*Space
-	packers sync.Pool // containers for Append to read through
+	packers sync.Pool // reusable containers with which Append reads items
 }
 
 // NewKeeper returns the Keeper of a store, for slab.Store.UseObjects.

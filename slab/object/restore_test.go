@@ -217,8 +217,8 @@ func TestReplay(t *testing.T) {
 	}
 }
 
-// TestReplayEmptyElement: an empty element that moves between lists reaches the log, and the form in which release
-// 0.3.0 logged it is understood.
+// TestReplayEmptyElement checks that an empty element is logged when it moves between lists, and that the form in which
+// release 0.3.0 logged it can be replayed.
 func TestReplayEmptyElement(t *testing.T) {
 	s, log := recorded(t)
 	from, to := []byte("from"), []byte("to")

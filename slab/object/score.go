@@ -44,7 +44,7 @@ func (s *shape) scoreBits(e []byte) uint64 {
 
 func lengthen(short uint32) uint64 {
 	v := uint64(short) << 32
-	if v>>63 == 0 { // all bits of a negative score are inverted
+	if v>>63 == 0 { // a negative score is encoded with all bits inverted
 		v |= math.MaxUint32
 	}
 	return v

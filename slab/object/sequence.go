@@ -23,7 +23,7 @@ type sequence struct {
 	// The cached entry offsets of one leaf, for backward iteration.
 	begins   []uint16
 	beginsOf slab.Node
-	begun    bool // begins is valid for beginsOf, which may be 0
+	begun    bool // sequence.begins is valid for the leaf in beginsOf, where 0 means the item's leaf
 
 	id [idSize]byte // the buffer that fixedOf returns
 }
@@ -39,7 +39,7 @@ const depthMax = 9
 
 // place is the position of an entry or an insertion point. It is valid until the sequence changes.
 type place struct {
-	node slab.Node // 0: the item's leaf
+	node slab.Node // 0 means the item's leaf
 	at   int       // byte offset in the leaf
 	i    int       // index in the leaf
 }
@@ -130,7 +130,7 @@ func (q *sequence) within(n slab.Node, i int) place {
 	return place{n, q.skip(b[leafHead:], i), i}
 }
 
-// trace sets path to lead to a leaf.
+// trace makes the cached path lead to leaf n.
 func (q *sequence) trace(n slab.Node) {
 	if q.leaf == n {
 		return
@@ -194,7 +194,7 @@ func (q *sequence) previous(p place) place {
 	return place{n, int(q.begins[i]), i}
 }
 
-// beside returns the next leaf (by is 1) or the previous leaf (by is -1), or 0.
+// beside returns the next leaf if `by` is 1, or the previous leaf if it is -1. It returns 0 if there is no such leaf.
 func (q *sequence) beside(n slab.Node, by int) slab.Node {
 	q.trace(n)
 	h := q.c.s.h
@@ -273,8 +273,9 @@ func lastBytes(key []byte) (last uint16, ok bool) {
 	}
 }
 
-// nextCandidate skips entries of one string that cannot have the key. It stops at a long one. After an entry with the
-// key's length the next offset does not depend on a load, so the processor reads many entries at once.
+// nextCandidate skips single-string entries that cannot match the key. It stops at an entry with a long string. When an
+// entry's length equals the key's, the next offset is computed from the key's length instead of from a memory load, so
+// the processor can read many entries at once.
 func nextCandidate(e []byte, at, i, fixed int, key []byte) (int, int) {
 	last, ok := lastBytes(key)
 	for n, stride := len(key), fixed+1+len(key); ok && at < len(e); i++ {
@@ -293,7 +294,7 @@ func nextCandidate(e []byte, at, i, fixed int, key []byte) (int, int) {
 	return at, i
 }
 
-// nextCandidatePair is nextCandidate for entries of a key and a value.
+// nextCandidatePair is like nextCandidate, but for entries that have a key and a value.
 func nextCandidatePair(e []byte, at, i int, key []byte) (int, int) {
 	last, ok := lastBytes(key)
 	for n := len(key); ok && at < len(e); i++ {
@@ -340,8 +341,8 @@ func (b inner) pick(n int, order uint64) int {
 	return first
 }
 
-// seek finds the first entry that is not less than fixed and key in a sorted sequence, and reports whether it is equal.
-// It may return the end of a leaf instead of the start of the next.
+// seek searches a sorted sequence for the first entry that is not less than the given fixed part and key. It reports
+// whether that entry is an exact match. It may return the end of a leaf instead of the start of the next leaf.
 func (q *sequence) seek(fixed, key []byte) (p place, same bool) {
 	if q.inTree {
 		if q.root == 0 {
@@ -366,7 +367,7 @@ func (q *sequence) seek(fixed, key []byte) (p place, same bool) {
 func (s *shape) passScores(b leaf, p *place, score uint64) {
 	e, at, i := b.entries(), p.at, p.i
 	for count, head := b.count(), s.fixed; i < count && s.scoreBits(e[at:]) < score; i++ {
-		if n := e[at+head]; n < 0x80 { // as in skip; entries with a score have one string
+		if n := e[at+head]; n < 0x80 { // the same fast path as in skip; entries with a score have only one string
 			at += head + 1 + int(n)
 		} else {
 			at += s.sizeOfAny(e[at:])
@@ -375,8 +376,8 @@ func (s *shape) passScores(b leaf, p *place, score uint64) {
 	p.at, p.i = at, i
 }
 
-// descendTo returns the leaf in which a key is or belongs. If several children begin at the same order, it compares
-// their first entries.
+// descendTo returns the leaf that holds a key, or into which the key would be inserted. If several children begin at
+// the same order, it compares their first entries.
 func (q *sequence) descendTo(fixed, key []byte) slab.Node {
 	h, n, order := q.c.s.h, q.root, q.orderOf(fixed, key)
 	for level := h.Level(n); level > 0; level-- {
@@ -428,10 +429,10 @@ type Iter struct {
 	back    bool
 	started bool
 
-	hidesExpired bool // skip expired hash fields; more then stays 0
+	hidesExpired bool // skip expired hash fields; if set, the field `more` stays 0
 
 	raw  []byte // the leaf's bytes from the current entry on
-	more int    // entries after it in its leaf
+	more int    // number of entries in the leaf after the current one
 }
 
 // iterate returns an Iter over count entries from a rank on, backwards if back is true.
@@ -470,7 +471,7 @@ func (i *Iter) Next() bool {
 	return i.goOn()
 }
 
-// skipExpired is goOn to the next field that has not expired.
+// skipExpired is like goOn, but advances to the next field that has not expired.
 func (i *Iter) skipExpired() bool {
 	for i.goOn() {
 		if i.more = 0; !i.q.c.isExpired(i.Key()) {

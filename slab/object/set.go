@@ -9,8 +9,8 @@ type Set container
 // Len returns the number of members.
 func (s *Set) Len() int { return s.main.len() }
 
-// Has reports whether a member is there. A small set is searched from the last member found, since sets that are
-// compared often have the same order.
+// Has reports whether the set contains member. In a small set the search starts at the last member found, because sets
+// that are compared often have the same order.
 func (s *Set) Has(member []byte) bool {
 	q := &s.main
 	if q.inTree || len(member) >= 0x80 {

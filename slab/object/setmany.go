@@ -9,8 +9,8 @@ type pendingString struct {
 	created bool      // the key did not exist
 }
 
-// SetStrings is SetString for several keys. pairs holds alternating names and values. After an error all keys are
-// unchanged.
+// SetStrings is like SetString, but for several keys. pairs holds alternating names and values. After an error all keys
+// are unchanged.
 func (s *Space) SetStrings(pairs [][]byte, expiresAtMS int64) error {
 	defer s.dropPending()
 	for i := 0; i+1 < len(pairs); i += 2 {
@@ -27,7 +27,8 @@ func (s *Space) SetStrings(pairs [][]byte, expiresAtMS int64) error {
 		it.WriteAt(pairs[i+1], 0)
 		s.pending = append(s.pending, pendingString{key: *k, item: it})
 	}
-	// Only a new key can still fail, if the index is full. New keys therefore go first, because they can be undone.
+	// From here on, the only possible failure is a full index when a new key is stored. New keys are therefore stored
+	// first, because their creation can be undone.
 	noted := len(s.changes)
 	for i := range s.pending {
 		if !s.putPending(&s.pending[i], true) {

@@ -89,12 +89,12 @@ func (s *shape) sizeOfAny(b []byte) int {
 	return at
 }
 
-// skip returns the total size of the next count entries. It finds the end of a queue, so it has a fast path for short
-// strings.
+// skip returns the total size of the next count entries. It is used to find the tail of a queue, so it has a fast path
+// for short strings.
 func (s *shape) skip(b []byte, count int) (at int) {
 	head, single := s.fixed, s.strings == 1
 	for range count {
-		if n := b[at+head]; n < 0x80 && single { // a copy of size, which is too large to be inlined
+		if n := b[at+head]; n < 0x80 && single { // this duplicates shape.size, which is too large to be inlined
 			at += head + 1 + int(n)
 		} else {
 			at += s.sizeOfAny(b[at:])
@@ -119,7 +119,7 @@ func (s *shape) recordSize(r *record) int {
 
 func (r *record) isLong() bool { return len(r.key) > inlineMax || len(r.value) > inlineMax }
 
-// write packs a record into b, which has room. Long strings are references first and first+1.
+// write packs a record into b, which must have room. Its long strings get the reference numbers first and first+1.
 func (s *shape) write(b []byte, r *record, first int) {
 	at := copy(b[:s.fixed], r.fixed)
 	at, first = writeString(b, at, r.key, first)
@@ -159,7 +159,7 @@ func (q *sequence) orderOf(fixed, key []byte) uint64 {
 	return binary.BigEndian.Uint64(b[:])
 }
 
-// compare compares the entry at p with fixed and key.
+// compare compares the entry at p with the given fixed part and key.
 func (q *sequence) compare(p place, fixed, key []byte) int {
 	e := q.raw(p)
 	if q.ids {

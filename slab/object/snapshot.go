@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// A Snapshot shows the clients' keys as they were at one moment: see slab.Snapshot. One goroutine scans it.
+// A Snapshot is a point-in-time view of the clients' keys; see slab.Snapshot. One goroutine scans it.
 type Snapshot struct {
 	*slab.Snapshot
 	databases []uint16
@@ -32,7 +32,7 @@ func BeginSnapshot(store *slab.Store, shared *Shared, nowMS int64, handOver func
 	return x
 }
 
-// Next is slab.Snapshot.Next.
+// Next works like slab.Snapshot.Next.
 func (x *Snapshot) Next(locked bool, f func(*View)) (busy bool) {
 	return x.Snapshot.Next(locked, func(it slab.Item) { x.show(&x.scanned, it, f) })
 }

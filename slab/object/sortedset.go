@@ -8,7 +8,7 @@ import (
 // SortedSet is an open sorted set. Members are ordered by score, and then by their bytes. Ranges are given as ranks
 // from 0 to Len(), and the RankOf… methods convert scores and members to ranks.
 //
-// A large set stores each member twice: main is ordered by score, and side maps members to scores.
+// A large set stores each member twice: container.main is ordered by score, and container.side maps members to scores.
 type SortedSet container
 
 // Len returns the number of members.
@@ -100,7 +100,7 @@ func (c *container) putSmall(at place, was bool, old [scoreSize]byte, r *record)
 	return err
 }
 
-// putScored puts a member into a large sorted set; at is its place in side.
+// putScored puts a member into a large sorted set. The parameter `at` is the member's position in container.side.
 func (c *container) putScored(at place, was bool, old [scoreSize]byte, r *record) error {
 	if !was {
 		if err := c.side.insert(at, r); err != nil {
@@ -171,7 +171,7 @@ func (z *SortedSet) Rank(member []byte) (rank int, ok bool) {
 	return z.main.rank(p), true
 }
 
-// RankOfScore returns the number of members with a lower score. If after is true, it includes those with an equal
+// RankOfScore returns the number of members with a lower score. If `after` is true, it includes those with an equal
 // score.
 func (z *SortedSet) RankOfScore(score float64, after bool) int {
 	fixed := sortable(score)
@@ -186,8 +186,8 @@ func (z *SortedSet) RankOfScore(score float64, after bool) int {
 	return z.main.rank(p)
 }
 
-// RankOfMember returns the number of members that sort before member, assuming that all scores are equal. If after is
-// true, it includes member itself.
+// RankOfMember returns the number of members that sort before the given member, assuming that all scores are equal. If
+// `after` is true, it includes that member itself.
 func (z *SortedSet) RankOfMember(member []byte, after bool) int {
 	if z.Len() == 0 {
 		return 0

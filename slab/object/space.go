@@ -60,29 +60,29 @@ type Space struct {
 	store  *slab.Store
 	shared *Shared
 
-	selected uint16    // the client's database, if follows is set
-	follows  bool      // db came from Select
-	mapping  *[]uint16 // Shared.databases at that time
+	selected uint16    // the client's database; valid if Space.follows is set
+	follows  bool      // Space.db was set by Select
+	mapping  *[]uint16 // Shared.databases as of that Select
 
 	db       uint16 // the internal database
 	nowMS    int64
 	late     bool      // see SetLate
 	noTouch  bool      // see SetNoTouch
-	restores bool      // it belongs to a Keeper
+	restores bool      // the Space belongs to a Keeper
 	key      *slab.Key // the key that was used last
-	met      slab.Key  // the buffer for a key that was not expected
+	met      slab.Key  // the buffer for a key that was not passed to Expect
 
 	ahead    []slab.Key // the keys passed to Expect
-	distinct int        // how many of them differ from their predecessor
-	next     int        // the first of them that has not been used
+	distinct int        // number of keys in Space.ahead that differ from their predecessor
+	next     int        // index of the first unused key in Space.ahead
 
 	held    slab.Held
-	keys    []slab.Key // the keys locked in held
-	nextKey int        // the one that the next lookup most likely needs
+	keys    []slab.Key // the keys that Space.held has locked
+	nextKey int        // index in Space.keys of the most likely next lookup
 
 	newExpiresAtMS int64 // the expiry for new containers
 
-	open    []*container // those in use first
+	open    []*container // containers; those in use come first
 	used    int
 	probe   *container // used by isExpiredHash
 	changes []Change
@@ -96,9 +96,9 @@ type Space struct {
 	score    [scoreSize]byte
 
 	// Buffers for rebuilding a leaf.
-	packed, other  []byte // its entries
+	packed, other  []byte // the leaf's entries
 	hashes, sorted []uint64
-	longs          []slab.Node // its long strings; those of the new entry start at index fresh
+	longs          []slab.Node // the leaf's long strings; those of the new entry start at index Space.fresh
 	fresh          int
 	freshBytes     int
 	long           [longMemories][]byte // buffers for reading long strings
@@ -122,8 +122,8 @@ func (s *Space) Select(db uint16) {
 	s.db = s.stored(db)
 }
 
-// followSelected repeats Select if another loop has flushed or swapped databases since the last one, which cannot
-// happen while a lock is held. It returns its argument.
+// followSelected repeats Select if another loop has flushed or swapped databases since the last Select. Such a change
+// cannot happen while a lock is held. followSelected returns its argument.
 func (s *Space) followSelected(locked bool) bool {
 	if s.shared.databases.Load() != s.mapping && s.follows {
 		s.Select(s.selected)
@@ -145,7 +145,7 @@ func (s *Space) Lock(name []byte, nowMS int64) bool {
 	return s.followSelected(s.h.LockOne(s.find(name), &s.held))
 }
 
-// TryLock is Lock for a key that Expect has numbered. It does not wait.
+// TryLock is like Lock, but takes a key number from Expect and does not wait.
 func (s *Space) TryLock(key int, nowMS int64) bool {
 	s.SetTime(nowMS)
 	if !s.h.TryLockOne(&s.ahead[key], &s.held) {
@@ -160,7 +160,7 @@ func (s *Space) LockAll(names [][]byte, nowMS int64) bool {
 	return s.followSelected(s.keepKeys(s.h.LockAll(s.prepareKeys(names, nowMS), &s.held)))
 }
 
-// keepKeys forgets the prepared keys unless they were locked, since their names may change.
+// keepKeys clears the prepared keys unless they were locked, because the caller may reuse the memory of their names.
 func (s *Space) keepKeys(locked bool) bool {
 	if !locked {
 		s.keys = s.keys[:0]
@@ -181,7 +181,8 @@ func (s *Space) prepareKeys(names [][]byte, nowMS int64) []slab.Key {
 	return s.keys
 }
 
-// prefetchedKeys is how many keys of one command are prefetched. More would push the first out of the cache.
+// prefetchedKeys is how many keys of one command are prefetched. Prefetching more would push the first keys out of the
+// CPU cache.
 const prefetchedKeys = 128
 
 // LockEvery locks all keys, for commands that name none.
@@ -234,16 +235,16 @@ type Change struct {
 type What uint8
 
 const (
-	Made    What = 1 << iota // it was created, or is the target of a rename or copy
-	Written                  // its value changed
-	Removed                  // it was removed
-	Retimed                  // its expiry changed
+	Made    What = 1 << iota // the key was created, or is the target of a rename or copy
+	Written                  // the key's value changed
+	Removed                  // the key was removed
+	Retimed                  // the key's expiry changed
 )
 
 // Changes returns the changes since the locks were taken. The result is valid until Unlock.
 func (s *Space) Changes() []Change { return s.changes }
 
-// HasChanged reports whether Changes has a key of the selected database.
+// HasChanged reports whether Changes lists the named key of the selected database.
 func (s *Space) HasChanged(name []byte) bool {
 	db := s.find(name).DB
 	return slices.ContainsFunc(s.changes, func(c Change) bool { return c.DB == db && equal(c.Name, name) })
@@ -274,7 +275,7 @@ func (s *Space) Foresee() {
 	}
 }
 
-// equal is bytes.Equal for names that differ most often at their ends.
+// equal is like bytes.Equal, but is optimized for names that differ at their ends.
 func equal(a, b []byte) bool {
 	n := len(a)
 	return n == len(b) && (n == 0 || a[n-1] == b[n-1] && string(a) == string(b))
@@ -291,7 +292,7 @@ func (s *Space) find(name []byte) *slab.Key {
 	return s.findSlow(name)
 }
 
-// names reports whether k was made from this very slice, in the selected database.
+// names reports whether k was made from this same slice, in the selected database.
 func (s *Space) names(k *slab.Key, name []byte) bool {
 	return len(name) > 0 && len(k.Bytes) == len(name) && &k.Bytes[0] == &name[0] && k.DB == s.db
 }
@@ -358,7 +359,7 @@ func typeOf(it slab.Item) Type {
 // bufferKept is the largest buffer that ReleaseBuffers keeps.
 const bufferKept = 1 << 20
 
-// ReleaseBuffers drops the memory that large values have left in the Space, and returns its size. Nothing is locked.
+// ReleaseBuffers drops the memory that large values have left in the Space, and returns its size. No lock may be held.
 func (s *Space) ReleaseBuffers() (bytes int) {
 	release := func(b *[]byte) {
 		if cap(*b) > bufferKept {

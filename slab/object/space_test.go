@@ -166,7 +166,7 @@ func TestNamesInTheSamePlace(t *testing.T) {
 	want(t, "a", string(v.Bytes()), "1")
 }
 
-// TestLocksFollowDatabaseChanges: another loop swaps databases after this one has selected its own.
+// TestLocksFollowDatabaseChanges covers a swap of databases by another loop, after this loop has selected a database.
 func TestLocksFollowDatabaseChanges(t *testing.T) {
 	s := newSpace(t, 16<<20)
 	other := NewSpace(s.store, s.h, s.shared)

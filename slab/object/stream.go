@@ -147,7 +147,7 @@ func (s *Stream) Delete(id ID) bool {
 	return true
 }
 
-// Trim removes the first count entries, which do not count as deleted.
+// Trim removes the first count entries. They do not count as deleted for MaxDeletedID.
 func (s *Stream) Trim(count int) {
 	if count <= 0 {
 		return
@@ -199,9 +199,9 @@ func (e *Entries) Fields() Fields { return e.i.q.c.fieldsIn(e.i.Key()) }
 // Fields iterates over alternating names and values. They are borrowed like the results of an Iter.
 type Fields struct {
 	rest  []byte
-	names []byte // the remaining names, if they are not in rest
+	names []byte // the remaining names, if they are not in Fields.rest
 	named bool
-	value bool // if named, a value comes next
+	value bool // if the field `named` is set, the next element is a value
 }
 
 // FieldsOf returns the Fields of bytes that AppendField has encoded.
@@ -213,7 +213,7 @@ func (f *Fields) Next() (b []byte, ok bool) {
 	if f.named {
 		if f.value = !f.value; f.value {
 			from = &f.names
-		} else if len(f.names) == 0 { // the last value has no length
+		} else if len(f.names) == 0 { // the last value is stored without a length
 			b, f.rest = f.rest, nil
 			return b, true
 		}
@@ -240,7 +240,7 @@ func AppendField(dst, b []byte) []byte {
 	return append(dst, b...)
 }
 
-// all returns the fields in the encoding of AppendField. It may use and grow the buffer memory.
+// all returns the fields in the encoding of AppendField. It may use and grow the given buffer.
 func (f Fields) all(memory *[]byte) []byte {
 	if !f.named {
 		return f.rest

@@ -122,8 +122,8 @@ func (s *Space) SetString(name, value []byte, expiresAtMS int64) error {
 	return nil
 }
 
-// BuildString sets a key to a string of n bytes without an expiry. fill writes it piece by piece. All Strings,
-// including that of the same key, stay valid until it returns.
+// BuildString sets a key to a string of n bytes without an expiry. The fill callback writes the string piece by piece.
+// All String values, including one for the same key, stay valid until BuildString returns.
 func (s *Space) BuildString(name []byte, n int, fill func(piece []byte, offset int)) error {
 	k := s.closed(name)
 	it, err := s.reserve(k, slab.Spec{ValueLen: n})
@@ -141,8 +141,8 @@ func (s *Space) BuildString(name []byte, n int, fill func(piece []byte, offset i
 	return nil
 }
 
-// Overwrite replaces the bytes of v, which String returned, with b in place. It returns false if the lengths differ or
-// the value is pinned. Use SetString in that case.
+// Overwrite replaces the bytes of v with b in place. v must come from Space.String. Overwrite returns false if the
+// lengths differ or the value is pinned. Use SetString in that case.
 func (s *Space) Overwrite(name []byte, v String, b []byte) bool {
 	if v.it.IsNil() || v.Len() != len(b) {
 		return false
@@ -219,8 +219,8 @@ func (s *Space) SetRange(name []byte, offset int, value []byte) (n int, err erro
 	return n, nil
 }
 
-// spec returns the Spec for an item that replaces it, with the same expiry, flags and evictability. If it is nil, the
-// Spec has only expiresAtMS.
+// spec returns the Spec for an item that replaces the given item, with the same expiry, flags and evictability. If the
+// given item is nil, the Spec has only expiresAtMS.
 func (s *Space) spec(it slab.Item, expiresAtMS int64) slab.Spec {
 	if it.IsNil() {
 		return slab.Spec{ExpiresAtMS: expiresAtMS}
@@ -241,7 +241,7 @@ func (s *Space) put(l *slab.Locked, k *slab.Key, spec slab.Spec, value []byte) e
 	return nil
 }
 
-// reserve is slab.Handle.Reserve for a client's key.
+// reserve calls slab.Handle.Reserve for a client's key.
 func (s *Space) reserve(k *slab.Key, spec slab.Spec) (slab.Item, error) {
 	if len(k.Bytes) > slab.InlineKeyMax && s.store.HasOldPeers() && !s.restores {
 		return slab.Item{}, ErrOldPeers

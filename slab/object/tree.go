@@ -8,8 +8,8 @@ const (
 	childrenMax = 168
 )
 
-// prepare allocates the inner nodes that adding one leaf may need, so that link cannot fail. It returns false if there
-// is no memory.
+// prepare allocates the inner nodes that may be needed to add one leaf, so that the link method cannot fail. It returns
+// false if there is no memory.
 func (q *sequence) prepare() bool {
 	s := q.c.s
 	s.spares = s.spares[:0]
@@ -55,8 +55,8 @@ func (q *sequence) giveSpares() {
 	q.c.s.spares = q.c.s.spares[:0]
 }
 
-// link inserts a child after (after is 1) or before (after is 0) the child on the path. The levels above must already
-// include its count, and its siblings must not.
+// link inserts c next to the child on the path: behind that child if `after` is 1, and in front of it if `after` is 0.
+// The counts at higher levels must already include c's entries, and the counts of c's siblings must not.
 func (q *sequence) link(level, after int, c child) {
 	h := q.c.s.h
 	if level == int(h.Level(q.root)) {
@@ -100,8 +100,8 @@ func (q *sequence) adopt(n slab.Node, i int, c child) {
 	h.SetParent(c.node, n)
 }
 
-// hand moves the children of an inner node from first on to an empty node, and returns the number of entries below
-// them.
+// hand moves an inner node's children, starting at index `first`, to an empty node. It returns the number of entries
+// below them.
 func (q *sequence) hand(from, to slab.Node, first int) (count int) {
 	h := q.c.s.h
 	b, t, refs := inner(h.Content(from)), inner(h.Content(to)), h.References(from)
@@ -128,7 +128,7 @@ func (q *sequence) enlarge(level int) slab.Node {
 func (q *sequence) splitInner(level, i int, c child) {
 	h, n, right := q.c.s.h, q.path[level].node, q.takeSpare()
 	half := childrenMax / 2
-	if i == childrenMax { // appending leaves full nodes behind
+	if i == childrenMax { // an append does not divide the children, so the old node stays full
 		half = childrenMax - 1
 	}
 	order := inner(h.Content(n)).order(half)
@@ -152,12 +152,12 @@ func (q *sequence) remove(p place, count int) {
 		q.cutLeaf(q.c.small(), p, count)
 		return
 	}
-	if count == q.count && count > 1 { // clear loses count of the bytes that the two trees share
+	if count == q.count && count > 1 { // sequence.clear does not update the byte count that the two trees share
 		q.clear()
 		return
 	}
 	rank := 0
-	if p.i+count > q.leafOf(p.node).count() { // the range goes on in the next leaf
+	if p.i+count > q.leafOf(p.node).count() { // the range continues in the next leaf
 		rank = q.rank(p)
 	}
 	for ; ; p = q.place(rank) {

@@ -74,7 +74,7 @@ func (m *treeModel) step(t *testing.T, s *Space, op byte, a, b int) {
 	must(t, err)
 	at := a * len(m.elements) / 255
 	switch op % 9 {
-	case 0: // some fields in a row
+	case 0: // several consecutive fields
 		for i := range b%64 + 1 {
 			w, v := treeWord(nil, a*16+i), treeWord(nil, a+b*i)
 			_, err := h.Put(w, v)

@@ -44,7 +44,7 @@ func checkTree(t testing.TB, q *sequence) (memory int) {
 		}
 		b := leaf(h.Content(n))
 		if b.count() == 0 {
-			t.Fatal("an empty leaf")
+			t.Fatal("found an empty leaf")
 		}
 		p := place{node: n}
 		for ; p.i < b.count(); p.i++ {
@@ -74,7 +74,7 @@ func checkTree(t testing.TB, q *sequence) (memory int) {
 	return memory
 }
 
-// checkContainer is checkTree for both trees of a container, and their memory.
+// checkContainer runs checkTree on both trees of a container, and checks their total memory.
 func checkContainer(t testing.TB, c *container) {
 	t.Helper()
 	if memory := checkTree(t, &c.main) + checkTree(t, &c.side); memory > c.main.bytes+c.side.bytes {

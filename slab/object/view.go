@@ -80,7 +80,7 @@ func NewWalker(store *slab.Store, shared *Shared) *Walker {
 
 // Next calls f with the keys in about the given number of index buckets, each under its lock, and reports whether the
 // walk is complete. If f returns false, the next call starts with the same key. A key that exists throughout the walk
-// is visited once. locked means that the caller has locked all keys and called End.
+// is visited once. Pass true for `locked` if the caller has locked all keys and called End.
 func (w *Walker) Next(nowMS int64, buckets int, locked bool, f func(*View) bool) (done bool) {
 	w.view.c.s.nowMS = nowMS
 	walk := w.h.Walk
@@ -96,13 +96,14 @@ func (w *Walker) Next(nowMS int64, buckets int, locked bool, f func(*View) bool)
 	})
 }
 
-// Cursor returns the walk's position, which Seek takes. It is exact unless f has stopped the walk.
+// Cursor returns the walk's position, for use with Seek. The position is exact unless Next's callback has stopped the
+// walk.
 func (w *Walker) Cursor() uint64 { return w.cursor.Number() }
 
 // Seek continues another Walker's walk.
 func (w *Walker) Seek(cursor uint64) { w.cursor = slab.CursorOf(cursor) }
 
-// Find calls f with the key of this name in each of the first databases, under its lock.
+// Find looks up name in the client databases 0 to databases-1, and calls f with each key found, under its lock.
 func (w *Walker) Find(name []byte, databases int, nowMS int64, f func(*View) bool) {
 	w.view.c.s.nowMS = nowMS
 	for db := range databases {

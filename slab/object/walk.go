@@ -22,7 +22,7 @@ func (s *Space) Walk(cursor uint64, buckets int, f func(name []byte, t Type)) (n
 
 // SetTime sets the current time, in milliseconds since the epoch, for a Walk without locks.
 func (s *Space) SetTime(nowMS int64) {
-	if s.nowMS = nowMS; s.late { // earlier than any expiry, but the same on the access clock
+	if s.nowMS = nowMS; s.late { // use a time that precedes every expiry, but maps to the same value on the access clock
 		s.nowMS = nowMS%slab.AccessRoundMS - slab.AccessRoundMS
 	}
 }

@@ -3,14 +3,15 @@ package object
 // A script may use keys that it did not declare. Only one such script runs at a time, and it locks keys as it uses
 // them.
 
-// LockWidening is LockAll for a script. Without names it locks no key, but prevents other scripts from starting.
+// LockWidening is like LockAll, but for a script. If no names are given, it locks no key, but still prevents other
+// scripts from starting.
 func (s *Space) LockWidening(names [][]byte, nowMS int64) bool {
 	locked := s.h.LockWidening(s.prepareKeys(names, nowMS), &s.held)
 	s.keys = s.keys[:0] // a script looks up copies of the names
 	return s.followSelected(locked)
 }
 
-// LockConfined is LockWidening for a script that uses only these keys. Such scripts run in parallel.
+// LockConfined is like LockWidening, but for a script that uses only these keys. Such scripts run in parallel.
 func (s *Space) LockConfined(names [][]byte, nowMS int64) bool {
 	locked := s.h.LockConfined(s.prepareKeys(names, nowMS), &s.held)
 	s.keys = s.keys[:0]

@@ -46,7 +46,7 @@ func lockFile(f *os.File) error {
 	}
 }
 
-// Resize sets the file's size without allocating space. If empty is true, it also discards the existing content.
+// Resize sets the file's size without allocating space. If `empty` is true, it also discards the existing content.
 func (f File) Resize(n int64, empty bool) error {
 	if empty {
 		if err := f.Truncate(0); err != nil {

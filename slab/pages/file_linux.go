@@ -21,7 +21,7 @@ func (f File) Allocate(from, n int64) error {
 	}
 }
 
-// Punch deallocates the file space behind b, which is mapped at offset from.
+// Punch deallocates the file space behind b, which is mapped at the given file offset.
 func (f File) Punch(from int64, b []byte) error {
 	err := unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, from, int64(len(b)))
 	if err == nil {
@@ -44,7 +44,7 @@ func (f File) Space() (free, have int64, ok bool) {
 	return int64(system.Bavail) * system.Bsize, file.Blocks * statBlock, true
 }
 
-// DropRange deallocates n bytes of a memory file at offset from.
+// DropRange deallocates n bytes of a memory file, starting at the given offset.
 func DropRange(f *os.File, from, n int64) {
 	_ = unix.Fallocate(int(f.Fd()), unix.FALLOC_FL_PUNCH_HOLE|unix.FALLOC_FL_KEEP_SIZE, from, n) // on failure, closing the file frees them
 }

@@ -60,8 +60,8 @@ func (m Mapping) Release() error {
 	return os.NewSyscallError("munmap", unix.Munmap(m.raw))
 }
 
-// Zeroed maps accessible, zeroed memory, which is allocated on first access. If promised is true, or under strict
-// overcommit, it counts as committed at once.
+// Zeroed maps accessible, zeroed memory, which is allocated on first access. If `promised` is true, or under strict
+// overcommit, the memory counts as committed at once.
 func Zeroed(n int, promised bool) (Mapping, error) {
 	flags := unix.MAP_PRIVATE | unix.MAP_ANON
 	if !promised {

@@ -10,8 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// mapNoReserve keeps memory out of the kernel's commit accounting, unless that
-// is strict.
+// mapNoReserve keeps memory out of the kernel's commit accounting, except under strict overcommit.
 const mapNoReserve = unix.MAP_NORESERVE
 
 // AdviseHuge enables or disables transparent huge pages for b. They save a fifth of the CPU time for values of 500 KB,

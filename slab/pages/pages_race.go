@@ -34,7 +34,7 @@ func (m Mapping) WriteTo(f File, n int) error {
 	return f.Sync()
 }
 
-// Zeroed allocates zeroed memory. A promised mapping is never accessed, so it is left empty.
+// Zeroed allocates zeroed memory. If `promised` is true, the mapping is never accessed, so it is left empty.
 func Zeroed(n int, promised bool) (Mapping, error) {
 	if promised {
 		return Mapping{}, nil

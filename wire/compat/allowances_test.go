@@ -6,18 +6,17 @@ import (
 	"testing"
 )
 
-// An allowance is a difference of answers to a burst that may be.
+// An allowance is a permitted difference between two servers' answers to a burst.
 type allowance struct {
 	name, reason string
 	holds        func(b burst, original, ours answer) bool
 
-	// What comes behind such a burst is not compared, since the two do not hold the
-	// same any more. It is a matter of chance, and must be as rare as one.
+	// parting means that later bursts are not compared, because the two servers no longer hold the same data. Such a
+	// difference occurs by chance, and must be as rare as other chance differences.
 	parting bool
 }
 
-// allowances are all differences that are known and meant. The first that
-// holds is the one that is counted.
+// allowances lists all known and intended differences. Only the first one that applies is counted.
 var allowances = []allowance{
 	{
 		name: "endless key",
@@ -100,13 +99,13 @@ var allowances = []allowance{
 }
 
 const (
-	socketsHold   = 64 << 10  // less than any two sockets' buffers
-	longestPrefix = "100000." // of keys: as long as in a run of a hundred thousand sequences
+	socketsHold   = 64 << 10  // less than the combined buffers of any two sockets
+	longestPrefix = "100000." // the longest key prefix in a run of a hundred thousand sequences
 )
 
 var longKeyInGet = regexp.MustCompile(`(?m)^ *(gets?|gats?) [^\n]*[^ \n]{251}`)
 
-// isPart reports whether part has no line that text has not, in text's order.
+// isPart reports whether all lines of `part` occur in `text`, in the same order.
 func isPart(part, text string) bool {
 	for line := range strings.Lines(part) {
 		i := strings.Index(text, line)
@@ -118,15 +117,13 @@ func isPart(part, text string) bool {
 	return true
 }
 
-// refusesNumber reports whether a text begins with the refusal of a value that
-// is no number.
+// refusesNumber reports whether a text begins with the error for a non-numeric value.
 func refusesNumber(text string) bool {
 	line, _, _ := strings.Cut(text, "\n")
 	return strings.Contains(line, "non-numeric value") || strings.Contains(line, "Non-numeric server-side value")
 }
 
-// tokenWithI reports whether some meta set of a burst has the flag I and a token
-// that the server showed.
+// tokenWithI reports whether a meta set in the burst has the flag I and a CAS token that the server returned earlier.
 func tokenWithI(b burst) bool {
 	for _, c := range b.commands {
 		text, isLine := c.(line)
@@ -138,7 +135,7 @@ func tokenWithI(b burst) bool {
 	return false
 }
 
-// agree compares the answers to a burst. What had to be allowed is said.
+// agree compares the answers to a burst. It returns the allowance that was needed, if any.
 func agree(b burst, original, ours answer) (allowed *allowance, ok bool) {
 	if (original.end == answered) == (ours.end == answered) && same(original.text, ours.text) {
 		return nil, true
@@ -151,7 +148,7 @@ func agree(b burst, original, ours answer) (allowed *allowance, ok bool) {
 	return nil, false
 }
 
-// agree compares the answers to a script, and counts what it allows.
+// agree compares the answers to a script, and counts the allowances that it uses.
 func (d *duel) agree(s script, left, right []answer) bool {
 	for i, b := range s {
 		allowed, ok := d.agreeOn(b, left[i], right[i])
@@ -170,8 +167,7 @@ func (d *duel) agree(s script, left, right []answer) bool {
 	return true
 }
 
-// agreeOn compares the answers to a burst. Of two originals each may do what
-// only the original does.
+// agreeOn compares the answers to a burst. If both servers are originals, the allowances apply in both directions.
 func (d *duel) agreeOn(b burst, left, right answer) (allowed *allowance, ok bool) {
 	if allowed, ok = agree(b, left, right); !ok && d.forgetful {
 		allowed, ok = agree(b, right, left)
@@ -179,7 +175,7 @@ func (d *duel) agreeOn(b burst, left, right answer) (allowed *allowance, ok bool
 	return allowed, ok
 }
 
-// TestAllowances: each holds where it is meant to, and near it nothing does.
+// TestAllowances checks that each allowance applies to its intended case, and that none applies to similar cases.
 func TestAllowances(t *testing.T) {
 	check := func(want string, b burst, original, ours answer) {
 		t.Helper()

@@ -13,10 +13,9 @@ import (
 	"time"
 )
 
-const clientLimit = 2 * time.Minute // for a client's tests; each takes a few seconds, building gomemcache's one more
+const clientLimit = 2 * time.Minute // time limit for a client's tests; each takes a few seconds, as does building gomemcache's
 
-// TestPymemcache runs pymemcache's integration tests. The three that skip
-// themselves want TLS.
+// TestPymemcache runs pymemcache's integration tests. Three of them require TLS, and skip themselves.
 func TestPymemcache(t *testing.T) {
 	t.Parallel()
 	testPymemcache(t, start(t, subject(t, v1618)))
@@ -43,9 +42,8 @@ func testPymemcache(t *testing.T, s *server) {
 	}
 }
 
-// TestGomemcache runs gomemcache's own tests against a live server. Over a unix
-// socket and over TLS they start a program called memcached; over TCP they
-// insist on port 11211.
+// TestGomemcache runs gomemcache's own tests against a live server. The tests for Unix sockets and TLS start a program
+// called memcached. The tests for TCP require port 11211.
 func TestGomemcache(t *testing.T) {
 	t.Parallel()
 	module := peer(t, "gomemcache")
@@ -58,7 +56,7 @@ func TestGomemcache(t *testing.T) {
 	if out, err := run(t, build, clientLimit); err != nil {
 		t.Fatalf("building gomemcache's tests: %v\n%s", err, out)
 	}
-	// test runs a test as the last arguments of a command.
+	// test runs a test by appending it to the arguments of a command.
 	test := func(t *testing.T, name string, words ...string) error {
 		t.Helper()
 		words = append(words, tests, "-test.v", "-test.run", "^"+name+"$")
@@ -85,8 +83,8 @@ func TestGomemcache(t *testing.T) {
 				t.Skipf("gomemcache's TestLocalhost needs localhost:11211, which is in use; a private network failed: %v", networkErr)
 			}
 			words = append(words, "sh", "-c", serverBeside)
-			// The test sends flush_all on one connection, does not wait for the reply,
-			// and goes on with another: with any server a set may come before the flush.
+			// The test sends flush_all on one connection, and continues on another without waiting for the reply. With
+			// any server, a set may therefore run before the flush.
 			const attempts = 3
 			for range attempts {
 				if err = test(t, "TestLocalhost", words...); err == nil {
@@ -114,8 +112,8 @@ kill $server; wait $server
 rm -f ports
 exit $status`
 
-// TestMemccapable runs libmemcached's memccapable, the 54 cases of both
-// protocols. 1.6.45 fails two of them: it takes no delete with a time any more.
+// TestMemccapable runs libmemcached's memccapable, which has 54 cases for both protocols. memcached 1.6.45 fails two of
+// them, because it no longer accepts delete with a time.
 func TestMemccapable(t *testing.T) {
 	t.Run(string(v1618), func(t *testing.T) { testMemccapable(t, start(t, subject(t, v1618))) })
 	t.Run(string(v1645), func(t *testing.T) {

@@ -15,15 +15,15 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// Against one node of three: most keys are on the other two, and no client may notice.
+// These tests connect to one of three nodes. Most keys are on the other two, and no client may notice that.
 
-// clusterFiles are memcached's own tests of storage and retrieval. Not among them, though they store and read, are
-// evictions, issue_104, issue_14, issue_163, issue_183, issue_29, issue_42, issue_61 and stats: they look at statistics,
-// which are those of the node that is asked, and expect those of all that they did.
+// clusterFiles lists memcached's own tests of storage and retrieval. It omits evictions, issue_104, issue_14,
+// issue_163, issue_183, issue_29, issue_42, issue_61 and stats. Those tests expect the statistics to cover all their
+// requests, but a node reports only its own statistics.
 const clusterFiles = `binary binary-get bogus-commands cas chunked-items expirations flags flush-all getandtouch getset incrdecr issue_108 issue_152
 	issue_192 issue_3 issue_41 issue_68 issue_70 metaget multiversioning noreply quit strtol-testing touch`
 
-// startNodes starts three nodes that are one cluster, and returns them. Each serves Redis as well, at redis[i].
+// startNodes starts a cluster of three nodes, and returns them. Node i also serves Redis, at redis[i].
 func startNodes(t *testing.T, args ...string) (nodes []*server, redis []string) {
 	t.Helper()
 	panda := subject(t, v1618)
@@ -44,7 +44,7 @@ func startNodes(t *testing.T, args ...string) (nodes []*server, redis []string) 
 		s, links := &server{network: "tcp", address: port(), output: &output{}, done: make(chan struct{})}, ports.Address(t)
 		redis, admins = append(redis, port()), append(admins, port())
 		s.run(t, exec.Command(panda.path, append([]string{"serve", "--compat", string(v1618), "--listen", s.address, "--redis-listen", redis[i], "--admin", admins[i],
-			"--unix-socket", filepath.Join(t.TempDir(), "socket"), // binary.t wants one in the statistics
+			"--unix-socket", filepath.Join(t.TempDir(), "socket"), // binary.t expects a Unix socket in the statistics
 			"--cluster-listen", links, "--cluster-dir", t.TempDir(), "--set", fmt.Sprint("cluster.host=", i)}, args...)...))
 		s.await(t)
 		if nodes = append(nodes, s); i == 0 {
@@ -57,14 +57,15 @@ func startNodes(t *testing.T, args ...string) (nodes []*server, redis []string) 
 	return nodes, redis
 }
 
-// clusterLibrary changes what memcached's tests have in common: a server that needs no flags of its own is one that runs
-// already, as they can have it, and time passes by itself, since there are several clocks.
+// clusterLibrary patches the shared library of memcached's tests. A test that needs no server flags then uses a server
+// that is already running, which the library supports. Tests also sleep instead of moving the clock, because each node
+// has its own clock.
 var clusterLibrary = strings.NewReplacer(
 	"if ($ENV{T_MEMD_USE_DAEMON}) {", "if (($args // '') !~ /ext_path|-[BCFIR]/) {",
 	"sub mem_move_time {", "sub mem_move_time { select undef, undef, undef, $_[1]; } sub mem_move_clock {",
 )
 
-// clusterSlow are the files that only the long tier runs.
+// clusterSlow lists the files that only the long tier runs.
 var clusterSlow = []string{"binary", "chunked-items", "expirations", "flush-all", "getset", "issue_41", "metaget"}
 
 // TestClusterSuite runs memcached's own tests.
@@ -84,7 +85,7 @@ func TestClusterSuite(t *testing.T) {
 		err = os.WriteFile(library, []byte(changed), 0o600)
 	}
 	if err != nil || len(changed) < len(text)+60 {
-		t.Fatalf("what the tests have in common is another one: %v", err)
+		t.Fatalf("the suite's shared library is not the expected version: %v", err)
 	}
 	nodes, _ := startNodes(t)
 	for i, name := range strings.Fields(clusterFiles) {
@@ -117,14 +118,14 @@ func TestClusterClients(t *testing.T) {
 	t.Run("memccapable", func(t *testing.T) { testMemccapable(t, nodes[1]) })
 	for i, d := range dialects {
 		if d.datagram {
-			continue // docs/differences.md: requests by UDP see the keys of the node that they reach
+			continue // UDP requests see only the keys of the node that receives them; see docs/differences.md
 		}
 		t.Run(d.name, func(t *testing.T) {
 			testenv.LongOnly(t)
 			c := nodes[0].client(t)
 			c.send("flush_all\r\n")
 			c.expect("OK\r\n")
-			for i := range 2000 { // some clients want as many items in the statistics of its node as it has stored
+			for i := range 2000 { // some clients expect their node's statistics to show as many items as they have stored
 				c.send(fmt.Sprintf("set other%d 0 0 1 noreply\r\nx\r\n", i))
 			}
 			d.crossing(t, nodes[i%len(nodes)], d.command(t))
@@ -132,7 +133,7 @@ func TestClusterClients(t *testing.T) {
 	}
 }
 
-// TestClusterRedisClients runs programs with the clients of Redis Cluster that go-redis, redis-py and Jedis have.
+// TestClusterRedisClients runs programs that use the Redis Cluster clients of go-redis, redis-py and Jedis.
 func TestClusterRedisClients(t *testing.T) {
 	t.Parallel()
 	config := filepath.Join(t.TempDir(), "redis.conf")

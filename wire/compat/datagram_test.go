@@ -17,16 +17,15 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// Datagrams are compared one by one: random ones, of one to six requests of text or of
-// the binary protocol, are sent to the original and to us by UDP. What is left
-// out is where the original's answers depend on more than what it was sent, or
-// end what others may say: wire/memcache/testdata/datagrams-*.txt shows that.
+// This test sends random UDP datagrams to memcached and to panda, and compares the replies one by one. A datagram has
+// one to six requests of the text or the binary protocol. The test omits requests for which memcached's reply depends
+// on more than its input, or that cut off other replies. wire/memcache/testdata/datagrams-*.txt covers those.
 
 const (
-	datagramsFresh = 200 // behind so many the stores are emptied
+	datagramsFresh = 200 // the stores are emptied after this many datagrams
 
-	// datagramBuffer is asked for, so that no reply is lost while the test does not
-	// read: the longest has 90 datagrams.
+	// datagramBuffer is the requested size of the receive buffer. It ensures that no reply is lost while the test is
+	// not reading. The longest reply has 90 datagrams.
 	datagramBuffer = 4 << 20
 )
 
@@ -54,7 +53,7 @@ func datagramDifferential(t *testing.T, v version) {
 		}
 		t.Errorf("datagram %d (PANDA_TEST_SEED=%d): %.300q\n  original %.100q\n  ours     %.100q", i, seed, datagram, want, got)
 		if failures++; failures == failuresMax {
-			t.Fatal("more would tell nothing new")
+			t.Fatal("stopping, because further failures would add no information")
 		}
 	}
 }
@@ -67,7 +66,7 @@ func startDatagrams(t *testing.T, p program) net.Conn {
 	s := start(t, p, "-U", port, "-t", "1", "-o", "no_lru_maintainer,no_lru_crawler")
 	c := s.client(t)
 	c.send("mn\r\n")
-	c.expect("MN\r\n") // then it receives datagrams, too
+	c.expect("MN\r\n") // after this reply, the server is also ready for datagrams
 	conn, err := net.Dial("udp4", net.JoinHostPort("127.0.0.1", port))
 	if err != nil {
 		t.Fatal(err)
@@ -79,11 +78,10 @@ func startDatagrams(t *testing.T, p program) net.Conn {
 	return conn
 }
 
-// datagramEnd is a request behind the one that is tried: its reply ends the others.
+// datagramEnd is a request that is sent after the datagram under test. Its reply marks the end of the other replies.
 const datagramEnd, datagramEndHead = "\xff\xff\x00\x00\x00\x01\x00\x00version\r\n", "\xff\xff"
 
-// exchangeDatagram sends a datagram, and returns the ones that answer it, without
-// tokens.
+// exchangeDatagram sends a datagram, and returns the reply datagrams without their CAS tokens.
 func exchangeDatagram(t *testing.T, c net.Conn, datagram []byte) (replies []string) {
 	t.Helper()
 	for _, b := range [][]byte{datagram, []byte(datagramEnd)} {
@@ -96,7 +94,7 @@ func exchangeDatagram(t *testing.T, c net.Conn, datagram []byte) (replies []stri
 		c.SetReadDeadline(time.Now().Add(replyLimit))
 		n, err := c.Read(buffer)
 		if err != nil {
-			t.Fatalf("behind %.300q: %v, with %d datagrams read", datagram, err, len(replies))
+			t.Fatalf("after %.300q: %v, with %d datagrams read", datagram, err, len(replies))
 		}
 		if strings.HasPrefix(string(buffer[:n]), datagramEndHead) {
 			return replies
@@ -107,8 +105,8 @@ func exchangeDatagram(t *testing.T, c net.Conn, datagram []byte) (replies []stri
 
 var datagramToken = regexp.MustCompile(`(VALUE \S+ \d+ \d+ | c)\d+`)
 
-// maskDatagram takes tokens out of a reply: they are as long as they happen to be,
-// which is why none is asked for of a value that fills a datagram.
+// maskDatagram removes the CAS tokens from a reply. Their lengths vary, so the test never requests a token for a value
+// that fills a datagram.
 func maskDatagram(b []byte) string {
 	const head, token = 8, 16
 	if len(b) >= head+24 && b[head] == 0x81 {
@@ -136,13 +134,13 @@ func (g datagramSource) datagram(id uint16) []byte {
 	return head
 }
 
-// pick returns one of several.
+// pick returns one of the values at random.
 func pick[T any](g datagramSource, values ...T) T { return values[g.IntN(len(values))] }
 
 func (g datagramSource) key() string { return pick(g, g.storeKey(), g.storeKey(), "n", "never") }
 
-// storeKey is a key of any value. n's is a number that grows: where one gets shorter,
-// the original pads it, unless it answers with it in the same datagram.
+// storeKey returns a key that may hold any value. The key n is excluded, because it must hold a number that only grows.
+// When a number gets shorter, memcached pads it, unless it returns the number in the same datagram.
 func (g datagramSource) storeKey() string {
 	return pick(g, "a", "b", "big", "miss", strings.Repeat("k", 250))
 }
@@ -166,7 +164,7 @@ func (g datagramSource) value() string {
 	return string(b)
 }
 
-// text is a request of the text protocol.
+// text returns a request of the text protocol.
 func (g datagramSource) text() string {
 	key, value, quiet := g.key(), g.value(), pick(g, "", "", " noreply")
 	size := strconv.Itoa(len(value))
@@ -206,7 +204,7 @@ func (g datagramSource) text() string {
 	}
 }
 
-// packet is a request of the binary protocol.
+// packet returns a request of the binary protocol.
 func (g datagramSource) packet() string {
 	key := g.key()
 	switch g.IntN(9) {

@@ -20,13 +20,11 @@ import (
 
 func TestDifferential1618(t *testing.T) { differential(t, v1618) }
 
-// TestDifferential1645 needs an original that no package brings: it is for
-// running by hand.
+// TestDifferential1645 needs a memcached that no package provides, so it is meant to be run by hand.
 func TestDifferential1645(t *testing.T) { differential(t, v1645) }
 
-// differential sends seeded random scripts to the original and to us. Where
-// their replies differ, it prints the seed and the shortest script found that
-// still makes them differ.
+// differential sends seeded random scripts to memcached and to panda. If their replies differ, it prints the seed and
+// the shortest script that it finds with a difference.
 func differential(t *testing.T, v version) {
 	original := oracle(t, v)
 	ours := subject(t, v)
@@ -35,8 +33,8 @@ func differential(t *testing.T, v version) {
 		count /= 5
 	}
 	first := testenv.Seed(t)
-	// The original's background threads hold references to items for moments, in
-	// which incr takes another path: without them, it answers the same every time.
+	// memcached's background threads briefly hold references to items, and incr then takes another code path. Without
+	// those threads, its replies are deterministic.
 	flags := []string{"-m", "256", "-t", "4", "-o", "no_lru_maintainer,no_lru_crawler"}
 	d := &duel{
 		left:      start(t, original, flags...),
@@ -44,7 +42,7 @@ func differential(t *testing.T, v version) {
 		forgetful: ours.original,
 		allowed:   map[string]int{},
 	}
-	const failuresMax = 10 // more tell nothing new
+	const failuresMax = 10 // further failures would add no information
 	failures := 0
 	for seed := first; seed < first+count && failures < failuresMax; seed++ {
 		if done := seed - first; done > 0 && done%progress == 0 {
@@ -72,23 +70,24 @@ func differential(t *testing.T, v version) {
 	}
 }
 
-// progress is after how many sequences a run by hand says how far it is.
+// progress is the number of sequences between two progress reports in a manual run.
 const progress = 5000
 
-// chancesMax means that one in this many scripts may differ by chance: in a way that the allowances list as such, or
-// only once. Silence is distinguished from slowness only by waiting, on a machine that may be busy.
+// chancesMax allows one in this many scripts to differ by chance. Such a difference is either listed as random in the
+// allowances, or occurs only once. The test can tell a silent server from a slow one only by waiting, and the machine
+// may be busy.
 const chancesMax = 200
 
-// A duel holds two servers against each other.
+// A duel compares two servers.
 type duel struct {
 	left, right *server
-	forgetful   bool           // right is an original
+	forgetful   bool           // the second server is an original memcached too
 	allowed     map[string]int // how often each allowance was needed
 	chances     uint64         // scripts that differed by chance
-	round       int            // makes the prefix of keys, so that no sequence sees another's
+	round       int            // determines the key prefix, so that no sequence sees the keys of another
 }
 
-// An answer is what a server said to a burst, masked, and how it ended.
+// An answer is a server's masked reply to a burst, and the way in which the reply ended.
 type answer struct {
 	text string
 	end  end
@@ -97,12 +96,12 @@ type answer struct {
 type end uint8
 
 const (
-	answered end = iota // with the mark's reply
+	answered end = iota // the reply to the end mark arrived
 	closed              // the server closed the connection
 	hanging             // the stream stopped within a data block
 )
 
-// sameStart reports whether start is the same as the beginning of text.
+// sameStart reports whether `start` equals the first lines of `text`.
 func sameStart(start, text string) bool {
 	lines := strings.Count(start, "\n")
 	head := 0
@@ -116,8 +115,7 @@ func sameStart(start, text string) bool {
 	return same(start, text[:head])
 }
 
-// differ reports whether the two answer a script differently, in some of five
-// runs.
+// differ reports whether the two servers answer a script differently in any of five runs.
 func (d *duel) differ(t *testing.T, s script) bool {
 	t.Helper()
 	for range 5 {
@@ -128,7 +126,7 @@ func (d *duel) differ(t *testing.T, s script) bool {
 	return false
 }
 
-// run runs a script on both and returns the answers to each burst.
+// run runs a script on both servers, and returns their answers to each burst.
 func (d *duel) run(t *testing.T, s script) (left, right []answer) {
 	t.Helper()
 	d.round++
@@ -151,7 +149,7 @@ func play(t *testing.T, s *server, script script, prefix string) (answers []answ
 		}
 		reply, end := converse(t, s, mark, b.bytes(prefix, m.tokens), b.cuts)
 		known := &m
-		if end != answered { // what of it came is a matter of chance: no token of it is one to know
+		if end != answered { // the reply is cut off at a random point, so do not record its CAS tokens
 			known = m.clone()
 		}
 		text := known.mask(reply)
@@ -160,13 +158,13 @@ func play(t *testing.T, s *server, script script, prefix string) (answers []answ
 		}
 		answers = append(answers, answer{strings.ReplaceAll(text, prefix, "_"), end})
 	}
-	for i := range answers { // 1.6.45 sends this for a key too long in get, and puts its clients out of step
+	for i := range answers { // 1.6.45 sends an extra line end for an overlong key in get, which desynchronizes its clients
 		answers[i].text = strings.ReplaceAll(answers[i].text, "bad command line format\r\n\r\n", "bad command line format\r\n")
 	}
 	return answers
 }
 
-// An endMark is a request whose reply nothing else brings.
+// An endMark is a request whose reply no other request produces.
 type endMark struct{ request, reply []byte }
 
 var (
@@ -174,20 +172,19 @@ var (
 	binaryEnd = endMark{noop(0x80), noop(0x81)}
 )
 
-// noop is a request or a reply, by its magic.
+// noop returns a binary noop request or reply, depending on the magic byte.
 func noop(magic byte) []byte {
 	b := packet{opcode: opNoop, opaque: 0xe0d0fb00}.bytes("", nil)
 	b[0] = magic
 	return b
 }
 
-// hangLimit is for how long a server may be silent before its stream counts as
-// stopped within a data block. One that is only slow is found out when its
-// reply comes after all.
+// hangLimit is how long a server may be silent before the test assumes that it waits within a data block. A server that
+// is only slow is detected when its reply arrives later.
 const hangLimit = 20 * time.Millisecond
 
-// converse sends text and the end's mark on a connection of its own, cut into
-// writes, and reads all that the server says to it.
+// converse opens a new connection, sends text and the end mark in several writes, and reads all of the server's
+// replies.
 func converse(t *testing.T, s *server, mark endMark, text []byte, cuts uint64) ([]byte, end) {
 	t.Helper()
 	dialed, err := net.Dial(s.network, s.address)
@@ -219,9 +216,9 @@ func converse(t *testing.T, s *server, mark endMark, text []byte, cuts uint64) (
 	return reply, hanging
 }
 
-// readUntil reads on behind reply until the connection ends or is silent for
-// limit. With written given, it is content with the mark's reply, and counts
-// silence from when written is closed.
+// readUntil appends input to reply until the connection ends or has been silent for the given limit. If the channel
+// `written` is not nil, it also stops at the reply to the end mark, and measures silence only after that channel is
+// closed.
 func readUntil(c net.Conn, reply []byte, mark endMark, limit time.Duration, written chan struct{}) (all []byte, ended bool) {
 	buffer := make([]byte, 64<<10)
 	for {
@@ -247,7 +244,7 @@ func readUntil(c net.Conn, reply []byte, mark endMark, limit time.Duration, writ
 	}
 }
 
-// write writes text, at once or in pieces with moments between them.
+// write writes text, either at once or in pieces with short pauses between them.
 func write(c net.Conn, text []byte, cuts uint64) {
 	if cuts == 0 {
 		c.Write(text)
@@ -262,7 +259,7 @@ func write(c net.Conn, text []byte, cuts uint64) {
 		}
 		text = text[n:]
 		if r.IntN(4) == 0 {
-			<-time.After(time.Duration(r.IntN(200)) * time.Microsecond) // a segment of its own for what follows
+			<-time.After(time.Duration(r.IntN(200)) * time.Microsecond) // the pause puts the next piece into its own TCP segment
 		} else {
 			runtime.Gosched()
 		}
@@ -270,7 +267,7 @@ func write(c net.Conn, text []byte, cuts uint64) {
 	c.Write(text)
 }
 
-// shrink drops from a script what it can do without and still differ.
+// shrink removes the parts of a script that are not needed to reproduce the difference.
 func (d *duel) shrink(t *testing.T, s script) script {
 	t.Helper()
 	for changed := true; changed; {
@@ -318,7 +315,7 @@ func (d *duel) report(s script, left, right []answer) string {
 	return out.String()
 }
 
-// apart leaves away the lines that two texts begin with, but for the last.
+// apart removes the leading lines that two texts have in common, except the last of them.
 func apart(a, b string) (string, string) {
 	for {
 		i, j := strings.IndexByte(a, '\n')+1, strings.IndexByte(b, '\n')+1

@@ -12,8 +12,8 @@ import (
 	"time"
 )
 
-// A driver is who reads what a client wrote, and writes what it is to read, by
-// the other protocol than the client's.
+// A driver reads the items that a client has written, and writes the items that the client will read. It uses the
+// protocol that the client does not use.
 type driver struct {
 	net.Conn
 	reader *bufio.Reader
@@ -22,7 +22,7 @@ type driver struct {
 
 var errAbsent = errors.New("there is no such item")
 
-// drive opens a connection. It is the caller's to close.
+// drive opens a connection. The caller must close it.
 func (s *server) drive(binary bool) (*driver, error) {
 	c, err := net.Dial(s.network, s.address)
 	if err != nil {
@@ -72,7 +72,7 @@ func (d *driver) get(key string) (value string, flags uint32, err error) {
 	return string(rest[:length]), flags, nil
 }
 
-// line sends a request of text and returns the first line of the reply.
+// line sends a text protocol request and returns the first line of the reply.
 func (d *driver) line(request string) (string, error) {
 	d.SetDeadline(time.Now().Add(replyLimit))
 	if _, err := io.WriteString(d, request); err != nil {
@@ -106,7 +106,7 @@ func (d *driver) packet(p packet) (extras, value string, err error) {
 	return string(body[:h[atExtras]]), string(body[h[atExtras]:]), nil
 }
 
-// holds wants an item with a value and flags.
+// holds checks that an item has the given value and flags.
 func (d *driver) holds(t *testing.T, key, value string, flags uint32) {
 	t.Helper()
 	if got, gotFlags, err := d.get(key); err != nil || got != value || gotFlags != flags {
@@ -114,7 +114,7 @@ func (d *driver) holds(t *testing.T, key, value string, flags uint32) {
 	}
 }
 
-// misses wants no item.
+// misses checks that there is no item with the key.
 func (d *driver) misses(t *testing.T, key string) {
 	t.Helper()
 	if got, _, err := d.get(key); !errors.Is(err, errAbsent) {

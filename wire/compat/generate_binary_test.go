@@ -11,10 +11,10 @@ import (
 // purpose.
 type packet struct {
 	opcode             byte
-	extras, key, value string // with places for keys' prefix in the key
-	token              string // the CAS: a number, or a place for one
+	extras, key, value string // the key contains placeholders for the key prefix
+	token              string // the CAS token: a number, or a placeholder for one
 	opaque             uint32
-	lie                func(header []byte) // changes the header; nil: nothing
+	lie                func(header []byte) // falsifies the header; may be nil
 }
 
 const headerSize = 24 // of a request, and of a reply
@@ -45,22 +45,21 @@ func (p packet) bytes(prefix string, tokens []string) []byte {
 	return []byte(string(h) + p.extras + key + p.value)
 }
 
-// readBuffer is the original's, in which a header, extras and key must be at
-// once. // READ_BUFFER_SIZE
+// readBuffer is the size of memcached's read buffer (READ_BUFFER_SIZE). A request's header, extras and key must fit
+// into it together.
 const readBuffer = 16384
 
-// hasEndlessKey reports whether a packet of the burst announces more than that.
+// hasEndlessKey reports whether a packet of the burst announces a key that does not fit into readBuffer.
 func (b burst) hasEndlessKey() bool {
 	return b.hasHeader(func(_ byte, key, extras, _ int) bool { return headerSize+key+extras > readBuffer })
 }
 
-// hasLongStat reports whether a packet of the burst is a stat with more than a
-// key.
+// hasLongStat reports whether the burst has a stat request whose body is longer than its key.
 func (b burst) hasLongStat() bool {
 	return b.hasHeader(func(opcode byte, key, _, body int) bool { return opcode == opStat && body > key })
 }
 
-// hasHeader looks for a header.
+// hasHeader reports whether the burst has a header that satisfies the given function.
 func (b burst) hasHeader(is func(opcode byte, key, extras, body int) bool) bool {
 	return slices.ContainsFunc(b.commands, func(c command) bool {
 		h := c.bytes("", nil)
@@ -81,7 +80,7 @@ const (
 	opGATK, opGATKQ                          = 0x23, 0x24
 )
 
-// binaryBurst is a pipeline of packets, often of quiet ones.
+// binaryBurst returns a pipeline of packets, many of them quiet.
 func (g generator) binaryBurst() burst {
 	b := burst{binary: true}
 	quiet := g.often(40)
@@ -93,7 +92,7 @@ func (g generator) binaryBurst() burst {
 			read = true
 		case opIncr, opIncrQ, opDecr, opDecrQ:
 			if read {
-				continue // whether it changes the item in place depends on the replies that hold it still
+				continue // whether memcached changes the item in place depends on the pending replies that still refer to it
 			}
 		}
 		if g.often(5) {
@@ -104,8 +103,8 @@ func (g generator) binaryBurst() burst {
 	return g.cutting(b)
 }
 
-// op picks one of some opcodes, the first half loud, the others their quiet
-// sisters.
+// op picks one of the opcodes. The first half of the list holds ordinary opcodes, and the second half their quiet
+// variants.
 func (g generator) op(quiet bool, opcodes ...byte) byte {
 	loud := len(opcodes) / 2
 	if quiet && g.often(80) || g.often(15) {
@@ -145,7 +144,7 @@ func (g generator) packet(quiet bool) packet {
 	return p
 }
 
-// seldom are the packets that have nothing to do with items.
+// seldom generates the rare requests that do not concern items.
 func (g generator) seldom(p *packet, quiet bool) {
 	switch g.IntN(8) {
 	case 0:
@@ -155,7 +154,7 @@ func (g generator) seldom(p *packet, quiet bool) {
 		p.extras = g.of("", "\x00\x00\x00\x00")
 	case 2:
 		p.opcode = g.op(quiet, opQuit, opQuitQ)
-	case 3, 4: // the counters are nothing that two servers have alike
+	case 3, 4: // two servers never have equal counters
 		p.opcode = opStat
 		p.key = g.of("settings", "foo", "detail", "detail foo", "detail off", "detail  off", "detail on", "detailed", "Settings", "settingsx",
 			strings.Repeat("s", 250), "\x00", "reset", "detail dump")
@@ -169,13 +168,13 @@ func (g generator) seldom(p *packet, quiet bool) {
 		}
 	default:
 		p.opcode = [...]byte{0x1b, 0x1f, 0x25, 0x30, 0x31, 0x3c, 0x3d, 0x40, 0x41, 0x7f, 0x80, 0xff}[g.IntN(12)]
-		if g.often(30) { // the original passes over more than the body then
+		if g.often(30) { // memcached then skips more bytes than the body has
 			p.key = g.binaryKey()
 		}
 	}
 }
 
-// binaryKey is text's, but that a key may have any byte.
+// binaryKey returns a key like those of the text protocol, except that it may contain any byte.
 func (g generator) binaryKey() string {
 	switch n := g.IntN(200); {
 	case n < 190:
@@ -191,7 +190,7 @@ func (g generator) binaryKey() string {
 	}
 }
 
-// value is text's body, but that its end needs no sign.
+// value returns a value like those of the text protocol, but without a terminator.
 func (g generator) value() string {
 	_, data := g.body()
 	return strings.TrimSuffix(data, "\r\n")
@@ -201,7 +200,7 @@ func (g generator) binaryFlags() string {
 	return g.uint32(0, 0, 1, 5, 65535, 305419896, 1<<32-1)
 }
 
-// expiry never comes while the test looks on.
+// expiry returns an expiry time that is not reached during the test.
 func (g generator) expiry() string {
 	return g.uint32(0, 0, 0, 1000, 50000, 1<<32-1, 2592000, 2592001, 2000000000, 1<<31)
 }
@@ -214,7 +213,7 @@ func (g generator) uint64(good ...uint64) string {
 	return string(binary.BigEndian.AppendUint64(nil, good[g.IntN(len(good))]))
 }
 
-// binaryToken is a CAS token in some of 100.
+// binaryToken returns a CAS token with the given probability in percent.
 func (g generator) binaryToken(percent int) string {
 	if !g.often(percent) {
 		return "0"
@@ -222,7 +221,7 @@ func (g generator) binaryToken(percent int) string {
 	return g.token()
 }
 
-// damage makes a packet one that should not be.
+// damage makes a packet invalid.
 func (g generator) damage(p *packet) {
 	a, b := g.IntN(256), g.Uint32()
 	switch g.IntN(11) {
@@ -254,10 +253,10 @@ func (g generator) damage(p *packet) {
 	}
 }
 
-// A begun packet is one whose client went away within it.
+// A `begun` is a packet whose client disconnects after sending only a part of it.
 type begun struct {
 	packet
-	share float64 // of it that was sent
+	share float64 // the fraction of the packet that is sent
 }
 
 func (p begun) bytes(prefix string, tokens []string) []byte {

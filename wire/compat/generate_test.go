@@ -9,20 +9,19 @@ import (
 	"strings"
 )
 
-// A script is what one sequence of the differential test sends: bursts, each
-// on a connection of its own, one after the other.
+// A script is the input of one sequence of the differential test. It consists of bursts, which are sent one after
+// another, each on its own connection.
 type script []burst
 
-// A burst is a pipeline of commands, and how it is cut into writes.
+// A burst is a pipeline of commands, together with the way in which it is split into writes.
 type burst struct {
 	commands []command
 	cuts     uint64 // seed of the cuts; 0: one write
-	binary   bool   // all packets; otherwise all lines
+	binary   bool   // all commands are packets; otherwise all are lines
 }
 
-// A command is a request with places: \x1e for the prefix that keeps a sequence's
-// keys apart from all others', and \x1fN; for the Nth last CAS token that the
-// server has shown in this sequence.
+// A command is a request with placeholders. \x1e stands for the prefix that separates a sequence's keys from those of
+// other sequences. \x1fN; stands for the Nth most recent CAS token that the server has returned in this sequence.
 type command interface {
 	bytes(prefix string, tokens []string) []byte
 }
@@ -38,7 +37,7 @@ func (l line) bytes(prefix string, tokens []string) []byte {
 	return []byte(withTokens(strings.ReplaceAll(string(l), keyPrefix, prefix), tokens))
 }
 
-// withTokens puts CAS tokens at their places.
+// withTokens replaces the placeholders for CAS tokens.
 func withTokens(text string, tokens []string) string {
 	return tokenPlace.ReplaceAllStringFunc(text, func(place string) string {
 		n, _ := strconv.Atoi(strings.Trim(place, "\x1f;"))
@@ -49,7 +48,7 @@ func withTokens(text string, tokens []string) string {
 	})
 }
 
-// bytes is what a burst sends to a server that showed tokens.
+// bytes returns the burst's input for a server that has returned the given CAS tokens.
 func (b burst) bytes(prefix string, tokens []string) []byte {
 	var out bytes.Buffer
 	for _, c := range b.commands {
@@ -58,7 +57,7 @@ func (b burst) bytes(prefix string, tokens []string) []byte {
 	return out.Bytes()
 }
 
-// A generator makes the script of a seed.
+// A generator generates the script for a seed.
 type generator struct {
 	*rand.Rand
 	version version
@@ -79,14 +78,14 @@ func generate(seed uint64, v version) script {
 
 var (
 	arithmetic = regexp.MustCompile(`^ *(incr|decr|ma)\b`)
-	holding    = map[version]*regexp.Regexp{ // what holds an item until its reply is sent
+	holding    = map[version]*regexp.Regexp{ // commands that hold a reference to an item until their reply is sent
 		v1618: regexp.MustCompile(`^ *mg\b`),
 		v1645: regexp.MustCompile(`^ *(gets?|gats?|mg)\b`),
 	}
 )
 
 func (g generator) textBurst() burst {
-	switch g.IntN(50) { // alone and uncut: what depends on what was read with it, or makes the original forget replies
+	switch g.IntN(50) { // send these alone and in one write, because their result depends on the other input of the same read, or makes memcached drop replies
 	case 0, 1:
 		return texts(g.longLine())
 	case 2:
@@ -102,7 +101,7 @@ func (g generator) textBurst() burst {
 	for range 1 + g.IntN(12) {
 		text := g.command()
 		if read && arithmetic.MatchString(text) {
-			continue // whether it changes the item in place depends on the replies that hold it still
+			continue // whether memcached changes the item in place depends on the pending replies that still refer to it
 		}
 		read = read || holding[g.version].MatchString(text)
 		b.commands = append(b.commands, line(text))
@@ -110,7 +109,7 @@ func (g generator) textBurst() burst {
 	return g.cutting(b)
 }
 
-// texts is a burst of text in one write.
+// texts returns a burst of text commands that is sent in one write.
 func texts(all ...string) (b burst) {
 	for _, text := range all {
 		b.commands = append(b.commands, line(text))
@@ -118,8 +117,8 @@ func texts(all ...string) (b burst) {
 	return b
 }
 
-// cutting says how a burst is written, and whether the client goes away in the
-// middle of its last request.
+// cutting decides how a burst is split into writes, and whether the client disconnects in the middle of its last
+// request.
 func (g generator) cutting(b burst) burst {
 	if g.IntN(2) == 0 {
 		b.cuts = 1 + g.Uint64N(1<<40)
@@ -127,7 +126,7 @@ func (g generator) cutting(b burst) burst {
 	if g.IntN(12) == 0 {
 		last := len(b.commands) - 1
 		switch c := b.commands[last].(type) {
-		case line: // without the places filled in: two servers' tokens are not of one length
+		case line: // cut before the placeholders are replaced, because the two servers' tokens differ in length
 			b.commands[last] = c[:g.IntN(max(len(c), 1))]
 		case packet:
 			b.commands[last] = begun{c, g.Float64()}
@@ -136,10 +135,10 @@ func (g generator) cutting(b burst) burst {
 	return b
 }
 
-// of picks one of some texts.
+// The method `of` picks one of the texts at random.
 func (g generator) of(texts ...string) string { return texts[g.IntN(len(texts))] }
 
-// often is true n times in 100.
+// often returns true with a probability of n percent.
 func (g generator) often(n int) bool { return g.IntN(100) < n }
 
 // undamaged matches the requests that are never corrupted. The result could be a stats command, whose replies always
@@ -175,7 +174,7 @@ func (g generator) text() string {
 	}
 }
 
-// key is one of a few, so that commands meet; rarely a bad or a long one.
+// key returns one of a few keys, so that commands affect each other. Rarely it returns an invalid or long key.
 func (g generator) key() string {
 	switch n := g.IntN(100); {
 	case n < 90:
@@ -193,7 +192,7 @@ func (g generator) key() string {
 	}
 }
 
-// number is mostly a good one.
+// number usually returns one of the given valid numbers.
 func (g generator) number(good ...string) string {
 	if g.often(93) {
 		return g.of(good...)
@@ -202,7 +201,7 @@ func (g generator) number(good ...string) string {
 		"18446744073709551615", "18446744073709551616", "99999999999999999999999", "-99999999999999999999", "--1", "1e3")
 }
 
-// ttl never runs out while the test looks on.
+// ttl returns a time to live that does not expire during the test.
 func (g generator) ttl() string {
 	text := g.number("0", "0", "1000", "50000", "-1", "2592000", "2592001", "2000000000")
 	if text == "+1" || text == "007" {
@@ -227,7 +226,7 @@ func (g generator) eol() string {
 	return g.of("\n", "\r\r\n", " \r\n", "  \n")
 }
 
-// noReply is often there, and sometimes not quite.
+// noReply usually returns "", sometimes " noreply", and rarely a malformed variant.
 func (g generator) noReply() string {
 	switch n := g.IntN(100); {
 	case n < 80:
@@ -239,13 +238,13 @@ func (g generator) noReply() string {
 	}
 }
 
-// body is a data block and its announced length.
+// body returns a data block and its announced length.
 func (g generator) body() (length, data string) {
 	if g.often(35) {
 		data = g.number("0", "1", "9", "10", "99", "100", "18446744073709551615", "007", " 5", "5 ")
 		if g.often(8) {
-			// Long enough to lie in pieces, and still a number. It has line ends in
-			// case that it is taken for commands.
+			// The value is long enough to be stored in pieces, and is still a number. It contains line ends, in case
+			// the server parses it as commands.
 			data += strings.Repeat(strings.Repeat(" ", 498)+"\r\n", 33+g.IntN(40))
 		}
 	} else {
@@ -276,7 +275,7 @@ func (g generator) body() (length, data string) {
 	return length, data + g.of("\r\n", "\r\n", "\r\n", "\r\n", "\r\n", "\r\n", "\r\n", "\r\n", "\r\n", "\r\n", "\r\n", "\r\n", "\r\n", "\r\n", "\r\n", "\r\n", "\r\n", "\n", "\r", "xx\r\n")
 }
 
-// filler is n bytes, with line ends among them.
+// filler returns n bytes that include line ends.
 func (g generator) filler(n int) string {
 	const letters = "abcdefghijklmnopqrstuvwxyz0123456789 \r\n"
 	b := make([]byte, n)
@@ -307,7 +306,7 @@ func (g generator) retrieve() string {
 	}
 	for range keys {
 		key := g.key()
-		if len(key) > 200 { // too long perhaps: the original then forgets earlier replies (see burst)
+		if len(key) > 200 { // the key may be too long, and memcached then drops earlier replies (see burst)
 			key = keyPrefix + "a"
 		}
 		line += " " + key
@@ -326,7 +325,7 @@ func (g generator) change() string {
 	}
 }
 
-// metaFlags picks some flags, each at most once unless it happens.
+// metaFlags picks up to five flags at random, nearly always from the likely ones.
 func (g generator) metaFlags(likely string) string {
 	var out strings.Builder
 	for range g.IntN(6) {
@@ -402,7 +401,7 @@ func (g generator) fraction() string {
 	return g.number("0.1", "0.8", "2", "1e-3", ".5", "5.", "0x1p-2", "inf", "nan", "-0.5", "0", "0.1e", "1e999", "0.12345678901234567890123456789", "+.5")
 }
 
-// lru sets what no reply depends on: what is evicted is not looked at here.
+// lru returns a command that changes LRU settings. No reply depends on them, because this test does not cover eviction.
 func (g generator) lru() string {
 	return "lru" + g.of("", " x", " tune "+g.number("10", "20", "40", "80")+" "+g.number("25", "40", "41")+" "+g.fraction()+" "+g.fraction(),
 		" tune 10 25 0.1", " mode "+g.of("flat", "segmented", "f", "x", ""), " mod flat", " temp_ttl "+g.number("60", "0", "-1"), " temp_ttl") + g.noReply()
@@ -414,8 +413,8 @@ func (g generator) slabs() string {
 		" automove window "+g.number("2", "3", "30", "1800", "1801"), " automove", " automove ratio") + g.noReply()
 }
 
-// crawler starts nothing, for the original does one thing at a time, and does not
-// enable a crawler, see differential.
+// crawler returns an lru_crawler command. It starts no crawl, because memcached runs only one at a time. It does not
+// enable the crawler either; see differential.
 func (g generator) crawler() string {
 	return "lru_crawler" + g.of("", " x", " disable", " d", " disable x", " sleep "+g.of("0", "10", "1000001", "x", "-1"), " tocrawl "+g.number("0", "1", "1000"),
 		" tocrawl", " sleep 0 0", " crawl 0", " crawl 64", " crawl x", " crawl 1,x", " crawl ,", " crawl", " crawl 1 2",
@@ -449,7 +448,7 @@ func (g generator) garbage() string {
 	}
 }
 
-// longLine is a line around or above 2,048 bytes, whole.
+// longLine returns a complete line of about 2,048 bytes or more.
 func (g generator) longLine() string {
 	n := 2000 + g.IntN(100)
 	if g.often(50) {

@@ -18,8 +18,8 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// Peers that are slow, broken or greedy, against the real binary over real
-// sockets. A limit on memory is on the growth of the process's resident set.
+// These tests run slow, broken and greedy clients against the real binary over real sockets. Their memory limits apply
+// to the growth of the process's resident set.
 
 const mib = 1 << 20
 
@@ -32,18 +32,18 @@ func hostile(t *testing.T, args ...string) *server {
 	return start(t, subject(t, v1645), args...)
 }
 
-// growth measures how much the server's memory has grown, as soon as it has
-// fallen to limit: a collector may take its time.
+// growth checks that the server's memory has grown by at most limit. It polls for a while, because the garbage
+// collector may be slow to free memory.
 func growth(t *testing.T, s *server, before, limit int64) {
 	t.Helper()
 	if invariant.On {
-		t.Log("the race detector's own memory hides ours: growth is not judged in race builds")
+		t.Log("memory growth is not checked in race builds, because the race detector's own memory hides it")
 		return
 	}
 	deadline := time.Now().Add(5 * time.Second)
 	grown := s.rss(t) - before
 	for grown > limit && time.Now().Before(deadline) {
-		<-time.After(50 * time.Millisecond) // between looks at another process
+		<-time.After(50 * time.Millisecond) // polling interval
 		grown = s.rss(t) - before
 	}
 	t.Logf("resident memory grew by %.1f MiB, at most %.1f allowed", float64(grown)/mib, float64(limit)/mib)
@@ -59,7 +59,7 @@ func settled(t *testing.T, s *server) int64 {
 	deadline := time.Now().Add(5 * time.Second)
 	last, since := s.rss(t), time.Now()
 	for time.Since(since) < stillFor && time.Now().Before(deadline) {
-		<-time.After(20 * time.Millisecond) // between looks at another process
+		<-time.After(20 * time.Millisecond) // polling interval
 		if now := s.rss(t); now > last+still || now < last-still {
 			last, since = now, time.Now()
 		}
@@ -84,7 +84,7 @@ func TestHostileOneByteAtATime(t *testing.T) {
 			c.send(string([]byte{b}))
 		}
 		c.expect("STORED\r\nVALUE a 5 12\r\nhello\r\nworld\r\nVALUE a 5 12\r\nhello\r\nworld\r\nEND\r\n")
-		line, err := c.reader.ReadString('\n') // what c0 is answered differs with the version
+		line, err := c.reader.ReadString('\n') // the reply to c0 depends on the version
 		for err == nil && line != "VA 2 f7 Oxy km\r\n" {
 			line, err = c.reader.ReadString('\n')
 		}
@@ -117,15 +117,14 @@ func TestHostileLongLines(t *testing.T) {
 	}
 	c := s.client(t)
 	for range 200 {
-		c.send("get " + strings.Repeat("k ", long/2) + "\r\n") // as long as it likes
+		c.send("get " + strings.Repeat("k ", long/2) + "\r\n") // a get may have any length
 		c.expect("END\r\n")
 	}
 	growth(t, s, before, 8*mib)
 	served(t, s)
 }
 
-// push writes text again and again until the server takes no more, or count
-// times; it returns how many bytes it took.
+// push writes text count times, or until the server stops accepting input. It returns the number of bytes accepted.
 func push(t *testing.T, c net.Conn, text []byte, count int) (taken int64) {
 	t.Helper()
 	const patience = 500 * time.Millisecond
@@ -154,21 +153,21 @@ func store(t *testing.T, s *server, key string, n int) {
 
 func TestHostileNeverReads(t *testing.T) {
 	const gets = 100_000
-	for _, size := range []int{1 << 10, 10 << 10, 200 << 10} { // copied, copied, pinned
+	for _, size := range []int{1 << 10, 10 << 10, 200 << 10} { // the first two sizes are copied, and the last is pinned
 		t.Run(fmt.Sprint(size), func(t *testing.T) {
 			s := hostile(t)
 			store(t, s, "big", size)
 			before := settled(t, s)
 			c := s.dial(t)
 			taken := push(t, c, bytes.Repeat([]byte("get big\r\n"), 100), gets/100)
-			t.Logf("the server took %d of %d bytes", taken, gets*9)
+			t.Logf("the server accepted %d of %d bytes", taken, gets*9)
 			growth(t, s, before, 8*mib)
 			served(t, s)
 		})
 	}
 }
 
-// TestHostileReadsLate has the reader of 100,000 replies come back: all are there.
+// TestHostileReadsLate checks that a client that starts reading late still receives all of 100,000 replies.
 func TestHostileReadsLate(t *testing.T) {
 	const gets, size = 100_000, 1 << 10
 	s := hostile(t)
@@ -184,7 +183,7 @@ func TestHostileReadsLate(t *testing.T) {
 	expectReplies(t, c, want, gets)
 }
 
-// expectReplies reads count times want, and then the end.
+// expectReplies expects count copies of the given reply, followed by the end of the stream.
 func expectReplies(t *testing.T, c net.Conn, want string, count int) {
 	t.Helper()
 	c.SetReadDeadline(time.Now().Add(replyLimit))
@@ -195,7 +194,7 @@ func expectReplies(t *testing.T, c net.Conn, want string, count int) {
 		}
 	}
 	if n, err := c.Read(got); err == nil || errors.Is(err, os.ErrDeadlineExceeded) {
-		t.Fatalf("behind the last reply: %.100q (%v), wanted the connection closed", got[:n], err)
+		t.Fatalf("after the last reply: %.100q (%v), want the connection closed", got[:n], err)
 	}
 }
 
@@ -209,9 +208,9 @@ func TestHostilePushAtPausedConnection(t *testing.T) {
 	body := bytes.Repeat([]byte("x"), 1_000_000)
 	set := append(fmt.Appendf(nil, "set pushed 0 0 %d\r\n", len(body)), append(body, "\r\n"...)...)
 	taken := push(t, c, set, megabytes)
-	t.Logf("the server's side took %d MB of %d", taken/1_000_000, megabytes)
+	t.Logf("the server's side accepted %d MB of %d", taken/1_000_000, megabytes)
 	if taken > 32*mib {
-		t.Errorf("%d bytes were taken from a connection that does not read", taken)
+		t.Errorf("%d bytes were accepted from a connection that does not read", taken)
 	}
 	growth(t, s, before, 8*mib)
 	served(t, s)
@@ -247,9 +246,8 @@ func TestHostileQuitAfterPipeline(t *testing.T) {
 	}
 }
 
-// TestHostileVanishing has clients vanish at the worst moments, with a reset.
-// All that was reserved for them must come back: without eviction, a leak of
-// their half-sent values would fill the memory.
+// TestHostileVanishing resets client connections at the worst moments. All memory that was reserved for them must be
+// freed. Eviction is off, so a leak of their half-sent values would fill the memory.
 func TestHostileVanishing(t *testing.T) {
 	const vanishing = 300
 	s := hostile(t, "-M", "-m", "64")
@@ -271,7 +269,7 @@ func TestHostileVanishing(t *testing.T) {
 		if _, err := io.WriteString(c, halves[i%len(halves)]); err != nil {
 			t.Fatal(err)
 		}
-		if i%3 == 0 { // some are known to have arrived
+		if i%3 == 0 { // for some clients, make sure that the data has arrived
 			c.SetReadDeadline(time.Now().Add(2 * time.Millisecond))
 			c.Read(make([]byte, 100))
 		}
@@ -283,14 +281,14 @@ func TestHostileVanishing(t *testing.T) {
 		if time.Now().After(deadline) {
 			t.Fatalf("%d connections, %d before", watcher.stat("curr_connections"), connections)
 		}
-		<-time.After(10 * time.Millisecond) // between questions to another process
+		<-time.After(10 * time.Millisecond) // polling interval
 	}
-	for i := range 40 { // of 64 MB
+	for i := range 40 { // the limit is 64 MB
 		store(t, s, fmt.Sprint("after", i), 1_000_000)
 	}
 }
 
-// openIdle opens connections that have said one thing and say no more.
+// openIdle opens connections that send one request and then stay idle.
 func openIdle(t *testing.T, s *server, count int) (closeAll func()) {
 	t.Helper()
 	var all []net.Conn
@@ -321,7 +319,7 @@ func openIdle(t *testing.T, s *server, count int) (closeAll func()) {
 func TestHostileIdleConnections(t *testing.T) {
 	const idle, perConnection = 5000, 4 << 10
 	s := hostile(t, "-c", "6000", "-t", "2")
-	rate(t, s, 50) // warm
+	rate(t, s, 50) // warm-up
 	before := settled(t, s)
 	defer openIdle(t, s, idle)()
 	growth(t, s, before, idle*perConnection)
@@ -330,18 +328,18 @@ func TestHostileIdleConnections(t *testing.T) {
 func TestRateBesideIdleConnections(t *testing.T) {
 	testenv.BenchOnly(t)
 	const idle = 5000
-	const active, needed = 50, 0.6 // of the rate without the idle ones; a busy machine varies by a third
+	const active, needed = 50, 0.6 // `needed` is a fraction of the rate without idle connections; on a busy machine the rate varies by a third
 	s := hostile(t, "-c", "6000", "-t", "2")
-	rate(t, s, active) // warm
+	rate(t, s, active) // warm-up
 	alone := rate(t, s, active)
 	closeIdle := openIdle(t, s, idle)
 	beside := 0.0
-	for range 3 { // the best of a few: a neighbour may take the machine away
+	for range 3 { // take the best of a few runs, because other processes may load the machine
 		beside = max(beside, rate(t, s, active))
 	}
 	closeIdle()
 	settled(t, s)
-	alone = min(alone, rate(t, s, active)) // it may have come since
+	alone = min(alone, rate(t, s, active)) // the machine may have become busy since the first measurement
 	share := beside / alone
 	t.Logf("%d connections reach %.0f %% of the rate they had without %d idle ones", active, 100*share, idle)
 	if share < needed {
@@ -349,8 +347,7 @@ func TestRateBesideIdleConnections(t *testing.T) {
 	}
 }
 
-// rate is how many requests a second some connections get answered, in
-// pipelines of 16.
+// rate returns the requests per second that the given number of connections achieve, with pipelines of 16.
 func rate(t *testing.T, s *server, connections int) float64 {
 	t.Helper()
 	const span = 700 * time.Millisecond
@@ -381,8 +378,8 @@ func rate(t *testing.T, s *server, connections int) float64 {
 	return float64(requests.Load()) / time.Since(began).Seconds()
 }
 
-// TestHostileGreedyNeighbour puts a connection that pipelines without end on
-// the same loop as a quiet one: requests of which many, or few, make a turn.
+// TestHostileGreedyNeighbour puts an endlessly pipelining connection on the same loop as a quiet connection. It tries
+// both cheap and expensive requests, so that a turn holds many or few of them.
 func TestHostileGreedyNeighbour(t *testing.T) {
 	testenv.BenchOnly(t)
 	var prefixes strings.Builder
@@ -409,14 +406,13 @@ func TestHostileGreedyNeighbour(t *testing.T) {
 	}
 }
 
-// greedyNeighbour measures how long a quiet connection waits while another
-// sends a request without end.
+// greedyNeighbour measures how long a quiet connection waits while another connection repeats a request endlessly.
 func greedyNeighbour(t *testing.T, s *server, request string) {
 	t.Helper()
-	// What a machine is busy with besides delays the quiet one, neighbour or not.
+	// Other load on the machine delays the quiet connection even without a greedy neighbour.
 	turn := 10 * time.Millisecond
 	if invariant.On {
-		turn *= 5 // under the race detector a turn is 3 to 5 times as long, by how busy caches are; the bar is the other build's
+		turn *= 5 // under the race detector a turn takes 3 to 5 times as long, depending on cache load; the normal build checks the real bound
 	}
 	stallMax := turn + 4*quietStall(t, s)
 	greedy := s.dial(t)
@@ -448,11 +444,11 @@ func greedyNeighbour(t *testing.T, s *server, request string) {
 		}
 	})
 	defer wait.Wait()
-	defer greedy.Close() // a writer that waits is let go
+	defer greedy.Close() // unblocks the writer
 	defer close(stop)
 
-	// The client's threads share the cores with the server and with whatever
-	// else runs: of a few measurements, the best says what the server does.
+	// The client's threads share the cores with the server and with other processes. The best of a few measurements
+	// therefore reflects the server most closely.
 	best := time.Duration(1 << 62)
 	for tries := 0; tries < 4 && best > stallMax; tries++ {
 		best = min(best, quietStall(t, s))
@@ -466,7 +462,7 @@ func greedyNeighbour(t *testing.T, s *server, request string) {
 	}
 }
 
-// quietStall is the 99th percentile of a quiet connection's waits.
+// quietStall returns the 99th percentile of a quiet connection's latencies.
 func quietStall(t *testing.T, s *server) time.Duration {
 	t.Helper()
 	const samples = 200

@@ -2,12 +2,11 @@
 # Installs what the tests of wire/compat run against. For `make test`: memcached, Redis and MySQL 5.5.9, the test
 # suites of the first two, and a few clients of each. With PANDA_TEST=long, also the clients in Java, JavaScript, PHP,
 # Perl and Ruby, and the applications. Everything that is not a Debian package goes to .cache/peers, which git ignores.
-# A JDK with maven and node with npm must be there: they are too large to be installed in passing.
+# A JDK with maven, and node with npm, must already be installed; they are too large for this script to install.
 #
-# It may be run again at any time: what is there already is left alone. It never
-# fails: what could not be had is named on standard output, and the tests that
-# need it skip by name. It leaves no service running or enabled that was not so
-# before, and writes to no configuration of the system.
+# It may be run again at any time: anything already installed is left alone. It never fails: anything that could not be
+# installed is listed on standard output, and the tests that need it are skipped with a message. It leaves no new
+# service running or enabled, and does not change the system's configuration.
 set -u
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -41,8 +40,7 @@ tail_of() { # a log's last line
 	tail -n 1 "$1" 2>/dev/null
 }
 
-# as_root is how a command is run as root: directly, with a sudo that asks no
-# password, or not at all ("false").
+# as_root is how a command is run as root: directly, with a sudo that needs no password, or not at all ("false").
 as_root=false
 if [ "$(id -u)" = 0 ]; then
 	as_root=
@@ -57,8 +55,8 @@ has_apt() { command -v apt-get >/dev/null; }
 installed() { [ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
 
 # install_packages installs those of its arguments that are not installed. While
-# it works, policy-rc.d forbids the packages' scripts to start services; a file
-# of that name which exists already is the administrator's word and stays.
+# it works, policy-rc.d forbids the packages' scripts to start services; if the administrator already has a file of that
+# name, it is left unchanged.
 install_packages() {
 	wanted=
 	for package in "$@"; do
@@ -74,7 +72,7 @@ install_packages() {
 		$as_root install -m 755 "$work/policy" "$policy" && policy_is_ours=yes
 	fi
 	apt='apt-get -q -y -o DPkg::Lock::Timeout=120 --no-install-recommends'
-	# All at once is quickest; if that fails, the loop finds the package that cannot be had.
+	# Installing all at once is fastest; if that fails, the loop finds the package that is unavailable.
 	# shellcheck disable=SC2086 # a list of packages
 	$as_root env DEBIAN_FRONTEND=noninteractive $apt install $wanted >"$work/log" 2>&1 || {
 		$as_root $apt update && touch "$work/updated" && $as_root env DEBIAN_FRONTEND=noninteractive $apt install $wanted
@@ -102,9 +100,8 @@ install_packages() {
 
 # --- memcached's t/ -----------------------------------------------------------
 
-# install_suite gets t/ and doc/ of the source package with apt's ordinary
-# means. The list of sources is our own: the system's package archives as apt
-# names them, each with deb-src, in a private state directory.
+# install_suite gets t/ and doc/ of the source package with apt. It uses a private state directory and a private sources
+# list, which has a deb-src line for each of the system's package archives.
 install_suite() {
 	suite=$cache/memcached-$memcached_version
 	[ -e "$suite/complete" ] && return 0
@@ -172,7 +169,7 @@ install_gomemcache() {
 	missing "gomemcache $gomemcache_version" "$(tail_of "$work/log")"
 }
 
-# install_java_clients has maven copy the jars that a pom names.
+# install_java_clients uses maven to copy the jars that a pom names.
 install_java_clients() {
 	jars=$cache/java
 	[ -e "$jars/complete" ] && cmp -s "$java_clients" "$jars/complete" && return 0

@@ -18,23 +18,23 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// Clients in other languages. Each has a program of ours (testdata/clients)
-// that does what its users do and checks each answer. It runs against the
-// original, which proves the program, and against us. What it writes by its
-// protocol is read here by the other one, and the other way round.
+// These tests cover clients in other languages. For each client, a program in testdata/clients exercises its typical
+// uses and checks each answer. The program runs against memcached, which validates the program, and against panda. The
+// test uses the other protocol to read the items that the program writes, and to write the items that the program
+// reads.
 
 // A dialect is a client program and the way it is run.
 type dialect struct {
 	name     string
-	command  func(t *testing.T) []string // all before the host and the port
-	argument string                      // what comes behind them: the protocol
-	datagram bool                        // only writes, by UDP
-	flags    uint32                      // of values that cross
-	plain    bool                        // has neither append nor touch
-	checks   int                         // that the program makes
+	command  func(t *testing.T) []string // returns the command line up to the host and the port
+	argument string                      // the argument after the host and the port: the protocol
+	datagram bool                        // the client only writes, over UDP
+	flags    uint32                      // client flags of the values that the program and the test exchange
+	plain    bool                        // the client has neither append nor touch
+	checks   int                         // number of checks that the program makes
 }
 
-// dialects are all but the ones with a password.
+// dialects lists all clients except those that use a password.
 var dialects = []dialect{
 	{name: "C libmemcached text", command: clientInC, argument: "text", flags: 305419896, checks: 87},
 	{name: "C libmemcached binary", command: clientInC, argument: "binary", flags: 305419896, checks: 94},
@@ -53,7 +53,7 @@ const (
 	crossingSize = 400_000 // more than memcached puts in one chunk of a slab
 )
 
-// versus runs a test against the original, if it is here, and against us.
+// versus runs a test against memcached, if it is installed, and against panda.
 func versus(t *testing.T, test func(t *testing.T, p program)) {
 	ours := subject(t, v1618)
 	if original, err := findOracle(v1618); err == nil && !ours.original {
@@ -75,7 +75,7 @@ func TestClients(t *testing.T) {
 				port := ""
 				if d.datagram {
 					port = ports.Free(t)
-					args = []string{"-U", port, "-t", "1"} // of more threads, any may take the next datagram
+					args = []string{"-U", port, "-t", "1"} // one thread, because with several threads the datagrams could be processed out of order
 				}
 				s := start(t, p, args...)
 				if d.datagram {
@@ -88,7 +88,7 @@ func TestClients(t *testing.T) {
 	}
 }
 
-// TestClientsSASL: one client writes with a password, another reads it.
+// TestClientsSASL checks that one client can read what another has written, both with a password.
 func TestClientsSASL(t *testing.T) {
 	testenv.LongOnly(t)
 	t.Parallel()
@@ -102,8 +102,7 @@ func TestClientsSASL(t *testing.T) {
 	})
 }
 
-// startSASL starts a server that wants a password: the original's is in a
-// database of SASL's, ours in a file.
+// startSASL starts a server that requires a password. memcached reads it from a SASL database, and panda from a file.
 func startSASL(t *testing.T, p program, user, password string) *server {
 	t.Helper()
 	dir := t.TempDir()
@@ -133,7 +132,7 @@ func startSASL(t *testing.T, p program, user, password string) *server {
 
 var checksMade = regexp.MustCompile(`(?m)^(\d+) passed, 0 failed$`)
 
-// runDialect runs a client program and wants it to pass all its checks.
+// runDialect runs a client program, which must pass all its checks.
 func runDialect(t *testing.T, s *server, program []string, checks int, args ...string) {
 	t.Helper()
 	host, port, err := net.SplitHostPort(s.address)
@@ -154,7 +153,7 @@ func runDialectAt(t *testing.T, host, port string, program []string, checks int,
 	}
 }
 
-// failures leaves out of a client's lines those of checks that passed.
+// failures returns a client's output without the lines of passed checks.
 func failures(out string) string {
 	var kept strings.Builder
 	for line := range strings.Lines(out) {
@@ -165,7 +164,7 @@ func failures(out string) string {
 	return clip(kept.String())
 }
 
-// crossing runs a client that meets the driver.
+// crossing runs a client that exchanges items with a driver.
 func (d dialect) crossing(t *testing.T, s *server, program []string) {
 	ended := make(chan struct{})
 	var wait sync.WaitGroup
@@ -178,18 +177,18 @@ func (d dialect) crossing(t *testing.T, s *server, program []string) {
 	}
 }
 
-// text reports whether the client speaks text.
+// text reports whether the client uses the text protocol.
 func (d dialect) text() bool { return d.argument == "text" || d.argument == "udp" }
 
-// largeFlags are those of the large values.
+// largeFlags returns the client flags of the large values.
 func (d dialect) largeFlags() uint32 {
 	if d.plain {
-		return 0 // its flags have a meaning
+		return 0 // this client interprets the flags
 	}
 	return 9
 }
 
-// meet waits for the client's sign, and stores what the client is to read.
+// meet waits for the client's signal, and then stores the items that the client will read.
 func (d dialect) meet(t *testing.T, s *server, ended chan struct{}) {
 	c, err := s.drive(d.text())
 	if err != nil {
@@ -225,7 +224,7 @@ func (d dialect) meet(t *testing.T, s *server, ended chan struct{}) {
 	set("ready", "x", 0, 0)
 }
 
-// look reads what the client wrote.
+// look reads the items that the client wrote.
 func (d dialect) look(t *testing.T, s *server) {
 	t.Helper()
 	c, err := s.drive(d.text())
@@ -235,7 +234,7 @@ func (d dialect) look(t *testing.T, s *server) {
 	defer c.Close()
 	large := d.largeFlags()
 	if d.flags == 0 {
-		large = 0 // memjs sets none
+		large = 0 // memjs sets no flags
 	}
 	c.holds(t, "client:value", "client"+ownValue, d.flags)
 	c.holds(t, "client:counter", "100", 0)
@@ -251,8 +250,8 @@ func (d dialect) look(t *testing.T, s *server) {
 	s.lives(t, "driver:touched", 700)
 }
 
-// lives wants an item that lives for at most some seconds, and not much less.
-// Only meta commands tell.
+// lives checks that an item's TTL is at most the given number of seconds, and not much less. Only meta commands report
+// the TTL.
 func (s *server) lives(t *testing.T, key string, most int) {
 	t.Helper()
 	c := s.client(t)
@@ -265,8 +264,8 @@ func (s *server) lives(t *testing.T, key string, most int) {
 	}
 }
 
-// datagrams runs a client that only writes, by UDP, and reads the results over the other protocol. A server that speaks
-// the text protocol must receive datagrams too: if a client's first one finds no listener, its second one is refused.
+// datagrams runs a client that only writes, by UDP, and reads the results over the other protocol. The server must
+// already be receiving datagrams. If a client's first datagram finds no listener, its second one is refused.
 func (d dialect) datagrams(t *testing.T, s *server, program []string, port string) {
 	c, err := s.drive(d.text())
 	if err != nil {
@@ -281,8 +280,7 @@ func (d dialect) datagrams(t *testing.T, s *server, program []string, port strin
 		t.Fatal(err)
 	}
 	runDialectAt(t, host, port, program, d.checks, d.argument)
-	// Datagrams to one socket keep their order on a machine, but may lie in its
-	// buffer yet.
+	// Local datagrams to one socket keep their order, but may still be in the socket's buffer.
 	for deadline := time.Now().Add(replyLimit); ; {
 		if _, _, err = c.get("udp:last"); err == nil {
 			break
@@ -299,7 +297,7 @@ func (d dialect) datagrams(t *testing.T, s *server, program []string, port strin
 	c.misses(t, "udp:deleted")
 }
 
-// crossingPattern is a value that the programs make, too.
+// crossingPattern returns a value that the client programs also generate.
 func crossingPattern(n int) string {
 	const letters = "abcdefghijklmnopqrstuvw"
 	return strings.Repeat(letters, n/len(letters)+1)[:n]

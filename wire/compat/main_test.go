@@ -21,8 +21,8 @@ var rewrite = flag.Bool("rewrite", false, "rewrite the transcripts from the orig
 // buildDir is where client programs are built.
 var buildDir string
 
-// parallel is how many of the tests that may run beside others do: most wait, for
-// an item's expiry or a thread of the original, and some load a core.
+// parallel is the number of tests that run in parallel. Most of them wait for an item to expire or for a memcached
+// thread, and some keep a core busy.
 const parallel = 4
 
 func TestMain(m *testing.M) {
@@ -35,7 +35,7 @@ func TestMain(m *testing.M) {
 	m.Run()
 }
 
-// A version of memcached, by whose name a mode of ours is called.
+// A version is a memcached release, and names the panda mode that imitates it.
 type version string
 
 const (
@@ -43,8 +43,7 @@ const (
 	v1645 version = "1.6.45"
 )
 
-// A program is something that serves memcached's protocol: panda in one of its
-// modes, or an original.
+// A program is a server for memcached's protocol: panda in one of its modes, or an original memcached.
 type program struct {
 	path     string
 	prefix   []string // arguments before memcached's own
@@ -56,14 +55,14 @@ func (p program) command(args ...string) *exec.Cmd {
 	return exec.Command(p.path, append(p.prefix[:len(p.prefix):len(p.prefix)], args...)...)
 }
 
-// with is the program with variables of its environment, NAME=value each.
+// with returns the program with additional environment variables, each given as NAME=value.
 func (p program) with(variables ...string) program {
 	p.prefix = append(append(variables, p.path), p.prefix...)
 	p.path = "env"
 	return p
 }
 
-// subject is the program under test in the mode of a version.
+// subject returns the program under test, in the mode for a version.
 func subject(t testing.TB, v version) program {
 	t.Helper()
 	overrides := map[version]string{v1618: os.Getenv("PANDA_COMPAT_BINARY"), v1645: os.Getenv("PANDA_COMPAT_BINARY_1645")}
@@ -76,7 +75,7 @@ func subject(t testing.TB, v version) program {
 	return program{path: testenv.Binary(t), prefix: []string{"memcached", "--compat=" + string(v)}}
 }
 
-// oracle is the original of a version. Where there is none, the test skips.
+// oracle returns the original memcached of a version. It skips the test if that is not installed.
 func oracle(t testing.TB, v version) program {
 	t.Helper()
 	p, err := findOracle(v)
@@ -106,8 +105,8 @@ func findOracle(v version) (program, error) {
 	return p, nil
 }
 
-// peer returns the path of something that install-peers.sh put below
-// .cache/peers; without it, the test skips.
+// peer returns the path of a file that install-peers.sh has installed under .cache/peers. It skips the test if the file
+// is missing.
 func peer(t testing.TB, elements ...string) string {
 	t.Helper()
 	path, err := filepath.Abs(filepath.Join(append([]string{"..", "..", ".cache", "peers"}, elements...)...))
@@ -120,7 +119,7 @@ func peer(t testing.TB, elements ...string) string {
 	return path
 }
 
-// tool returns the path of a program in PATH; without it, the test skips.
+// tool returns the path of a program in PATH. It skips the test if the program is missing.
 func tool(t testing.TB, name string) string {
 	t.Helper()
 	path, err := exec.LookPath(name)
@@ -130,17 +129,16 @@ func tool(t testing.TB, name string) string {
 	return path
 }
 
-// loopbackUp is a program in perl that switches lo on, which a new network has
-// off, and becomes what its arguments say.
+// loopbackUp is a Perl program that enables the loopback interface, which is down in a new network namespace. It then
+// executes the command in its arguments.
 const loopbackUp = `use Socket; socket(my $s, PF_INET, SOCK_DGRAM, 0) or die $!;
 my ($set, $up, $running) = (0x8914, 0x1, 0x40); # SIOCSIFFLAGS, IFF_UP, IFF_RUNNING
 ioctl($s, $set, pack("a16 s x22", "lo", $up | $running)) or die "lo: $!";
 exec @ARGV or die "$ARGV[0]: $!";`
 
-// ownNetwork is what makes a command run in a network of its own, where all
-// ports are free.
+// ownNetwork returns the command prefix that runs a command in its own network namespace, where all ports are free.
 func ownNetwork(perl string) (words []string, err error) {
-	for _, flag := range []string{"-n", "-rn"} { // as root, or as who is root in a name space
+	for _, flag := range []string{"-n", "-rn"} { // as root, or as root of a user namespace
 		words = []string{"unshare", flag, "--", perl, "-e", loopbackUp, "--"}
 		out, tried := exec.Command(words[0], append(words[1:len(words):len(words)], "true")...).CombinedOutput()
 		if tried == nil {

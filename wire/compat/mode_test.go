@@ -2,9 +2,9 @@ package compat
 
 import "testing"
 
-// What a transcript's server, with its one set of flags, does not show.
+// These tests cover behavior that the transcripts cannot show, because their server runs with one fixed set of flags.
 
-// TestShutdownRefused: without -A, and with the text of each version.
+// TestShutdownRefused checks each version's reply to shutdown without -A.
 func TestShutdownRefused(t *testing.T) {
 	test := func(v version, want string) {
 		t.Run(string(v), func(t *testing.T) {
@@ -21,7 +21,7 @@ func TestShutdownRefused(t *testing.T) {
 	test(v1645, "SERVER_ERROR: shutdown not enabled\r\n")
 }
 
-// TestFlushForbidden: -F.
+// TestFlushForbidden tests the flag -F.
 func TestFlushForbidden(t *testing.T) {
 	for _, v := range []version{v1618, v1645} {
 		t.Run(string(v), func(t *testing.T) {
@@ -33,7 +33,7 @@ func TestFlushForbidden(t *testing.T) {
 	}
 }
 
-// TestWithoutCAS: -C.
+// TestWithoutCAS tests the flag -C.
 func TestWithoutCAS(t *testing.T) {
 	for _, v := range []version{v1618, v1645} {
 		t.Run(string(v), func(t *testing.T) {
@@ -44,8 +44,8 @@ func TestWithoutCAS(t *testing.T) {
 	}
 }
 
-// TestClusterConfig: a client that asks for a cluster's members, as AWS's
-// discovery does, hears that there is none.
+// TestClusterConfig checks that a request for the cluster's members, as in AWS's auto-discovery, is answered as if
+// there were no cluster.
 func TestClusterConfig(t *testing.T) {
 	s := start(t, subject(t, v1645))
 	c := s.client(t)

@@ -1,11 +1,11 @@
 #!/bin/sh
-# Puts a real MySQL 5.5.9 into .cache/peers/mysql-5.5.9 (from Maven Central: the server
-# that MySQL's own connector for Java had in it), and Debian's MariaDB with MyISAM's tools
+# Puts a real MySQL 5.5.9 into .cache/peers/mysql-5.5.9 (from Maven Central: the server that was bundled with MySQL's
+# Java connector), and Debian's MariaDB with MyISAM's tools
 # into .cache/peers/mariadb, unpacked and not installed, so that no service runs. The
 # files of old servers that MariaDB's own tests read go to .cache/peers/mariadb-test-data.
 #
-# install-peers.sh calls it. It may be run again at any time, and never fails: what could
-# not be had is named on standard output, and the tests that need it skip by name.
+# install-peers.sh calls it. It may be run again at any time, and never fails: anything that could not be installed is
+# listed on standard output, and the tests that need it are skipped with a message.
 set -u
 
 root=$(cd "$(dirname "$0")/../.." && pwd)
@@ -82,7 +82,7 @@ install_client_test() {
 	missing "mysql_client_test" "$(tail -n 1 "$work/log")"
 }
 
-# Both generations of the driver for Java; without maven there is none.
+# Both generations of the driver for Java; they are skipped if maven is missing.
 install_drivers() {
 	command -v mvn >/dev/null || return 0
 	for driver in com.mysql:mysql-connector-j:8.0.33 mysql:mysql-connector-java:5.1.49; do
@@ -131,7 +131,7 @@ install_frameworks() {
 	missing "PyMySQL, Django, SQLAlchemy" "$(tail -n 1 "$work/log")"
 }
 
-# WordPress, as Debian packs it, unpacked and not installed: a program that many run on MySQL.
+# Debian's package of WordPress, a common MySQL application, unpacked and not installed.
 install_wordpress() {
 	site=$cache/wordpress
 	[ -e "$site/complete" ] && return 0

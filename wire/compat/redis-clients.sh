@@ -1,16 +1,16 @@
 #!/bin/sh
-# Runs programs that do what people do with Redis's clients (testdata/clients/redis) against a
-# server, and against Redis itself when it is installed; what they print must be the same:
+# Runs programs that exercise typical uses of Redis's clients (testdata/clients/redis) against a server, and against
+# Redis itself if it is installed. Both outputs must be the same:
 #
 #	redis-clients.sh host port [name …]
 #	redis-clients.sh install
 #	redis-clients.sh app name [argument]
 #
-# Those that are called cluster-… want a node of a cluster of three, and are only run when they are named.
+# The programs called cluster-… need a node of a three-node cluster, and run only if they are named.
 # An app runs until it is killed, and package redissentinel describes it. It must have been installed.
 # The clients come from the package registries into .cache/peers/redis-clients: nothing is installed
-# on the system. What could not be had is named, and left out. It fails when a program does, or says
-# something else than with Redis.
+# on the system. Clients that are unavailable are listed and skipped. The script fails if a program fails, or if its
+# output differs from its output with Redis.
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
 programs=$here/testdata/clients/redis
@@ -26,7 +26,7 @@ go_redis=v9.24.1
 debian_packages='php-cli php-redis php-laravel-framework php-nrk-predis ruby-sidekiq ruby-redis libhiredis-dev'
 debian_whole='^(php|ruby)'
 
-# have reports whether a folder holds what its last argument says, and makes it empty if it does not.
+# have reports whether a folder holds the contents that the last argument describes, and empties the folder if not.
 have() {
 	[ "$(cat "$cache/$1/complete" 2>/dev/null)" = "$2" ] && return
 	rm -rf "${cache:?}/$1" && mkdir -p "$cache/$1" && return 1
@@ -59,8 +59,8 @@ go_cluster() { go_program && go_other cluster; }
 
 go_sentinel() { go_program && go_other sentinel; }
 
-# debian unpacks Debian's packages, and those that they need and the system has not. Libraries in PHP
-# and Ruby find each other by their folders, so all of them come, whatever the system has.
+# debian unpacks Debian's packages, and any of their dependencies that the system lacks. PHP and Ruby libraries find
+# each other by their folders, so all of those are unpacked, even if the system has them.
 debian() {
 	have debian "$debian_packages $debian_whole" && return
 	(cd "$cache/debian" && { needed && needed -o Dir::State::status=/dev/null | grep -E "$debian_whole"; } | sort -u >names && mkdir -p root && [ -s names ] &&
@@ -80,10 +80,10 @@ java_classes() {
 	javac -nowarn -cp "$cache/java/jars/*" -d "$cache/java/classes" "$programs"/java/*.java
 }
 
-# within has a program find the libraries of Debian's packages.
+# within runs a program so that it finds the libraries of the unpacked Debian packages.
 within() { LD_LIBRARY_PATH=$(echo "$root"/usr/lib/*-linux-gnu) "$@"; }
 
-# had is a file of Debian's packages: unpacked here, or the system's own.
+# had prints the path of a file from a Debian package: the unpacked copy, or else the system's.
 had() {
 	for file in $root$1 $1; do [ -e "$file" ] && echo "$file" && return; done
 }
@@ -133,8 +133,8 @@ if command -v redis-server >/dev/null; then
 fi
 
 bad=0
-# run has a program print its answers, after what gets it: what it is, that, the program with its words.
-# Only one script at a time gets something, since several may want the same.
+# run installs a client and runs its program. Its arguments are a name, the install function and the command.
+# Only one script installs at a time, since several may need the same client.
 run() {
 	name=$1 get=$2
 	shift 2

@@ -1,7 +1,7 @@
 #!/bin/sh
-# Puts Redis 7.0.15's own tests, as Debian's source package has them, into the folder that is its
-# argument, unless they are there; and installs the programs that they need. Nothing of the
-# system's configuration changes: the list of sources is a private one.
+# Puts Redis 7.0.15's own tests, as Debian's source package has them, into the folder given as the argument, unless they
+# are already there. It also installs the programs that they need. It uses a private sources list, so the system's
+# configuration does not change.
 set -u
 suite=$1
 version=7.0.15

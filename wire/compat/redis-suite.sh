@@ -4,13 +4,13 @@
 #	redis-suite.sh                     # all units of redis-units.txt
 #	redis-suite.sh unit/type/list …    # these
 #
-# It prints a line a unit, and fails when a test fails that redis-skips.txt does not name, when one
-# passes that it names, or when fewer tests ran than redis-units.txt says.
+# It prints one line per unit. It fails if a test that is not in redis-skips.txt fails, if a test listed there passes,
+# or if fewer tests ran than redis-units.txt says.
 #
 # PANDA names the binary (default: built now), ORIGINAL=1 tests redis-server itself, TAGS are given
-# to the suite (default -slow), LOGS is a folder for what it prints. Server and tests see no network
-# but loopback. The server has one core, and so one loop: some tests count on that requests of
-# several clients are answered in the order in which they were sent.
+# to the suite (default -slow), LOGS is a folder for its output. Server and tests see no network
+# but loopback. The server has one core, and so one loop: some tests assume that the requests of several clients are
+# answered in the order in which they were sent.
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
 root=$(cd "$here/../.." && pwd)
@@ -33,8 +33,8 @@ else
 	server=$work/redis-server version="--panda-redis-version 7.0"
 fi
 
-# run runs one unit, within the sealed network: what it prints is in $work/log. How it is run, and
-# how many tests it has, is its line in redis-units.txt.
+# run runs one unit, in the isolated network, and writes the output to $work/log. The unit's line in redis-units.txt
+# says how it is run and how many tests it has.
 run() {
 	rm -rf "$work/data"
 	mkdir "$work/data"
@@ -74,10 +74,10 @@ run() {
 	return $code
 }
 
-# listed are a unit's tests in redis-skips.txt that have one of these marks.
+# listed prints a unit's tests in redis-skips.txt that have one of these marks.
 listed() { sed -n "s|^$2$1 ||p" "$here/redis-skips.txt" | sed 's/ *## .*//' | sort -u; }
 
-# judge compares what a unit's tests did with what redis-skips.txt says of them.
+# judge compares the results of a unit's tests with redis-skips.txt.
 judge() {
 	sed -n 's/^\[ok\]: \(.*\) ([0-9]* ms)$/\1/p' "$work/log" >"$work/ok"
 	sed -n 's/^\[err\]: \(.*\) in tests\/.*/\1/p' "$work/log" >"$work/err"

@@ -60,7 +60,8 @@ func TestRedisClients(t *testing.T) {
 	runRedisScript(t, "redis-clients.sh", append([]string{"127.0.0.1", port}, names...)...)
 }
 
-// runRedisScript runs a script of this folder. Lines that begin with SKIPPED say what it could not do.
+// runRedisScript runs a script of this folder. Output lines that begin with SKIPPED name the checks that it could not
+// run.
 func runRedisScript(t *testing.T, name string, args ...string) {
 	panda := testenv.Binary(t)
 	script := exec.Command("sh", append([]string{name}, args...)...)
@@ -91,7 +92,7 @@ func startRedis(t *testing.T) string {
 	})
 	for lines := bufio.NewScanner(log); lines.Scan(); {
 		if strings.Contains(lines.Text(), "Ready to accept connections") {
-			go io.Copy(io.Discard, log) // until it ends
+			go io.Copy(io.Discard, log) // runs until the server exits
 			return address
 		}
 	}

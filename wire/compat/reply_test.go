@@ -12,8 +12,8 @@ import (
 	"testing"
 )
 
-// A masker makes the replies of two servers comparable: CAS tokens become cas1,
-// cas2, … in order of appearance, and seconds that pass become ~N.
+// A masker makes the replies of two servers comparable: CAS tokens become cas1, cas2, … in order of appearance, and
+// time-dependent numbers of seconds become ~N.
 type masker struct {
 	names  map[string]string // CAS token → name
 	tokens []string          // CAS tokens in order of appearance
@@ -40,11 +40,11 @@ func (m *masker) clone() *masker {
 	return &masker{maps.Clone(m.names), slices.Clone(m.tokens)}
 }
 
-// longPast is above any expiry: what is above it was below zero, the seconds since
-// the server's start.
+// longPast is greater than any expiry. A larger value is a negative number of seconds, printed as unsigned, which
+// reflects the time since the server's start.
 const longPast = 1<<32 - 1<<24
 
-// approximate marks a number of seconds.
+// approximate marks a number of seconds as inexact.
 func approximate(seconds string) string {
 	n, err := strconv.Atoi(seconds)
 	if err != nil || n == -1 {
@@ -56,7 +56,7 @@ func approximate(seconds string) string {
 	return "~" + seconds
 }
 
-// mask rewrites a stream of replies. What it does not know stays as it is.
+// mask rewrites a stream of replies. It leaves unknown replies unchanged.
 func (m *masker) mask(replies []byte) string {
 	var out strings.Builder
 	for len(replies) > 0 {
@@ -87,7 +87,7 @@ func (m *masker) mask(replies []byte) string {
 	return out.String()
 }
 
-// maskPackets rewrites a stream of replies of the binary protocol, a line each.
+// maskPackets rewrites a stream of binary protocol replies as text, with one line per reply.
 func (m *masker) maskPackets(replies []byte) string {
 	var out strings.Builder
 	for len(replies) > 0 {
@@ -110,7 +110,7 @@ func (m *masker) maskPackets(replies []byte) string {
 			v = []byte(strings.Join(statistic([]string{"STAT", k, string(v)})[2:], " "))
 		}
 		value := fmt.Sprintf("%q\n", v)
-		if body > len(rest) { // the beginning of what the whole value would be
+		if body > len(rest) { // the stream ends within the value
 			value = strings.TrimSuffix(value, "\"\n")
 		}
 		fmt.Fprintf(&out, "%02x status=%02x%02x type=%d opaque=%x cas=%s extras=%q key=%q value=%s",
@@ -123,13 +123,13 @@ func (m *masker) maskPackets(replies []byte) string {
 	return out.String()
 }
 
-// ending splits a word from the end of its line.
+// ending splits a word into its text and its line ending.
 func ending(word string) (text, end string) {
 	text = strings.TrimRight(word, "\r\n")
 	return text, word[len(text):]
 }
 
-// length is the number of bytes of a body that a word announces, CRLF included.
+// length returns the size of the body that a word announces, including the CRLF.
 func length(word string) int {
 	text, _ := ending(word)
 	n, err := strconv.Atoi(text)
@@ -164,7 +164,7 @@ func (m *masker) flags(words []string) {
 	}
 }
 
-// debug masks the words of me's reply.
+// debug masks the words of the reply to the command `me`.
 func (m *masker) debug(words []string) {
 	for i, word := range words {
 		text, end := ending(word)
@@ -178,12 +178,11 @@ func (m *masker) debug(words []string) {
 	}
 }
 
-// exactStatistics are those of `stats` that the same inputs make the same.
+// exactStatistics lists the values of `stats` that are equal on two servers after the same input.
 var exactStatistics = regexp.MustCompile(`^(cmd_\w+|(get|delete|incr|decr|cas|touch)_(hits|misses|badval)|limit_maxbytes|threads|max_connections|pointer_size|version|rejected_connections)$`)
 
-// statistic masks the value of STAT <name> <value> where it differs from run
-// to run or from machine to machine. Of `stats settings` that is the port, and
-// the time of the last flush_all.
+// statistic masks the value of STAT <name> <value> where it differs from run to run or from machine to machine. In
+// `stats settings` it masks the port, and the time of the last flush_all.
 func statistic(words []string) []string {
 	name := words[1]
 	if settings[name] && name != "tcpport" && name != "oldest" || exactStatistics.MatchString(name) {
@@ -214,8 +213,8 @@ var settings = func() map[string]bool {
 
 var seconds = regexp.MustCompile(`~-?\d+`)
 
-// secondsApart is how far two servers' seconds may lie apart: each rounds, one
-// started later, and the original counts ticks, which a busy machine makes late.
+// secondsApart is the allowed difference between two servers' times in seconds. Each server rounds, one has started
+// later, and memcached counts clock ticks, which are late on a busy machine.
 const secondsApart = 5
 
 // same reports whether two masked streams of replies are the same.

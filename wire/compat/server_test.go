@@ -22,19 +22,18 @@ import (
 )
 
 const (
-	startLimit = 20 * time.Second // for a process to serve: a race build on a busy machine
-	stopLimit  = 10 * time.Second // for it to end after SIGTERM
+	startLimit = 20 * time.Second // time for a process to start serving; enough for a race build on a busy machine
+	stopLimit  = 10 * time.Second // time for a process to exit after SIGTERM
 	replyLimit = 20 * time.Second // for any reply
 )
 
-// A server is a running program, listening on TCP and, if asked to, instead on
-// a unix socket.
+// A server is a running program. It listens on TCP, or on a Unix socket if that was requested.
 type server struct {
 	network, address string
 	process          *os.Process
 	output           *output
 	done             chan struct{} // closed when the process is gone
-	err              error         // how it went; set before done
+	err              error         // the process's exit status; set before done is closed
 }
 
 // output collects what a process prints. It is written by the goroutine of
@@ -44,7 +43,7 @@ type output struct {
 	bytes bytes.Buffer
 }
 
-const outputMax = 64 << 20 // of a process gone mad; memcached's own tests print a megabyte
+const outputMax = 64 << 20 // limits the output of a runaway process; memcached's own tests print a megabyte
 
 func (o *output) Write(b []byte) (int, error) {
 	o.mu.Lock()
@@ -61,8 +60,8 @@ func (o *output) String() string {
 	return o.bytes.String()
 }
 
-// start runs p with memcached's arguments args on a free port of 127.0.0.1
-// until the test ends. An argument "-s" lets it listen there instead.
+// start runs p with memcached's arguments args on a free port of 127.0.0.1 until the test ends. With the argument "-s",
+// it listens on that Unix socket instead.
 func start(t testing.TB, p program, args ...string) *server {
 	t.Helper()
 	s := &server{output: &output{}, done: make(chan struct{})}
@@ -82,7 +81,7 @@ func start(t testing.TB, p program, args ...string) *server {
 	return s
 }
 
-// asRoot is what memcached wants to hear before it serves as root.
+// asRoot returns the arguments that memcached requires when it runs as root.
 func asRoot() []string {
 	if os.Getuid() == 0 {
 		return []string{"-u", "root"}
@@ -90,7 +89,7 @@ func asRoot() []string {
 	return nil
 }
 
-// run starts the process and has the test's end stop it.
+// run starts the process, and stops it when the test ends.
 func (s *server) run(t testing.TB, command *exec.Cmd) {
 	t.Helper()
 	command.Stdout, command.Stderr = s.output, s.output
@@ -117,16 +116,16 @@ func (s *server) await(t testing.TB) {
 		}
 		select {
 		case <-s.done:
-			t.Fatalf("server ended at once: %v\n%s", s.err, s.output)
+			t.Fatalf("the server exited immediately: %v\n%s", s.err, s.output)
 		case <-time.After(2 * time.Millisecond):
 		}
 		if time.Now().After(deadline) {
-			t.Fatalf("server does not accept: %v\n%s", err, s.output)
+			t.Fatalf("the server does not accept connections: %v\n%s", err, s.output)
 		}
 	}
 }
 
-// stop ends the process as an operator would and looks at what it said.
+// stop ends the process as an operator would, and checks its output.
 func (s *server) stop(t testing.TB) {
 	if err := s.process.Signal(syscall.SIGTERM); err != nil && !errors.Is(err, os.ErrProcessDone) {
 		t.Error(err)
@@ -153,7 +152,7 @@ func (s *server) ended() bool {
 	}
 }
 
-// dial opens a connection which the test's end closes.
+// dial opens a connection that is closed when the test ends.
 func (s *server) dial(t testing.TB) net.Conn {
 	t.Helper()
 	c, err := net.Dial(s.network, s.address)
@@ -178,9 +177,8 @@ func (s *server) rss(t testing.TB) int64 {
 	return pages * int64(os.Getpagesize())
 }
 
-// standIn writes a shell script that runs p with memcached's arguments, and
-// returns the folder it is in, for PATH and for memcached's own tests. Extra is
-// shell text that runs first.
+// standIn writes a shell script that runs p with memcached's arguments, for use in PATH and in memcached's own tests.
+// The parameter extra is shell code that runs first.
 func standIn(t testing.TB, dir, name string, p program, extra string) {
 	t.Helper()
 	words := []string{"exec", p.path}
@@ -191,11 +189,11 @@ func standIn(t testing.TB, dir, name string, p program, extra string) {
 	}
 }
 
-// run runs a command to its end and returns what it printed. It has a process
-// group of its own, of which nothing outlives it.
+// run runs a command to completion, and returns its output. The command has its own process group, which is killed when
+// it ends.
 func run(t testing.TB, command *exec.Cmd, limit time.Duration) (string, error) {
 	t.Helper()
-	// A file, not a pipe: servers that the command leaves behind hold it open.
+	// Use a file instead of a pipe, because servers that the command leaves running would hold a pipe open.
 	out, err := os.Create(filepath.Join(t.TempDir(), "output"))
 	if err != nil {
 		t.Fatal(err)
@@ -225,7 +223,7 @@ func run(t testing.TB, command *exec.Cmd, limit time.Duration) (string, error) {
 	return string(text), err
 }
 
-// confession finds in what a program printed the words of one that failed.
+// confession searches a program's output for messages that indicate a failure.
 func confession(text string) string {
 	for _, word := range []string{"DATA RACE", "panic:", "BUG:", "FATAL:", "fatal error:"} {
 		if strings.Contains(text, word) {
@@ -235,7 +233,7 @@ func confession(text string) string {
 	return ""
 }
 
-// A client speaks lines to a server and fails the test when that does not work.
+// A client exchanges text lines with a server, and fails the test on any error.
 type client struct {
 	t testing.TB
 	net.Conn
@@ -257,7 +255,7 @@ func (c *client) send(text string) {
 	}
 }
 
-// expect reads exactly want.
+// expect reads exactly the given text.
 func (c *client) expect(want string) {
 	c.t.Helper()
 	c.SetReadDeadline(time.Now().Add(replyLimit))

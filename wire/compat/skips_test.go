@@ -40,14 +40,14 @@ func readSuiteSkips(t *testing.T) (skips []suiteSkip) {
 		case strings.HasPrefix(rest, "because "):
 			skips = append(skips, suiteSkip{name: name})
 		default:
-			t.Fatalf("%s: %q says neither because nor fails", skipsFile, line)
+			t.Fatalf("%s: %q has neither the keyword because nor fails", skipsFile, line)
 		}
 	}
 	return skips
 }
 
-// TestSuiteSkips holds memcached-skips.txt against what happens: its files fail,
-// in what it lists and in nothing else, and testdata/suite.txt agrees.
+// TestSuiteSkips checks memcached-skips.txt against the actual results. Each listed file must fail in exactly the
+// listed assertions, and testdata/suite.txt must agree with the list.
 func TestSuiteSkips(t *testing.T) {
 	t.Parallel()
 	perl := tool(t, "perl")
@@ -61,7 +61,7 @@ func TestSuiteSkips(t *testing.T) {
 	for _, skip := range readSuiteSkips(t) {
 		at := slices.Index(never, skip.name)
 		if at < 0 {
-			t.Errorf("testdata/suite.txt does not send %s here", skip.name)
+			t.Errorf("testdata/suite.txt does not refer to this list for %s", skip.name)
 			continue
 		}
 		never = slices.Delete(never, at, at+1)
@@ -90,15 +90,15 @@ func (s *suiteSkip) check(t *testing.T, r *suiteResult) {
 		_, name, _ := strings.Cut(m[2], " - ")
 		failed[name] = true
 		if !slices.Contains(s.fails, name) {
-			t.Errorf("%q fails, and is not listed", name)
+			t.Errorf("%q fails, but is not listed", name)
 		}
 	}
 	for _, name := range s.fails {
 		if !failed[name] {
-			t.Errorf("%q is listed, and does not fail", name)
+			t.Errorf("%q is listed, but does not fail", name)
 		}
 	}
 	if r.planned <= 0 || r.succeeded+r.failed < r.planned {
-		t.Errorf("it did not come to its end: %s", r.summary())
+		t.Errorf("the file did not run to its end: %s", r.summary())
 	}
 }

@@ -18,14 +18,14 @@ import (
 
 const (
 	suiteLimit = 2 * time.Minute  // for one file; the slowest takes 25 s
-	suiteTrial = 20 * time.Second // for one that need not pass: some wait for a reply that does not come
+	suiteTrial = 20 * time.Second // time limit for a file that need not pass; some of those wait for a reply that never comes
 )
 
 // A suiteFile is a line of testdata/suite.txt.
 type suiteFile struct {
 	name     string
 	standing string // pass or never
-	reason   string // of never; of pass: a skip inside the file that is allowed
+	reason   string // for "never", the reason; for "pass", a skip inside the file that is allowed
 }
 
 // readSuiteList reads testdata/suite.txt.
@@ -44,7 +44,7 @@ func readSuiteList(t *testing.T) (files []suiteFile) {
 		name, rest, _ := strings.Cut(line, " ")
 		standing, reason, _ := strings.Cut(strings.TrimSpace(rest), " ")
 		if !slices.Contains([]string{"pass", "never"}, standing) || standing != "pass" && reason == "" {
-			t.Fatalf("testdata/suite.txt: %q wants a standing, and a reason unless it passes", line)
+			t.Fatalf("testdata/suite.txt: %q needs a status, and a reason unless it passes", line)
 		}
 		files = append(files, suiteFile{name, standing, strings.TrimSpace(reason)})
 	}
@@ -55,10 +55,8 @@ func readSuiteList(t *testing.T) (files []suiteFile) {
 var slowSuiteFiles = strings.Fields(`00-startup binary-extstore chunked-extstore chunked-items extstore extstore-buckets extstore-jbod
 	idle-timeout item_size_max lru-crawler lru-maintainer maxconns restart watcher`)
 
-// TestSuite runs memcached's own tests, unchanged, against us. A file passes
-// when it runs all that it planned, nothing fails, and nothing skips itself.
-// In the long tier, the files that need not pass run too, and what
-// they did is printed.
+// TestSuite runs memcached's own tests, unchanged, against panda. A file passes if it runs all its planned assertions,
+// and none of them fails or is skipped. The long tier also runs the files that need not pass, and prints their results.
 func TestSuite(t *testing.T) {
 	t.Parallel()
 	perl := tool(t, "perl")
@@ -97,8 +95,8 @@ func TestSuite(t *testing.T) {
 	}
 }
 
-// suiteWork makes the folder that memcached's tests run in: its sources' t and
-// doc, and stand-ins for the two programs they start.
+// suiteWork creates the folder in which memcached's tests run. It holds the folders t and doc of memcached's source,
+// and stand-ins for the two programs that the tests start.
 func suiteWork(t *testing.T, source string) string {
 	t.Helper()
 	work := t.TempDir()
@@ -107,7 +105,7 @@ func suiteWork(t *testing.T, source string) string {
 			t.Fatal(err)
 		}
 	}
-	// timedrun ends its child after some seconds; run does that.
+	// The real timedrun kills its child after a timeout. Here the function run does that instead.
 	if err := os.WriteFile(filepath.Join(work, "timedrun"), []byte("#!/bin/sh\nshift\nexec \"$@\"\n"), 0o755); err != nil {
 		t.Fatal(err)
 	}
@@ -120,7 +118,7 @@ func suiteWork(t *testing.T, source string) string {
 	return work
 }
 
-// A suiteResult is what a test file said, in the Test Anything Protocol.
+// A suiteResult holds the results that a test file reported in the Test Anything Protocol.
 type suiteResult struct {
 	output    string
 	err       error
@@ -164,8 +162,8 @@ func parseTAP(text string) suiteResult {
 	return r
 }
 
-// suiteEnvironment is this process's, with the switches of the suite as a file
-// needs them. Without a file's needs, the test skips.
+// suiteEnvironment returns this process's environment, plus the suite's variables that a file needs. It skips the test
+// if the file's requirements are not met.
 func suiteEnvironment(t *testing.T, name string) (variables []string) {
 	t.Helper()
 	for _, v := range os.Environ() {
@@ -175,7 +173,7 @@ func suiteEnvironment(t *testing.T, name string) (variables []string) {
 		}
 	}
 	switch {
-	case strings.HasPrefix(name, "ssl_"): // for others it would mean: all of it over TLS
+	case strings.HasPrefix(name, "ssl_"): // for other files, this variable would make the whole test use TLS
 		if exec.Command(tool(t, "perl"), "-e", "use IO::Socket::SSL").Run() != nil {
 			t.Skip("not installed (wire/compat/install-peers.sh says why): perl's IO::Socket::SSL")
 		}
@@ -197,7 +195,7 @@ func runSuiteFile(t *testing.T, perl, work string, file suiteFile) suiteResult {
 	if file.name == fixedPorts {
 		network, err := ownNetwork(perl)
 		if err != nil {
-			t.Skipf("the ports 11211 to 11272 want a network of their own: %v", err)
+			t.Skipf("the ports 11211 to 11272 need their own network namespace: %v", err)
 		}
 		words = append(network, words...)
 	}
@@ -226,7 +224,7 @@ func (r suiteResult) summary() string {
 		r.planned, r.succeeded, r.failed, r.skipped, r.err, r.took.Seconds())
 }
 
-// tail is the part of the output that says what went wrong.
+// tail returns the part of the output that describes the failure.
 func (r suiteResult) tail() string {
 	var kept []string
 	for line := range strings.Lines(r.output) {

@@ -16,10 +16,9 @@ import (
 	"time"
 )
 
-// What people look at memcached with, unchanged from Debian's packages: each
-// tool is run in the same way against memcached 1.6.18 and against us, with the
-// same items in both, and must print the same. What differs by nature (times,
-// the process's own numbers) is masked.
+// These tests run the common tools for inspecting memcached, unchanged from Debian's packages. Each tool runs in the
+// same way against memcached 1.6.18 and against panda, with the same items in both, and must print the same output.
+// Values that always differ, such as times and process statistics, are masked.
 
 const toolLimit = 20 * time.Second // for one invocation; most take milliseconds
 
@@ -29,11 +28,10 @@ const scripts = "/usr/share/memcached/scripts"
 // A pair is the two servers that a tool is compared on.
 type pair struct {
 	original, subject *server
-	subjectIsOriginal bool // the tests are being proved
+	subjectIsOriginal bool // the subject is memcached too, to validate the tests
 }
 
-// startPair starts both with memcached's arguments args, and stores the same
-// items in both.
+// startPair starts both servers with the given memcached arguments, and stores the same items in both.
 func startPair(t *testing.T, args ...string) pair {
 	t.Helper()
 	a, b := oracle(t, v1618), subject(t, v1618)
@@ -64,8 +62,7 @@ func (p pair) fill(t *testing.T) {
 	}
 }
 
-// An invocation is a command line; ADDRESS, HOST and PORT in it become a
-// server's.
+// An invocation is a command line. ADDRESS, HOST and PORT in it are replaced by those of a server.
 type invocation []string
 
 // run runs the tool and returns what it printed and its exit code, with the
@@ -91,11 +88,9 @@ func (i invocation) run(t *testing.T, s *server) string {
 	return fmt.Sprintf("%sexit code %d\n", out, code)
 }
 
-// compare runs a tool on both and fails the test unless it prints the same,
-// masked, and of the original what is said. It returns what it printed of us.
-//
-// The original is asked again when it does not say that: its dumps leave out
-// what its own housekeeping has in hand. We are asked once.
+// compare runs a tool against both servers, and returns its output for panda. The masked outputs must be equal, and
+// memcached's output must satisfy the function `says`. If it does not, the tool is run against memcached again, because
+// memcached's dumps omit the items that its background threads are working on. It runs against panda only once.
 func (p pair) compare(t *testing.T, i invocation, says func(string) bool, mask func(string) string) string {
 	t.Helper()
 	const attempts = 30
@@ -107,7 +102,7 @@ func (p pair) compare(t *testing.T, i invocation, says func(string) bool, mask f
 		original = i.run(t, p.original)
 	}
 	if !says(original) {
-		t.Fatalf("%s: of the original it prints\n%.2000s\nthe test proves nothing", strings.Join(i, " "), original)
+		t.Fatalf("%s: for the original it prints\n%.2000s\nso the test proves nothing", strings.Join(i, " "), original)
 	}
 	ours := i.run(t, p.subject)
 	for n := 0; p.subjectIsOriginal && !says(ours) && n < attempts; n++ {
@@ -120,12 +115,12 @@ func (p pair) compare(t *testing.T, i invocation, says func(string) bool, mask f
 	return ours
 }
 
-// matches wants a text that a regular expression, of lines, matches.
+// matches returns a check that a text matches a multi-line regular expression.
 func matches(expression string) func(string) bool {
 	return regexp.MustCompile("(?m)" + expression).MatchString
 }
 
-// lines wants a text with so many lines that a regular expression matches.
+// lines returns a check that n lines of a text match a regular expression.
 func lines(n int, expression string) func(string) bool {
 	e := regexp.MustCompile("(?m)" + expression)
 	return func(text string) bool { return len(e.FindAllStringIndex(text, -1)) == n }
@@ -155,14 +150,14 @@ func difference(original, ours string) string {
 // exact masks nothing.
 func exact(text string) string { return text }
 
-// sorted is for lines in no order.
+// sorted sorts the lines of a text, for output whose order is undefined.
 func sorted(text string) string {
 	lines := strings.Split(text, "\n")
 	slices.Sort(lines)
 	return strings.Join(lines, "\n")
 }
 
-// perlTool is one of Debian's scripts; without it, the test skips.
+// perlTool returns the invocation of one of Debian's scripts. It skips the test if the script is missing.
 func perlTool(t *testing.T, name string) invocation {
 	t.Helper()
 	path := filepath.Join(scripts, name)
@@ -172,7 +167,7 @@ func perlTool(t *testing.T, name string) invocation {
 	return invocation{tool(t, "perl"), path}
 }
 
-// with is the invocation with more arguments.
+// with returns the invocation with additional arguments.
 func (i invocation) with(args ...string) invocation { return append(slices.Clone(i), args...) }
 
 func TestMemcachedTool(t *testing.T) {
@@ -202,8 +197,8 @@ func TestMemcachedToolSizes(t *testing.T) {
 	p.compare(t, perlTool(t, "memcached-tool").with("ADDRESS", "sizes"), matches(`^ +96 +\d+\r$`), exact)
 }
 
-// maskStatistics masks the values of a table of statistics, as those of `stats`
-// are masked elsewhere, and the header's spaces, which depend on the address.
+// maskStatistics masks the values in a table of statistics in the same way as those of `stats`. It also masks the
+// header's spaces, which depend on the address.
 func maskStatistics(text string) string {
 	var out strings.Builder
 	for line := range strings.Lines(text) {
@@ -228,7 +223,7 @@ func maskDisplay(text string) string { return displayRow.ReplaceAllString(text, 
 // dumpEntry begins an item in memcached-tool's dump.
 var dumpEntry = regexp.MustCompile(`(?m)^add (\S+ \d+) (\d+) (\d+)\r\n`)
 
-// maskDump sorts the items of a dump, whose order is perl's, and marks expiry.
+// maskDump sorts the items of a dump, because their order depends on Perl's hashes, and masks the expiry times.
 func maskDump(text string) string {
 	text = dumpEntry.ReplaceAllStringFunc(text, func(line string) string {
 		m := dumpEntry.FindStringSubmatch(line)
@@ -245,8 +240,8 @@ var varying = regexp.MustCompile(`( exp=)\d+|( la=)\d+|( cas=)\d+`)
 
 func maskKeys(text string) string { return sorted(varying.ReplaceAllString(text, "$1$2${3}_")) }
 
-// TestDamemtop runs damemtop in a terminal of its own until it has shown both
-// the totals and the server, and ends it as a person does.
+// TestDamemtop runs damemtop in its own terminal until it has shown both the totals and the server, and then quits it
+// as a user would.
 func TestDamemtop(t *testing.T) {
 	perl := perlTool(t, "damemtop")
 	if out, err := exec.Command(perl[0], "-MAnyEvent", "-MYAML", "-MTerm::ReadKey", "-e", "1").CombinedOutput(); err != nil {
@@ -256,10 +251,10 @@ func TestDamemtop(t *testing.T) {
 	p := startPair(t)
 	original, ours := damemtop(t, script, perl, p.original), damemtop(t, script, perl, p.subject)
 	if !regexp.MustCompile(`ADDRESS 1\.6\.18 N% NA 0 182 8 8 96 6 0`).MatchString(original) {
-		t.Fatalf("of the original it shows\n%s\nthe test proves nothing", original)
+		t.Fatalf("for the original it shows\n%s\nso the test proves nothing", original)
 	}
 	if original != ours {
-		t.Errorf("it shows of the original\n%s\nand of us\n%s", original, ours)
+		t.Errorf("for the original it shows\n%s\nand for panda\n%s", original, ours)
 	}
 }
 
@@ -287,7 +282,7 @@ servers:
     - %s
 `
 
-// fillRate is a part of the memory, which is what differs.
+// fillRate matches the fill rate, which is a fraction of the memory and so differs between the servers.
 var fillRate = regexp.MustCompile(`\d+\.\d+%`)
 
 // damemtop returns the table that damemtop shows of a server, without its time.
@@ -317,7 +312,7 @@ func damemtop(t *testing.T, script string, perl invocation, s *server) string {
 	io.Copy(io.Discard, shows)
 	err = command.Wait()
 	if !watchdog.Stop() || err != nil {
-		t.Fatalf("damemtop did not end by its own key: %v; it showed\n%s", err, shown)
+		t.Fatalf("damemtop did not exit on its quit key: %v; it showed\n%s", err, shown)
 	}
 	_, table, _ := strings.Cut(strings.ReplaceAll(string(shown), s.address, "ADDRESS"), "\n")
 	table, _, _ = strings.Cut(table, "loop took")
@@ -328,7 +323,7 @@ func damemtop(t *testing.T, script string, perl invocation, s *server) string {
 	return strings.Join(lines, "\n")
 }
 
-// terminal starts a command and returns its ends: for keys, and for what it shows.
+// terminal starts a command in a pseudo-terminal, and returns its input and its output.
 func terminal(command *exec.Cmd) (io.Writer, io.Reader, error) {
 	keys, err := command.StdinPipe()
 	if err != nil {
@@ -341,7 +336,7 @@ func terminal(command *exec.Cmd) (io.Writer, io.Reader, error) {
 	return keys, shows, command.Start()
 }
 
-// took is a time, a rate, or what is counted from there.
+// took matches a time, a rate, or a number that is derived from them.
 var took = regexp.MustCompile(`\d+\.\d+ seconds|Run time: .*|\(\d+s\)|\(\d+ bytes[^)]*\)`)
 
 func maskTimes(text string) string { return took.ReplaceAllString(text, "N") }
@@ -389,26 +384,26 @@ func TestLibmemcachedTools(t *testing.T) {
 	compare("exit code 1", exact, "memccat", "tool2")
 }
 
-// dumpKeys compares memcdump, which asks for `stats cachedump`. memcached shows
-// only what has become cold by then; we show everything.
+// dumpKeys compares memcdump, which asks for `stats cachedump`. memcached lists only the items that have become cold by
+// then, and panda lists all items.
 func (p pair) dumpKeys(t *testing.T) {
 	t.Helper()
 	memcdump := invocation{tool(t, "memcdump"), "--servers=ADDRESS"}
 	original, ours := strings.Split(memcdump.run(t, p.original), "\n"), strings.Split(memcdump.run(t, p.subject), "\n")
 	if p.subjectIsOriginal {
-		return // a little colder by now
+		return // a few more items have become cold by now
 	}
 	if len(ours) != toolItems+2 { // the exit code, and what follows the last line's end
-		t.Errorf("memcdump prints %d lines of us", len(ours))
+		t.Errorf("memcdump prints %d lines for panda", len(ours))
 	}
 	for _, line := range original {
 		if !slices.Contains(ours, line) {
-			t.Errorf("memcdump prints %q of the original only", line)
+			t.Errorf("memcdump prints %q only for the original", line)
 		}
 	}
 }
 
-// maskAnalysis masks what memory is called an item's.
+// maskAnalysis masks the amount of memory that is attributed to items.
 func maskAnalysis(text string) string {
 	return regexp.MustCompile(`\d+ bytes`).ReplaceAllString(text, "N bytes")
 }
@@ -416,7 +411,7 @@ func maskAnalysis(text string) string {
 // classStatistic is a line of `stats items` or `stats slabs`: the class and the name.
 var classStatistic = regexp.MustCompile(`^\t((?:items:)?(\d+):)?(\w+): (\d+)\n$`)
 
-// classExact are the numbers of a class that the same items make the same.
+// classExact lists the statistics of a class that are equal on two servers with the same items.
 var classExact = regexp.MustCompile(`^(number|chunk_size|chunks_per_page|used_chunks|cmd_set|get_hits|delete_hits|evicted\w*|outofmemory|tailrepairs|reclaimed|expired_unfetched|direct_reclaims)$`)
 
 // maskClasses keeps the names of a table of classes, and the numbers in

@@ -16,16 +16,15 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// A transcript is a file of inputs and what a memcached replied, in order, on
-// a server that has just started with -A -t 2; each input has a connection of
-// its own:
+// A transcript is a file of inputs and memcached's replies to them, in order. The server has just been started with -A
+// -t 2, and each input is sent on its own connection:
 //
-//	@ later 0.2: …         the next input is not sent: not ours to answer yet
+//	@ later 0.2: …         the next input is not sent, because panda does not support it yet
 //	> set a 0 0 1\r\n1\r\n
 //	< STORED\r\n
-//	= open                 the connection then: open, closed, or waiting for more
-//	! an empty line …      why we answer otherwise,
-//	~ ERROR\r\n            and what
+//	= open                 the connection's state afterwards: open, closed, or waiting for more
+//	! an empty line …      the reason why panda answers differently
+//	~ ERROR\r\n            panda's reply in that case
 //
 // Bytes are written as in a Go string; {{x*251}} means 251 times x, and in
 // an input {{cas3}} means the third CAS token that the server has shown.
@@ -33,10 +32,10 @@ type exchange struct {
 	note  string // the comment lines before it
 	later string // why it is not sent
 	input string // as written in the file
-	reply string // masked, as it came
+	reply string // the recorded reply, masked
 	state string
-	why   string // of a deviation
-	ours  string // its reply
+	why   string // the reason why panda's reply differs
+	ours  string // panda's reply in that case
 }
 
 // sentinel follows an input whose connection stays open.
@@ -57,7 +56,7 @@ func transcript(t *testing.T, v version) {
 		writeTranscript(t, name, exchanges)
 		return
 	}
-	const fewest = 140 // the pairs that were measured first, without those of later releases
+	const fewest = 140 // the number of pairs in the first recording, without those of later releases
 	p := subject(t, v)
 	s, apart := start(t, p, transcriptFlags...), start(t, p, transcriptFlags...)
 	var m, maskedApart masker
@@ -66,7 +65,7 @@ func transcript(t *testing.T, v version) {
 	for _, e := range exchanges {
 		if e.later != "" {
 			if all && !same(replay(t, apart, &maskedApart, e), e.reply) {
-				t.Logf("> %s\nis not answered as it will be (%s)", e.input, e.later)
+				t.Logf("> %s\nis not supported yet (%s)", e.input, e.later)
 			}
 			continue
 		}
@@ -76,7 +75,7 @@ func transcript(t *testing.T, v version) {
 			want = e.ours
 		}
 		got := replay(t, s, &m, e)
-		// Waiting for a data block, the original may hold the replies before it back.
+		// While memcached waits for a data block, it may hold back the earlier replies.
 		if !same(got, want) && !(e.state == "waiting" && sameStart(want, got)) {
 			t.Errorf("%s\n> %s\n%s replied\n%swanted\n%s", name, e.input, v, escapeLines("< ", got), escapeLines("< ", want))
 		}
@@ -86,8 +85,7 @@ func transcript(t *testing.T, v version) {
 	}
 }
 
-// replay sends an input and returns the masked reply, having checked that the
-// connection is then in the state that it should be in.
+// replay sends an input and returns the masked reply. It also checks that the connection is then in the expected state.
 func replay(t *testing.T, s *server, m *masker, e *exchange) string {
 	t.Helper()
 	c := s.dial(t)
@@ -112,14 +110,14 @@ func replay(t *testing.T, s *server, m *masker, e *exchange) string {
 		text, open = strings.CutSuffix(text, sentinelReply)
 	}
 	if !open {
-		t.Errorf("> %s\nthe connection was not open after it", e.input)
+		t.Errorf("> %s\nthe connection was not open afterwards", e.input)
 	}
 	return m.mask([]byte(text))
 }
 
-// record asks the original for all states and replies. It does so twice: the
-// states need waiting for silence; the replies, seconds in them, then come as
-// fast as in a test. What is not sent in a test has a server of its own.
+// record records all states and replies from memcached, in two passes. Finding the states requires waiting for silence.
+// The replies are recorded in a separate pass at the speed of a test, because they contain times. Inputs that a test
+// does not send are recorded on a separate server.
 func record(t *testing.T, p program, exchanges []*exchange) {
 	t.Helper()
 	slow, fast, apart := start(t, p, transcriptFlags...), start(t, p, transcriptFlags...), start(t, p, transcriptFlags...)
@@ -140,14 +138,14 @@ func record(t *testing.T, p program, exchanges []*exchange) {
 // as waiting for more. Tests do not wait for silence, only -rewrite does.
 const quiet = 2 * time.Second
 
-// state sends an input and finds the state of the connection then.
+// state sends an input, and determines the connection's state afterwards.
 func state(t *testing.T, s *server, m *masker, input string) string {
 	t.Helper()
 	c := s.dial(t)
 	defer c.Close()
 	text, ended := []byte(expand(t, m, input)), false
 	var reply []byte
-	if !bytes.HasSuffix(text, []byte("\n")) { // more would end its line
+	if !bytes.HasSuffix(text, []byte("\n")) { // any further input would complete its last line
 		c.Write(text)
 		reply, ended = readUntil(c, nil, textEnd, quiet, nil)
 		text = nil
@@ -245,19 +243,19 @@ func unescape(t testing.TB, text string) string {
 
 var casPlace = regexp.MustCompile(`\{\{cas(\d+)\}\}`)
 
-// expand is unescape for inputs: it puts in the CAS tokens of this server.
+// expand is like unescape, for inputs. It also inserts this server's CAS tokens.
 func expand(t testing.TB, m *masker, text string) string {
 	t.Helper()
 	return unescape(t, casPlace.ReplaceAllStringFunc(text, func(s string) string {
 		n, _ := strconv.Atoi(casPlace.FindStringSubmatch(s)[1])
 		if n < 1 || n > len(m.tokens) {
-			return "1" // not shown (yet); a token no server gives twice
+			return "1" // the server has not returned this token yet, so use one that no server issues twice
 		}
 		return m.tokens[n-1]
 	}))
 }
 
-// escapeLines writes bytes as lines of a transcript, each behind sign.
+// escapeLines formats bytes as lines of a transcript, each prefixed with sign.
 func escapeLines(sign, text string) string {
 	var out strings.Builder
 	for line := range strings.Lines(text) {

@@ -4,7 +4,7 @@
 #	valkey-suite.sh                   # all units of valkey-units.txt
 #	valkey-suite.sh type/list …       # these
 #
-# It prints a line a unit and a sum. It fails when a test fails that valkey-skips.txt does not name, or when fewer tests
+# It prints one line per unit, and a total. It fails if a test that is not in valkey-skips.txt fails, or if fewer tests
 # ran than valkey-units.txt says. PANDA names the binary, ORIGINAL=1 tests Valkey itself, and LOGS is a folder for what
 # the suite prints. Server and tests see no network but loopback, and the server has one core, as in redis-suite.sh.
 set -u

@@ -74,14 +74,14 @@ func openWatch(t *testing.T, s *server, streams string) *watch {
 	w.client.expect("MN\r\n")
 	w.watcher.send("watch " + streams + "\r\n")
 	w.watcher.expect("OK\r\n")
-	for range 3 { // the original turns its switch a moment later, and is alone with us from here on
+	for range 3 { // memcached enables the watcher with a short delay; from here on, the test is its only client
 		w.exchange(&watched{sign: ">"})
 	}
 	return w
 }
 
-// exchange sends an input and returns what the watcher hears, masked, in the
-// order of numbers: up to the line of a get that follows the input.
+// exchange sends an input followed by a get. It returns the watcher's lines up to the line for that get, masked and
+// sorted by number.
 func (w *watch) exchange(e *watched) []string {
 	w.t.Helper()
 	text := unescape(w.t, e.input)
@@ -89,7 +89,7 @@ func (w *watch) exchange(e *watched) []string {
 		w.alone(text)
 		text = ""
 	}
-	for { // the very first may come before the watcher is known
+	for { // the very first request may arrive before the watcher is registered
 		w.marks++
 		mark := "mark-" + strconv.Itoa(w.marks)
 		w.client.send(text + "get " + mark + "\r\nmn\r\n")
@@ -101,7 +101,7 @@ func (w *watch) exchange(e *watched) []string {
 	}
 }
 
-// alone has a connection of its own.
+// alone sends text on a connection of its own.
 func (w *watch) alone(text string) {
 	w.t.Helper()
 	c := w.server.dial(w.t)
@@ -112,7 +112,7 @@ func (w *watch) alone(text string) {
 	io.ReadAll(c)
 }
 
-// hear reads lines up to the one that contains mark; false: it did not come.
+// hear reads lines up to the one that contains mark. It returns false if that line does not arrive.
 func (w *watch) hear(mark string) (masked []string, ok bool) {
 	w.t.Helper()
 	type line struct {
@@ -129,7 +129,7 @@ func (w *watch) hear(mark string) (masked []string, ok bool) {
 		text, err := w.watcher.reader.ReadString('\n')
 		if err != nil {
 			if w.marks > 3 {
-				w.t.Fatalf("%d lines, then %v, and not %q", len(lines), err, mark)
+				w.t.Fatalf("got %d lines and then %v, but not %q", len(lines), err, mark)
 			}
 			return nil, false
 		}

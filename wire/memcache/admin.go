@@ -11,10 +11,10 @@ import (
 const (
 	verbosityMax  = 2             // MAX_VERBOSITY_LEVEL
 	memlimitMinMB = 8             // cache_memlimit rejects smaller values
-	memlimitMaxMB = 1_000_000_000 // larger ones are assumed to be bytes by mistake
+	memlimitMaxMB = 1_000_000_000 // a larger value is assumed to be a byte count, given by mistake
 )
 
-// is reports whether token matches word. The new dialect accepts any prefix, so "s" matches "settings".
+// The function `is` reports whether token matches word. The new dialect accepts any prefix, so "s" matches "settings".
 func (w *worker) is(token []byte, word string) bool {
 	if w.dialect == ascii.New {
 		return len(token) > 0 && len(token) <= len(word) && word[:len(token)] == string(token)
@@ -97,7 +97,7 @@ func cacheMemlimit(w *worker, _ *session) wire.Next {
 func debugtime(w *worker, _ *session) wire.Next {
 	arg := w.request.Token(1)
 	switch {
-	case len(arg) == 0 || w.separate(): // the clock also expires Redis's keys
+	case len(arg) == 0 || w.separate(): // refused, because the same clock expires Redis's keys
 		return w.reply(replyError)
 	case w.is(arg, "p"):
 		w.server.pauseClock(w.Out.NowMS)

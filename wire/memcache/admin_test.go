@@ -50,7 +50,7 @@ func TestHopelessLines(t *testing.T) {
 	r.dial().want("gat 0 "+x, "<EOF>")
 	r.dial().want(strings.Repeat(" ", 101)+"get "+x, "<EOF>")
 	r.dial().want("GET / HTTP/1.1\r\n", "<EOF>")
-	r.dial().want("get "+x, "") // may yet become an error
+	r.dial().want("get "+x, "") // the reply could still become an error
 	r.dial().want("get "+x+"\r\nversion\r\n", replyFormat+"VERSION 1.6.45\r\n")
 }
 
@@ -108,7 +108,7 @@ func TestForbidden(t *testing.T) {
 		strings.Repeat("CLIENT_ERROR lru crawler disabled\r\n", 2))
 }
 
-// stats are the lines of `stats` as a map.
+// stats returns the lines of `stats` as a map.
 func (r *rig) stats(sub string) map[string]string {
 	m := map[string]string{}
 	for _, line := range strings.Split(r.dial().send("stats"+sub+"\r\n"), "\r\n") {
@@ -256,7 +256,7 @@ func TestSupportTable(t *testing.T) {
 	}
 }
 
-// TestStatTime: seconds with six decimals, as memcached prints them.
+// TestStatTime checks that times are printed as seconds with six decimals, as in memcached.
 func TestStatTime(t *testing.T) {
 	for want, v := range map[string]syscall.Timeval{
 		"0.000000": {}, "12.000345": {Sec: 12, Usec: 345}, "1.999999": {Sec: 1, Usec: 999_999},

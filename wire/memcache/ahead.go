@@ -16,10 +16,10 @@ type seenLine struct {
 const (
 	aheadBytes     = 4096 // input scanned for upcoming keys: 32 sets of 100 bytes
 	aheadLine      = 512  // this many bytes without a newline are taken to be part of a large value
-	commandNameMax = 7    // "prepend" and "replace" are the longest that are followed by a key
+	commandNameMax = 7    // length of "prepend" and "replace", the longest commands that are followed by a key
 )
 
-// prefetchLines prefetches the keys of the lines at the start of in. It returns the number of bytes scanned.
+// prefetchLines prefetches the keys of the lines at the start of the input. It returns the number of bytes scanned.
 func (w *worker) prefetchLines(in []byte) (seen int) {
 	a := &w.Ahead
 	a.Count, a.Next = 0, 0
@@ -79,7 +79,7 @@ func (w *worker) expectKey(text []byte) (rest []byte) {
 	return rest
 }
 
-// line returns the first line of in. If its key was prefetched, its length is already known.
+// line returns the first line of the input. If the line's key was prefetched, its length is already known.
 func (w *worker) line(in []byte) (line []byte, n int) {
 	a := &w.Ahead
 	if a.Next >= a.Count || w.lines[a.Next].at != cap(in) || w.lines[a.Next].len == 0 {

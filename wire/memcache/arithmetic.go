@@ -30,8 +30,8 @@ func deleteKey(w *worker, _ *session) wire.Next {
 	return w.reply(replyNotFound)
 }
 
-// deleteNamed removes a key if its CAS token equals wanted, or if wanted is 0. It returns done, notFound or exists.
-// name is the command name for the trace; "" writes no trace line.
+// deleteNamed removes a key if its CAS token equals `wanted`, or if `wanted` is 0. It returns the outcome done,
+// notFound or exists. `name` is the command name for the trace; if it is "", no trace line is written.
 func (w *worker) deleteNamed(key []byte, wanted uint64, name string) (o outcome) {
 	if w.server.prefixes.enabled.Load() {
 		w.server.prefixes.delete(w.server.config.StatsPrefix, key)
@@ -245,10 +245,11 @@ func (d *delta) compute(w *worker, it slab.Item, found bool) outcome {
 	return done
 }
 
-// addMoved stores the result in a new item, because it is longer than the old value, or because the old item is large
-// and may be pinned by a reply. It imitates memcached in both cases. A number that grows keeps its old expiry and loses
-// its marks, since memcached applies ma's T to the replaced item, although the reply shows the new TTL. A number that
-// does not grow takes the new expiry and keeps its marks, since memcached changes it in place.
+// addMoved stores the result in a new item. That is necessary if the result is longer than the old value, or if the old
+// item is large and may be pinned by a reply. It imitates memcached in both cases. A number that grows keeps its old
+// expiry and loses its marks. This is because memcached applies ma's T flag to the replaced item, although its reply
+// shows the new TTL. A number that does not grow takes the new expiry and keeps its marks, since memcached changes it
+// in place.
 func (w *worker) addMoved(hk *slab.Key, d *delta, l *slab.Locked, it slab.Item) outcome {
 	seen, oldLen := versionOf(it), it.ValueLen()
 	spec := slab.Spec{

@@ -8,7 +8,7 @@ import (
 )
 
 // SASL authenticates clients of the binary protocol. Several loops may call its methods concurrently. Their running
-// time must not depend on the user name or on how a password is wrong.
+// time must not depend on the user name, or on which part of a password is wrong.
 type SASL interface {
 	// Mechanisms returns the offered mechanisms, separated by spaces. PLAIN and CRAM-MD5 are supported.
 	Mechanisms() string
@@ -47,7 +47,7 @@ const (
 
 // saslState is the state of a SASL exchange (opcodes 21 and 22).
 type saslState struct {
-	mechanism string // from the last accepted start; if "", a step fails
+	mechanism string // the mechanism of the last accepted SASL start; if "", a step fails
 	challenge []byte // the outstanding CRAM-MD5 challenge; nil after the response
 	done      bool   // authentication has succeeded, and cannot be repeated
 }
@@ -83,17 +83,19 @@ func (s *session) countAuth(ok bool) {
 	}
 }
 
-// saslEnabled reports whether opcodes 20 to 22 are available.
+// saslEnabled reports whether the SASL commands (opcodes 20 to 22) are available.
 func (s *Server) saslEnabled() bool { return s.env.SASL != nil }
 
-// saslMechanisms answers opcode 20. As in memcached, the request makes the session unauthenticated again.
+// saslMechanisms answers the request for the list of mechanisms (opcode 20). As in memcached, the request makes the
+// session unauthenticated again.
 func (w *worker) saslMechanisms(s *session) string {
 	s.authenticated = false
 	return w.server.env.SASL.Mechanisms()
 }
 
-// saslAuthenticate runs opcode 21, or 22 if step is set, with the request's key and value. It returns the result and
-// the challenge, if any. As in memcached, any earlier authentication is revoked first.
+// saslAuthenticate runs a SASL start (opcode 21) or, if `step` is true, a SASL step (opcode 22), with the request's key
+// and value. It returns the result and the challenge, if any. As in memcached, any earlier authentication is revoked
+// first.
 func (w *worker) saslAuthenticate(s *session, step bool, mechanism, data []byte) (saslResult, []byte) {
 	s.authenticated = false
 	w.Work -= tokenWork

@@ -18,7 +18,7 @@ func (knownSASL) Response(challenge, response []byte) bool {
 	return string(response) == "bob signs "+string(challenge)
 }
 
-// saslCall is one of opcodes 21 and 22, or 20.
+// A saslCall is a SASL request: opcode 20, 21 or 22.
 type saslCall struct {
 	step            bool
 	mechanism, data string

@@ -75,7 +75,7 @@ func TestTokensSplit(t *testing.T) {
 	}
 }
 
-// isSubsequence reports whether the lines of some are among those of all, in order.
+// isSubsequence reports whether the lines of the first text occur in the second, in the same order.
 func isSubsequence(some, all string) bool {
 	left := strings.SplitAfter(all, "\n")
 	for _, line := range strings.SplitAfter(some, "\n") {
@@ -90,8 +90,8 @@ func isSubsequence(some, all string) bool {
 	return true
 }
 
-// TestTokensCutAfterLetIn checks that an authenticated session behaves normally, wherever the input is split.
-func TestTokensCutAfterLetIn(t *testing.T) {
+// TestTokensSplitAfterLogin checks that an authenticated session behaves normally, wherever the input is split.
+func TestTokensSplitAfterLogin(t *testing.T) {
 	const script = letIn + "set t 0 0 2\r\nhi\r\nget t\r\nset foo 0 0 7\r\nfoo bab\r\nget foo\r\nbogus\r\n"
 	const want = "STORED\r\nSTORED\r\nVALUE t 0 2\r\nhi\r\nEND\r\nSTORED\r\nVALUE foo 0 7\r\nfoo bab\r\nEND\r\nERROR\r\n"
 	for _, compat := range []Compat{Compat1618, Compat1645} {

@@ -19,9 +19,9 @@ const bodyMax = 1 << 30
 type packet struct {
 	binary.Reply
 	quiet     bool
-	status    binary.Status // stateLongKey: the reply
+	status    binary.Status // the status to reply with, in stateLongKey
 	mechanism int           // stateSASL: length of the mechanism name at the start of data
-	data      []byte        // stateSASL
+	data      []byte        // the data received so far, in stateSASL
 }
 
 // setProtocol selects the session's protocol.
@@ -46,7 +46,7 @@ func (s *session) first(in []byte) (n int, p wire.Next) {
 	return 0, working
 }
 
-// prefetch prefetches the keys of the requests at the start of in, and returns the number of bytes scanned.
+// prefetch prefetches the keys of the requests at the start of the input, and returns the number of bytes scanned.
 func (s *session) prefetch(in []byte) int {
 	if s.between == statePacket {
 		return s.worker.prefetchPackets(in)
@@ -54,7 +54,7 @@ func (s *session) prefetch(in []byte) int {
 	return s.worker.prefetchLines(in)
 }
 
-// request runs the binary request that in begins with.
+// request runs the binary request at the start of the input.
 func (s *session) request(in []byte) (n int, p wire.Next) {
 	w := s.worker
 	n, err := w.asked.Parse(in)
@@ -152,7 +152,7 @@ func (w *worker) succeed(c *binary.Command) wire.Next {
 	return finished
 }
 
-// answer is like worker.answer, for the request saved in s.packet.
+// answer is like worker.answer, but replies to the request saved in s.packet.
 func (s *session) answer(status binary.Status) wire.Next {
 	out := s.worker.Out
 	out.Buf = s.packet.AppendText(out.Buf, status, status.Text())

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/binary"
 )
 
-// TestBinaryAllocatesNothing: no binary request touches the Go heap.
+// TestBinaryAllocatesNothing checks that no binary request allocates on the Go heap.
 func TestBinaryAllocatesNothing(t *testing.T) {
 	alloctest.SkipUnderRace(t)
 	r := newRig(t, Config{})
@@ -56,8 +56,8 @@ func TestBinaryAllocatesNothing(t *testing.T) {
 	}
 }
 
-// TestBinaryLargeSetCostsNoHeap checks that a 64 MB value goes directly into the store, and is answered after its last
-// byte, however that is read.
+// TestBinaryLargeSetCostsNoHeap checks that a 64 MB value goes directly into the store, and that the reply follows its
+// last byte, whichever way that byte is read.
 func TestBinaryLargeSetCostsNoHeap(t *testing.T) {
 	alloctest.SkipUnderRace(t)
 	const n = 64 << 20

@@ -53,8 +53,8 @@ func FuzzBinarySession(f *testing.F) {
 	})
 }
 
-// playBinary feeds in to an empty store, in alternating pieces. It returns the replies with CAS tokens renumbered and
-// the values of statistics removed.
+// playBinary feeds the input to an empty store, in alternating pieces. It returns the replies with CAS tokens
+// renumbered and the values of statistics removed.
 func (r *rig) playBinary(t *testing.T, in []byte, first, second int) string {
 	r.t = t
 	r.restart()
@@ -81,7 +81,7 @@ func (r *rig) playBinary(t *testing.T, in []byte, first, second int) string {
 	return maskPackets(reply.String())
 }
 
-// volatileStat finds the figures of statistics.
+// volatileStat matches the values of statistics.
 var volatileStat = regexp.MustCompile(`^[0-9.]+$`)
 
 // maskPackets renumbers tokens, and drops the values of statistics.
@@ -199,7 +199,7 @@ type packetShape struct {
 	extras int
 	bare   bool // the extras may be omitted
 	key    byte // y: always, n: never, e: either
-	value  byte // n: never, s: stored, w: swallowed, u: taken for the next request
+	value  byte // n: never, s: stored, w: swallowed, u: parsed as the next request
 	quiet  bool
 }
 

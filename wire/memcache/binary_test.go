@@ -62,8 +62,8 @@ func textOfStats(t *testing.T, reply string) string {
 	return b.String()
 }
 
-// TestPacketTable: every opcode that the codec knows has a row, every row's text
-// command exists, and the ranges are unknown.
+// TestPacketTable checks that every opcode of the codec has a row, that every row's text command exists, and that the
+// range opcodes are unknown.
 func TestPacketTable(t *testing.T) {
 	for o := range 256 {
 		c := binary.Opcode(o).Command()
@@ -201,7 +201,7 @@ func TestBinaryOutOfMemory(t *testing.T) {
 		p.want(packetOf(binary.Noop, noExtras, "", ""), "\x81\x0a"+strings.Repeat("\x00", 22))
 		return
 	}
-	t.Error("40 values of 500 kB found room in 8 MB")
+	t.Error("40 values of 500 kB fit into 8 MB")
 }
 
 // TestBinaryRefusedIsNotCounted checks that, as in memcached, store_too_large counts only text commands.

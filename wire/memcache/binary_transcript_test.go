@@ -43,8 +43,7 @@ var binaryOracle = stdflag.String("binary-oracle", "", "a memcached whose replie
 type binaryPeer interface {
 	restart(flags []string)
 	connect()
-	// exchange sends bytes and returns what came back, and whether the server
-	// hung up.
+	// exchange sends bytes, and returns the reply and whether the server closed the connection.
 	exchange(in []byte) (out []byte, closed bool)
 }
 
@@ -213,7 +212,7 @@ func unhex(t *testing.T, s string) []byte {
 	return b
 }
 
-// binaryReplies shows replies a line each.
+// binaryReplies formats replies, one per line.
 type binaryReplies struct {
 	tokens map[uint64]int
 	last   uint64
@@ -267,7 +266,7 @@ func (r *binaryReplies) show(out []byte, closed bool) (lines []string) {
 	return lines
 }
 
-// binaryStep is a line of a transcript, and what was answered.
+// binaryStep is a line of a transcript, with its replies.
 type binaryStep struct {
 	line   string
 	theirs []string

@@ -15,8 +15,8 @@ func packetMechanisms(w *worker, s *session, _ *binary.Command) wire.Next {
 	return w.explain(binary.Success, w.saslMechanisms(s))
 }
 
-// packetAuthenticate starts opcodes 21 and 22, whose value is collected as it arrives. As in memcached, a value that
-// does not fit into a chunk fails with OutOfMemory.
+// packetAuthenticate begins a SASL start or step request (opcodes 21 and 22), whose value is collected as it arrives.
+// As in memcached, a value that does not fit into a chunk fails with OutOfMemory.
 func packetAuthenticate(w *worker, s *session, _ *binary.Command) wire.Next {
 	q := &w.asked
 	n := q.ValueLen()
@@ -55,7 +55,7 @@ func (s *session) saslData(in []byte) (n int, p wire.Next) {
 	return n, s.authenticate()
 }
 
-// authenticate answers opcodes 21 and 22.
+// authenticate answers a SASL start or step request (opcodes 21 and 22).
 func (s *session) authenticate() wire.Next {
 	w, k := s.worker, &s.packet
 	mechanism, data := k.data[:k.mechanism], k.data[k.mechanism:]

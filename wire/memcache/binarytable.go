@@ -17,8 +17,8 @@ type packetRow struct {
 	summary string // a description, if there is no text command
 }
 
-// packetTable has a row for each command. The codec defines the shape of each opcode's requests, and table describes
-// the commands.
+// packetTable has a row for each command. The codec defines the shape of each opcode's requests, and the text
+// protocol's table describes the commands.
 var packetTable = [...]packetRow{
 	{binary.Get, packetGet, false, "get", ""},
 	{binary.GAT, packetGAT, false, "gat", ""},

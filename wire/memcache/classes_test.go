@@ -30,7 +30,7 @@ func (p *peer) expect(command string, want ...string) {
 	for _, w := range want {
 		name, value, _ := strings.Cut(w, " ")
 		if got, there := values[name]; !there || got != value {
-			p.r.t.Errorf("%s: %s is %q (there: %v), want %s", command, name, got, there, value)
+			p.r.t.Errorf("%s: %s is %q (present: %v), want %s", command, name, got, there, value)
 		}
 	}
 }
@@ -79,7 +79,7 @@ func TestStatsItems(t *testing.T) {
 	p.expect("stats items", "items:1:number 1", "items:1:reclaimed 0", "items:1:moves_to_warm 0", "items:1:hits_to_hot 0")
 }
 
-// tickRound ticks until every loop's sweep has come round.
+// tickRound ticks until every loop's sweep has completed a round.
 func (r *rig) tickRound() {
 	for range 64 {
 		r.tick(0, r.nowMS)
@@ -119,7 +119,7 @@ func TestStatsSlabs(t *testing.T) {
 	p.expect("stats slabs", "1:used_chunks 0", "1:total_pages 1", "active_slabs 1")
 }
 
-// TestStatsSlabsOfChains: an item above the largest chunk counts as a chain.
+// TestStatsSlabsOfChains checks that an item larger than the largest chunk counts as a chain.
 func TestStatsSlabsOfChains(t *testing.T) {
 	p := newRig(t, Config{}).dial()
 	p.want("set a 0 0 1000000\r\n"+strings.Repeat("x", 1_000_000)+"\r\n", "STORED\r\n")
@@ -127,7 +127,7 @@ func TestStatsSlabsOfChains(t *testing.T) {
 	p.expect("stats items", "items:39:number 1")
 }
 
-// TestClassesWithoutCAS: the weight is eight bytes less.
+// TestClassesWithoutCAS checks that an item's weight is eight bytes less without CAS.
 func TestClassesWithoutCAS(t *testing.T) {
 	p := newRig(t, Config{CASDisabled: true}).dial()
 	p.want("set a 0 0 2\r\nok\r\n", "STORED\r\n")

@@ -64,7 +64,7 @@ func (s *session) note(nowMS int64) {
 	s.conn.status.Store(status)
 }
 
-// appendConns appends `stats conns`. own is the descriptor of the requesting connection.
+// appendConns appends the reply to `stats conns`. The argument `own` is the descriptor of the requesting connection.
 func (s *Server) appendConns(w *worker, own int) {
 	var listeners []wire.Peer
 	if f := s.env.Listeners; f != nil {

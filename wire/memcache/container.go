@@ -12,7 +12,7 @@ import "github.com/pandabeardb/panda/slab"
 //	incr, decr, ma                   not a number (delta.compute)
 //	delete, touch, md                work as usual
 
-// isContainer reports whether it, which may be nil, is a container.
+// isContainer reports whether an item, which may be nil, is a container.
 func isContainer(it slab.Item) bool { return !it.IsNil() && it.IsObject() }
 
 // refuseContainer returns the outcome of a store command other than set that finds a container.

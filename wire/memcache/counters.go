@@ -15,7 +15,7 @@ const (
 	getExpired
 	getFlushed
 	flushCommands
-	metaCommands // me, as in memcached
+	metaCommands // counts only the command `me`, as in memcached
 	touchMisses
 	deleteMisses
 	incrMisses

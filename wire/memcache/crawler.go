@@ -22,7 +22,7 @@ func lruCrawler(w *worker, s *session) wire.Next {
 	r := &w.request
 	sub, arg := r.Token(1), r.Token(2)
 	switch {
-	case r.Len() == 2 && (w.is(sub, "enable") || w.is(sub, "disable")) && w.refusesControl("CLIENT_ERROR "): // it also expires Redis's keys
+	case r.Len() == 2 && (w.is(sub, "enable") || w.is(sub, "disable")) && w.refusesControl("CLIENT_ERROR "): // the crawler also expires Redis's keys
 		return finished
 	case r.Len() == 2 && w.is(sub, "enable"):
 		return w.crawlerEnable()
@@ -44,7 +44,7 @@ func lruCrawler(w *worker, s *session) wire.Next {
 	return w.reply(replyError)
 }
 
-// crawlerEnable refuses when the crawler is on already, as memcached does.
+// crawlerEnable enables the crawler. As in memcached, it fails if the crawler is already running.
 func (w *worker) crawlerEnable() wire.Next {
 	if w.server.knobs.crawler.Load() {
 		return w.reply("ERROR failed to start lru crawler thread\r\n")

@@ -116,7 +116,7 @@ func FuzzDatagram(f *testing.F) {
 			case got == want.reply, !want.whole && strings.HasPrefix(want.reply, got):
 			default:
 				same := commonPrefix(got, want.reply)
-				t.Fatalf("datagram %d, %q: behind %d bytes\nby datagram:   %.500q\nby connection: %.500q (whole: %v)",
+				t.Fatalf("datagram %d, %q: after %d bytes\nby datagram:   %.500q\nby connection: %.500q (whole: %v)",
 					i, requests[i], same, got[same:], want.reply[same:], want.whole)
 			}
 		}
@@ -160,7 +160,7 @@ type answered struct {
 	whole bool
 }
 
-// playConnections is playDatagrams with a connection for each.
+// playConnections is like playDatagrams, but uses a connection for each datagram.
 func (r *rig) playConnections(t *testing.T, requests [][]byte) (replies []answered) {
 	r.t = t
 	r.restart()
@@ -178,7 +178,7 @@ func (r *rig) playConnections(t *testing.T, requests [][]byte) (replies []answer
 	return replies
 }
 
-// maskReply takes out what differs from run to run.
+// maskReply removes the parts that differ from run to run.
 func maskReply(request []byte, reply string) string {
 	if len(request) > 0 && request[0] == codec.RequestMagic {
 		return maskPackets(reply)

@@ -40,9 +40,9 @@ func TestLargeReply(t *testing.T) {
 	}
 }
 
-// TestTextBehindBinary stores a value with one protocol right after a store with the other. An ms must not get a binary
+// TestTextStoreAfterBinaryStore stores a value with one protocol right after a store with the other. An ms must not get a binary
 // reply, and the end of its value must not be parsed as a command.
-func TestTextBehindBinary(t *testing.T) {
+func TestTextStoreAfterBinaryStore(t *testing.T) {
 	c := newRig(t, Config{}).correspond()
 	for range 2 {
 		c.ask(framed(1, packetOf(codec.Set, storeExtras, "k", "value")))

@@ -111,12 +111,12 @@ func (p *oracleDatagrams) exchange(in []byte) (frames [][]byte) {
 	}
 }
 
-// datagramStep is a line of a transcript, and what was answered.
+// datagramStep is a line of a transcript, with its replies.
 type datagramStep struct {
 	line   string
 	theirs []string
 	why    string
-	ours   []string // our replies, if why is set
+	ours   []string // panda's replies, if the field `why` is set
 }
 
 func readDatagrams(t *testing.T, name string) (steps []datagramStep) {
@@ -178,7 +178,7 @@ func datagramOf(t *testing.T, line string) []byte {
 	return datagram
 }
 
-// showDatagrams shows replies a line each.
+// showDatagrams formats replies, one per line.
 func showDatagrams(tokens casTokens, frames [][]byte) (lines []string) {
 	for _, f := range frames {
 		n := min(len(f), frameHead)
@@ -220,7 +220,7 @@ func shortRuns(text string) string {
 	return b.String()
 }
 
-// runDatagrams sends a transcript's datagrams to a peer, and calls replied with the replies to each.
+// runDatagrams sends a transcript's datagrams to a peer, and calls `replied` with the replies to each.
 func runDatagrams(t *testing.T, steps []datagramStep, p datagramPeer, replied func(step *datagramStep, replies []string)) {
 	t.Helper()
 	tokens := casTokens{}

@@ -65,8 +65,8 @@ func (w *worker) refusesControl(prefix string) bool {
 	return err != nil
 }
 
-// newUnknown handles the commands that the new dialect matches last. These allow leading spaces, and noreply suppresses
-// every reply.
+// newUnknown handles the commands that the new dialect matches last. These commands allow leading spaces, and noreply
+// suppresses all their replies.
 func (w *worker) newUnknown(s *session, line []byte) wire.Next {
 	req := &w.request
 	req.Parse(line)
@@ -80,7 +80,7 @@ func (w *worker) newUnknown(s *session, line []byte) wire.Next {
 	return w.reply(replyError)
 }
 
-// oldCommand runs a line in the old dialect, which ends it at a NUL and allows leading spaces.
+// oldCommand runs a line in the old dialect. That dialect ends the line at a NUL, and allows leading spaces.
 func (w *worker) oldCommand(s *session, line []byte) wire.Next {
 	if end := bytes.IndexByte(line, 0); end >= 0 {
 		line = line[:end]

@@ -38,14 +38,13 @@
 //  4. A multi-key request can be suspended at any key, because the output is full, the turn is over
 //     or the line is incomplete.
 //  5. Requests on the hot paths do not allocate.
-//  6. A watcher never delays the server. One that does not read misses lines, and is sent their
-//     number.
+//  6. A watcher never delays the server. A watcher that does not read misses lines, and receives a count of the missed
+//     lines.
 //
 // # Differences from memcached
 //
-//   - The l flag of mg and the la field of me count from the last access, as protocol.txt
-//     specifies. In memcached it depends on the LRU whether a read counts, and the first read after
-//     a store never does.
+//   - The l flag of mg and the la field of me count from the last access, as protocol.txt specifies. In memcached, the
+//     LRU state determines whether a read counts as an access, and the first read after a store never counts.
 //   - `stats detail dump` is bounded, and ordered by each prefix's first command.
 //   - Items expire by a clock of milliseconds, not seconds.
 //   - Without -R, turns end at different points, so conn_yields differs.

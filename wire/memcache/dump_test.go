@@ -78,7 +78,7 @@ func TestDumpAbsent(t *testing.T) {
 	p.want("lru_crawler mgdump all\r\n", "OK\r\nEN\r\n")
 }
 
-// TestDumpPipelined: a dump must be a batch's first request; mn begins a new one.
+// TestDumpPipelined checks that a dump must be the first request of a batch, and that mn begins a new batch.
 func TestDumpPipelined(t *testing.T) {
 	for _, compat := range []Compat{Compat1618, Compat1645} {
 		r := newRig(t, Config{Compat: compat})
@@ -155,8 +155,7 @@ func (d *dumper) keys() map[string]int {
 	return m
 }
 
-// TestDumpInSteps: a dump takes many turns, whose output and work are bounded,
-// and shows every item once.
+// TestDumpInSteps checks that a dump takes many turns, each with bounded output and work, and shows every item once.
 func TestDumpInSteps(t *testing.T) {
 	for _, cap := range []int{100, 5000, 1 << 20} {
 		r := newRig(t, Config{})
@@ -218,8 +217,8 @@ func TestDumpWhileItChanges(t *testing.T) {
 	}
 }
 
-// TestDumpGivenUp checks that a client that disconnects during a dump leaks nothing.
-func TestDumpGivenUp(t *testing.T) {
+// TestDumpAbandonedByClient checks that a client that disconnects during a dump leaks nothing.
+func TestDumpAbandonedByClient(t *testing.T) {
 	r := newRig(t, Config{})
 	r.fill("k", 5000)
 	d := r.dumper(t, 100)

@@ -74,7 +74,7 @@ func TestTouchAndGat(t *testing.T) {
 	p.want("touch k -1\r\nget k\r\n", "TOUCHED\r\nEND\r\n")
 }
 
-// TestIdleTime: l is the time since the last access, h whether there was one.
+// TestIdleTime checks that the flag l returns the time since the last access, and h whether there was an access.
 func TestIdleTime(t *testing.T) {
 	r := newRig(t, Config{})
 	p := r.dial()
@@ -125,7 +125,7 @@ func TestFlushAll(t *testing.T) {
 		r.nowMS += 1_000
 		p.want("get a b c\r\n", "END\r\n")
 		p.want("set c 0 0 1\r\n4\r\nget c\r\n", "STORED\r\nVALUE c 0 1\r\n4\r\nEND\r\n")
-		// A new one replaces a pending one.
+		// A new flush_all replaces a pending one.
 		p.want("flush_all 5\r\nflush_all 100\r\n", "OK\r\nOK\r\n")
 		r.nowMS += 6_000
 		r.tick(1, r.nowMS)
@@ -203,8 +203,8 @@ func TestDebugtime(t *testing.T) {
 	newRig(t, Config{}).dial().want("debugtime 1\r\n", "ERROR\r\n")
 }
 
-// TestClockNeverAsked checks that a relative expiry depends only on the loop's clock.
-func TestClockNeverAsked(t *testing.T) {
+// TestRelativeExpiryIgnoresSystemClock checks that a relative expiry depends only on the loop's clock.
+func TestRelativeExpiryIgnoresSystemClock(t *testing.T) {
 	r := newRig(t, Config{})
 	r.nowMS = startMS + 1<<40 // far from any real clock
 	p := r.dial()

@@ -41,13 +41,13 @@ func (w *worker) flush(exptime int64) {
 }
 
 // flush performs or schedules a flush_all. Because memcached's clock counts whole seconds, a delayed flush covers one
-// entire second, and items stored during that second are absent at once. It is the second before the time that the
-// client gave, except in the old dialect with CAS disabled, where it is one later.
+// entire second, and items stored during that second are invalid immediately. The covered second is the one before the
+// time that the client gave. In the old dialect with CAS disabled, it is one second later.
 func (s *Server) flush(seconds, nowMS int64) {
 	s.flushing.Lock()
 	defer s.flushing.Unlock()
 	second := nowMS / 1000
-	inSeconds := s.dialect == ascii.Old && s.config.CASDisabled // an immediate flush then also covers its second
+	inSeconds := s.dialect == ascii.Old && s.config.CASDisabled // in that case an immediate flush also covers the current second
 	switch {
 	case seconds > relativeMaxSeconds && seconds*1000 <= s.env.StartedAtMS-startSlackMS:
 		s.oldestMS.Store(0)

@@ -143,14 +143,14 @@ func TestWithoutMaintainer(t *testing.T) {
 	newRig(t, Config{Settings: set}).dial().want("lru mode flat\r\nlru temp_ttl 5\r\nlru tune 1 2 3 4\r\n", "ERROR\r\nERROR\r\nOK\r\n")
 }
 
-// TestReassignDisabled: -o no_slab_reassign.
+// TestReassignDisabled tests -o no_slab_reassign.
 func TestReassignDisabled(t *testing.T) {
 	set := DefaultSettings()
 	set.SlabReassign = false
 	newRig(t, Config{Settings: set}).dial().want("slabs reassign 1 1\r\n", "CLIENT_ERROR slab reassignment disabled\r\n")
 }
 
-// TestReassign: a class whose items would fill two pages can spare one.
+// TestReassign checks that a class whose items would fill two pages can give up one page.
 func TestReassign(t *testing.T) {
 	r := newRig(t, Config{})
 	p := r.dial()

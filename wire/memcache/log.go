@@ -42,7 +42,8 @@ func (s *Server) keepState() {
 	}
 }
 
-// flushStore invalidates all items, and makes second the pending flush. The caller holds s.flushing.
+// flushStore invalidates all items, and records a pending flush that covers the given second. The caller holds
+// s.flushing.
 func (s *Server) flushStore(second int64) {
 	db, strays := s.env.Store.CacheDatabase()
 	if strays {
@@ -59,7 +60,7 @@ func (s *Server) flushStore(second int64) {
 	s.flushSecond.Store(second)
 }
 
-// flushState encodes the persistent state for a pending flush_all that covers second.
+// flushState encodes the persistent state for a pending flush_all that covers the given second.
 func (s *Server) flushState(second int64) []byte {
 	state := appendState(appendState(nil, stateFlush, second), stateOldest, s.oldestMS.Load())
 	s.keptMarks.Store(s.env.Store.CacheMarkChanges())

@@ -84,7 +84,7 @@ func newLogRig(t *testing.T, compat Compat) (*rig, *fakeLog) {
 	return r, log
 }
 
-// wantBarrier feeds in, and checks the reply and its barrier.
+// wantBarrier feeds the input, and checks the reply and its barrier.
 func (p *peer) wantBarrier(in, reply string, barrier uint64) {
 	p.r.t.Helper()
 	p.out.NowMS = p.r.nowMS
@@ -161,9 +161,9 @@ func TestStatisticsDoNotWait(t *testing.T) {
 	}
 }
 
-// TestFlushGoesWithItsState checks that a flush and the change of its persisted state are atomic. A crash between the
+// TestFlushAndItsStateAreAtomic checks that a flush and the change of its persisted state are atomic. A crash between the
 // two would repeat or lose the flush.
-func TestFlushGoesWithItsState(t *testing.T) {
+func TestFlushAndItsStateAreAtomic(t *testing.T) {
 	for _, compat := range []Compat{Compat1618, Compat1645} {
 		r, log := newLogRig(t, compat)
 		c := r.dial()

@@ -8,7 +8,7 @@ import (
 const (
 	hotWarmPctMax     = 80
 	automoveMax       = 2
-	automoveWindowMin = 3 // of `slabs automove window`
+	automoveWindowMin = 3 // the minimum for `slabs automove window`
 	automoveWindowMax = 1800
 )
 
@@ -115,7 +115,7 @@ func (w *worker) slabsReassign() wire.Next {
 
 const (
 	anyClass    = -1 // `slabs reassign -1`: any class that can spare a page
-	pagesToMove = 2  // pages that a class needs in order to give one up
+	pagesToMove = 2  // a class must have this many pages to be the source of a move
 )
 
 // spareClass is a class other than target that can spare a page, or anyClass.

@@ -20,8 +20,8 @@ func marked(t *testing.T, n int) *peer {
 	return p
 }
 
-// TestMarksStay: a number that does not grow longer is changed in place, in
-// memcached, and so keeps its marks. touch never changes them.
+// TestMarksStay checks that a number keeps its marks if it does not grow longer, because memcached changes it in place.
+// touch never changes the marks.
 func TestMarksStay(t *testing.T) {
 	for _, n := range marksSizes {
 		for _, c := range []struct{ command, reply, ttl string }{
@@ -65,8 +65,8 @@ func TestUseOfNumber(t *testing.T) {
 	}
 }
 
-// TestMarksGo checks that replacing an item clears its marks.
-func TestMarksGo(t *testing.T) {
+// TestReplacingClearsMarks checks that replacing an item clears its marks.
+func TestReplacingClearsMarks(t *testing.T) {
 	for _, n := range marksSizes {
 		for _, c := range []struct{ command, reply, after string }{
 			{"append k 0 0 1\r\n1", "STORED", "HD f5 t100 h0"},

@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/wire/memcache/ascii"
 )
 
-// oldFlagTokens and newFlagTokens are the most tokens in a meta line (MFLAG_MAX_OPT_LENGTH). The old dialect allows one
-// fewer.
+// oldFlagTokens and newFlagTokens are the maximum numbers of tokens in a meta line (MFLAG_MAX_OPT_LENGTH). The old
+// dialect allows one fewer.
 const (
 	oldFlagTokens = 19
 	newFlagTokens = 20
@@ -20,8 +20,8 @@ func metaNoop(w *worker, _ *session) wire.Next {
 	return w.replyAlways("MN\r\n")
 }
 
-// metaStart validates a meta command's line, and parses its flags, which begin at token first. text is the error reply,
-// or "". inFlags reports whether the error is in a flag.
+// metaStart validates a meta command's line, and parses its flags, which begin at the token index `first`. text is the
+// error reply, or "". inFlags reports whether the error is in a flag.
 func (w *worker) metaStart(first int, tooMany string) (text string, inFlags bool) {
 	r := &w.request
 	limit := newFlagTokens
@@ -44,8 +44,8 @@ func (w *worker) metaShape(first int) bool {
 	return w.dialect == ascii.Old || w.request.MetaShape(first)
 }
 
-// badOpaque returns the index of the first opaque token, from first on, that exceeds MaxOpaque bytes. It returns the
-// number of tokens if there is none.
+// badOpaque returns the index of the first opaque token that exceeds MaxOpaque bytes, searching from the given index.
+// It returns the number of tokens if there is none.
 func (w *worker) badOpaque(first int) int {
 	r := &w.request
 	if w.flags.Has('O') {
@@ -88,7 +88,7 @@ type metaMarks struct {
 	opaque    [ascii.MaxOpaque]byte // including the O
 }
 
-// note saves the flags of the request that the reply returns.
+// note saves the request flags that the reply must echo.
 func (m *metaMarks) note(r *ascii.Request, first int, d ascii.Dialect) {
 	m.count, m.opaqueLen = 0, 0
 	for i := first; i < r.Len(); i++ {
@@ -250,8 +250,8 @@ func (w *worker) finishMeta(st *store, hk *slab.Key) wire.Next {
 	return finished
 }
 
-// metaDebug implements me. The new dialect recognizes b only if another token follows it, and the old one prints exp
-// negated.
+// metaDebug implements the command `me`. The new dialect recognizes the flag b only if another token follows it. The
+// old dialect prints exp negated.
 func metaDebug(w *worker, _ *session) wire.Next {
 	r := &w.request
 	key := r.Token(1)

@@ -15,7 +15,7 @@ func TestMetaGetFlags(t *testing.T) {
 	p.want("mg k t T50\r\nmg k T0 t\r\nmg k T-1 v\r\nmg k\r\n", "HD t100\r\nHD t-1\r\nVA 3\r\nabc\r\nEN\r\n")
 }
 
-// TestMetaConditional: mg C leaves the value out when the token matches.
+// TestMetaConditional checks that mg C omits the value when the token matches.
 func TestMetaConditional(t *testing.T) {
 	p := newRig(t, Config{}).dial()
 	p.want("set k 0 0 3\r\nabc\r\n", "STORED\r\n")
@@ -48,7 +48,7 @@ func TestStale(t *testing.T) {
 	p := r.dial()
 	p.want("set k 0 0 3\r\nmoo\r\nmd k I T30\r\n", "STORED\r\nHD\r\n")
 	p.want("mg k t v\r\nmg k v\r\n", "VA 3 t30 X W\r\nmoo\r\nVA 3 Z X\r\nmoo\r\n")
-	// An outdated CAS token stores nothing without I, and a stale item with I.
+	// With an outdated CAS token, ms stores nothing. With the flag I, it stores a stale item.
 	p.want("ms k 1 T90 C1\r\nf\r\n", "EX\r\n")
 	r.nowMS += 5_000
 	p.want("ms k 1 I T90 C1\r\nf\r\nmg k t v\r\n", "HD\r\nVA 1 t25 Z X\r\nf\r\n")

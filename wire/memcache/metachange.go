@@ -78,8 +78,8 @@ func (w *worker) invalidate(l *slab.Locked, it slab.Item) outcome {
 	return done
 }
 
-// clearValue implements md x, which replaces an item with an empty one. It keeps the CAS token unless E or I is given,
-// but not the flags or the expiry.
+// clearValue implements md with the flag x, which replaces an item with an empty one. The client flags and the expiry
+// are not kept. The CAS token is kept unless E or I is given.
 func (w *worker) clearValue(hk *slab.Key, l *slab.Locked, it slab.Item) outcome {
 	f := &w.flags
 	seen, cas := versionOf(it), it.CAS()
@@ -140,7 +140,7 @@ func (w *worker) deleteInsteadOfClear(hk *slab.Key, seen itemVersion, spec slab.
 	}
 	empty.SetStale(w.flags.Invalidate)
 	again := w.Handle.Lock(hk)
-	if _, found := w.findAgain(&again); found == slab.Hit { // another client was faster
+	if _, found := w.findAgain(&again); found == slab.Hit { // another client has stored the key meanwhile
 		again.Unlock()
 		w.Handle.Discard(empty)
 		return done
@@ -187,7 +187,7 @@ func (w *worker) answerArithmetic(hk *slab.Key, d *delta, end int) wire.Next {
 	created := false
 	if o == notFound && f.Vivify {
 		if o, created = w.vivifyNumber(hk, d, end); o == exists {
-			return w.answerArithmetic(hk, d, end) // another client was faster
+			return w.answerArithmetic(hk, d, end) // another client has created the key meanwhile
 		}
 	}
 	switch {
@@ -229,8 +229,9 @@ func (w *worker) vivifyNumber(hk *slab.Key, d *delta, end int) (o outcome, creat
 	return w.storeInitialNumber(hk, d, f.Initial, spec)
 }
 
-// storeInitialNumber creates a missing key with the value initial. It returns exists if another client has created the
-// key meanwhile. created is true otherwise, even with noMemory, which then refers to the new item.
+// storeInitialNumber creates a missing key with an initial value. It returns the outcome `exists` if another client has
+// created the key meanwhile. Otherwise the result `created` is true, even for the outcome noMemory, which then means
+// that the new item could not be stored.
 func (w *worker) storeInitialNumber(hk *slab.Key, d *delta, initial uint64, spec slab.Spec) (o outcome, created bool) {
 	digits := ascii.AppendUint(w.scratch[:0], initial)
 	w.scratch = digits
@@ -252,7 +253,7 @@ func (w *worker) storeInitialNumber(hk *slab.Key, d *delta, initial uint64, spec
 	return o, true
 }
 
-// appendNumber appends the reply to ma. t shows the expiry after the flags that precede it.
+// appendNumber appends the reply to ma. The flag t shows the expiry that results from the flags before it.
 func (w *worker) appendNumber(d *delta, created bool) {
 	f, r := &w.flags, &w.request
 	var number [numberMax]byte

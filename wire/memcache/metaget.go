@@ -34,7 +34,7 @@ type fetch struct {
 	ttlMS    int64 // T's expiry
 	vivifyMS int64 // N's expiry
 	setsTTL  bool  // T is among the effective flags
-	vivifies bool  // N is among them
+	vivifies bool  // N is among the effective flags
 	stubMS   int64 // expiry of an item that N creates: from N or T, whichever comes last
 	stub     slab.Item
 }
@@ -62,7 +62,7 @@ func (w *worker) fetch(hk *slab.Key, g *fetch) (p wire.Next, ok bool) {
 	f := &w.flags
 	l := w.Handle.Lock(hk)
 	it, found := w.lookUpFor(g, &l)
-	if !found && isContainer(it) { // N would replace it
+	if !found && isContainer(it) { // the flag N must not replace a container
 		l.Unlock()
 		w.discardStub(g)
 		return w.fetchNothing(g), true
@@ -80,7 +80,7 @@ func (w *worker) fetch(hk *slab.Key, g *fetch) (p wire.Next, ok bool) {
 		return wire.Wait, true
 	case notFound:
 		if it, found := l.Find(w.NowMS); found == slab.Hit && f.Vivify {
-			l.Lose(it) // N will create it again
+			l.Lose(it) // the flag N will create the item again
 		}
 		return w.fetchMiss(hk, g, &l)
 	}
@@ -156,8 +156,8 @@ func (w *worker) viewOf(l *slab.Locked, it slab.Item) view {
 	}
 }
 
-// metaFetched fetches an item's value from the tier for mg. It returns nil and done if the value is in memory or is not
-// needed.
+// metaFetched fetches an item's value from the tier for mg. It returns nil and the outcome `done` if the value is in
+// memory or is not needed.
 func (w *worker) metaFetched(g *fetch, l *slab.Locked, it slab.Item) (*base.Fetch, outcome) {
 	f := &w.flags
 	if !it.OnTier() || !f.Value || g.end < w.request.Len() || w.dialect == ascii.New && f.HasCAS && f.CAS == w.cas(it) {
@@ -166,8 +166,8 @@ func (w *worker) metaFetched(g *fetch, l *slab.Locked, it slab.Item) (*base.Fetc
 	return w.fetched(l, it)
 }
 
-// delaysBump reports whether memcached records the access only after it has built the reply, and thus not at all after
-// an error.
+// delaysBump reports whether memcached records the access only after it has built the reply. In that case an error
+// means that no access is recorded.
 func (w *worker) delaysBump() bool {
 	f := &w.flags
 	return f.Vivify || f.HasTTL || f.Has('R') || f.Has('l') || f.Has('h')
@@ -249,11 +249,11 @@ type view struct {
 	fetched     bool
 	stale       bool
 	sent        bool // a client has already won the right to recache the item
-	created     bool // by this command's N
+	created     bool // this command's flag N created the item
 }
 
-// appendView appends the first line of an mg reply, and reports whether the client won the right to recache (W). t
-// shows the expiry after the flags that precede it.
+// appendView appends the first line of an mg reply, and reports whether the client won the right to recache (W). The
+// flag t shows the expiry that results from the flags before it.
 func (w *worker) appendView(g *fetch, v *view, withValue bool) (won bool) {
 	r := &w.request
 	b := append(w.Out.Buf, "HD"...)
@@ -305,7 +305,8 @@ func (w *worker) appendView(g *fetch, v *view, withValue bool) (won bool) {
 	return won
 }
 
-// recache reports whether the remaining TTL is below R's, compared in whole seconds as in memcached.
+// recache reports whether the remaining TTL is below the value of the R flag. As in memcached, it compares whole
+// seconds.
 func (w *worker) recache(expiresAtMS int64) bool {
 	limitMS := w.server.expiresAtMS(w.flags.RecacheTTL, w.NowMS)
 	return expiresAtMS != 0 && limitMS != 0 && ttlSeconds(expiresAtMS, w.NowMS) < ttlSeconds(limitMS, w.NowMS)

@@ -32,7 +32,7 @@ type prefixCounts struct {
 	gets, hits, sets, deletes uint64
 }
 
-// with calls f on the counts of key's prefix, if it has one.
+// The method `with` calls f with the counts of the key's prefix, if the key has a prefix.
 func (p *prefixStats) with(delimiter byte, key []byte, f func(*prefixCounts)) {
 	if end := bytes.IndexByte(key, 0); end >= 0 {
 		key = key[:end]
@@ -87,8 +87,8 @@ func (p *prefixStats) clear() {
 	p.mu.Unlock()
 }
 
-// appendPage appends a line for each of the next prefixes, starting at index at. It returns the next index, and whether
-// the list is complete.
+// appendPage appends a line for each of the next prefixes, starting at the given index. It returns the next index, and
+// whether the list is complete.
 func (p *prefixStats) appendPage(dst []byte, at int) (longer []byte, next int, done bool) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -49,7 +49,7 @@ func TestDumpInTurns(t *testing.T) {
 	}
 }
 
-// TestDumpReset: a reset in the middle of a dump ends it.
+// TestDumpReset checks that a reset in the middle of a dump ends the dump.
 func TestDumpReset(t *testing.T) {
 	r := newRig(t, Config{StatsDetail: true})
 	for i := range 5000 {

@@ -38,7 +38,7 @@ func TestLoopsTogether(t *testing.T) {
 	wg.Wait()
 }
 
-// TestCountersAddUp: concurrent increments lose nothing.
+// TestCountersAddUp checks that no concurrent increment is lost.
 func TestCountersAddUp(t *testing.T) {
 	const each = 2000
 	r := newRig(t, Config{})

@@ -58,7 +58,7 @@ func (w *worker) missingTokens() wire.Next {
 }
 
 // list answers the keys of a complete line. An overlong key discards the command's earlier output. If the output is
-// full or the turn is over, list checks the remaining keys for length, and leaves them unconsumed for moreKeys.
+// full or the turn is over, it checks the length of the remaining keys, and leaves them unconsumed for moreKeys.
 func (w *worker) list(s *session, list []byte, start wire.Mark) wire.Next {
 	for first := true; ; first = false {
 		key, rest := ascii.Key(list)

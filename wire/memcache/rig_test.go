@@ -117,7 +117,7 @@ func (p *peer) drain() string {
 	return text
 }
 
-// want sends in and compares the reply.
+// want sends the input, and compares the reply.
 func (p *peer) want(in, reply string) {
 	p.r.t.Helper()
 	if got := p.send(in); got != reply {

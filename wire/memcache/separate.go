@@ -8,9 +8,9 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// If Redis's keys require a login that memcache clients have not performed, those clients use a separate database
-// (slab.CacheDB). flush_all then covers only their items, by means of marks that are persisted with the protocol's
-// state.
+// If Redis's keys require a login and memcache clients have not logged in, memcache clients use a separate database
+// (slab.CacheDB). flush_all then invalidates only their items. It does so with flush marks, which are persisted with
+// the protocol's state.
 
 const (
 	stateCacheMarks = "cache_marks" // slab.Store.CacheMarks: varints in base64

@@ -27,7 +27,7 @@ type Server struct {
 
 	verbosity   atomic.Int64
 	flushSecond atomic.Int64  // the Unix second that the pending flush_all covers, or noFlush
-	oldestMS    atomic.Int64  // of the last flush_all, for stats settings
+	oldestMS    atomic.Int64  // time of the last flush_all, for `stats settings`
 	flushing    sync.Mutex    // held while a flush_all is scheduled or performed
 	keptMarks   atomic.Uint32 // slab.Store.CacheMarkChanges as of the last persisted state
 	limitBytes  atomic.Int64  // maxbytes, as cache_memlimit changed it
@@ -119,7 +119,7 @@ func (s *Server) Tick(loop int, nowMS int64) (storeMS int64) {
 // worker holds what the sessions of one loop share: the protocol-independent Loop, the counters, and scratch memory for
 // the current command.
 type worker struct {
-	counters // first, so that its padding separates the loops' memory
+	counters // must be the first field, so that its padding separates the loops' memory
 	base.Loop
 
 	server  *Server

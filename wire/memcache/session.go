@@ -16,7 +16,7 @@ const (
 	stateKeys                   // the remaining keys of a get
 	stateDiscard                // the rest of a line whose reply is known
 	stateDump                   // the last byte of `stats detail dump`, held until the reply is complete
-	stateWalk                   // the same for a command that scans all items
+	stateWalk                   // like stateDump, but for a command that scans all items
 	stateWatch                  // anything; a watcher's input is discarded
 	stateToken                  // a line from an unauthenticated client; see authtoken.go
 	stateTokenData              // the data block with its credentials
@@ -145,7 +145,7 @@ func (s *session) step(in []byte) (n int, p wire.Next) {
 	}
 }
 
-// line runs the command line that in begins with.
+// line runs the command line at the start of the input.
 func (s *session) line(in []byte) (n int, p wire.Next) {
 	w := s.worker
 	if s.scanned > 0 {

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// TestNothingAllocates: no request of the hot paths touches the Go heap.
+// TestNothingAllocates checks that no request on the hot paths allocates on the Go heap.
 func TestNothingAllocates(t *testing.T) {
 	alloctest.SkipUnderRace(t)
 	r := newRig(t, Config{})
@@ -75,7 +75,7 @@ func TestNothingAllocates(t *testing.T) {
 	})
 }
 
-// TestLargeSetCostsNoHeap: a value of 64 MB goes straight into the store.
+// TestLargeSetCostsNoHeap checks that a value of 64 MB goes directly into the store.
 func TestLargeSetCostsNoHeap(t *testing.T) {
 	alloctest.SkipUnderRace(t)
 	const n = 64 << 20

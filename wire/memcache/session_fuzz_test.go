@@ -30,8 +30,8 @@ var fuzzSeeds = []string{
 var replyStarts = strings.Fields("STORED NOT_STORED EXISTS NOT_FOUND DELETED TOUCHED OK RESET END ERROR CLIENT_ERROR SERVER_ERROR " +
 	"VALUE VERSION STAT PREFIX HD VA EN NS NF EX MN ME Error ERROR: SERVER_ERROR: MEMLIMIT_TOO_SMALL MEMLIMIT_ADJUST_FAILED SAME BADCLASS NOSPARE NOTSTARTED BUSY CONFIG mg")
 
-// wellFormed checks that a reply is lines that memcached could have sent, with
-// the data that VALUE and VA announce.
+// wellFormed checks that a reply consists of lines that memcached could have sent, with the data that VALUE and VA
+// announce.
 func wellFormed(t *testing.T, reply string) {
 	t.Helper()
 	for rest := reply; rest != ""; {
@@ -124,7 +124,7 @@ func fuzzRigs(f *testing.F) (rigs [2]*rig) {
 	return rigs
 }
 
-// volatile reports whether the replies to in depend on more than the input. A long unterminated line may close the
+// volatile reports whether the replies depend on more than the input bytes. A long unterminated line may close the
 // connection depending on how it is split, and memory limits change what fits.
 func volatile(in []byte) bool {
 	for _, line := range bytes.Split(in, []byte("\n")) {
@@ -135,8 +135,7 @@ func volatile(in []byte) bool {
 	return bytes.Contains(in, []byte("cache_memlimit"))
 }
 
-// play feeds in to an empty store, in alternating pieces, and returns the
-// replies with tokens renumbered.
+// play feeds the input to an empty store, in alternating pieces, and returns the replies with tokens renumbered.
 func (r *rig) play(t *testing.T, in []byte, first, second int) string {
 	r.t = t
 	r.restart()

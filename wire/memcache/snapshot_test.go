@@ -5,8 +5,8 @@ import (
 	"testing"
 )
 
-// TestSnapshotSaysWhatTheCommandsSay compares every row, except those that change with time.
-func TestSnapshotSaysWhatTheCommandsSay(t *testing.T) {
+// TestSnapshotMatchesStatsCommands compares every row, except those that change with time.
+func TestSnapshotMatchesStatsCommands(t *testing.T) {
 	r := newRig(t, Config{})
 	p := r.dial()
 	p.send("set a 0 0 3\r\nabc\r\nget a\r\nget b\r\nset big 0 0 1000\r\n" + strings.Repeat("x", 1000) + "\r\n")

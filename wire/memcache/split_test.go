@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// mixed is a conversation with every way in which a request can be read: one
-// line, line and data, data that is skipped, lists, errors, quiet commands.
+// mixed is a conversation that covers every way of reading a request: a single line, a line with data, skipped data,
+// key lists, errors and quiet commands.
 var mixed = strings.Join([]string{
 	"set a 5 0 5\r\nhello\r\n",
 	"set b 0 0 0\r\n\r\n",

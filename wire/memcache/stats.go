@@ -158,7 +158,8 @@ type statEncoding struct {
 	reply  binary.Reply // the request fields that binary replies echo
 }
 
-// openStats starts a list at the end of the output, closeStats stores it there, and endStats appends the terminator.
+// openStats starts a list at the end of the output. closeStats writes the list back to the output, and endStats appends
+// the terminator.
 func (w *worker) openStats() statList   { return statList{w.Out.Buf, w.encoding} }
 func (w *worker) closeStats(l statList) { w.Out.Buf = l.buf }
 
@@ -232,7 +233,7 @@ func (l *statList) yes(name string, v bool) {
 	}
 }
 
-// or appends v, or what memcached prints for a setting that was not given.
+// The method `or` appends v or, if the setting was not given, the text that memcached prints in that case.
 func (l *statList) or(name, v, none string) {
 	if v == "" {
 		v = none

@@ -48,7 +48,7 @@ type store struct {
 	marks   metaMarks
 	end     [valueEndBytes]byte // the two bytes that followed the value
 	len     int                 // of the value
-	got     int                 // bytes of the value and end received so far
+	got     int                 // number of bytes received so far, including the two after the value
 	cas     uint64              // 0: no CAS token was given
 	newCAS  uint64              // ms E, 0: the store chooses
 }
@@ -139,8 +139,8 @@ func (w *worker) reserve(s *session, key []byte, spec slab.Spec) wire.Next {
 // refusals maps the failures of a text protocol store to their counters.
 var refusals = [...]counter{noMemory: storeNoMemory, tooLarge: storeTooLarge}
 
-// allocate is reserve without the reply. It returns done, tooLarge or noMemory. If it fails and replaces is set, it
-// removes the existing item. With CAS disabled, the request's CAS token is ignored.
+// allocate is like reserve, but writes no reply. It returns done, tooLarge or noMemory. If it fails and `replaces` is
+// set, it removes the existing item. With CAS disabled, the request's CAS token is ignored.
 func (w *worker) allocate(st *store, key []byte, spec slab.Spec, replaces bool) (o outcome) {
 	if w.server.prefixes.enabled.Load() && !st.meta { // as in memcached
 		w.server.prefixes.set(w.server.config.StatsPrefix, key)
@@ -256,7 +256,7 @@ func (w *worker) put(st *store, hk *slab.Key) (o outcome, cas uint64, size int) 
 		return w.place(st, hk)
 	}
 	t := &w.trace
-	t.key = append(t.key[:0], hk.Bytes...) // place may free the item
+	t.key = append(t.key[:0], hk.Bytes...) // copy the key, because w.place may free the item
 	t.expiryMS, t.flags = st.item.ExpiresAtMS(), st.item.Flags()
 	o, cas, size = w.place(st, hk)
 	class := w.server.class(w.server.itemTotal(len(t.key), t.flags, size))
@@ -315,8 +315,8 @@ func placed(cas uint64) outcome {
 	return done
 }
 
-// admit decides whether a filled item may be stored. retry means that the item must first be rebuilt with the expiry
-// keepMS.
+// admit decides whether a filled item may be stored. The outcome `retry` means that the item must first be rebuilt with
+// the expiry keepMS.
 func (w *worker) admit(st *store, l *slab.Locked) (o outcome, keepMS int64) {
 	old, found := w.find(l)
 	if found && old.IsObject() && st.mode != modeSet {
@@ -425,8 +425,8 @@ func (w *worker) extend(st *store, hk *slab.Key) (o outcome, cas uint64, size in
 	}
 }
 
-// extendLookup looks up the existing item, and returns retry if extendPut should follow. Any other outcome is final,
-// and the filled item has been stored or discarded.
+// extendLookup looks up the existing item, and returns the outcome `retry` if extendPut should follow. Any other
+// outcome is final, and the filled item has been stored or discarded.
 func (w *worker) extendLookup(st *store, hk *slab.Key, x *extension) (o outcome, cas uint64) {
 	l := w.Handle.Lock(hk)
 	old, found := w.find(&l)
@@ -476,7 +476,7 @@ func (w *worker) extendPut(st *store, hk *slab.Key, x *extension) (o outcome, ca
 	}
 	l := w.Handle.Lock(hk)
 	old, found := w.findAgain(&l)
-	if found != slab.Hit || versionOf(old) != x.seen || old.OnTier() && !x.pinned { // reserving longer may have moved it to the tier
+	if found != slab.Hit || versionOf(old) != x.seen || old.OnTier() && !x.pinned { // reserving the combined item may have moved the old value to the tier
 		l.Unlock()
 		w.Handle.Discard(longer)
 		return retry, 0

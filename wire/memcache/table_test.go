@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestLookup finds every command, and nothing that only looks like one.
+// TestLookup checks that lookup finds every command, and no name that only resembles one.
 func TestLookup(t *testing.T) {
 	for i := range table {
 		name := table[i].name
@@ -14,7 +14,7 @@ func TestLookup(t *testing.T) {
 		}
 		for _, other := range []string{name + "x", name[:len(name)-1], strings.ToUpper(name), "x" + name[1:], name[:1], ""} {
 			if r := lookup([]byte(other)); r != nil && r.name != other {
-				t.Errorf("%q is taken for %s", other, r.name)
+				t.Errorf("%q is mistaken for %s", other, r.name)
 			}
 		}
 	}

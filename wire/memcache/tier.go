@@ -43,8 +43,8 @@ func (s *session) abortFetches(list []byte) {
 	w.countN(abortedExtstore, n)
 }
 
-// lookUp is find for a request that needs the value, or findAgain if the request is running again after a fetch. A
-// container counts as a miss.
+// lookUp looks up a key for a request that needs the value. It calls find, or findAgain if the request is running again
+// after a fetch. A container counts as a miss.
 func (w *worker) lookUp(l *slab.Locked) (it slab.Item, found bool) {
 	if w.Again {
 		w.Again = false
@@ -57,7 +57,7 @@ func (w *worker) lookUp(l *slab.Locked) (it slab.Item, found bool) {
 	return it, found && !it.IsObject()
 }
 
-// appendFetched appends a value from the tier, followed by \r\n if line is set. A small value is copied, and a large
+// appendFetched appends a value from the tier, followed by \r\n if `line` is set. A small value is copied, and a large
 // one is pinned.
 func (w *worker) appendFetched(f *base.Fetch, line bool) {
 	if v := f.Bytes(); len(v) < wire.PinMin {

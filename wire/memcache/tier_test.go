@@ -102,7 +102,7 @@ func (r *tierRig) readCount() int {
 	return r.reads
 }
 
-// out moves all values to the tier, and writes fillers until the earlier values are on disk.
+// The method `out` moves all values to the tier, and writes fillers until the earlier values are on disk.
 func (r *tierRig) out(p *peer) {
 	r.t.Helper()
 	r.tick(0, r.nowMS)
@@ -111,7 +111,7 @@ func (r *tierRig) out(p *peer) {
 		p.want(fmt.Sprintf("set filler%d 0 0 %d\r\n%s\r\n", i, len(filler), filler), "STORED\r\n")
 		r.tick(0, r.nowMS)
 	}
-	for written := false; !written; { // 3 fit into a buffer: all but the last fillers are on the disk
+	for written := false; !written; { // three fit into a write buffer, so all but the last fillers are on disk
 		written = r.onDisk("filler0") && r.onDisk("filler3")
 	}
 }
@@ -266,7 +266,7 @@ func TestFlashReadsOverlap(t *testing.T) {
 		t.Errorf("%d values are being fetched", n)
 	}
 	if n, next := p.session.Feed([]byte("more"), &p.out); n != 0 || next != wire.Wait {
-		t.Errorf("fed while it waits: %d, %v", n, next)
+		t.Errorf("fed while waiting: %d, %v", n, next)
 	}
 	other := r.dial()
 	other.want("get x\r\n", "END\r\n")
@@ -469,7 +469,7 @@ func TestFlashRecache(t *testing.T) {
 				}
 			}
 			if reads != min(c.reads, 20) {
-				t.Errorf("rate %d: it came back after %d reads, want %d", c.rate, reads, c.reads)
+				t.Errorf("rate %d: the value returned to memory after %d reads, want %d", c.rate, reads, c.reads)
 			}
 			if c.rate == 0 {
 				continue
@@ -482,7 +482,7 @@ func TestFlashRecache(t *testing.T) {
 	}
 }
 
-// However the input is cut, the replies are the same.
+// The replies do not depend on how the input is split.
 func TestFlashCuts(t *testing.T) {
 	r := newTierRig(t, nil)
 	p := r.dial()
@@ -546,7 +546,7 @@ func TestFlashAllocatesNothing(t *testing.T) {
 	r.out(p)
 	p.want(fmt.Sprintf("set memory 0 0 300\r\n%s\r\n", filled('b', 300)), "STORED\r\n")
 	r.tick(0, r.nowMS)
-	r.disk.Before(nil) // which would allocate
+	r.disk.Before(nil) // the hook would allocate
 	for _, in := range []string{"get memory\r\n", "get disk0\r\n", "get disk1\r\n", "get disk0 memory disk1\r\nmg disk0 v\r\n"} {
 		request := []byte(in)
 		alloctest.Zero(t, in, func() {

@@ -15,8 +15,8 @@ import (
 
 // The trace is the stream of events that watch shows. A session formats its lines into its loop's buffer (tracer). At
 // the end of a turn or on a tick, the loop copies them to the buffer of each watcher, and the watcher's own loop moves
-// them to its output. A watcher that reads too slowly misses lines and is sent their number; it never delays the
-// server.
+// them to its output. A watcher that reads too slowly misses lines, and receives a count of the missed lines. It never
+// delays the server.
 //
 //	find, put, … -> tracer.lines -> deliver -> watcher.lines -> Session.Resume -> Out
 //
@@ -32,7 +32,7 @@ const (
 	streamEvictions
 	streamConnections
 	streamDeletions
-	streamSilent // kinds without lines here: rawcmds (none in memcached either), sysevents and the proxy's
+	streamSilent // kinds that produce no lines in this server: rawcmds (none in memcached either), sysevents and the proxy's kinds
 )
 
 const (
@@ -43,12 +43,12 @@ const (
 	traceHead = 2 + 2 + 8
 	// traceLineMax has room for the longest URI-encoded key and 256 other bytes.
 	traceLineMax = traceHead + 3*ascii.MaxKey + 256
-	// traceDeliver is the amount of buffered lines at which the end of a turn delivers them. That is over a hundred
-	// lines, so the lock and the wake-up cost a few ns per line.
+	// traceDeliver is the number of buffered bytes at which the lines are delivered at the end of a turn. That is over
+	// a hundred lines, so the lock and the wake-up cost a few ns per line.
 	traceDeliver = 16 << 10
 	// traceBufferMin is the minimum for worker_logbuf_size. The buffer must hold more than traceDeliver.
 	traceBufferMin = 2 * traceDeliver
-	// traceWake is the amount of buffered lines at which a watcher's loop is woken before its next tick. The write is
+	// traceWake is the number of buffered bytes at which a watcher's loop is woken before its next tick. The write is
 	// most of a line's cost, and one write of 64 KiB is cheaper than four of 16 KiB.
 	traceWake = 4 * traceDeliver
 	// watcherBufferMin is the minimum for watcher_logbuf_size. The buffer must hold what arrives until the watcher's
@@ -63,7 +63,7 @@ const (
 type trace struct {
 	streams atomic.Uint32 // the union of all watchers' streams; read in every turn
 	_       [64]byte
-	number  atomic.Uint64 // number of the last line; a new watcher also uses one
+	number  atomic.Uint64 // the number of the last line; adding a watcher also consumes a number
 	_       [64]byte
 
 	mu       sync.Mutex // guards the following fields
@@ -86,7 +86,7 @@ type watcher struct {
 	first   uint64 // the number of its first line
 	lines   []byte // waiting to be moved to the session's output
 	limit   int    // maximum of len(lines)
-	skipped uint64 // since the last line
+	skipped uint64 // lines skipped since the last buffered line
 	woken   bool   // its loop has been woken
 }
 
@@ -98,7 +98,7 @@ type tracer struct {
 	lines    []byte // not yet delivered
 	stamp    []byte // the turn's formatted timestamp; empty until first needed
 	key      []byte // a copy, since the item may be freed before its line is written
-	written  uint64 // the number of lines in lines
+	written  uint64 // number of lines in the buffer `lines`
 	due      bool   // watchers have received lines, but their loops have not been woken
 	expiryMS int64  // expiry of the item that a store command built
 	flags    uint32 // flags of that item
@@ -119,7 +119,7 @@ func (w *worker) traceEnd() {
 	}
 }
 
-// evictionsWait reports whether too many evictions are pending to wait for the next tick.
+// evictionsWait reports whether so many evictions are pending that they should be delivered before the next tick.
 func (w *worker) evictionsWait() bool {
 	s := w.server
 	return w.trace.streams&streamEvictions != 0 && (s.trace.evictions.waiting.Load() >= traceDeliver ||
@@ -133,7 +133,8 @@ func (w *worker) traceTick() {
 	}
 }
 
-// deliver passes all pending lines to the watchers, and wakes the loops of those that then have at least least bytes.
+// deliver passes all pending lines to the watchers. It wakes a watcher's loop if the watcher has then buffered at least
+// the given number of bytes.
 func (w *worker) deliver(least int) {
 	t := &w.server.trace
 	w.handOver()
@@ -164,7 +165,7 @@ func (w *worker) handOver() {
 	w.trace.lines, w.trace.written, w.trace.due = w.trace.lines[:0], 0, true
 }
 
-// deliver gives lines to the watchers that want them. t.mu is held.
+// deliver passes each line to the watchers of its stream. t.mu is held.
 func (t *trace) deliver(lines []byte) {
 	for _, v := range t.watchers {
 		if v == nil {
@@ -207,8 +208,8 @@ func (t *trace) wake(least int) (loops uint64) {
 	return loops
 }
 
-// evictions buffers the lines for evicted items. They belong to no loop, since any goroutine that needs memory may
-// evict. It reads the stream of effects while evictions are being watched.
+// evictions buffers the lines for evicted items. These lines belong to no loop, since any goroutine that needs memory
+// may evict. While evictions are being watched, this type is a reader of the stream of effects.
 type evictions struct {
 	server  *Server
 	waiting atomic.Int64 // len(lines)

@@ -70,7 +70,7 @@ func appendTraceHead(b []byte, s stream, gid uint64) []byte {
 	return binary.LittleEndian.AppendUint64(b, gid)
 }
 
-// endTraceLine ends the line whose header is at offset at.
+// endTraceLine ends the line whose header is at the given offset.
 func endTraceLine(b []byte, at int) []byte {
 	b = append(b, '\n')
 	binary.LittleEndian.PutUint16(b[at:], uint16(len(b)-at))

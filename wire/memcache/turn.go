@@ -2,11 +2,11 @@ package memcache
 
 import "github.com/pandabeardb/panda/wire"
 
-// With -R, a turn runs at most that many requests, and reaching the limit counts in conn_yields, as in memcached.
-// Without -R there is no such limit, because memcached's default of 20 would cost a write per 20 requests: three more
-// for a pipeline of 64. The other limits of a turn are in wire/worker.
+// The option -R limits the number of requests in a turn. Reaching that limit counts in conn_yields, as in memcached.
+// Without -R there is no such limit, because memcached's default of 20 would cost one write per 20 requests, or three
+// extra writes for a pipeline of 64. The other limits of a turn are in wire/worker.
 
-const settingsWork = 64 // a reply of 100 lines
+const settingsWork = 64 // work units charged for a reply of 100 lines
 
 func (w *worker) beginTurn(s *session, out *wire.Out) {
 	w.Begin(out, &s.fetches)

@@ -38,15 +38,14 @@ func TestTurnOfOne(t *testing.T) {
 	}
 }
 
-// TestDefaultTurn: a turn without -R is bounded by keys, on however many lines,
-// and by bytes.
+// TestDefaultTurn checks that a turn without -R is limited by keys, regardless of the number of lines, and by bytes.
 func TestDefaultTurn(t *testing.T) {
 	r := newRig(t, Config{})
 	p := r.dial()
 	p.want("set a 0 0 1\r\nx\r\nset b 0 0 10000\r\n"+strings.Repeat("y", 10000)+"\r\n", "STORED\r\nSTORED\r\n")
 	for _, c := range []struct {
 		name, in string
-		most     int // consumed by one turn
+		most     int // the most bytes that one turn may consume
 	}{
 		{"gets", strings.Repeat("get a\r\n", 5000), 7 * base.TurnWork},
 		{"one multiget", "get" + strings.Repeat(" a", 5000) + "\r\n", 3 + 2*base.TurnWork},
@@ -73,7 +72,7 @@ func TestTurnCountsWork(t *testing.T) {
 		p := r.dial()
 		for _, c := range []struct {
 			setup, request string
-			most           int // requests of one turn
+			most           int // the most requests that one turn may run
 		}{
 			{"set a 0 0 900000\r\n" + strings.Repeat("a", 900_000) + "\r\n", "append a 0 0 1 noreply\r\nx\r\n", 1},
 			{"set b 0 0 900000\r\n" + strings.Repeat("b", 900_000) + "\r\n", "prepend b 0 0 1\r\nx\r\n", 1},
@@ -99,8 +98,8 @@ func TestTurnCountsWork(t *testing.T) {
 	}
 }
 
-// TestWorkIsNoRequest checks that with -R, only reaching the request limit counts as a yield.
-func TestWorkIsNoRequest(t *testing.T) {
+// TestWorkLimitIsNotCountedAsYield checks that with -R, only reaching the request limit counts as a yield.
+func TestWorkLimitIsNotCountedAsYield(t *testing.T) {
 	r := newRig(t, Config{RequestsPerTurn: 5})
 	r.dial().want("flush_all\r\n", "OK\r\n")
 	if got := r.server.total(connYields); got != 0 {

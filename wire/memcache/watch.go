@@ -64,8 +64,8 @@ func (w *worker) streamNamed(token []byte) stream {
 	return 0
 }
 
-// pipelined reports whether the current request follows another whose reply, even an empty one, has not been sent yet.
-// mn counts as sending the earlier replies.
+// pipelined reports whether an earlier request's reply, even an empty one, is still unsent. The command mn counts as
+// sending the earlier replies.
 func (w *worker) pipelined() bool {
 	return w.requests != w.server.turnRequests && w.requests != w.sentAt || w.Start > 0
 }

@@ -128,8 +128,8 @@ func TestWatcherInputIsDiscarded(t *testing.T) {
 
 var numberPattern = regexp.MustCompile(`ts=\d+\.\d+ gid=(\d+) `)
 
-// TestSkippedLines checks that a watcher that does not read is sent the number of missed lines, at the position of the
-// gap.
+// TestSkippedLines checks that a watcher that does not read receives a count of the missed lines, at the position of
+// the gap.
 func TestSkippedLines(t *testing.T) {
 	settings := DefaultSettings()
 	settings.WatcherLogbufSize = 8 << 10

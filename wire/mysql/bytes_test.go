@@ -10,7 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// TestBytes: columns and rows as a server 5.5.9 sent them, for a table with these columns.
+// TestBytes compares the encoding of columns and rows with the bytes that MySQL 5.5.9 sent for a table with these
+// columns.
 func TestBytes(t *testing.T) {
 	date := values.Temporal{Year: 2001, Month: 2, Day: 3}
 	at := values.Temporal{Year: 2001, Month: 2, Day: 3, Hour: 4, Minute: 5, Second: 6}
@@ -67,7 +68,7 @@ func TestBytes(t *testing.T) {
 	}
 }
 
-// bodies are packets without their heads, with | between them.
+// bodies returns the packets without their headers, separated by "|".
 func bodies(p []byte) string {
 	var all [][]byte
 	for len(p) > 0 {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestCipherName: the names are those that openssl ciphers -stdname gives.
+// TestCipherName compares the names with those that `openssl ciphers -stdname` prints.
 func TestCipherName(t *testing.T) {
 	for id, want := range map[uint16]string{
 		tls.TLS_AES_128_GCM_SHA256:                      "TLS_AES_128_GCM_SHA256",

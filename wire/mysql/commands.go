@@ -90,7 +90,7 @@ func (c *conn) beginReply(binary bool) *result {
 	return &c.reply
 }
 
-// endReply drops what an idle connection should not hold.
+// endReply releases the memory that an idle connection does not need.
 func (c *conn) endReply() {
 	c.reply.columns, c.reply.cursor = nil, nil
 	if cap(c.reply.scratch) > scratchMax {
@@ -147,8 +147,8 @@ func (c *conn) kill(p []byte) error {
 	return c.done()
 }
 
-// debug handles COM_DEBUG, which requires the privilege for SHOW ENGINE INNODB STATUS. That statement shows the threads
-// and locks that MySQL 5.5 would log.
+// debug handles COM_DEBUG, which requires the same privilege as SHOW ENGINE INNODB STATUS. That statement shows the
+// threads and locks that MySQL 5.5 would log for COM_DEBUG.
 func (c *conn) debug([]byte) error {
 	if err := c.session.Run([]byte("SHOW ENGINE INNODB STATUS"), silence{}); err != nil {
 		return err
@@ -169,7 +169,7 @@ func (c *conn) option(p []byte) error {
 	return c.eof(c.settings.Status, 0)
 }
 
-// number reads an integer of size bytes, or of fewer if p is shorter.
+// number reads an integer of the given size in bytes, or a shorter one if p ends early.
 func number(p []byte, size int) (n uint64, rest []byte) {
 	size = min(size, len(p))
 	for i := size - 1; i >= 0; i-- {

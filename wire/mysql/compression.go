@@ -22,7 +22,7 @@ type input struct {
 	stream     *stream.Conn
 	compressed bool
 	frame      byte   // the next frame's number
-	plain      []byte // decompressed data; unread from at on
+	plain      []byte // decompressed data; the unread part starts at the offset `at`
 	at         int
 	inflater   io.ReadCloser
 }
@@ -40,7 +40,7 @@ func (in *input) next(n int) ([]byte, error) {
 	return in.plain[in.at-n : in.at : in.at], nil
 }
 
-// release frees the bytes that next has returned.
+// release frees the bytes that input.next has returned.
 func (in *input) release() {
 	if !in.compressed {
 		in.stream.Release()

@@ -83,7 +83,8 @@ func (c *conn) Serve() (err error) {
 	}
 }
 
-// survive ends the connection after a panic. Closed then rolls back and releases the session's locks.
+// survive closes the connection after a panic. The method Closed then rolls back the transaction and releases the
+// session's locks.
 func (c *conn) survive(err *error) {
 	if c.server.Recovered == nil {
 		return

@@ -67,7 +67,7 @@ func (c *conn) binlogDump(p []byte) error {
 		return c.unknown(p)
 	}
 	r := &master.Request{ServerID: binary.LittleEndian.Uint32(p[6:])}
-	r.From.Offset, r.StopAtEnd = uint64(binary.LittleEndian.Uint32(p)), p[4]&dumpNonBlock != 0 || r.ServerID == 0 // mysqlbinlog says so with ID 0
+	r.From.Offset, r.StopAtEnd = uint64(binary.LittleEndian.Uint32(p)), p[4]&dumpNonBlock != 0 || r.ServerID == 0 // mysqlbinlog requests a non-blocking dump by sending server ID 0
 	r.From.File, _, _ = terminated(p[10:])
 	d := &dumpStream{conn: c}
 	err := s.DumpBinaryLog(r, d)
@@ -113,7 +113,7 @@ func (d *dumpStream) Start(acknowledged func(disk.LogPosition)) <-chan struct{} 
 				return
 			}
 			n := int(head[0]) | int(head[1])<<8 | int(head[2])<<16
-			if n > ackBytesMax || n < 1+8 || acknowledged == nil { // COM_QUIT, or nothing that belongs here
+			if n > ackBytesMax || n < 1+8 || acknowledged == nil { // COM_QUIT, or an unexpected packet
 				return
 			}
 			p, err := in.next(n)

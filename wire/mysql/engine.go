@@ -11,8 +11,8 @@ import (
 
 // An Engine runs the statements of connections.
 type Engine interface {
-	// Greet is called when a client has connected from a host. open counts the connections, including this one. An
-	// error (1040, 1130) is sent instead of the greeting.
+	// Greet is called when a client has connected from a host. The parameter `open` is the number of connections,
+	// including this one. An error (1040, 1130) is sent instead of the greeting.
 	Greet(host, ip string, open int) (Greeting, error)
 	// Login returns the account that matches a user and host, or nil. ip may be empty.
 	Login(user, host, ip string) *accounts.Login
@@ -22,13 +22,13 @@ type Engine interface {
 }
 
 // A ShardedEngine is an Engine whose accounts may be stored on other nodes. The protocol calls LoginTo instead of
-// Login, and passes Connect the database that it will select next in Client.Schema.
+// Login. Before it calls Connect, it sets Client.Schema to the database that it is about to select.
 type ShardedEngine interface {
 	// LoginTo is Login for a client that asks for a database, which may be empty.
 	LoginTo(user, host, ip, schema string) (*accounts.Login, error)
 }
 
-// A Pinger is a Session that can find out at COM_PING that it is broken.
+// A Pinger is a Session that checks on COM_PING whether it is still usable.
 type Pinger interface{ Ping() error }
 
 // A Greeting holds the server's side of the handshake.

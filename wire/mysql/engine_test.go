@@ -27,7 +27,7 @@ type engine struct {
 	logins    map[string]*accounts.Login
 	settings  Settings
 	run       func(s *session, text string, out results.Output) error
-	patience  time.Duration // with logins
+	patience  time.Duration // the timeout for logins
 
 	mu       sync.Mutex
 	sessions []*session
@@ -105,7 +105,7 @@ func (s *session) Traffic(_, _ uint64) {}
 func (s *session) Interrupt()          {}
 func (s *session) Close()              { close(s.closed) }
 
-// An echo is a statement whose question marks are its only row.
+// An echo is a statement that returns its parameters as its only row.
 type echo struct {
 	session *session
 	text    string

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// FuzzBind: no parameters of COM_STMT_EXECUTE reach a panic.
+// FuzzBind checks that COM_STMT_EXECUTE does not panic for any parameters.
 func FuzzBind(f *testing.F) {
 	f.Add(2, []byte("\x00\x01\x08\x00\xfd\x00\x05\x00\x00\x00\x00\x00\x00\x00\x02ab"))
 	f.Add(1, []byte("\x00\x01\x0c\x00\x0b\xd1\x07\x02\x03\x04\x05\x06\x00\x00\x00\x00"))
@@ -21,7 +21,7 @@ func FuzzBind(f *testing.F) {
 		}
 		c := &conn{}
 		r := &result{conn: c, targets: make([]uint16, n)}
-		for i := range s.values { // what was read can be written
+		for i := range s.values { // every decoded value can be encoded again
 			r.columns = append(r.columns, stringColumn(s.types[i].column))
 		}
 		r.appendText(nil, s.values)
@@ -34,7 +34,7 @@ func stringColumn(t disk.Type) (c results.Column) {
 	return c
 }
 
-// FuzzLogin: no answer to the greeting, and no COM_CHANGE_USER, reaches a panic.
+// FuzzLogin checks that no response to the greeting, and no COM_CHANGE_USER, causes a panic.
 func FuzzLogin(f *testing.F) {
 	f.Add([]byte("\x85\xa6\x0b\x00\x00\x00\x00\x01\x21\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00\x00root\x00\x00mysql_native_password\x00"))
 	f.Fuzz(func(t *testing.T, packet []byte) {

@@ -19,8 +19,8 @@ const (
 	oldPassword     = "mysql_old_password"
 )
 
-// newScramble generates the challenge that the client combines with its password. It contains no NUL byte, because one
-// terminates it.
+// newScramble generates the challenge that the client combines with its password. It contains no NUL byte, because a
+// NUL marks its end in the packet.
 func newScramble() []byte {
 	s := make([]byte, scrambleSize)
 	rand.Read(s)
@@ -92,7 +92,7 @@ func (c *conn) login() error {
 		return err
 	}
 	if c.capabilities.has(capCompress) {
-		if err := c.flush(); err != nil { // this is not compressed yet
+		if err := c.flush(); err != nil { // the reply to the login is sent before compression starts
 			return err
 		}
 		c.compressed, c.in.compressed = true, true

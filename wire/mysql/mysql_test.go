@@ -29,7 +29,7 @@ func query(t testing.TB, c driver.Conn, text string, args ...any) (driver.Rows, 
 	return c.(driver.QueryerContext).QueryContext(context.Background(), text, named)
 }
 
-// two is a result of two columns.
+// The function `two` writes a result with two columns.
 func two(out results.Output, rows int, flags results.StatusFlags) error {
 	columns := []results.Column{
 		{Name: "n", Type: values.Type{Column: disk.TypeLong, Length: 11, Collation: collation.Binary}},
@@ -140,7 +140,7 @@ func TestLogin(t *testing.T) {
 			t.Errorf("%s with %q: %v", c.user, c.password, err)
 		}
 	}
-	// As a server 5.5.9 has them.
+	// The expected hashes come from MySQL 5.5.9.
 	if got := accounts.Hash([]byte("x")) + accounts.OldHash([]byte("secret")); got != "*B69027D44F6E5EDC07F1AEAD1477967B16F28227428567f408994404" {
 		t.Fatal(got)
 	}
@@ -180,7 +180,7 @@ func TestLongPackets(t *testing.T) {
 	address := serve(t, e)
 	for _, options := range []string{"maxAllowedPacket=100000000", "maxAllowedPacket=100000000&compress=true"} {
 		c := mustConnect(t, address, options)
-		// The reply's packet has a head of its own: one of these is exactly as long as a packet can be.
+		// The reply adds a header of its own, so one of these sizes gives a packet of exactly the maximum length.
 		for _, n := range []int{packetMax - 1, packetMax - 4, packetMax, packetMax + 1, 2*packetMax - 1} {
 			text := strings.Repeat("abcdefg", n/7+1)[:n]
 			rows, err := query(t, c, text)
@@ -195,7 +195,7 @@ func TestLongPackets(t *testing.T) {
 	e.settings.Packet = 1000
 	c := mustConnect(t, address, "maxAllowedPacket=100000000")
 	if _, err := query(t, c, strings.Repeat("x", 2000)); err == nil {
-		t.Fatal("a packet above max_allowed_packet was taken")
+		t.Fatal("a packet above max_allowed_packet was accepted")
 	}
 }
 
@@ -226,11 +226,11 @@ func TestFiles(t *testing.T) {
 	}
 	_, err := c.(driver.ExecerContext).ExecContext(t.Context(), "refuse", nil)
 	if mysqlError := (&client.MySQLError{}); !errors.As(err, &mysqlError) || mysqlError.Number != 1062 {
-		t.Fatal(err) // it comes after the whole file was read
+		t.Fatal(err) // the error arrives after the whole file has been read
 	}
 }
 
-// TestHangUp is KILL: the connection ends, and the session is closed.
+// TestHangUp tests KILL: the connection ends, and the session is closed.
 func TestHangUp(t *testing.T) {
 	e := newEngine()
 	c := mustConnect(t, serve(t, e), "")
@@ -242,7 +242,8 @@ func TestHangUp(t *testing.T) {
 	}
 }
 
-// TestLostClients: who says that he goes is not lost, as SHOW STATUS counts them, and who is sent away is.
+// TestLostClients checks which clients SHOW STATUS counts as aborted. A client that sends COM_QUIT does not count, and
+// a client that the server disconnects does.
 func TestLostClients(t *testing.T) {
 	e := newEngine()
 	address := serve(t, e)
@@ -264,7 +265,7 @@ func TestLostClients(t *testing.T) {
 	}
 }
 
-// TestReleased: after COMMIT RELEASE the reply comes, and then the connection ends.
+// TestReleased checks that after COMMIT RELEASE the reply is sent, and then the connection closes.
 func TestReleased(t *testing.T) {
 	e := newEngine()
 	e.settings.Released = true
@@ -279,7 +280,8 @@ func TestReleased(t *testing.T) {
 	}
 }
 
-// TestIdleAfterLogin: who has logged in may take longer for the first command than for that.
+// TestIdleAfterLogin checks that the login timeout no longer applies while a client that has logged in waits to send
+// its first command.
 func TestIdleAfterLogin(t *testing.T) {
 	e := newEngine()
 	e.patience = time.Second
@@ -287,7 +289,7 @@ func TestIdleAfterLogin(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	<-time.After(2500 * time.Millisecond) // idle connections are looked at each second
+	<-time.After(2500 * time.Millisecond) // the server checks idle connections once a second
 	if err := c.(driver.Pinger).Ping(t.Context()); err != nil {
 		t.Error(err)
 	}

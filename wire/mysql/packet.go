@@ -23,8 +23,8 @@ type fatal struct{ error }
 
 func (f fatal) Unwrap() error { return f.error }
 
-// read returns the next packet, which is valid until its command has ended. A packet longer than most is rejected as
-// soon as its header is read.
+// read returns the next packet, which is valid until its command has ended. A packet that exceeds the given size is
+// rejected as soon as its header is read.
 func (c *conn) read(most int) ([]byte, error) {
 	var long []byte // collects a payload that spans several packets
 	for {

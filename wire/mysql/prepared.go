@@ -18,7 +18,7 @@ type statement struct {
 	Statement
 	types  []parameterType
 	long   [][]byte // data from COM_STMT_SEND_LONG_DATA; nil: none
-	broken error    // its error, which the next command reports
+	broken error    // an error from COM_STMT_SEND_LONG_DATA, which the next command reports
 	values []values.Value
 	cursor *cursor
 }
@@ -248,7 +248,7 @@ func readDate(p []byte, t disk.Type) (values.Value, bool) {
 		m.Micros = int(binary.LittleEndian.Uint32(p[7:]))
 	}
 	if m.Year > 9999 || m.Month > 12 || m.Day > 31 || m.Hour > 23 || m.Minute > 59 || m.Second > 59 || m.Micros > 999999 {
-		// As a string it gets the warning or error of any invalid date.
+		// Pass an invalid date on as a string, so that it causes the same warning or error as any other invalid date.
 		return values.OfString(fmt.Appendf(nil, "%04d-%02d-%02d %02d:%02d:%02d", m.Year, m.Month, m.Day, m.Hour, m.Minute, m.Second)), true
 	}
 	if t == disk.TypeDate || t == disk.TypeOldDate {

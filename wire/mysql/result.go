@@ -113,11 +113,11 @@ func (r *result) column(column *results.Column) error {
 const ofKeys = results.ColumnPrimary | results.ColumnUnique | results.ColumnIndexed | results.ColumnAutoIncrement | results.ColumnTimestamp |
 	results.ColumnNoDefault | results.ColumnOnUpdateNow
 
-// intDigits is the number of digits from which a temporary table stores an integer as BIGINT.
+// intDigits is the smallest number of digits for which a temporary table stores an integer as BIGINT.
 const intDigits = 10
 
-// stored returns a column as it is described for a cursor. MySQL 5.5 stores a cursor's rows in a temporary table
-// without keys.
+// stored returns the description of a column in a cursor's result. It differs from the usual one because MySQL 5.5
+// stores a cursor's rows in a temporary table without keys.
 func stored(c results.Column) results.Column {
 	switch t := &c.Type; {
 	case c.TableOrigin != "":
@@ -126,13 +126,13 @@ func stored(c results.Column) results.Column {
 	case t.Column == disk.TypeNull:
 		t.Column = disk.TypeString
 	case t.Column == disk.TypeDecimal:
-		t.VariableScale = t.VariableScale && t.Decimals == values.ScaleMax // of a user variable
-	case t.Column == disk.TypeBit: // its value is a number
+		t.VariableScale = t.VariableScale && t.Decimals == values.ScaleMax // only a user variable's value keeps a variable scale
+	case t.Column == disk.TypeBit: // a BIT value is stored as a number
 		t.Column = disk.TypeLongLong
 	}
 	c.Origin = c.Name
 	c.Flags &^= ofKeys
-	if c.Type.IsTemporal() && c.Type.Fraction == 0 || textual(&c.Type) && c.Type.Class() == values.ClassString { // a number needs its decimals
+	if c.Type.IsTemporal() && c.Type.Fraction == 0 || textual(&c.Type) && c.Type.Class() == values.ClassString { // numbers keep their decimals
 		c.Type.Decimals = 0
 	} else if c.Type.Column.IsInteger() || c.Type.Column == disk.TypeDecimal || c.Type.Column == disk.TypeDouble || c.Type.Column == disk.TypeFloat {
 		c.Flags &^= results.ColumnBinary

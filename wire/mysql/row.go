@@ -15,7 +15,7 @@ const isNull = 0xfb
 // shortMax is the longest string whose length is encoded in one byte.
 const shortMax = 250
 
-// A row is built in memory before it is sent. No client accepts one above rowMax.
+// A row is built in memory before it is sent. No client accepts a row larger than rowMax.
 const (
 	largeRow = 1 << 20
 	rowMax   = 1 << 30
@@ -27,7 +27,8 @@ func CheckRow(row []values.Value) error {
 	return err
 }
 
-// checkRow refuses a row that is too large. It returns about how many bytes a large one takes, and 0 for others.
+// checkRow returns an error for a row that is too large. Otherwise it returns the approximate size of a large row in
+// bytes, or 0 for a small row.
 func checkRow(row []values.Value) (size int, err error) {
 	const lengthBytes = 9
 	for i := range row {
@@ -40,7 +41,7 @@ func checkRow(row []values.Value) (size int, err error) {
 		return 0, nil
 	case size > rowMax:
 		return 0, errno.New(errno.NetPacketTooLarge)
-	case !memlimit.Fits(2 * int64(size)): // the network keeps a copy
+	case !memlimit.Fits(2 * int64(size)): // the network layer makes a second copy
 		return 0, errno.NoMemory("a row of the result")
 	}
 	return size + size>>16, nil // including the packet headers
@@ -76,7 +77,7 @@ func (r *result) appendValue(dst []byte, v *values.Value, column int) []byte {
 		dst[start] = byte(n)
 		return dst
 	}
-	r.scratch = append(r.scratch[:0], dst[start+1:]...) // ZEROFILL with a width beyond that of any number
+	r.scratch = append(r.scratch[:0], dst[start+1:]...) // only a ZEROFILL width can make a number this long
 	return appendText(dst[:start], r.scratch)
 }
 

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/internal/alloctest"
 )
 
-// TestRowsAllocateNothing: a row goes from the engine's values into the send buffer.
+// TestRowsAllocateNothing checks that a row is encoded from the engine's values directly into the send buffer.
 func TestRowsAllocateNothing(t *testing.T) {
 	decimal, _, _ := values.ParseDecimal([]byte("12.50"))
 	day := values.Temporal{Year: 2001, Month: 2, Day: 3, Hour: 4}

@@ -24,8 +24,8 @@ type Config struct {
 	// LoggedIn is called once for a connection, before the client learns that its login succeeded. An error
 	// ends the connection. It may be nil.
 	LoggedIn func(s Session) error
-	// Aborted is called when a client that was greeted leaves without a login. err is why the login failed,
-	// or nil if the client sent nothing. It may be nil.
+	// Aborted is called when a client disconnects after the greeting without logging in. err is the reason why the
+	// login failed, or nil if the client sent nothing. Aborted may be nil.
 	Aborted func(host, ip string, err error)
 }
 
@@ -33,7 +33,7 @@ type Config struct {
 type Socket interface {
 	LocalAddr() net.Addr
 	RemoteAddr() net.Addr
-	PeerUser() int // of a Unix socket; -1: unknown
+	PeerUser() int // user ID of a Unix socket's peer; -1: unknown
 }
 
 // A Server speaks the protocol on its listeners.
@@ -52,7 +52,7 @@ func NewServer(config Config) *Server {
 	return s
 }
 
-// OnSocketWarning sets the function that receives the problems of all servers' sockets, such as a lack of descriptors.
+// OnSocketWarning sets the callback for warnings about the sockets of all servers, such as a lack of descriptors.
 func OnSocketWarning(f func(message string)) { stream.OnWarning(f) }
 
 // Listen serves a listener of TCP or of Unix sockets, until Close.
@@ -61,7 +61,7 @@ func (s *Server) Listen(l net.Listener) error { return s.streams.Listen(l) }
 // Descriptors returns the listening sockets.
 func (s *Server) Descriptors() []int { return s.streams.Descriptors() }
 
-// Drain stops accepting, and closes each connection between two commands, until ctx ends.
+// Drain stops accepting, and closes each connection once it is between two commands. It stops waiting when ctx ends.
 func (s *Server) Drain(ctx context.Context) { s.streams.Drain(ctx) }
 
 // Open counts the connections.

@@ -58,7 +58,7 @@ func shutdown(c *command.Call) {
 	if f := s.worker.server.env.Shutdown; f != nil {
 		f(end != unsaved)
 	}
-	s.closing = !s.worker.server.SavesAtEnd() || force // otherwise the client stays connected, to get an error if the save fails
+	s.closing = !s.worker.server.SavesAtEnd() || force // if a save follows, the client stays connected so that it gets an error if the save fails
 }
 
 func lolwut(c *command.Call) {

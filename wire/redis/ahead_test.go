@@ -7,9 +7,9 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// TestPipelineIsAsOneByOne checks that requests that are parsed and prefetched as a batch get the same replies as when
+// TestPipelineEqualsSingleRequests checks that requests that are parsed and prefetched as a batch get the same replies as when
 // each is sent alone.
-func TestPipelineIsAsOneByOne(t *testing.T) {
+func TestPipelineEqualsSingleRequests(t *testing.T) {
 	const requests = `set key one
 get key
 select 1

@@ -15,7 +15,7 @@ func TestAllocations(t *testing.T) {
 	r := newRig(t)
 	r.dial().call("blpop", "jobs", "0") // a real server always has a blocked client
 	c := r.dial()
-	c.call("config", "set", "slowlog-log-slower-than", "-1") // a busy machine makes anything slow
+	c.call("config", "set", "slowlog-log-slower-than", "-1") // on a busy machine, any command may count as slow
 	c.call("rpush", "list", "a", "b")
 	c.call("hset", "hash", "field", "value")
 	for _, args := range [][]string{
@@ -41,8 +41,8 @@ func TestAllocations(t *testing.T) {
 	}
 }
 
-// TestLongRequestIsLetGo checks that an idle client keeps no buffer of its last request.
-func TestLongRequestIsLetGo(t *testing.T) {
+// TestLongRequestBufferIsReleased checks that an idle client keeps no buffer of its last request.
+func TestLongRequestBufferIsReleased(t *testing.T) {
 	c := newRig(t).dial()
 	for piece := range slices.Chunk(resp.AppendRequest(nil, "set", "key", strings.Repeat("x", 100<<10)), 16<<10) {
 		c.in = append(c.in, piece...)
@@ -51,7 +51,7 @@ func TestLongRequestIsLetGo(t *testing.T) {
 	c.reply()
 	for _, word := range c.session.(*session).request.Args {
 		if word != nil {
-			t.Errorf("%d bytes are kept", cap(word))
+			t.Errorf("%d bytes are retained", cap(word))
 		}
 	}
 	if got := c.call("strlen", "key"); got != ":102400\r\n" {

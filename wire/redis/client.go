@@ -153,7 +153,7 @@ func (s *session) flags() string {
 	return out
 }
 
-// line returns the client's line in CLIENT LIST. asks is true for the client that runs the command.
+// line returns the client's line in CLIENT LIST. The argument `asks` is true for the client that runs the command.
 func (s *session) line(nowMS int64, asks bool) string {
 	x, cmd, redirect, dialect, user := &s.shown, "NULL", int64(-1), 2, "default"
 	query, output := 0, x.output.Load()
@@ -372,7 +372,8 @@ func clientKill(c *command.Call) {
 	}
 }
 
-// kill closes the client s on behalf of by. A client that kills itself gets its reply first.
+// kill closes the client s on behalf of another client, or of s itself. A client that kills itself gets its reply
+// first.
 func (s *session) kill(by *session) {
 	if s == by {
 		s.closing = true
@@ -405,8 +406,8 @@ func (srv *Server) holds(row *command.Spec, args [][]byte, tx *transaction, nowM
 	return tx == nil && srv.writes(row, args)
 }
 
-// writes reports whether a request may change the data of replicas. Some commands do so without the Write flag, and a
-// script may declare that it does not write.
+// writes reports whether a request may change data, and so be sent to replicas. Some commands do so without the Write
+// flag, and a script may declare that it does not write.
 func (srv *Server) writes(r *command.Spec, args [][]byte) bool {
 	switch r.Name {
 	case "publish", "spublish", "pfcount":

@@ -35,7 +35,7 @@ var clientTexts = map[string]func(*session) string{
 	"lib-name": func(s *session) string { return textOf(&s.shown.libraryName) },
 	"lib-ver":  func(s *session) string { return textOf(&s.shown.libraryVersion) },
 	"ip": func(s *session) string {
-		at, _ := netip.ParseAddrPort(s.peer.Remote) // a unix socket has none
+		at, _ := netip.ParseAddrPort(s.peer.Remote) // a Unix socket has no address
 		return at.Addr().String()
 	},
 }
@@ -67,7 +67,7 @@ func (f *clientFilter) parse(c *command.Call) bool {
 }
 
 // parseTest reads a filter whose value starts at argument i, and returns its test and the number of arguments in the
-// value. The test is nil if it has written an error.
+// value. It returns a nil test after writing an error.
 func (f *clientFilter) parseTest(c *command.Call, filter string, i int) (test func(*session) bool, values int) {
 	name := strings.TrimPrefix(filter, "not-")
 	srv, value, nowMS := of(c).worker.server, string(c.Args[i]), c.NowMS

@@ -9,14 +9,14 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// Cluster describes the node's place in a cluster. Package cluster/forward routes a request by the
-// keys that it names; the checks in this file cover the keys that a command finds by itself.
+// Cluster describes the node's place in a cluster. Package cluster/forward routes a request by the keys that it names;
+// the checks in this file cover the keys that a command accesses without naming them in the request.
 type Cluster interface {
 	// Member reports whether the node belongs to a cluster.
 	Member() bool
 	// Owns reports whether this node executes the requests of a slot.
 	Owns(slot uint16) bool
-	// Partial reports whether clients see one keyspace of which other nodes own a part.
+	// Partial reports whether clients see a single keyspace, part of which is owned by other nodes.
 	Partial() bool
 	// Whole reports whether this node executes all requests of its clients, which then see a single server.
 	Whole() bool
@@ -24,8 +24,9 @@ type Cluster interface {
 	Replicas() []string
 	// OwnSlots returns the slots that the table gives to this node, and whether clients speak Redis Cluster.
 	OwnSlots() (owns func(slot uint16) bool, redirects bool)
-	// Confirm returns how many replicas have the changes made so far. It waits briefly for enough replicas to confirm.
-	// lost reports that a failover may have lost changes made shortly before the time since.
+	// Confirm returns how many replicas have the changes made so far. It waits briefly for the requested number of
+	// replicas to confirm. The result `lost` is true if a failover may have lost changes that were made shortly before
+	// the given time.
 	Confirm(enough int, since time.Time) (replicas int, lost bool)
 	// ConfirmSynced is like Confirm, but makes the replicas sync their logs and counts those that have the changes on
 	// disk.
@@ -56,8 +57,8 @@ func (s *session) Abandon() {
 	s.GiveUp()
 }
 
-// ownSlots returns the slots that this node owns, and whether it hides the keys that it holds as a replica of other
-// slots.
+// ownSlots returns the slots that this node owns. The result `hides` is true if the node hides the keys of other slots,
+// which it holds as a replica.
 func (w *worker) ownSlots() (owns func(slot uint16) bool, hides bool) {
 	if !w.server.isMember() {
 		return nil, false
@@ -127,8 +128,8 @@ func getKeysInSlot(c *command.Call) {
 	}
 }
 
-// OwnsKey reports whether a command may use key. routed is the key by which the command was routed to this node; its
-// slot stays usable until the turn ends, even if it is being handed over.
+// OwnsKey reports whether a command may use the given key. `routed` is the key by which the command was routed to this
+// node. That key's slot stays usable until the turn ends, even if it is being handed over.
 func (s *session) OwnsKey(routed, key []byte) bool {
 	slot := slots.Of(key)
 	return routed != nil && slots.Of(routed) == slot || s.worker.server.env.Cluster.Owns(slot)

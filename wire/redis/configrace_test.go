@@ -7,7 +7,8 @@ import (
 	"testing"
 )
 
-// TestLiftedLimitHasNoEffect has a loop read a small maxmemory and enforce it only after another loop has lifted it.
+// TestLiftedLimitHasNoEffect makes a loop read a small maxmemory, and enforce it only after another loop has lifted the
+// limit.
 func TestLiftedLimitHasNoEffect(t *testing.T) {
 	for _, policy := range []string{"noeviction", "allkeys-lru"} {
 		r := newRig(t)

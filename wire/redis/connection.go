@@ -246,7 +246,7 @@ func reset(c *command.Call) {
 	s := of(c)
 	s.tx = nil
 	s.unwatch()
-	if w := s.worker; s.subs.any() && w.changeSubscriptions(s.unsubscribeAll) != nil { // RESET is answered while a script is busy
+	if w := s.worker; s.subs.any() && w.changeSubscriptions(s.unsubscribeAll) != nil { // RESET must be answered even while a script is busy
 		taken := w.lockMessages()
 		s.unsubscribeAll()
 		w.unlockMessages(taken)

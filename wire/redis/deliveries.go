@@ -18,12 +18,12 @@ type deliveries struct {
 	outputBytes uint64   // the session's output before this turn
 	turnStart   int      // the length of wire.Out.Buf at the start of the turn
 	replied     []uint64 // deliveries whose reply has been written
-	lastTaken   uint64   // the last delivery removed from replied; it may still await its receipt
-	pruneAt     int      // the length of replied at which its settled deliveries are removed
-	pipelined   bool     // the last turn left input, which does not prove that the client read the replies
+	lastTaken   uint64   // the last delivery removed from x.replied; it may still await its receipt
+	pruneAt     int      // the length at which settled deliveries are removed from x.replied
+	pipelined   bool     // the last turn left input unconsumed; such input does not prove that the client has read the replies
 	inTurn      bool
 	inputAtMS   int64       // the time of the last input
-	afterPause  atomic.Bool // that input followed a pause of pauseMS or more
+	afterPause  atomic.Bool // the last input followed a pause of pauseMS or more
 
 	held      []pop // the pops of the running transaction or script
 	heldBytes []byte
@@ -41,14 +41,14 @@ type pop struct {
 	key, element []byte
 }
 
-// TrackDeliveries reports the elements that the client pops from now on.
+// TrackDeliveries makes the session report the elements that the client pops from now on.
 func (s *session) TrackDeliveries(to command.Deliveries, client uint64) {
 	if s.deliveries == nil {
 		s.deliveries = &deliveries{to: to, client: client}
 	}
 }
 
-// HasOpenDeliveries reports whether the client may still turn out to have missed an element.
+// HasOpenDeliveries reports whether some popped element is not yet known to have reached the client.
 func (s *session) HasOpenDeliveries() bool {
 	x := s.deliveries
 	return x != nil && (x.lastTaken != 0 && x.to.IsOpen(x.lastTaken) || slices.ContainsFunc(x.replied, x.to.IsOpen))
@@ -73,7 +73,8 @@ func (x *deliveries) outputEnd(c *command.Call) uint64 {
 	return x.outputBytes + uint64(len(c.Buf)-x.turnStart)
 }
 
-// record opens a delivery. It falls back to single elements while the cluster has nodes that do not support packs.
+// record starts tracking a delivery. While the cluster has nodes that do not support packed deliveries, it records each
+// element separately.
 func (x *deliveries) record(p pop, endBytes uint64) {
 	id := x.to.Deliver(x.client, endBytes, p.db, uint8(p.from), p.blocking, x.afterPause.Load(), p.key, p.element)
 	if id == 0 {
@@ -95,7 +96,7 @@ func (x *deliveries) record(p pop, endBytes uint64) {
 // heldKeptMax bounds the buffer of held pops that a session keeps for reuse.
 const heldKeptMax = 4 << 10
 
-// hold keeps a pop until it is known whether its transaction or script changes anything else.
+// hold buffers a pop until it is known whether the pop's transaction or script changes anything else.
 func (x *deliveries) hold(p pop) {
 	start := len(x.heldBytes)
 	x.heldBytes = append(append(x.heldBytes, p.key...), p.element...)
@@ -126,7 +127,7 @@ func changesMore(row *command.Spec) bool {
 	return !row.Pops && (row.Flags&command.Write != 0 || row.Name == "publish" || row.Name == "spublish")
 }
 
-// pauseMS is shorter than the reply timeouts of clients.
+// pauseMS is the gap between inputs that counts as a pause. It is shorter than the reply timeouts of clients.
 const pauseMS = 1000
 
 // feed wraps session.Feed. New input settles the deliveries that the client received before it sent the input.
@@ -166,8 +167,8 @@ func (s *session) SettleDeliveries() {
 	}
 }
 
-// settle settles the replied deliveries, except those whose replies are still held back; the client cannot have seen
-// them.
+// settle settles the deliveries in x.replied. It skips those whose replies are still held back, because the client
+// cannot have seen them.
 func (x *deliveries) settle() {
 	if len(x.replied) == 0 {
 		return
@@ -178,11 +179,12 @@ func (x *deliveries) settle() {
 	}
 }
 
-// pruneMin is how many deliveries a session collects in a long pipeline before it drops those that have been settled by
-// timeout.
+// pruneMin is the number of deliveries that a session collects in a long pipeline before it drops those that have been
+// settled by a timeout.
 const pruneMin = 1024
 
-// noteReplies is called at the end of a turn. The replies of all pops are in out, unless a command still waits.
+// noteReplies is called at the end of a turn. The replies of all pops are then in the output, unless a command is still
+// blocked.
 func (x *deliveries) noteReplies(out *wire.Out, t *waiter) {
 	x.mu.Lock()
 	defer x.mu.Unlock()

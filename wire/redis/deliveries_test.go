@@ -68,8 +68,8 @@ func TestDeliveriesOfASession(t *testing.T) {
 	}
 }
 
-// The pops of a transaction or script are deliveries if putting them back undoes all of it. They end with its whole
-// reply.
+// The pops of a transaction or script count as deliveries if putting the elements back would undo the whole transaction
+// or script. Each such delivery ends where the complete reply ends.
 func TestDeliveriesOfTransactionsAndScripts(t *testing.T) {
 	const pops = "multi;lpop q;blpop q 0;"
 	const script = "eval redis.call('lpop','q')redis.call('lpop','q',2)" // one element, and a pack

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// The digest is that of Redis 7.2, which takes scores in their shortest form.
+// The digest matches that of Redis 7.2, which formats scores in their shortest form.
 func TestDigestOfScores(t *testing.T) {
 	c := newRig(t).as72().dial()
 	c.call(strings.Fields("zadd a 0.1 a 100000000 b -inf c 0 d 1234 e 1700000000000 f 1e-9 g")...)

@@ -9,7 +9,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/dump"
 )
 
-// do answers one request. It checks whether the request may run, and leaves its execution to run.
+// The method `do` answers one request. It checks whether the request is allowed, and then calls worker.run to execute
+// it.
 func (s *session) do(args [][]byte) {
 	w := s.worker
 	row := w.row
@@ -33,7 +34,7 @@ func (s *session) do(args [][]byte) {
 	if limit := w.server.knobs.smallLimit.Load(); limit != nil {
 		mark := len(w.call.Buf)
 		w.holdLimit(limit)
-		s.preceding = append(append(s.preceding, w.call.Buf[mark:]...), s.deferred...) // the events of evicted keys
+		s.preceding = append(append(s.preceding, w.call.Buf[mark:]...), s.deferred...) // publish the events of evicted keys
 		w.call.Buf, s.pushed, s.deferred = w.call.Buf[:mark], nil, nil
 	}
 	if w.oom = false; !s.isUnrestricted() || (row.Flags&command.DenyOOM != 0 || row.Scripts) && (!w.Handle.HasRoom() || s.request.IsLong()) {
@@ -145,7 +146,7 @@ func (s *session) refusalFor(row *command.Spec, args [][]byte) string {
 			return text
 		}
 	}
-	if row.Scripts && (s.tx != nil || srv.saving.failed.Load() || srv.replica.Active()) { // else worker.refuses is enough
+	if row.Scripts && (s.tx != nil || srv.saving.failed.Load() || srv.replica.Active()) { // otherwise the check in worker.refuses is sufficient
 		flags = srv.requestFlags(row, args)
 	}
 	s.admit(row, flags, args)
@@ -315,7 +316,8 @@ func (w *worker) endCommand() {
 	}
 }
 
-// lock locks the keys that a request needs, and reports whether it locked any. It may give up instead; see patience.
+// lock locks the keys that a request needs, and reports whether it locked any. It may stop waiting for the locks and
+// fail; see the method `patience`.
 func (w *worker) lock(row *command.Spec, args [][]byte) bool {
 	w.keys, _ = row.AppendKeys(w.keys[:0], args)
 	switch {
@@ -342,8 +344,8 @@ func (w *worker) lock(row *command.Spec, args [][]byte) bool {
 	return w.lockNames()
 }
 
-// lockNames locks w.names and the keys that change when clients blocked on them are served. It cannot miss a client
-// that blocks in the meantime, because that client must lock one of these keys.
+// lockNames locks the keys in w.names. It also locks the keys that would change if the clients blocked on those keys
+// were served. It cannot miss a client that blocks in the meantime, because that client must lock one of these keys.
 func (w *worker) lockNames() bool {
 	for range lockTries {
 		if locked := w.space.LockAll(w.names, w.call.NowMS); !locked || !w.server.waiters.Move() {

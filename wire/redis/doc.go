@@ -1,16 +1,16 @@
-// Package redis implements the Redis server's sessions, and the dispatcher that locks keys, runs
-// commands and sends notifications.
+// Package redis implements the Redis server's sessions, and the dispatcher that locks keys, runs commands and sends
+// notifications.
 //
 // netio drives a session through wire.Session. A request takes this path:
 //
 //	session.Feed ─ resp.Request.Parse ─ session.do ─ worker.run ─ Space.Lock ─ Spec.Run ─ Space.Unlock ─ wire.Out
 //
-// A command with one key usually takes a shorter one, which checks the client's and the server's state once per
-// batch of a pipeline (short.go). Scripts that use only their declared keys run in parallel (scriptlocks.go).
+// A command with one key usually takes a shorter path, which checks the client's and the server's state once per batch
+// of a pipeline (short.go). Scripts that use only their declared keys run in parallel (scriptlocks.go).
 //
-// Data commands are in the packages below this one, one per family; package command explains how to
-// add one. This package has the commands for connections, transactions, Pub/Sub and the server,
-// which need the session, and those that scan the keyspace.
+// Data commands are in the packages below this one, one per family; package command explains how to add one. This
+// package has the commands that need the session (for connections, transactions, Pub/Sub and the server), and the
+// commands that scan the keyspace.
 //
 // # Types
 //
@@ -20,10 +20,10 @@
 //
 // # Blocking, Pub/Sub and tracking
 //
-// Three registries, shared by all event loops, record which clients to notify: the clients blocked
-// on each key, in arrival order; the subscribers of channels, patterns and shard channels; and the
-// keys and prefixes of CLIENT TRACKING. A registry never writes to a client. It returns the clients
-// to its caller. One lock gives all messages and keyspace events one order (messageorder.go).
+// Three registries, shared by all event loops, record which clients to notify: the clients blocked on each key, in
+// arrival order; the subscribers of channels, patterns and shard channels; and the keys and prefixes of CLIENT
+// TRACKING. A registry never writes to a client. It returns the clients to its caller. A single lock gives all
+// messages and keyspace events a total order (messageorder.go).
 //
 // # Versions
 //

@@ -10,14 +10,15 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// A key ends without a command when it expires or is evicted. The store reports that under the key's lock, but only
-// while there are subscribers of such events, clients that track keys, or blocked clients such as readers of a stream's
-// group. The events of ended keys are published before any later event, so the events of one key keep their order.
+// A key "ends" when it expires or is evicted, without a command removing it. The store reports this under the key's
+// lock, but only while some client needs the report: a subscriber of such events, a client that tracks keys, or a
+// client blocked in a command such as XREADGROUP. The events of ended keys are published before any later event, so the
+// events of one key keep their order.
 
 // ends holds the ended keys that the store has reported since the last tick.
 type ends struct {
 	wanted      atomic.Bool // the store is reporting ended keys
-	unpublished atomic.Bool // list has keys whose events have not been published
+	unpublished atomic.Bool // the list has keys whose events have not been published
 
 	mu        sync.Mutex // no other lock is taken while it is held
 	list      []ended
@@ -26,7 +27,7 @@ type ends struct {
 }
 
 type ended struct {
-	db      uint16 // as clients number it
+	db      uint16 // the client database number
 	name    []byte
 	evicted bool
 }
@@ -99,7 +100,7 @@ func (x *ends) takePublished() (list []ended, lost bool) {
 // processEndedKeys publishes the events of keys that have ended since the last tick.
 func (w *worker) processEndedKeys() {
 	srv := w.server
-	if srv.watchEnds(); srv.oldestScript() != nil { // a script's events are published after it
+	if srv.watchEnds(); srv.oldestScript() != nil { // the events of a running script are published only after it ends
 		return
 	}
 	w.publishEnds()

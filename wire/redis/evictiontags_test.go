@@ -14,7 +14,7 @@ func TestEvictionIgnoresHashTags(t *testing.T) {
 	const oldKeys, newKeys, keptMin = 5000, 200, 190
 	value := strings.Repeat("v", 2000)
 	for _, policy := range []string{"allkeys-lru", "allkeys-lfu", "volatile-ttl"} {
-		for _, limit := range []string{"0", "7mb"} { // the store's eviction, and the server's below SmallestLimit
+		for _, limit := range []string{"0", "7mb"} { // the first tests the store's eviction, and the second the server's own below SmallestLimit
 			for _, tags := range []int{1, 5} {
 				r := newRigOf(t, 9<<20)
 				c := r.dial()
@@ -40,8 +40,8 @@ func TestEvictionIgnoresHashTags(t *testing.T) {
 	}
 }
 
-// One percent of the keys are spread over many shards, and the rest are in one. The limit is 15 standard deviations
-// away.
+// One percent of the keys are spread over many shards, and the rest are in one. The test's threshold is 15 standard
+// deviations away.
 func TestRandomKeyIgnoresHashTags(t *testing.T) {
 	c := newRig(t).dial()
 	c.call("debug", "populate", "9900", "{tag}")

@@ -107,8 +107,8 @@ func (m hashModel) change(c *rigClient, r *rand.Rand, fields int) {
 	}
 }
 
-// TestFieldExpiry compares a hash with a model while time passes. It also checks the hash's copies, and the hashes that
-// its effects and a snapshot in parts produce in other stores.
+// TestFieldExpiry compares a hash with a model while time passes. It also checks copies of the hash, and the hashes
+// that other stores rebuild from its effects and from a multi-part snapshot.
 func TestFieldExpiry(t *testing.T) {
 	for _, fields := range []int{3, 40, 1500} {
 		source, follower, recovered := newRigWith(t, 16<<20, true).as72(), newRigWith(t, 16<<20, true), newRigWith(t, 16<<20, true)

@@ -5,9 +5,9 @@ import (
 	"testing"
 )
 
-// TestMasterComesLate checks that a master's change applies to a key's old value, even if the key has expired locally
+// TestMasterChangeAppliesToExpiredKey checks that a master's change applies to a key's old value, even if the key has expired locally
 // in the meantime.
-func TestMasterComesLate(t *testing.T) {
+func TestMasterChangeAppliesToExpiredKey(t *testing.T) {
 	r := newRig(t)
 	r.server.env.Store.KeepEnded(true) // as REPLICAOF does
 	follower, c := r.dial(), r.dial()

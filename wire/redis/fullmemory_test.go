@@ -235,7 +235,7 @@ func (g bulkyRequests) script() []string {
 		args[0] += []string{"", "_ro"}[g.IntN(2)]
 		return append(args, "0", "1", "x")
 	}
-	if strings.Contains(flags, "allow-oom") { // nothing but the reserve limits these
+	if strings.Contains(flags, "allow-oom") { // only the reserve limits such scripts
 		return append(args, "0", "1", "x", "v")
 	}
 	return append(args, "0", strconv.Itoa(1+g.IntN(100)), g.key("x"), g.value())
@@ -253,7 +253,7 @@ func (g bulkyRequests) next() [][]string {
 		}
 	case 1:
 		return [][]string{g.script()}
-	case 2: // only its scripts can get such a transaction refused; they store little, see overdraftMin
+	case 2: // such a transaction can be refused only because of its scripts; they store little, see overdraftMin
 		for range 1 + g.IntN(4) {
 			requests = append(requests, [][]string{append(g.script()[:3], "1", "x", "v"), {"lpop", "x1"}}[g.IntN(2)])
 		}
@@ -263,7 +263,8 @@ func (g bulkyRequests) next() [][]string {
 	return append(requests, []string{"exec"})
 }
 
-// TestLoopsEvictFromOneShard has two loops write keys of one hash tag, so each finds the shard locked by the other.
+// TestLoopsEvictFromOneShard makes two loops write keys with the same hash tag, so that each loop finds the shard
+// locked by the other.
 func TestLoopsEvictFromOneShard(t *testing.T) {
 	r := newRigOf(t, 6<<20)
 	clients := []*rigClient{r.dial(), r.dial()}
@@ -330,7 +331,7 @@ func TestPoliciesKeepValuableKeys(t *testing.T) {
 }
 
 // Valuable keys are read 300 times, and the others 3 times. Below SmallestLimit the server evicts key by key.
-func TestLFUTellsManyUsesFromFew(t *testing.T) {
+func TestLFUKeepsFrequentlyUsedKeys(t *testing.T) {
 	skipUnderRaceDetector(t)
 	for _, limit := range []string{"0", "4mb"} {
 		r := newRigOf(t, 8<<20)
@@ -409,7 +410,7 @@ func TestRequestThatCannotFitEvictsNothing(t *testing.T) {
 	part := strings.Repeat("v", 4<<20)
 	for _, request := range [][]string{{"set", "big", part + part}, {"rpush", "big", part, part, part, part, part}} {
 		whole := resp.AppendRequest(nil, request...)
-		for _, half := range [][]byte{whole[:len(whole)/2], whole[len(whole)/2:]} { // as a long request arrives
+		for _, half := range [][]byte{whole[:len(whole)/2], whole[len(whole)/2:]} { // the request arrives in parts, as a long request does
 			c.in = append(c.in, half...)
 			c.feed()
 		}
@@ -507,7 +508,7 @@ func overdrawUntilRefused(t *testing.T, r *rig) {
 	read, remove := []string{"eval", "return redis.call('exists', 'a')", "0"}, []string{"eval", "return redis.call('del', 'a')", "0"}
 	for _, first := range [][]string{{"del", "a"}, remove} {
 		if got := exec(first, store(-1)); strings.Count(got, "-OOM") != 2 || c.call("exists", "a", "-1") != ":1\r\n" {
-			t.Errorf("%s is done without the script that follows it: %q", first, got)
+			t.Errorf("%s ran without the script that follows it: %q", first, got)
 		}
 	}
 	if got := exec(store(-1), read, remove); strings.Count(got, "-OOM") != 2 || !strings.Contains(got, "\n:1\r") {

@@ -16,7 +16,7 @@ import (
 // In a cluster, FUNCTION LOAD, DELETE, FLUSH and RESTORE go to all live nodes. A node that joins later or was down
 // catches up by comparing versions: for each library, the last change wins.
 
-// settleTime is how long other nodes wait before they copy a change, so that the request that made it reaches them
+// settleTime is how long other nodes wait before they copy a changed library, so that the client's request reaches them
 // first. A node that had already copied the library would answer that request with "already exists".
 const settleTime = time.Second
 
@@ -44,7 +44,7 @@ func (srv *Server) librariesByName() map[string]*script.Library {
 	return all
 }
 
-// versionChanges gives a new version to each library that differs from before.
+// versionChanges gives a new version to each library that differs from its entry in the map `before`.
 func (srv *Server) versionChanges(before map[string]*script.Library) {
 	if c := srv.env.Cluster; c == nil || !c.Member() {
 		return
@@ -116,9 +116,9 @@ func (srv *Server) LibraryVersions() (list []LibraryVersion) {
 	return list
 }
 
-// MergeLibraries applies those of another node's libraries that are newer than this node's. If senior is set, the other
-// node also wins when versions are equal. It sets again if a library was too new to be copied; the caller should then
-// retry.
+// MergeLibraries copies each of another node's libraries that is newer than this node's version. If `senior` is set,
+// the other node also wins when versions are equal. The result `again` is true if a library was changed too recently to
+// be copied. The caller should then retry.
 func (srv *Server) MergeLibraries(theirs []LibraryVersion, senior bool) (again bool, err error) {
 	v := &srv.versions
 	v.mu.Lock()
@@ -140,7 +140,7 @@ func (srv *Server) MergeLibraries(theirs []LibraryVersion, senior bool) (again b
 			changed = true
 		default:
 			if next[l.Name], err = srv.loadLibrary(l.Text); err != nil {
-				return true, err // it may have run out of time on a busy host
+				return true, err // loading the library may have timed out on a busy host
 			}
 			changed, copied = true, append(copied, l)
 		}

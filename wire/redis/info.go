@@ -58,7 +58,7 @@ func (i *infoWriter) lines(pairs ...any) {
 	}
 }
 
-// infoSection is a section of INFO. The initial sections are shown by default.
+// infoSection is a section of INFO. Sections that have the field `initial` set are shown by default.
 type infoSection struct {
 	name    string
 	initial bool

@@ -13,15 +13,15 @@ type waitKey struct {
 	Name string
 }
 
-// keyWaiters holds the blocked commands of each key in order of arrival. A key's waiters are registered and looked
-// up while that key is locked, so no change can come between a client's check of the key and its wait. An atomic
-// count is checked first, so it costs nothing without waiters.
+// keyWaiters holds the blocked commands of each key in order of arrival. A key's waiters are registered and looked up
+// while that key is locked, so no change can come between a client's check of the key and its wait. An atomic count is
+// checked first, so a lookup costs nothing if there are no waiters.
 type keyWaiters[T comparable] struct {
 	count   atomic.Int64
 	movers  atomic.Int64 // the waiters that have targets
 	mu      sync.Mutex
 	byKey   map[waitKey][]T
-	targets map[string]map[string]int // by key name, in any database: the other keys that its waiters change, with reference counts
+	targets map[string]map[string]int // maps a key name, in any database, to the other keys that its waiters change, with reference counts
 }
 
 // newKeyWaiters returns an empty keyWaiters.
@@ -45,13 +45,13 @@ func (w *keyWaiters[T]) Keys() int {
 	return len(w.byKey)
 }
 
-// Add registers a waiter for keys. targets are the keys that it will change when it is served.
+// Add registers a waiter for the given keys. `targets` are the keys that the waiter will change when it is served.
 func (w *keyWaiters[T]) Add(t T, keys []waitKey, targets []string) {
 	w.mu.Lock()
 	defer w.mu.Unlock()
 	for _, k := range keys {
 		list := w.byKey[k]
-		if len(list) > 0 && list[len(list)-1] == t { // named twice
+		if len(list) > 0 && list[len(list)-1] == t { // the command names this key twice
 			continue
 		}
 		w.byKey[k] = append(list, t)

@@ -30,8 +30,8 @@ type knobs struct {
 	readOnly       atomic.Bool   // replica-read-only
 	stale          atomic.Bool   // replica-serve-stale-data
 	tracked        atomic.Int64  // tracking-table-max-keys
-	slowNS         atomic.Int64  // slowlog-log-slower-than; never if it is off
-	latencyNS      atomic.Int64  // latency-monitor-threshold; never if it is off
+	slowNS         atomic.Int64  // slowlog-log-slower-than; the constant `never` if the slow log is off
+	latencyNS      atomic.Int64  // latency-monitor-threshold; the constant `never` if the monitor is off
 	scriptBusyNS   atomic.Int64  // busy-reply-threshold
 	sparseBytes    atomic.Int64  // hll-sparse-max-bytes
 	maxBulk        atomic.Int64
@@ -151,7 +151,7 @@ func (srv *Server) setPassword(password string) error {
 	if len(srv.clients.all()) == 0 || !srv.hasOneOwner() {
 		return set()
 	}
-	defer func() { go srv.env.Cluster.ShareDefinitions(false) }() // clients cannot run CONFIG SET on the other nodes
+	defer func() { go srv.env.Cluster.ShareDefinitions(false) }() // share the password, because clients cannot run CONFIG SET on the other nodes
 	return srv.changeUsers(nil, set)
 }
 

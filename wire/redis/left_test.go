@@ -2,9 +2,9 @@ package redis
 
 import "testing"
 
-// TestWhatFollowsAWaitingCommand checks that a request after a blocked command is answered, even for a client that may
+// TestRequestAfterBlockedCommand checks that a request after a blocked command is answered, even for a client that may
 // receive pushes at any time.
-func TestWhatFollowsAWaitingCommand(t *testing.T) {
+func TestRequestAfterBlockedCommand(t *testing.T) {
 	r := newRig(t)
 	c, other := r.dial(), r.dial()
 	c.call("HELLO", "3")

@@ -8,9 +8,9 @@ import (
 	"strings"
 )
 
-// luaPrelude begins every random program. The program reports values with out, which shows no addresses and does not
-// depend on the order of hash keys. Every function and loop burns fuel, so the program ends, and it ends before
-// the limit of nested calls.
+// luaPrelude begins every random program. The program reports values with the function `out`, which shows no addresses
+// and does not depend on the order of hash keys. Every function call and loop iteration decrements a fuel counter, so
+// the program terminates before it reaches the limit on nested calls.
 const luaPrelude = `collectgarbage("stop") math.randomseed(7)
 local log, fuel, ours = {}, 0, ARGV[1] == "panda"
 local function burn() fuel = fuel - 1 if fuel < 0 then error("out of fuel") end if ours and fuel % 32 == 0 then collectgarbage() end end
@@ -73,7 +73,7 @@ func newLuaGrammar(seed uint64) *luaGrammar {
 
 func (g *luaGrammar) pick(choices ...string) string { return choices[g.IntN(len(choices))] }
 
-// one expands one of the templates.
+// The method `one` expands one of the templates.
 func (g *luaGrammar) one(templates ...string) string {
 	var b strings.Builder
 	for rest := g.pick(templates...); ; {

@@ -13,7 +13,7 @@ import (
 
 // Memory is checked once, before a command, transaction or script, which then runs to its end. The store enforces
 // maxmemory in steps of whole runs (slab.Handle.Admit). A limit that is small compared with such a step is enforced
-// here instead: before each command, by the bytes that the keys occupy.
+// here instead. Before each command, it is compared with the bytes that the keys occupy.
 
 const (
 	// SmallestLimit is the smallest limit that the store is given. This package enforces a smaller maxmemory.
@@ -55,12 +55,13 @@ func (s *session) admit(row *command.Spec, flags command.Flags, args [][]byte) {
 	w.oom = w.oom && !s.follows
 }
 
-// overdraftMin is the least that transactions may store beyond the limit because they began with a change that needed no
-// memory. Nothing else would ever refuse a series of those. Beyond it, they are refused before their first change.
+// overdraftMin is the minimum allowance for transactions that store data beyond the limit. A transaction can do so if
+// its first change needed no memory. Without a bound, a series of such transactions would never be refused. Once the
+// allowance is used up, they are refused before their first change.
 const overdraftMin = 16 << 20
 
-// isNearLimit reports whether the memory in use exceeds the limit by less than an eighth, or less than overdraftMin,
-// and the machine has room for more.
+// isNearLimit reports whether the memory in use exceeds the limit by less than an eighth of the limit or by less than
+// overdraftMin, and the machine has room for more.
 func (srv *Server) isNearLimit() bool {
 	used, limit := srv.env.Store.MemoryBytes()
 	if small := srv.knobs.smallLimit.Load(); small != nil {
@@ -108,7 +109,8 @@ func (srv *Server) applyMemory() error {
 	return nil
 }
 
-// holdLimit evicts keys until the limit holds or is replaced, and records whether it is still exceeded.
+// holdLimit evicts keys until memory use is within the limit or the limit is replaced. It records whether the limit is
+// still exceeded.
 func (w *worker) holdLimit(limit *smallLimit) {
 	srv := w.server
 	if srv.pause.active(w.SeenMS) { // the data must not change
@@ -137,7 +139,7 @@ func (w *worker) releaseBuffers() {
 
 // victim is a key that may be evicted.
 type victim struct {
-	db   uint16 // as clients number it
+	db   uint16 // the client database number
 	name []byte
 	rank int64 // the lowest rank is evicted first
 }
@@ -187,7 +189,8 @@ func (w *worker) victims(policy string) (list []victim) {
 	return list
 }
 
-// appendVictims appends keys, starting at a random position in the index, until the list has want entries.
+// appendVictims appends keys, starting at a random position in the index, until the list has the given number of
+// entries.
 func (w *worker) appendVictims(list []victim, want int, volatile bool) []victim {
 	look := func(it slab.Item) bool {
 		if (!volatile || it.ExpiresAtMS() != 0) && it.DB() != slab.CacheDB {

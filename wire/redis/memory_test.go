@@ -37,7 +37,7 @@ func TestFreedMemoryServesOtherSizes(t *testing.T) {
 			client := r.dial()
 			words := func(format string, i int) []string { return strings.Fields(fmt.Sprintf(format, i)) }
 			n := fill(t, client, func(i int) []string { return append(words(c.put, i), c.value(i)) })
-			for range 100 { // a full server has refused many
+			for range 100 { // a full server will already have refused many requests
 				client.call("set", "refused", strings.Repeat("x", 3000))
 			}
 			for i := range n {

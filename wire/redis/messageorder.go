@@ -51,8 +51,8 @@ func (w *worker) endCounting() {
 	w.server.subscriptions.counting.Add(-1)
 }
 
-// changeSubscriptions calls change under the rules above. If it would have to wait for a busy script, which may never
-// end, it returns that script instead.
+// changeSubscriptions calls the function `change` under the rules above. If it would have to wait for a busy script,
+// which may never end, it returns that script instead.
 func (w *worker) changeSubscriptions(change func()) (busy *scriptRun) {
 	if gate := &w.server.subscriptions; !w.locked {
 		gate.changing.Add(1)
@@ -70,7 +70,8 @@ func (w *worker) changeSubscriptions(change func()) (busy *scriptRun) {
 	return nil
 }
 
-// lockMessages takes Server.messageOrder, and reports false if the worker has it already. No key may be locked afterwards.
+// lockMessages takes Server.messageOrder, and returns false if the worker already holds it. The caller must not lock
+// any more keys afterwards.
 func (w *worker) lockMessages() (taken bool) {
 	if w.ordersMessages {
 		return false
@@ -85,7 +86,7 @@ func (w *worker) lockMessages() (taken bool) {
 	return true
 }
 
-// unlockMessages releases Server.messageOrder if taken, the result of lockMessages, is true.
+// unlockMessages releases Server.messageOrder if its argument, the result of lockMessages, is true.
 func (w *worker) unlockMessages(taken bool) {
 	if taken {
 		w.ordersMessages = false
@@ -93,8 +94,8 @@ func (w *worker) unlockMessages(taken bool) {
 	}
 }
 
-// publishAll publishes the events of a command, and the events and messages that it has held back. The command's keys
-// are locked.
+// publishAll publishes the events of a command, and the events and messages that were held back. The command's keys are
+// locked.
 func (w *worker) publishAll(events []command.Event) {
 	want := command.Class(w.server.knobs.events.Load())
 	if !slices.ContainsFunc(events, func(e command.Event) bool { return e.Class&want != 0 }) {
@@ -114,7 +115,8 @@ func (s *session) takeMessages() {
 	s.sendPreceding(len(w.call.Buf))
 }
 
-// sendPreceding inserts the messages that lockMessages has collected before the reply that begins at start.
+// sendPreceding inserts the messages that lockMessages has collected. They go in front of the reply that begins at the
+// offset `start`.
 func (s *session) sendPreceding(start int) {
 	c := &s.worker.call
 	c.Buf, s.preceding = slices.Insert(c.Buf, start, s.preceding...), nil

@@ -12,7 +12,7 @@ import (
 var ownCommands = strings.Fields(`acl bgrewriteaof bgsave client cluster config failover lastsave latency module monitor pfdebug pfselftest psync
 	replconf replicaof role save slaveof slowlog sync`)
 
-// guardNodeCommands makes every other administrative command ask Env.MayControlNode first.
+// guardNodeCommands makes each administrative command that is not in ownCommands call Env.MayControlNode first.
 func guardNodeCommands(t *command.Table) *command.Table {
 	for _, row := range t.Rows() {
 		name, _, _ := strings.Cut(row.Name, "|")

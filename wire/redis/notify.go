@@ -84,8 +84,8 @@ func reportsRemoval(events []command.Event, key []byte) bool {
 	})
 }
 
-// withNewKeys merges the "new" events in fresh into events. Each goes before the first event of its key, and before the
-// event that names the source of a renamed or moved key.
+// withNewKeys merges the "new" events in `fresh` into `events`. Each goes before the first event of its key, and before
+// the event that names the source of a renamed or moved key.
 func withNewKeys(events, fresh []command.Event) (all []command.Event) {
 	waiting := map[string][]command.Event{}
 	for _, e := range fresh {

@@ -15,8 +15,8 @@ import (
 
 // These tests look for signs that the server has more than one thread.
 
-// receiveAlone is call for a client whose loop runs concurrently with the others. It returns everything that the client
-// has received.
+// receiveAlone is like rigClient.call, for a client whose loop runs concurrently with the others. It returns everything
+// that the client has received.
 func (c *rigClient) receiveAlone(args ...string) string {
 	out := wire.Out{NowMS: c.rig.nowMS}
 	c.session.Feed(resp.AppendRequest(nil, args...), &out)
@@ -80,7 +80,7 @@ func TestMessagesOfAScriptKeepTheirPlace(t *testing.T) {
 	}
 }
 
-// The last event of a key says whether it exists, when two loops set and delete it.
+// When two loops set and delete a key, the key's last event must match whether it exists.
 func TestEventsOfAKeyKeepTheirOrder(t *testing.T) {
 	r := newRig(t)
 	setter, remover, subscriber := r.dial(), r.dial(), r.dial()
@@ -154,7 +154,7 @@ func (c hidingCluster) OwnSlots() (func(uint16) bool, bool) {
 }
 
 // In such a cluster DBSIZE reads every key, so it must not lock the other shards meanwhile.
-func TestDBSizeOfAClusterNodeStopsNobody(t *testing.T) {
+func TestClusterDBSizeDoesNotLockAllShards(t *testing.T) {
 	r := newRig(t)
 	c := r.dial()
 	c.call("set", "key", "1")

@@ -15,10 +15,10 @@ import (
 // outputBudgetDefault is the budget where Env.OutputMemory does not give one.
 const outputBudgetDefault = 1 << 30
 
-// replyMemoryMin is how large one reply may grow, however small the budget is.
+// replyMemoryMin is the size to which one reply may always grow, even if the budget is smaller.
 const replyMemoryMin = 64 << 20
 
-// dropHugeReply closes a client whose reply, from start on, has outgrown the memory for replies.
+// dropHugeReply closes a client whose reply exceeds the memory for replies. The reply begins at the offset `start`.
 func (s *session) dropHugeReply(start int) {
 	c := &s.worker.call
 	s.worker.server.env.Logger.Warn("Client closed: one reply is larger than the memory for unread replies (the node's free memory, or maxmemory-clients)",

@@ -16,8 +16,8 @@ func (srv *Server) applyChange(pairs []string) func() error {
 	}
 }
 
-// savePoints returns the parameter save. A log cannot be started while the server runs, so after CONFIG SET appendonly
-// yes the server writes a dump every second in which data has changed.
+// savePoints returns the effective value of the parameter `save`. A log cannot be started while the server runs, so
+// after CONFIG SET appendonly yes the server writes a dump every second in which data has changed.
 func (srv *Server) savePoints() string {
 	if srv.env.DumpsForLog && srv.conf.On("appendonly") {
 		return "1 1"

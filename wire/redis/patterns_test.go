@@ -63,7 +63,7 @@ func TestPatterns(t *testing.T) {
 
 // patternServer is Redis or this package's server.
 type patternServer struct {
-	call  func(client int, args []string) []byte // without args, it only reads a late reply; it returns nil if no reply arrives
+	call  func(client int, args []string) []byte // without arguments, it only reads a late reply; it returns nil if no reply arrives
 	sleep func(ms int64)
 }
 

@@ -87,7 +87,7 @@ func removeSubscriptions(s *session, c *command.Call, kind subscriptionKind) {
 	}
 }
 
-// keepPushed preserves the output after the offset from, so that it reaches a client that has turned replies off.
+// keepPushed preserves the output after the given offset, so that it reaches a client that has turned replies off.
 func (s *session) keepPushed(from int) {
 	if s.replies != repliesOn {
 		s.pushed = append(s.pushed, s.worker.call.Buf[from:]...)
@@ -114,8 +114,9 @@ func (w *worker) publish(kind subscriptionKind, name string, message []byte) int
 	return w.publishTo(kind, name, message, func(*session) bool { return true })
 }
 
-// publishInOrder is publish for a command. Within a transaction or script, the message is held back until the end, in
-// order with the keyspace events. It is queued as an event without a class, with the kind in the field In.
+// publishInOrder is like publish, for use by a command. Within a transaction or script, the message is held back until
+// the end, in order with the keyspace events. It is queued as an Event that has no class and has the subscription kind
+// in its field In.
 func (w *worker) publishInOrder(kind subscriptionKind, name string, message []byte) int {
 	if !w.locked {
 		if !w.server.hub.Any() {

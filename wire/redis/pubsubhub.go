@@ -19,8 +19,8 @@ const (
 	subscriptionKinds
 )
 
-// A pubSubHub holds channels and their subscribers. It never writes to a client: it only returns those to notify. An
-// atomic count is checked first, so it costs nothing without subscribers.
+// A pubSubHub holds channels and their subscribers. It never writes to a client: it only returns the clients to notify.
+// An atomic count is checked first, so publishing costs nothing if there are no subscribers.
 type pubSubHub[T comparable] struct {
 	any    atomic.Bool
 	mu     sync.RWMutex

@@ -209,7 +209,8 @@ var unordered = strings.Fields("keys smembers sinter sunion sdiff hgetall hkeys 
 // timed lists the commands that report elapsed or remaining time.
 var timed = strings.Fields("ttl pttl httl hpttl hexpiretime hpexpiretime expiretime pexpiretime xpending xinfo object")
 
-// looser maps an encoding to the less compact ones in which Redis may leave a value that would fit it.
+// looser maps an encoding to the less compact encodings that Redis may keep using for a value that would fit the
+// compact one.
 var looser = map[string]string{"int": "embstr raw", "embstr": "raw", "listpack": "skiplist hashtable", "intset": "hashtable"}
 
 func makeAlike(args []string, a, b *resp.Value) {
@@ -221,7 +222,7 @@ func makeAlike(args []string, a, b *resp.Value) {
 		*a = *b
 	}
 	late := func(x string) bool { return strings.EqualFold(x, "gt") || strings.EqualFold(x, "lt") }
-	if strings.Contains(name, "expire") && slices.ContainsFunc(args, late) && a.Kind == b.Kind { // a millisecond decides
+	if strings.Contains(name, "expire") && slices.ContainsFunc(args, late) && a.Kind == b.Kind { // the result depends on the exact millisecond
 		*a = *b
 	}
 	if strings.HasSuffix(name, "scan") && !slices.Contains(args[1:], "0") && a.Kind == '*' && b.Kind == '*' { // cursors are implementation-specific
@@ -269,7 +270,7 @@ func sortValue(v *resp.Value) {
 	slices.SortFunc(v.Values, func(a, b resp.Value) int { return strings.Compare(showValue(a), showValue(b)) })
 }
 
-// makeClose makes numbers equal that differ by less than two seconds.
+// makeClose makes two numbers equal if they differ by less than two seconds.
 func makeClose(a, b *resp.Value) {
 	for i := range min(len(a.Values), len(b.Values)) {
 		makeClose(&a.Values[i], &b.Values[i])

@@ -9,7 +9,7 @@ import (
 )
 
 // countReads counts the keys that a command has read as keyspace hits or misses. The keys are in w.keys and still
-// locked. Most replies show that the keys exist; otherwise it looks them up.
+// locked. Most replies prove that the keys exist. For other replies, countReads looks the keys up.
 func (w *worker) countReads(row *command.Spec, args [][]byte) {
 	if row.Scripts {
 		return
@@ -30,7 +30,7 @@ func (w *worker) countReads(row *command.Spec, args [][]byte) {
 	}
 }
 
-// countSources is countReads for a command that writes, before it changes the keys.
+// countSources is like countReads, for a command that writes. It is called before the command changes the keys.
 func (w *worker) countSources(args [][]byte) {
 	for _, k := range w.keys {
 		if k.Access&command.GetsData != 0 {

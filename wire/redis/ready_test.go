@@ -51,7 +51,7 @@ func newLogRig(t *testing.T) (*rig, *fakeLog) {
 	return r, log
 }
 
-// TestRepliesWait checks that exactly those replies wait that reveal a change that is not yet durable.
+// TestRepliesWait checks that a reply waits if and only if it reveals a change that is not yet durable.
 func TestRepliesWait(t *testing.T) {
 	r, _ := newLogRig(t)
 	writer, reader := r.dial(), r.dial()

@@ -10,7 +10,7 @@ import (
 )
 
 // debugReload writes a dump and reloads all keys and functions from it, as a restart would. NOSAVE uses the existing
-// dump, NOFLUSH keeps the keys that are not in the dump, and MERGE replaces those that are.
+// dump, NOFLUSH keeps the keys that are not in the dump, and MERGE replaces existing keys that are also in the dump.
 func debugReload(c *command.Call) {
 	save, flush, merge := true, true, false
 	for i := 2; i < len(c.Args); i++ {

@@ -19,8 +19,8 @@ var (
 	ErrNotHeld = errors.New("redis: this server cannot store the data that a command wrote")
 )
 
-// Replay runs recorded commands before the event loops start. It calls next until that returns an error; io.EOF is the
-// normal end. Like Redis, it continues after a failed command, unless the failure loses data.
+// Replay runs recorded commands before the event loops start. It calls the function `next` until that returns an error;
+// io.EOF is the normal end. Like Redis, it continues after a failed command, unless the failure loses data.
 func (s *Server) Replay(next func() ([][]byte, error)) (commands int64, err error) {
 	c := s.Open(0, wire.Peer{Network: "unix"}).(*session)
 	defer c.Close(wire.ByPeer)
@@ -50,8 +50,8 @@ func (s *Server) Replay(next func() ([][]byte, error)) (commands int64, err erro
 	}
 }
 
-// haltIfLost refuses all further commands of a master if this reply shows that one was not applied. The follower sends
-// commands without waiting for replies, and the data must remain in a state that the master once had.
+// haltIfLost refuses all further commands of a master if this reply shows that a command was not applied. The follower
+// sends commands without waiting for replies, and the data must remain in a state that the master once had.
 func (s *session) haltIfLost(reply []byte) {
 	if s.halted == "" && len(reply) > 0 && (reply[0] == '-' || reply[0] == '*') {
 		v, _, _ := resp.ParseValue(reply)

@@ -14,7 +14,8 @@ type Report struct {
 	Databases []DatabaseReport
 	SlowLog   stats.SlowLogSummary
 
-	// These report that min-replicas-to-write or stop-writes-on-bgsave-error, respectively, blocks all writes.
+	// LacksReplicas and Unsaved report that all writes are blocked, by min-replicas-to-write and by
+	// stop-writes-on-bgsave-error respectively.
 	LacksReplicas, Unsaved bool
 }
 

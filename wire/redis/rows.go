@@ -4,7 +4,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// of returns the session that sent a command.
+// The function `of` returns the session that sent a command.
 func of(c *command.Call) *session { return c.Session.(*session) }
 
 // endsTransaction reports whether a command runs immediately after MULTI instead of being queued.

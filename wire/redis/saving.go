@@ -40,7 +40,7 @@ func (srv *Server) dumped() rdb.Keyspace {
 		Plain:   func() bool { return !srv.conf.On("rdbcompression") },
 		Valkey:  srv.dumpsAsValkey,
 		Changes: srv.changes, Functions: srv.Functions,
-		UsedBytes: func() int64 { // keys may be locked
+		UsedBytes: func() int64 { // must not take locks, because the caller may hold keys
 			if t := srv.counts.store.Load(); t != nil {
 				return t.Bytes
 			}
@@ -51,7 +51,7 @@ func (srv *Server) dumped() rdb.Keyspace {
 
 func (srv *Server) dumpsAsValkey() bool { return srv.conf.Text("panda-dump-format") == "valkey" }
 
-// Saver returns the writer of dump files. Package dump calls it and the exported methods that follow.
+// Saver returns the writer of dump files. Package dump calls this method and the exported methods that follow.
 func (s *session) Saver() *rdb.Saver { return s.worker.server.env.Saver }
 
 // Syncing returns the state of the client's synchronization as a replica.
@@ -65,7 +65,8 @@ func (s *session) Dumped() rdb.Keyspace {
 	return s.worker.server.dumped()
 }
 
-// closeStalledDumpReaders closes the clients that have not read their dump for repl-timeout. Writers keep old values for them.
+// closeStalledDumpReaders closes the clients that have not read their dump for repl-timeout. While such a dump is open,
+// writers must preserve old values for it.
 func (w *worker) closeStalledDumpReaders() {
 	w.dumpReaders = slices.DeleteFunc(w.dumpReaders, func(s *session) bool { return !s.syncing.Dumps() })
 	for _, s := range slices.Clone(w.dumpReaders) {
@@ -87,7 +88,7 @@ func (s *session) Follow(address, port string) (c *replication.Replica, offset i
 	c.SetWake(s.nudge)
 	c.Feed = replication.NewFeed(srv.env.Effects, srv.env.Objects.Databases, srv.replicaOutputLimit(), c.Wake)
 	c.Feed.OnDoubtfulFieldExpiry(func() {
-		srv.env.Logger.Warn("A replica is sent expiry times of hash fields. If it is older than Redis 7.4 or Valkey 9, it keeps the fields without them, and cannot load the next dump",
+		srv.env.Logger.Warn("Sending hash field expiry times to a replica. If the replica is older than Redis 7.4 or Valkey 9, it will keep the fields without expiry times, and will fail to load the next dump",
 			"replica", net.JoinHostPort(c.Address, c.Port))
 	})
 	s.shown.copy.Store(c)
@@ -113,8 +114,8 @@ func (s *session) ResumeReplica(id string, offset int64) (c *replication.Replica
 	return c, rest
 }
 
-// CloseStaleReplica closes a replica's previous connection, which may be broken without having been noticed. It reports
-// whether there was one.
+// CloseStaleReplica closes a replica's previous connection, which may have broken without this server noticing. It
+// reports whether there was one.
 func (s *session) CloseStaleReplica(id string) bool {
 	return id != "" && s.worker.server.closeReplicas(id)
 }
@@ -174,7 +175,7 @@ func (srv *Server) saveIfDue(nowMS int64) {
 	}
 	changes, waited := srv.changes()-d.Changes, nowMS-max(d.SavedMS, srv.env.StartedAtMS)
 	if dump.Due(srv.savePoints(), changes, waited) {
-		_ = srv.env.Saver.Start(false) // a dump that is already running will do
+		_ = srv.env.Saver.Start(false) // an error means that a dump is already running, which is sufficient
 	}
 }
 

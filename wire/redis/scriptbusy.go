@@ -86,7 +86,8 @@ func whileBusy(r *command.Spec) bool {
 }
 
 const (
-	// scriptPatience is how long a script may run before all other requests wait for it, because it may lock more keys.
+	// scriptPatience is how long a script may run before all other requests wait for it. They wait because the script
+	// may lock more keys.
 	scriptPatience = 50 * time.Millisecond
 	// lockSpins is how often a loop retries a lock without pausing. Most locks are released quickly.
 	lockSpins = 200
@@ -104,9 +105,9 @@ func (w *worker) awaitScript() (busy *scriptRun) {
 	return srv.busy.Load()
 }
 
-// patience is the loop's slab.Handle.Patience; it backs off while the loop waits for a lock. The holder may be a busy
-// script that never ends. In that case the waiting request gives up if it can; otherwise the loop answers its other
-// clients while it waits.
+// patience implements slab.Handle.Patience for the loop: it backs off while the loop waits for a lock. The lock's
+// holder may be a busy script that never ends. In that case the waiting request is refused if that is still possible.
+// Otherwise the loop answers its other clients while it waits.
 func (w *worker) patience(times int) bool {
 	if busy := w.server.busy.Load(); busy != nil {
 		if w.mayGiveUp {
@@ -116,7 +117,7 @@ func (w *worker) patience(times int) bool {
 		w.serveOthers()
 	}
 	switch {
-	case times < lockSpins: // Gosched would take the scheduler's global lock
+	case times < lockSpins: // spin without Gosched, which would take the scheduler's global lock
 	case times < lockSpins+lockYields:
 		runtime.Gosched()
 	default:
@@ -137,7 +138,7 @@ func (w *worker) serveOthers() {
 
 // busyText returns the error that other clients get while a script runs for too long.
 func (r *scriptRun) busyText() string {
-	if r != nil && r.is(runsFunction) { // nil: it has just ended
+	if r != nil && r.is(runsFunction) { // r is nil if the script has just ended
 		return "BUSY Redis is busy running a script. You can only call FUNCTION KILL or SHUTDOWN NOSAVE."
 	}
 	return "BUSY Redis is busy running a script. You can only call SCRIPT KILL or SHUTDOWN NOSAVE."

@@ -13,8 +13,9 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/script"
 )
 
-// scriptRun is the script that a worker runs, and its script.Host. The worker reuses it for the next script, so other
-// loops read only w and state. Once it is Server.busy it is never reused, and they may read all of it.
+// scriptRun describes the script that a worker runs, and implements script.Host. The worker reuses the struct for the
+// next script, so other loops read only the fields `w` and `state`. Once the struct is stored in Server.busy it is
+// never reused, and other loops may read all its fields.
 type scriptRun struct {
 	w            *worker
 	state        atomic.Int64 // the start time (sinceStart), shifted left by runFlagBits, and the flags below
@@ -23,11 +24,11 @@ type scriptRun struct {
 	allowOOM     bool
 	allowStale   bool
 	args         [][]byte
-	locked       [][]byte // some of its keys
+	locked       [][]byte // some of the keys that the script has locked
 	servesOthers bool     // the loop serves other clients during the script, so args is a copy
 }
 
-// The flags of scriptRun.state. Without the first two, the script has its locks but has not begun.
+// The flags of scriptRun.state. If neither of the first two is set, the script has its locks but has not begun.
 const (
 	runsScript = 1 << iota
 	runsFunction
@@ -42,7 +43,8 @@ func (r *scriptRun) lasts() time.Duration {
 	return sinceStart() - time.Duration(r.state.Load()>>runFlagBits)
 }
 
-// setUnless sets a flag unless another is set, and reports whether it did. A script never both writes and is killed.
+// setUnless sets a flag unless another is set, and reports whether it did. This ensures that a script that has written
+// is never killed, and that a killed script never writes.
 func (r *scriptRun) setUnless(flag, other int64) bool {
 	for {
 		old := r.state.Load()
@@ -208,7 +210,7 @@ func (r *scriptRun) Poll() error {
 	return nil
 }
 
-// scriptGrace is how long a script may run when the server stops. One that has written runs to its end, because
+// scriptGrace is how long a script may run when the server stops. A script that has written runs to its end, because
 // its changes cannot be undone.
 const scriptGrace = time.Second
 

@@ -92,7 +92,7 @@ func eval(c *command.Call, s *script.Script, readOnly bool) {
 
 func callFunction(c *command.Call, readOnly bool) {
 	w := of(c).worker
-	f := w.confined.function // FUNCTION LOAD may have replaced it since its keys were locked
+	f := w.confined.function // FUNCTION LOAD may have replaced the function since its keys were locked, so prefer the saved one
 	if f == nil {
 		f = w.server.libraries.Find(c.Args[1])
 	}
@@ -135,8 +135,8 @@ func (srv *Server) declaredFlags(row *command.Spec, args [][]byte) (flags script
 	return flags, false
 }
 
-// requestFlags returns the flags by which a request is admitted. A script that declares its flags counts as a command
-// with those, so that it is refused before it starts, and its transaction with it.
+// requestFlags returns the flags by which a request is admitted. A script that declares flags is treated as a command
+// with those flags. It can thus be refused before it starts, together with its transaction.
 func (srv *Server) requestFlags(row *command.Spec, args [][]byte) (flags command.Flags) {
 	if !row.Scripts {
 		return row.Flags
@@ -178,7 +178,7 @@ func runScript(c *command.Call, name string, kind int64, readOnly bool, flags sc
 		c.Error(text)
 		return
 	}
-	if w.running.Load() == nil { // otherwise lock has announced it
+	if w.running.Load() == nil { // otherwise worker.lock has already announced the script
 		w.announceScript()
 	}
 	r := w.script
@@ -194,7 +194,7 @@ func runScript(c *command.Call, name string, kind int64, readOnly bool, flags sc
 	row, args, start, wait, db := c.Row, c.Args, c.Start, c.MayWait, s.db
 	failures, clock, locked, pushed := c.Errors, w.clock, w.locked, len(s.pushed)
 	w.locked, c.MayWait, c.Scripted = true, false, true
-	if !locked { // otherwise the transaction has decided
+	if !locked { // inside a transaction, EXEC has already set OnlyPops
 		c.OnlyPops = c.Tracked
 	}
 	n, _ := resp.ParseInt(args[2])

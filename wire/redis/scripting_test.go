@@ -16,7 +16,7 @@ func TestScriptAllocations(t *testing.T) {
 		redis.call('SET', KEYS[1], cmsgpack.pack(job), 'PX', 1000)
 		return {cjson.encode(cmsgpack.unpack(redis.call('GET', KEYS[1]))), struct.unpack('dd', struct.pack('dd', bit.band(7, job.id), 0.5))}`
 	c := newRig(t).dial()
-	c.call("config", "set", "slowlog-log-slower-than", "-1") // a busy machine makes anything slow
+	c.call("config", "set", "slowlog-log-slower-than", "-1") // on a busy machine, any command may count as slow
 	c.call("lpush", "jobs", "a", "b", "c")
 	c.call("function", "load", "#!lua name=l\nredis.register_function('lock', function(keys, args) return redis.call('SET', keys[1], args[1]) end)")
 	sha := strings.Fields(c.call("script", "load", limiterScript))[1]

@@ -6,8 +6,8 @@ import (
 )
 
 // A script cannot be undone, so two scripts that lock keys on demand could deadlock. Only one such script runs at a
-// time. A script is confined if its code shows that it uses only its declared keys (script.KeyUse). It locks them
-// first, and runs in parallel with other confined scripts.
+// time. A script is confined if its code shows that it uses only its declared keys (script.KeyUse). A confined script
+// locks those keys first, and runs in parallel with other confined scripts.
 
 // confinedCode is the confined script or function for which the worker has locked keys.
 type confinedCode struct {

@@ -75,7 +75,7 @@ func TestWhichScriptsAreConfined(t *testing.T) {
 	)
 }
 
-// callAlone is call for a client whose loop has a goroutine of its own.
+// callAlone is like rigClient.call, for a client whose loop has its own goroutine.
 func (c *rigClient) callAlone(args ...string) string {
 	c.out.NowMS = c.rig.nowMS
 	c.session.Feed(resp.AppendRequest(nil, args...), &c.out)

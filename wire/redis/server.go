@@ -31,7 +31,7 @@ type Env struct {
 	Transport    func() wire.Transport
 	Listeners    func() []wire.Peer
 	Nudge        func(loop, fd int)                 // resumes a session soon, parked or not; any goroutine may call it
-	Breathe      func(loop, fd int)                 // serves a loop's other sessions in the middle of the turn of fd
+	Breathe      func(loop, fd int)                 // serves a loop's other sessions while the session fd is in the middle of its turn
 	SetClients   func(most int, idle time.Duration) // sets the connection limits; nil: the server does not control them
 	SetLimit     func(bytes int64) error            // sets the store's limit (0: no limit); nil: the server does not control it
 	OutputMemory func() int64                       // how many bytes of unread replies the node has room for; nil: 1 GiB
@@ -42,7 +42,7 @@ type Env struct {
 	Saver        *rdb.Saver                         // writes dump files and has its File set; nil: there is no folder for them
 	Effects      *effects.Stream                    // the store's stream of changes; nil: no replica can be served
 	Follower     replication.Follower               // for REPLICAOF; nil: the server is never a replica
-	Cluster      Cluster                            // nil: the node cannot join one
+	Cluster      Cluster                            // nil: the node cannot join a cluster
 	Logger       *slog.Logger                       // nil: nothing is logged
 	PID          int
 	Version      string // panda's version

@@ -169,7 +169,7 @@ func (s *session) answer(args [][]byte) {
 	s.sendDeferred()
 }
 
-// skipReply drops the reply that begins at before, as CLIENT REPLY has asked.
+// skipReply drops the reply that begins at the given offset, as CLIENT REPLY requires.
 func (s *session) skipReply(before int) {
 	switch s.replies {
 	case repliesSkip:
@@ -184,7 +184,7 @@ func (s *session) skipReply(before int) {
 // waits reports whether a command is blocked or postponed, so that the next request must wait.
 func (s *session) waits() bool { return s.waiter != nil || s.postponed != nil }
 
-// rest returns the next state of a session that has no more work. Other clients may still send it output.
+// rest returns the wire.Next value for a session that has no more work. Other clients may still send it output.
 func (s *session) rest(out *wire.Out) wire.Next {
 	if s.waits() {
 		return s.sleep(out)
@@ -204,7 +204,7 @@ func (s *session) listens() bool {
 	return s.monitors || s.subs.any() || s.track.on || s.syncing.Follows()
 }
 
-// sleep returns the next state of a session whose command is blocked or postponed.
+// sleep returns the wire.Next value for a session whose command is blocked or postponed.
 func (s *session) sleep(out *wire.Out) wire.Next {
 	if s.fetches.Awaits() || s.waiter != nil && s.waiter.inBackground { // both finish on their own, even if the client has disconnected
 		return wire.Wait
@@ -287,8 +287,8 @@ func (s *session) Close(why wire.Reason) {
 	s.worker.server.clients.remove(s)
 }
 
-// send queues an unsolicited message for the client. from is the calling worker, or nil on another goroutine. A client
-// receives a message from itself after its reply, or before the reply in Redis 7.0.
+// send queues an unsolicited message for the client. The first argument is the calling worker, or nil on another
+// goroutine. A client receives a message from itself after its reply, or before the reply in Redis 7.0.
 func (s *session) send(from *worker, b []byte) {
 	if from == s.worker && from.current == s {
 		if !from.call.Redis70 {

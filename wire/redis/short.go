@@ -72,9 +72,11 @@ func (s *session) answerShort() (used int) {
 }
 
 const (
-	// sharedClockMin is the lowest slow-log threshold that a batch of constant-time commands does not reach.
+	// sharedClockMin is the lowest slow-log threshold at which calls share a clock reading. A batch of constant-time
+	// commands takes less time than this.
 	sharedClockMin = time.Millisecond
-	// sharedClockArgs excludes commands with many arguments, whose time is constant only per argument.
+	// sharedClockArgs limits the arguments of a call that shares a clock reading, because a command's time is constant
+	// only per argument.
 	sharedClockArgs = 8
 )
 
@@ -163,7 +165,7 @@ func (w *worker) runInPlace(row *command.Spec, args [][]byte, key int) bool {
 	return true
 }
 
-// rewriteSkips is how many SETs go straight to their handler after one could not be done in place.
+// rewriteSkips is how many SETs skip the in-place attempt after such an attempt has failed.
 const rewriteSkips = 63
 
 // noteInPlace counts a change. A client may have begun to track the key since the batch was checked.

@@ -60,8 +60,8 @@ func walkedDump(r *rig) []byte {
 	return out.Bytes()
 }
 
-// TestDumpsShowTheirFirstMoment runs random commands, evictions and expiry between the steps of overlapping dumps.
-func TestDumpsShowTheirFirstMoment(t *testing.T) {
+// TestDumpsArePointInTimeSnapshots runs random commands, evictions and expiry between the steps of overlapping dumps.
+func TestDumpsArePointInTimeSnapshots(t *testing.T) {
 	r, scratch := newRigOf(t, 2<<20), newRig(t)
 	r.nowMS = 4_000_000_000_000 - 60_000 // dumps judge expiry by the real clock
 	c, g := r.dial(), newGrammar(t, "7.0.9")
@@ -122,7 +122,7 @@ func TestDumpsShowTheirFirstMoment(t *testing.T) {
 }
 
 // TestDumpsBesideWriters dumps while two loops run transactions, each of which also records its number. Running the
-// recorded ones in their order on another server must give the dump's state.
+// recorded transactions in their order on another server must give the dump's state.
 func TestDumpsBesideWriters(t *testing.T) {
 	transaction := func(number int) [][]string {
 		g := bulkyRequests{rand.New(rand.NewPCG(uint64(number), 2)), 1000}

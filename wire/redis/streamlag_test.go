@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// A group's lag is the number of entries that it has yet to get. Only XDEL may make it unknown.
+// A group's lag is the number of entries that it has not read yet. Only XDEL may make it unknown.
 func TestLagCountsUnreadEntries(t *testing.T) {
 	c := newRig(t).as72().dial()
 	for seed := range uint64(300) {

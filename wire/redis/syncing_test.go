@@ -51,8 +51,8 @@ func TestSyncSendsADump(t *testing.T) {
 	}
 }
 
-// TestReplicaThatReadsIsLeftAlone checks that a session is not polled while its replica reads the dump.
-func TestReplicaThatReadsIsLeftAlone(t *testing.T) {
+// TestReplicaIsNotPolledWhileReadingDump checks that a session is not polled while its replica reads the dump.
+func TestReplicaIsNotPolledWhileReadingDump(t *testing.T) {
 	r := newRigWith(t, 64<<20, true)
 	c := r.dial()
 	c.call("replconf", "capa", "eof")

@@ -271,8 +271,8 @@ func (w *worker) noteChanges(changes []object.Change) {
 	}
 }
 
-// wantsInvalidation reports whether a client still wants invalidations for a key that it has read or, if prefix is set,
-// for a prefix. Disconnected clients stay in the table until the key changes.
+// wantsInvalidation reports whether a client is still tracking a key that it has read or, if `prefix` is set, a prefix.
+// Disconnected clients stay in the table until the key changes.
 func (w *worker) wantsInvalidation(id int64, prefix bool) bool {
 	s := w.server.clients.find(id)
 	if s == nil {
@@ -282,7 +282,7 @@ func (w *worker) wantsInvalidation(id int64, prefix bool) bool {
 	return t != nil && t.broadcast == prefix && !(t.noLoop && s == w.current)
 }
 
-// noteWatch adds a key to the one message that a client gets for a prefix.
+// noteWatch adds a key to a client's invalidation message for a prefix. The client gets one message per prefix.
 func (w *worker) noteWatch(x trackedPrefix[int64], name []byte) {
 	i := slices.IndexFunc(w.stale, func(o stale) bool { return o.prefix && o.watch == x })
 	if i < 0 {

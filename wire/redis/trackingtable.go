@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 )
 
-// A trackingTable records which clients to notify when keys change (CLIENT TRACKING): for keys that they have read,
-// or for all keys with a prefix. As in Redis, it does not distinguish databases. An atomic count is checked first,
-// so it costs nothing without clients.
+// A trackingTable records which clients to notify when keys change (CLIENT TRACKING): for keys that they have read, or
+// for all keys with a prefix. As in Redis, it does not distinguish databases. An atomic count is checked first, so a
+// change costs nothing if no client tracks keys.
 type trackingTable[T comparable] struct {
 	any      atomic.Int64
 	size     atomic.Int64 // len(readers)
@@ -98,7 +98,7 @@ func (x *trackingTable[T]) Changed(key string) (readers []T, watches []trackedPr
 	return readers, watches
 }
 
-// Evict removes keys until no more than most remain, and returns the removed keys with their readers.
+// Evict removes keys until at most the given number remain, and returns the removed keys with their readers.
 func (x *trackingTable[T]) Evict(most int) map[string][]T {
 	x.mu.Lock()
 	defer x.mu.Unlock()

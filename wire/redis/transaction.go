@@ -19,8 +19,8 @@ type transaction struct {
 	scripts    bool          // a command is a script
 	subscribes bool          // a command changes subscriptions
 	bytes      int           // see storedBytes
-	writes     bool          // a command may change the data of replicas
-	storesLate bool          // a script without flags follows such a command, so it may ask for memory after a change
+	writes     bool          // a command may change data, and so be sent to replicas
+	storesLate bool          // a script without flags follows a write, so it may need memory after the first change
 }
 
 type queued struct {
@@ -133,8 +133,9 @@ func exec(c *command.Call) {
 	made := w.made.Load()
 	w.refusesWrites = w.oom && t.storesLate && !w.server.isNearLimit()
 	for _, q := range t.commands {
-		// Memory can still be full for a script without flags, which fails only when it tries to store something. As within
-		// such a script, the first change admits all later ones, and a refusal before it refuses them all.
+		// A script without flags may run although memory is full, and fails only when it tries to store something. The
+		// transaction follows the same rule as such a script. After its first change, all later changes are admitted.
+		// If a write is refused before the first change, all later writes are refused too.
 		if w.oom && (len(w.space.Changes()) > 0 || w.made.Load() != made) {
 			w.oom = false
 		}

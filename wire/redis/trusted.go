@@ -69,7 +69,7 @@ func (s *session) FindScript(sha []byte) (text string, flushes int64, ok bool) {
 // forwardedUsersMax bounds a loop's cache of parsed rules; a cluster has a few dozen users.
 const forwardedUsersMax = 1024
 
-// doAsUser answers command.AsUser: it runs a forwarded request under the rules that came with it.
+// doAsUser answers command.AsUser: it runs a forwarded request under the ACL rules that came with the request.
 func (s *session) doAsUser(args [][]byte) {
 	w := s.worker
 	user := w.forwardedUsers[string(args[2])]

@@ -25,7 +25,8 @@ type userVersions struct {
 	byName map[string]int64
 }
 
-// changeUsers runs change. In a cluster it gives a new version to the users that are named or that differ afterwards.
+// changeUsers calls the given function. In a cluster it then gives a new version to the named users, and to all users
+// that the function has changed.
 func (srv *Server) changeUsers(named [][]byte, change func() error) error {
 	if !srv.isMember() {
 		return change()
@@ -78,7 +79,7 @@ func (srv *Server) UserVersions() (list []UserVersion) {
 	return list
 }
 
-// MergeUsers applies those of another node's users that are newer than this node's. A user whose rules this node
+// MergeUsers copies each of another node's users that is newer than this node's version. A user whose rules this node
 // cannot parse is switched off.
 func (srv *Server) MergeUsers(theirs []UserVersion) (err error) {
 	v, changed := &srv.userVersions, false
@@ -111,7 +112,8 @@ func (srv *Server) SaveUsers() error {
 	return nil
 }
 
-// replyWhenShared answers a command that has changed users or functions, or saved users, once the other live nodes have done so, too.
+// replyWhenShared answers a command that has changed users or functions, or has saved users. The reply waits until the
+// other live nodes have done the same.
 func replyWhenShared(c *command.Call, save bool, reply func(*resp.Writer)) {
 	s := of(c)
 	if !s.worker.server.isMember() {

@@ -30,13 +30,13 @@ type waiter struct {
 	ackRequest uint64       // the acknowledgement that WAIT has requested from the replicas
 	confirmed  atomic.Int64 // how many of the cluster's replicas have the changes made before WAIT
 
-	mayBeLost atomic.Bool // a failover may have lost what WAIT asks about
+	mayBeLost atomic.Bool // a failover may have lost changes made before WAIT
 
 	silent  bool          // the client wants no reply
 	took    time.Duration // the time spent serving it; written before done
 	claimed atomic.Bool   // a loop is serving it, or it has timed out
 	gone    atomic.Bool   // the client has disconnected
-	over    atomic.Bool   // CLIENT UNBLOCK has ended it as by a timeout
+	over    atomic.Bool   // CLIENT UNBLOCK has ended it as if it had timed out
 	done    atomic.Bool   // its reply is in the client's mail
 	synced  atomic.Bool   // of WAITAOF: the log has been synced
 	failed  atomic.Bool   // the reply is an error
@@ -88,21 +88,21 @@ func (s *session) dropWaiter() {
 	s.waiter = nil
 }
 
-// release gives up the claim on a command that stays blocked.
+// release drops the claim on a command that stays blocked.
 func (t *waiter) release() {
 	t.claimed.Store(false)
 	t.leave()
 }
 
-// leave ends a command whose client has gone, unless a loop is serving it; then release ends it.
+// leave ends a command whose client has disconnected. If a loop is serving the command, waiter.release ends it instead.
 func (t *waiter) leave() {
 	if t.gone.Load() && t.claimed.CompareAndSwap(false, true) {
 		t.session.worker.server.waiters.Remove(t, t.keys, t.targets)
 	}
 }
 
-// serveWaiters serves the clients that are blocked on the keys that the command has changed, and on those
-// that serving them changes.
+// serveWaiters serves the clients that are blocked on the keys that the command has changed. Serving them may change
+// further keys, whose blocked clients it serves too.
 func (w *worker) serveWaiters() {
 	w.space.End()
 	for i := 0; i < len(w.space.Changes()); i++ {
@@ -112,8 +112,8 @@ func (w *worker) serveWaiters() {
 	w.space.Select(w.current.db)
 }
 
-// serveKey serves a key's waiters in order, as long as they may find something. If the key was a stream, it tries
-// all of them, because the readers of its groups get an error when it is deleted.
+// serveKey serves a key's waiters in order, as long as the key may have data for them. If the key was a stream, it
+// tries all waiters, because the readers of a stream's groups get an error when the stream is deleted.
 func (w *worker) serveKey(db uint16, name []byte, wasStream bool) {
 	for _, t := range w.server.waiters.Of(db, name) {
 		if w.serve(t, name) || wasStream || t.row.Name == "xreadgroup" {

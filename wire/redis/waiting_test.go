@@ -40,7 +40,7 @@ func TestServedFromWhichKey(t *testing.T) {
 	}
 }
 
-// TestServedInAnotherDatabase has MOVE fill a list on which a BLMOVE in the other database is blocked. Race builds
+// TestServedInAnotherDatabase uses MOVE to fill a list on which a BLMOVE in the other database is blocked. Race builds
 // check that the BLMOVE's target is locked.
 func TestServedInAnotherDatabase(t *testing.T) {
 	r := newRig(t)
@@ -54,8 +54,8 @@ func TestServedInAnotherDatabase(t *testing.T) {
 	}
 }
 
-// TestGoneWhileServed checks that a client that disconnects while a loop tries to serve it leaves no waiter behind.
-func TestGoneWhileServed(t *testing.T) {
+// TestDisconnectWhileBeingServed checks that a client that disconnects while a loop tries to serve it leaves no waiter behind.
+func TestDisconnectWhileBeingServed(t *testing.T) {
 	r := newRig(t)
 	c := r.dial()
 	c.call("blpop", "list", "0")

@@ -7,8 +7,9 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// A watchMark records the changes of a watched key that its version does not show: a missing key is created and removed
-// again, or an existing key gets the expiry that it had before. The writer sets the mark while the key is locked.
+// A watchMark records the changes of a watched key that the key's version does not show. There are two: a missing key
+// is created and removed again, or an existing key's expiry is changed and then restored. The writer sets the mark
+// while the key is locked.
 type watchMark struct {
 	key     waitKey
 	list    *keyWaiters[*watchMark] // Server.absences or Server.presences
@@ -40,8 +41,8 @@ func (srv *Server) markWatched(changes []object.Change) {
 	}
 }
 
-// resolveChanges does in advance the work of unlock that needs the database number of a change. A change holds the
-// store's number of its database, which SWAPDB and FLUSHDB are about to reassign.
+// resolveChanges runs the part of worker.unlock that depends on each change's database number. It is called early,
+// because a change holds the internal database number, and SWAPDB and FLUSHDB are about to reassign those numbers.
 func (w *worker) resolveChanges() {
 	w.space.End()
 	changes := w.space.Changes()[w.resolved:]

@@ -34,7 +34,8 @@ func TestWatchSeesRestoredExpiry(t *testing.T) {
 	}
 }
 
-// A served client learns of the push only after the pusher's messages have left. Otherwise its own could overtake them.
+// A served client must learn of the push only after the pusher's messages have been sent. Otherwise the served client's
+// own messages could overtake them.
 func TestServedClientFollowsTheMessages(t *testing.T) {
 	r := newRig(t)
 	worker, pusher, subscriber := r.dial(), r.dial(), r.dial()

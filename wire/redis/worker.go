@@ -31,40 +31,40 @@ type worker struct {
 	ahead             resp.Batch                // the requests that come next
 	query             int                       // bytes of input, starting at the running command
 	mayGiveUp         bool                      // the request can still be refused
-	gaveUp            *scriptRun                // the busy script that made a request give up its locks, see patience
+	gaveUp            *scriptRun                // the busy script that made a request stop waiting for locks; see the method `patience`
 	heldBytes         int                       // the size of the messages in events
 	ordersMessages    bool                      // the worker holds Server.messageOrder
 	countsSubscribers bool                      // the worker is counted in Server.subscriptions
 	oom               bool                      // there was no memory when the request began, see admit
-	refusesWrites     bool                      // a script of the running transaction was refused for that before any change
+	refusesWrites     bool                      // the running transaction had a script refused for lack of memory before its first change
 	locked            bool                      // an enclosing EXEC or script has locked the keys
 	timeUS            int64                     // TIME's result in that EXEC or script; 0: it was not called
 	stale             []stale                   // pending invalidation messages
 	noted             int                       // how many changes have been checked for invalidations
-	resolved          int                       // how many have been checked for WATCH and "new" events, see resolveChanges
+	resolved          int                       // how many changes have been checked for WATCH and "new" events, see resolveChanges
 	emptied           bool                      // the command removed all keys of a database
 	events            []command.Event           // the events of nested commands and of served waiters
 	machine           *script.Machine           // nil: no script has run yet
 	script            *scriptRun                // nil: no script has run yet
-	running           atomic.Pointer[scriptRun] // equals script while it runs
+	running           atomic.Pointer[scriptRun] // equals the field `script` while a script runs
 	confined          confinedCode              // the running code, if it is confined to its declared keys
 	scripts           script.Cache
 	due               []slab.DueKey   // hashes whose expired fields are being removed
 	peeked            object.Peeked   // the value that the running GET reads
 	rewriteSkips      int             // see runInPlace
-	heapBytes         atomic.Int64    // the size of machine at the last tick
+	heapBytes         atomic.Int64    // the size of the interpreter's heap at the last tick
 	fresh             []command.Event // "new" events of created keys
 	made              atomic.Int64    // the total number of key changes
-	madeAtFlush       int64           // the value of made at the last flush to replicas
+	madeAtFlush       int64           // the value of `made` at the last flush to replicas
 	slowNS            int64           // the duration at which a command counts as slow
 
-	prefetched [resp.BatchMax]int           // the first key of each request in ahead, see object.Space.Expect
-	rows       [resp.BatchMax]*command.Spec // the command of each request in ahead
-	row        *command.Spec                // the command that do answers next; nil: do looks it up
+	prefetched [resp.BatchMax]int           // the first key of each request in `ahead`; see object.Space.Expect
+	rows       [resp.BatchMax]*command.Spec // the command of each request in `ahead`
+	row        *command.Spec                // the next command for session.do; if nil, session.do looks it up
 
 	dumpReaders []*session // the loop's clients that have requested a dump
 
-	forwardedUsers map[string]*acl.User // by their rules, see doAsUser
+	forwardedUsers map[string]*acl.User // indexed by their rules; see doAsUser
 
 	clock   time.Duration // when the last command ended, see sinceStart
 	staleAt time.Duration // when call.NowMS is a millisecond old

@@ -277,7 +277,7 @@ type Refill struct {
 	wanted  bool
 }
 
-// Plan prepares a Refill, which moves the value back into memory if wanted is set. The item must be locked, and the
+// Plan prepares a Refill, which moves the value back into memory if `wanted` is set. The item must be locked, and the
 // access not yet recorded.
 func (l *Loop) Plan(it slab.Item, f *Fetch, wanted bool) Refill {
 	p := Refill{f: f, value: f.read.Value, version: it.Version(), wanted: wanted}

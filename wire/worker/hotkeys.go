@@ -124,7 +124,7 @@ func (h *sketch) note(hash uint64, key []byte) {
 
 func (h *sketch) set(hash uint64) *hotSet { return &h.sets[hash>>(64-hotSetBits)] }
 
-// find returns the counter of a tag, or else the one to take over.
+// find returns the counter of a tag. If the tag has none, it returns the counter to take over.
 func (s *hotSet) find(tag uint32) (way int, found bool) {
 	least := 0
 	for i, t := range &s.tags {
@@ -150,8 +150,8 @@ func (h *sketch) forget(set *hotSet, way int) {
 	}
 }
 
-// name stores a counter's key in a free entry, or in one whose counter is lower. It also updates floor, a lower bound
-// on the counters whose keys are stored.
+// name stores a counter's key in a free entry, or in an entry whose counter is lower. It also updates sketch.floor, a
+// lower bound on the counters whose keys are stored.
 func (h *sketch) name(set *hotSet, way int, hash uint64, key []byte) {
 	at, least := 0, ^uint32(0)
 	for i := range h.names {
@@ -212,7 +212,8 @@ func (h *sketch) lowerBound(hash uint64) uint64 {
 	return 0
 }
 
-// HotKeys returns up to most of the most requested keys. ok is false if sampling is off. Any goroutine may call it.
+// HotKeys returns the most requested keys, up to the given number. ok is false if sampling is off. Any goroutine may
+// call it.
 func (s *Shared) HotKeys(most int) (hot HotKeys, ok bool) {
 	var loops []*sketch
 	for _, h := range s.hot {

@@ -113,7 +113,7 @@ func TestHotKeysRoundRobin(t *testing.T) {
 		t.Fatalf("%d keys", len(hot.Keys))
 	}
 	if most := hot.Keys[0].Samples; most > hot.Samples/hotEvery*4 {
-		t.Errorf("%s has %d of %d samples, and one of %d requests", hot.Keys[0].Key, most, hot.Samples, hotEvery)
+		t.Errorf("%s has %d of %d samples, but one in %d requests", hot.Keys[0].Key, most, hot.Samples, hotEvery)
 	}
 }
 
@@ -154,10 +154,10 @@ func TestHotKeysForget(t *testing.T) {
 	}
 }
 
-// mixForTest is a variable, so that products wrap.
+// mixForTest is a variable, so that multiplications by it may overflow.
 var mixForTest uint64 = 0x9e3779b97f4a7c15
 
-// TestHotKeysOff: nothing is sampled unless it is asked for.
+// TestHotKeysOff checks that nothing is sampled unless sampling is enabled.
 func TestHotKeysOff(t *testing.T) {
 	s := newShared(t, func(*Env) {})
 	l := s.Loop(0)
@@ -214,7 +214,7 @@ func TestHotKeysNames(t *testing.T) {
 	}
 }
 
-// TestHotKeysRace: loops sample while others read.
+// TestHotKeysRace lets loops sample while other goroutines read the results.
 func TestHotKeysRace(t *testing.T) {
 	s := newShared(t, sampling)
 	var loops sync.WaitGroup

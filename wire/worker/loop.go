@@ -12,7 +12,7 @@ import (
 
 // Env holds the dependencies of all protocols' sessions. Store and Loops are required.
 type Env struct {
-	// LacksCopies is set while the cluster refuses writes. nil: it never does.
+	// LacksCopies is set while the cluster refuses writes. It is nil if writes are never refused.
 	LacksCopies *atomic.Bool
 
 	Store *slab.Store

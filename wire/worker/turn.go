@@ -5,10 +5,9 @@ import "github.com/pandabeardb/panda/wire"
 // A turn is one call of a session. It is limited so that a client with an endless pipeline cannot starve the loop's
 // other connections.
 //
-// The limit is measured in work units. Each key and each request costs one unit, as do each
-// WorkBytes copied within the store. A scan of the whole store costs the rest of the turn. A turn
-// ends after the request that uses up the last unit, so it can overrun by one copy of the largest
-// value, or by one scan.
+// The limit is measured in work units. Each key and each request costs one unit, and so does each block of WorkBytes
+// that is copied within the store. A scan of the whole store costs the rest of the turn. A turn ends after the request
+// that uses up the last unit, so it can overrun by one copy of the largest value, or by one scan.
 const (
 	TurnWork  = 1024      // units; about 0.2 ms
 	TurnBytes = 256 << 10 // of replies; about 0.1 ms of copying

@@ -24,8 +24,7 @@ func main() {
 	}
 }
 
-// documents are the files with generated parts, and what they should be, given
-// what they are.
+// documents lists the files with generated parts, each with a function that computes its new contents from the old.
 var documents = []struct {
 	name  string
 	fresh func(text []byte) ([]byte, error)

@@ -20,11 +20,10 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// deadline bounds what a script waits for: a process that starts on a busy
-// machine, in a race build.
+// deadline limits a script's waits. It allows for a race build that starts on a busy machine.
 const deadline = 20 * time.Second
 
-// TestMain makes this test binary the programs that the scripts run.
+// TestMain lets this test binary act as the programs that the scripts run.
 func TestMain(m *testing.M) {
 	testscript.Main(m, map[string]func(){"panda": main, "memcached": main})
 }

@@ -1,4 +1,4 @@
-// Requests to the node, and the login that the pages with data need.
+// Requests to the node, and the login for the pages that show data.
 
 import { button, errorNotice, fill, form, h } from "./dom.js";
 import { binary } from "./format.js";
@@ -31,7 +31,8 @@ export async function post(protocol, name, request = {}, options = {}) {
 
 export const sql = async (statement, schema = "") => (await post("mysql", "sql", { statement, schema })).results[0];
 
-// pipeline runs commands whose arguments are binary strings. A bulk reply is one too, and an error reply an Error.
+// pipeline runs commands whose arguments are binary strings. A bulk reply is returned as a binary string, and an error
+// reply as an Error.
 export async function pipeline(db, commands) {
   const convert = reply => typeof reply === "string" ? atob(reply) : Array.isArray(reply) ? reply.map(convert)
     : reply?.error !== undefined ? new Error(reply.error) : reply;
@@ -52,7 +53,7 @@ const protocols = {
   mysql: { title: "MySQL", user: "root", hint: "The server sees a client on its own host.", flag: "--mysql" },
 };
 
-// withLogin makes a page that shows render's content to a logged-in account. The first time, it tries the
+// withLogin makes a page that shows the result of `render` to a logged-in account. The first time, it tries the
 // protocol's default account without a password.
 export const withLogin = (protocol, render) => async (root, page) => {
   const { title, user, hint, flag } = protocols[protocol];

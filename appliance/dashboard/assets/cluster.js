@@ -104,7 +104,7 @@ function shardTable({ shards, patterns }) {
   ], shards))];
 }
 
-// linkTable has a row for each node that sends changes to another, or keeps them for it.
+// linkTable has a row for each node that sends changes to another node, or stores hints for it.
 function linkTable(hints, lags) {
   const rows = [
     ...hints.flatMap(({ node: from, reply }) => (reply ?? []).map(hint => ({

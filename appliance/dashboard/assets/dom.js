@@ -1,7 +1,7 @@
 // Building blocks of the pages. Every string becomes a text node; nothing here parses markup.
 
 // h makes an element from "tag.class.class", optional properties, and children. A property that begins with "on" is
-// a listener, and one with a hyphen an attribute. Children that are null or false are left out.
+// a listener, and a property with a hyphen is an attribute. Children that are null or false are left out.
 export function h(selector, ...children) {
   const [tag, ...classes] = selector.split(".");
   const element = document.createElement(tag);
@@ -32,7 +32,7 @@ export function fill(element, ...children) {
   if (key) [...element.querySelectorAll("[data-key]")].find(e => e.dataset.key === key)?.focus({ preventScroll: true });
 }
 
-// refresh is fill for periodic updates, which wait while the user selects text in the element.
+// refresh is like fill, for periodic updates. It skips the update while the user selects text in the element.
 export function refresh(element, ...children) {
   const selection = getSelection();
   if (selection.isCollapsed || !element.contains(selection.anchorNode)) fill(element, ...children);
@@ -62,7 +62,7 @@ export function table(columns, rows) {
       h("tbody", rows.map(row => h("tr", columns.map(c => h("td." + (c.kind ?? ""), c.cell(row))))))));
 }
 
-// itemList is a list of buttons in which the arrow keys move.
+// itemList is a list of buttons that the user can move through with the arrow keys.
 export function itemList(label) {
   return h("div.items", {
     role: "group", "aria-label": label,
@@ -101,7 +101,7 @@ export function dialog(kind, title, ...children) {
   return element;
 }
 
-// ask runs act after the user has confirmed it, and shows its error.
+// ask requests confirmation, then runs the function `act` and shows any error.
 export function ask(title, content, verb, act) {
   const result = h("div");
   const box = dialog("narrow", title, form("stack", () => act().then(() => box.close(), error => fill(result, errorNotice(error))),

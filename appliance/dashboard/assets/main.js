@@ -23,7 +23,7 @@ const sectionOf = path => path.split("/")[0];
 let leaving = new AbortController();
 let pageTitle = "";
 
-// repeat calls work now, and again ms after each call has ended, but not while the tab is hidden.
+// repeat calls `work` now, and again `ms` milliseconds after each call has ended, but not while the tab is hidden.
 async function repeat(ms, signal, work) {
   while (!signal?.aborted) {
     await work();
@@ -86,7 +86,7 @@ async function update() {
   if (!before || parts(before) !== parts(node.report)) route();
 }
 
-// parts names what decides the layout of the pages.
+// parts identifies the parts of the node that determine the layout of the pages.
 const parts = report => [report.protocols?.map(p => p.name), !report.cluster, !report.persist, !report.mysql?.slave].join();
 
 const systemDark = matchMedia("(prefers-color-scheme: dark)");

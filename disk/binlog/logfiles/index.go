@@ -120,7 +120,7 @@ func (s *Set) writeList(file string, paths []string) error {
 	return folder.SyncFolder(".")
 }
 
-// remove deletes a file durably. A missing file is no error.
+// remove deletes files durably. A missing file is not an error.
 func (s *Set) remove(files ...string) (err error) {
 	changed := map[string]dio.FS{}
 	for _, file := range files {

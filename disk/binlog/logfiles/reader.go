@@ -48,8 +48,8 @@ type Reader struct {
 	file       dio.File
 	offset     int64  // of the next event
 	limit      int64  // the file is known to be readable up to here
-	buffer     []byte // memory for ahead
-	ahead      []byte // what has been read from offset on
+	buffer     []byte // backing array of r.ahead
+	ahead      []byte // bytes already read, starting at r.offset
 }
 
 // NewReader starts to read a file at an offset. An empty name means the oldest file.

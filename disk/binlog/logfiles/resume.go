@@ -48,7 +48,8 @@ func (s *Set) Resume(at disk.LogPosition) error {
 	return nil
 }
 
-// CreateNamed is Create for a name that another server has chosen. It replaces a file that the index does not list.
+// CreateNamed is like Create, but uses a name that another server has chosen. It overwrites an existing file if the
+// index does not list that file.
 func (s *Set) CreateNamed(name string, head []byte) error {
 	dir, _ := path.Split(s.options.Base)
 	if find(s.index(), name) >= 0 || name != path.Base(name) {

@@ -189,7 +189,7 @@ func (s *Set) Sync() error {
 	return s.active.Sync()
 }
 
-// Publish shows readers all that was written.
+// Publish makes everything that was written visible to readers.
 func (s *Set) Publish() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -204,7 +204,7 @@ func (s *Set) wakeReaders() {
 	}
 }
 
-// Discard cuts the active file back to its published end. It does not sync.
+// Discard truncates the active file to its published end. It does not sync.
 func (s *Set) Discard() error {
 	if s.active == nil {
 		return nil

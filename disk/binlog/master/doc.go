@@ -14,7 +14,7 @@
 //
 // # Semi-synchronous replication
 //
-// A dump asks a semi-synchronous slave to acknowledge the last event of what it has to send. Acknowledgements are
-// cumulative and arrive on another goroutine, so one round trip releases many sessions. A session waits after its commit
-// is visible and its locks are released. After a timeout the master stops waiting until a slave has caught up.
+// A dump asks a semi-synchronous slave to acknowledge the last event that is ready to be sent. Acknowledgements are
+// cumulative and arrive on another goroutine, so one round trip releases many sessions. A session waits after its
+// commit is visible and its locks are released. After a timeout the master stops waiting until a slave has caught up.
 package master

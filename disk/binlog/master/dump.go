@@ -68,7 +68,7 @@ func fatalError(err error, otherwise FatalError) error {
 	return otherwise
 }
 
-// ErrInterrupted means that a dump was killed, or that its slave has hung up.
+// ErrInterrupted means that a dump was killed, or that its slave has disconnected.
 var ErrInterrupted = errors.New("the binary log dump was interrupted")
 
 const (
@@ -110,7 +110,7 @@ func (m *Master) Dump(r *Request, stream Stream) error {
 	if r.SemiSync {
 		d.semiSync = &m.SemiSync
 		acknowledged = func(at disk.LogPosition) {
-			if at.Compare(m.log.Files().End()) <= 0 { // the slave cannot have more
+			if at.Compare(m.log.Files().End()) <= 0 { // the slave cannot have events beyond the end of the log
 				m.SemiSync.acknowledge(at)
 			}
 		}
@@ -201,9 +201,9 @@ func (d *dump) send(event []byte) error {
 	return d.stream.Send(event, d.wantsAck(h.Type, end))
 }
 
-// wantsAck reports whether the slave should acknowledge an event. In the active file, that is an event which was the
-// last in the log when the dump checked. In older files it is every statement and commit, since a session may be
-// waiting for any of them.
+// wantsAck reports whether the slave should acknowledge an event. In the active file, it should acknowledge the event
+// that was last in the log when the dump checked. In older files it should acknowledge every statement and commit,
+// since a session may be waiting for any of them.
 func (d *dump) wantsAck(t binlog.EventType, end disk.LogPosition) bool {
 	if d.semiSync == nil || t != binlog.XIDEvent && t != binlog.QueryEvent || !d.semiSync.Enabled() {
 		return false

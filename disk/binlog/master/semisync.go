@@ -52,7 +52,7 @@ func (s *SemiSync) Configure(to SemiSyncSettings) {
 	s.enabled.Store(to.Enabled)
 }
 
-// Enabled reports whether commits are to call Wait.
+// Enabled reports whether commits must call Wait.
 func (s *SemiSync) Enabled() bool { return s.enabled.Load() }
 
 // Status returns the status variables.
@@ -99,7 +99,7 @@ func (s *SemiSync) addClient() (remove func()) {
 	}
 }
 
-// fallBack stops waiting until a slave has caught up. s.mu is held.
+// fallBack switches to asynchronous replication until a slave has caught up. s.mu is held.
 func (s *SemiSync) fallBack(why string) {
 	if s.status.On {
 		s.status.On = false

@@ -13,8 +13,8 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 )
 
-// proposeControl proposes and applies the control that build returns, unless that is nil. The callback `then`, which
-// may be nil, runs before the next commit.
+// proposeControl proposes and applies the control entry that build returns, unless build returns nil. The callback
+// `then`, which may be nil, runs before the next commit.
 func (l *Log) proposeControl(build func() (*control, error), then func()) error {
 	return l.options.Commits.Pause(func(store func(disk.LogPosition) error) error {
 		if l.failed != nil {
@@ -49,7 +49,7 @@ func (l *Log) Control(e *Entry) error {
 		if l.failed != nil {
 			return l.failed
 		}
-		if l.HasRows(e.Index) { // InnoDB's index must not go back
+		if l.HasRows(e.Index) { // the index stored in InnoDB must not decrease
 			store = func(disk.LogPosition) error { return nil }
 		}
 		return l.applyControl(e.Index, e.control, store)
@@ -113,7 +113,8 @@ func (l *Log) purgeFiles(to string) error {
 	return err
 }
 
-// resetFiles replaces all files by one. The State describes that file first, so that Open can finish the work.
+// resetFiles replaces all files with a single new one. It first records that file in the State, so that Open can finish
+// the work after a crash.
 func (l *Log) resetFiles(end disk.LogPosition, head []byte) error {
 	s := l.state
 	s.Index, s.End, s.Head, s.Marks = l.Index(), end, head, l.Marks()

@@ -14,7 +14,8 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// An engine replaces InnoDB: it stores the index of each commit, and makes it durable only at a pause.
+// An engine is a stub for InnoDB: it stores the index of each commit, and makes the index durable only when commits are
+// paused.
 type engine struct {
 	disk.CommitPipeline
 	log            disk.CommitLog
@@ -52,8 +53,8 @@ type replica struct {
 	*Log
 	disk    *diotest.FS
 	engine  *engine
-	entries [][]byte // what it has proposed; the first has the index 1
-	refusal error    // of the next proposal
+	entries [][]byte // the proposed entries; the first has index 1
+	refusal error    // the error that the next proposal returns
 }
 
 func (r *replica) Published(uint64) {}
@@ -167,7 +168,7 @@ func (r *replica) follow(entries [][]byte) error {
 // contents returns the files of an Image.
 func (r *replica) contents(t *testing.T) map[string]string {
 	t.Helper()
-	for _, m := range r.Marks() { // of work that was never proposed
+	for _, m := range r.Marks() { // these marks belong to work that was never proposed
 		check(t, r.RemoveMark(m.ID))
 	}
 	image, err := r.TakeImage(func() error { return nil })

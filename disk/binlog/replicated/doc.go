@@ -12,19 +12,19 @@
 //	kind 3 | offset | source file | source offset | source mark | mark | note | cascades | events
 //
 // Numbers are uvarints, and strings have their length before them. offset is where the events belong in the active
-// file. The source is the position of a slave, if its file is not "=". A note is what disk/sql tells the other replicas
-// about a group that is more than rows of InnoDB; such a group has an entry of its own.
+// file. The source fields hold a slave's position, unless the source file is "=". A note carries disk/sql's data for
+// the other replicas when a group changes more than InnoDB rows. Such a group has its own entry.
 //
 // An entry of kind 3 has results: the rows that foreign keys have changed (binlog.Cascade), and in its note the files
-// that DDL has stored. For kind 2, followers repeat cascades and DDL themselves. A leader sends that only while a node
-// may run release 1.0.0-rc1.
+// that DDL has stored. For kind 2, followers repeat cascades and DDL themselves. A leader sends kind 2 only while a
+// node may run release 1.0.0-rc1.
 //
 // # Durability
 //
-// Neither the files nor the redo log are synced by a commit, because the consensus log is. A checkpoint syncs both and
-// then writes the State: an index, and the end of the binary log at that index. After a crash the files are cut back to
-// that end, and the entries after the index are applied again. InnoDB stores the index of its last commit with the rows,
-// so for the entries up to that one only the files are written (Replay).
+// A commit syncs neither the files nor the redo log, because the consensus log is already synced. A checkpoint syncs
+// both and then writes the State: an index, and the end of the binary log at that index. After a crash the files are
+// cut back to that end, and the entries after the index are applied again. InnoDB stores the index of its last commit
+// with the rows, so for the entries up to that one only the files are written (Replay).
 //
 // # Marks
 //

@@ -14,7 +14,7 @@ const (
 	kindEvents  = 2 // followers repeat the cascades
 	kindResults = 3
 
-	noSource = "=" // an empty name clears a slave's position
+	noSource = "=" // not "", because an empty name clears a slave's position
 )
 
 // ErrUnknownEntry means that an entry is damaged, or was written by a later version.
@@ -27,7 +27,7 @@ type Entry struct {
 	Source *disk.SourcePosition
 	Note   []byte
 	Mark   uint64 // the ID of the mark that it removes
-	// HasResults says that the entry has all changed rows: those of foreign keys are in Cascades.
+	// HasResults means that the entry has all changed rows. The rows that foreign keys changed are in Cascades.
 	HasResults bool
 	Cascades   []byte // records of binlog.CutCascade
 
@@ -35,7 +35,7 @@ type Entry struct {
 	control *control
 }
 
-// A control is a change of files other than appending events. At most one of its parts is set.
+// A control is any change to the files other than appending events. At most one of its parts is set.
 type control struct {
 	Next    *nextFile `json:"next,omitempty"`
 	PurgeTo string    `json:"purge_to,omitempty"`

@@ -15,9 +15,9 @@ import (
 )
 
 const (
-	// entryBytesTarget is the size after which the further groups of a batch go into another entry.
+	// entryBytesTarget is the size at which a batch's remaining groups go into a new entry.
 	entryBytesTarget = 8 << 20
-	// bufferBytesKept is the largest buffer that outlasts its batch.
+	// bufferBytesKept is the size of the largest buffer that is kept for the next batch.
 	bufferBytesKept = 1 << 20
 )
 
@@ -28,7 +28,7 @@ var ErrNotLeader = errors.New("this replica is not the leader")
 type Proposer interface {
 	// Propose returns when data is committed. Its errors are ErrNotLeader and disk.ErrCommitUnknown.
 	Propose(term uint64, data []byte) (index uint64, err error)
-	// Published says that the proposals up to an index are visible here.
+	// Published reports that the proposals up to an index are visible on this replica.
 	Published(index uint64)
 }
 
@@ -37,7 +37,7 @@ type Options struct {
 	Folder   dio.FS // the data directory
 	Commits  disk.ReplicatedPipeline
 	Proposer Proposer
-	// Deposed is called, in the pipeline, when the replica cannot go on leading. It must not block.
+	// Deposed is called in the pipeline when the replica can no longer be the leader. It must not block.
 	Deposed func()
 	// AllReadResults reports whether all present and future replicas can apply entries that have results.
 	AllReadResults func() bool
@@ -58,8 +58,8 @@ type Log struct {
 	index        atomic.Uint64 // of the last entry that was appended
 	applied      atomic.Uint64 // of the last entry that is visible
 	marks        atomic.Pointer[[]Mark]
-	syncedOffset atomic.Uint64 // of the last syncAhead
-	broken       atomic.Bool   // failed is set
+	syncedOffset atomic.Uint64 // offset reached by the last syncAhead
+	broken       atomic.Bool   // true once l.failed is set
 	results      atomic.Bool   // State.Results
 	observer     atomic.Pointer[func(*Entry)]
 
@@ -68,7 +68,7 @@ type Log struct {
 	failed    error // the directory must be opened again
 	source    *disk.SourcePosition
 	groups    []*binlog.Group // of the batch that is not yet published
-	doneMarks []uint64        // likewise
+	doneMarks []uint64        // IDs of the marks that this batch removes
 	previous  uint64          // the index before that batch
 	proposed  bool            // that batch is the leader's own
 	buffer    bytes.Buffer
@@ -145,7 +145,7 @@ func (l *Log) Applied() uint64 { return l.applied.Load() }
 // HasRows reports whether the tables already had an entry's changes when the directory was opened.
 func (l *Log) HasRows(index uint64) bool { return index <= l.stored }
 
-// Broken reports whether the directory must be opened again before it can go on.
+// Broken reports whether the directory must be reopened before further use.
 func (l *Log) Broken() bool { return l.broken.Load() }
 
 // SendsResults reports whether new entries have results. Once true, it stays true even for later leaders, which may not
@@ -247,7 +247,7 @@ func (l *Log) proposeBatch(records []disk.CommitRecord, source *disk.SourcePosit
 	return err
 }
 
-// errSplitsSource makes the engine commit the transactions of a batch singly.
+// errSplitsSource makes the engine commit the transactions of a batch one at a time.
 var errSplitsSource = errors.New("a slave's position must be in the entry that has its rows")
 
 // countForEntry returns how many of the first groups share an entry.
@@ -287,7 +287,7 @@ func (l *Log) proposeEntry(groups []*binlog.Group, source *disk.SourcePosition) 
 	if err = binlog.PlaceEvents(e.Events, e.offset); err != nil {
 		return err
 	}
-	if len(e.Events) > 0 { // first, so that a full disk refuses the commit; readers see nothing before Publish
+	if len(e.Events) > 0 { // write before proposing, so that a full disk fails the commit; readers see nothing before Publish
 		if err = l.files.Write(e.Events); err != nil {
 			return &binlog.WriteError{File: file, Err: err}
 		}

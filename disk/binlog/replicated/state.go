@@ -37,7 +37,7 @@ type State struct {
 	// Unusable is why the directory must be replaced.
 	Unusable string `json:"unusable,omitempty"`
 
-	// Fixed when the first replica is made.
+	// These fields are fixed when the first replica is created.
 	Base      string `json:"binlog"`
 	ServerID  uint32 `json:"server_id"`
 	FoldNames bool   `json:"lower_case_table_names"`
@@ -56,7 +56,7 @@ type State struct {
 // A Mark announces work that cannot be rolled back, and that is not yet stored with its index.
 type Mark struct {
 	ID       uint64
-	Follower bool // the work is that of a committed entry; otherwise the leader had not proposed it yet
+	Follower bool // the work belongs to a committed entry; if false, the leader had not proposed it yet
 	Intent   binlog.Intent
 }
 
@@ -277,7 +277,7 @@ func (l *Log) SetMark(m Mark) error {
 func (l *Log) RemoveMark(id uint64) error {
 	return l.pause(func() error {
 		l.forgetMark(id)
-		if err := l.checkpoint(); err != nil { // after a crash, later changes would be taken for the marked work
+		if err := l.checkpoint(); err != nil { // otherwise, after a crash, later changes would be mistaken for the marked work
 			return l.fail(err)
 		}
 		return nil

@@ -98,7 +98,7 @@ func TestCrashNames(t *testing.T) {
 	must(t, disk.SyncFolder("log"))
 	wantNames(t, disk.Crash(lost), "log", "b")
 	if got := read(t, disk.Crash(lost), "log/b"); string(got) != "log/a" {
-		t.Errorf("the name leads to %q", got)
+		t.Errorf("the name refers to a file that contains %q", got)
 	}
 	must(t, disk.Remove("log/b"))
 	wantNames(t, disk.Crash(lost), "log", "b")
@@ -170,7 +170,7 @@ func TestStopAt(t *testing.T) {
 		disk.StopAt(n)
 		wantIs(t, program(disk), diotest.ErrStopped)
 		if _, err := disk.Open("b", dio.New); !errors.Is(err, diotest.ErrStopped) {
-			t.Errorf("a call after the end: %v", err)
+			t.Errorf("a call after the process died: %v", err)
 		}
 		after := disk.Crash(diotest.Tears(1)[2])
 		if n == 1 {

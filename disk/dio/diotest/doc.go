@@ -1,5 +1,5 @@
-// Package diotest is an in-memory file system for tests, which simulates crashes and injects I/O
-// errors. Tests use it in place of dio.Folder.
+// Package diotest is an in-memory file system for tests, which simulates crashes and injects I/O errors. Tests use it
+// in place of dio.Folder.
 //
 // # Types
 //
@@ -30,6 +30,6 @@
 //     in order.
 //  2. A call that Before fails has no effect, except that a write stores half of its bytes and a
 //     Sync behaves as described above.
-//  3. A call that finds the disk full has no effect, except that Allocate extends the file by as
-//     many whole blocks as fit and leaves the disk with none.
+//  3. A call that finds the disk full has no effect, except that Allocate extends the file by as many whole blocks as
+//     fit and leaves no free space.
 package diotest

@@ -1,8 +1,8 @@
 package mvcc
 
 // Adopt takes over the old versions of a table whose secondary indexes have changed, so that snapshots stay intact. The
-// table must have no uncommitted changes. Adopt returns the last commit whose old versions are in undo records; a new
-// index has no entries for those. The latch is held.
+// table must have no uncommitted changes. Adopt returns the last commit whose old versions are in undo records, because
+// a new index has no entries for those versions. The latch is held.
 func (r *TableVersions) Adopt(old *TableVersions) (loggedSeq uint64) {
 	r.changedSeq, r.loggedSeq, r.firstLoggedID = old.changedSeq, old.loggedSeq, old.firstLoggedID
 	r.undoSeq.Store(old.undoSeq.Load())

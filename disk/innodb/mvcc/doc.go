@@ -5,13 +5,13 @@
 //
 // # Types
 //
-//   - Store is the state that all transactions share, and Trx is one transaction's (trx.go).
+//   - Store is the state that all transactions share, and Trx is the state of one transaction (trx.go).
 //   - TableVersions holds a table's changed rows. An Index orders them like one of the table's indexes
 //     and holds that index's locks (versions.go).
 //   - A VersionChain holds one row's versions, from the newest back to the stored one (row.go).
 //   - A ReadView is a reader's snapshot. Purge drops the versions that no view can see (readview.go).
-//   - A Snapshot is the same by transaction IDs, for changes that were written to the pages with undo
-//     records. Those leave memory, and a version that is InPages sends readers to the pages (spill.go).
+//   - A Snapshot is a read view in terms of transaction IDs, for changes that were written to the pages with undo
+//     records. Such changes leave memory, and a version marked InPages redirects readers to the pages (spill.go).
 //
 // # Locks
 //
@@ -30,6 +30,6 @@
 //
 // # Limits
 //
-// SpillBytes, HistoryBytes and LockBytes bound the memory of a transaction's changes, of old versions and of
-// a transaction's locks. A transaction that exceeds Store.MaxBytes nevertheless is rolled back.
+// SpillBytes, HistoryBytes and LockBytes bound the memory of a transaction's changes, of old versions and of a
+// transaction's locks. If a transaction still exceeds Store.MaxBytes, it is rolled back.
 package mvcc

@@ -14,7 +14,7 @@ type lockCompaction struct {
 }
 
 const (
-	impliedLocksMin = 1024 // fewer redundant locks are not worth a pass
+	impliedLocksMin = 1024 // with fewer redundant locks, a compaction is not worthwhile
 	mergedLocksMin  = 16   // range locks are searched one by one, so each must replace many locks
 )
 
@@ -35,9 +35,9 @@ func (t *Trx) Relock(rows *Index, key [][]byte) {
 	}
 }
 
-// CompactLocks bounds the memory of the transaction's locks. It first drops those of rows that it has changed in the
-// pages. If too many remain, it escalates: neighbouring locks become one that also covers the gaps between them. The
-// latch is held.
+// CompactLocks limits the memory of the transaction's locks. It first drops the locks on rows that the transaction has
+// changed in the pages. If too many remain, it escalates: it merges neighbouring locks into one lock that also covers
+// the gaps between them. The latch is held.
 func (t *Trx) CompactLocks() {
 	c := &t.compaction
 	escalates := t.lockBytes > max(t.store.capped(t.store.LockBytes), c.left+c.left/2)
@@ -59,7 +59,7 @@ func (t *Trx) CompactLocks() {
 	c.implied, c.floor, c.offset = 0, count+1, count+1-len(t.locks)
 }
 
-// drop releases a lock that another one replaces. A range lock stays in its index until escalate removes it.
+// drop releases a lock that another lock replaces. A range lock stays in its index until escalate removes it.
 func (t *Trx) drop(h heldLock) {
 	t.lockBytes -= int64(h.bytes)
 	t.store.activeBytes -= int64(h.bytes)
@@ -70,7 +70,7 @@ func (t *Trx) drop(h heldLock) {
 	}
 }
 
-// A lockClass is what locks must have in common to be merged.
+// A lockClass holds the properties that locks must share to be merged.
 type lockClass struct {
 	index           *Index
 	exclusive, gaps bool

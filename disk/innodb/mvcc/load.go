@@ -5,7 +5,7 @@ import "slices"
 // MarkActive makes the snapshots that are taken from now on treat a transaction ID as uncommitted. The latch is held.
 func (s *Store) MarkActive(id uint64) { s.ids.active = append(slices.Clip(s.ids.active), id) }
 
-// MarkInactive ends MarkActive. The latch is held.
+// MarkInactive undoes MarkActive. The latch is held.
 func (s *Store) MarkInactive(id uint64) {
 	s.ids.active = slices.DeleteFunc(slices.Clone(s.ids.active), func(other uint64) bool { return other == id })
 }
@@ -28,8 +28,8 @@ func (r *TableVersions) ChangedSeq() uint64 { return max(r.changedSeq, r.loggedS
 // SnapshotPredates reports whether the transaction has a snapshot from before a commit.
 func (t *Trx) SnapshotPredates(seq uint64) bool { return t.view != nil && t.view.seq < seq }
 
-// LockWholeTable locks a table and all its gaps exclusively, if no other transaction has a lock in it and the only
-// versions are rows that this one has inserted. It never waits. The latch is held.
+// LockWholeTable tries to lock a table and all its gaps exclusively. It succeeds if no other transaction has a lock in
+// the table, and the only versions are rows that this transaction has inserted. It never waits. The latch is held.
 func (t *Trx) LockWholeTable(r *TableVersions) bool {
 	if t.ID != 0 || r.changed.Load() != int64(len(t.changes)) || r.pending.Load() != int64(len(t.changes)) || !r.eachTableConflict(tableLock{t, true, true}, stopAtFirst) {
 		return false

@@ -7,7 +7,7 @@ type recordLock struct {
 	key       [][]byte
 	exclusive *Trx
 	shared    []*Trx
-	memory    []byte // of key
+	memory    []byte // backing array of key
 	implied   bool   // the exclusive holder's record in the pages locks the row, too
 }
 
@@ -21,7 +21,8 @@ func (x *Index) findRecordLock(key [][]byte) (*recordLock, bool) {
 	return x.recordLocks.Get(&x.lockProbe)
 }
 
-// spareLocksMax is how many released record locks are kept for reuse, and spareKeyBytesMax the longest key of one.
+// spareLocksMax is how many released record locks are kept for reuse. spareKeyBytesMax is the maximum key size of such
+// a lock.
 const spareLocksMax, spareKeyBytesMax = 256, 64
 
 // newRecordLock returns a lock without holders that owns a copy of key.
@@ -62,7 +63,7 @@ type heldLock struct {
 // LockCount returns the number of locks on the index.
 func (x *Index) LockCount() int { return x.recordLocks.Len() + len(x.rangeLocks) }
 
-// recentRangeLocks is how many of the newest range locks holdsLock searches while a duplicate lock is harmless.
+// recentRangeLocks is how many of the newest range locks holdsLock searches when no transaction is waiting.
 const recentRangeLocks = 64
 
 // holdsLock reports whether a transaction holds a row lock of at least the given strength. While no transaction
@@ -191,7 +192,8 @@ func (s *RangeLock) SetEnd(to [][]byte, open bool) {
 	}
 }
 
-// Merged reports whether the lock was merged into a wider one. A scan that wants to extend it needs a new one.
+// Merged reports whether the lock was merged into a wider one. It can then no longer be extended, so a scan must take a
+// new lock.
 func (s *RangeLock) Merged() bool { return s.merged }
 
 // LockCount returns a number that grows with each lock that the transaction takes.
@@ -220,7 +222,7 @@ func (t *Trx) releaseFrom(to int) {
 				at--
 			}
 			if h.index.rangeLocks = slices.Delete(h.index.rangeLocks, at, at+1); len(h.index.rangeLocks) == 0 {
-				h.index.soleHolder = nil // it would keep the transaction's session alive
+				h.index.soleHolder = nil // the pointer would keep the transaction's session in memory
 			}
 			continue
 		}
@@ -247,8 +249,8 @@ func (t *Trx) releaseRecord(h heldLock) {
 	}
 }
 
-// CheckLockMemory compacts the transaction's locks if it has many, and ends it if they still do not fit into memory.
-// The latch is held.
+// CheckLockMemory compacts the transaction's locks if it has many, and aborts the transaction if they still do not fit
+// in memory. The latch is held.
 func (t *Trx) CheckLockMemory() error {
 	t.CompactLocks()
 	return t.checkMemory(lockBytes)

@@ -21,8 +21,8 @@ func newOrder(compared *int) (*Store, *Index) {
 
 func key(n int) [][]byte { return [][]byte{fmt.Appendf(nil, "%08d", n)} }
 
-// TestManyPlaces checks that locking many existing rows does not take quadratic time.
-func TestManyPlaces(t *testing.T) {
+// TestManyLocksAreNotQuadratic checks that locking many existing rows does not take quadratic time.
+func TestManyLocksAreNotQuadratic(t *testing.T) {
 	compared := 0
 	s, o := newOrder(&compared)
 	a, b := s.NewTrx(disk.TransactionOptions{}), s.NewTrx(disk.TransactionOptions{})
@@ -41,7 +41,7 @@ func TestManyPlaces(t *testing.T) {
 		}
 	}
 	if a.ReleaseLocks(0, a.LockCount()); o.LockCount() > 0 || !o.eachGapHolder(&b, key(0), stopAtFirst) {
-		t.Error("locks stay")
+		t.Error("some locks were not released")
 	}
 }
 
@@ -54,10 +54,10 @@ func TestLockTwice(t *testing.T) {
 	a.LockRecord(o, key(1), true)
 	a.ReleaseLocks(1, a.LockCount())
 	if o.eachConflict(&b, key(1), true, stopAtFirst) || !o.eachConflict(&b, key(1), false, stopAtFirst) {
-		t.Error("the row is not shared")
+		t.Error("the shared lock on the row was lost")
 	}
 	if a.ReleaseLocks(0, a.LockCount()); o.LockCount() > 0 {
-		t.Error("the row stays locked")
+		t.Error("the row is still locked")
 	}
 }
 
@@ -71,11 +71,12 @@ func TestBytes(t *testing.T) {
 		t.Error(a.Bytes(), err)
 	}
 	if a.Undo(0); a.Bytes() != 0 {
-		t.Error(a.Bytes(), "bytes after all")
+		t.Error(a.Bytes(), "bytes are still counted after the rollback")
 	}
 }
 
-// TestBytesMatchTheHeap: error 1206 protects the process only if a transaction counts what it really takes.
+// TestBytesMatchTheHeap checks that a transaction's memory accounting matches its real heap usage. Otherwise error 1206
+// would not protect the process.
 func TestBytesMatchTheHeap(t *testing.T) {
 	heap := func() int64 {
 		var stats runtime.MemStats
@@ -100,10 +101,10 @@ func TestBytesMatchTheHeap(t *testing.T) {
 			}
 		}
 		if ratio := float64(a.Bytes()) / float64(heap()-before); ratio < 0.95 || ratio > 1.3 {
-			t.Errorf("update %v: it counts %.2f times the memory that it takes", update, ratio)
+			t.Errorf("update %v: the transaction counts %.2f times the memory that it uses", update, ratio)
 		}
 		if a.End(disk.ErrDeadlock); a.Bytes() != 0 || s.activeBytes != 0 {
-			t.Errorf("%d and %d bytes stay counted", a.Bytes(), s.activeBytes)
+			t.Errorf("%d and %d bytes are still counted", a.Bytes(), s.activeBytes)
 		}
 	}
 }

@@ -42,7 +42,7 @@ func (s *Store) wakeWaiters() {
 		if !r.eachBlocker(stopAtFirst) {
 			continue
 		}
-		if r.grant != nil { // before other transactions proceed
+		if r.grant != nil { // grant the lock before other transactions proceed
 			r.grant()
 			r.grant = nil
 		}
@@ -63,9 +63,9 @@ func (r *lockRequest) signal() {
 // stopAtFirst is a callback that ends an iteration at the first transaction.
 func stopAtFirst(*Trx) bool { return false }
 
-// WaitForRow waits until a row can be locked, and also its entry in x if x is a secondary index. If row is nil, only
-// that entry counts. It returns false if it waited, because the row may then have changed or gone. The latch is
-// held, except while waiting.
+// WaitForRow waits until a row can be locked. If x is a secondary index, it also waits for the row's entry in x; if row
+// is nil, it waits only for that entry. It returns false if it had to wait, because the row may then have been changed
+// or deleted. The latch is held, except while waiting.
 func (t *Trx) WaitForRow(x *Index, key, row [][]byte, exclusive bool) (now bool, err error) {
 	if t.eachBlocker(x, key, row, exclusive, stopAtFirst) {
 		return true, nil
@@ -135,8 +135,8 @@ type Insertion struct {
 	published bool // Old is the new row, already entered into the first indexes
 }
 
-// InsertVersion adds a row, waiting for conflicting locks. taken reports a duplicate key in the index numbered
-// order; the duplicate is then locked. The latch is held, except while waiting.
+// InsertVersion adds a row, waiting for conflicting locks. If the result `taken` is true, the index at position `order`
+// has a duplicate key, and the duplicate is locked. The latch is held, except while waiting.
 func (t *Trx) InsertVersion(r *TableVersions, c *Insertion) (order int, taken bool, err error) {
 	changes := t.Changes()
 	if order, taken, err = t.checkInsert(r, c); taken || err != nil {
@@ -161,8 +161,8 @@ func (c *Insertion) chain(r *TableVersions) *VersionChain {
 	return r.Track(r.Chain(c.Keys[0]), c.Keys[0], nil)
 }
 
-// publishPartial enters a new row into the indexes before the one at which it must wait, so that other transactions
-// find it there and wait for it.
+// publishPartial is called when an insert must wait at some index. It adds the new row to the preceding indexes, so
+// that other transactions find it there and wait for it.
 func (t *Trx) publishPartial(r *TableVersions, c *Insertion, order int) (err error) {
 	switch {
 	case order == 0 || c.Old != nil && !c.published:
@@ -301,7 +301,7 @@ func (t *Trx) waitForLock(r *lockRequest) error {
 func (t *Trx) enqueue(r *lockRequest) {
 	if at := slices.Index(t.store.waiting, t.request); at >= 0 {
 		t.store.waiting[at], t.request = r, r
-		t.store.wakeWaiters() // those that were queued behind the previous request
+		t.store.wakeWaiters() // wake the requests that were queued behind the previous one
 		return
 	}
 	t.store.waiting, t.request = append(t.store.waiting, r), r

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// lockWaitsMax bounds the edges that LockWaits returns: n waiters for one row have n²/2.
+// lockWaitsMax limits the edges that LockWaits returns, because n waiters for one row produce n²/2 edges.
 const lockWaitsMax = 1000
 
 // AddStats fills in the figures on transactions and locks.

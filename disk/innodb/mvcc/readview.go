@@ -53,7 +53,7 @@ const (
 	defaultLockBytes    = 32 << 20 // about 170,000 locks
 )
 
-// capped returns limit, or less where memory is short.
+// capped returns limit, or a lower value if memory is short.
 func (s *Store) capped(limit int64) int64 {
 	if s.MaxBytes > 0 {
 		return min(limit, s.MaxBytes/4)
@@ -103,7 +103,7 @@ func (v *ReadView) unlink() {
 	}
 }
 
-// CopyView opens a read view that sees what another open one sees. The latch is held, at least shared.
+// CopyView opens a read view that sees the same data as another open view. The latch is held, at least shared.
 func (s *Store) CopyView(v, of *ReadView) {
 	s.viewsMu.Lock()
 	defer s.viewsMu.Unlock()

@@ -12,9 +12,9 @@ type VersionChain struct {
 
 	clears int // TableVersions.clears at creation; the next clear drops the chain
 
-	// spiller is the active transaction that has changed the row in the pages, and spillNo is its first such change.
-	// That transaction's read views must use the pages, however old the views are. Both fields are set only if the
-	// chain is kept for old views.
+	// spiller is the active transaction that has changed the row in the pages, and spillNo is the number of its first
+	// such change. That transaction's read views must read the row from the pages, however old the views are. Both
+	// fields are set only if the chain is kept for old views.
 	spiller *Trx
 	spillNo int
 
@@ -32,12 +32,11 @@ type Version struct {
 	bytes      int32          // approximate memory charged to its transaction
 	inPages    bool           // see InPages
 	entries    []*indexEntry  // one per index; nil: not in that index
-	fewEntries [2]*indexEntry // the memory of entries, if it suffices
+	fewEntries [2]*indexEntry // inline storage for entries
 }
 
-// InPages reports whether the version represents what the pages and their undo records hold. Readers then use the
-// pages. Its Values are those of the stored record while an uncommitted version follows it, and are otherwise not
-// reliable.
+// InPages reports whether the version stands for the record in the pages and its undo records. Readers must then use
+// the pages. The version's Values match the stored record only while an uncommitted version follows it.
 func (v *Version) InPages() bool { return v.inPages }
 
 // Older returns the version that an uncommitted one replaces.
@@ -94,8 +93,8 @@ func (r *VersionChain) visible(view *ReadView) (v *Version, blocked bool) {
 	return nil, blocked
 }
 
-// push adds a version at the head of the chain, and adds it to as many leading indexes as `orders` says. keys holds its
-// key in each index, if known.
+// push adds a version at the head of the chain, and enters it into the first `orders` indexes. The slice `keys` holds
+// its key in each index, if known.
 func (r *VersionChain) push(v *Version, orders int, keys [][][]byte) {
 	v.older, r.newest = r.newest, v
 	if v.trx != nil {
@@ -109,7 +108,7 @@ func (r *VersionChain) push(v *Version, orders int, keys [][][]byte) {
 	r.addEntries(v, orders, keys)
 }
 
-// addEntries adds a version to as many leading indexes as `orders` says.
+// addEntries enters a version into the first `orders` indexes.
 func (r *VersionChain) addEntries(v *Version, orders int, keys [][][]byte) {
 	for i, o := range r.table.versionIndexes[:orders] {
 		if v.entries[i] != nil {
@@ -279,7 +278,7 @@ func Clone(values [][]byte) [][]byte {
 	return clone
 }
 
-// CloneInto is Clone with the memory of an earlier copy, which it replaces if that is too small.
+// CloneInto is like Clone, but reuses the memory of an earlier copy. It allocates new memory if that is too small.
 func CloneInto(clone [][]byte, memory []byte, values [][]byte) ([][]byte, []byte) {
 	total := 0
 	for _, v := range values {

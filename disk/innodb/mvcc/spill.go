@@ -8,16 +8,17 @@ import (
 	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
-// A Snapshot says which transactions had committed at one time, by the IDs in their records. It is immutable.
+// A Snapshot records which transactions had committed at one point in time, by the IDs in their records. It is
+// immutable.
 type Snapshot struct {
 	limit  uint64   // this ID and higher ones were not in use
-	active []uint64 // these had spilled and not ended
+	active []uint64 // transactions that had spilled and were still active
 }
 
 // Sees reports whether a transaction had committed.
 func (s *Snapshot) Sees(id uint64) bool { return id < s.limit && !slices.Contains(s.active, id) }
 
-// SetIDLimit announces that the pages have no transaction IDs from limit on. The latch is held.
+// SetIDLimit records that all transaction IDs in the pages are below limit. The latch is held.
 func (s *Store) SetIDLimit(limit uint64) { s.ids.limit = limit }
 
 // A Horizon is the point up to which all open and future read views see every commit. Versions that were replaced
@@ -57,8 +58,8 @@ type storedState struct {
 
 	writers       []*Trx        // the active transactions with changes in the pages
 	loggedSeq     uint64        // the last commit that wrote undo records, or that preceded their rollback
-	undoSeq       atomic.Uint64 // loggedSeq, or the highest number while there are writers
-	firstLoggedID uint64        // records with lower IDs have no undo record that a reader needs; 0: none has
+	undoSeq       atomic.Uint64 // equals loggedSeq, or the maximum value while there are writers
+	firstLoggedID uint64        // records with lower IDs have no undo record that a reader needs; 0: no record has one
 	epoch         uint64
 }
 
@@ -102,7 +103,8 @@ func (r *storedState) noteLoggedCommit(seq uint64) {
 	}
 }
 
-// NeedsUndo reports whether a read view may see other versions than the stored records. The answer holds for one epoch.
+// NeedsUndo reports whether a read view may need versions other than the stored records. The result is valid for one
+// epoch.
 func (r *storedState) NeedsUndo(v *ReadView) bool {
 	for _, t := range r.writers {
 		if t != v.trx || t.spilled > v.changeLimit {

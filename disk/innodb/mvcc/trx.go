@@ -21,10 +21,10 @@ type Trx struct {
 	store        *Store
 	view         *ReadView        // its snapshot; nil: created by the next read
 	spilled      int              // how many changes are in the pages
-	changes      []Change         // the later ones, oldest first
+	changes      []Change         // the later changes, which are in memory, oldest first
 	overfull     bool             // see ShouldSpill
 	spilledTo    []*TableVersions // the tables that have its changes in their pages
-	spilledOver  []*VersionChain  // the chains whose spiller it is, in the order of its changes
+	spilledOver  []*VersionChain  // the chains that have this transaction as their spiller, in the order of its changes
 	bytes        int64            // approximate memory of the changes
 	locks        []heldLock
 	lockBytes    int64
@@ -101,7 +101,8 @@ func (t *Trx) PushVersion(r *VersionChain, values [][]byte) error {
 	return t.push(r, values, len(r.table.versionIndexes), nil)
 }
 
-// PushWithSameKeys is PushVersion for values that leave every index entry of the row as it is. No lock can conflict with that.
+// PushWithSameKeys is PushVersion for values that change none of the row's index entries. No lock can conflict with
+// such a change.
 func (t *Trx) PushWithSameKeys(r *VersionChain, values [][]byte) error {
 	var few [4][][]byte
 	keys := few[:0]
@@ -139,7 +140,8 @@ func (t *Trx) checkMemory(grown int64) error {
 	return t.Ended
 }
 
-// usedBytes returns the memory that counts against MaxBytes. It updates SharedBytes in steps, since other cores read it.
+// usedBytes returns the memory that counts against MaxBytes. It updates SharedBytes only in large steps, since other
+// cores read it.
 func (s *Store) usedBytes() int64 {
 	if s.SharedBytes == nil {
 		return s.activeBytes

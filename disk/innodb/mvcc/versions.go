@@ -20,7 +20,7 @@ type TableVersions struct {
 	tableLocks     []tableLock
 	probe          Probe // for searches under the exclusive latch
 
-	autoIncrementHolder *Trx // has the AUTO-INC lock, unless it has ended
+	autoIncrementHolder *Trx // holds the AUTO-INC lock, unless that transaction has ended
 
 	storedState
 }
@@ -57,7 +57,7 @@ func (r *TableVersions) HasVersions() bool { return r.changed.Load() > 0 }
 // HasUncommitted reports whether an active transaction has changed a row. It needs no latch.
 func (r *TableVersions) HasUncommitted() bool { return r.pending.Load() > 0 }
 
-// Chain returns a row's versions, or nil if the pages hold its only one. The latch is held exclusively.
+// Chain returns a row's versions, or nil if its only version is the one in the pages. The latch is held exclusively.
 func (r *TableVersions) Chain(key [][]byte) *VersionChain {
 	if !r.HasVersions() || r.versionIndexes[0].endsBefore(key) {
 		return nil
@@ -118,8 +118,8 @@ func (r *TableVersions) Track(row *VersionChain, key, stored [][]byte) *VersionC
 	return row
 }
 
-// purgeAll drops all chains at once, when each has a single version that all readers see. It returns false if a row
-// is being changed.
+// purgeAll drops all chains at once. Each chain must have a single version that all readers see. It returns false if a
+// row is being changed.
 func (r *TableVersions) purgeAll() bool {
 	if r.pins > 0 || r.HasUncommitted() {
 		return false

@@ -18,7 +18,7 @@ func TestTogether(t *testing.T) {
 		NewChecksums(pages[:n], sums)
 		for i, sum := range sums {
 			if sum != NewChecksum(pages[i]) {
-				t.Errorf("page %d of %d: %#x, alone %#x", i, n, sum, NewChecksum(pages[i]))
+				t.Errorf("page %d of %d: the batched checksum is %#x, the single one %#x", i, n, sum, NewChecksum(pages[i]))
 			}
 		}
 	}

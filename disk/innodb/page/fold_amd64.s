@@ -1,6 +1,6 @@
 #include "textflag.h"
 
-// A step of Fold in each of the eight lanes: X is the byte that has been cut out of Y4.
+// One step of Fold in each of the eight lanes. X is the byte that was extracted from Y4.
 // f = (((f ^ c ^ first) << 8) + f) ^ second + c
 #define STEP \
 	VPXOR   Y5, Y2, Y6; \
@@ -11,7 +11,7 @@
 	VPADDD  Y5, Y6, Y0
 
 // func foldEight(pages *[8]*byte, n int, sums *[8]uint32)
-// Y0 the sums, Y1 a mask of the lowest byte, Y2 and Y3 the constants, Y4 four bytes of
+// Y0 holds the sums, Y1 a mask of the lowest byte, Y2 and Y3 the constants, and Y4 four bytes of
 // each page.
 TEXT ·foldEight(SB), NOSPLIT, $0-24
 	MOVQ pages+0(FP), AX

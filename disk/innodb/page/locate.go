@@ -26,7 +26,7 @@ type FieldLocation struct {
 // delete-marked records.
 func (s *Locator) Collect(p []byte, after int) error {
 	origin, count := max(after, infimumCompact), 0
-	if after == 0 { // following the list is serial, so its cache misses would not overlap
+	if after == 0 { // prefetch, because following the list takes its cache misses one at a time
 		for at, end := 0, min(u16(p, heapTopOffset), Size); at < end; at += lineSize {
 			prefetch(p, at)
 		}

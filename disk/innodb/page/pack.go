@@ -16,7 +16,7 @@ type Packer struct {
 	out    bytes.Buffer
 	in     []byte // the uncompressed stream
 	walker Unpacker
-	tail   []byte // what is stored uncompressed, in the order of growing distance from the end
+	tail   []byte // the bytes that are stored uncompressed, ordered from the end of the page backwards
 }
 
 // zipSpare is the zero that ends the modification log, and one more byte that MySQL requires to be unused.
@@ -158,8 +158,8 @@ func appendReversed(dst, b []byte) []byte {
 	return dst
 }
 
-// deflate returns the zlib stream. MySQL accepts only a window of 16 KiB, and takes the first block for the field
-// descriptions, which are the first bytes of the input.
+// deflate returns the zlib stream. MySQL accepts only a window of 16 KiB. It also expects the first block to contain
+// exactly the field descriptions, which are the first bytes of the input.
 func (k *Packer) deflate(fields int) []byte {
 	k.out.Reset()
 	k.out.Write([]byte{0x68, 0x81, 0, byte(fields), byte(fields >> 8), ^byte(fields), ^byte(fields >> 8)}) // a stored block

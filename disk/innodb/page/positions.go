@@ -11,9 +11,9 @@ import (
 //	4    8  byte offset in the log file
 //	12 512  the file's name, ended by NUL
 //
-// Three words of our own follow MasterPosition, in space that InnoDB does not use: the applier's mark, a copy of the
-// page's transaction ID, and a replica's log index plus one. Every server raises the transaction ID, so a copy that
-// differs shows that the positions are stale.
+// Three panda-specific words follow MasterPosition, in space that InnoDB does not use: the applier's mark, a copy of
+// the page's transaction ID, and a replica's log index plus one. Every server raises the transaction ID, so if the copy
+// differs from it, the positions are stale.
 type PositionField int
 
 const (
@@ -71,7 +71,8 @@ func ApplierMark(p []byte) uint64 {
 // SetApplierMark stores a word with MasterPosition, which must have been set first.
 func SetApplierMark(p []byte, mark uint64) { binary.BigEndian.PutUint64(p[applierMarkAt:], mark) }
 
-// AdvanceNextTransaction is SetNextTransaction for a server that maintains the positions: current ones stay current.
+// AdvanceNextTransaction is SetNextTransaction for a server that maintains the positions. Positions that were current
+// stay current.
 func AdvanceNextTransaction(p []byte, n uint64) {
 	if positionsAreCurrent(p) {
 		binary.BigEndian.PutUint64(p[positionStampAt:], n)

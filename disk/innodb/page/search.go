@@ -13,8 +13,8 @@ const (
 	slotParts = 4  // records per directory slot after sequential inserts
 )
 
-// SearchInteger returns the last record of a COMPACT page whose leading size bytes, at most 8, are a number below
-// key. If there is none, it returns the first record and found is false.
+// SearchInteger returns the last record of a COMPACT page whose integer key is below key. The integer is in the
+// record's first `size` bytes, at most 8. If there is no such record, it returns the first record and found is false.
 func SearchInteger(p []byte, size int, key uint64) (last int, found bool, err error) {
 	const few = 16 // slots probed at once, so that their cache misses overlap
 	shift := 64 - 8*size
@@ -71,7 +71,7 @@ func SearchInteger(p []byte, size int, key uint64) (last int, found bool, err er
 	return 0, false, ErrList
 }
 
-// PrefetchAhead serves a scan that has moved from one record to the next. It prefetches bytes further on in the page,
+// PrefetchAhead is called when a scan moves from one record to the next. It prefetches bytes further on in the page,
 // where later records are stored if they were inserted in order.
 func PrefetchAhead(p []byte, from, to int) {
 	const distance, most = 16 * lineSize, 8 * lineSize

@@ -100,7 +100,7 @@ func NewSpace(p []byte, space, pages, flags uint32) {
 }
 
 // AllocInode assigns a page's first free inode to a segment. used is how many were in use before; offset is 0 if the
-// page is full. p has its size on disk.
+// page is full. len(p) must be the page size on disk.
 func AllocInode(p []byte, segment uint64) (offset, used int) {
 	for i := range InodesPerPage(len(p)) {
 		at := inodesOffset + i*inodeSize
@@ -132,7 +132,7 @@ func InodesPerPage(size int) int {
 	return (size - inodesOffset - unusedEnd) / inodeSize
 }
 
-// FreeInode frees an inode and returns how many of the page remain in use.
+// FreeInode frees an inode, and returns how many of the page's inodes remain in use.
 func FreeInode(p []byte, offset int) (used int) {
 	binary.BigEndian.PutUint64(p[offset:], 0)
 	PutUint32(p[offset+inodeMagicAt:], inodeGone)
@@ -144,7 +144,7 @@ func FreeInode(p []byte, offset int) (used int) {
 	return used
 }
 
-// Inodes calls each with every inode of a page and its offset.
+// Inodes calls the function `each` for every inode of a page, with the inode's offset.
 func Inodes(p []byte, each func(offset int, n Inode)) {
 	for i := range inodesPerPage {
 		offset := inodesOffset + i*inodeSize

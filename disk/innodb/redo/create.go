@@ -31,7 +31,7 @@ func fileName(i int) string { return fmt.Sprintf("ib_logfile%d", i) }
 func Create(folder dio.FS, size Size, lsn uint64) error {
 	const unfinished = FirstFile + ".new"
 	files, fileBytes := cmp.Or(size.Files, newFiles), cmp.Or(size.FileBytes, newFileBytes)
-	if err := folder.Remove(FirstFile); err != nil && !errors.Is(err, fs.ErrNotExist) { // of an interrupted first start
+	if err := folder.Remove(FirstFile); err != nil && !errors.Is(err, fs.ErrNotExist) { // left by an interrupted first start
 		return err
 	}
 	for i := 1; i < files; i++ {
@@ -39,7 +39,7 @@ func Create(folder dio.FS, size Size, lsn uint64) error {
 			return err
 		}
 	}
-	for i := files; folder.Remove(fileName(i)) == nil; i++ { // of a log with more files
+	for i := files; folder.Remove(fileName(i)) == nil; i++ { // left by an earlier log that had more files
 	}
 	head := make([]byte, page.LogHead+page.LogBlock)
 	page.NewLog(head, lsn)

@@ -36,7 +36,7 @@ func Fenced(folder dio.FS) (bool, error) {
 	return true, err
 }
 
-// Unfence restores the header blocks of such a log.
+// Unfence restores the header blocks of a log for which Fenced is true.
 func Unfence(folder dio.FS, heads []byte) error {
 	f, err := folder.Open("ib_logfile0", 0)
 	if err != nil {

@@ -52,11 +52,12 @@ func (g *Group) InitPage(space, no uint32, data []byte) {
 	g.Diff(space, no, blank[:], data)
 }
 
-// mergeGap is how many unchanged bytes between two changes are logged with them; a record header is no shorter.
+// mergeGap is the maximum number of unchanged bytes between two changes that are logged in one record. A second record
+// header would take at least as much space.
 const mergeGap = 8
 
-// firstDifference returns the first offset from at on where a and b differ. It is fast for long equal stretches,
-// since most of a page is unchanged.
+// firstDifference returns the first offset, starting at `at`, where a and b differ. It is fast for long equal
+// stretches, since most of a page is unchanged.
 func firstDifference(a, b []byte, at int) int {
 	const run = 256 // bytes compared at once
 	for at+run <= len(a) && bytes.Equal(a[at:at+run], b[at:at+run]) {

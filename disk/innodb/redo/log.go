@@ -249,7 +249,7 @@ func (l *Log) write(data []byte) error {
 	page.SetLogLength(l.block[:], int(l.lsn%page.LogBlock))
 	page.SetFirstGroup(l.block[:], int(l.lsn%page.LogBlock))
 	finish()
-	if len(blocks)/page.LogBlock%2 != 0 { // pad the write, so that half of it never ends inside a block
+	if len(blocks)/page.LogBlock%2 != 0 { // pad the write, so that its midpoint falls on a block boundary
 		blocks = append(blocks, make([]byte, page.LogBlock)...)
 	}
 	l.blocks = blocks

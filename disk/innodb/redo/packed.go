@@ -7,7 +7,8 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
-// kindPacked (MLOG_ZIP_PAGE_COMPRESS) replaces a compressed index page, to which MySQL applies no kindWrite:
+// kindPacked (MLOG_ZIP_PAGE_COMPRESS) replaces a whole compressed index page, because MySQL does not apply kindWrite to
+// such pages:
 //
 //	2 bytes    the length of the head
 //	2 bytes    the length of the tail
@@ -57,14 +58,14 @@ func packedLength(b []byte) int {
 	return 0
 }
 
-// Apply makes the record's change in a page, which has its size on disk.
+// Apply applies the record to a page. len(p) must be the page size on disk.
 func (r *Record) Apply(p []byte) error {
 	head, body := r.Offset, r.Data
 	if r.Packed {
 		head, body = headOffset, r.Data[packedFixedBytes:]
 	}
 	if head+len(body) > len(p) {
-		return fmt.Errorf("%w (a record leads out of its page)", ErrForeign)
+		return fmt.Errorf("%w (a record extends beyond its page)", ErrForeign)
 	}
 	if r.New {
 		clear(p)

@@ -102,9 +102,9 @@ func (l *Log) continuesAfter(start uint64, invalid []byte) bool {
 	return err == nil && ok && h.Number == page.LogNumber(start+page.LogBlock)
 }
 
-// clearStaleBlocks zeroes the blocks that a torn write left after the end of the log, from start on. They carry the
-// numbers of the next blocks to be written and would be mistaken for them after another crash. sync means that
-// earlier blocks, such as those of delayed groups, may not be on disk yet.
+// clearStaleBlocks zeroes the blocks that a torn write left after the end of the log, beginning at the LSN `start`.
+// They have the same numbers as the next blocks to be written, and would be mistaken for those blocks after another
+// crash. The flag `sync` means that earlier blocks, such as those of delayed groups, may not be on disk yet.
 func (l *Log) clearStaleBlocks(start uint64, sync bool) error {
 	const unit = 128 * page.LogBlock // bytes per read
 	chunk, blank := make([]byte, unit), make([]byte, page.LogBlock)
@@ -188,7 +188,7 @@ func parse(b []byte, r *Record) (kind byte, n int, err error) {
 	r.Offset = int(b[n])<<8 | int(b[n+1])
 	size := int(b[n+2])<<8 | int(b[n+3])
 	if n += 4; r.Offset+size > page.Size {
-		return 0, 0, fmt.Errorf("%w (a record leads out of its page)", ErrForeign)
+		return 0, 0, fmt.Errorf("%w (a record extends beyond its page)", ErrForeign)
 	}
 	if n+size > len(b) {
 		return kind, 0, nil

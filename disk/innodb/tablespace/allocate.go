@@ -120,7 +120,7 @@ func (a *Allocator) allocFragment() uint32 {
 // allocExtent allocates a free extent.
 func (a *Allocator) allocExtent() page.Address {
 	free := a.header(page.SpaceFree)
-	for tries := 0; tries < 2 && page.FirstNode(free).Page == page.None; tries++ { // the first may add only an extent with descriptors
+	for tries := 0; tries < 2 && page.FirstNode(free).Page == page.None; tries++ { // the first try may add only an extent with descriptor pages
 		a.fillFreeList()
 	}
 	node := page.FirstNode(free)

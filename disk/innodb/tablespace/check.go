@@ -118,7 +118,7 @@ func (a *Allocation) walkList(name string, base []byte, visit func(node page.Add
 			a.damaged(err)
 			return
 		}
-		if parseAddress(links) != previous { // this ends a cycle, too
+		if parseAddress(links) != previous { // this check also stops a cycle
 			a.fail(node.Page, "the list of %s has a wrong backward link", name)
 			return
 		}
@@ -126,12 +126,12 @@ func (a *Allocation) walkList(name string, base []byte, visit func(node page.Add
 		previous, node = node, parseAddress(links[nodeNextAt:])
 	}
 	if n != length || previous != parseAddress(base[listLastAt:]) {
-		a.fail(0, "the list of %s has %d nodes and says %d, or ends elsewhere", name, n, length)
+		a.fail(0, "the list of %s has %d nodes, but its header says %d or names another last node", name, n, length)
 	}
 }
 
-// checkExtents verifies a list of extents, and returns their total number of used pages. Each extent's number must be
-// in the range [least, most].
+// checkExtents verifies a list of extents, and returns their total number of used pages. Each extent's count of used
+// pages must be in the range [least, most].
 func (a *Allocation) checkExtents(name string, base []byte, state uint32, segment uint64, least, most uint32) (total uint32) {
 	a.walkList(name, base, func(node page.Address) {
 		first := page.FirstPage(node.OfNode())

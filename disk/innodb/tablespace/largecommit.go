@@ -12,8 +12,8 @@ import (
 )
 
 // Versions up to 0.9.0 had no undo logs. They wrote the pages of a large commit to a separate file, invalidated both
-// checkpoints of the log as the commit point, and then wrote the pages in place. After their crash, the file is applied
-// only if the log has no checkpoint.
+// checkpoints of the log as the commit point, and then wrote the pages in place. After a crash of such a version, the
+// file is applied only if the log has no checkpoint.
 //
 //	0     8  magic         16    4  page count
 //	8     8  LSN           20    4  checksum of all that follows

@@ -13,8 +13,8 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
-// An older version of a table's file has valid checksums, so only a record outside it can expose it. LastWritesFile has one
-// slot for each such file, with the newest page that is durable there:
+// An older version of a table's file has valid checksums, so it can be detected only with information stored elsewhere.
+// LastWritesFile has one slot for each table file, which records the newest durable page of that file:
 //
 //	space ID u32 | page number u32 | LSN u64 | CRC-32 of those
 //
@@ -113,8 +113,9 @@ func (w *LastWrites) Close() error {
 	return w.file.Close()
 }
 
-// FindOutdated returns the name of a table's file that lacks its last recorded write, or "". It must precede recovery, which
-// would give old pages new LSNs. absent has the sorted IDs of the recorded tablespaces that no file holds.
+// FindOutdated returns the name of a table's file that lacks its last recorded write, or "". It must run before
+// recovery, which would give old pages new LSNs. absent lists, in order, the IDs of the recorded tablespaces that have
+// no file.
 func FindOutdated(folder dio.FS) (name string, absent []uint32, err error) {
 	w, err := openLastWrites(folder, dio.ReadOnly)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -138,7 +139,8 @@ func FindOutdated(folder dio.FS) (name string, absent []uint32, err error) {
 	return "", absent, nil
 }
 
-// isOlder reports whether a page is certain to lack the change with an LSN. A torn one is left to recovery.
+// isOlder reports whether a page certainly lacks the change with the given LSN. It returns false for a torn page, which
+// recovery handles.
 func (j *Files) isOlder(no uint32, lsn uint64) bool {
 	if !j.has(no) {
 		return true

@@ -48,7 +48,7 @@ type PageCopy struct {
 // IsUnchanged reports whether the page is as it was.
 func (d *PageCopy) IsUnchanged() bool { return !d.Fresh && bytes.Equal(d.Before.Data, d.Data) }
 
-// pageCopies holds the copies of earlier commits, to spare the garbage collector.
+// pageCopies recycles the page copies of earlier commits, to reduce garbage collection.
 var pageCopies = sync.Pool{New: func() any { return &PageCopy{Data: make([]byte, page.Size)} }}
 
 func newPageCopy() *PageCopy { return pageCopies.Get().(*PageCopy) }
@@ -102,7 +102,7 @@ func (w *Writer) InitPage(s *Space, no uint32, kind page.Type) *PageCopy {
 	return d
 }
 
-// keptCopiesMax is the most pages whose map a Writer keeps for its next use.
+// keptCopiesMax is the largest number of pages for which a Writer reuses its map.
 const keptCopiesMax = 64
 
 // Drop releases all pages. The Writer can be used again.

@@ -9,7 +9,7 @@ type Postponed struct {
 	finish func(a *Allocator)
 }
 
-// Run continues in another mini-transaction, which may postpone a part again.
+// Run continues the work in another mini-transaction, which may postpone part of it again.
 func (p Postponed) Run(w *Writer) error {
 	a := Allocator{W: w, Space: p.space}
 	p.finish(&a)

@@ -41,8 +41,8 @@ type recoveredPage struct {
 var errTorn = errors.New("the page is damaged, and the doublewrite buffer has no copy; restore a backup")
 
 // RecoverLog performs crash recovery: it replays the redo log and repairs torn pages. The directory is then in the
-// state of a clean shutdown. crashed reports that it was not before. If the log has changes for spaces without a file,
-// confirm is called with their IDs before the log is emptied. writes may be nil.
+// state of a clean shutdown. crashed reports whether recovery was needed. If the log has changes for spaces without a
+// file, confirm is called with their IDs before the log is emptied. writes may be nil.
 func RecoverLog(folder dio.FS, names []string, writes *LastWrites, confirm func(skipped []uint32) error) (crashed bool, err error) {
 	log, err := redo.Open(folder)
 	if err != nil {

@@ -26,8 +26,8 @@ type Space struct {
 
 // Files are the concatenated files of a tablespace.
 type Files struct {
-	Batches, BatchPages atomic.Uint64 // of the system tablespace: what Doublewrite has written
-	LastWrites          *LastWrites   // likewise; nil: it records none
+	Batches, BatchPages atomic.Uint64 // totals written by Doublewrite; system tablespace only
+	LastWrites          *LastWrites   // system tablespace only; nil: writes are not recorded
 
 	files      []dio.File
 	sizes      []int64
@@ -162,7 +162,7 @@ func Open(pool *buffer.Pool, disk dio.FS, names []string, mode dio.Mode, force b
 	return newSpace(pool, j, names[0], header, force)
 }
 
-// newSpace registers open files with the buffer pool, or closes them.
+// newSpace registers open files with the buffer pool. On an error it closes them.
 func newSpace(pool *buffer.Pool, j *Files, name string, header page.SpaceHeader, force bool) (*Space, error) {
 	s := &Space{Files: j, ID: header.Space, Flags: header.Flags, Compressed: page.CompressedSize(header.Flags)}
 	size, check := page.Size, buffer.Check(checkPages)

@@ -26,11 +26,11 @@ func TestSeveralFiles(t *testing.T) {
 		for _, buffers := range [][][]byte{{have}, {have[:page.Size], have[page.Size:]}} {
 			clear(have)
 			if n, err := files.ReadVec(buffers, int64(first*page.Size)); n != len(have) || err != nil || !bytes.Equal(have, all[first*page.Size:]) {
-				t.Errorf("from page %d on, %d buffers: %d bytes, %v; or they differ", first, len(buffers), n, err)
+				t.Errorf("from page %d, %d buffers: read %d bytes, %v; or the contents differ", first, len(buffers), n, err)
 			}
 		}
 	}
 	if _, err := files.ReadVec([][]byte{make([]byte, page.Size)}, int64(len(all))); !errors.Is(err, io.EOF) {
-		t.Errorf("behind the end: %v", err)
+		t.Errorf("reading past the end: %v", err)
 	}
 }

@@ -41,7 +41,7 @@ const (
 	kindInsert, kindUpdate = 1, 2
 	stateToPurge           = 4
 
-	// mark is combined with the transaction ID, so that it is void once MySQL reuses the header.
+	// mark is combined with the transaction ID, so that the stored mark becomes invalid when MySQL reuses the header.
 	mark = 0x70616e6461756e64
 )
 

@@ -68,7 +68,7 @@ type Record struct {
 
 	Key     [][]byte
 	Changed []Field
-	Indexed []Field // all indexed columns, unless KeepsKeys; purge finds the old index entries by them
+	Indexed []Field // all indexed columns, unless KeepsKeys; purge uses them to find the old index entries
 
 	parsedKey [][]byte // memory for Parse, which must not overwrite a Key that the caller has set
 }
@@ -76,7 +76,7 @@ type Record struct {
 // ErrCorrupt means that an undo log is damaged.
 var ErrCorrupt = errors.New("the undo log is damaged")
 
-// NeedsPurge reports whether the change leaves something behind that purge must remove.
+// NeedsPurge reports whether the change leaves obsolete data that purge must remove.
 func (r *Record) NeedsPurge() bool {
 	return r.OffPage || r.Type == DeleteMark || r.Type == Update && !r.KeepsKeys
 }

@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// store has the tables of the mysql schema as the engine would.
+// store is an in-memory stand-in for the tables of the mysql schema.
 type store map[string][]map[string]string
 
 func (s store) Rows(table string, each func([]string, []values.Value) error) error {
@@ -110,7 +110,7 @@ func (r *replay) run(t *testing.T, text string) (lines []string, err error) {
 			hash = Hash([]byte(hash))
 		}
 		changes, err = a.SetPassword(s.Items[0].Account, hash, &r.by)
-	default: // tables and routines that the others speak of
+	default: // the statement creates a table or routine that other statements refer to
 		for _, name := range []string{"t", "v"} {
 			if strings.Contains(text, "test."+name+" ") {
 				r.tables["test."+name] = []string{"x", "y"}
@@ -146,7 +146,7 @@ func TestGrants(t *testing.T) {
 			got = []string{err.Error()}
 		}
 		if !slices.Equal(got, want) {
-			t.Errorf("%s\n  we:         %s\n  the server: %s", statement, strings.Join(got, "\n              "), strings.Join(want, "\n              "))
+			t.Errorf("%s\n panda: %s\n MySQL: %s", statement, strings.Join(got, "\n              "), strings.Join(want, "\n              "))
 		}
 	}
 	for lines := bufio.NewScanner(file); lines.Scan(); {
@@ -160,7 +160,8 @@ func TestGrants(t *testing.T) {
 	check()
 }
 
-// TestListed: rights are listed in 5.5.9's order, in which they were granted at first and which FLUSH PRIVILEGES changes.
+// TestListed checks that grants are listed in 5.5.9's order. That order depends on when they were granted, and FLUSH
+// PRIVILEGES changes it.
 func TestListed(t *testing.T) {
 	s := root()
 	s.apply([]Change{{"user", accountKey("b", "localhost"), map[string]string{}}})
@@ -230,7 +231,7 @@ func TestRights(t *testing.T) {
 		t.Fatal(err)
 	}
 	if l := a.Login("a", "localhost", "127.0.0.1"); l.User != "" {
-		t.Fatalf("localhost is closer than %%: %+v", l)
+		t.Fatalf("localhost must take precedence over %%: %+v", l)
 	}
 	r := a.NewSecurityContext(a.Login("a", "web", "10.0.0.1"), "a", "web", "10.0.0.1")
 	texts := func(errs ...error) (out []string) {

@@ -86,7 +86,7 @@ func (a *Accounts) Create(s *ast.CreateUser, by *Grantor) (changes []Change, err
 		if err != nil {
 			return changes, err
 		}
-		if a.accountRows(name, host) != nil || isCreatedBy(changes, name, host) { // it must not inherit the grants of a deleted account
+		if a.accountRows(name, host) != nil || isCreatedBy(changes, name, host) { // a new account must not inherit the grants of a deleted one
 			failed.add(name, host)
 			continue
 		}
@@ -213,8 +213,8 @@ func (p *proxyGrant) key() map[string]string {
 	return k
 }
 
-// CheckSetPassword checks the privilege and the hash of SET PASSWORD, and returns the account that it means. No user
-// counts as the owner of an anonymous account.
+// CheckSetPassword checks the privilege and the hash of SET PASSWORD, and returns the account to change. An anonymous
+// account never counts as the user's own account.
 func (g *Grantor) CheckSetPassword(account *ast.Account, hash string) (name, host string, err error) {
 	name, host = g.Context.loginName, g.Context.host
 	if account != nil && !account.Current {

@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// Grant returns the changes for GRANT or REVOKE. They must be applied even if there is an error: they belong to the
-// accounts that did not fail, which a MySQL slave changes too.
+// Grant returns the changes for GRANT or REVOKE. The caller must apply them even if there is an error, because they
+// belong to the accounts that did not fail. A MySQL slave changes those accounts too.
 func (a *Accounts) Grant(s *ast.Grant, by *Grantor) (changes []Change, err error) {
 	var one func(name, host string) ([]Change, error)
 	switch {
@@ -20,7 +20,7 @@ func (a *Accounts) Grant(s *ast.Grant, by *Grantor) (changes []Change, err error
 			return nil, err
 		}
 		one = func(name, host string) ([]Change, error) { return a.grantProxy(s, by, name, host) }
-	case s.Revoke && s.All && s.Name == "": // ALL PRIVILEGES, GRANT OPTION: everywhere
+	case s.Revoke && s.All && s.Name == "": // REVOKE ALL PRIVILEGES, GRANT OPTION applies to all levels
 		return a.revokeAll(s, by)
 	default:
 		if one, err = a.resolveGrantLevel(s, by); err != nil {
@@ -175,8 +175,8 @@ func (g *Grantor) checkCreateOrIdentify(u *ast.User, old *userRow) error {
 	return nil
 }
 
-// checkGrantProxy checks that the grantor may grant PROXY on an account: its own, or one on which it has PROXY WITH
-// GRANT OPTION.
+// checkGrantProxy checks that the grantor may grant PROXY on an account. That must be the grantor's own account, or one
+// on which the grantor has PROXY WITH GRANT OPTION.
 func (a *Accounts) checkGrantProxy(g *Grantor, as, from string) error {
 	r := g.Context
 	if r.unrestricted || r.IsAccount(as, from) {

@@ -17,9 +17,9 @@ type slot struct {
 	next  int // next slot in the chain; -1: none
 }
 
-// hashOrder returns the order in which such a table lists n entries that were inserted one by one.
+// hashOrder returns the order in which MySQL's hash table lists n entries that were inserted one by one.
 func hashOrder(n int, hash func(i int) uint32) []int {
-	slots, size := make([]slot, 0, n), 1 // size is the power of two that the buckets grow to
+	slots, size := make([]slot, 0, n), 1 // size is the power of two that the bucket count is growing towards
 	for i := range n {
 		count := len(slots)
 		slots = append(slots, slot{next: -1})
@@ -61,8 +61,8 @@ func bucket(hash uint32, size, count int) int {
 	return int(hash) & (size/2 - 1)
 }
 
-// splitBucket divides a bucket's chain between it and the new last bucket. The first entry of each chain moves to
-// its bucket; the others stay. It returns the slot that becomes free.
+// splitBucket divides a bucket's chain between that bucket and the new last bucket. The first entry of each chain moves
+// to its bucket's slot; the other entries stay in place. splitBucket returns the slot that becomes free.
 func splitBucket(slots []slot, first, half int) (free int) {
 	last := len(slots) - 1
 	free = last

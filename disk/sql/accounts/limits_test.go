@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// TestUses: connections that began while nothing limited them do not count when a limit comes.
+// TestUses checks that connections opened while there was no limit do not count against a later limit.
 func TestUses(t *testing.T) {
 	uses, root, now := &UsageTracker{}, &Login{User: "root", Host: "%"}, time.Now()
 	for i, step := range []struct {

@@ -12,8 +12,8 @@ import (
 
 // A Source reads the grant tables.
 type Source interface {
-	// Rows calls each for every row of a table, with the column names. A missing table has no rows, because old data
-	// directories lack proxies_priv.
+	// Rows calls the callback for every row of a table, passing the column names too. A missing table counts as empty,
+	// because old data directories lack proxies_priv.
 	Rows(table string, each func(names []string, row []values.Value) error) error
 }
 
@@ -21,8 +21,8 @@ type Source interface {
 // statement.
 type Accounts struct {
 	users     []userRow
-	schemas   []schemaGrant // the table db
-	hosts     []schemaGrant // the table host, used for rows of db with an empty host
+	schemas   []schemaGrant // the rows of mysql.db
+	hosts     []schemaGrant // the rows of mysql.host, used for rows of mysql.db with an empty host
 	tables    []objectGrant
 	routines  []objectGrant
 	proxies   []proxyGrant
@@ -70,8 +70,8 @@ func (r record) number(name string) uint32 {
 // lockedHash matches no password.
 var lockedHash = "*" + strings.Repeat("F", nativeHashLength-1)
 
-// passwordHash returns the hash in a row of mysql.user. A dump of MySQL 5.7 or 8 replaces that table with one that
-// has the hash in authentication_string, and that can lock an account.
+// passwordHash returns the hash in a row of mysql.user. Loading a dump of MySQL 5.7 or 8 replaces that table with a
+// newer layout, which stores the hash in authentication_string and supports locked accounts.
 func (r record) passwordHash() string {
 	if strings.EqualFold(r["account_locked"], "Y") {
 		return lockedHash

@@ -6,7 +6,7 @@ import "slices"
 // That includes indirect access through files and through other definers' programs.
 const administrative = Select | Insert | Update | Delete | Drop | Alter | Trigger | Shutdown | File | GrantOption | Super | CreateUser | ReplicationSlave
 
-// NeedsCredentials reports whether a client must prove something to use the account.
+// NeedsCredentials reports whether a client must present credentials to use the account.
 func (l *Login) NeedsCredentials() bool {
 	byPassword := l.Plugin == "" || l.Plugin == "mysql_native_password" || l.Plugin == "mysql_old_password"
 	return l.Password != "" || !byPassword || l.TLS.Type == "X509" || l.TLS.Type == "SPECIFIED"

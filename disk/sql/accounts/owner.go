@@ -8,7 +8,7 @@ import (
 
 const creatorPrivileges = Execute | AlterRoutine
 
-// GrantToCreator grants EXECUTE and ALTER ROUTINE to the creator of a routine, unless it has them.
+// GrantToCreator grants EXECUTE and ALTER ROUTINE to the creator of a routine, unless the creator already has them.
 func (a *Accounts) GrantToCreator(by *Grantor, schema, name string, function bool) ([]Change, error) {
 	if by.Context.OnRoutine(schema, name, function)&creatorPrivileges == creatorPrivileges {
 		return nil, nil

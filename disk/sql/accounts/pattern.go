@@ -68,8 +68,8 @@ func inNetwork(ip, network, mask string) bool {
 	return true
 }
 
-// specificity ranks patterns: those without a wildcard are highest, then those whose first wildcard comes later. The
-// first of several patterns is the most significant.
+// specificity ranks patterns. A pattern without a wildcard ranks highest; otherwise, the later its first wildcard, the
+// higher its rank. If several patterns are given, the first is the most significant.
 func specificity(patterns ...string) (sum uint32) {
 	const exact = 128
 	for _, p := range patterns {

@@ -23,7 +23,7 @@ var createRootSQL = func() (statements []string) {
 		users = append(users, "('"+host+"', 'root'"+yes+", '', '', '', '')")
 		statements = append(statements, "REPLACE INTO proxies_priv (Host, User, With_grant) VALUES ('"+host+"', 'root', 1)")
 	}
-	// The users come last, because they show that the schema is complete.
+	// The users are inserted last, because their presence shows that the schema is complete.
 	return append(statements, "REPLACE INTO user (Host, User"+columns+", ssl_cipher, x509_issuer, x509_subject, authentication_string) VALUES "+strings.Join(users, ", "))
 }()
 

@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// A SecurityContext holds the privileges of a connection. Global privileges are fixed when it connects, and those on
-// the current database when that is selected; all others follow the grant tables.
+// A SecurityContext holds the privileges of a connection. Global privileges are fixed at login, and privileges on the
+// current database are fixed when that database is selected. All other privileges reflect the current grant tables.
 type SecurityContext struct {
 	accounts            *Accounts
 	currentSchema       string // the current database
@@ -17,7 +17,7 @@ type SecurityContext struct {
 	clientHost, ip      string // where the client connects from
 	loginName           string // may differ from name, because an anonymous account matches any user
 	unrestricted        bool
-	hasPassword         bool // of the account
+	hasPassword         bool // the account has a password
 	Global              Privileges
 }
 
@@ -79,7 +79,7 @@ func (r *SecurityContext) DeniedSchema(schema string) error {
 	return errno.New(errno.DbaccessDeniedError, r.name, r.host, schema)
 }
 
-// DeniedShowCreateSchema returns the access error of SHOW CREATE DATABASE. Like those for tables and columns, it
+// DeniedShowCreateSchema returns the access error of SHOW CREATE DATABASE. Like the errors for tables and columns, it
 // names the client's host.
 func (r *SecurityContext) DeniedShowCreateSchema(schema string) error {
 	return errno.New(errno.DbaccessDeniedError, r.name, r.clientHost, schema)

@@ -17,7 +17,7 @@ import (
 type Handler struct {
 	source *planner.Source
 	index  int       // the index that orders rows; -1 for table order
-	last   *disk.Row // the row that was read last, which may be gone by now; nil: none
+	last   *disk.Row // the last row read, which may have been deleted since; nil if there is none
 	end    int       // 1 or -1 once a READ has run off that end of the index
 }
 
@@ -50,7 +50,7 @@ type handlerRead struct {
 	q       *ast.Handler
 	planner *planner.Planner
 	frame   *eval.Context
-	key     []values.Value // of a READ with a comparison
+	key     []values.Value // the key of a READ with a comparison
 }
 
 // Read implements HANDLER … READ. It sends the columns and the rows.
@@ -132,7 +132,7 @@ func (r *handlerRead) prepare() error {
 	return r.frame.Err
 }
 
-// sendRows sends the rows after the handler's position, as the table has them now.
+// sendRows sends the table's current rows that follow the handler's position.
 func (r *handlerRead) sendRows(sel *planner.Select, out results.Output) error {
 	h, f, step := r.Handler, r.frame, r.direction()
 	left, skip := r.evalLimit(sel.Limit)
@@ -168,7 +168,7 @@ func (r *handlerRead) sendRows(sel *planner.Select, out results.Output) error {
 		}
 		return nil
 	})
-	if err == nil && h.last != nil { // in an empty table it has no position
+	if err == nil && h.last != nil { // in an empty table, the handler has no position
 		h.last, h.end = nil, step
 	} else if err != nil && err != errEnough {
 		return err

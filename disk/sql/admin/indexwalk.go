@@ -13,8 +13,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// An indexWalk continues to read a table after a given row, although the table may have changed since that was read.
-// Rows with equal keys are ordered by the clustered key or else by their IDs, so that each row has one place.
+// An indexWalk resumes reading a table after a given row, even if the table has changed since that row was read. Rows
+// with equal keys are ordered by the clustered key or else by their IDs, so that each row has a unique position.
 type indexWalk struct {
 	session   Session
 	source    *planner.Source

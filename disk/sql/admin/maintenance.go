@@ -66,7 +66,7 @@ func MaintainTables(s Session, q *ast.Admin, schema string) (columns []results.C
 }
 
 // openForMaintenance finds a table. For OPTIMIZE it first frees the space of deleted rows, and for REPAIR it rebuilds
-// files with wrong checksums.
+// any files whose checksums are wrong.
 func openForMaintenance(s Session, action ast.AdminAction, schema, name string, warn func(string)) (source *planner.Source, rewritten bool, err error) {
 	var warnings []string
 	switch action {

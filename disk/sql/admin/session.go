@@ -11,7 +11,8 @@ import (
 // A Session provides the tables and the connection state that these statements need.
 type Session interface {
 	Find(schema, name string) (*planner.Source, error)
-	// ScanTable calls each for the rows of a scan, until it returns an error. A row is valid until each returns.
+	// ScanTable calls the callback for every row of a scan, and stops if it returns an error. A row is valid only
+	// during the callback.
 	ScanTable(source *planner.Source, scan *disk.Scan, each func(*disk.Row) error) error
 	Planner(parameters []values.Value) *planner.Planner
 	Frame(p *planner.Planner, parameters []values.Value) *eval.Context
@@ -24,9 +25,11 @@ type Session interface {
 	NullsEqual() bool
 	// Rebuild recreates the files of a MyISAM table from its definition and its rows, and returns the number of rows.
 	Rebuild(schema, name string) (rows int64, err error)
-	// ReclaimSpace frees the space of a MyISAM table's deleted rows. The table must be found again afterwards.
+	// ReclaimSpace frees the space of a MyISAM table's deleted rows. The caller must look the table up again
+	// afterwards.
 	ReclaimSpace(schema, name string) (rewritten bool, err error)
-	// Mend rebuilds a MyISAM table if it does not match its checksums. The table must be found again afterwards.
+	// Mend rebuilds a MyISAM table if it does not match its checksums. The caller must look the table up again
+	// afterwards.
 	Mend(schema, name string) (warnings []string, err error)
 	// Protect verifies the checksums of a table's files, and adds those that are missing.
 	Protect(source *planner.Source) error

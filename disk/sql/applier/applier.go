@@ -21,23 +21,24 @@ type Options struct {
 	Start disk.SourcePosition
 	// StoresPosition makes each commit store the position, so that the applier can resume after a crash.
 	StoresPosition bool
-	// AtomicDDL says that the host stores Statement.End atomically with DDL, which then needs no mark.
+	// AtomicDDL is set if the host stores Statement.End atomically with DDL. DDL then needs no mark.
 	AtomicDDL bool
 	Logged    bool   // log_slave_updates
 	Skip      uint64 // sql_slave_skip_counter
 	LoadDir   string // for the files of LOAD DATA
 	// Committed is called when all complete groups have been committed. It may be nil.
 	Committed func()
-	// Forwarder is the host, if some of its databases are in other shards. Otherwise it is nil.
+	// Forwarder is set to the host if some of the host's databases are in other shards. Otherwise it is nil.
 	Forwarder Forwarder
-	// OrderDependent is called for a statement whose result may differ from the master's with another plan. It may be nil.
+	// OrderDependent is called for a statement whose result may differ from the master's if the query plans differ. It
+	// may be nil.
 	OrderDependent func(*Statement)
 }
 
 // States of the current group. Interrupt changes the state concurrently.
 const (
-	groupReversible   = iota // a rollback undoes all that it has done
-	groupIrreversible        // it has changed something that no rollback restores
+	groupReversible   = iota // a rollback undoes all changes of the group
+	groupIrreversible        // the group has made a change that a rollback cannot undo
 	groupInterrupted
 )
 
@@ -53,11 +54,11 @@ type Applier struct {
 	committed disk.LogPosition
 	applied   disk.LogPosition // the end of the last complete group
 	next      disk.LogPosition // the end of the current event
-	doubt     uint64           // a group of this file that begins before this offset may be partly applied
+	doubt     uint64           // a group that begins before this offset in the current file may be partly applied
 	refused   bool
 
 	inTransaction bool // between BEGIN and its end
-	inStatement   bool // after events that belong to a statement which has not ended
+	inStatement   bool // the events of a statement have begun, but the statement has not ended
 	started       bool // the current group has work in the session's transaction
 	forwarded     bool // the current group has work in other shards
 	groupStart    disk.Savepoint
@@ -77,7 +78,7 @@ func New(host Host, o Options) *Applier {
 	return a
 }
 
-// Position returns the end of the last complete group, and the mark that still applies to what follows.
+// Position returns the end of the last complete group, and the mark that still applies to the following events.
 func (a *Applier) Position() disk.SourcePosition {
 	return disk.SourcePosition{LogPosition: a.applied, Mark: a.doubt}
 }
@@ -135,7 +136,7 @@ func (a *Applier) Apply(event []byte) error {
 	return err
 }
 
-// applyCounted applies or skips an event that sql_slave_skip_counter counts. Skipping ends only with a group.
+// applyCounted applies or skips an event that sql_slave_skip_counter counts. Skipping stops only at the end of a group.
 func (a *Applier) applyCounted(h binlog.Header, event []byte) error {
 	skip := a.options.Skip > 0
 	err := a.applyChange(h, event, skip)
@@ -264,7 +265,7 @@ func (a *Applier) beginTransaction() error {
 func (a *Applier) startWork() {
 	t := a.host.Txn()
 	if !t.Active() {
-		t.Begin(false) // fails only with a snapshot
+		t.Begin(false) // Begin can fail only if it takes a snapshot
 	}
 	if !a.started && a.merged > 0 {
 		a.groupStart = t.Savepoint()
@@ -300,8 +301,8 @@ func (a *Applier) endGroup() {
 	a.forgetGroup()
 }
 
-// BeforeWrite is called before a change that a rollback does not undo. durable is false if the change does not
-// outlast the process either.
+// BeforeWrite is called before a change that a rollback does not undo. durable is false if the change is lost when the
+// process exits.
 func (a *Applier) BeforeWrite(durable bool) error {
 	if a.options.Logged && a.merged > 0 { // the change could reach our binary log before the waiting groups; the caller retries them one by one
 		return disk.ErrDeadlock
@@ -315,7 +316,7 @@ func (a *Applier) BeforeWrite(durable bool) error {
 	if a.inDoubt() && a.query.Text != nil && !a.ranDDL {
 		return a.refuseInDoubt(fmt.Sprintf("the statement '%.400s'", a.query.Text))
 	}
-	a.marked = true // non-transactional tables are not synced, so the mark need not be
+	a.marked = true // non-transactional tables are not synced, so the mark needs no sync either
 	return a.host.StorePosition(storable(a.committed, max(a.next.Offset, a.doubt)), true)
 }
 

@@ -27,7 +27,7 @@ func (r *RowApplier) ApplyAll(events, cascades []byte) error {
 		}
 	}
 	if len(cascades) > 0 {
-		return fmt.Errorf("%w: a cascade follows no row", binlog.ErrCorrupt)
+		return fmt.Errorf("%w: a cascade record has no preceding row", binlog.ErrCorrupt)
 	}
 	return r.Flush()
 }

@@ -19,7 +19,7 @@ type Conflict struct {
 	Before, After [][]byte
 }
 
-// applyChecked is applyChange for RowOptions.Conflict.
+// applyChecked is like applyChange, but reports conflicts to RowOptions.Conflict.
 func (w *rowWriter) applyChecked(events []rowEvent, images []byte) error {
 	e := &events[0]
 	c := Conflict{Table: w.table, Form: w.form}
@@ -82,6 +82,6 @@ func (w *rowWriter) displacing(c Conflict, row [][]byte, write func() error) err
 		if err != nil {
 			return err
 		}
-		w.wanted = nil // the scan may have found that row
+		w.wanted = nil // discard the scan's results, which may include the deleted row
 	}
 }

@@ -29,8 +29,8 @@ func sameType(a, b binlog.ColumnType) bool {
 	return a.Type == b.Type && a.Length == b.Length && a.Scale == b.Scale
 }
 
-// checkColumns checks that a table's columns can store the master's values, for the columns that are also in the table
-// map. It reports whether any needs a conversion.
+// checkColumns checks that a table's columns can store the master's values. It checks only the columns that are also in
+// the table map, and reports whether any of them needs a conversion.
 func checkColumns(m *mappedTable, t *disk.Table, allowed uint64) (converts bool, err error) {
 	for i, from := range m.Columns[:min(len(m.Columns), len(t.Columns))] {
 		to := binlog.TypeOf(&t.Columns[i])
@@ -96,7 +96,8 @@ func capacity(t binlog.ColumnType) int {
 	return t.Length
 }
 
-// appendConverted appends a value of the master's type as a value of column c. One that does not fit is cut or clamped.
+// appendConverted appends a value of the master's type as a value of column c. A value that does not fit is truncated
+// or clamped.
 func appendConverted(dst []byte, from binlog.ColumnType, value []byte, c *disk.Column, form disk.Form) ([]byte, error) {
 	source := from.Column()
 	switch from.Type {

@@ -57,7 +57,7 @@ func ParseErrorSet(list string) (ErrorSet, error) {
 				s.Codes[c] = true
 			}
 		case err != nil:
-			return s, fmt.Errorf("%q is no error number", item)
+			return s, fmt.Errorf("%q is not an error number", item)
 		default:
 			s.Codes[errno.Code(n)] = true
 		}

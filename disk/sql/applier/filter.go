@@ -71,7 +71,7 @@ func (f *Filter) passesStatement(statement ast.Statement, q *Statement) bool {
 	if !f.hasTableRules() {
 		return true
 	}
-	if drop, ok := statement.(*ast.DropTable); ok && drop.Temporary && drop.IfExists { // a connection's cleanup
+	if drop, ok := statement.(*ast.DropTable); ok && drop.Temporary && drop.IfExists { // this statement is the cleanup of a closed connection
 		return true
 	}
 	schema, tables := changedObjects(statement, q.UpdatedTables)

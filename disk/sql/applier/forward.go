@@ -7,13 +7,14 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// forwardedBytesMax is the size from which the collected row events are forwarded before their statement has ended.
+// forwardedBytesMax is the size at which the collected row events are forwarded without waiting for the end of their
+// statement.
 const forwardedBytesMax = 4 << 20
 
 // A Forwarder is a Host whose server is one shard of a cluster. Its RunQuery, Commit and Rollback cover the other shards
 // too, and it calls Applier.BeforeForward before it gives them work.
 type Forwarder interface {
-	// ShardOf returns the shard of a database, and whether that is another server's.
+	// ShardOf returns the shard of a database, and whether that shard is on another server.
 	ShardOf(schema string) (shard int, elsewhere bool, err error)
 	ForwardRows(shard int, rows *ForwardedRows) error
 	// ForwardRestart drops the temporary tables in the other shards, because the master has restarted.
@@ -36,7 +37,8 @@ func (f *ForwardedRows) Apply(host RowHost, o RowOptions) error {
 // EventEnd returns the position after the event that is being applied.
 func (a *Applier) EventEnd() disk.LogPosition { return a.next }
 
-// BeforeForward notes that the current group has work in another shard, which can be undone only with all waiting groups.
+// BeforeForward records that the current group has work in another shard. That work can be rolled back only together
+// with all groups that wait for the commit.
 func (a *Applier) BeforeForward() { a.forwarded = true }
 
 // errRepeatSingly makes the caller repeat the waiting groups, with a commit for each.

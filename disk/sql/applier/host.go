@@ -54,13 +54,13 @@ type Statement struct {
 	HasSeeds        bool
 	UserVars        []binlog.UserVar
 	LoadFile        io.Reader            // the input of LOAD DATA
-	End             *disk.SourcePosition // the position after the statement; set if Admit decides that the host must store it
+	End             *disk.SourcePosition // the position after the statement; set if Admit decides that the host must store this position
 
 	// Admit is called with the parsed statement, which runs only if it returns true.
 	Admit func(ast.Statement) (bool, error)
 }
 
-// clearContext forgets what applied to the last statement only.
+// clearContext clears the context that applied only to the last statement.
 func (s *Statement) clearContext() {
 	s.InsertID, s.HasLastInsertID, s.HasSeeds, s.UserVars, s.LoadFile, s.Text = 0, false, false, nil, nil, nil
 	s.End = nil

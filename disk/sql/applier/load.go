@@ -10,7 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// loadFilesMax bounds the files of one group that wait for their statements. A master writes one at a time.
+// loadFilesMax limits how many files of one group may wait for their LOAD DATA statements. A master writes one file at
+// a time.
 const loadFilesMax = 16
 
 // loadFiles holds the input of LOAD DATA statements, which precedes them in the log. The files have no name, so a crash
@@ -56,7 +57,7 @@ func missingLoadFile(id uint32) error {
 	return fmt.Errorf("%w: the beginning of file %d of a LOAD DATA statement is missing", binlog.ErrCorrupt, id)
 }
 
-// attach makes a statement read its file from here, and handle duplicates as it did on the master.
+// attach gives a LOAD DATA statement its input file, and makes it handle duplicates as it did on the master.
 func (l *loadFiles) attach(q *Statement, serverID uint32, load binlog.Load) error {
 	f := l.files[[2]uint32{serverID, load.FileID}]
 	if f == nil {

@@ -145,7 +145,7 @@ func (a *Applier) admit(statement ast.Statement) (bool, error) {
 			return true, a.beforeTemporaryDDL()
 		}
 	case *ast.DropTable:
-		if s.Temporary { // a restart or a skipped statement may have lost it
+		if s.Temporary { // the table may be missing after a restart or a skipped statement
 			a.outcome.tolerated = []errno.Code{errno.BadTableError}
 			return true, a.beforeTemporaryDDL()
 		}

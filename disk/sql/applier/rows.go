@@ -42,7 +42,7 @@ type RowApplier struct {
 	options RowOptions
 	applier *Applier // nil for the BINLOG statement
 
-	maps    []*mappedTable // of the current statement; those beyond the length are reused
+	maps    []*mappedTable // table maps of the current statement; elements beyond the length are reused
 	pending []rowEvent
 	images  []byte // the memory of pending
 	writer  rowWriter
@@ -72,7 +72,7 @@ func NewRowApplier(host RowHost, o RowOptions) *RowApplier {
 	return &RowApplier{host: host, options: o}
 }
 
-// Add takes a table map or a row event, and reports whether that ended its statement.
+// Add accepts a table map or a row event, and reports whether the event ended its statement.
 func (r *RowApplier) Add(event []byte) (ended bool, err error) {
 	h, err := binlog.ParseHeader(event)
 	if err != nil {

@@ -78,7 +78,7 @@ func TestBinlogStatement(t *testing.T) {
 	}
 }
 
-// TestKeylessTableIsScannedOnce would visit 5 billion rows, and so exceed the time limit of any test, with a scan per row.
+// TestKeylessTableIsScannedOnce relies on the test timeout. With one scan per row, it would visit 5 billion rows.
 func TestKeylessTableIsScannedOnce(t *testing.T) {
 	images := make([]int64, 100000)
 	for i := range images {

@@ -20,7 +20,7 @@ var keySeed = maphash.MakeSeed()
 type search struct {
 	wastedReads int64
 	lookups     map[uint64]int64    // by the hash of a non-unique key
-	present     binlog.Bitmap       // the columns by which the keys of wanted were made
+	present     binlog.Bitmap       // the columns from which the keys of the wanted map were built
 	wanted      map[string]*matches // by encoded before image; nil until the table is scanned
 }
 
@@ -64,13 +64,13 @@ func (w *rowWriter) findRow(events []rowEvent, images []byte) (*disk.Row, error)
 	return row, nil
 }
 
-// differs reports whether a row is unlike the current before image.
+// differs reports whether a row differs from the current before image.
 func (w *rowWriter) differs(row *disk.Row, present binlog.Bitmap) bool {
 	return !bytes.Equal(w.encode(&w.other, row.Values, present), w.encode(&w.encoded, w.before, present))
 }
 
-// countLookup returns how often the statement has looked up the current key before. The engine skips the rows that
-// those lookups have deleted or moved, which costs as much as reading them.
+// countLookup returns how often the statement has already looked up the current key. The engine must skip the rows that
+// were deleted or moved after those lookups, which costs as much as reading them.
 func (w *rowWriter) countLookup() int64 {
 	var h maphash.Hash
 	h.SetSeed(keySeed)
@@ -93,8 +93,8 @@ func (w *rowWriter) estimateRows() int64 {
 	return w.source.Rows.Count()
 }
 
-// chooseIndex returns the best index whose columns the before image has, or -1. unique means that at most one row has
-// the image's key.
+// chooseIndex returns the best index whose columns are all in the before image, or -1. unique means that at most one
+// row has the image's key.
 func (w *rowWriter) chooseIndex(present binlog.Bitmap) (index int, unique bool) {
 	var buffer [8]int
 	candidates := buffer[:0]
@@ -206,7 +206,7 @@ func (w *rowWriter) collectWanted(events []rowEvent, images []byte) error {
 			w.wanted[string(key)].needed++
 		}
 	}
-	if _, err := w.readChange(&events[0], images); err != nil { // the current row again
+	if _, err := w.readChange(&events[0], images); err != nil { // decode the current row again
 		return err
 	}
 	return w.scanForWanted()

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// estimatedRows has, for each index, the number of rows with any key.
+// estimatedRows holds, for each index, the estimated number of rows per key.
 type estimatedRows struct {
 	disk.OpenTable
 	disk.RangeEstimator
@@ -38,7 +38,8 @@ func TestMostSelectiveIndexIsChosen(t *testing.T) {
 	}
 }
 
-// A DELETE of all rows with one key finds each at the first read, but behind all that it has deleted.
+// A DELETE of all rows with one key finds each row at the first read, but the engine must first skip all rows deleted
+// so far.
 func TestRepeatedKeyCountsAsWastedReads(t *testing.T) {
 	w := keylessWriter(1)
 	for i, step := range []struct {
@@ -47,7 +48,7 @@ func TestRepeatedKeyCountsAsWastedReads(t *testing.T) {
 	}{{1, 0}, {2, 0}, {1, 1}, {1, 2}, {2, 1}} {
 		w.setKey(0, [][]byte{{step.key}})
 		if got := w.countLookup(); got != step.want {
-			t.Errorf("lookup %d passes over %d rows, want %d", i, got, step.want)
+			t.Errorf("lookup %d skips %d rows, want %d", i, got, step.want)
 		}
 	}
 }

@@ -18,12 +18,12 @@ import (
 type rowWriter struct {
 	*RowApplier
 	txn        *txn.Txn
-	idempotent bool // slave_exec_mode
+	idempotent bool // slave_exec_mode is IDEMPOTENT
 	targets    []target
-	*target    // of the current event
+	*target    // the table of the current event
 
 	raw, before, after, changed [][]byte // raw has one value per master column; the others have one per local column
-	memory                      []byte   // of before and after
+	memory                      []byte   // backing memory for the before and after rows
 	key                         [][]byte
 	encoded, other              []byte
 }
@@ -35,8 +35,8 @@ type target struct {
 	table    *disk.Table
 	form     disk.Form
 	shared   int  // the number of leading columns that both servers have
-	converts bool // some of them differ in type
-	repeats  bool // its changes may have been made before a crash
+	converts bool // some of the shared columns differ in type
+	repeats  bool // the changes to this table may have been applied before a crash
 	checked  bool // RowOptions.Checks
 	search
 }
@@ -121,7 +121,7 @@ func (w *rowWriter) readImage(row [][]byte, images []byte, present binlog.Bitmap
 		return row, nil, err
 	}
 	if w.memory == nil {
-		w.memory = make([]byte, 0, 256) // an empty value is not nil
+		w.memory = make([]byte, 0, 256) // a non-nil buffer keeps empty values distinct from NULL
 	}
 	for i, value := range w.raw[:w.shared] {
 		c, start := &w.table.Columns[i], len(w.memory)
@@ -276,7 +276,7 @@ func (w *rowWriter) replace(row [][]byte, logged binlog.Bitmap) error {
 				merged[i] = old.Values[i]
 			}
 		}
-		if err = w.update(old, merged); !errors.Is(err, disk.ErrDuplicate) { // unlike a delete, it keeps the row's children
+		if err = w.update(old, merged); !errors.Is(err, disk.ErrDuplicate) { // unlike a delete, an update keeps the row's children
 			return err
 		}
 		if err = w.delete(old); err != nil {

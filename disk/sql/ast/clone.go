@@ -8,7 +8,7 @@ func Clone[Node any](node *Node) *Node {
 	return node
 }
 
-// copyBelow replaces everything that v points to by a copy. Texts and maps stay shared.
+// copyBelow replaces everything that v points to with a copy. Strings, byte slices and maps stay shared.
 func copyBelow(v reflect.Value) {
 	switch kind := v.Kind(); {
 	case !v.CanSet() || v.IsZero():

@@ -28,7 +28,7 @@ type (
 		Partitions             string // PARTITION BY … as it was written
 		Partition              *Partitioning
 		Query                  *Query // CREATE TABLE … SELECT
-		Ignore, Replace        bool   // what to do with its duplicates
+		Ignore, Replace        bool   // how to handle duplicate keys in the query's rows
 	}
 	DropTable struct {
 		Temporary, IfExists bool
@@ -43,7 +43,6 @@ type (
 		Options TableOptions
 		Index   bool // it was written as CREATE INDEX or DROP INDEX
 	}
-	// CreateIndex and DropIndex are ALTER TABLE with one change.
 
 	CreateView struct {
 		Replace, Alter bool
@@ -60,8 +59,7 @@ type (
 		IfExists bool
 		Views    []*TableName
 	}
-	// A Tablespace is CREATE, ALTER or DROP of TABLESPACE or LOGFILE GROUP, which no engine
-	// here has.
+	// A Tablespace is CREATE, ALTER or DROP of a TABLESPACE or LOGFILE GROUP. No engine of this server supports them.
 	Tablespace struct {
 		Action     Verb
 		Name, File string

@@ -64,7 +64,7 @@ type (
 	// A Column is a column's name, perhaps with its table's and database's, or a variable
 	// of a stored program.
 	Column struct{ Schema, Table, Name string }
-	// A Star is * or t.* in a list of what to select, or in COUNT(*).
+	// A Star is * or t.* in a select list, or in COUNT(*).
 	Star struct{ Schema, Table string }
 	// A Parameter is a ? of a prepared statement.
 	Parameter struct{ Index int }
@@ -97,7 +97,7 @@ type (
 		X     Expr
 		Query *Query
 	}
-	// An In has a list or a query.
+	// An In node is x IN (…), with either a list or a query.
 	In struct {
 		X     Expr
 		List  []Expr
@@ -112,7 +112,7 @@ type (
 		X, Pattern, Escape Expr // Escape may be nil
 		Not                bool
 	}
-	// An Is is x IS [NOT] NULL, TRUE, FALSE or UNKNOWN (which is NULL).
+	// An Is node is x IS [NOT] NULL, TRUE, FALSE or UNKNOWN. UNKNOWN is stored as NULL.
 	Is struct {
 		X    Expr
 		What LiteralKind // LiteralNull, LiteralTrue, LiteralFalse
@@ -160,7 +160,7 @@ type (
 		X    Expr
 		Name string
 	}
-	// An Interval is x + INTERVAL amount unit, and DATE_ADD and its like.
+	// An Interval is x + INTERVAL amount unit, or a call of DATE_ADD or a similar function.
 	Interval struct {
 		X, Amount Expr
 		Unit      Unit
@@ -242,8 +242,8 @@ type DataType struct {
 	Name               string
 	Length, Decimals   int // -1: not given
 	Unsigned, Zerofill bool
-	Binary             bool // the attribute: the _bin collation of the character set
+	Binary             bool // the BINARY attribute, which selects the _bin collation of the character set
 	National           bool
 	Charset, Collation string
-	Values             []Literal // of enum and set: strings, and bytes that are in the type's character set
+	Values             []Literal // members of ENUM and SET: strings, or bytes in the type's character set
 }

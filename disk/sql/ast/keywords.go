@@ -195,7 +195,7 @@ var replicationActionKeywords = []string{
 
 func (k ReplicationAction) String() string { return keywordsOf(k, replicationActionKeywords) }
 
-// A Verb is CREATE, ALTER or DROP, for the objects that have one node for all three.
+// A Verb is CREATE, ALTER or DROP. It is used where one node type represents all three statements.
 type Verb uint8
 
 const (

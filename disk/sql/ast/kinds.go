@@ -2,7 +2,7 @@ package ast
 
 import "slices"
 
-// Each statement type chooses its row in the table of properties.
+// Each method below returns its statement's row in the table of properties.
 
 func (*LoadData) properties() *Properties         { return kindLoadData }
 func (*Do) properties() *Properties               { return kindDo }

@@ -1,7 +1,7 @@
 package ast
 
-// Properties describes one kind of statement. Kinds are finer than node types: CREATE TEMPORARY TABLE is another kind
-// than CREATE TABLE.
+// Properties describes one kind of statement. Kinds are finer than node types: CREATE TEMPORARY TABLE and CREATE TABLE
+// are different kinds.
 type Properties struct {
 	Name    string // the statement's keywords, for messages
 	Counter string // its status variable without "Com_", if it has one
@@ -26,15 +26,16 @@ const (
 	ChangesData                                 // it counts towards max_updates_per_hour, and read_only refuses it unless its tables are temporary
 	ChangesReplication                          // the read port refuses it, although read_only permits it
 	ReadsNoTables                               // it can reach no table, so a replica need not catch up first
-	ReturnsRows                                 // it sends a result set, which functions and triggers may not
+	ReturnsRows                                 // it sends a result set, so it is not allowed in functions and triggers
 	DynamicSQL                                  // PREPARE, EXECUTE and DEALLOCATE, which functions and triggers may not use
 	Reloads                                     // FLUSH and RESET, which functions and triggers may not use
-	Preparable                                  // clients must send the other kinds as text
+	Preparable                                  // it can be prepared; clients must send other statements as text
 	Cacheable                                   // the parse cache may keep it
-	RefusedUnderLockTables                      // whichever tables are locked
+	RefusedUnderLockTables                      // refused no matter which tables are locked
 	NotProfiled                                 // SHOW PROFILES does not list it
 
-	// A statement clears the previous warnings if it raises a condition or uses a table, with these exceptions.
+	// A statement clears the previous warnings if it raises a condition or uses a table. The following properties are
+	// exceptions to that rule.
 
 	ClearsWarnings // even if it reaches no table
 	KeepsWarnings  // even if it uses tables

@@ -1,6 +1,6 @@
 package ast
 
-// A Statement is one statement as it was written. A type becomes one by having a row in the table of properties.
+// A Statement is one statement as it was written. Each type that implements it has a row in the table of properties.
 type Statement interface{ properties() *Properties }
 
 // A Query is a SELECT, or several that UNION joins.
@@ -14,7 +14,7 @@ type Query struct {
 
 // A Select is one SELECT.
 type Select struct {
-	Number int // which SELECT of the statement it is, from 1 on
+	Number int // position of this SELECT in the statement, starting at 1
 
 	Distinct, HighPriority, StraightJoin bool
 	SmallResult, BigResult, BufferResult bool
@@ -41,7 +41,7 @@ type SelectItem struct {
 	Expr     Expr
 	Alias    string
 	HasAlias bool   // there is an alias, perhaps an empty one
-	Text     string // the expression as it was written, which names the column without an alias
+	Text     string // the expression as it was written; it is the column name if there is no alias
 }
 
 // OrderItem is an element of ORDER BY or GROUP BY.

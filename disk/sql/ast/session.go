@@ -67,7 +67,7 @@ type (
 		What         ShowKind
 		Full         bool
 		Scope        Scope
-		Schema, Name string // of a table, a view, a routine, an engine; Schema also of FROM
+		Schema, Name string // name of a table, view, routine or engine; Schema also holds the database of FROM
 		Like         []byte // nil: none
 		Where        Expr
 		Limit        *Limit

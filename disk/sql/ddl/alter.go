@@ -130,7 +130,7 @@ func (d *Builder) dropKeys(c *ast.AlterSpec) error {
 	switch c.Kind {
 	case ast.DropKey:
 		at := d.Table.Index(c.Name)
-		if at < 0 { // it was named twice
+		if at < 0 { // the statement names it twice
 			return errno.New(errno.CantDropFieldOrKey, c.Name)
 		}
 		d.Table.Indexes = slices.Delete(d.Table.Indexes, at, at+1)
@@ -161,7 +161,7 @@ func (d *Builder) renameKey(c *ast.AlterSpec) error {
 	}
 }
 
-// findOldColumn returns the current position of the column that has a name in the old table.
+// findOldColumn returns the current position of the column that had the given name in the old table.
 func (d *Builder) findOldColumn(old *disk.Table, name string) (int, error) {
 	if origin := old.Column(name); origin >= 0 {
 		if at := slices.Index(d.Origin, origin); at >= 0 {
@@ -224,7 +224,7 @@ func (d *Builder) dropColumn(c *ast.AlterSpec) error {
 		return nil
 	}
 	at := d.Table.Column(c.Name)
-	if at < 0 { // it was named twice
+	if at < 0 { // the statement names it twice
 		return errno.New(errno.CantDropFieldOrKey, c.Name)
 	}
 	d.removeColumn(at)

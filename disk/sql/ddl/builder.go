@@ -173,7 +173,7 @@ func (d *Builder) ApplyOptions(o *ast.TableOptions) error {
 		d.context.Warn("Warning", errno.New(errno.UnknownStorageEngine, o.Engine))
 		d.context.Warn("Warning", errno.New(errno.WarnUsingOtherHandler, t.Engine, t.Name))
 	}
-	if o.Charset != "" || o.Collation != "" || o.Given["charset"] || o.Given["collate"] { // DEFAULT is the database's
+	if o.Charset != "" || o.Collation != "" || o.Given["charset"] || o.Given["collate"] { // DEFAULT means the database's collation
 		id, err := ResolveCollation(o.Charset, o.Collation, d.context.Collation)
 		if err != nil {
 			return err

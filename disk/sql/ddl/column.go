@@ -256,7 +256,8 @@ func (d *Builder) setDefault(c *disk.Column, def *ast.ColumnDefinition) ([]byte,
 	return value, nil
 }
 
-// hasTimestamp reports whether another TIMESTAMP column exists, which is or could have been the automatic one.
+// hasTimestamp reports whether the table has another TIMESTAMP column. Only the first TIMESTAMP is automatic by
+// default.
 func (d *Builder) hasTimestamp() bool {
 	for i := range d.Table.Columns {
 		if d.Table.Columns[i].Type.IsTimestamp() && i != d.replacedColumn-1 {

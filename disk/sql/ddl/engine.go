@@ -42,7 +42,7 @@ func CheckEngineSupport(t *disk.Table) error {
 	return nil
 }
 
-// checkArchiveIndexes rejects all indexes of an ARCHIVE table but one on its AUTO_INCREMENT column.
+// checkArchiveIndexes rejects every index of an ARCHIVE table except one on its AUTO_INCREMENT column.
 func checkArchiveIndexes(t *disk.Table) error {
 	if t.Kind() != disk.Archive || len(t.Indexes) == 0 {
 		return nil

@@ -149,7 +149,7 @@ func withOneCollation(t *disk.Table) *disk.Table {
 	return &same
 }
 
-// hasIndexOn reports whether an index begins with columns, in any order.
+// hasIndexOn reports whether an index begins with the given columns, in any order.
 func hasIndexOn(t *disk.Table, columns []string) bool {
 	return slices.ContainsFunc(t.Indexes, func(x disk.Index) bool { return indexBeginsWith(t, &x, columns) })
 }
@@ -166,8 +166,8 @@ func indexBeginsWith(t *disk.Table, x *disk.Index, columns []string) bool {
 	return true
 }
 
-// brokenForeignKeyError returns the error for a foreign key that an ALTER TABLE would break. It names the index if
-// only that was dropped.
+// brokenForeignKeyError returns the error for a foreign key that an ALTER TABLE would break. If the statement drops the
+// key's index but keeps its columns, the error names the index.
 func brokenForeignKeyError(d *Builder, old *disk.Table, columns []string, copied string) error {
 	for i := range old.Indexes {
 		x := &old.Indexes[i]
@@ -178,8 +178,8 @@ func brokenForeignKeyError(d *Builder, old *disk.Table, columns []string, copied
 	return errno.New(errno.ErrorOnRename, fmt.Sprintf("./%s/%s", d.Table.Schema, copied), "./"+old.Path, CannotAddConstraint)
 }
 
-// MarkUnchangedForeignKeys marks the foreign keys of the table old whose values ALTER TABLE cannot change, so that their
-// existing orphans do not prevent it.
+// MarkUnchangedForeignKeys marks the old table's foreign keys whose values ALTER TABLE cannot change, so that existing
+// orphan rows do not make the statement fail.
 func (d *Builder) MarkUnchangedForeignKeys(old *disk.Table) {
 	changes := func(name string) bool {
 		now, before := d.Table.Column(name), old.Column(name)

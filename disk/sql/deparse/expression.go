@@ -225,7 +225,7 @@ func (w *deparser) writeBinary(b *ast.Binary) {
 		w.write(") = soundex(")
 		w.writeExpr(b.Y)
 		w.write("))")
-	case ast.OpAnd, ast.OpOr: // a and b and c are one list
+	case ast.OpAnd, ast.OpOr: // a AND b AND c is written as one list
 		w.write("(")
 		for i, x := range w.flatten(nil, b.Op, b) {
 			if i > 0 {

@@ -30,7 +30,7 @@ func (w *deparser) writeSubquery(q *ast.Query) {
 }
 
 func (w *deparser) writeQuery(q *ast.Query) {
-	distinct := 0 // the last UNION without ALL; earlier ones are also written without ALL
+	distinct := 0 // position of the last UNION without ALL; all earlier UNIONs are written without ALL too
 	for i := range q.Selects {
 		if i > 0 && !q.All[i] {
 			distinct = i

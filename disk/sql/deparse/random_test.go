@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// A generator writes random expressions without more parentheses than it likes, so that the
-// order of operators is what is compared.
+// A generator writes random expressions with only occasional parentheses, so that the test compares operator
+// precedence.
 type generator struct{ *rand.Rand }
 
 var operands = []string{"t.a", "t.d", "1", "'x'", "2.5", "NULL", "t.b", "TRUE", "@@version"}
@@ -48,7 +48,7 @@ func (g *generator) expr(depth int) string {
 	return x + " " + g.pick(infixes) + " " + y
 }
 
-// TestRandom compares how expressions are read and written with a real server.
+// TestRandom compares the parsing and deparsing of random expressions with a real server.
 func TestRandom(t *testing.T) {
 	s := mysqld.Start(t, mysqld.NewDir(t))
 	s.Must(tables)
@@ -59,7 +59,7 @@ func TestRandom(t *testing.T) {
 		query := fmt.Sprintf("SELECT %s AS x FROM t WHERE %s", g.expr(4), g.expr(3))
 		want, err := ask(s, query)
 		if err != nil {
-			continue // what is refused belongs to the tests of disk/sql/ast
+			continue // rejected statements are covered by the parser's tests
 		}
 		compared++
 		if got := write(t, query); got != want {
@@ -67,6 +67,6 @@ func TestRandom(t *testing.T) {
 		}
 	}
 	if compared < count/3 {
-		t.Errorf("only %d of %d are compared", compared, count)
+		t.Errorf("only %d of %d expressions were compared", compared, count)
 	}
 }

@@ -17,7 +17,7 @@ const tables = "CREATE DATABASE d CHARACTER SET utf8; USE d; SET NAMES utf8; " +
 	"CREATE TABLE t (a INT, b VARCHAR(20), c DATETIME, d INT, ` x``y` INT, KEY k(a), FULLTEXT(b)) ENGINE=MyISAM; " +
 	"CREATE TABLE u (a INT, e INT, KEY(a)); CREATE TABLE w (a INT, e INT, g INT)"
 
-// ask makes a view of a query, and returns what the server shows of it.
+// ask creates a view for a query, and returns the view's definition as the server shows it.
 func ask(s *mysqld.Server, query string) (string, error) {
 	if err := s.Each("CREATE OR REPLACE VIEW v AS "+query, nil); err != nil {
 		return "", err

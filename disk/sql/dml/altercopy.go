@@ -20,7 +20,7 @@ func (w *Writer) CopyRows(from *planner.Source, rows disk.Cursor, origin []int) 
 	return w.copyRows(from, rows.Next, origin)
 }
 
-// CopyRow is CopyRows for one row, which the transaction can read at once.
+// CopyRow is like CopyRows for a single row. The transaction can read the row immediately.
 func (w *Writer) CopyRow(from *planner.Source, row *disk.Row, origin []int) error {
 	_, err := w.copyRows(from, func() (next *disk.Row, _ error) {
 		next, row = row, nil
@@ -39,7 +39,7 @@ func (w *Writer) copyRows(from *planner.Source, next func() (*disk.Row, error), 
 	}
 	defer w.bulk.close()
 	same := w.unchangedColumns(from, origin)
-	refusal := w.checkAddedDates(origin) // an empty table is accepted
+	refusal := w.checkAddedDates(origin) // the error does not apply to an empty table
 	made := make([][]byte, len(named))
 	for {
 		row, err := next()
@@ -86,8 +86,8 @@ func (w *Writer) copyRows(from *planner.Source, next func() (*disk.Row, error), 
 	}
 }
 
-// unchangedColumns marks the new columns of an InnoDB table that can take the bytes of their old ones. Dates are not
-// among them, because the SQL mode may refuse a stored one.
+// unchangedColumns marks the new columns of an InnoDB table whose values can be copied byte for byte. Date columns are
+// excluded, because the SQL mode may reject a stored date.
 func (w *Writer) unchangedColumns(from *planner.Source, origin []int) []bool {
 	same := make([]bool, len(origin))
 	for i, at := range origin {
@@ -133,7 +133,7 @@ func (w *Writer) convertColumn(from *planner.Source, old, now int, row *disk.Row
 	}
 	value, err := w.convertValue(now, &v, &t)
 	sqlErr, refused := err.(*errno.Error)
-	switch to := &w.table.Columns[now]; { // ALTER TABLE has other codes than INSERT for these
+	switch to := &w.table.Columns[now]; { // for these conversions, ALTER TABLE uses different error codes than INSERT
 	case refused && sqlErr.Code == errno.DataTooLong && onlyShortens(c, to):
 		err = errno.New(errno.WarnDataTruncated, to.Name, w.rowNumber())
 	case refused && sqlErr.Code == errno.TruncatedWrongValueForField && to.Type == disk.TypeDecimal && hasNumericPrefix(&v, &t):
@@ -179,8 +179,9 @@ func copiesAsInteger(from *disk.Column, to disk.Type) bool {
 	return to == disk.TypeBit || from.Type == disk.TypeBit && !to.IsBlob() || to == disk.TypeYear && (from.Type == disk.TypeFloat || from.Type == disk.TypeDouble)
 }
 
-// copiesAsText reports whether ALTER TABLE converts a number as it is displayed. So 1 becomes the member '1' of an
-// ENUM, and not its first member, the FLOAT 1.1 becomes '1.1', ZEROFILL keeps its zeros, and 1301011200 is noon on 2013-01-01.
+// copiesAsText reports whether ALTER TABLE converts a number through its displayed text. For example, 1 becomes the
+// ENUM member '1' rather than the first member, the FLOAT 1.1 becomes '1.1', ZEROFILL keeps its zeros, and 1301011200
+// becomes noon on 2013-01-01.
 func copiesAsText(from, to disk.Type) bool {
 	number := from.IsInteger() || from == disk.TypeYear || from == disk.TypeDecimal || from == disk.TypeFloat || from == disk.TypeDouble
 	switch to.WholeSeconds() {
@@ -206,8 +207,9 @@ func (c foundCursor) Next() (*disk.Row, error) {
 	return rows[0], nil
 }
 
-// isLaterAutomatic reports whether a column has a CURRENT_TIMESTAMP default that MySQL 5.5 does not allow. Adding one
-// gives existing rows the current time, as in 5.7, whereas 5.5's one automatic TIMESTAMP gives them zero.
+// isLaterAutomatic reports whether a column has a CURRENT_TIMESTAMP default that MySQL 5.5 does not allow. Adding such
+// a column gives existing rows the current time, as in 5.7. Adding the single automatic TIMESTAMP that 5.5 allows gives
+// them zero.
 func isLaterAutomatic(t *disk.Table, at int) bool {
 	for i := range t.Columns {
 		if c := &t.Columns[i]; i != at && (c.DefaultsToNow() || c.UpdatesToNow()) {

@@ -34,7 +34,7 @@ func (i *Insert) unlockAutoIncrement() {
 	}
 }
 
-// assignAutoIncrement generates a row's AUTO_INCREMENT value. If the row has one, it is left for passExplicitID.
+// assignAutoIncrement generates a row's AUTO_INCREMENT value. An explicit value is left to passExplicitID.
 func (w *Writer) assignAutoIncrement(row [][]byte) error {
 	if w.generatedID, w.explicitID = 0, 0; w.autoColumn < 0 {
 		return nil
@@ -141,8 +141,8 @@ func (w *Writer) takeInsertID(counter disk.AutoIncrementer) (n uint64) {
 	return n
 }
 
-// countsPerGroup reports whether the AUTO_INCREMENT column is only a later part of a MyISAM key, so that each value of the
-// earlier parts has its own series.
+// countsPerGroup reports whether the AUTO_INCREMENT column is not the first part of any MyISAM key. Each value of the
+// preceding key parts then has its own sequence.
 func (w *Writer) countsPerGroup() bool {
 	return !slices.ContainsFunc(w.table.Indexes, func(x disk.Index) bool { return x.Parts[0].Column == w.autoColumn })
 }
@@ -152,7 +152,7 @@ func (w *Writer) advanceAutoIncrement() {
 	w.reserved.left--
 }
 
-// skipReserved gives up the reserved values up to one that a row has supplied itself.
+// skipReserved discards the reserved values up to n, which a row has supplied explicitly.
 func (w *Writer) skipReserved(n uint64) {
 	if r, step := &w.reserved, w.Variables.AutoIncrementStep; r.left > 0 && r.next <= n {
 		skipped := min((n-r.next)/step, r.left-1) + 1
@@ -160,7 +160,8 @@ func (w *Writer) skipReserved(n uint64) {
 	}
 }
 
-// restoreAutoIncrement makes the value generated for a rejected row available to the next row, if that shares its series.
+// restoreAutoIncrement lets the next row reuse the value generated for a rejected row, if both rows use the same
+// sequence.
 func (w *Writer) restoreAutoIncrement() {
 	if w.firstGeneratedID = w.storedID; w.generatedID > 0 && !w.countsPerGroup() {
 		w.reserved.next -= w.Variables.AutoIncrementStep

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/datadir"
 )
 
-// A statement tries to become a bulk load after this many rows or bytes. Smaller ones gain nothing from it.
+// A statement tries to switch to a bulk load after this many rows or bytes. Smaller statements would not benefit.
 const bulkLoadRows, bulkLoadBytes = 500, 128 << 10
 
 // A bulkLoad is the state of a Writer whose rows may fill an empty InnoDB table bottom up.
@@ -19,8 +19,8 @@ type bulkLoad struct {
 	load        *datadir.Load // nil: not begun
 }
 
-// AllowBulkLoad says that the transaction commits right after the statement, which does not read the table. Duplicate
-// keys may then be found only after the last row.
+// AllowBulkLoad declares that the statement does not read the table, and that the transaction commits right after it.
+// The check for duplicate keys may then be deferred until after the last row.
 func (w *Writer) AllowBulkLoad() {
 	w.bulk.allowed = w.transactional && !w.HasTriggers && (!w.ignore || w.canSkipDuplicatesLate())
 }

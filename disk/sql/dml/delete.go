@@ -27,8 +27,8 @@ type Delete struct {
 	vanished, refused bool       // vanished: a found row was already deleted; refused: IGNORE has skipped a row
 }
 
-// Run deletes the rows that match. A row that a cascade has removed since it was found does not count towards LIMIT, so
-// the search is then repeated.
+// Run deletes the matching rows. If a cascade removes a row after it was found, that row does not count towards LIMIT,
+// so Run repeats the search.
 func (d *Delete) Run() error {
 	err := d.findAndDelete()
 	for before := uint64(0); err == nil && d.Plan.Select.Limit != nil && d.vanished && !d.refused && d.Deleted > before; {
@@ -48,7 +48,7 @@ func (d *Delete) deleteDuringScan() error {
 	})
 }
 
-// findAndDelete finds all rows first, unless a stored program could tell the difference from MySQL, which deletes each
+// findAndDelete finds all rows before it deletes any, unless a stored program could observe this. MySQL deletes each
 // row of a single table before it reads the next one.
 func (d *Delete) findAndDelete() error {
 	ctx, sel := d.Context, d.Plan.Select
@@ -117,7 +117,8 @@ func (d *Delete) deleteFrom(table int, rows, again, refused *executor.FoundRows)
 	}
 }
 
-// deleteOrPostpone deletes a row. If a foreign key refuses that, it adds the row to refused, unless that is nil.
+// deleteOrPostpone deletes a row. If a foreign key prevents the deletion and `refused` is not nil, it adds the row to
+// `refused`.
 func (d *Delete) deleteOrPostpone(table int, row *disk.Row, refused *executor.FoundRows) error {
 	w := d.Writers[table]
 	err := d.deleteRow(w, row)
@@ -129,7 +130,7 @@ func (d *Delete) deleteOrPostpone(table int, row *disk.Row, refused *executor.Fo
 	return refused.Add(d.Context, alone)
 }
 
-// retry makes up to tries attempts to delete rows that a foreign key has refused.
+// retry tries again to delete the rows whose deletion a foreign key prevented. It makes at most `tries` attempts.
 func (d *Delete) retry(rows *executor.FoundRows, tries int) error {
 	var refused *executor.FoundRows
 	if tries > 1 {
@@ -150,8 +151,8 @@ func (d *Delete) retry(rows *executor.FoundRows, tries int) error {
 	}
 }
 
-// tableOrder returns the positions of the tables in the order of FROM, except that a child whose foreign key would refuse
-// the deletion of its parent comes before it. In MySQL that depends on the plan.
+// tableOrder returns the positions of the tables in the order of FROM. However, a child table precedes its parent if
+// its foreign key would prevent deletions from the parent. In MySQL the order depends on the plan.
 func (d *Delete) tableOrder() (order []int, err error) {
 	left, keys := make([]int, len(d.Tables)), make([][]disk.ForeignKey, len(d.Tables))
 	for i, t := range d.Tables {
@@ -218,7 +219,7 @@ func (w *Writer) deleteRow(row *disk.Row) (deleted bool, err error) {
 		return err == nil, err
 	case !errors.Is(err, disk.ErrNoRow):
 		return false, err
-	case w.HasTriggers: // they have run under the other alias
+	case w.HasTriggers: // the triggers have already run under the other alias
 		if err = w.Transaction.Undo(before); !errors.Is(err, disk.ErrNotUndone) {
 			return false, err
 		}

@@ -1,5 +1,4 @@
-// Package dml writes rows for INSERT, REPLACE, UPDATE, DELETE, LOAD DATA and the row copy of
-// ALTER TABLE.
+// Package dml writes rows for INSERT, REPLACE, UPDATE, DELETE, LOAD DATA and the row copy of ALTER TABLE.
 //
 // A session of package sql plans the statement, locks its tables, and runs it here inside a
 // transaction. The session implements Host, through which this package raises warnings and fires
@@ -20,6 +19,7 @@
 //
 //  1. A value that does not fit its column is an error if sql_mode is strict, and otherwise a
 //     warning.
-//  2. A statement never finds a row again because it has changed it.
-//  3. A row is written as it is now, not as it was found: a cascade may have changed it in between.
+//  2. Changing a row never causes the statement to find that row again.
+//  3. A write starts from the row's current version, because a cascade may have changed the row since the statement
+//     found it.
 package dml

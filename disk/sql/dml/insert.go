@@ -20,7 +20,7 @@ type Insert struct {
 	*Writer
 	Records, Copied, Duplicates uint64 // rows supplied, rows written, and rows with a duplicate key
 	FoundRows                   uint64 // added by ON DUPLICATE KEY UPDATE for CLIENT_FOUND_ROWS; 2 for an unchanged row
-	HidesAutoIncrement          bool   // the target is a view without the AUTO_INCREMENT column, so LAST_INSERT_ID() stays
+	HidesAutoIncrement          bool   // the target is a view without the AUTO_INCREMENT column, so LAST_INSERT_ID() does not change
 
 	statement     *ast.Insert
 	columns       []int  // the target column of each value
@@ -137,7 +137,8 @@ func (i *Insert) Run() (err error) {
 	return err
 }
 
-// keepIDAfterFailure sets LAST_INSERT_ID() if a statement fails after it has stored a row, which MyISAM keeps.
+// keepIDAfterFailure sets LAST_INSERT_ID() if a statement fails after it has stored a row that is not rolled back, as
+// in MyISAM.
 func (i *Insert) keepIDAfterFailure(err *error) {
 	if *err != nil && i.storedID > 0 && !i.HidesAutoIncrement {
 		i.Variables.LastInsertID, i.EvalSession.LastInsertID = i.storedID, i.storedID
@@ -159,8 +160,8 @@ func (i *Insert) isDelayed() bool {
 	return i.statement.Delayed && i.query == nil && len(i.updates) == 0
 }
 
-// InsertID returns the first AUTO_INCREMENT value that the statement generated, or else the last explicit one; made
-// is true in the first case. It returns 0 if no row was inserted.
+// InsertID returns the first AUTO_INCREMENT value that the statement generated, or else the last explicit one. The
+// result `made` is true for a generated value. InsertID returns 0 if no row was inserted.
 func (i *Insert) InsertID() (n uint64, made bool) {
 	if i.firstGeneratedID > 0 {
 		return i.firstGeneratedID, true
@@ -363,7 +364,7 @@ func (i *Insert) storeQueryValue(query *planner.Query, item int, v values.Value)
 			v = i.ctx.NewDecimal(d.Round(int(t.Decimals)))
 		}
 	}
-	if v.Kind == values.Date && t.IsTemporal() && query.Columns[item].Table == nil { // a named value is converted through its text, like a column
+	if v.Kind == values.Date && t.IsTemporal() && query.Columns[item].Table == nil { // a value with a name is converted through its text, as a column is
 		computed := *t
 		if computed.Name = ""; i.readsTarget {
 			computed.Name = query.Columns[item].Name
@@ -500,7 +501,7 @@ func (i *Insert) updateDuplicate(index int, row [][]byte) error {
 	}
 	i.FoundRows++
 	i.valuesRow.Values = row
-	if i.query != nil { // here NULL is refused
+	if i.query != nil { // with a query, assigning NULL is an error
 		defer func() { i.MultiRow = true }()
 		i.MultiRow = false
 	}

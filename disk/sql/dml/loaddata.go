@@ -30,8 +30,8 @@ type fieldTarget struct {
 	name   string // as the statement has it
 }
 
-// AsInsert returns an INSERT that names the same columns as a LOAD DATA: those of its fields, then those of SET. shown
-// lists the columns of the table or view.
+// AsInsert returns an INSERT that names the same columns as a LOAD DATA: first the field list, then the columns of SET.
+// The parameter `shown` lists the columns of the table or view.
 func AsInsert(q *ast.LoadData, shown []disk.Column) *ast.Insert {
 	insert := &ast.Insert{Table: q.Table, Replace: q.Replace, Ignore: q.Ignore || q.Local && !q.Replace}
 	for _, f := range fieldsOf(q, shown) {
@@ -45,7 +45,7 @@ func AsInsert(q *ast.LoadData, shown []disk.Column) *ast.Insert {
 	return insert
 }
 
-// fieldsOf is a statement's list of fields, which by default has all columns.
+// fieldsOf returns a statement's field list, which defaults to all columns.
 func fieldsOf(q *ast.LoadData, shown []disk.Column) []ast.Expr {
 	fields := q.Fields
 	for i := 0; len(q.Fields) == 0 && i < len(shown); i++ {
@@ -225,12 +225,13 @@ func (l *LoadData) insertRow(fields []rowfile.Field, surplus bool) (err error) {
 	if err = l.writeRow(made); err != nil || !surplus {
 		return err
 	}
-	l.Warn("Warning", errno.New(errno.WarnTooManyRecords, l.Statement.Row)) // strict mode stops after the row
+	l.Warn("Warning", errno.New(errno.WarnTooManyRecords, l.Statement.Row)) // strict mode stops the statement after this row
 	l.applyStrictError(&err)
 	return err
 }
 
-// missingField is the value of a column for which a line has no field: NULL if that is its default, else zero.
+// missingField returns a column's value for a line that has too few fields: NULL if the column's default is NULL, and
+// otherwise zero.
 func (l *LoadData) missingField(column int) []byte {
 	l.Warn("Warning", errno.New(errno.WarnTooFewRecords, l.Statement.Row))
 	switch c := &l.table.Columns[column]; {

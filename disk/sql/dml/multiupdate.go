@@ -22,9 +22,9 @@ type joinedUpdate struct {
 	seen *spill.Set // rows whose new values have been computed
 
 	first   *updateTarget // the table that is written first, or nil
-	visible bool          // later assignments see its new values
-	atOnce  bool          // each of its rows is written before the next assignment
-	last    *disk.Row     // the new version of its last row, under the old ID, if visible and atOnce
+	visible bool          // later assignments see the first table's new values
+	atOnce  bool          // each row of the first table is written before the next assignment
+	last    *disk.Row     // if visible and atOnce are set: the new version of the first table's last row, with the old ID
 }
 
 // runMultiTable is Run for several tables.
@@ -95,7 +95,7 @@ func (j *joinedUpdate) assignAfterJoin() error {
 	}
 }
 
-// scan calls each for every joined row.
+// scan calls the callback for every joined row.
 func (j *joinedUpdate) scan(each func() error) error {
 	return executor.ScanJoin(j.ctx, j.plan.Select, func() bool {
 		if err := each(); err != nil {
@@ -112,7 +112,7 @@ func (j *joinedUpdate) writesFirstAfter(err error) bool {
 		return false
 	}
 	if err != nil {
-		j.StrictError, j.ctx.Err = nil, nil // they belong to a later row
+		j.StrictError, j.ctx.Err = nil, nil // these errors belong to a later row
 	}
 	return true
 }

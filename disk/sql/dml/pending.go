@@ -14,13 +14,13 @@ type pendingUpdate struct {
 	joined       []*disk.Row // the row of each table of the join, if a CHECK OPTION may read them
 }
 
-// An updateQueue keeps the pending updates of one table until the search has ended. The first are in memory, and the others
-// in a temporary file, where a new version has only the assigned columns.
+// An updateQueue holds the pending updates of one table until the search has ended. The first updates are kept in
+// memory. The rest go to a temporary file, which stores only the assigned columns of each new row version.
 type updateQueue struct {
 	first    []pendingUpdate
 	bytes    int
-	rest     *spill.RowQueue // nil: all are in first
-	assigned disk.Row        // scratch for rest
+	rest     *spill.RowQueue // overflow on disk; nil if everything fits in memory
+	assigned disk.Row        // scratch row for the overflow on disk
 	single   [1]pendingUpdate
 }
 

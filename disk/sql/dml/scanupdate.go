@@ -33,13 +33,13 @@ func (u *Update) runDuringScan(target *updateTarget) error {
 	if err != nil && (w.table.Transactional() || !failsAtRow(err)) {
 		return err
 	}
-	u.StrictError, u.ctx.Err = nil, nil // they belong to a later row
+	u.StrictError, u.ctx.Err = nil, nil // these errors belong to a later row
 	u.Searched = len(target.pending.first) > 0 || looked && !u.plan.Select.Impossible()
 	return cmp.Or(u.applyPending(target), err) // without transactions, the rows before the one that failed stay changed
 }
 
-// runRowByRow is runDuringScan for a statement whose stored programs can see that each row is written before the next
-// one is read.
+// runRowByRow is like runDuringScan, but writes each row before it reads the next one, because the statement's stored
+// programs can observe the order.
 func (u *Update) runRowByRow(t *updateTarget) error {
 	looked, err := executor.ScanForUpdate(u.ctx, u.plan.Select, func() bool {
 		if err := u.updateRow(t, u.ctx.Rows[t.table.Number].Clone(nil)); err != nil {
@@ -54,7 +54,7 @@ func (u *Update) runRowByRow(t *updateTarget) error {
 // mayMoveInScan reports whether a scan could find a row again after its update, although the statement itself assigns no
 // column that orders the scan.
 func (w *Writer) mayMoveInScan(t *planner.Table) bool {
-	order := t.PrimaryKeyColumns() // they also choose the partition
+	order := t.PrimaryKeyColumns() // the primary key columns also determine the partition
 	if t.Access.IndexMerge != nil || len(w.table.Partitions) > 0 && order == nil {
 		return true
 	}

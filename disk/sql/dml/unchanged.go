@@ -22,7 +22,7 @@ func (w *Writer) rewrite(row *disk.Row) error {
 	return w.Transaction.Rewrite(w.Source.Rows, row)
 }
 
-// keepUnchanged handles a row that the update leaves as it is.
+// keepUnchanged handles a row that the update does not change.
 func (u *Update) keepUnchanged(t *updateTarget, row *disk.Row) error {
 	if !t.writer.Transaction.HasSnapshot() {
 		return nil
@@ -36,8 +36,8 @@ func (u *Update) keepUnchanged(t *updateTarget, row *disk.Row) error {
 	return t.writer.rewrite(row)
 }
 
-// comparesRows reports whether MySQL 5.5 skips the unchanged rows of a table. It does if it has read every assigned column, or
-// reads whole rows anyway: to buffer them, or for an automatic timestamp.
+// comparesRows reports whether MySQL 5.5 skips the unchanged rows of a table. MySQL does so if it has read every
+// assigned column. That includes the cases where it reads whole rows, to buffer them or for an automatic timestamp.
 func (u *Update) comparesRows(t *updateTarget) bool {
 	w := t.writer
 	if u.buffersRows && !u.plan.IndexCoversSearch(t.table) {

@@ -25,7 +25,7 @@ type Update struct {
 	buffersRows bool                     // all rows of a single table are found before any is assigned
 	updatedRows map[rowIdentity][][]byte // current values of updated rows; nil unless a table has several aliases
 
-	// The first elements of targets and of their assignments, which are all that most statements need.
+	// Inline storage for the first elements of targets and of their assignments. Most statements need no more.
 	firstTarget [1]updateTarget
 	firstSets   [4]assignment
 }
@@ -156,8 +156,9 @@ func (u *Update) evalNewRow(t *updateTarget, row *disk.Row, inOrder bool) (*disk
 	return changed, t.writer.assign(changed.Values, t.sets)
 }
 
-// assign evaluates assignments and stores their values in an existing row. As in MySQL, a value that its column refuses does
-// not prevent the effects of later expressions, such as LAST_INSERT_ID(id), unless they may run a stored function.
+// assign evaluates assignments and stores their values in an existing row. As in MySQL, if a column rejects its value,
+// later expressions are still evaluated for their side effects, such as LAST_INSERT_ID(id). They are skipped if they
+// may run a stored function.
 func (w *Writer) assign(row [][]byte, sets []assignment) (refused error) {
 	for _, set := range sets {
 		var value []byte
@@ -186,7 +187,7 @@ func (w *Writer) assign(row [][]byte, sets []assignment) (refused error) {
 func (u *Update) mergeEarlierChanges(w *Writer, row, changed *disk.Row, sets []assignment) (*disk.Row, error) {
 	now := row
 	if known := u.updatedRows[rowIdentity{w.Source, string(row.ID)}]; known != nil {
-		if w.hasMoved(row.Values, known) { // its ID no longer finds it
+		if w.hasMoved(row.Values, known) { // the row's old ID is no longer valid
 			return nil, errno.New(errno.KeyNotFound, w.Source.Name)
 		}
 		now = &disk.Row{Form: row.Form, Values: known, ID: row.ID}
@@ -223,7 +224,7 @@ func (u *Update) writeRow(t *updateTarget, row *disk.Row, changed [][]byte) erro
 	}
 	if done, err := w.beforeUpdate(row.Values, changed, t.sets); err != nil {
 		return err
-	} else if done { // unlike ON DUPLICATE KEY UPDATE, it fires the triggers of an unchanged row
+	} else if done { // unlike ON DUPLICATE KEY UPDATE, UPDATE fires the triggers for an unchanged row
 		if err := u.keepUnchanged(t, row); err != nil {
 			return err
 		}

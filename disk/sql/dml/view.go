@@ -18,7 +18,7 @@ type ViewCondition struct {
 	levels []planner.ViewLevel // from the view that has the condition down to the one on the base table
 }
 
-// shows reports whether the view has a column of its base table.
+// shows reports whether the view exposes the given column of its base table.
 func (c *ViewCondition) shows(column string) bool {
 	for _, name := range c.levels[0].Names {
 		for _, below := range c.levels[1:] {
@@ -36,7 +36,7 @@ func (c *ViewCondition) shows(column string) bool {
 func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), p *planner.Planner, source *planner.Source, q *ast.Insert) (*planner.Source, *ast.Insert, []ViewCondition, error) {
 	top := source // only this view's CHECK OPTION applies
 	checks := []ViewCondition{{view: top}}
-	var above []disk.Column // the columns of source that the view above it shows
+	var above []disk.Column // the columns of source that the enclosing view exposes
 	for source.View != nil {
 		v := source.View
 		from, err := insertBaseTable(source, q)
@@ -128,7 +128,8 @@ func readsTarget(q *ast.Insert) bool {
 	return reads
 }
 
-// selectedColumn returns the column that can be written through an item of a view, which may give it another collation.
+// selectedColumn returns the column that can be written through a view's select item. The item may apply a COLLATE
+// clause to the column.
 func selectedColumn(item ast.SelectItem) (c *ast.Column, ok bool) {
 	if collated, ok := item.Expr.(*ast.Collate); ok {
 		return selectedColumn(ast.SelectItem{Expr: collated.X})

@@ -32,13 +32,13 @@ type Writer struct {
 	defaults         [][]byte // see columnDefaults
 	autoColumn       int      // the AUTO_INCREMENT column, or -1
 	firstGeneratedID uint64   // the first AUTO_INCREMENT value that the statement generated
-	storedID         uint64   // the first generated one whose row was written
+	storedID         uint64   // the first generated value whose row was written
 	reserved         struct{ next, left uint64 }
 	intervals        int             // number of reservations of AUTO_INCREMENT values
 	expectedRows     int             // 0 if unknown
 	announcedRows    int             // rows still expected by the current InnoDB reservation
 	generatedID      uint64          // the AUTO_INCREMENT value that was generated for the current row, or 0
-	explicitID       uint64          // the one that the current row has supplied, or 0
+	explicitID       uint64          // the value that the current row supplied explicitly, or 0
 	updatesAlone     bool            // a single-table UPDATE, in which STRICT_TRANS_TABLES applies to every row of any engine
 	copying          bool            // ALTER TABLE copies the rows
 	keepZeroID       bool            // 0 is an ordinary AUTO_INCREMENT value, because rows are being copied
@@ -141,7 +141,7 @@ func (w *Writer) convertValue(column int, v *values.Value, t *values.Type) ([]by
 		return w.convertNull(column)
 	}
 	if t.Name != "" && w.assignsByNumber(v, t, c.Type) {
-		number := values.OfUint(v.Uint()) // a column's integer is copied as a number, and not as it is displayed
+		number := values.OfUint(v.Uint()) // an integer from a column is copied as a number, not as its displayed text
 		v, t = &number, &values.Type{Column: disk.TypeLongLong, Collation: collation.Binary}
 	}
 	if t.VariableScale && t.Class() == values.ClassString && v.Kind == values.String && v.IsEnum() {
@@ -178,8 +178,8 @@ func (w *Writer) convertValue(column int, v *values.Value, t *values.Type) ([]by
 	return value, nil
 }
 
-// convertAssigned is convertValue for the assignment of an expression to a column of an existing row. A date that is
-// assigned to itself stays, even if sql_mode would refuse it.
+// convertAssigned is like convertValue, for an expression that is assigned to a column of an existing row. A date
+// column that is assigned to itself keeps its value, even if sql_mode would reject that value.
 func (w *Writer) convertAssigned(column int, row [][]byte, e eval.Expression, v *values.Value) ([]byte, error) {
 	c := &w.table.Columns[column]
 	if from, ok := e.(*eval.Column); ok && v.IsTemporal() && from.Definition == c && row[column] != nil {
@@ -259,7 +259,7 @@ func (w *Writer) currentTimestamp(c *disk.Column) []byte {
 	return values.AppendNow(nil, c, w.form, w.EvalSession.Now)
 }
 
-// rowNumber returns the row number for warnings. If the statement reads rows, it counts those.
+// rowNumber returns the row number for warnings. If the statement reads rows, this is the number of rows read.
 func (w *Writer) rowNumber() int {
 	if w.ctx.RowNumber > 0 {
 		return w.ctx.RowNumber
@@ -320,7 +320,7 @@ func (w *Writer) hasSpatialIndex(c *disk.Column) bool {
 // newDefaultRow returns a row of defaults. given marks the columns that the statement assigns.
 func (w *Writer) newDefaultRow(given []bool) [][]byte { return w.appendDefaultRow(nil, given) }
 
-// appendDefaultRow is newDefaultRow with the memory of an empty slice.
+// appendDefaultRow is like newDefaultRow, but reuses the memory of row, which must be empty.
 func (w *Writer) appendDefaultRow(row [][]byte, given []bool) [][]byte {
 	row = append(row, w.columnDefaults()...)
 	for i := range w.table.Columns {

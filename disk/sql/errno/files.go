@@ -52,7 +52,7 @@ func BadIndexFile(table string) *Error {
 // RowsLost returns the error for a table that a crash has left with unreadable rows.
 func RowsLost(table string) *Error {
 	e := New(CrashedOnUsage, table)
-	e.Text += "; some rows are unreadable, so restore it, or keep the others with REPAIR TABLE ... USE_FRM"
+	e.Text += "; some rows are unreadable, so restore the table, or salvage the remaining rows with REPAIR TABLE ... USE_FRM"
 	return e
 }
 

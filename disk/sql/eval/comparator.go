@@ -39,7 +39,8 @@ const (
 	AsRows
 )
 
-// NewComparator chooses how two operands are compared, and replaces those that can be converted once.
+// NewComparator chooses how two operands are compared. If an operand needs to be converted only once, it is replaced
+// with its converted form.
 func NewComparator(s *Session, name string, x, y *Expression) (c Comparator, err error) {
 	return newComparator(s, name, x, y, true)
 }
@@ -143,7 +144,7 @@ func (c Comparator) asStrings(s *Session, name string, x, y *Expression) (Compar
 // determine one common mode.
 func NewBetweenComparators(s *Session, name string, x, low, high *Expression) (below, above Comparator, err error) {
 	bindBetweenParameters(s, x, low, high)
-	if (*x).Type().HasDate() || !(*low).Type().HasDate() && !(*high).Type().HasDate() { // else a TIME counts as a date
+	if (*x).Type().HasDate() || !(*low).Type().HasDate() && !(*high).Type().HasDate() { // otherwise a TIME is treated as a date
 		numbers := [...]bool{(*low).Type().Class() != values.ClassString, (*high).Type().Class() != values.ClassString}
 		convertBetweenBound(s, x, low)
 		convertBetweenBound(s, x, high)
@@ -210,7 +211,7 @@ func newRowComparator(s *Session, name string, x, y *Expression) (c Comparator, 
 		t, u := a.Items[i].Type(), b.Items[i].Type()
 		if _, query := b.Items[i].(*Cell); !query && u.Class() == values.ClassString && u.Collation == Latin1 && u.Coercibility < t.Coercibility &&
 			t.Class() == values.ClassString && t.Coercibility < values.CoercibilityNumeric && CollationInfo(t.Collation).CharMax > 1 && !IsConstant(a.Items[i]) {
-			b.Items[i] = NewCharsetConversion(b.Items[i], t.Collation) // in rows the left side decides
+			b.Items[i] = NewCharsetConversion(b.Items[i], t.Collation) // in a row comparison, the left side determines the character set
 		}
 		inner, err := newElementComparator(s, name, &a.Items[i], &b.Items[i])
 		_, query := b.Items[i].(*Cell) // a subquery's columns are compared one by one
@@ -389,7 +390,8 @@ func (c *Comparator) CompareValues(ctx *Context, a, b *values.Value, t, u *value
 	return c.orderDoubles(ctx.ToDouble(a), ctx.ToDouble(b))
 }
 
-// timeForComparison returns a value of type TIME as a Time. Some functions return a string, whose fraction counts.
+// timeForComparison returns a value of type TIME as a Time. Some functions return such a value as a string, whose
+// fractional seconds take part in the comparison.
 func timeForComparison(v *values.Value) values.Value {
 	if v.Kind == values.String {
 		m, _, _ := v.ToTime()

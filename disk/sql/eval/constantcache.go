@@ -134,7 +134,8 @@ func foldForColumn(s *Session, e Expression, column *Column, rounds bool) *Liter
 	return &Literal{Value: v.Clone(), typ: *e.Type()}
 }
 
-// convertBetweenBound is convertConstant for BETWEEN, which leaves strings alone that are not entirely numeric.
+// convertBetweenBound is like convertConstant for a bound of BETWEEN. It does not convert a string that is not entirely
+// numeric.
 func convertBetweenBound(s *Session, column, constant *Expression) {
 	if l, ok := (*constant).(*Literal); ok && l.Value.Kind == values.String && !values.IsNumeric(l.Value.Bytes()) && !(*column).Type().IsTemporal() && (*column).Type().Column != disk.TypeLongLong {
 		return
@@ -159,7 +160,7 @@ func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 	if c.typ.HasDate() && class == values.ClassString || class == values.ClassInt && c.Definition.Type.IsInteger() && (c.Definition.Type != disk.TypeYear && (l == *constant || c.Definition.Type != disk.TypeLongLong) || !rounds) {
 		return
 	}
-	value, problem, err := values.Store(nil, &l.Value, &l.typ, c.Definition, disk.FormRow, values.StoreOptions{Zone: s.Zone, DateMode: values.AllowInvalid}) // 20240231 ends a month
+	value, problem, err := values.Store(nil, &l.Value, &l.typ, c.Definition, disk.FormRow, values.StoreOptions{Zone: s.Zone, DateMode: values.AllowInvalid}) // accept 20240231, which is used as the end of a month
 	cut := problem.Code == errno.WarnDataTruncated && c.Definition.Type.IsInteger() ||                                                                       // '12x' converts to 12
 		problem.Code == errno.TruncatedWrongValueForField && c.Definition.Type == disk.TypeLongLong && rounds // 'x' converts to 0
 	if problem.Code != 0 && !cut || err != nil {

@@ -70,8 +70,8 @@ func (t *timeOfString) Eval(ctx *Context) values.Value {
 	return values.OfTime(&m)
 }
 
-// constantDateTime is a constant date that is compared with strings. From the second row on, MySQL 5.5 treats it as
-// a DATETIME and omits its name in warnings. Constants cached by a condition are not wrapped.
+// constantDateTime is a constant date that is compared with strings. From the second row on, MySQL 5.5 treats it as a
+// DATETIME and omits its name in warnings. Constants cached by a condition are not wrapped in this type.
 type constantDateTime struct {
 	Expression
 	typ values.Type
@@ -126,8 +126,8 @@ func dateAsNumber(s *Session, column Expression, constant *Expression) {
 	}
 }
 
-// WarnInvalidDateBound warns about a number that is not a valid date when the BETWEEN bound is the first column of
-// an index.
+// WarnInvalidDateBound warns if x, the left operand of BETWEEN, is a constant number that is not a valid date. It does
+// so only if the bound is a date column that comes first in an index.
 func WarnInvalidDateBound(s *Session, x, column Expression) {
 	c, ok := column.(*Column)
 	if !ok || !c.IsRangeKey || !c.typ.HasDate() || x.Type().Class() == values.ClassString {

@@ -165,8 +165,8 @@ func (ctx *Context) EvalInteger(e Expression) (n uint64, unsigned, ok bool) {
 	return n, unsigned, true
 }
 
-// parsesAsSigned reports whether a string converts to a signed integer, which is so if it is computed rather than a
-// literal or a subquery result.
+// parsesAsSigned reports whether a string converts to a signed integer. Computed strings do; literals and subquery
+// results do not.
 func parsesAsSigned(e Expression) bool {
 	_, literal := e.(*Literal)
 	_, query := e.(SubqueryValue)
@@ -466,7 +466,7 @@ func (ctx *Context) toTime(e Expression, v values.Value) (m values.Temporal, kin
 	_, column := e.(*Column)
 	switch {
 	case v.Fraction() > 0:
-	case v.Kind == values.Date: // its midnight
+	case v.Kind == values.Date: // the time of a date is midnight
 		m = v.AsTemporal()
 		return m, values.Date, !column || m.HasDate()
 	case column && v.Kind == values.DateTime:
@@ -523,7 +523,7 @@ func (s *Session) SetVariable(name string, v values.Value, t *values.Type) {
 		t = &text
 	}
 	s.Variables[name] = v.Clone()
-	if _, known := s.VariableTypes[name]; !known || t.Column != disk.TypeNull { // the literal NULL keeps the type
+	if _, known := s.VariableTypes[name]; !known || t.Column != disk.TypeNull { // assigning the literal NULL keeps the variable's type
 		s.VariableTypes[name] = *t
 	}
 }

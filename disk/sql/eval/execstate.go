@@ -15,7 +15,7 @@ type ExecState struct {
 	EnterOuterRows func() (back func()) // installs the outer rows for the next subquery; nil: use the current ones
 	Reads          *HandlerStats
 
-	Depth   int         // queries that are running, one inside the other
+	Depth   int         // nesting depth of the running queries
 	Held    []Holder    // operators that keep cursors or hash tables until the outermost query ends
 	Files   []io.Closer // results of subqueries, which are closed with the statement
 	Profile any         // the executor's measurements for EXPLAIN ANALYZE; nil: none are taken

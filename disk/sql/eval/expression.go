@@ -34,7 +34,7 @@ type Context struct {
 	ZeroOnOverflow  bool           // out-of-range numbers become zero instead of failing
 	ConvertedBase   bool           // BIN, OCT or CONV has produced a value
 	ImpossibleWhere bool           // constants alone showed that the last query matches no row
-	SkippedRows     int64          // by the OFFSET of the query that ended last; FOUND_ROWS() counts them
+	SkippedRows     int64          // rows skipped by the OFFSET of the last finished query; FOUND_ROWS() counts them
 	ExecState
 	memory arena
 	cells  []values.Value // the current row of a subquery, while it is compared
@@ -66,14 +66,14 @@ type Scope interface {
 
 // A Subquery is a planned query within an expression.
 type Subquery interface {
-	// Types are those of its columns.
+	// Types returns the types of the subquery's columns.
 	Types() []*values.Type
 	// Correlated reports whether the subquery must run again for each evaluation, because it reads outer rows or is
 	// volatile.
 	Correlated() bool
 	// Volatile reports whether it has a volatile expression or assigns a user variable.
 	Volatile() bool
-	// Run calls each with the values of each row, until it returns false.
+	// Run calls the callback with the values of every row, until the callback returns false.
 	Run(ctx *Context, each func(row []values.Value) bool)
 }
 
@@ -89,14 +89,14 @@ type Session struct {
 	PseudoThreadID        uint64 // CONNECTION_ID(), which a slave sets to its master's
 	SysdateIsNow          bool   // --sysdate-is-now
 	LastInsertID          uint64
-	LastRowNumber         int  // of the last row read before this statement's own; 0: none
-	LastInsertSet         bool // LAST_INSERT_ID(n) has set it in this statement
+	LastRowNumber         int  // number of the last row read before the statement's own rows; 0 if there is none
+	LastInsertSet         bool // LAST_INSERT_ID(n) was called in this statement
 	FoundRows, RowCount   int64
 	Version               string
 	TimeNames             string                  // lc_time_names; "" is en_US
 	Variables             map[string]values.Value // user variables by lower-case name; see SetVariable
 	VariableTypes         map[string]values.Type
-	ChangedVariables      map[string]struct{} // SetVariable adds the name, unless this is nil
+	ChangedVariables      map[string]struct{} // names of the variables that SetVariable has set; nil disables this tracking
 	Random                cipher.Random       // of RAND()
 	Limits                Limits
 	Memory                memlimit.Meter     // see Context.Reserve
@@ -116,7 +116,7 @@ type Session struct {
 	MasterWait       func(file string, position, seconds int64) (events int64, ok bool)
 	DeferredWarnings []*errno.Error // raised after the whole condition is compiled
 	CachesConstants  bool           // a condition is being compiled, whose constant parts are evaluated once
-	// Warn takes a warning. Level is Note, Warning or Error.
+	// Warn raises a warning. level is Note, Warning or Error.
 	Warn func(level string, e *errno.Error)
 }
 

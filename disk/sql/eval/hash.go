@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A Hasher hashes the operands of a Comparator so that equal values have the same hash. Hash joins and hashed IN
-// lists use it to find candidates, which the Comparator then decides on.
+// A Hasher hashes the operands of a Comparator so that equal values have the same hash. Hash joins and hashed IN lists
+// use it to find candidates, which the Comparator then checks.
 type Hasher struct {
 	mode    CompareMode
 	strings collation.Hasher

@@ -7,8 +7,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A number and a string are compared as DOUBLEs. For long ids that would make neighbours equal, and a scan would
-// disagree with an index, so the rules in this file compare those as DECIMALs.
+// A number and a string are normally compared as DOUBLEs. Adjacent long IDs would then compare as equal, and a scan
+// would disagree with an index. The rules in this file therefore compare long numbers as DECIMALs.
 
 // exactDoubleDigits is how many decimal digits a DOUBLE always keeps.
 const exactDoubleDigits = 15

@@ -43,8 +43,8 @@ func (m *Matcher) MatchesInPattern(a, b []byte) bool {
 // ByteClasses groups the single-byte characters that a collation treats as equal.
 type ByteClasses struct {
 	First [256]byte // the first byte of each byte's class
-	other [256]byte // by first byte: another byte of the class, or the same if there is none
-	more  [256]bool // by first byte: the class has more than two bytes
+	other [256]byte // indexed by a class's first byte: another byte of the class, or the first byte if there is no other
+	more  [256]bool // indexed by a class's first byte: whether the class has more than two bytes
 }
 
 // seekBytes is the size of the blocks in which Seek searches for one byte of a class and then the other.
@@ -76,7 +76,7 @@ func (c *ByteClasses) Seek(text []byte, from int, first byte) int {
 	return len(text)
 }
 
-var classes sync.Map // of each collation, *Classes
+var classes sync.Map // cache of each collation's *ByteClasses
 
 // IsSingleByte reports whether every character of a string is one byte long.
 func (m *Matcher) IsSingleByte(text []byte) bool {

@@ -2,8 +2,8 @@ package eval
 
 import "github.com/pandabeardb/panda/disk/sql/values"
 
-// arena holds the values of the current row. A full chunk is left to the values that point into it, and a larger one
-// is allocated.
+// arena holds the values of the current row. When a chunk is full, a larger one is allocated; the old chunk lives as
+// long as values point into it.
 type arena struct {
 	bytes    []byte
 	decimals []values.Decimal

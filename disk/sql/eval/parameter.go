@@ -11,7 +11,7 @@ type Parameter struct {
 	Index     int
 	typ       values.Type
 	value     *values.Value // nil: it is not known yet
-	asInteger bool          // a string that is read as the integer that it spells
+	asInteger bool          // the value is a string that is parsed as an integer
 }
 
 // NewParameter returns an expression that reads Context.Parameters[index]. value is the current value, or nil if it is

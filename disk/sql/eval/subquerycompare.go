@@ -41,7 +41,7 @@ func newSubqueryComparison(column, value Expression, sign int) *subqueryComparis
 	switch {
 	case !ok:
 		return nil
-	case c.Definition.Type == disk.TypeYear: // a variable of 99 means 1999, but a subquery's 99 does not
+	case c.Definition.Type == disk.TypeYear: // in a variable, 99 means 1999; in a subquery's result it does not
 		if !runtimeNumber(value) {
 			return nil
 		}

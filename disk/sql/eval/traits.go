@@ -73,7 +73,7 @@ type (
 		IsGreatestOrLeast() bool
 		// TestsNullAsInteger reports whether a test for NULL evaluates it as an integer.
 		TestsNullAsInteger() bool
-		// ResultBeforeNull returns what an integer GREATEST or LEAST had reached at its first NULL argument.
+		// ResultBeforeNull returns the intermediate result of an integer GREATEST or LEAST at its first NULL argument.
 		ResultBeforeNull(ctx *Context) (n int64, is bool)
 	}
 
@@ -86,7 +86,8 @@ type (
 	}
 )
 
-// Traits that describe a node to the compiler and the planner. Wrappers hide them, and each says why that is safe.
+// Traits that describe a node to the compiler and the planner. Wrappers hide them; the comment on each trait explains
+// why that is safe.
 type (
 	// A MultiColumn expression is a row. It is never wrapped; its columns are.
 	MultiColumn interface{ Columns() []Expression }
@@ -107,7 +108,8 @@ type (
 		NullDependencies() (from, others []Expression)
 	}
 
-	// A Nameable expression has the name of its select item in its warnings. It is named before it can be wrapped.
+	// A Nameable expression uses the name of its select item in its warnings. The name is set before the expression can
+	// be wrapped.
 	Nameable interface{ SetName(name string) }
 
 	// A ResultTyper adjusts the column that a select item becomes. A wrapped item keeps its plain type.
@@ -122,11 +124,12 @@ type (
 // A PlannedSubquery is a Subquery that can describe its plan, on which some conversions of MySQL 5.5 depend.
 type PlannedSubquery interface {
 	Subquery
-	// Blind records that only the existence of rows matters.
+	// Blind tells the subquery that only the existence of rows matters, not their values.
 	Blind()
-	// Evaluated records that it is a scalar subquery or that of EXISTS.
+	// Evaluated records that the subquery is a scalar subquery or the operand of EXISTS.
 	Evaluated()
-	// Column returns the table column that it selects, and Constant the literal. They return nil otherwise.
+	// Column returns the table column that the subquery selects, and Constant returns the literal that it selects. Each
+	// returns nil if the subquery selects something else.
 	Column() *Column
 	Constant() *Literal
 	// Computed returns the name of a computed result column, or "" for a table column.

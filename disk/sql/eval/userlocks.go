@@ -54,7 +54,8 @@ func (l *UserLocks) TryAcquire(name string, connection uint64, _ time.Time) (ok 
 	return l.TryAcquireFor(name, connection, connection)
 }
 
-// TryAcquireFor is TryAcquire for a connection that acts for a client elsewhere. Holder names that client.
+// TryAcquireFor is like TryAcquire, for a connection that acts on behalf of a remote client. Holder returns that
+// client's ID.
 func (l *UserLocks) TryAcquireFor(name string, connection, client uint64) (ok bool, wait <-chan struct{}) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -18,7 +18,7 @@ const (
 )
 
 // A SharedInSubquery is a volatile node that does not make an uncorrelated subquery run again. MySQL runs such a
-// subquery once, also if it calls a stored function or UUID().
+// subquery once, even if it calls a stored function or UUID().
 type SharedInSubquery interface{ SharedInSubquery() bool }
 
 // OwnVolatility is the level of one node, without its operands.

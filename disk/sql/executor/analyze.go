@@ -11,7 +11,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A Profile holds the measurements of EXPLAIN ANALYZE. Plans that run with it in eval.Context.Profile fill it.
+// A Profile holds the measurements of EXPLAIN ANALYZE. A plan records them if the Profile is set in
+// eval.Context.Profile.
 type Profile struct {
 	HideExpressions bool // conditions and keys are not printed, because they could reveal a view's definition
 	counters        map[planner.Operator]*counter
@@ -20,7 +21,7 @@ type Profile struct {
 // A counter measures one operator.
 type counter struct {
 	runs, rows int
-	time       time.Duration // in the operator and its inputs, without its consumer
+	time       time.Duration // time spent in the operator and its inputs, excluding its consumer
 }
 
 // counterOf returns the counter of an operator, or nil if nothing is measured.
@@ -82,7 +83,7 @@ type treeWriter struct {
 }
 
 const (
-	// conditionBytesMax cuts the conditions in a line, such as long IN lists.
+	// conditionBytesMax limits the length of the conditions in a line, such as long IN lists.
 	conditionBytesMax = 500
 	indentMax         = 64
 )

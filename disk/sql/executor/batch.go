@@ -41,7 +41,7 @@ func (r *selectRun) planBatches() {
 	})
 }
 
-// withoutGuards returns the operator below filters that are evaluated before it runs.
+// withoutGuards skips the filters that are evaluated before their input runs, and returns the operator below them.
 func withoutGuards(op planner.Operator) planner.Operator {
 	if filter, ok := op.(*planner.Filter); ok && filter.Before {
 		return withoutGuards(filter.Input)
@@ -121,7 +121,8 @@ func mayWarn(condition eval.Expression) bool {
 	})
 }
 
-// collectedKeysMax bounds the memory for one key of a hash join's filter: 8 MB while they are collected.
+// collectedKeysMax limits the values collected for one key of a hash join's filter. They take at most 8 MB during
+// collection.
 const collectedKeysMax = 1 << 20
 
 // A keyCollector gathers one integer key of the rows in a hash table.
@@ -132,7 +133,7 @@ type keyCollector struct {
 }
 
 func (k *keyCollector) add(ctx *eval.Context) {
-	// A kernel declines the unsigned values beyond int64, so the set needs none of them.
+	// A kernel does not handle unsigned values above the int64 range, so the set can omit them.
 	if v := k.column.Eval(ctx); len(k.keys) <= collectedKeysMax && (v.Kind == values.Int || v.Uint64() <= math.MaxInt64) {
 		k.keys = append(k.keys, int64(v.Uint64()))
 	}
@@ -165,7 +166,7 @@ func (sc *scanner) newBatchScan(c disk.Cursor, s *disk.Scan, form disk.Form) *ve
 	return vector.NewScan(sc.ctx, c, table)
 }
 
-// readBatches is readRange for the rows of a vector.Scan. It counts them in reads.
+// readBatches is readRange for the rows of a vector.Scan. It adds their number to *reads.
 func (sc *scanner) readBatches(batches *vector.Scan, reads *uint32) bool {
 	defer batches.Close()
 	if r := sc.batch.groupsFor; r != nil {
@@ -209,6 +210,6 @@ func (g *aggregator) accumulate(into *group) {
 	}
 }
 
-// maySpill reports whether rows may be spilled now. Partial groups cannot be spilled, so the few in flight may exceed
-// the memory limit.
+// maySpill reports whether rows may be spilled now. Partial groups cannot be spilled, so the few that are still being
+// computed may exceed the memory limit.
 func (g *aggregator) maySpill() bool { return g.batches == nil || g.batches.StopGrouping() }

@@ -15,12 +15,12 @@ type pipeline struct {
 	ctx       *eval.Context
 	numbering rowNumbering
 	top       int           // rows that LIMIT needs; 0: all
-	rowsRead  int           // paces the checks for KILL
+	rowsRead  int           // determines when to check for KILL
 	holders   []eval.Holder // operators that keep something from one run to the next
-	held      bool          // it is in f.Held
+	held      bool          // the pipeline is listed in the context's Held
 
 	constTables []*planner.Table // see Scan.Kept
-	constRows   savedRows        // their rows in this run; nil unless all were found
+	constRows   savedRows        // the rows of constTables in this run; nil unless all were found
 }
 
 // A rowNumbering selects how warnings number the rows of a table.
@@ -106,7 +106,7 @@ func (p *pipeline) matches(conditions []eval.Expression) bool {
 	return is
 }
 
-// countRow notes the work of one row, and reports whether the statement may go on.
+// countRow counts one row of work, and reports whether the statement may continue.
 func (p *pipeline) countRow() bool {
 	p.rowsRead++
 	return p.rowsRead%killCheckRows != 0 || !checkKilled(p.ctx)

@@ -93,7 +93,7 @@ const (
 	rowsPerAllocation = 32 // rows whose memory is allocated together
 )
 
-// eachSpilled passes each distinct spilled row, with its extra values, to each.
+// eachSpilled passes every distinct spilled row, with its extra values, to the callback.
 func (s *distinctSet) eachSpilled(ctx *eval.Context, each func(row, more []values.Value) bool) {
 	if s.spilled == nil || ctx.Err != nil {
 		return

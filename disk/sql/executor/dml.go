@@ -14,15 +14,15 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// FoundRows holds the combinations of table rows that an UPDATE or DELETE has matched. The first are in memory, and the
-// others in a temporary file.
+// FoundRows holds the combinations of table rows that an UPDATE or DELETE has matched. The first rows are kept in
+// memory, and the rest in a temporary file.
 type FoundRows struct {
-	Searched bool // false: no search was made, because no row can match
+	Searched bool // false if the search was skipped because no row can match
 	Count    int
 
 	first []savedRows
 	bytes int
-	rest  *spill.RowQueue // nil: all are in first
+	rest  *spill.RowQueue // overflow on disk; nil if everything fits in memory
 }
 
 // FoundRowsInMemory returns how many bytes of found rows a statement keeps in memory.
@@ -41,7 +41,7 @@ func (r *FoundRows) add(ctx *eval.Context, tables []*planner.Table) {
 	}
 }
 
-// Add stores copies of rows that Next of another FoundRows has returned.
+// Add stores copies of rows that were returned by another FoundRows.
 func (r *FoundRows) Add(ctx *eval.Context, found []*disk.Row) error {
 	rows, bytes := make(savedRows, len(found)), 0
 	for i, row := range found {
@@ -76,8 +76,8 @@ func (r *FoundRows) Next() (rows []*disk.Row, err error) {
 // Close releases the file.
 func (r *FoundRows) Close() { r.rest.Close() }
 
-// CollectRows returns the rows of tables that an UPDATE or DELETE matches, in the statement's order. An error is left in
-// ctx.Err, with the rows found before it. The caller closes them.
+// CollectRows returns the rows that an UPDATE or DELETE matches in the given tables, in the statement's order. On an
+// error it sets ctx.Err and returns the rows found so far. The caller must close the result.
 func CollectRows(ctx *eval.Context, s *planner.Select, tables []*planner.Table) *FoundRows {
 	defer ReleaseDerivedTables(ctx)
 	l, rows := newLimiter(ctx, s.Limit, false), &FoundRows{}
@@ -96,7 +96,7 @@ func CollectRows(ctx *eval.Context, s *planner.Select, tables []*planner.Table) 
 	return rows
 }
 
-// search calls each for the rows that an UPDATE or DELETE matches, up to its LIMIT.
+// search calls the callback for every row that an UPDATE or DELETE matches, up to its LIMIT.
 func search(ctx *eval.Context, s *planner.Select, l limiter, how rowNumbering, each func() bool) {
 	r := beginRun(ctx, s)
 	defer r.finish()
@@ -130,8 +130,8 @@ func failsOnSubquery(ctx *eval.Context, conditions []eval.Expression) bool {
 	return false
 }
 
-// ScanForUpdate calls each for every row that a single-table UPDATE matches, and reports whether a search was made.
-// Row numbers in warnings continue from those of subqueries that ran before.
+// ScanForUpdate calls the callback for every row that a single-table UPDATE matches, and reports whether a search was
+// made. Row numbers in warnings continue from those of subqueries that ran before.
 func ScanForUpdate(ctx *eval.Context, s *planner.Select, each func() bool) (looked bool, err error) {
 	defer ReleaseDerivedTables(ctx)
 	l := newLimiter(ctx, s.Limit, false)
@@ -146,8 +146,8 @@ func ScanForUpdate(ctx *eval.Context, s *planner.Select, each func() bool) (look
 	return true, ctx.Err
 }
 
-// ScanForDelete calls each for every row that a single-table DELETE matches. used is the part of the LIMIT that the
-// statement has already consumed.
+// ScanForDelete calls the callback for every row that a single-table DELETE matches. The parameter `used` is the part
+// of the LIMIT that the statement has already consumed.
 func ScanForDelete(ctx *eval.Context, s *planner.Select, used uint64, each func() bool) error {
 	defer ReleaseDerivedTables(ctx)
 	l := newLimiter(ctx, s.Limit, false)
@@ -157,12 +157,13 @@ func ScanForDelete(ctx *eval.Context, s *planner.Select, used uint64, each func(
 	return ctx.Err
 }
 
-// RestoreCarriedRows makes the table rows carried in a result row current. own provides the memory for them.
+// RestoreCarriedRows makes the table rows carried in a result row current. The parameter `own` provides the memory for
+// them.
 func RestoreCarriedRows(ctx *eval.Context, q *planner.Query, row []values.Value, own []disk.Row) {
 	unpackRows(row[len(q.Columns):], ctx, q.Selects[0].Carried, own)
 }
 
-// ScanJoin calls each for every joined row of a SELECT, as a multi-table UPDATE needs.
+// ScanJoin calls the callback for every joined row of a SELECT, for a multi-table UPDATE.
 func ScanJoin(ctx *eval.Context, s *planner.Select, each func() bool) error {
 	defer ReleaseDerivedTables(ctx)
 	if l := newLimiter(ctx, nil, false); shouldSearch(ctx, s, &l) {

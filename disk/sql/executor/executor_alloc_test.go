@@ -73,7 +73,7 @@ func TestRunningAPlanAgainAllocatesNothing(t *testing.T) {
 		ctx, rows := &eval.Context{Session: p.Session, ExecState: eval.ExecState{Reads: &eval.HandlerStats{}}}, 0
 		executor.Prepare(ctx, p)
 		count := func([]values.Value) bool { rows++; return true }
-		for range 3 { // the buffers reach their size
+		for range 3 { // let the buffers grow to their final size
 			executor.Run(ctx, plan, count)
 		}
 		if alloctest.Zero(t, text, func() { executor.Run(ctx, plan, count) }); rows == 0 || ctx.Err != nil {

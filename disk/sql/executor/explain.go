@@ -121,7 +121,8 @@ func (e *explainer) explainQuery(q *planner.Query, alone, first string) {
 	}
 }
 
-// explainSelect adds a row for each table of a SELECT, in join order. alone is true if the SELECT is uncorrelated.
+// explainSelect adds a row for each table of a SELECT, in join order. The parameter `alone` is true if the SELECT is
+// uncorrelated.
 func (e *explainer) explainSelect(s *planner.Select, kind string, alone bool) {
 	if why := e.impossibleReason(s, alone); why != "" {
 		e.rows = append(e.rows, explainRow{id: s.Number, selectType: kind, rows: -1, extra: []string{why}})

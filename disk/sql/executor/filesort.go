@@ -104,7 +104,7 @@ func compareValues(a, b *values.Value, texts collation.Compare) int {
 	if a.IsEnum() && b.IsEnum() { // ENUM and SET values are ordered by their numbers
 		return cmp.Compare(a.Uint64(), b.Uint64())
 	}
-	if a.IsTemporal() && b.Kind == values.String || b.IsTemporal() && a.Kind == values.String { // a text that may be a date
+	if a.IsTemporal() && b.Kind == values.String || b.IsTemporal() && a.Kind == values.String { // the string may be a date
 		return texts(a.Text(nil), b.Text(nil))
 	}
 	if a.Kind == values.DateTime && b.Kind == values.DateTime { // microseconds do not count
@@ -145,7 +145,7 @@ func newSortBuffer(ctx *eval.Context, orders []planner.SortKey) *spill.Buffer {
 }
 
 // emptyFirst sorts the empty string before all others, as MySQL 5.5 does for TEXT. Trailing spaces are ignored only
-// among the others.
+// when two non-empty strings are compared.
 func emptyFirst(texts collation.Compare) collation.Compare {
 	return func(a, b []byte) int {
 		if len(a) == 0 || len(b) == 0 {
@@ -214,7 +214,7 @@ func (s *sorter) each(ctx *eval.Context, each func([]values.Value) bool) {
 	readBuffered(ctx, s.rows, func(row []values.Value) bool { return each(row[len(s.orders):]) })
 }
 
-// readBuffered passes the rows of a spill buffer to each.
+// readBuffered passes the rows of a spill buffer to the callback.
 func readBuffered(ctx *eval.Context, rows *spill.Buffer, each func([]values.Value) bool) {
 	reader, err := rows.NewReader()
 	for n := 1; err == nil; n++ {

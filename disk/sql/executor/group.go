@@ -29,7 +29,7 @@ type aggregator struct {
 		rows         slab[byte]
 	}
 	packed        []byte       // scratch for a first row
-	firstRow      unpackedRows // of current, or of lastRegular for a super-aggregate
+	firstRow      unpackedRows // first row of the current group, or of lastRegular for a super-aggregate
 	bytes         int
 	implicit      *group         // the single group without GROUP BY; nil before the first row
 	streaming     *group         // the open group when rows arrive in group order
@@ -39,9 +39,9 @@ type aggregator struct {
 	batches       *vector.Scan   // set if the current row comes from a batch, and so may represent several rows
 	spilled       *spilledGroups // nil while all groups fit in memory
 	rowsReturned  int            // input rows of the groups already returned
-	rowNumber     int            // of the first row of current
+	rowNumber     int            // number of the current group's first row
 	hasSubqueries bool           // the implicit group's select list has subqueries, which MySQL 5.5 runs after the last row
-	lastRow       savedRows      // for those subqueries
+	lastRow       savedRows      // the last row, saved for those subqueries
 }
 
 // A group holds its keys, its first row and the state of its aggregates.
@@ -49,7 +49,7 @@ type group struct {
 	keys         []values.Value
 	level        int    // number of significant keys; lower in the super-aggregate rows of ROLLUP
 	firstRow     []byte // see appendPackedRows
-	sameHash     *group // the next in its groupTable
+	sameHash     *group // the next group with the same hash in the groupTable
 	accumulators []expressions.Accumulator
 	earlyValues  []values.Value // items evaluated on the first row
 	rows         int
@@ -207,7 +207,7 @@ func (g *aggregator) emitAll(result func() bool) {
 	}
 }
 
-// emitTable calls each with the groups in memory and those on disk.
+// emitTable calls the callback for every group, whether in memory or on disk.
 func (g *aggregator) emitTable(each func(*group) bool) {
 	if g.spilled != nil {
 		defer g.spilled.rows.Close()
@@ -319,8 +319,8 @@ type nulledKey struct {
 	value  []byte
 }
 
-// restoreRollupColumns restores the values of some columns in a super-aggregate row: a duplicate item whose GROUP BY
-// key refers to an earlier item, and a BIT column, whose leading bits are stored separately.
+// restoreRollupColumns restores two kinds of columns in a super-aggregate row. One is a duplicate item whose GROUP BY
+// key refers to an earlier item. The other is a BIT column, whose leading bits are stored separately.
 func (r *selectRun) restoreRollupColumns() {
 	for i := range r.s.Items {
 		c, ok := r.s.Items[i].Expr.(*eval.Column)

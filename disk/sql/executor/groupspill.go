@@ -52,7 +52,7 @@ func bytesOrNull(b []byte) values.Value {
 	return values.OfString(b)
 }
 
-// unpackRows makes the rows encoded by packRows current. own is reusable memory for them.
+// unpackRows makes the rows encoded by packRows current. The parameter `own` is reusable memory for them.
 func unpackRows(line []values.Value, ctx *eval.Context, tables []*planner.Table, own []disk.Row) {
 	for at, t := range tables {
 		if line[0].IsNull() {

@@ -18,7 +18,7 @@ type groupTable struct {
 	compare func(a, b *group) int
 	all     []*group // in order of creation
 
-	hashers []collation.Hasher // by key, for strings; nil: the tree is used
+	hashers []collation.Hasher // one per key, set for string keys; nil if the tree is used instead
 	byHash  map[uint64]*group
 	hash    uint64 // of the last search
 
@@ -109,7 +109,7 @@ func (t *groupTable) indexRawKey(g *group) {
 	}
 }
 
-// insert adds the group that the last call of find has not found.
+// insert adds the group that the last call of find did not find.
 func (t *groupTable) insert(g *group) {
 	if t.all = append(t.all, g); t.hashers != nil {
 		g.sameHash, t.byHash[t.hash] = t.byHash[t.hash], g
@@ -132,7 +132,7 @@ func (t *groupTable) sort() {
 	})
 }
 
-// A slab hands out slices from larger allocations, which grow with its use.
+// A slab allocates slices from larger blocks. The block size grows as more slices are allocated.
 type slab[T any] struct {
 	free  []T
 	given int

@@ -139,7 +139,7 @@ func (h *hashLookup) Release() {
 	}
 }
 
-// appendField appends a value after its length plus one. NULL has the length -1.
+// appendField appends a value, prefixed with its length plus one. The length of NULL counts as -1.
 func appendField(dst, value []byte) []byte {
 	if value == nil {
 		return append(dst, 0)

@@ -67,7 +67,7 @@ func (b *joinBuffer) flush() bool {
 		return true
 	}
 	last := b.rows[len(b.rows)-1]
-	last.restore(b.ctx, b.op.OuterTables) // the bounds of the scan are the same for all
+	last.restore(b.ctx, b.op.OuterTables) // the scan has the same bounds for all buffered rows
 	more := b.inner()
 	last.restore(b.ctx, b.op.OuterTables)
 	b.rows, b.bytes = b.rows[:0], 0

@@ -49,7 +49,7 @@ func (s *subquery) runRepeating(ctx *eval.Context, each func([]values.Value) boo
 	})
 }
 
-// readOuterRows sets current, and reports whether the rows were small enough.
+// readOuterRows encodes the outer rows into last.current, and reports whether they were small enough to cache.
 func (last *lastResult) readOuterRows(ctx *eval.Context, s *subquery) bool {
 	last.current = last.current[:0]
 	for number, row := range ctx.Rows {

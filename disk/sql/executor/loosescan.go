@@ -14,7 +14,7 @@ type looseScanner struct {
 	emit       func() bool
 	needsValue bool     // rows in which the argument of MIN and MAX is NULL are skipped
 	group      [][]byte // the key prefix of the row found last; nil: none was found
-	null       bool     // its argument is NULL
+	null       bool     // the argument of MIN and MAX is NULL in that row
 	more       bool
 }
 
@@ -65,8 +65,8 @@ func (l *looseScanner) readGroups(rest disk.Scan) bool {
 	return l.more && l.ctx.Err == nil
 }
 
-// findFirst passes on the first matching row of a range. It reports whether it found one and the consumer wants more
-// rows.
+// findFirst passes on the first matching row of a range. It returns true if it found a row and the consumer accepts
+// more rows.
 func (l *looseScanner) findFirst(s *disk.Scan, needsValue bool) bool {
 	l.group, l.needsValue = nil, needsValue
 	l.readRange(s)

@@ -29,7 +29,7 @@ func growTo[T any](s []T, n int) []T {
 	return append(s, make([]T, n-len(s))...)
 }
 
-// Run executes a query and passes each result row to each, until each returns false.
+// Run executes a query and passes every result row to the callback, until the callback returns false.
 func Run(ctx *eval.Context, q *planner.Query, each func([]values.Value) bool) {
 	if q.Union != nil {
 		runUnion(ctx, q, each)
@@ -38,8 +38,9 @@ func Run(ctx *eval.Context, q *planner.Query, each func([]values.Value) bool) {
 	runSelect(ctx, q.Selects[0], q.IsSubquery, nil, each)
 }
 
-// RunInto is Run for a caller that stores values. It passes each value to store before it evaluates the next, and
-// calls each after a complete row. Rows that are sorted or buffered are evaluated in full first.
+// RunInto is like Run, for a caller that stores values. It passes each value to the callback `store` before it
+// evaluates the next value, and calls the callback `each` after a complete row. Rows that are sorted or buffered are
+// evaluated in full first.
 func RunInto(ctx *eval.Context, q *planner.Query, store func(item int, v values.Value), each func()) {
 	whole := func([]values.Value) bool {
 		if ctx.Err == nil {
@@ -70,8 +71,9 @@ func streamsItems(q *planner.Query) bool {
 	return q.Union == nil && !s.Grouped && !s.Distinct && !s.UsesTempTable && (len(s.Order) == 0 || s.OrderedByIndex || s.SortsDrivingTable)
 }
 
-// Send is Run for a client. The parameter `otherwise` lists the columns to convert to their output form. Each is
-// converted before the next column is evaluated, unless `stops` is set, which means that send may end the query early.
+// Send is like Run, for sending rows to a client. The parameter `otherwise` lists the columns to convert to their
+// output form. Each is converted before the next column is evaluated, unless `stops` is set. That flag means that the
+// callback `send` may end the query early.
 func Send(ctx *eval.Context, q *planner.Query, otherwise []int, stops bool, send func([]values.Value) bool) {
 	if len(otherwise) == 0 || stops {
 		Run(ctx, q, func(row []values.Value) bool {
@@ -116,7 +118,7 @@ type execution struct {
 	limit       limiter
 	distinct    *distinctSet
 	sort        *sorter
-	spilledSort *sorter // if rows arrive sorted: sorts the rows that DISTINCT spilled
+	spilledSort *sorter // sorts the rows that DISTINCT spilled, if the other rows arrive sorted
 	groups      *aggregator
 	rowsSent    int  // rows returned from the temporary table
 	inSubquery  bool // the enclosing expression keeps values in the context's memory, which must not be released
@@ -137,7 +139,7 @@ func beginRun(ctx *eval.Context, s *planner.Select) *selectRun {
 	return r
 }
 
-// finish returns the compiled form to the plan.
+// finish stores the compiled form back in the plan, for reuse.
 func (r *selectRun) finish() {
 	r.execution, r.s.Compiled = execution{}, r
 	clear(r.row)
@@ -253,7 +255,7 @@ func (r *selectRun) run() {
 // readRows runs the pipeline, unless the planner has found that no row can match.
 func (r *selectRun) readRows() {
 	if r.ctx.ImpossibleWhere = r.s.ImpossibleWhere; r.s.ImpossibleWhere {
-		allTrue(r.ctx, r.s.Conditions) // for their warnings and errors
+		allTrue(r.ctx, r.s.Conditions) // evaluate them only for their warnings and errors
 		return
 	}
 	r.source()
@@ -292,8 +294,8 @@ func (r *selectRun) runGrouped() {
 	r.groups.emitAll(r.emitRow)
 }
 
-// reassigning repeats the assignments of the select list when a row is sent, if groups were computed
-// earlier: after GROUP BY … ORDER BY … LIMIT 1 a variable has the value of the row that was returned.
+// reassigning wraps the row callback so that it repeats the select list's assignments when a row is sent, if the groups
+// were computed earlier. So after GROUP BY … ORDER BY … LIMIT 1, a variable has the value of the returned row.
 func reassigning(ctx *eval.Context, s *planner.Select, each func([]values.Value) bool) func([]values.Value) bool {
 	if s.Reassigns == nil || s.ExistsOnly {
 		return each
@@ -489,7 +491,7 @@ func (r *selectRun) sortKeys() []values.Value {
 	return r.spilledSort.evalKeys(r.ctx, r.row)
 }
 
-// keysAndCarriedRows returns what DISTINCT keeps beside a row that it spills.
+// keysAndCarriedRows returns the extra values that DISTINCT stores with a spilled row.
 func (r *selectRun) keysAndCarriedRows() []values.Value {
 	return packRows(r.sortKeys(), r.ctx, r.s.Carried)
 }
@@ -539,7 +541,7 @@ func newLimiter(ctx *eval.Context, l *planner.Limit, all bool) limiter {
 	if l.Count != nil {
 		made.count = evalLimit(ctx, l.Count)
 	}
-	if made.offset < 0 { // beyond int64
+	if made.offset < 0 { // the offset exceeds the int64 range
 		made.offset = math.MaxInt64
 	}
 	if made.count > math.MaxInt64-made.offset { // frameworks write the largest integer for an OFFSET without a LIMIT

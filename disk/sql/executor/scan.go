@@ -118,7 +118,7 @@ func (sc *scanner) prune() bool {
 	mark := sc.ctx.Mark()
 	parts := sc.pruner.Select(sc.ctx, sc.op.Pruning)
 	if sc.ctx.Release(mark); !slices.Equal(parts, sc.pruner.parts) {
-		sc.closeKept() // it reads other partitions
+		sc.closeKept() // the kept cursor reads different partitions
 		sc.pruner.parts = append(sc.pruner.parts[:0], parts...)
 	}
 	return len(parts) > 0 && sc.ctx.Err == nil
@@ -213,7 +213,7 @@ func (sc *scanner) open(s *disk.Scan) (disk.Cursor, error) {
 				return c, nil
 			}
 		}
-		c.Close() // opening a new one reports any error
+		c.Close() // if there is an error, opening a new cursor reports it
 	}
 	t := sc.op.Table
 	source, err := openTable(sc.ctx, t)
@@ -229,7 +229,7 @@ func (sc *scanner) open(s *disk.Scan) (disk.Cursor, error) {
 		return source.Scan(s)
 	}
 	lock := t.Lock
-	if lock == disk.LockUpdate && !sc.op.Sole { // a semi-consistent row cannot be joined
+	if lock == disk.LockUpdate && !sc.op.Sole { // a row from a semi-consistent read cannot be joined
 		lock = disk.LockExclusive
 	}
 	return sc.ctx.Reader.Scan(source, s, lock)
@@ -240,7 +240,8 @@ type positionScanner interface {
 	ScanPositions(columns []bool, find func() (positions []int64, ok bool)) (disk.Cursor, error)
 }
 
-// close ends a scan. From the second range on it keeps the cursor, because more are likely to follow.
+// close ends the scan of a range. From the second range on, it keeps the cursor open, because more ranges are likely to
+// follow.
 func (sc *scanner) close(c disk.Cursor) {
 	if _, seeks := c.(disk.Seeker); seeks && sc.opened > 1 && sc.op.Table.Lock == disk.LockNone && sc.op.Access.Parts != nil {
 		sc.cursor = c

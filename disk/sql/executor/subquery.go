@@ -95,7 +95,7 @@ type cachedResult struct {
 	arena []byte
 }
 
-// Run passes each row to each. An uncorrelated subquery is executed once, if its rows fit in memory.
+// Run passes every row to the callback. An uncorrelated subquery is executed only once if its rows fit in memory.
 func (s *subquery) Run(ctx *eval.Context, each func([]values.Value) bool) {
 	if ctx.EnterOuterRows != nil {
 		defer ctx.EnterOuterRows()()
@@ -139,7 +139,7 @@ func (s *subquery) runAndCache(ctx *eval.Context, each func([]values.Value) bool
 // Plan returns the subquery's plan.
 func (s *subquery) Plan() *planner.Query { return s.query }
 
-// PlanProbe plans the search for the rows that equal values of some types.
+// PlanProbe plans an index search for the rows that equal a key of the given types.
 func (s *subquery) PlanProbe(left []*values.Type) { s.query.PlanProbe(left) }
 
 // Probe finds the rows that may equal key through an index, and reports whether that was the cheapest way.

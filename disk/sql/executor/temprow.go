@@ -33,7 +33,7 @@ func EncodeTempRow(ctx *eval.Context, t *disk.Table, row []values.Value, from []
 			v = ctx.ToFractional(&v, values.DateTime, disk.FractionMax)
 		case v.Kind == values.Time && to == disk.TypeDateTime: // a time of the current day
 			v = ctx.ToFractional(&v, values.DateTime, 0)
-		case (v.Kind == values.Date || v.Kind == values.Time) && from[i].Type.HasDate() && from[i].Type.Merged && to.IsString(): // it keeps its own form
+		case (v.Kind == values.Date || v.Kind == values.Time) && from[i].Type.HasDate() && from[i].Type.Merged && to.IsString(): // the value keeps its own format
 			v = values.OfString(v.Text(nil))
 		case from[i].Type.Column == disk.TypeDateTime && t.Columns[i].Type.IsString(): // formatted as a DATETIME column would return it
 			v = truncateToSeconds(v)

@@ -49,7 +49,7 @@ type aggregate struct {
 	typ            values.Type
 	newAccumulator func(a *aggregate) Accumulator
 	extraScale     int // fraction digits that AVG adds to those of its argument
-	sign           int // of MIN and MAX: -1, 1
+	sign           int // -1 for MIN, 1 for MAX
 	isMean         bool
 	ungrouped      bool // see MarkUngrouped
 	countsAll      bool // COUNT(*)

@@ -19,7 +19,7 @@ type Arithmetic struct {
 	X, Y        eval.Expression
 	class       values.Class
 	extraScale  int // fraction digits that division adds
-	scaledDepth int // see planScaled; 0: it does not try scaled integers
+	scaledDepth int // see planScaled; 0 if scaled integers are not tried
 	typ         values.Type
 }
 

@@ -39,10 +39,10 @@ type PartialKind uint8
 
 const (
 	NoPartial        PartialKind = iota
-	PartialCount                 // Count rows in which the argument, if any, is not NULL
-	PartialExactSum              // Count and Sum
-	PartialDoubleSum             // Addends, because the rounding of a sum depends on their order
-	PartialMin                   // one row with the lowest value, which Accumulator.Add takes
+	PartialCount                 // Partial.Count: the number of rows in which the argument, if any, is not NULL
+	PartialExactSum              // Partial.Count and Partial.Sum
+	PartialDoubleSum             // Partial.Addends, because the rounding of a sum depends on their order
+	PartialMin                   // the row with the lowest value, which is passed to Accumulator.Add
 	PartialMax
 )
 

@@ -26,7 +26,7 @@ type intComparison struct {
 	column    *eval.Column
 	unsigned  bool
 	constant  uint64
-	parameter *eval.Parameter // nil: it is the constant
+	parameter *eval.Parameter // nil if the operand is a literal
 }
 
 func newIntComparison(c *Comparison) *intComparison {
@@ -40,7 +40,7 @@ func newIntComparison(c *Comparison) *intComparison {
 		return &intComparison{column, column.Type().Unsigned, 0, parameter}
 	}
 	n, unsigned, _ := literal.Value.ToInteger()
-	if int64(n) < 0 && unsigned != column.Type().Unsigned { // one is beyond the other's range
+	if int64(n) < 0 && unsigned != column.Type().Unsigned { // one operand is outside the range of the other's type
 		return nil
 	}
 	return &intComparison{column, column.Type().Unsigned, n, nil}
@@ -56,7 +56,7 @@ func (w *intComparison) compare(ctx *eval.Context) (order int, null bool) {
 	if w.parameter != nil {
 		v := w.parameter.Eval(ctx)
 		given, unsigned, _ := v.ToInteger()
-		if constant = given; int64(given) < 0 && unsigned != w.unsigned { // one is beyond the other's range
+		if constant = given; int64(given) < 0 && unsigned != w.unsigned { // one operand is outside the range of the other's type
 			if w.unsigned {
 				return 1, false
 			}
@@ -117,7 +117,7 @@ func (c *Comparison) Type() *values.Type          { return c.typ }
 // Hasher returns a hash function under which equal operands have the same hash, if there is one.
 func (c *Comparison) Hasher() (eval.Hasher, bool) { return c.comparator.Hasher(c.X, c.Y) }
 
-// ComparedOperands returns the operands, one of which is NULL whenever the result is. They may be rows.
+// ComparedOperands returns the operands, which may be rows. If the result is NULL, then one of them is NULL.
 func (c *Comparison) ComparedOperands() []eval.Expression { return c.Operands() }
 func (c *Comparison) IsRewritten() bool {
 	return isConvertedConstant(c.X, c.Y) || isConvertedConstant(c.Y, c.X)

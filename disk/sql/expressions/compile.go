@@ -22,8 +22,8 @@ func Compile(e ast.Expr, s eval.Scope) (eval.Expression, error) {
 	return c.compile(e)
 }
 
-// CompileCondition is Compile for WHERE, ON and HAVING, whose result must be a single value. alone means that the
-// condition is not an operand of AND.
+// CompileCondition is Compile for WHERE, ON and HAVING, whose result must be a single value. The parameter `alone`
+// means that the condition is not an operand of AND.
 func CompileCondition(e ast.Expr, s eval.Scope, alone bool) (eval.Expression, error) {
 	return compileCondition(e, s, alone, true)
 }
@@ -65,8 +65,8 @@ func compileCondition(e ast.Expr, s eval.Scope, alone, keeps bool) (eval.Express
 type compiler struct {
 	scope           eval.Scope
 	session         *eval.Session
-	inCondition     bool // a condition is compiled
-	castsToFraction bool // the operand of a CAST to a fractional time is compiled
+	inCondition     bool // a condition is being compiled
+	castsToFraction bool // the operand of a CAST to a fractional time is being compiled
 	binds           bool // parameters are replaced by their values
 }
 
@@ -77,8 +77,8 @@ func (c *compiler) setCaching(on bool) (end func()) {
 	return func() { c.session.CachesConstants = before }
 }
 
-// cacheConstants caches the constant operands if some others are not constant. Otherwise the whole expression is
-// cached later.
+// cacheConstants caches the constant operands if some other operands are not constant. If all are constant, the whole
+// expression is cached later.
 func (c *compiler) cacheConstants(operands ...*eval.Expression) {
 	if c.session.CachesConstants && slices.ContainsFunc(operands, func(e *eval.Expression) bool { return !eval.IsConstant(*e) }) {
 		for _, e := range operands {

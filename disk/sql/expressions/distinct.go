@@ -88,12 +88,12 @@ type groupConcat struct {
 	typ        values.Type
 
 	countedIn *eval.Context // the context whose rows are counted
-	rows      int           // in all groups so far, except those cut off; for warnings
+	rows      int           // rows in all groups so far, except those cut off; used in warnings
 }
 
 const (
 	groupConcatLength = 1024
-	blobThreshold     = 512 // characters from which a result is a BLOB
+	blobThreshold     = 512 // a result with at least this many characters is a BLOB
 )
 
 func newGroupConcat(s *eval.Session, tree *ast.Aggregate, args []eval.Expression) (Aggregate, error) {

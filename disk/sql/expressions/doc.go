@@ -1,5 +1,5 @@
-// Package expressions compiles the expressions of the AST into evaluable trees, and implements SQL's
-// operators, predicates, subquery expressions and aggregates.
+// Package expressions compiles the expressions of the AST into evaluable trees, and implements SQL's operators,
+// predicates, subquery expressions and aggregates.
 //
 // The planner calls Compile or CompileCondition with an eval.Scope that resolves names. Compilation
 // infers types, aggregates collations and arranges for constants to be evaluated once. The executor
@@ -16,7 +16,6 @@
 //   - aggregate.go, distinct.go: aggregate functions, DISTINCT and GROUP_CONCAT.
 //   - uservariable.go: user variables and assignments to them.
 //   - metadata.go: the column metadata of a result set.
-//   - rangewarnings.go: reproduces the warnings of MySQL's range analysis.
 //
 // # Invariants
 //

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/internal/alloctest"
 )
 
-// A table with three columns: a number, an exact number, a text.
+// A table has three columns: a number, an exact number and a string.
 type table []disk.Column
 
 func newTable() table {
@@ -58,7 +58,7 @@ func testFrame() *eval.Context {
 	return &eval.Context{Session: testSession, Rows: []*disk.Row{{Values: [][]byte{{7, 0, 0, 0}, {0x80, 0, 0, 12, 34}, []byte("Some text")}}}}
 }
 
-// TestRowsAllocateNothing: what runs for each row of a table.
+// TestRowsAllocateNothing checks that evaluating an expression for a row does not allocate.
 func TestRowsAllocateNothing(t *testing.T) {
 	f := testFrame()
 	for _, text := range []string{

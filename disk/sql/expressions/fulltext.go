@@ -18,8 +18,8 @@ import (
 // MATCH requires. Without one, only IN BOOLEAN MODE works.
 type FulltextScope interface {
 	Library(columns []*eval.Column, boolean bool) (scan func(ctx *eval.Context, each func(*disk.Row)) error, err error)
-	// WordIndex returns a function that provides the index of the columns' words, or nil if they have none. The function
-	// returns nil if the index cannot be built.
+	// WordIndex returns a function that provides the word index of the columns, or nil if they have no index. That
+	// function returns nil if the index cannot be built.
 	WordIndex(columns []*eval.Column) func() *fulltext.Index
 }
 
@@ -134,7 +134,7 @@ func (m *Match) Finder(ctx *eval.Context) func() (positions []int64, ok bool) {
 	return func() ([]int64, bool) { return a.Candidates(x) }
 }
 
-// EvalNumber gives 1 for any relevance above 0 where an integer is wanted, as in a condition.
+// EvalNumber returns 1 for any relevance above 0 where an integer is required, as in a condition.
 func (m *Match) EvalNumber(ctx *eval.Context, in values.Class) (values.Value, bool) {
 	if in != values.ClassInt {
 		return values.Value{}, false
@@ -164,7 +164,7 @@ func (m *Match) prepareSearch(ctx *eval.Context) *matchState {
 	if !m.Expands || ctx.Err != nil {
 		return a
 	}
-	best := &topRows{limit: ctx.Session.Fulltext.OrDefault().ExpansionRows} // their words are added to the query
+	best := &topRows{limit: ctx.Session.Fulltext.OrDefault().ExpansionRows} // the words of these rows are added to the query
 	m.forEachRow(ctx, func(texts [][]byte) { best.add(a.Relevance(texts), texts) }, a)
 	return m.collectStatistics(ctx, fulltext.NewNaturalQuery(splitter, append(best.texts(), text)...))
 }

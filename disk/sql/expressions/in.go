@@ -21,7 +21,7 @@ type In struct {
 	comparators     []eval.Comparator
 	typ             *values.Type
 	date            *values.Type      // if not nil, all elements are compared as dates of this type
-	sameMode        bool              // all are compared in one way
+	sameMode        bool              // all elements use the same comparison mode
 	compareStrings  collation.Compare // for all strings; nil if there is at most one
 	useBinarySearch bool              // the constants are sorted once per statement
 }

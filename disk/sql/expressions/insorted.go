@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// binarySearchMin is the number of constants from which an IN list is sorted.
+// binarySearchMin is the minimum number of constants for which an IN list is sorted.
 const binarySearchMin = 8
 
 // sortedList holds the non-NULL values of an IN list in order.

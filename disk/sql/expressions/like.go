@@ -22,7 +22,8 @@ type Like struct {
 // Collation returns the collation in which characters are compared.
 func (l *Like) Collation() *collation.Info { return l.matcher.Info }
 
-// PlainPrefix returns the text that a pattern has before its first wildcard, without escapes, and whether that is all of it.
+// PlainPrefix returns the part of a pattern before its first wildcard, with escapes removed, and whether that is the
+// whole pattern.
 func (l *Like) PlainPrefix(pattern []byte) (prefix []byte, whole bool) {
 	info := l.Collation()
 	hasASCIITrail := info.CharMax > 1 && !strings.HasPrefix(info.Charset, "utf8") // a second byte may look like a wildcard
@@ -88,8 +89,8 @@ func newLike(s *eval.Session, args []eval.Expression, not bool) (eval.Expression
 	return l, nil
 }
 
-// cachePattern evaluates a constant pattern at compile time, as MySQL 5.5 does to test whether it is simple, and
-// caches it in a condition.
+// cachePattern evaluates a constant pattern at compile time, as MySQL 5.5 does to test whether the pattern is simple.
+// In a condition, it also caches the pattern.
 func cachePattern(s *eval.Session, pattern *eval.Expression) {
 	if _, literal := (*pattern).(*eval.Literal); literal || !eval.IsConstant(*pattern) {
 		return
@@ -150,8 +151,8 @@ func isEscape(m *eval.Matcher, c, escape []byte) bool {
 	return len(escape) > 0 && (bytes.Equal(c, escape) || len(escape) == 1 && singleByteOf(m, c) == escape[0])
 }
 
-// matchCharacters matches character by character. On a mismatch it backtracks to the last % and advances one
-// character; earlier ones need no backtracking.
+// matchCharacters matches character by character. On a mismatch it backtracks to the last % and advances one character.
+// It never needs to backtrack to an earlier %.
 func matchCharacters(m *eval.Matcher, text, pattern, escape []byte) (matches, decided bool) {
 	retries := retriedMax + 8*len(text)
 	var afterText, afterPattern []byte
@@ -195,7 +196,7 @@ func matchBytes(classes *eval.ByteClasses, text, pattern []byte, escape int) (ma
 	retries := retriedMax + 8*len(text)
 	at, in := 0, 0
 	back, backIn := -1, 0 // positions after the last %
-	sought := -1          // the class of the pattern character after it, by its first member; -1: any character
+	sought := -1          // class (as its first member) of the pattern character after that %; -1 means any character
 	for {
 		if in < len(pattern) {
 			c, next := pattern[in], in+1

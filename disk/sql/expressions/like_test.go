@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/eval"
 )
 
-// TestPatternsByBytes: where each byte is a character, both ways find the same.
+// TestPatternsByBytes checks that bytewise and characterwise matching agree when each byte is a character.
 func TestPatternsByBytes(t *testing.T) {
 	r := rand.New(rand.NewPCG(1, 1))
 	const letters = "aAbB%%%__\\|\xe4\xc4\xdf "
@@ -38,6 +38,6 @@ func TestPatternsByBytes(t *testing.T) {
 		}
 	}
 	if found < 1000 {
-		t.Errorf("only %d match", found)
+		t.Errorf("only %d patterns matched", found)
 	}
 }

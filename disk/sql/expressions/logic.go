@@ -130,7 +130,7 @@ func (x *Xor) Operands() []eval.Expression { return []eval.Expression{x.X, x.Y} 
 func (x *Xor) Type() *values.Type          { return x.typ }
 
 func (x *Xor) Eval(ctx *eval.Context) values.Value {
-	a, ok := ctx.EvalInt(x.X) // whole numbers: 0.4 is false here
+	a, ok := ctx.EvalInt(x.X) // the operands are rounded to integers, so 0.4 is false here
 	if !ok {
 		return values.Value{}
 	}
@@ -161,7 +161,7 @@ func (n *Not) Eval(ctx *eval.Context) values.Value {
 // newIsNull compiles x IS NULL. A constant operand is evaluated at compile time.
 func newIsNull(s *eval.Session, x eval.Expression) eval.Expression {
 	is := &Is{X: x, What: ast.LiteralNull}
-	if _, column := x.(*eval.Column); !s.CachesConstants && !x.Type().Nullable && eval.ColumnCount(x) == 1 && !(column && x.Type().HasDate() && x.Type().Column != disk.TypeTimestamp) { // it is a constant
+	if _, column := x.(*eval.Column); !s.CachesConstants && !x.Type().Nullable && eval.ColumnCount(x) == 1 && !(column && x.Type().HasDate() && x.Type().Column != disk.TypeTimestamp) { // the result is a constant
 		is.X = eval.NewLiteral(values.OfBool(true), eval.Boolean)
 		return is
 	}
@@ -242,8 +242,8 @@ func AsCondition(e eval.Expression) eval.Expression {
 	return &TruthTest{X: e}
 }
 
-// SimplifyOr folds the constant operands of an OR. A true one, tested as an integer, decides the result, and false
-// ones are removed.
+// SimplifyOr folds the constant operands of an OR, testing each as an integer. A true operand decides the result, and
+// false operands are removed.
 func SimplifyOr(s *eval.Session, e eval.Expression) eval.Expression {
 	or, ok := e.(*Or)
 	if !ok {

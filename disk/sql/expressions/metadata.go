@@ -16,7 +16,7 @@ type ColumnMetadata struct {
 	Flags     uint16
 }
 
-// Flags of a Description.
+// Flags of a ColumnMetadata.
 const (
 	FlagNotNull   = 1
 	FlagPrimary   = 2

@@ -52,11 +52,11 @@ func (c *compiler) cacheCondition(e eval.Expression) eval.Expression {
 	return e
 }
 
-// hashedOrMin is the number of branches from which an OR is indexed.
+// hashedOrMin is the minimum number of branches for which an OR is indexed.
 const hashedOrMin = 8
 
-// An orIndex finds the branches of a long OR that can be true for a row. Most of them must contain an equality of
-// one column with a constant, as in "id = 1 OR id = 2 AND v = 3 OR …".
+// An orIndex finds the branches of a long OR that can be true for a row. Most branches must compare the same column
+// with a constant for equality, as in "id = 1 OR id = 2 AND v = 3 OR …".
 type orIndex struct {
 	column   *eval.Column
 	hasher   eval.Hasher

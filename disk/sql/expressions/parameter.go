@@ -13,9 +13,9 @@ type parameterScope interface {
 	Parameter(index int) (values.Type, *values.Value)
 }
 
-// bindParameters compiles parameters as literals until end is called. Functions need this, because the value of
-// a constant argument can decide their type (ROUND, STR_TO_DATE) or their use of an index (LIKE).
-// The plan is then valid for one execution only.
+// bindParameters compiles parameters as literals until the returned function is called. Functions need this, because
+// the value of a constant argument can decide their type (ROUND, STR_TO_DATE) or their use of an index (LIKE). The plan
+// is then valid for one execution only.
 func (c *compiler) bindParameters() (end func()) {
 	before := c.binds
 	c.binds = true

@@ -32,7 +32,7 @@ func newRegexp(s *eval.Session, x, pattern eval.Expression) (eval.Expression, er
 		return nil, err
 	}
 	r.fold, r.info = !won.Info.BinaryOrder() && !strings.HasSuffix(won.Info.Name, "_cs"), won.Info
-	if collation.IsWide(r.info.ID) { // the operands are narrowed
+	if collation.IsWide(r.info.ID) { // the operands are converted from the wide character set
 		r.info = eval.CollationInfo(collation.UTF8MB4Binary)
 	}
 	if _, known := eval.ConstantNonNull(s, r.Pattern); known {
@@ -82,7 +82,7 @@ func (r *Regexp) Eval(ctx *eval.Context) values.Value {
 	return values.OfBool(compiled.match(ctx, text))
 }
 
-// bytesAsRunes makes each byte a character, which is what Go's matcher reads.
+// bytesAsRunes encodes each byte as one character, because Go's matcher reads characters.
 func bytesAsRunes(ctx *eval.Context, text []byte) []byte {
 	plain := true
 	for _, c := range text {
@@ -202,7 +202,7 @@ func (t *regexpTranslator) writeLiteral(c byte) {
 	}
 }
 
-// parseAlternatives reads up to the end, or to the parenthesis that closes it.
+// parseAlternatives parses alternatives up to the end of the pattern or the closing parenthesis.
 func (t *regexpTranslator) parseAlternatives(depth int) error {
 	for {
 		from := t.at

@@ -22,8 +22,8 @@ var wordEdges = map[string]rune{"[:<:]]": wordStart, "[:>:]]": wordEnd}
 // wordBytes tells which bytes belong to words.
 type wordBytes [256]bool
 
-// wordBytesFor returns nil if the pattern does not ask for the edges of words. In a multibyte character set, each byte
-// above ASCII counts as a letter.
+// wordBytesFor returns the bytes that belong to words, or nil if the pattern has no word boundaries. In a multibyte
+// character set, each byte above ASCII counts as a letter.
 func wordBytesFor(pattern string, info *collation.Info) *wordBytes {
 	if !strings.Contains(pattern, "[[:<:]]") && !strings.Contains(pattern, "[[:>:]]") {
 		return nil

@@ -30,8 +30,8 @@ type rowBuffer struct {
 	unique      int // number of rows after the last compaction
 	number      int64
 
-	bytes   int           // of rows
-	counted int           // the part of bytes that is in file.InMemory
+	bytes   int           // total size of the rows
+	counted int           // the part of that size that is included in file.InMemory
 	file    *spill.Chains // nil while the buffer is small
 	spilled spill.Chunk
 }
@@ -99,7 +99,7 @@ func (k *rowBuffer) add(ctx *eval.Context, row []values.Value) {
 	}
 }
 
-// searchedRowsMax is the number of distinct rows up to which a new row is looked up before it is added. With few
+// searchedRowsMax is the largest number of distinct rows for which a new row is looked up before it is added. With few
 // distinct rows, most new rows are duplicates.
 const searchedRowsMax = 4096
 
@@ -152,7 +152,7 @@ func (k *rowBuffer) keyOrder(ctx *eval.Context) rowOrder {
 	}
 }
 
-// thenByNumber makes an order total.
+// thenByNumber extends an order by breaking ties with the row number.
 func thenByNumber(order rowOrder) rowOrder {
 	return func(a, b []values.Value) int {
 		if c := order(a, b); c != 0 {
@@ -205,8 +205,8 @@ func (k *rowBuffer) compact(ctx *eval.Context) {
 	k.unique = len(k.rows)
 }
 
-// each calls do with the rows, without duplicates, until it returns false. Their order is that of their keys, unless
-// another is given. A row is valid during the call, which may change it.
+// each calls the callback for every row, skipping duplicates, until the callback returns false. The rows are in key
+// order, unless another order is given. A row is valid only during the callback, which may modify it.
 func (k *rowBuffer) each(ctx *eval.Context, order rowOrder, do func(row []values.Value) bool) {
 	if k.uncount(); k.spilled != (spill.Chunk{}) {
 		if err := k.eachSpilled(ctx, order, do); err != nil {
@@ -253,7 +253,8 @@ func (k *rowBuffer) eachSpilled(ctx *eval.Context, order rowOrder, do func(row [
 	return readSorted(unique, nil, do)
 }
 
-// readSorted calls do with the rows of a buffer. With an order, it skips each row that equals the one before.
+// readSorted calls the callback for the rows of a buffer. If an order is given, it skips every row that equals the
+// previous one.
 func readSorted(rows *spill.Buffer, order rowOrder, do func(row []values.Value) bool) error {
 	reader, err := rows.NewReader()
 	if err != nil {

@@ -98,7 +98,8 @@ func (a *Arithmetic) evalScaled(ctx *eval.Context) (n int64, scale int, ok bool)
 	return n, scale, xFits && yFits
 }
 
-// multiplyScaled returns a product, and whether it surely has at most 62 bits. Two such numbers can be added.
+// multiplyScaled returns a product, and whether it is certain to fit in 62 bits. Two such numbers can be added without
+// overflow.
 func multiplyScaled(x, y int64) (product int64, fits bool) {
 	return x * y, bits.Len64(uint64(max(x, -x)))+bits.Len64(uint64(max(y, -y))) <= 62
 }

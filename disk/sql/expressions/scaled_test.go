@@ -21,7 +21,7 @@ func TestScaledEqualsDecimal(t *testing.T) {
 		n := random.Int64N(values.PowerOfTen(random.IntN(precision+1))) * int64(1-2*random.IntN(2))
 		d := values.DecimalOfScaled(n>>63, uint64(n), scale)
 		if back, ok := d.Scaled(); !ok || back != n {
-			t.Fatalf("%d at scale %d comes back as %d", n, scale, back)
+			t.Fatalf("%d at scale %d was converted back to %d", n, scale, back)
 		}
 		ctx.Rows[0].Values[column] = d.AppendColumn(nil, precision, scale)
 		definition := &disk.Column{Type: disk.TypeDecimal, Length: precision + 1 + min(scale, 1), Flags: disk.FlagSigned | disk.Decimals(scale)}

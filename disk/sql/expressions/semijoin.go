@@ -21,7 +21,7 @@ type indexedSubquery interface {
 }
 
 // A semiJoin evaluates IN and NOT IN with a subquery without comparing each of its rows. It gets candidates from an
-// index or from a hash table of the subquery's rows, and the predicate's comparator decides on them.
+// index or from a hash table of the subquery's rows, and checks them with the predicate's comparator.
 type semiJoin struct {
 	rows        indexedSubquery
 	left, right []eval.Expression // by column
@@ -68,8 +68,8 @@ func (q *SubqueryExpr) planSemiJoin(s *eval.Session) {
 	q.semiJoin = j
 }
 
-// InOperand returns the left operand of "x IN (subquery)" if the subquery's rows are the same throughout the
-// statement, and are compared as they are. Otherwise it returns nil.
+// InOperand returns the left operand of "x IN (subquery)" if the subquery's rows are the same throughout the statement,
+// and are compared without conversion. Otherwise it returns nil.
 func (q *SubqueryExpr) InOperand() eval.Expression {
 	_, plain := q.cells.(*eval.Cell)
 	if q.semiJoin == nil || q.not || q.kind != subqueryAny || !plain || q.Subquery.Correlated() || q.x != eval.Expression(q.cachedLeft) {
@@ -78,7 +78,8 @@ func (q *SubqueryExpr) InOperand() eval.Expression {
 	return q.cachedLeft.Expression
 }
 
-// JoinKind names the join that the predicate amounts to, for EXPLAIN ANALYZE. It is empty for other subqueries.
+// JoinKind names the kind of join that is equivalent to the predicate, for EXPLAIN ANALYZE. It is empty for other
+// subqueries.
 func (q *SubqueryExpr) JoinKind() string {
 	switch {
 	case q.kind == subqueryExists:

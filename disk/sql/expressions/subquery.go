@@ -12,7 +12,7 @@ import (
 
 // SubqueryExpr is a scalar subquery, or an EXISTS, IN, ANY or ALL predicate on a subquery.
 type SubqueryExpr struct {
-	readsVariables bool // MySQL 5.5 then compares with each row, and so treats NULL and mixed types correctly
+	readsVariables bool // if set, MySQL 5.5 compares with each row, and so treats NULL and mixed types correctly
 	Subquery       eval.Subquery
 	kind           subqueryKind
 	op             ast.Op
@@ -328,8 +328,8 @@ func (q *SubqueryExpr) reportTooManyRows(ctx *eval.Context) {
 	}
 }
 
-// evalQuantified searches for a deciding row, one that satisfies the comparison for ANY and one that fails it for
-// ALL.
+// evalQuantified searches for a row that decides the result. For ANY that is a row that satisfies the comparison, and
+// for ALL a row that fails it.
 func (q *SubqueryExpr) evalQuantified(ctx *eval.Context) values.Value {
 	leftIsNull := false
 	if q.cachedLeft != nil {
@@ -377,7 +377,7 @@ func (q *SubqueryExpr) usesMinMax() bool {
 	return (q.kind == subqueryAny || q.kind == subqueryAll) && q.topLevel && q.cachedLeft == nil && !q.Subquery.Correlated() && eval.ColumnCount(q.x) == 1 && q.op != ast.OpEqual && q.op != ast.OpNotEqual
 }
 
-// runMinMax yields only the deciding rows, which are one with NULL and the minimum or maximum.
+// runMinMax yields only the rows that can decide the result: a row with NULL, and the row with the minimum or maximum.
 func (q *SubqueryExpr) runMinMax(ctx *eval.Context, each func(row []values.Value) bool) {
 	rows, ok := ctx.State(q).(*[][]values.Value)
 	if !ok {

@@ -5,17 +5,19 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/eval"
 )
 
-// A QueryScope is the Scope of a statement that has tables. The scope of a program's own expressions is not one.
+// A QueryScope is the Scope of a statement that has tables. The scope of a stored program's own expressions is not a
+// QueryScope.
 type QueryScope interface {
 	eval.Scope
-	// ExistsSubquery is Subquery for EXISTS, and Sought for IN.
+	// ExistsSubquery plans the subquery of EXISTS, and Sought plans that of IN.
 	ExistsSubquery(q *ast.Query) (eval.Subquery, error)
 	Sought(q *ast.Query) (eval.Subquery, error)
 	// Default returns the value of DEFAULT(column).
 	Default(c *eval.Column) (eval.Expression, error)
 	// MayAssign reports whether the statement can change a user variable while it runs.
 	MayAssign(name string) bool
-	// MayCount reports whether an aggregate is allowed here. Counting records that its arguments are being compiled.
+	// MayCount reports whether an aggregate is allowed here. The method Counting records that an aggregate's arguments
+	// are being compiled.
 	MayCount() bool
 	Counting(on bool) (before bool)
 	// HasFunction reports whether the current database has a stored function.

@@ -97,7 +97,7 @@ func (u *UserVariable) EvalNumber(ctx *eval.Context, in values.Class) (values.Va
 // Dynamic marks a value whose class can differ from that of its type.
 func (u *UserVariable) Dynamic() {}
 
-// currentType prints a number with the digits that it has.
+// currentType formats a number with its own digits, instead of a fixed scale.
 var currentType = values.Type{Column: disk.TypeDouble, Decimals: values.NotFixedDecimals, VariableScale: true}
 
 // EvalAsString is the current value as a string, whatever type the variable had at first.
@@ -136,7 +136,8 @@ func (a *Assignment) Operands() []eval.Expression { return []eval.Expression{a.X
 
 func (a *Assignment) Type() *values.Type { return &a.typ }
 
-// Volatility is Stable, because the value is the operand's: WHERE (@n := 0) = 0 runs once.
+// Volatility returns Stable, because an assignment has the value of its operand. For example, WHERE (@n := 0) = 0 is
+// evaluated only once.
 func (a *Assignment) Volatility() eval.Volatility { return eval.Stable }
 
 func (a *Assignment) Eval(ctx *eval.Context) values.Value {

@@ -210,7 +210,8 @@ func (b *BooleanQuery) Relevance(texts [][]byte) float32 {
 	return 0
 }
 
-// propagateMatch passes a matched word up through the enclosing groups, until one still lacks a required operand.
+// propagateMatch passes a matched word up through the enclosing groups. It stops at the first group that still lacks a
+// required operand.
 func (b *BooleanQuery) propagateMatch(t *term, texts [][]byte) {
 	weight, demand := t.weight, t.presence
 	for g := t.parent; g != nil; g = g.parent {

@@ -13,7 +13,7 @@ func texts(all ...string) (result [][]byte) {
 	return result
 }
 
-// TestMatch in wire/compat/mysqlsql compares many more with the server.
+// TestMatch in wire/compat/mysqlsql compares many more searches with a real server.
 func TestBoolean(t *testing.T) {
 	s := NewTokenizer(collation.DefaultOf("utf8"), nil)
 	for _, test := range []struct {
@@ -39,6 +39,6 @@ func TestNatural(t *testing.T) {
 		q.CountRow(row)
 	}
 	if common, rare := q.Relevance(rows[3]), q.Relevance(rows[0]); common <= 0 || rare <= common || q.Relevance(rows[2]) != 0 {
-		t.Errorf("a common word counts %v, a rare one %v", common, rare)
+		t.Errorf("a common word scores %v, and a rare one %v", common, rare)
 	}
 }

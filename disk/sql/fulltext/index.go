@@ -25,7 +25,7 @@ type posting struct {
 	rows []int64
 }
 
-const postingBytes, positionBytes = 96, 12 // memory, with the spare capacity of the lists
+const postingBytes, positionBytes = 96, 12 // memory estimates, including the spare capacity of the lists
 
 // NewIndex returns an empty index.
 func NewIndex(t *Tokenizer) *Index {
@@ -72,7 +72,8 @@ func (x *Index) updateWord(sought *posting, row int64, added bool) {
 	}
 }
 
-// appendRows appends the rows that contain a word or, with prefix, a word that begins with it.
+// appendRows appends the rows that contain a word. If prefix is set, it also appends the rows with a longer word that
+// begins with it.
 func (x *Index) appendRows(rows []int64, word []byte, prefix bool) []int64 {
 	x.words.AscendGreaterOrEqual(&posting{word: word}, func(p *posting) bool {
 		matches := x.tokenizer.matches(p.word, word, prefix)
@@ -105,7 +106,7 @@ func (n *NaturalQuery) CountIn(x *Index) bool {
 	return true
 }
 
-// Candidates returns, in order, the rows that can have a relevance. ok is false if the index is not usable.
+// Candidates returns, in order, the rows that can have a nonzero relevance. ok is false if the index is not usable.
 func (n *NaturalQuery) Candidates(x *Index) (rows []int64, ok bool) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()
@@ -120,8 +121,8 @@ func (n *NaturalQuery) Candidates(x *Index) (rows []int64, ok bool) {
 	return sortedSet(rows), true
 }
 
-// Candidates returns, in order, the rows that can match: those with all words that the whole query requires, or else
-// those with any word. ok is false if the index is not usable.
+// Candidates returns the rows that can match, in order. If the query has required words, these are the rows that
+// contain all of them; otherwise they are the rows that contain any word. ok is false if the index is not usable.
 func (b *BooleanQuery) Candidates(x *Index) (rows []int64, ok bool) {
 	x.mu.RLock()
 	defer x.mu.RUnlock()

@@ -67,7 +67,8 @@ func (n *NaturalQuery) CountRow(texts [][]byte) {
 	})
 }
 
-// Relevance returns the score of a row's columns. Words that occur in at least half of the rows count nothing.
+// Relevance returns the score of a row's columns. Words that occur in at least half of the rows add nothing to the
+// score.
 func (n *NaturalQuery) Relevance(texts [][]byte) float32 {
 	frequences := append(n.frequencies[:0], make([]float64, len(n.words))...)
 	sum, different := 0.0, 0
@@ -86,7 +87,7 @@ func (n *NaturalQuery) Relevance(texts [][]byte) float32 {
 		if frequency == 0 || 2*w.rows >= n.rows {
 			continue
 		}
-		inRow := float32(frequency / sum * float64(different) / (1 + pivot*float64(different))) // as the index has it
+		inRow := float32(frequency / sum * float64(different) / (1 + pivot*float64(different))) // single precision, as stored in MyISAM's index
 		relevance += float64(inRow) * float64(w.times) * math.Log(float64(n.rows-w.rows)/float64(w.rows))
 	}
 	return float32(relevance)

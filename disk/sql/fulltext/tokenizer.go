@@ -49,8 +49,8 @@ func (s *Tokenizer) firstChar(text []byte) (size int, letter bool) {
 	return size, isWordRune(r)
 }
 
-// isWordRune reports whether a character can be part of a word. Marks are the vowels of Indic scripts, and accents that
-// are stored apart. MySQL knows no letters beyond U+FFFF.
+// isWordRune reports whether a character can be part of a word. That includes marks, such as the vowels of Indic
+// scripts and combining accents. MySQL recognizes no letters beyond U+FFFF.
 func isWordRune(r rune) bool {
 	return r == '_' || r < utf8.RuneError && (unicode.IsLetter(r) || unicode.IsMark(r) || unicode.IsNumber(r))
 }
@@ -90,7 +90,7 @@ func (s *Tokenizer) isIndexed(word []byte, letters int) bool {
 	return !s.settings.Stopwords[string(bytes.ToLower(s.charset.AppendUTF8(room[:0], word)))]
 }
 
-// matches reports whether a word equals sought or, with prefix, begins with it.
+// matches reports whether a word equals the search word or, if prefix is set, begins with it.
 func (s *Tokenizer) matches(word, sought []byte, prefix bool) bool {
 	if !prefix {
 		return s.compare(word, sought) == 0

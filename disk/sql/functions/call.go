@@ -52,8 +52,8 @@ func (c *Call) IntegerColumnType() (disk.Type, bool) {
 // Name returns the function's name in lower case.
 func (c *Call) Name() string { return c.name }
 
-// IsSearchedCase reports whether the arguments are conditions and results in turn, and possibly a last result, as those of
-// IF and of CASE without an operand are.
+// IsSearchedCase reports whether the arguments alternate between conditions and results, with an optional final result.
+// This is true of IF, and of CASE without an operand.
 func (c *Call) IsSearchedCase() bool { return c.name == "if" || c.name == "case" && c.state == nil }
 
 func (c *Call) Operands() []eval.Expression { return c.Args }
@@ -128,8 +128,8 @@ func NewByName(s *eval.Session, name string, args ...eval.Expression) (eval.Expr
 	return New(s, &ast.Call{Name: name, Text: name}, args)
 }
 
-// NullDependencies returns two lists of arguments. One of the first list becomes the result. A NULL in the second list
-// makes the result NULL.
+// NullDependencies returns two lists of arguments. One argument of the first list becomes the result. A NULL in the
+// second list makes the result NULL.
 func (c *Call) NullDependencies() (from, others []eval.Expression) {
 	switch c.name {
 	case "if":
@@ -206,7 +206,7 @@ var (
 	binaryDerivation = eval.Derivation{Info: binaryInfo, Coercibility: values.CoercibilityCoercible, ASCII: false}
 )
 
-// aggregateCollations returns the common collation of the arguments from first up to end.
+// aggregateCollations returns the common collation of c.Args[first:end].
 func (c *Call) aggregateCollations(s *eval.Session, first, end int) (eval.Derivation, error) {
 	args := make([]*eval.Expression, 0, end-first)
 	for i := first; i < end; i++ {
@@ -261,7 +261,7 @@ func (c *Call) mergeArgs(s *eval.Session, compare bool, indexes ...int) error {
 			return err
 		}
 		merged.Collation, merged.Coercibility, merged.ASCII = won.Info.ID, won.Coercibility, won.ASCII
-		for i, n := range indexes { // some are in another character set now
+		for i, n := range indexes { // some arguments have been converted to another character set
 			if c.name != "coalesce" && c.argType(n).Column == disk.TypeVarString && types[i].Class() == values.ClassString && !types[i].Column.IsBlob() {
 				t := *types[i]
 				t.Column = disk.TypeVarString
@@ -282,7 +282,7 @@ func (c *Call) mergeArgs(s *eval.Session, compare bool, indexes ...int) error {
 		}
 		merged.Unsigned = unsigned
 	}
-	if merged.Column == disk.TypeEnum || merged.Column == disk.TypeSet { // it has no members
+	if merged.Column == disk.TypeEnum || merged.Column == disk.TypeSet { // the merged type has no members
 		merged.Column = disk.TypeVarChar
 	}
 	merged.Zerofill, merged.Float32, merged.HoursMayOverflow, merged.VariableScale, merged.Values, merged.Digits, merged.Name = false, false, false, false, nil, 0, ""

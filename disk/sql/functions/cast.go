@@ -274,7 +274,7 @@ func convertUsing(c *Call, ctx *eval.Context) values.Value {
 			valid = at
 		}
 	}
-	if eval.CollationInfo(c.typ.Collation).Charset == "utf8" { // it has no characters of four bytes
+	if eval.CollationInfo(c.typ.Collation).Charset == "utf8" { // utf8 has no four-byte characters
 		if long := slices.IndexFunc(text[:valid], func(b byte) bool { return b >= 0xF0 }); long >= 0 {
 			valid = long
 		}
@@ -338,7 +338,7 @@ func Collate(x eval.Expression, name string) (eval.Expression, error) {
 	return c, nil
 }
 
-// WithoutCollate returns x of "x COLLATE name", and any other expression itself.
+// WithoutCollate returns the operand x of "x COLLATE name". It returns other expressions unchanged.
 func WithoutCollate(e eval.Expression) eval.Expression {
 	if c, ok := e.(*Call); ok && c.name == "collate" {
 		return WithoutCollate(c.Args[0])

@@ -117,7 +117,7 @@ func unixTimestamp(c *Call, ctx *eval.Context) values.Value {
 	return c.secondsResult(ctx, seconds, m.Micros)
 }
 
-// isRepeatable reports whether an expression gives the same value again, and calls no stored function.
+// isRepeatable reports whether an expression gives the same value on every evaluation, and calls no stored function.
 func isRepeatable(e eval.Expression) bool {
 	repeatable := !eval.IsVolatile(e)
 	eval.Walk(e, func(e eval.Expression) bool {
@@ -132,7 +132,7 @@ func prepareFromUnix(c *Call, s *eval.Session) error {
 		return prepareFormat(c, s)
 	}
 	c.typ.Column, c.typ.Decimals, c.typ.Length, c.typ.Nullable = disk.TypeDateTime, microsDigits, 19, true
-	if digits := min(c.argType(0).Decimals, microsDigits); digits > 0 && eval.HasFraction(c.Args[0]) { // 5.5 rounds all others
+	if digits := min(c.argType(0).Decimals, microsDigits); digits > 0 && eval.HasFraction(c.Args[0]) { // MySQL 5.5 rounds all other arguments
 		c.typ.SetFraction(disk.TypeDateTime, digits)
 	}
 	return nil

@@ -227,7 +227,7 @@ func prepareCoalesce(c *Call, s *eval.Session) error {
 func coalesce(c *Call, ctx *eval.Context) values.Value {
 	for _, arg := range c.Args {
 		if v := c.evalResult(ctx, arg); !v.IsNull() {
-			instant := arg.Type().Column == disk.TypeTimestamp && c.typ.HasDate() // a string would not say which pass of a repeated hour it is
+			instant := arg.Type().Column == disk.TypeTimestamp && c.typ.HasDate() // a string would be ambiguous in the hour that repeats when DST ends
 			if v.IsTemporal() && c.typ.Fraction == 0 && !instant {
 				return values.OfString(ctx.ToString(&v, arg.Type()))
 			}
@@ -288,7 +288,7 @@ func prepareGreatestOrLeast(c *Call, s *eval.Session) error {
 		if err != nil {
 			return err
 		}
-		for i, arg := range c.Args { // some are in another character set now
+		for i, arg := range c.Args { // some arguments have been converted to another character set
 			if i == 0 {
 				merged = arg.Type().Column
 			}
@@ -329,7 +329,7 @@ func greatestOrLeastDate(c *Call, ctx *eval.Context, sign int) (at int, best, sp
 		}
 		was := v
 		v = ctx.AsDate(v, arg.Type(), how.date)
-		if order := values.Compare(&v, &best, nil) * sign; i == 0 || order > 0 || order == 0 && sign > 0 { // of equal dates the last is the greatest
+		if order := values.Compare(&v, &best, nil) * sign; i == 0 || order > 0 || order == 0 && sign > 0 { // among equal dates, the last one counts as the greatest
 			if at, best, span = i, v, was; was.Kind != values.Time {
 				span = values.Value{}
 			}
@@ -357,7 +357,7 @@ func (c *Call) EvalNumber(ctx *eval.Context, in values.Class) (v values.Value, o
 		return v, true
 	}
 	switch {
-	case c.name == "monthname": // also of a date without a month
+	case c.name == "monthname": // this works even for a date without a month
 		m, ok := ctx.EvalDate(c.Args[0], values.AllowZeroParts)
 		if !ok {
 			return values.Value{}, true
@@ -415,7 +415,7 @@ func (c *Call) sign() int {
 	return 1
 }
 
-// ResultBeforeNull returns the result that an integer GREATEST or LEAST has reached at its first NULL argument.
+// ResultBeforeNull returns the intermediate result of an integer GREATEST or LEAST at its first NULL argument.
 func (c *Call) ResultBeforeNull(ctx *eval.Context) (best int64, is bool) {
 	if !c.IsGreatestOrLeast() {
 		return 0, false
@@ -614,8 +614,9 @@ func prepareNameConst(c *Call, _ *eval.Session) error {
 
 func nameConst(c *Call, ctx *eval.Context) values.Value { return c.Args[1].Eval(ctx) }
 
-// NewCase compiles CASE. args alternate between conditions and results, with the ELSE result last. chosen returns
-// the first true condition or -1; if it is nil, the conditions are evaluated in order.
+// NewCase compiles CASE. args alternate between conditions and results, with the ELSE result last. The callback
+// `chosen` returns the index of the first true condition, or -1. If the callback is nil, the conditions are evaluated
+// in order.
 func NewCase(s *eval.Session, args []eval.Expression, chosen func(ctx *eval.Context) int) (eval.Expression, error) {
 	c := &Call{builtin: &builtin{name: "case", run: caseWhen, flags: flagPassesArgument}, Args: args, typ: eval.Boolean}
 	if chosen != nil {

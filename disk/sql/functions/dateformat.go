@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// appendNumber appends n with zeros before it.
+// appendNumber appends n, padded with leading zeros.
 func appendNumber(dst []byte, n, width int) []byte {
 	for ; width > 1 && n < pow10(width-1); width-- {
 		dst = append(dst, '0')

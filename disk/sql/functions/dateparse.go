@@ -179,7 +179,7 @@ func isClass(letter, c byte) bool {
 	return c > ' ' && c < 0x7f && !digit && !alpha
 }
 
-// finish makes a date of what was read.
+// finish builds a date from the parsed fields.
 func (p *dateParser) finish() (ok bool) {
 	m := &p.m
 	if p.twelveHour {

@@ -186,7 +186,8 @@ func castFractional(c *Call, ctx *eval.Context) values.Value {
 	return ctx.ToFractional(&v, c.typ.TemporalKind(), c.typ.Fraction)
 }
 
-// AsNumber returns a fractional time as the DECIMAL that it is in arithmetic, and any other expression unchanged.
+// AsNumber converts a fractional time to the DECIMAL that represents it in arithmetic. It returns other expressions
+// unchanged.
 func AsNumber(e eval.Expression) eval.Expression {
 	t := e.Type()
 	if t.Fraction == 0 {

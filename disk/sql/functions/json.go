@@ -72,7 +72,7 @@ func prepareJSON(compute documentFunc) func(*Call, *eval.Session) error {
 	}
 }
 
-// preparePairs is prepareJSON for a function whose arguments come in pairs after the first few.
+// preparePairs is like prepareJSON, for a function that takes `first` leading arguments followed by pairs of arguments.
 func preparePairs(first int, compute documentFunc) func(*Call, *eval.Session) error {
 	return func(c *Call, s *eval.Session) error {
 		if (len(c.Args)-first)%2 != 0 {
@@ -362,7 +362,8 @@ func jsonSearch(c *Call, ctx *eval.Context) (jsondoc.Value, bool) {
 	return jsondoc.OfArray(found), ok && len(found) > 0
 }
 
-// sameCharacter returns the equality for a pattern of type t. A column or COLLATE imposes its collation.
+// sameCharacter returns the function that compares characters for a pattern of type t. If the pattern is a column or
+// has COLLATE, its collation applies.
 func sameCharacter(t *values.Type) func(a, b rune) bool {
 	if t.Class() != values.ClassString || t.Coercibility > values.CoercibilityImplicit {
 		return func(a, b rune) bool { return a == b }

@@ -8,7 +8,7 @@ import (
 )
 
 const (
-	// largeResult is the size from which a result is counted against the server's memory.
+	// largeResult is the size above which a result is counted against the server's memory.
 	largeResult = 1 << 10
 
 	// MySQL 5.5 does not limit HEX, QUOTE, CONVERT and the like by max_allowed_packet. Their results

@@ -169,7 +169,7 @@ func prepareRound(c *Call, s *eval.Session) error {
 		if k == values.ClassDecimal {
 			c.typ.Column = disk.TypeDecimal
 			c.typ.Length++
-			c.typ.VariableScale = eval.IsInvariant(c.Args[1]) // a stored program's variable decides as a constant would
+			c.typ.VariableScale = eval.IsInvariant(c.Args[1]) // a stored program's variable determines the scale as a constant would
 		}
 	case t.Decimals == values.NotFixedDecimals || k == values.ClassDouble || k == values.ClassString:
 		c.typ.Decimals = uint8(min(to, values.NotFixedDecimals))

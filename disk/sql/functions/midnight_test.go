@@ -7,8 +7,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/sqltest"
 )
 
-// TestDateIsItsMidnight cannot be recorded, because MySQL 5.5.9 and 5.7 both lose the date.
-func TestDateIsItsMidnight(t *testing.T) {
+// TestDateEqualsMidnight cannot use recorded results, because MySQL 5.5.9 and 5.7 both lose the date.
+func TestDateEqualsMidnight(t *testing.T) {
 	s, err := sqltest.Connect()
 	if err != nil {
 		t.Fatal(err)

@@ -65,7 +65,7 @@ func database(c *Call, ctx *eval.Context) values.Value {
 	return values.OfString([]byte(ctx.Session.Schema))
 }
 
-const userLength = 77 // a name of 16, an @, a host of 60
+const userLength = 77 // 16 characters for the name, an @, and 60 for the host
 
 func prepareUser(c *Call, _ *eval.Session) error {
 	c.setStringType(userLength, systemDerivation())
@@ -218,7 +218,7 @@ func prepareINetNumber(c *Call, _ *eval.Session) error {
 	return nil
 }
 
-// inetAton implements INET_ATON. Missing parts count as zeros before the last one.
+// inetAton implements INET_ATON. If parts are missing, zeros are inserted before the last part.
 func inetAton(c *Call, ctx *eval.Context) values.Value {
 	text, ok := c.evalASCII(ctx, 0)
 	if !ok || len(text) == 0 || text[len(text)-1] == '.' {

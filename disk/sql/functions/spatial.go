@@ -130,8 +130,8 @@ func prepareGeometryType(c *Call, s *eval.Session) error {
 	return nil
 }
 
-// geometryExpansion is how much larger a parsed geometry can be than its binary form. Its text
-// can be a third of that form.
+// geometryExpansion is how much larger a parsed geometry can be than its binary form. The text form can be as small as
+// a third of the binary form.
 const geometryExpansion = 8
 
 // evalGeometry evaluates an argument as a geometry, and returns nil if it is not one.

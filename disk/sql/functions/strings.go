@@ -376,7 +376,7 @@ func trim(text, remove []byte, leading, trailing bool) []byte {
 	return text
 }
 
-// Trim is TRIM([LEADING|TRAILING|BOTH] remove FROM x): args are x and perhaps what to remove.
+// Trim compiles TRIM([LEADING|TRAILING|BOTH] remove FROM x). args holds x and, optionally, the string to remove.
 func Trim(s *eval.Session, args []eval.Expression, leading, trailing bool) (eval.Expression, error) {
 	if !leading && !trailing {
 		leading, trailing = true, true

@@ -146,7 +146,7 @@ func findSubstring(ctx *eval.Context, m *eval.Matcher, text, what []byte, start 
 			return at
 		}
 		if steps -= compared; steps < 0 {
-			ctx.Fail(errno.TooComplex("the search in a text takes too many steps"))
+			ctx.Fail(errno.TooComplex("the string search takes too many steps"))
 			return 0
 		}
 		if len(text) == 0 {

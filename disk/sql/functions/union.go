@@ -96,7 +96,7 @@ func (c *Call) mergeUnionStrings(types []*values.Type) {
 		numbers = numbers && t.Coercibility == values.CoercibilityNumeric
 		if c.typ.Collation == collation.Binary {
 			length := t.ByteLength()
-			if t.IsTemporal() || t.Coercibility == values.CoercibilityNumeric { // which is ASCII
+			if t.IsTemporal() || t.Coercibility == values.CoercibilityNumeric { // their text is ASCII
 				length = t.CharLength()
 			}
 			c.typ.Length = max(c.typ.Length, uint32(length))

@@ -142,8 +142,8 @@ func fillTables(w *filler) error {
 	})
 }
 
-// fileTimes returns when a table was created and when its rows last changed. Only MyISAM's data file reveals the
-// latter.
+// fileTimes returns when a table was created and when its rows last changed. The second time is known only for MyISAM,
+// from its data file.
 func (w *filler) fileTimes(dir string, t *disk.Table) (made, changed any) {
 	at := func(extension string) any {
 		file, err := os.Stat(filepath.Join(dir, t.Path+extension))
@@ -398,7 +398,7 @@ func cardinality(s *planner.Source, x *disk.Index, columns int) any {
 	return rows
 }
 
-// eachIndex calls each for the indexes of the requested tables.
+// eachIndex calls the callback for every index of the requested tables.
 func (w *filler) eachIndex(each func(s *planner.Source, x *disk.Index) error) error {
 	return w.eachTable(func(s *planner.Source) error {
 		if s.View != nil || s.Schema == Schema {
@@ -424,7 +424,8 @@ func fillConstraints(w *filler) error {
 	})
 }
 
-// eachConstraint calls unique and foreign for the unique and foreign keys of the requested tables.
+// eachConstraint calls the callback `unique` for every unique key of the requested tables, and `foreign` for every
+// foreign key.
 func (w *filler) eachConstraint(unique func(s *planner.Source, x *disk.Index) error, foreign func(s *planner.Source, f *disk.ForeignKey) error) error {
 	return w.eachTable(func(s *planner.Source) error {
 		if s.View != nil || s.Schema == Schema {
@@ -441,7 +442,7 @@ func (w *filler) eachConstraint(unique func(s *planner.Source, x *disk.Index) er
 	})
 }
 
-// eachForeignKey calls each for the foreign keys of the requested tables.
+// eachForeignKey calls the callback for every foreign key of the requested tables.
 func (w *filler) eachForeignKey(each func(s *planner.Source, f *disk.ForeignKey) error) error {
 	return w.eachTable(func(s *planner.Source) error { return eachForeignKeyOf(s, each) })
 }

@@ -74,7 +74,7 @@ func fillTriggers(w *filler) error {
 			return nil
 		}
 		all, err := w.server.Triggers(s)
-		slices.SortStableFunc(all, func(a, b Trigger) int { // as they are kept: INSERT, UPDATE, DELETE; BEFORE, AFTER
+		slices.SortStableFunc(all, func(a, b Trigger) int { // in storage order: INSERT, UPDATE, DELETE; then BEFORE, AFTER
 			return cmp.Or(cmp.Compare(strings.Index("IUD", a.Event[:1]), strings.Index("IUD", b.Event[:1])), -cmp.Compare(a.Timing, b.Timing))
 		})
 		for i := 0; i < len(all) && err == nil; i++ {

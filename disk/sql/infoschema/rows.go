@@ -25,7 +25,7 @@ type Server interface {
 	WarnInvalidView(view *planner.Source) string
 	// TemporaryTable returns a temporary table, or nil. Only SHOW sees it, and it hides other tables of its name.
 	TemporaryTable(schema, name string) *planner.Source
-	// Variables and Status call each with a name and a value.
+	// Variables and Status call the callback for every name and value.
 	Variables(global bool, each func(name, value string))
 	Status(global bool, each func(name, value string))
 	Processes() []Process
@@ -78,8 +78,8 @@ type Event struct {
 	Origin                                               int64
 }
 
-// A Grant is one privilege of an account. On names its object, starting with the database; it is empty for a global
-// privilege.
+// A Grant is one privilege of an account. The field On names its object, starting with the database; it is empty for a
+// global privilege.
 type Grant struct {
 	Grantee, Privilege string
 	On                 []string
@@ -133,7 +133,7 @@ func (r *generatedTable) Scan(s *disk.Scan) (disk.Cursor, error) {
 	return all.Scan(&disk.Scan{Index: -1})
 }
 
-// fill generates the rows that this server knows of.
+// fill generates the rows of the local server.
 func (r *generatedTable) fill(q Lookup) (Rows, error) {
 	fill := fillFuncs[r.table.Name]
 	if fill == nil {
@@ -208,7 +208,7 @@ func (w *filler) addRow(cells ...any) error {
 
 var utf8 = collation.ByName("utf8_general_ci")
 
-// eachSchema calls each for the requested databases.
+// eachSchema calls the callback for every requested database.
 func (w *filler) eachSchema(each func(schema string) error) error {
 	all, err := w.server.Schemas()
 	if err != nil {
@@ -225,7 +225,7 @@ func (w *filler) eachSchema(each func(schema string) error) error {
 	return nil
 }
 
-// eachTable calls each for the requested tables.
+// eachTable calls the callback for every requested table.
 func (w *filler) eachTable(each func(s *planner.Source) error) error {
 	if s := w.server.TemporaryTable(w.schema, w.name); s != nil {
 		return each(s)

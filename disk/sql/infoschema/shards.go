@@ -14,9 +14,9 @@ type shardServer interface {
 	OtherDatabases() ([]Database, error)
 	// Placement returns a value that changes when a database moves to another shard.
 	Placement() any
-	// Gather calls add with the rows from each shard that a lookup concerns, and with a predicate for the databases
-	// that the shard serves. The callback `own` generates this shard's rows. Gather returns false, and does nothing, if
-	// there are no other shards.
+	// Gather calls add for each shard that a lookup concerns. It passes the shard's rows, and a predicate that selects
+	// the databases that the shard serves. The callback `own` generates this shard's rows. Gather returns false, and
+	// does nothing, if there are no other shards.
 	Gather(q Lookup, own func() (Rows, error), add func(rows Rows, serves func(schema string) bool)) (bool, error)
 }
 
@@ -24,11 +24,12 @@ type shardServer interface {
 // matches all.
 type Lookup struct{ Table, Schema, Name string }
 
-// tablesOfObjects describe what databases contain. The first column of their index names the database.
+// tablesOfObjects lists the tables that describe the contents of databases. The first column of their index names the
+// database.
 var tablesOfObjects = []string{"TABLES", "COLUMNS", "STATISTICS", "VIEWS", "TRIGGERS", "ROUTINES", "PARAMETERS", "EVENTS", "PARTITIONS",
 	"KEY_COLUMN_USAGE", "TABLE_CONSTRAINTS", "REFERENTIAL_CONSTRAINTS"}
 
-var errOtherColumns = errors.New("another shard has other columns in information_schema")
+var errOtherColumns = errors.New("another shard has different columns in information_schema")
 
 // Fill answers the Lookup of another shard.
 func (t *Tables) Fill(q Lookup) (Rows, error) {
@@ -38,8 +39,8 @@ func (t *Tables) Fill(q Lookup) (Rows, error) {
 	return t.Find(q.Table).Rows.(*generatedTable).fill(q)
 }
 
-// fillFromAllShards is fill for a whole cluster. It starts again if a database has moved meanwhile, since neither of its
-// shards may have listed it.
+// fillFromAllShards is like fill for a whole cluster. It starts over if a database has moved in the meantime, because
+// both its old and its new shard may have omitted it.
 func (r *generatedTable) fillFromAllShards(q Lookup) (rows Rows, err error) {
 	s, ok := r.server.(shardServer)
 	if !ok || q.Table != "SCHEMATA" && !slices.Contains(tablesOfObjects, q.Table) {

@@ -55,7 +55,7 @@ func New(server Server) (*Tables, error) {
 			return nil, err
 		}
 		addLookupIndex(&d.Table)
-		for i := range d.Table.Columns { // the server fills them all
+		for i := range d.Table.Columns { // the server fills all columns
 			d.Table.Columns[i].Flags &^= disk.FlagNoDefault
 		}
 		if err := d.Finish(); err != nil {

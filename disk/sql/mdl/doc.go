@@ -3,11 +3,10 @@
 // Package sql acquires a lock before it opens a table, and releases its locks when the transaction ends.
 // Row locks are separate and belong to the storage engine.
 //
-// A Manager (manager.go) holds all locks of a server, by string key: a table, a database, a catalog, the data of
-// a table without row locks, or GlobalKey for FLUSH TABLES WITH READ LOCK.
-// Each session is an Owner, with its own lock wait timeout.
-// The table conflicts defines which Modes exclude each other. LockedTables (lockedtables.go) restricts
-// a session under LOCK TABLES to the tables that it named.
+// A Manager (manager.go) holds all locks of a server, by string key: a table, a database, a catalog, the data of a
+// table without row locks, or GlobalKey for FLUSH TABLES WITH READ LOCK. Each session is an Owner, with its own lock
+// wait timeout. The variable `conflicts` defines which Modes exclude each other. LockedTables (lockedtables.go)
+// restricts a session under LOCK TABLES to the tables that it named.
 //
 // The locks of ordinary statements are recorded in the Owner alone while no stronger lock is wanted (fastpath.go).
 //
@@ -15,7 +14,7 @@
 //
 //  1. A pending Exclusive request blocks new shared requests, but only from owners that hold no
 //     transaction lock yet. A pending SharedNoWrite request likewise blocks new writers.
-//  2. Deadlock detection follows the wait-for graph. The request that closes a cycle fails, unless
-//     another one in it Yields.
-//  3. A Fence keeps a replica's readers from a table, and is invisible to all other owners.
+//  2. Deadlock detection follows the wait-for graph. The request that closes a cycle fails, unless another owner in the
+//     cycle has Yields set.
+//  3. A Fence owner keeps a replica's readers out of a table, and is invisible to all other owners.
 package mdl

@@ -9,8 +9,8 @@ import (
 )
 
 // The locks of ordinary statements never conflict with each other. While no session holds or awaits a stronger lock on
-// a key, an owner records them only in its own memory. A session that wants a stronger lock first announces that in
-// Manager.strong, and then moves the owners' records into Manager.granted.
+// a key, an owner records these locks only in its own memory. A session that requests a stronger lock first announces
+// the request in Manager.strong, and then moves the owners' records into Manager.granted.
 
 const (
 	privateLocksMax  = 16   // of one owner; they are searched one by one
@@ -22,7 +22,7 @@ type privateLocks struct {
 	mu         sync.Mutex // locked after Manager.mu
 	registered bool
 	locks      []privateLock
-	tickets    int // in Manager.granted
+	tickets    int // number of the owner's tickets in Manager.granted
 }
 
 type privateLock struct {
@@ -30,7 +30,7 @@ type privateLock struct {
 	mode Mode
 }
 
-// isStrong reports whether a lock can conflict with a private one. The keys of a table's data are never locked weakly.
+// isStrong reports whether a lock can conflict with a private one. Locks on a table's data are always strong.
 func isStrong(key string, mode Mode) bool {
 	return mode > SharedWrite && !strings.HasPrefix(key, DataPrefix)
 }
@@ -93,7 +93,7 @@ func (h *Owner) countTickets(change int) {
 	h.private.mu.Unlock()
 }
 
-// publish turns all private locks of an owner into tickets, if the key of one matches. Manager.mu is held.
+// publish turns all private locks of an owner into tickets, if any of their keys matches. Manager.mu is held.
 func (l *Manager) publish(h *Owner, matches func(key string) bool) {
 	p := &h.private
 	p.mu.Lock()
@@ -107,7 +107,7 @@ func (l *Manager) publish(h *Owner, matches func(key string) bool) {
 	p.tickets, p.locks = p.tickets+len(p.locks), p.locks[:0]
 }
 
-// publishKey makes Manager.granted complete for a key. Manager.mu is held.
+// publishKey moves all private locks on a key into Manager.granted. Manager.mu is held.
 func (l *Manager) publishKey(key string) {
 	l.publishAll(func(held string) bool { return held == key })
 }

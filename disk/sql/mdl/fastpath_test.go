@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// TestFastPathGrantsTheSame gives the same random requests to owners with and without the fast path.
+// TestFastPathGrantsTheSame checks that the same random requests have the same results with and without the fast path.
 func TestFastPathGrantsTheSame(t *testing.T) {
 	random := rand.New(rand.NewPCG(testenv.Seed(t), 1))
 	fast, plain := New(), New()

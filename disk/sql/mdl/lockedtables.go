@@ -49,7 +49,7 @@ func (n LockedTables) CheckFlush() error {
 	return nil
 }
 
-// Forget removes the tables for which gone returns true, and reports whether that has removed the last one.
+// Forget removes the tables for which the callback returns true, and reports whether it removed the last table.
 func (n LockedTables) Forget(gone func(schema, table string) bool) (emptied bool) {
 	before := len(n)
 	maps.DeleteFunc(n, func(name TableRef, _ bool) bool { return gone(name.schema, name.table) })

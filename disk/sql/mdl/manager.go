@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// A Mode is the type of a lock. The table conflicts says which modes exclude each other.
+// A Mode is the type of a lock. The variable `conflicts` defines which modes exclude each other.
 type Mode uint8
 
 const (
@@ -61,7 +61,7 @@ type Owner struct {
 	private privateLocks
 }
 
-// A Priority is that of a statement.
+// A Priority is the lock priority of a statement.
 type Priority int8
 
 const (
@@ -131,7 +131,7 @@ func (l *Manager) CountOwners(table string) int {
 	return len(l.granted[table])
 }
 
-// Acquire waits until a lock can be granted, and appends its key to holds for Release.
+// Acquire waits until a lock can be granted, and appends its key to *holds for Release.
 func (l *Manager) Acquire(h *Owner, table string, mode Mode, holds *[]string) error {
 	if l.acquirePrivately(h, table, mode, holds) {
 		return nil
@@ -155,7 +155,8 @@ func (l *Manager) Acquire(h *Owner, table string, mode Mode, holds *[]string) er
 	return nil
 }
 
-// waitUntilGrantable returns when a lock conflicts with no other. Manager.mu is held, except while waiting.
+// waitUntilGrantable waits until a requested lock conflicts with no other lock. Manager.mu is held, except while
+// waiting.
 func (l *Manager) waitUntilGrantable(h *Owner, table string, mode Mode) error {
 	var timeout <-chan time.Time
 	var stop <-chan struct{}
@@ -187,7 +188,7 @@ func (l *Manager) waitUntilGrantable(h *Owner, table string, mode Mode) error {
 	return nil
 }
 
-// waitForChange releases Manager.mu until a lock is released.
+// waitForChange unlocks Manager.mu, waits until some lock is released, and locks Manager.mu again.
 func (l *Manager) waitForChange(timeout <-chan time.Time, stop <-chan struct{}) error {
 	changed := l.changed
 	l.mu.Unlock()
@@ -215,7 +216,7 @@ func (l *Manager) WaitForHolders(h *Owner, table string, mode Mode) error {
 	wait, killed := h.WaitLimit()
 	timer := time.NewTimer(wait)
 	defer timer.Stop()
-	l.requests[h] = request{table: table, mode: SharedNoWrite} // for WaitState and deadlock detection; without a sequence it is in no queue
+	l.requests[h] = request{table: table, mode: SharedNoWrite} // for WaitState and deadlock detection; a request without a sequence number is not queued
 	defer l.endWait(h)
 	for slices.ContainsFunc(l.granted[table], func(u ticket) bool { return u.awaitedBy == h }) {
 		if err := l.waitForChange(timer.C, killed); err != nil {
@@ -244,7 +245,7 @@ func (l *Manager) grant(h *Owner, table string, mode Mode) {
 	h.countTickets(1)
 }
 
-// IfUnused calls do if a table is not locked, and holds an exclusive lock on it meanwhile.
+// IfUnused calls the callback if a table is not locked, and holds an exclusive lock on the table during the call.
 func (l *Manager) IfUnused(table string, do func()) {
 	h := &Owner{}
 	l.mu.Lock()
@@ -335,7 +336,7 @@ func (l *Manager) isBlockedByDDL(h *Owner, want request) bool {
 	return l.pendingExclusive[want.table] > 0 || l.queuesBehindFence(h, want.table) || want.mode.Writes() && l.queuesBehindCopy(h, want.table)
 }
 
-// findDeadlock reports whether the wait-for graph has a path from at back to h.
+// findDeadlock reports whether the wait-for graph has a path from the owner `at` back to h.
 func (l *Manager) findDeadlock(h, at *Owner, seen map[*Owner]bool) bool {
 	want, ok := l.requests[at]
 	if !ok || seen[at] || want.yields && !h.Yields {
@@ -421,7 +422,7 @@ func (l *Manager) wakeWaiters() {
 	l.changed = make(chan struct{})
 }
 
-// Release releases the locks that Acquire recorded in holds.
+// Release releases the locks that Acquire recorded in *holds.
 func (l *Manager) Release(h *Owner, holds *[]string) {
 	if len(*holds) == 0 {
 		return
@@ -434,7 +435,7 @@ func (l *Manager) Release(h *Owner, holds *[]string) {
 	defer l.mu.Unlock()
 	for _, table := range *holds {
 		held := l.heldMode(h, table)
-		if held == 0 { // it is listed again after an upgrade
+		if held == 0 { // the key is listed twice after an upgrade
 			continue
 		}
 		if h.countTickets(-1); isStrong(table, held) {

@@ -10,7 +10,7 @@ func holder() *Owner {
 	return &Owner{WaitLimit: func() (time.Duration, <-chan struct{}) { return time.Minute, nil }}
 }
 
-// TestFirstComeFirstServed: who waits for a table alone gets it before those who came later.
+// TestFirstComeFirstServed checks that exclusive locks are granted in the order in which they were requested.
 func TestFirstComeFirstServed(t *testing.T) {
 	const waiting = 5
 	for range 50 {
@@ -34,7 +34,7 @@ func TestFirstComeFirstServed(t *testing.T) {
 		l.Release(first, &first.TransactionLocks)
 		for i := range waiting {
 			if n := <-got; n != i {
-				t.Fatalf("%d has the table, and %d came before", n, i)
+				t.Fatalf("owner %d got the lock, but owner %d requested it earlier", n, i)
 			}
 		}
 	}
@@ -56,7 +56,7 @@ func TestCancelledWaitUnblocksOthers(t *testing.T) {
 	}
 	close(killed)
 	if err := <-done; err == nil {
-		t.Error("who was killed has the table")
+		t.Error("the killed owner got the lock")
 	}
 	l.Release(first, &first.TransactionLocks)
 	if err := <-done; err != nil {

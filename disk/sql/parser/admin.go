@@ -84,7 +84,7 @@ func (p *parser) parseCachedTables(a *ast.Admin, leaves bool) {
 	})
 }
 
-// parseFlush reads FLUSH and all that is to be flushed.
+// parseFlush parses FLUSH and its options.
 func (p *parser) parseFlush() ast.Statement {
 	p.Next()
 	f := &ast.Flush{Local: p.AcceptNoBinlog()}
@@ -136,7 +136,7 @@ func (p *parser) parseHelp() ast.Statement {
 	return &ast.Help{Topic: p.ParseIdentifierOrString()}
 }
 
-// parseReplication reads START SLAVE and STOP SLAVE, also with SLAVE first.
+// parseReplication parses START SLAVE and STOP SLAVE, and the forms SLAVE START and SLAVE STOP.
 func (p *parser) parseReplication() ast.Statement {
 	r := &ast.Replication{Action: ast.StopSlave}
 	if strings.Contains(p.ExpectPhrase("start slave|stop slave|slave start|slave stop"), "start") {

@@ -23,7 +23,8 @@ func IsBlank(text []byte) bool {
 	}
 }
 
-// startsDashComment says whether a text starts with two dashes and then a space, a control character or its end.
+// startsDashComment reports whether text starts with two dashes followed by a space, a control character or the end of
+// the text.
 func startsDashComment(text []byte) bool {
 	return bytes.HasPrefix(text, []byte("--")) && (len(text) == 2 || text[2] <= ' ')
 }

@@ -57,7 +57,7 @@ func (p *parser) parseLabel() string {
 	return p.TakeString()
 }
 
-// parseLabeled reads label: and the block or loop that has it.
+// parseLabeled parses a label and the block or loop that follows it.
 func (p *parser) parseLabeled() ast.Statement {
 	label := p.parseLabel()
 	p.Expect(':')
@@ -270,7 +270,7 @@ func (p *parser) parseFetch() ast.Statement {
 const signalItems = "class_origin|subclass_origin|constraint_catalog|constraint_schema|constraint_name|catalog_name|schema_name|" +
 	"table_name|column_name|cursor_name|message_text|mysql_errno"
 
-// parseSignal reads SIGNAL and RESIGNAL, which clients may send, too.
+// parseSignal parses SIGNAL and RESIGNAL, which are also allowed outside stored programs.
 func (p *parser) parseSignal() ast.Statement {
 	s := &ast.Signal{Resignal: p.Is(lexer.Resignal)}
 	p.Next()

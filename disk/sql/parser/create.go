@@ -217,7 +217,8 @@ func (p *parser) parseCheck() {
 	p.Expect(')')
 }
 
-// parseKeyDefinition parses an index, a foreign key or a CHECK constraint. Like MySQL 5.5, it discards the last.
+// parseKeyDefinition parses an index, a foreign key or a CHECK constraint. Like MySQL 5.5, it discards CHECK
+// constraints.
 func (p *parser) parseKeyDefinition(keys *[]ast.Key, foreign *[]ast.ForeignKey) {
 	constraint := ""
 	if p.Accept(lexer.Constraint) {

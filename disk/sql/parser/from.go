@@ -185,7 +185,7 @@ func (p *parser) parseTableAlias() string {
 	return p.ParseIdentifier()
 }
 
-// parseTableName reads a table's name, perhaps with its schema's.
+// parseTableName parses a table name, which may be qualified by a schema.
 func (p *parser) parseTableName() *ast.TableName {
 	t := allocNode(&p.arena.table, &p.arena.used.table)
 	if p.Accept('.') {

@@ -39,7 +39,7 @@ func (p *parser) parseKeywordOperand(k lexer.Kind) ast.Expr {
 		return p.parseLeadingInterval()
 	case lexer.Default, lexer.Values:
 		return p.parseDefaultOrValues(k)
-	case lexer.Date, lexer.Time, lexer.Timestamp: // DATE '2001-01-01' is the text alone
+	case lexer.Date, lexer.Time, lexer.Timestamp: // DATE '2001-01-01' is treated as a plain string
 		if n := p.Peek(); n == lexer.StringLiteral || n == lexer.NationalLiteral || n == lexer.Introducer {
 			p.Next()
 			return p.parseStringLiteral()
@@ -123,7 +123,7 @@ func (p *parser) parseCaseExpr() ast.Expr {
 		p.Expect(lexer.When)
 		start = p.TokenCount()
 		when := p.parseExpr()
-		if c.Operand != nil { // it is compiled for each WHEN, and each WHEN twice
+		if c.Operand != nil { // the operand is compiled once for each WHEN, and each WHEN is compiled twice
 			p.CountRepeated(operandSize + p.TokenCount() - start)
 		}
 		p.Expect(lexer.Then)
@@ -263,7 +263,7 @@ func (p *parser) parseTimestampCall(text string) ast.Expr {
 	return call
 }
 
-// parseDateAdd reads DATE_ADD, DATE_SUB, and ADDDATE and SUBDATE, which also take days.
+// parseDateAdd parses DATE_ADD, DATE_SUB, ADDDATE and SUBDATE. The last two also accept a number of days.
 func (p *parser) parseDateAdd(text string) ast.Expr {
 	name := lexer.Lower(text)
 	i := &ast.Interval{X: p.parseExpr(), Unit: ast.UnitDay, Subtract: name == "date_sub" || name == "subdate"}

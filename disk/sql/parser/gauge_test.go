@@ -12,9 +12,9 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// TestGauge reads the statements of MySQL 5.5's own tests: MYSQL_TESTS is the folder with
-// their .test files, which are not ours to keep.
-func TestGauge(t *testing.T) {
+// TestParseMySQLTestSuite parses the statements of MySQL 5.5's own test suite. MYSQL_TESTS names the folder with the .test files,
+// which cannot be included in this repository.
+func TestParseMySQLTestSuite(t *testing.T) {
 	testenv.LongOnly(t)
 	files, _ := filepath.Glob(filepath.Join(os.Getenv("MYSQL_TESTS"), "*.test"))
 	if os.Getenv("MYSQL_TESTS") == "" || len(files) == 0 {
@@ -41,18 +41,18 @@ func TestGauge(t *testing.T) {
 	}
 	t.Logf("%d of %d = %.2f %%", accepted, len(seen), 100*float64(accepted)/float64(len(seen)))
 	if accepted*100 < len(seen)*99 {
-		t.Error("less than 99 %")
+		t.Error("less than 99 percent of the statements were parsed")
 	}
 }
 
 var firstWord = regexp.MustCompile(`^[\s(]*(\w*)`)
 
-// sqlWords are the first words that are statements, not commands of the test program.
+// sqlWords are the first words of SQL statements, as opposed to commands of the test program.
 var sqlWords = strings.Fields("select insert create drop set explain update show alter grant call prepare delete execute revoke " +
 	"lock use load rename replace flush xa handler check deallocate cache repair truncate desc describe help checksum rollback do " +
 	"analyze optimize commit savepoint reset uninstall start kill unlock begin release install change binlog signal purge")
 
-// suiteStatements are those of a .test file which must succeed.
+// suiteStatements returns the statements of a .test file that are expected to succeed.
 func suiteStatements(text []byte) (statements []string) {
 	delimiter, fails := ";", false
 	var s strings.Builder

@@ -24,7 +24,7 @@ func (p *parser) expectJSON() string {
 	return "json"
 }
 
-// parseFraction parses the optional (n) of a time's type. It returns -1 if there is none.
+// parseFraction parses the optional (n) of a temporal type. It returns -1 if there is none.
 func (p *parser) parseFraction() int {
 	if !p.Is('(') || p.Peek() != lexer.IntegerLiteral {
 		return -1

@@ -20,7 +20,7 @@ func (p *parser) checkName(name string, wrong errno.Code) string {
 	if !IsValidName(name) {
 		p.FailWithCode(wrong, name)
 	}
-	if !utf8.ValidString(name) { // the client has said that its text is UTF-8, or just bytes
+	if !utf8.ValidString(name) { // the client declared its text to be UTF-8 or binary
 		p.FailWithCode(errno.InvalidCharacterString, "utf8", escapeNonASCII(name))
 	}
 	return name

@@ -180,7 +180,7 @@ func (p *parser) parseNameOperand() ast.Expr {
 	return call
 }
 
-// parseColumn reads a column's name, or a stored function that has its schema's name.
+// parseColumn parses a column name, or a call of a stored function that is qualified by its schema.
 func (p *parser) parseColumn() ast.Expr {
 	c := p.newColumn()
 	if p.Accept('.') { // .table.column

@@ -53,7 +53,7 @@ func logicOperator(k lexer.Kind) (op ast.Op, level int) {
 	return 0, 0
 }
 
-// leftDeepMax is how many operands of AND or OR are joined from left to right.
+// leftDeepMax is the maximum number of operands of AND or OR that are joined into a left-deep tree.
 const leftDeepMax = 8
 
 // parseAndOrChain reads all further operands of an AND or an OR.
@@ -67,8 +67,8 @@ func (p *parser) parseAndOrChain(op ast.Op, level int, first ast.Expr) ast.Expr 
 	return p.buildBalancedTree(op, operands)
 }
 
-// buildBalancedTree joins operands, in their order, into a tree of logarithmic height. Programs generate
-// conditions with many thousands of them.
+// buildBalancedTree joins operands, in their order, into a tree of logarithmic height. Generated queries can have
+// conditions with many thousands of operands.
 func (p *parser) buildBalancedTree(op ast.Op, operands []ast.Expr) ast.Expr {
 	if half := len(operands) / 2; len(operands) > leftDeepMax {
 		return p.newBinary(op, p.buildBalancedTree(op, operands[:half]), p.buildBalancedTree(op, operands[half:]))
@@ -286,8 +286,9 @@ func (p *parser) parseArithmetic(lowest int) ast.Expr {
 	}
 }
 
-// parseInterval parses INTERVAL amount unit, or a call of the function INTERVAL. The content of the parentheses
-// decides which; if they held an operand, it is saved in pendingOperand and returned as the next operand.
+// parseInterval parses INTERVAL amount unit, or a call of the function INTERVAL. The contents of the parentheses tell
+// the two apart. If the parentheses held a single operand, it is saved in pendingOperand and returned as the next
+// operand.
 func (p *parser) parseInterval() (call, amount ast.Expr, unit ast.Unit) {
 	p.Next()
 	if p.Is('(') && p.Peek() != lexer.Select {

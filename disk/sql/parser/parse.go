@@ -17,8 +17,8 @@ type Options struct {
 	// and cp932 the second byte of a character may be a backslash.
 	Charset uint16
 	Version int // for version comments; 0 means 50509
-	// Program means that the text is a stored program's body, whose statements are allowed and whose variables may
-	// appear in LIMIT and INTO.
+	// Program means that the text is the body of a stored program. Compound statements are then allowed, and variables
+	// may appear in LIMIT and INTO.
 	Program bool
 	// NoPlaceholders makes ? an error, because the statement is not being prepared.
 	NoPlaceholders bool
@@ -27,7 +27,8 @@ type Options struct {
 	SingleStatement bool
 	// FoldNames converts the names of databases and tables to lower case.
 	FoldNames bool
-	// StoredView keeps the leading spaces of aliases. 1.0.0-rc1 stored them, and other views use those names.
+	// StoredView keeps the leading spaces of aliases. Release 1.0.0-rc1 stored those spaces, and other views may refer
+	// to such aliases.
 	StoredView bool
 	// Sources, unless it is nil, receives the text of the statements in stored programs.
 	Sources *Sources
@@ -98,10 +99,10 @@ type parser struct {
 	parameters      int
 	selects         int
 	programDepth    int      // nesting depth of stored programs
-	inTrigger       bool     // one of them is a trigger
+	inTrigger       bool     // one of the enclosing programs is a trigger
 	inView          bool     // within the query of CREATE VIEW
 	queryDepth      int      // nesting depth of parenthesized queries
-	firstStringPart []byte   // of the last string literal; it names the result column
+	firstStringPart []byte   // first part of the last string literal; it names the result column
 	pendingOperand  ast.Expr // an operand that is already parsed; see parseInterval
 	arena           *nodeArena
 	sources         *Sources

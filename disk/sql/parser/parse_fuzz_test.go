@@ -19,7 +19,7 @@ func FuzzParse(f *testing.F) {
 			s, rest, err := Parse(text, o)
 			var e *errno.Error
 			if err != nil && !errors.As(err, &e) {
-				t.Fatalf("an error of no number: %v", err)
+				t.Fatalf("the error has no MySQL code: %v", err)
 			}
 			if err == nil && s == nil || len(rest) >= len(text) {
 				t.Fatalf("%q gives %v and leaves %q", text, s, rest)

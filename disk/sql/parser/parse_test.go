@@ -19,7 +19,7 @@ func parse(t *testing.T, text string, o *Options) ast.Statement {
 	return s
 }
 
-// TestColumnNames has names that a real server gave.
+// TestColumnNames compares result column names with those of a real server.
 func TestColumnNames(t *testing.T) {
 	for expr, want := range map[string]string{
 		"1 + 1": "1 + 1", " ( 1 )": "1", "+1": "1", "- 1": "- 1", "null": "NULL", `\N`: "NULL", "true": "TRUE",
@@ -70,7 +70,7 @@ func TestRest(t *testing.T) {
 		t.Errorf("a comment alone: %v", err)
 	}
 	if _, _, err := Parse([]byte("SELECT ?"), &Options{NoPlaceholders: true}); err == nil {
-		t.Error("a parameter is taken where none can be")
+		t.Error("a placeholder was accepted where none is allowed")
 	}
 }
 
@@ -91,7 +91,7 @@ func TestDepth(t *testing.T) {
 		}
 	}
 	if _, _, err := Parse([]byte("SELECT * FROM "+strings.Repeat("(", 100_000)), &Options{}); err == nil {
-		t.Error("(… is taken behind FROM")
+		t.Error("(… was accepted after FROM")
 	}
 	if _, _, err := Parse([]byte(strings.Repeat("IF a THEN ", 100_000)), &Options{Program: true}); err == nil {
 		t.Error("IF … is taken")

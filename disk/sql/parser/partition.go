@@ -162,7 +162,7 @@ func (p *parser) parsePartitionValues(by *ast.Partitioning, part *ast.Partition)
 	}
 }
 
-// parsePartitionRow reads values in parentheses, as many as by has columns.
+// parsePartitionRow parses a parenthesized list with one value for each partitioning column.
 func (p *parser) parsePartitionRow(by *ast.Partitioning, list bool) (row []ast.Expr) {
 	p.Expect('(')
 	p.ParseList(func() {

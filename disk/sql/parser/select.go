@@ -68,7 +68,7 @@ func (p *parser) parseUnionMember(q *ast.Query, at selectContext) *ast.Select {
 	return s
 }
 
-// parseUnions reads what follows a query's first SELECT: UNION, or ORDER BY and LIMIT of the whole.
+// parseUnions parses what follows a query's first SELECT: UNION clauses, and the ORDER BY and LIMIT of the whole query.
 func (p *parser) parseUnions(q *ast.Query) {
 	for p.Is(lexer.Union) {
 		p.checkUnionMember(q)
@@ -134,7 +134,7 @@ func (p *parser) parseSubquery() *ast.Query {
 	return q
 }
 
-// parseNestedQuery reads a query within parentheses, up to the last one.
+// parseNestedQuery parses a query within parentheses, up to the closing parenthesis.
 func (p *parser) parseNestedQuery(at selectContext) *ast.Query {
 	if p.queryDepth++; p.queryDepth > queryDepthMax {
 		p.FailWithCode(errno.TooHighLevelOfNestingForSelect)
@@ -299,7 +299,7 @@ func (p *parser) parseAlias() string {
 	return strings.TrimLeft(p.ParseIdentifierOrString(), " ")
 }
 
-// parseStarOrColumn reads t.* and s.t.*; a column becomes the next operand.
+// parseStarOrColumn parses t.* and s.t.*. If it finds a column instead, it saves the column as the next operand.
 func (p *parser) parseStarOrColumn() *ast.Star {
 	star := &ast.Star{Table: p.ParseIdentifier()}
 	p.Expect('.')
@@ -322,8 +322,9 @@ func (p *parser) parseStarOrColumn() *ast.Star {
 	return nil
 }
 
-// resultColumnName returns MySQL's name for a result column without an alias. A column reference or a literal names
-// it regardless of surrounding syntax; otherwise the name is the source from its first to its last token.
+// resultColumnName returns MySQL's name for a result column without an alias. A column reference or a literal provides
+// the name, regardless of the surrounding syntax. For other expressions, the name is the source text from the first
+// token to the last.
 func (p *parser) resultColumnName(x ast.Expr, start int) string {
 	switch x := x.(type) {
 	case *ast.Column:
@@ -353,7 +354,7 @@ func (p *parser) resultColumnName(x ast.Expr, start int) string {
 	return p.SourceSince(start)
 }
 
-// parseFrom reads the tables and what may follow them.
+// parseFrom parses the FROM clause and the clauses that may follow it.
 func (p *parser) parseFrom(s *ast.Select, later bool) {
 	if p.Accept(lexer.Dual) {
 		if p.Accept(lexer.Where) {
@@ -442,7 +443,7 @@ func (p *parser) programVariableRef(name string) ast.Expr {
 	return &ast.Column{Name: name}
 }
 
-// parseInto reads INTO and where the result goes.
+// parseInto parses INTO and its destination.
 func (p *parser) parseInto() *ast.Into {
 	p.rejectInView(errno.ViewSelectClause, "INTO")
 	p.Next()

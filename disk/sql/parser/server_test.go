@@ -18,7 +18,7 @@ import (
 
 var rewrite = flag.Bool("rewrite", false, "regenerate testdata from a real server")
 
-// A judge asks a real server what it says to a statement's text, without running it.
+// A judge asks a real server to parse a statement without running it.
 type judge struct {
 	*mysqld.Server
 	t *testing.T
@@ -30,8 +30,8 @@ func newJudge(t *testing.T) *judge {
 	return j
 }
 
-// refusal is the error with which the server refuses to read a text; "": it reads it;
-// "unknown": it found out something else, perhaps before it had read all.
+// refusal returns the server's parse error for a text, or "" if the server accepts it. It returns "unknown" for any
+// other error, which may have occurred before parsing was complete.
 func (j *judge) refusal(text string) string {
 	err := j.Each(fmt.Sprintf("SET @q = _utf8 0x%x; PREPARE s FROM @q", text), nil)
 	var e *mysqld.Error
@@ -47,8 +47,8 @@ func (j *judge) refusal(text string) string {
 	return fmt.Sprint(e.Code, " ", e.Text)
 }
 
-// whileParsing are the errors that this package finds, too. Others need the tables, the
-// variables or the functions that there are.
+// whileParsing lists the errors that this package also detects. Other errors depend on existing tables, variables or
+// functions.
 var whileParsing = map[errno.Code]bool{
 	errno.ParseError: true, errno.WrongUsage: true, errno.DupArgument: true, errno.CantUseOptionHere: true,
 	errno.UnknownCharacterSet: true, errno.UnknownCollation: true, errno.CollationCharsetMismatch: true,
@@ -79,8 +79,7 @@ func read(t testing.TB, name string) []string {
 	return strings.Split(strings.TrimSuffix(string(text), "\n"), "\n")
 }
 
-// TestStatements reads statements of all kinds. What 5.5.9 says to each is in refusals.txt,
-// a line for a line.
+// TestStatements parses statements of all kinds. refusals.txt holds the response of 5.5.9 to each, one per line.
 func TestStatements(t *testing.T) {
 	statements := read(t, statementsFile)
 	if *rewrite {
@@ -100,8 +99,7 @@ func TestStatements(t *testing.T) {
 	}
 }
 
-// TestBroken compares errors with a real server: in each statement a word is left out, or
-// another comes in.
+// TestBroken compares syntax errors with a real server, after removing or inserting a word in each statement.
 func TestBroken(t *testing.T) {
 	j := newJudge(t)
 	seed, rounds := testenv.Seed(t), testenv.Scale(1, 20)
@@ -137,7 +135,7 @@ func mutate(r *rand.Rand, text string) string {
 	return text[:a.From] + other + text[a.To:]
 }
 
-// TestWords compares where each word of the grammar may be a name.
+// TestWords checks, against a real server, where each keyword may be used as a name.
 func TestWords(t *testing.T) {
 	j := newJudge(t)
 	source, err := os.ReadFile("lexer/words_gen.go")

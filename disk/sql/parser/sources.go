@@ -11,7 +11,7 @@ type Source struct {
 	Names []NameUse // the unqualified names in it, any of which may be a local variable
 }
 
-// A NameUse is the place of a name in Source.Text.
+// A NameUse is the position of a name in Source.Text.
 type NameUse struct {
 	Column   *ast.Column
 	From, To int
@@ -25,7 +25,7 @@ type Sources struct {
 	names []NameUse
 }
 
-// parseSourcedStatement is parseStatement, and records the statement's source if that is wanted.
+// parseSourcedStatement is like parseStatement, but also records the statement's source if Options.Sources is set.
 func (p *parser) parseSourcedStatement() ast.Statement {
 	all := p.sources
 	if all == nil {
@@ -53,8 +53,8 @@ func (p *parser) noteName(c *ast.Column, from int) {
 	}
 }
 
-// Tokens calls visit with the kind and the place of each token of a statement, and last with lexer.EOF. It returns
-// the places of the comments for later versions.
+// Tokens calls visit with the kind and position of each token of a statement, ending with lexer.EOF. It returns the
+// positions of the version comments that were skipped because they are for later versions.
 func Tokens(text []byte, o *Options, visit func(kind lexer.Kind, from, to int)) (skipped [][2]int, err error) {
 	p := newParser(text, o)
 	defer p.release(&err)

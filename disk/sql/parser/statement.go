@@ -271,7 +271,7 @@ func (p *parser) parseCall() ast.Statement {
 	return s
 }
 
-// parseRoutineName reads the name of a stored program, perhaps with its schema's.
+// parseRoutineName parses the name of a stored program, which may be qualified by a schema.
 func (p *parser) parseRoutineName() (schema, name string) {
 	name = p.ParseIdentifier()
 	if p.Accept('.') {

@@ -20,7 +20,7 @@ type Definition struct {
 	*ast.Partitioning
 	function, subfunction string // the partitioning expressions as written
 	engine                string
-	sessionDependent      bool              // an existing table already has such expressions, so ALTER TABLE accepts them
+	sessionDependent      bool              // the existing table already has session-dependent expressions, so ALTER TABLE accepts them
 	reorganized           *reorganizedRange // set by REORGANIZE PARTITION
 }
 
@@ -44,7 +44,7 @@ func New(by *ast.Partitioning, text, engine string) *Definition {
 	return d
 }
 
-// emptyBound is how earlier releases stored an empty string, which is not valid SQL.
+// emptyBound matches the invalid SQL that earlier releases stored for an empty string.
 var emptyBound = regexp.MustCompile(`_\w+ 0x([,)])`)
 
 // FromTable parses the partitioning stored in a table definition.
@@ -54,7 +54,7 @@ func FromTable(t *disk.Table) (*Definition, error) {
 	if err != nil {
 		return nil, err
 	}
-	ast.Inspect(by, func(node any) bool { // ALTER TABLE evaluates them together with bounds in the client's character set
+	ast.Inspect(by, func(node any) bool { // ALTER TABLE evaluates the stored bounds together with new bounds in the client's character set
 		if l, ok := node.(*ast.Literal); ok && l.Kind == ast.LiteralString && l.Charset == "" {
 			l.Charset = "utf8"
 		}
@@ -314,9 +314,9 @@ func (d *Definition) dependsOnSession(t *disk.Table) bool {
 	return ast.Find(d.Expr, depends) || d.Sub != nil && ast.Find(d.Sub.Expr, depends)
 }
 
-// nodeDependsOnSession reports whether a node of a partitioning expression depends on the time, the time zone or the
-// date formats that a session accepts. A temporal function must take a column that has the parts which it reads, and
-// only UNIX_TIMESTAMP may take a TIMESTAMP.
+// nodeDependsOnSession reports whether a node of a partitioning expression depends on the current time, the time zone
+// or the date formats that a session accepts. To be independent, a temporal function must take a column that has the
+// parts that the function reads. Only UNIX_TIMESTAMP may take a TIMESTAMP.
 func nodeDependsOnSession(e ast.Expr, t *disk.Table) bool {
 	takes := func(operand ast.Expr, types ...disk.Type) bool {
 		c, ok := operand.(*ast.Column)

@@ -9,6 +9,7 @@
 // for each row that it writes. A pruner (prune.go) maps the ranges of a query's conditions to the
 // partitions that can hold matching rows.
 //
-// Every row is stored in the partition in which MySQL would look for it, except as canPrune and mayMisplace list.
-// That includes KEY partitioning on strings: a collation whose hash function is not known is rejected.
+// Every row is stored in the partition in which MySQL would look for it, except in the cases that canPrune and
+// mayMisplace describe. That includes KEY partitioning on strings: a collation whose hash function is not known is
+// rejected.
 package partitions

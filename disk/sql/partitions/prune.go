@@ -16,7 +16,8 @@ import (
 // A pruner is the planner.Partitioner of a table.
 type pruner struct {
 	*Router
-	// keys are the columns of both levels together, and then those of the subpartitions alone.
+	// keys holds two column lists: the columns of both partitioning levels together, and those of the subpartitions
+	// alone.
 	keys [][]int
 }
 
@@ -26,8 +27,8 @@ var oldKeyHash = regexp.MustCompile(`(?i)ALGORITHM\s*=\s*1\b`)
 // newKeyHashVersion is the first release of MySQL whose KEY function is the Router's.
 const newKeyHashVersion = 50503
 
-// newPruner returns a table's pruner. It returns nil if existing rows may be in other partitions than those that the
-// Router computes.
+// newPruner returns a table's pruner. It returns nil if existing rows may be in different partitions from those that
+// the Router computes.
 func newPruner(d *Definition, r *Router) *pruner {
 	if d.sessionDependent {
 		return nil
@@ -56,8 +57,8 @@ func newPruner(d *Definition, r *Router) *pruner {
 	return p
 }
 
-// canPrune reports whether values that compare as equal always go to the same partition of a level, whether MySQL, an
-// earlier release or the Router has placed them.
+// canPrune reports whether equal values are always in the same partition of a level, no matter whether they were placed
+// by MySQL, by an earlier release or by the Router.
 func (p *pruner) canPrune(s *scheme) bool {
 	if s.Kind == ast.ByKey && (p.table.Version < newKeyHashVersion || oldKeyHash.Match(p.table.Partitions) || s.hashesPrefix || s.reordered) {
 		return false
@@ -74,7 +75,8 @@ func (p *pruner) canPrune(s *scheme) bool {
 	})
 }
 
-// findsRow reports whether the Router names the partition of an existing row with these values. p may be nil.
+// findsRow reports whether the Router is certain to compute the right partition for an existing row with these values.
+// p may be nil.
 func (p *pruner) findsRow(row [][]byte) bool {
 	finds := func(s *scheme) bool { return s == nil || s.prunable && !p.hasPartialDate(s, row) }
 	return p != nil && finds(p.main) && finds(p.sub)
@@ -91,7 +93,8 @@ func (p *pruner) subpartitions() int {
 	return p.sub.parts
 }
 
-// A box is the rows within a keyrange.Range: some columns have one value each, and the next is between two bounds.
+// A box describes the rows within a keyrange.Range: some columns have one value each, and the next column is between
+// two bounds.
 type box struct {
 	row               [][]byte // a row of the table with those values
 	fixed             []int    // the columns that have a single value
@@ -216,7 +219,8 @@ func (p *pruner) valueOf(column int, stored []byte) values.Value {
 	return values.FromColumn(&p.table.Columns[column], p.form, stored, p.session.Zone)
 }
 
-// An end is a bound on the leading values that RANGE or LIST compares. An end without values means unbounded.
+// An end is one bound of an interval of the leading values that RANGE or LIST compares. An end without values means
+// unbounded.
 type end struct {
 	values []values.Value
 	open   bool
@@ -342,8 +346,8 @@ func (p *pruner) mapBound(ctx *eval.Context, s *scheme, column int, bound [][]by
 	return end{[]values.Value{v}, open}
 }
 
-// isEdge reports whether a value is the first, or optionally the last, that a column can hold within its second, day or
-// year.
+// isEdge reports whether a value is the first (or, if `first` is false, the last) that a column can hold within its
+// second, day or year.
 func isEdge(m *values.Temporal, column disk.Type, unit resolution, first bool) bool {
 	if first {
 		return m.Micros == 0 && (unit < days || !m.HasTime()) && (unit < years || m.Month == 1 && m.Day == 1)

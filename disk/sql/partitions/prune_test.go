@@ -162,8 +162,8 @@ func readPartitions(c *mysqld.Conn, where string) string {
 	return string(rows[0][3])
 }
 
-// TestRowsThatMySQLPlacedAreFound looks up, inserts again and updates each row of tables for which MySQL or an earlier
-// release chooses other partitions than panda.
+// TestRowsThatMySQLPlacedAreFound uses tables for which MySQL or an earlier release chooses different partitions than
+// panda does. It looks up, reinserts and updates each of their rows.
 func TestRowsThatMySQLPlacedAreFound(t *testing.T) {
 	tables := []struct{ definition, values string }{
 		{"(a VARCHAR(9), b INT DEFAULT 1, n INT, PRIMARY KEY (a(3), b)) PARTITION BY KEY () PARTITIONS 5", "'1abc' '2abc' '3abc' '4abc'"},

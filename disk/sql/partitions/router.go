@@ -43,10 +43,11 @@ type scheme struct {
 	columns  []int
 	bounds   []bound // one per partition for RANGE, one per value for LIST
 	prunable bool    // set by newPruner
-	// hashesPrefix says that KEY() takes its columns from a key with a prefix. MySQL leaves such a column out of the hash.
+	// hashesPrefix is set if KEY() takes its columns from a key that has a prefix column. MySQL leaves such a column
+	// out of the hash.
 	hashesPrefix bool
-	// reordered says that KEY lists its columns in another order than the table. MySQL and the Router hash them in the
-	// table's order, but release 1.0.0-rc1 used that of the list.
+	// reordered is set if KEY lists its columns in a different order from the table. MySQL and the Router hash them in
+	// the table's order, but release 1.0.0-rc1 used the order of the list.
 	reordered bool
 }
 
@@ -429,7 +430,7 @@ func (p *Router) formatValues(part int) string {
 		if len(cells) > 1 && p.main.Kind == ast.ByList {
 			row = "(" + row + ")"
 		}
-		if row == "NULL" && p.main.function != nil { // it comes first
+		if row == "NULL" && p.main.function != nil { // NULL is listed first
 			rows = append([]string{row}, rows...)
 		} else {
 			rows = append(rows, row)

@@ -61,8 +61,8 @@ func ExplainNames(scan *planner.Scan) string {
 	return strings.Join(names, ",")
 }
 
-// AttachRouter gives a newly opened partitioned table its Router, without which it is read-only, and lets the planner prune
-// it. It does neither if the table's files are not those of its definition.
+// AttachRouter gives a newly opened partitioned table its Router, and lets the planner prune the table. Without a
+// Router the table is read-only. AttachRouter does nothing if the table's files do not match its definition.
 func AttachRouter(s *planner.Source) {
 	rows, ok := s.Rows.(disk.Partitioned)
 	if !ok {
@@ -87,8 +87,8 @@ func fileSuffixes(rows disk.Partitioned) (files []string) {
 	return files
 }
 
-// FilesOf returns what follows #P# in the name of each partition's files. It returns nil unless they are exactly those of
-// the table's definition.
+// FilesOf returns the part after #P# in the name of each partition's files. It returns nil unless the files match the
+// table's definition exactly.
 func FilesOf(s *planner.Source) []string {
 	rows, ok := s.Rows.(disk.Partitioned)
 	d, err := FromTable(s.Table)
@@ -98,7 +98,8 @@ func FilesOf(s *planner.Source) []string {
 	return d.FileSuffixes()
 }
 
-// NamedParts returns the numbers of the files of the partitions that a valid operation drops, truncates or reorganizes.
+// NamedParts returns the file numbers of the partitions that an operation drops, truncates or reorganizes. The
+// operation must be valid.
 func NamedParts(t *disk.Table, c *ast.AlterSpec) (parts []int) {
 	d, err := FromTable(t)
 	if err != nil || len(c.Names) == 0 && c.Operation != ast.PartitionTruncate {
@@ -133,7 +134,8 @@ func Detach(d *ddl.Builder) (*Definition, error) {
 	return parts, err
 }
 
-// Attach partitions a finished definition. Its bounds are evaluated in the client's time zone and character set.
+// Attach adds partitioning to a finished table definition. The bounds are evaluated in the client's time zone and
+// character set.
 func Attach(d *ddl.Builder, parts *Definition, client *eval.Session) error {
 	if err := parts.CheckFunctions(&d.Table); err != nil {
 		return err

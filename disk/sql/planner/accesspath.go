@@ -76,8 +76,8 @@ func newRelation(t *Table, all []*predicate) *relation {
 	return r
 }
 
-// accessPaths returns the ways to read the table once the tables in available have been read. The first is the full
-// scan.
+// accessPaths returns the ways to read the table once the tables in the set `available` have been read. The first path
+// is the full scan.
 func (r *relation) accessPaths(available TableSet) []AccessPath {
 	available = available.Intersection(r.neighbors)
 	paths, ok := r.paths[available]
@@ -121,7 +121,7 @@ func (r *relation) appendSubqueryPaths(paths []AccessPath, x keyExtractor) []Acc
 			paths = append(paths, a)
 		}
 	}
-	perRow := r.subqueryCost(TableSet{}.Complement()) // the other paths evaluate the subquery for rows that it rejects
+	perRow := r.subqueryCost(TableSet{}.Complement()) // the other paths also evaluate the subquery for the rows that it rejects
 	for i := range paths {
 		paths[i].cost += paths[i].Rows * perRow * otherSelectivity
 	}
@@ -237,7 +237,8 @@ func bestEquality(conditions []keyrange.Condition, column int) (best *keyrange.C
 	return best
 }
 
-// rangeCondition returns the AND of the conditions that concern parts, or nil if they leave the first part free.
+// rangeCondition returns the AND of the conditions on the given key parts, or nil if they do not restrict the first
+// part.
 func rangeCondition(parts []keyrange.Part, conditions []keyrange.Condition) *keyrange.Condition {
 	var relevant []keyrange.Condition
 	for i := range conditions {
@@ -254,7 +255,7 @@ func rangeCondition(parts []keyrange.Part, conditions []keyrange.Condition) *key
 	return nil
 }
 
-// fixesParts reports whether a condition consists of equalities, which restrict all parts.
+// fixesParts reports whether a condition consists of equalities that together restrict all the given key parts.
 func fixesParts(c *keyrange.Condition, parts []keyrange.Part) bool {
 	if c == nil {
 		return false

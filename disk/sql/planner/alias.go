@@ -65,8 +65,8 @@ func (p *Planner) NameViewColumns(q *ast.Query, names []string) {
 	}
 }
 
-// A savedItem is a volatile item of a select list that subqueries refer to by its alias. It leaves its value in
-// eval.Context.Aggregates, so that they do not evaluate it again.
+// A savedItem is a volatile item of a select list that subqueries refer to by its alias. It stores its value in
+// eval.Context.Aggregates, so that the subqueries do not evaluate it again.
 type savedItem struct {
 	eval.Expression
 	slot int

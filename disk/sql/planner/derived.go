@@ -48,7 +48,7 @@ func (p *Planner) materializeAll(q *ast.Query) error {
 	if len(all) == 0 {
 		return nil
 	}
-	if err := p.checkTablesExist(named); err != nil { // a statement that waits for one table has not read any yet
+	if err := p.checkTablesExist(named); err != nil { // open all tables first, so that the statement reads nothing while it may still wait for a lock
 		return err
 	}
 	slices.SortStableFunc(all, func(a, b ast.DerivedTableUse) int { return cmp.Compare(b.SelectNumber, a.SelectNumber) })
@@ -75,9 +75,9 @@ func (p *Planner) materializeAll(q *ast.Query) error {
 	return nil
 }
 
-// declaredVariables takes a snapshot of the user variables. declare makes the snapshot visible until restore is called.
-// MySQL 5.5 resolves all derived tables before it fills the first, so within them a variable has the type that it had
-// before the statement. That decides whether a running sum is 4.5 or 4.50.
+// declaredVariables takes a snapshot of the user variables. The returned function, declare, makes the snapshot visible
+// until restore is called. MySQL 5.5 resolves all derived tables before it fills the first one, so within them a
+// variable has the type that it had before the statement. That type decides whether a running sum is 4.5 or 4.50.
 func (p *Planner) declaredVariables() (declare func() (restore func())) {
 	s := p.Session
 	variables, types := maps.Clone(s.Variables), maps.Clone(s.VariableTypes)

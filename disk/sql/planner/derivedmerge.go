@@ -14,7 +14,8 @@ import (
 // materialized. Its Table remains for names and column types, and its own tables take its place in the join.
 
 const (
-	// mergeCostMin is the cost from which a derived table is worth merging. A small one is as cheap to materialize.
+	// mergeCostMin is the minimum cost at which a derived table is worth merging. Materializing a smaller one is just
+	// as cheap.
 	mergeCostMin = 1000
 	// mergeTablesMax bounds the tables of a statement whose derived tables are merged, so that no join gets too wide.
 	mergeTablesMax = 24
@@ -26,8 +27,9 @@ type derivedColumn struct {
 	column int
 }
 
-// allowMerges records the derived tables whose position in a query allows merging. Such a table is not on the inner
-// side of an outer join, not read with locks, and not grouped by ROLLUP, which sets only columns to NULL.
+// allowMerges records the derived tables whose position in a query allows merging. A table cannot be merged if it is on
+// the inner side of an outer join, or is read with locks. Nor can it be merged under ROLLUP, which can set only real
+// columns to NULL.
 func (p *Planner) allowMerges(q *ast.Query) {
 	if p.Lock != disk.LockNone || p.QualifyNames || p.Session.Limits.Unoptimized || p.assigned.changesVariables() {
 		return
@@ -54,8 +56,8 @@ func (p *Planner) allowMerges(q *ast.Query) {
 	}
 }
 
-// mixesColumnsAndAggregates reports whether a SELECT without GROUP BY selects columns beside aggregates. If no row matches,
-// those columns are NULL, which a merged constant or IFNULL would not be.
+// mixesColumnsAndAggregates reports whether a SELECT without GROUP BY selects both columns and aggregates. If no row
+// matches, those columns must be NULL, but a merged constant or IFNULL would not be.
 func mixesColumnsAndAggregates(s *ast.Select) bool {
 	columns, aggregates := false, false
 	for i := range s.Items {
@@ -73,8 +75,8 @@ func mixesColumnsAndAggregates(s *ast.Select) bool {
 	return columns && aggregates && len(s.Group) == 0
 }
 
-// aggregatesInSubquery reports whether a subquery of the select list has an aggregate. The columns of its argument decide
-// which query it belongs to, and a merged constant would no longer be a column.
+// aggregatesInSubquery reports whether a subquery of the select list has an aggregate. The columns in an aggregate's
+// argument decide which query it belongs to, and merging could replace such a column with a constant.
 func aggregatesInSubquery(s *ast.Select) (found bool) {
 	for i := range s.Items {
 		ast.Walk(s.Items[i].Expr, func(e ast.Expr) bool {
@@ -127,8 +129,8 @@ func (s *scope) mergeDerived(t *Table, in *joinNest) (fromNames, error) {
 	return t.exposedNames(), nil
 }
 
-// mergedColumn returns the expression for a column of a merged derived table. stored is what it would be if the table
-// were materialized.
+// mergedColumn returns the expression for a column of a merged derived table. The parameter `stored` is the column as
+// it would be if the table were materialized.
 func (t *Table) mergedColumn(stored *eval.Column) eval.Expression {
 	if e := t.mergedColumns[stored.Column]; e != nil {
 		return e

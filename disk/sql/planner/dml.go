@@ -146,7 +146,7 @@ func (p *Planner) planModify(from ast.TableRef, where ast.Expr, sets []ast.Set, 
 	}
 	c := &ModifyPlan{Select: sel}
 	several := len(s.baseTables) > 1
-	if several { // 5.5 checks their names first
+	if several { // 5.5 checks the names of the assigned columns first
 		err = s.resolveAssignments(c, sets)
 	}
 	if err == nil {

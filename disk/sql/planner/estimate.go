@@ -37,7 +37,7 @@ func (t *Table) estimateRowCount() float64 {
 	return max(1, float64(t.Source.Rows.Bytes())/assumedRowBytes)
 }
 
-// sampledRowsMin is the size from which a table's sample is consulted. Any plan is fast on smaller tables.
+// sampledRowsMin is the minimum size of a table whose sample is consulted. Any plan is fast on smaller tables.
 const sampledRowsMin = 20
 
 // sample returns rows from all over the table, or nil.
@@ -51,7 +51,8 @@ func (t *Table) sample() *statistics.Sample {
 	return t.sampled
 }
 
-// Analyze discards a table's sample. If samples of its size are kept across restarts, it takes the next one at once.
+// Analyze discards a table's sample. If the table is large enough for its sample to be saved across restarts, Analyze
+// takes a new sample at once.
 func (s *Source) Analyze() {
 	s.Statistics.Reset()
 	if t := (&Table{Source: s}); t.isStored() && !t.isVirtual() && statistics.IsKept(t.estimatedRows()) {
@@ -234,8 +235,8 @@ func (t *Table) isUnknownBound(c keyrange.Condition) bool {
 	return c.Op == keyrange.InSubquery || c.Value != nil && !t.planner.isKnown(c.Value)
 }
 
-// guessRange estimates the rows and ranges of the comparisons that rowsInRanges could not use. The parameter all is
-// true if it could use none of them.
+// guessRange estimates the rows and ranges of the comparisons that rowsInRanges could not use. The parameter `all` is
+// true if rowsInRanges could not use any comparison.
 func (t *Table) guessRange(a *AccessPath, c *keyrange.Condition, all bool) (rows, ranges float64) {
 	equal, total := len(a.Equal), max(a.Rows, 1)
 	switch {

@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 )
 
-// subqueryKeys is a condition that "EXISTS (… WHERE inner = outer …)" implies: the outer column is among the values of
-// the inner one. It is never evaluated, but lets a small subquery drive the search of the outer table.
+// subqueryKeys is the condition implied by "EXISTS (… WHERE inner = outer …)": the outer column's value is among the
+// values of the inner column. It is never evaluated, but lets a small subquery drive the search of the outer table.
 type subqueryKeys struct {
 	*eval.Column
 	values eval.Subquery
@@ -46,7 +46,8 @@ func (n *joinNest) deriveSubqueryKeys(p *Planner, e eval.Expression) {
 	}
 }
 
-// planColumnValues plans the subquery that returns a column of a SELECT without its correlated conditions.
+// planColumnValues plans a subquery that returns the values of one column of a SELECT, ignoring the SELECT's correlated
+// conditions.
 func (p *Planner) planColumnValues(of *Select, column *eval.Column) eval.Subquery {
 	own := of.nest.tables()
 	nest := &joinNest{elements: slices.Clone(of.nest.elements)}

@@ -28,7 +28,7 @@ type joinNest struct {
 // A joinElement is a table, or the nest on the inner side of an outer join.
 type joinElement struct {
 	table       *Table
-	relation    *relation // of table; set by analyze
+	relation    *relation // the relation for this element's table; set by analyze
 	outerJoined *joinNest
 	tables      TableSet // the tables that it contains
 	dependsOn   TableSet // tables that must be read first
@@ -298,8 +298,8 @@ func newOuterJoinElement(right *joinNest) joinElement {
 	return e
 }
 
-// addDependencies records the tables that must be read before the right side of an outer join: those of the left
-// side that its conditions refer to.
+// addDependencies records the tables that must be read before the right side of an outer join. These are the tables of
+// the left side that the join conditions refer to.
 func (e *joinElement) addDependencies(left fromNames) {
 	needs := TableSet{}
 	for _, c := range e.outerJoined.conditions {

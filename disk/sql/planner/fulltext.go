@@ -93,7 +93,7 @@ func indexWords(rows watchedTable, t *disk.Table, x *disk.Index, settings *fullt
 		}
 		words.Update(position, texts, added)
 	})
-	if err != nil { // a table scan reports it
+	if err != nil { // a table scan will report the error
 		return nil
 	}
 	return words

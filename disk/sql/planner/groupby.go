@@ -54,8 +54,8 @@ func (s *scope) checkGrouped(sel *Select, e eval.Expression) (err error) {
 	return err
 }
 
-// IsRollupKey reports whether column i is NULL in super-aggregate rows. Of several identical columns only the first
-// is.
+// IsRollupKey reports whether column i is NULL in super-aggregate rows. If several columns are identical, only the
+// first is set to NULL.
 func (q *Query) IsRollupKey(i int) bool {
 	return slices.ContainsFunc(q.Selects[0].Group, func(o SortKey) bool { return o.Item == i })
 }

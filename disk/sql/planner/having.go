@@ -19,7 +19,7 @@ func (s *scope) compileHaving(having ast.Expr) error {
 		if err != nil {
 			return err
 		}
-		if test, ok := e.(*expressions.TruthTest); ok && s.isRelevanceRef(test.X) { // it is true above 0, without rounding
+		if test, ok := e.(*expressions.TruthTest); ok && s.isRelevanceRef(test.X) { // any relevance above 0 is true, so do not round it
 			e = test.X
 		}
 		s.sel.Having = append(s.sel.Having, e)
@@ -36,8 +36,8 @@ func (s *scope) isRelevanceRef(e eval.Expression) bool {
 	})
 }
 
-// resolveInHaving resolves a name in HAVING, outside aggregates and subqueries. It is a GROUP BY column, or else the
-// name of a select item, or else a selected column that has an alias. The result is nil if it is none of them.
+// resolveInHaving resolves a name in HAVING, outside aggregates and subqueries. It tries the GROUP BY columns, then the
+// names of select items, and then the selected columns that have an alias. It returns nil if nothing matches.
 func (s *scope) resolveInHaving(c *ast.Column) (eval.Expression, error) {
 	fullGroupBy := s.Session().Mode&eval.ModeOnlyFullGroupBy != 0
 	i := -1
@@ -100,8 +100,9 @@ func (s *scope) havingItemRef(item int) eval.Expression {
 	return eval.NewAggregateRef(s.planner.groups-1, e.Type(), eval.PrintedName(s.items[item].Name))
 }
 
-// resolveItemName resolves a name that no table has to a select item, inside an aggregate, a subquery or an expression of
-// GROUP BY or ORDER BY. from is the scope in which the name is written. The result is nil if no item has the name.
+// resolveItemName resolves a name to a select item when no table has a column of that name. This applies inside an
+// aggregate, a subquery, or an expression of GROUP BY or ORDER BY. The parameter `from` is the scope in which the name
+// is written. The result is nil if no item has the name.
 func (s *scope) resolveItemName(c *ast.Column, from *scope, inAggregate bool) (eval.Expression, error) {
 	i := s.findAlias(c.Name)
 	if i < 0 {

@@ -139,8 +139,8 @@ func (l *Limit) isZero() bool {
 	return ok && count.Value.Uint() == 0
 }
 
-// ForMetadata returns the plan from which result metadata is derived. nothing is true if evaluating the constants
-// showed that no row matches; rows is true if the query returns a row nevertheless.
+// ForMetadata returns the plan from which result metadata is derived. The parameter `nothing` is true if evaluating the
+// constants showed that no row matches. The parameter `rows` is true if the query still returns a row in that case.
 func (q *Query) ForMetadata(nothing, rows bool) *Query {
 	s := q.Selects[0]
 	if !nothing || q.Union != nil || rows && (!s.Grouped || len(s.Group) > 0) {

@@ -142,7 +142,7 @@ func (t *Table) IsCoveringIndex(x *disk.Index) bool {
 }
 
 // shortestCoveringIndex returns the covering index that a full scan reads instead of the rows, or -1. MySQL does the
-// same, and applications rely on the order of the rows that results.
+// same, and applications rely on the resulting row order.
 func (t *Table) shortestCoveringIndex() int {
 	if !t.isStored() || t.isVirtual() || t.scansRows {
 		return -1
@@ -158,7 +158,7 @@ func (t *Table) shortestCoveringIndex() int {
 		}
 	}
 	switch {
-	case primary < 0 || best >= 0 && len(t.Table.Indexes[best].Parts) < len(t.Table.Columns): // else the table is no larger
+	case primary < 0 || best >= 0 && len(t.Table.Indexes[best].Parts) < len(t.Table.Columns): // otherwise the table is no larger than the index
 		return best
 	case len(t.Table.Partitions) > 0: // its storage order is not that of the primary key
 		return primary

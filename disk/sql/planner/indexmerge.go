@@ -11,7 +11,8 @@ import (
 const (
 	// mergeSetupCost is the fixed cost of an index merge.
 	mergeSetupCost = 60.0
-	// mergeChoicesMax bounds the branches of an OR whose index is chosen by cost. Later ones take the first that fits.
+	// mergeChoicesMax limits how many branches of an OR get their index by cost. Later branches use the first index
+	// that fits.
 	mergeChoicesMax = 32
 )
 

@@ -206,8 +206,8 @@ func (r *relation) subqueryCost(available TableSet) (cost float64) {
 	return cost
 }
 
-// costOuterJoin plans the inner side of an outer join. Nested outer joins multiply that work, so once the statement
-// has used up nestedSearchesMax, the last plan is taken.
+// costOuterJoin plans the inner side of an outer join. Nested outer joins multiply that work, so once the statement has
+// used up nestedSearchesMax, the previous plan is reused.
 func (s *joinSearch) costOuterJoin(e *joinElement, available TableSet, rows float64) joinStep {
 	n := e.outerJoined
 	if n.planner.nestedSearches++; n.lastPlan == nil || n.planner.nestedSearches <= nestedSearchesMax {
@@ -224,7 +224,7 @@ func (s *joinSearch) chooseMethod(step *joinStep, available TableSet, rows float
 	}
 	if lookup.dependencies().Intersects(available.Without(s.fixed)) || lookup.Restricted() && len(s.current.steps) == s.current.constCount {
 		if r.Lock != disk.LockNone || r.forcesIndex() || !s.isOuterJoined && len(s.current.steps) == s.current.constCount {
-			return // the lookup locks less; and how often a subquery runs is only a guess
+			return // the lookup locks fewer rows, and the number of runs of a subquery is only a guess
 		}
 	}
 	if s.mayBlock && len(s.current.steps) > s.current.constCount && !lookup.UniqueLookup {
@@ -263,7 +263,7 @@ func (a *AccessPath) changesBetweenRuns() (changes bool) {
 	return changes
 }
 
-// equiJoin returns the two sides of an equality between the table alone and some of the tables in available.
+// equiJoin returns the two sides of an equality between this table alone and some of the tables in the set `available`.
 func (r *relation) equiJoin(c *predicate, available TableSet) (own, other eval.Expression) {
 	equal, ok := c.expr.(*expressions.Comparison)
 	if !ok || equal.Op != ast.OpEqual || !c.stable {
@@ -290,7 +290,7 @@ func (r *relation) hashKeys(available TableSet) (keys []HashKey) {
 	return keys
 }
 
-// joinedRows estimates how many rows of the table match one combination of the rows in available.
+// joinedRows estimates how many rows of the table match one combination of rows from the tables in the set `available`.
 func (r *relation) joinedRows(available TableSet) float64 {
 	readable, total := available.Union(r.baseTables()), max(r.estimatedRows(), 1)
 	equalities, others := 1.0, 1.0
@@ -329,7 +329,8 @@ func (r *relation) isConstant(column *eval.Column) bool {
 	return constant != nil
 }
 
-// largestNeighbor returns the size of the largest table in available that the table is joined with by several columns.
+// largestNeighbor returns the size of the largest table in the set `available` that is joined to this table by several
+// columns.
 func (r *relation) largestNeighbor(available TableSet) (rows float64) {
 	var once TableSet
 	for _, c := range r.predicates {

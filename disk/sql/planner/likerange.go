@@ -31,7 +31,7 @@ func (x *keyExtractor) appendLike(found []keyrange.Condition, e *expressions.Lik
 	if ctx.Err != nil || len(prefix) == 0 {
 		return found
 	}
-	if by := e.Collation(); by.ID != id && (!by.BinaryOrder() || slices.Max(prefix) >= utf8.RuneSelf) { // equal bytes are equal in any collation
+	if by := e.Collation(); by.ID != id && (!by.BinaryOrder() || slices.Max(prefix) >= utf8.RuneSelf) { // a range also works for an ASCII prefix that is compared bytewise, because equal bytes are equal in any collation
 		return found
 	}
 	width := c.Definition.Length

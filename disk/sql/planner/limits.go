@@ -17,8 +17,8 @@ const (
 
 	// lookupsMax limits the name comparisons made during name resolution of one statement.
 	lookupsMax = 200_000_000
-	// expandedMax bounds the nodes that the columns of merged views add to one statement. Each view
-	// can multiply those of the view below it.
+	// expandedMax limits the nodes that the columns of merged views add to one statement. Each level of views can
+	// multiply the number of nodes.
 	expandedMax = 2_000_000
 )
 

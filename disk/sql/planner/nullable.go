@@ -8,9 +8,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// This file decides where a value can be NULL although its definition says otherwise. COUNT and IS NULL are folded by
-// an expression's type, so a column that wrongly counts as NOT NULL gives wrong results. There are two such places:
-// the inner side of an outer join, and the rows that grouping creates.
+// This file decides where a value can be NULL although it is declared NOT NULL. That happens on the inner side of an
+// outer join, and in the rows that grouping creates. COUNT and IS NULL are folded according to an expression's type, so
+// treating such a value as NOT NULL would give wrong results.
 
 // markOuterJoined records that tables are on the inner side of an outer join, where all their columns can be NULL.
 // Expressions that were compiled before are evaluated inside that side, and keep their types.
@@ -31,7 +31,8 @@ func markOuterJoined(tables []*Table) {
 	}
 }
 
-// nullExtend returns a column of a merged view as an outer join shows it. table has a row whenever the view has one.
+// nullExtend wraps a column of a merged view that is on the inner side of an outer join. The parameter `table`
+// identifies a table that has a row whenever the view has one.
 func nullExtend(e eval.Expression, table int) eval.Expression {
 	if c, ok := e.(*eval.Column); ok {
 		nullable := *c

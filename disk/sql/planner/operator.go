@@ -42,8 +42,8 @@ type Scan struct {
 	Const      bool // it finds at most one row, before any other table is read
 	Sole       bool // its rows are not joined, so an UPDATE may use semi-consistent reads
 	StopsEarly bool // a LIMIT may end it
-	// Extreme is the argument of a MIN or MAX. The scan is in its order, and ends after the first row in which it is not
-	// NULL.
+	// Extreme is the argument of a MIN or MAX. The scan is ordered by this column, and ends after the first row in
+	// which the column is not NULL.
 	Extreme *eval.Column
 	Loose   *LooseScan
 	// Kept lists the const tables, if this scan reads the last of them. In an aggregate query without GROUP BY, their
@@ -98,8 +98,8 @@ type HashLookup struct {
 	Build      *Scan
 	Keys       []HashKey
 	Conditions []eval.Expression // they include the equalities of Keys
-	// Patience is the number of rows to read by rerunning Build before the hash table is built. It avoids the build for
-	// a subquery that runs only once.
+	// Patience is the number of rows that are read by rerunning Build before the hash table is built. This avoids
+	// building the table for a subquery that runs only once.
 	Patience float64
 }
 

@@ -18,13 +18,13 @@ type orderSearch struct {
 	sel        *Select
 	keys       []SortKey // the order that is useful, without the keys that are constant
 	anyOrder   bool      // any row order satisfies the query
-	sorts      bool      // rows in that order need no further sort
+	sorts      bool      // rows in the order of keys need no further sort
 	top        float64   // rows or groups that LIMIT needs; 0: all
 	total      float64   // joined rows of one run; 0: not computed yet
 	unlimited  *joinPlan // the best plan for all rows in any order
 	chosen     *joinPlan
 	chosenCost float64
-	ordered    bool // chosen returns rows in the order of keys
+	ordered    bool // the chosen plan returns rows in the order of keys
 }
 
 // planOrder replaces the SELECT's join by a cheaper one for its GROUP BY, DISTINCT, ORDER BY and LIMIT.
@@ -94,9 +94,9 @@ func (s *joinSearch) isFixed(e eval.Expression) bool {
 	})
 }
 
-// pinnedTable returns the table that must come first because the result depends on it, or nil. There are two cases: a
-// sorted derived table whose order the query keeps, and the table that ORDER BY sorts before a volatile select list is
-// evaluated.
+// pinnedTable returns the table that must come first because the result depends on the join order, or nil. That is
+// either a sorted derived table whose order the query keeps, or the table that ORDER BY sorts before a volatile select
+// list is evaluated.
 func (o *orderSearch) pinnedTable() *joinElement {
 	s := o.sel
 	for _, e := range o.candidates {
@@ -223,7 +223,7 @@ func (o *orderSearch) indexOrderPath(r *relation, index int, cheapest *AccessPat
 	if at := slices.IndexFunc(paths[1:], func(a AccessPath) bool { return a.Index == index }); at >= 0 {
 		return paths[1+at], true
 	}
-	const narrowShare = 0.15 // InnoDB changes rows through such a range, so another index could lock more than it does
+	const narrowShare = 0.15 // MySQL's InnoDB would use a range this narrow to change rows, and another index could lock more rows
 	if o.sel.modifies && cheapest.Restricted() && cheapest.Rows < narrowShare*r.estimatedRows() {
 		return a, false
 	}
@@ -232,7 +232,8 @@ func (o *orderSearch) indexOrderPath(r *relation, index int, cheapest *AccessPat
 	return a, true
 }
 
-// tryPath costs the plan that begins with a path. Unless mayReadAll, a LIMIT must end it early.
+// tryPath costs the plan that begins with a path. Unless mayReadAll is set, the plan qualifies only if a LIMIT ends it
+// early.
 func (o *orderSearch) tryPath(step joinStep, a *AccessPath, ordered, mayReadAll bool) {
 	share := o.neededShare()
 	if share == 1 && !mayReadAll {
@@ -307,7 +308,8 @@ func (s *joinSearch) providesOrder(t *Table, a *AccessPath, columns []int, desce
 	return (!descending || t.canScanReverse()) && t.indexProvidesOrder(a.Index, len(a.Equal), columns)
 }
 
-// indexProvidesOrder reports whether an index whose leading parts are constant orders rows by columns.
+// indexProvidesOrder reports whether an index orders rows by the given columns, given that its first `constant` parts
+// are constant.
 func (t *Table) indexProvidesOrder(index, constant int, columns []int) bool {
 	parts, unique := t.extendedParts(&t.Table.Indexes[index])
 	next := constant

@@ -8,10 +8,11 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 )
 
-// An outer join becomes an inner join if a condition is assumed not to hold for its NULL-complemented rows. MySQL 5.5
-// and 5.7 assume that of most functions, wrongly so for IS NOT TRUE, FIELD() and stored functions. Applications get the
-// same rows here, so the conversion is part of a query's meaning, and takes place with panda_optimizer=OFF too.
-// The outer joins of a derived table are exempt, since it must have the same rows whether it is merged or not.
+// An outer join becomes an inner join if a condition is assumed to reject its NULL-complemented rows. MySQL 5.5 and 5.7
+// make that assumption for most functions, although it is wrong for IS NOT TRUE, FIELD() and stored functions.
+// Applications must get the same rows here, so the conversion is part of a query's meaning, and happens even with
+// panda_optimizer=OFF. The outer joins of a derived table are exempt, because the table must have the same rows whether
+// or not it is merged.
 
 // nullRejectedTables returns the tables whose NULL-complemented row is assumed to make a condition false or unknown.
 func nullRejectedTables(e eval.Expression) (tables TableSet) {

@@ -66,7 +66,7 @@ type Query struct {
 	SubqueryIndex      int    // index in eval.Context.SubqueryRows
 	IsSubquery         bool   // part of an expression
 	Volatile           bool   // must be executed on every evaluation, unless RunsOnce
-	readsVolatileItem  bool   // of an outer query
+	readsVolatileItem  bool   // the query reads a volatile item of an outer query
 	HasOuterAggregates bool   // contains aggregates of enclosing queries
 	onlyForKeys        bool   // see subqueryKeys
 	Probe              *Probe // for the subquery of an IN predicate; may be nil
@@ -135,14 +135,14 @@ type Evaluation struct {
 // choices holds the optimizer's decisions, from which the operators are built.
 type choices struct {
 	join              *joinPlan // nil without tables
-	extremes          []extreme // replace join for MIN and MAX
+	extremes          []extreme // if set, these paths replace the join for MIN and MAX
 	StreamsGroups     bool      // rows arrive in group order, so a group is complete when the next begins
 	OrderedByIndex    bool      // rows already arrive in ORDER BY order
 	SortsDrivingTable bool      // the driving table is sorted by ORDER BY before the join
 	OptimizedAway     bool      // row counts or the ends of indexes give the result
 	ImpossibleWhere   bool      // the conditions reject every possible row, so none is read
 	finalized         bool      // ImpossibleWhere has been computed
-	hasWhere          bool      // the statement has the clause
+	hasWhere          bool      // the statement has a WHERE clause
 	knownEmpty        bool      // see Query.ForMetadata
 }
 

@@ -23,7 +23,7 @@ type Planner struct {
 	Parameters   []values.Value   // of a prepared statement
 	Lock         disk.LockMode    // row lock for SELECTs without a locking clause
 	LastInsertID uint64           // the value that "column IS NULL" finds under sql_auto_is_null
-	AutoIsNull   *bool            // true while LastInsertID may be used, which is once; nil disables it
+	AutoIsNull   *bool            // points to true until LastInsertID has been used once; nil disables the feature
 	Privileges   PrivilegeChecker // of the current user; nil allows everything
 	Explain      bool             // compute AccessPath.PossibleKeys for EXPLAIN
 	Analyze      bool             // the plan runs under EXPLAIN ANALYZE, which shows all estimates
@@ -47,7 +47,7 @@ type Planner struct {
 	tables, groups, subqueries int
 	ranges                     keyrange.Builder // for estimates
 	estimation                 *eval.Context
-	depth                      int // queries that are being planned, one inside the other
+	depth                      int // nesting depth of the queries being planned
 	nestedSearches             int
 	usesViews                  bool
 	viewsHaveJSON              bool // a column of a merged view is JSON
@@ -479,7 +479,7 @@ func (s *scope) resolveSortKeys(keys []ast.OrderItem, c clause) (orders []SortKe
 				}
 				o.Item = n - 1
 			}
-		case *ast.Parameter: // an integer is a position, as if it were written
+		case *ast.Parameter: // an integer parameter is a column position, as a literal would be
 			if _, v := s.Parameter(x.Index); v != nil && (v.Kind == values.Int || v.Kind == values.Uint) {
 				if v.Int() < 1 || v.Int() > int64(len(s.items)) {
 					return nil, errno.New(errno.BadFieldError, "?", string(c))

@@ -41,7 +41,7 @@ func derivedPredicate(e eval.Expression) *predicate {
 // analyze turns the conjuncts of a nest and of those inside it into predicates, and adds the predicates that they
 // imply.
 func (n *joinNest) analyze(p *Planner) {
-	n.planner, n.predicates, n.lastPlan = p, nil, nil // a merged derived table has been analyzed on its own
+	n.planner, n.predicates, n.lastPlan = p, nil, nil // start over, because a merged derived table has already been analyzed on its own
 	for _, c := range n.conditions {
 		one := newPredicate(c.expr, c.reads)
 		if one.volatile {
@@ -64,7 +64,7 @@ func (n *joinNest) analyze(p *Planner) {
 	if !n.keepConditionOrder {
 		slices.SortStableFunc(n.predicates, func(a, b *predicate) int { return cmp.Compare(a.rank(), b.rank()) })
 	}
-	if !volatile { // else the order is observable
+	if !volatile { // with a volatile condition, the order is observable
 		slices.SortStableFunc(n.predicates, func(a, b *predicate) int { return cmp.Compare(a.cost, b.cost) })
 	}
 	for i := range n.elements {
@@ -93,8 +93,8 @@ func (n *joinNest) tables() (all TableSet) {
 	return all
 }
 
-// factorOr adds what an OR over several tables implies: the comparisons that all its branches share, and for each
-// table the OR of the branches' conditions on that table alone. The OR itself stays.
+// factorOr adds the predicates that an OR over several tables implies. These are the comparisons that all its branches
+// share and, for each table, the OR of the branches' conditions on that table alone. The original OR is kept.
 func (n *joinNest) factorOr(or *expressions.Or, reads TableSet) {
 	const commonMax = 16 // conjuncts of the first branch that are looked for in the others
 	if reads.Count() < 2 {
@@ -167,11 +167,11 @@ func filterOn(t *Table, e eval.Expression) eval.Expression {
 	return nil
 }
 
-// equalColumnsMax bounds the sets of equal columns whose members are all equated with each other.
+// equalColumnsMax limits the size of a set of equal columns for which all pairwise equalities are added.
 const equalColumnsMax = 8
 
-// propagateEqualities adds the equalities that follow by transitivity. From a = b and b = c follows a = c, which
-// allows more join orders, and from a = b and a = 5 follows b = 5.
+// propagateEqualities adds the equalities that follow by transitivity. For example, a = b and b = c imply a = c, which
+// allows more join orders; a = b and a = 5 imply b = 5.
 func (n *joinNest) propagateEqualities(p *Planner) {
 	var classes [][]*eval.Column
 	classOf := func(c *eval.Column) int {

@@ -21,7 +21,7 @@ type Partitioner interface {
 // A Pruning finds the partitions that a scan must read. It has the conditions for each of the Partitioner's keys.
 type Pruning struct {
 	partitioner Partitioner
-	keys        []keyrange.Key // one without a Range is unrestricted
+	keys        []keyrange.Key // a key without a Range is unrestricted
 }
 
 // A PartitionSelector evaluates Prunings. The zero value is ready for use.
@@ -52,9 +52,9 @@ func (s *PartitionSelector) Select(ctx *eval.Context, p *Pruning) []int {
 	return s.parts
 }
 
-// pruning returns the Pruning for a scan with an access path, once the tables in available have been read. If available
-// is empty, it uses only values that are constant for the whole statement. It returns nil if no condition restricts the
-// partitions.
+// pruning returns the Pruning for a scan with an access path, once the tables in the set `available` have been read. If
+// that set is empty, it uses only values that are constant for the whole statement. It returns nil if no condition
+// restricts the partitions.
 func (r *relation) pruning(a *AccessPath, available TableSet) *Pruning {
 	if !r.isStored() || r.Source.Partitioner == nil || r.planner.Session.Limits.Unoptimized {
 		return nil

@@ -31,8 +31,8 @@ type scope struct {
 	planner              *Planner
 	outer                *scope
 	clause               clause
-	tables               []*Table        // those that can be named here
-	baseTables           []*Table        // those that are read, with merged views expanded
+	tables               []*Table        // the tables that can be named here
+	baseTables           []*Table        // the tables that are read, with merged views expanded
 	visible              []visibleColumn // set if USING or NATURAL merges columns; nil means all columns of tables
 	pendingOn            []func() error  // run by compileOnClauses
 	items                []Item
@@ -46,7 +46,7 @@ type scope struct {
 	list                 []ast.SelectItem // the select list as written
 	readsVolatileItem    bool             // it refers to a volatile item of an outer query
 	hiddenFromSubqueries bool             // subqueries do not see its tables
-	rollup               bool             // the SELECT has WITH ROLLUP, or is a view merged into a SELECT that has
+	rollup               bool             // the SELECT has WITH ROLLUP, or is a view merged into such a SELECT
 	rollupColumns        []string         // see rollupColumnsOf
 	mergedIntoSubquery   bool             // it belongs to a view that is merged into a subquery
 	aggregatesOuterAlias bool             // the aggregate being compiled names an outer select item, and so stays in this SELECT
@@ -132,8 +132,8 @@ func qualifiedName(c *ast.Column) string {
 	return name
 }
 
-// resolveLocal resolves a name in this SELECT only. from is the scope in which it is written: this one, or that of a
-// subquery. A table's column takes precedence over an alias, except directly in HAVING.
+// resolveLocal resolves a name in this SELECT only. The parameter `from` is the scope in which the name is written:
+// this scope, or that of a subquery. A table's column takes precedence over an alias, except directly in HAVING.
 func (s *scope) resolveLocal(c *ast.Column, from *scope, inAggregate bool) (eval.Expression, error) {
 	groupRow := s.clause == clauseHaving && !inAggregate
 	if groupRow && from == s {
@@ -193,7 +193,7 @@ func (s *scope) columnRef(t *Table, column int) eval.Expression {
 	if t.OuterJoined {
 		c.Type().Nullable = true
 	}
-	if t.Derived != nil && t.Derived.Columns[column].Type.Column == disk.TypeNull { // it merges with any type
+	if t.Derived != nil && t.Derived.Columns[column].Type.Column == disk.TypeNull { // a NULL column merges with any type
 		*c.Type() = *t.Derived.Columns[column].Type
 	}
 	if t.Derived != nil && t.Derived.Union == nil && !c.Type().Column.IsBlob() {
@@ -230,7 +230,8 @@ func (s *scope) findColumn(c *ast.Column) (found *Table, at int, err error) {
 	return found, at, nil
 }
 
-// findColumnAmong finds a column of the scope's tables that accept allows. A nil accept allows all.
+// findColumnAmong finds a column among the scope's tables, considering only those that the callback accepts. A nil
+// callback accepts all columns.
 func (s *scope) findColumnAmong(c *ast.Column, accept func(t *Table, column int) bool) (found *Table, at int, err error) {
 	for _, t := range s.tables {
 		if c.Table != "" && !t.matchesName(c.Schema, c.Table) {
@@ -278,8 +279,8 @@ func (s *scope) Sought(q *ast.Query) (eval.Subquery, error) {
 	return s.Subquery(q)
 }
 
-// ExistsSubquery is Subquery for the subquery of EXISTS. Its * reads no column, and so needs no privilege on one,
-// unless another clause can refer to the select list.
+// ExistsSubquery is like Subquery, for the subquery of EXISTS. A * in that subquery reads no column, and so needs no
+// column privilege, unless another clause can refer to the select list.
 func (s *scope) ExistsSubquery(q *ast.Query) (eval.Subquery, error) {
 	defer func(before *ast.Select) { s.planner.ignoresStar = before }(s.planner.ignoresStar)
 	if sel := q.Selects[0]; len(q.Selects) == 1 && !sel.Distinct && sel.Having == nil && len(sel.Group)+len(sel.Order)+len(q.Order) == 0 {
@@ -360,8 +361,8 @@ func (s *scope) ownsAggregate(number int) bool {
 	return false
 }
 
-// aggregateScope returns the SELECT whose rows an aggregate is computed over. That is an enclosing SELECT if the
-// arguments read only its columns and it allows aggregates at this point.
+// aggregateScope returns the SELECT whose rows an aggregate is computed over. This is an enclosing SELECT if the
+// arguments read only that SELECT's columns, and that SELECT allows aggregates at this point.
 func (s *scope) aggregateScope(args []eval.Expression) *scope {
 	reads := TableSet{}
 	for _, arg := range args {

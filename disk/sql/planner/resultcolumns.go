@@ -74,7 +74,7 @@ func (q *Query) rollupMakesNullable(i int) bool {
 }
 
 const (
-	tempVarcharMax = 512 // characters above which a string becomes TEXT in a temporary table
+	tempVarcharMax = 512 // a string with more characters becomes TEXT in a temporary table
 	intDigits      = 11
 	notFixed       = 31
 	latin1         = 8  // latin1_swedish_ci
@@ -150,7 +150,7 @@ func (q *Query) TempColumnDefinition(i int) disk.Column {
 			t = *q.Selects[0].Items[i].Expr.Type()
 		}
 		made := ColumnForType(c.Name, &t)
-		if q.Union != nil && made.Type.IsBlob() && made.IsText() && slices.ContainsFunc(q.Selects, func(s *Select) bool { // its text grows when it is converted
+		if q.Union != nil && made.Type.IsBlob() && made.IsText() && slices.ContainsFunc(q.Selects, func(s *Select) bool { // the text grows when it is converted
 			of := s.Items[i].Expr.Type()
 			return of.Column.IsBlob() && eval.CollationInfo(of.Collation).CharMax < eval.CollationInfo(t.Collation).CharMax
 		}) {
@@ -164,7 +164,7 @@ func (q *Query) TempColumnDefinition(i int) disk.Column {
 	if kept, ok := q.Selects[0].minMaxStorageType(i); ok && len(q.Selects) == 1 {
 		return ColumnForType(c.Name, kept)
 	}
-	if q.Selects[0].Rollup && t.IsTemporal() && t.Fraction == 0 && eval.IsConstant(q.Selects[0].Items[i].Expr) && q.IsRollupKey(i) { // it is kept as a text
+	if q.Selects[0].Rollup && t.IsTemporal() && t.Fraction == 0 && eval.IsConstant(q.Selects[0].Items[i].Expr) && q.IsRollupKey(i) { // the column is stored as text
 		t.Column, t.Collation, t.LengthInBytes = disk.TypeVarChar, latin1, false
 	}
 	switch e := q.Selects[0].Items[i].Expr.(type) {
@@ -189,7 +189,7 @@ func (q *Query) TempColumnDefinition(i int) disk.Column {
 	case class == values.ClassString && t.Column == disk.TypeString && t.Length > 0:
 		t.Column = disk.TypeVarChar
 	case class == values.ClassDecimal:
-		if t.Column = disk.TypeDecimal; t.Digits > 0 { // of a constant, whose length may have a sign
+		if t.Column = disk.TypeDecimal; t.Digits > 0 { // the digits of a constant, whose length may include a sign
 			t.SetPrecision(int(t.Digits), t.Decimals)
 		} else {
 			t.SetPrecision(t.Precision(), t.Decimals)

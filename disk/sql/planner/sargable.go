@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-var keyOps = map[ast.Op][2]keyrange.Op{ // with the column on the left, and on the right
+var keyOps = map[ast.Op][2]keyrange.Op{ // the operator to use if the column is on the left, and if it is on the right
 	ast.OpEqual:          {keyrange.Equal, keyrange.Equal},
 	ast.OpNullSafeEqual:  {keyrange.NullSafeEqual, keyrange.NullSafeEqual},
 	ast.OpNotEqual:       {keyrange.NotEqual, keyrange.NotEqual},
@@ -23,12 +23,13 @@ var keyOps = map[ast.Op][2]keyrange.Op{ // with the column on the left, and on t
 	ast.OpGreaterOrEqual: {keyrange.GreaterOrEqual, keyrange.LessOrEqual},
 }
 
-// A keyExtractor finds the sargable parts of conditions: those that compare an indexed column of table with values
-// that read only the tables in available.
+// A keyExtractor finds the sargable parts of conditions. Those parts compare an indexed column of the table with a
+// value that reads only tables in the set `available`.
 type keyExtractor struct {
 	table     *Table
 	available TableSet
-	// usesSubqueries allows the values of subqueries as keys. Without it, sawSubquery records that there are some.
+	// usesSubqueries allows the values of subqueries as keys. If it is false, sawSubquery records that such a subquery
+	// was found.
 	usesSubqueries, sawSubquery bool
 	forPruning                  bool // the keys are those of the table's Partitioner, and not its indexes
 }
@@ -222,7 +223,7 @@ func (x *keyExtractor) appendBetween(found []keyrange.Condition, e *expressions.
 	if !e.Not {
 		return x.appendComparison(x.appendComparison(found, ast.OpGreaterOrEqual, e.X, e.Low), ast.OpLessOrEqual, e.X, e.High)
 	}
-	if e.X.Type().IsTemporal() && (e.Low.Type().Nullable || e.High.Type().Nullable) { // a NULL bound can make it true
+	if e.X.Type().IsTemporal() && (e.Low.Type().Nullable || e.High.Type().Nullable) { // with a NULL bound, NOT BETWEEN can still be true
 		return found
 	}
 	return appendAnyOf(found, 2, func(branch []keyrange.Condition, i int) []keyrange.Condition {
@@ -261,8 +262,8 @@ func (x *keyExtractor) appendIn(found []keyrange.Condition, e *expressions.In) [
 	return append(found, allOf(all))
 }
 
-// comparesInIndexOrder reports whether comparing a column with a value of type t agrees with the order of an index
-// on the column. For an equality it is enough that the equal values are adjacent there.
+// comparesInIndexOrder reports whether comparing a column with a value of type t agrees with the order of an index on
+// the column. For an equality, it is enough that equal values are adjacent in the index.
 func comparesInIndexOrder(c *disk.Column, t *values.Type, equality bool) bool {
 	text := t.Class() == values.ClassString && !t.IsTemporal()
 	switch {

@@ -12,7 +12,8 @@ func TestScripts(t *testing.T) { sqlscript.Run(t) }
 // TestScriptsOnPartitions expects the same answers from partitioned tables.
 func TestScriptsOnPartitions(t *testing.T) { sqlscript.RunPartitioned(t, differentOnPartitions) }
 
-// differentOnPartitions has the statements that get another answer there, by a part of their text, with the reason.
+// differentOnPartitions lists the statements whose result differs on partitioned tables. It maps a part of each
+// statement's text to the reason.
 var differentOnPartitions = map[string]string{
-	"SELECT * FROM stock": "a failed UPDATE of a MyISAM table has changed the rows that it read first",
+	"SELECT * FROM stock": "a failed UPDATE of a MyISAM table keeps its changes to the rows that it read first, and partitions change that order",
 }

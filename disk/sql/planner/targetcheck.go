@@ -22,8 +22,8 @@ type viewReference struct {
 	alias  string
 }
 
-// planBuffered plans a derived table or a view that is not merged. The statement may change the tables that its
-// subqueries read, because its rows are complete before the first change.
+// planBuffered plans a derived table or a view that is not merged. Its rows are complete before the statement's first
+// change, so the statement may change the tables that its subqueries read.
 func (p *Planner) planBuffered(q *ast.Query) (*Query, error) {
 	first := len(p.subqueryTables)
 	planned, err := p.planQuery(q, nil)

@@ -86,7 +86,7 @@ func (q *Query) planTempColumns() {
 	s := q.Selects[0]
 	for i := range s.Items {
 		e := s.Items[i].Expr
-		if s.Rollup && !(e.Type().Merged && e.Type().HasDate()) { // only dates that are merged with times change there
+		if s.Rollup && !(e.Type().Merged && e.Type().HasDate()) { // with ROLLUP, the temporary table changes only dates that are merged with times
 			continue
 		}
 		_, result := e.(*eval.AggregateRef)

@@ -216,7 +216,7 @@ func (step *joinStep) splitScan(now []*predicate) (scan *Scan, conditions []eval
 	return newScan(step.relation, step.access, TableSet{}, local, step.relation.filteredRows()), conditions
 }
 
-// newScan returns a scan that runs again for each combination of rows of the tables in available.
+// newScan returns a scan that runs again for each combination of rows from the tables in the set `available`.
 func newScan(r *relation, a *AccessPath, available TableSet, filter []*predicate, rows float64) *Scan {
 	scan := &Scan{estimate: estimate{rows}, Table: r.Table, Access: *a, Pruning: r.pruning(a, available)}
 	for _, c := range filter {
@@ -228,7 +228,8 @@ func newScan(r *relation, a *AccessPath, available TableSet, filter []*predicate
 	return scan
 }
 
-// smallTableRows is the table size up to which a covering index saves too little to justify changing the row order.
+// smallTableRows is the size limit of a small table, for which a covering index saves too little to justify changing
+// the row order.
 const smallTableRows = 1000
 
 // keepTableOrder makes the full scan of a small table return its rows in the order in which they are stored.
@@ -238,8 +239,8 @@ func (s *Scan) keepTableOrder() {
 	}
 }
 
-// coerceSoleCondition follows MySQL 5.5: a value that is a table's only condition is tested as an integer, while
-// several are tested as doubles.
+// coerceSoleCondition makes a table's only condition be tested as an integer, as in MySQL 5.5. If there are several
+// conditions, they are tested as doubles.
 func coerceSoleCondition(conditions []eval.Expression) []eval.Expression {
 	for i, e := range conditions {
 		if len(conditions) == 1 {
@@ -284,7 +285,7 @@ func (j *joinPlan) constSteps() int {
 }
 
 // drivingStep returns the first step that can return several rows, or else the last step. The tables before it are
-// certain to have at most one row, as (SELECT @n := 0) has.
+// certain to have at most one row, like (SELECT @n := 0).
 func (j *joinPlan) drivingStep() int {
 	for i, step := range j.steps {
 		if t := step.table; t == nil || !t.Access.UniqueLookup && (t.Derived == nil || !t.isConst()) {

@@ -47,7 +47,7 @@ func (c *ModifyPlan) planJoinStarts() {
 	if len(c.starts) == 0 || c.starts[0].lookup != prefixLookup || !c.passesValuesOn(c.starts[0].table) {
 		return
 	}
-	first := c.starts[0].table // all joined rows that come from one of its rows must be adjacent
+	first := c.starts[0].table // all joined rows that come from one row of the first table must be adjacent
 	for i := range n.elements {
 		if e := &n.elements[i]; e.table != first {
 			e.dependsOn.Add(first.Number)
@@ -56,7 +56,8 @@ func (c *ModifyPlan) planJoinStarts() {
 	c.Select.keepsOuterOrder = true
 }
 
-// passesValuesOn reports whether the statement updates a table and reads it in an assignment to another one.
+// passesValuesOn reports whether the statement updates a table, and also reads that table in an assignment to another
+// table.
 func (c *ModifyPlan) passesValuesOn(t *Table) bool {
 	return c.updates(t) && slices.ContainsFunc(c.Assignments, func(a Assignment) bool {
 		if a.Table == t || a.Value == nil {
@@ -182,8 +183,8 @@ func (c *ModifyPlan) UpdatedDuringJoin() (t *Table, visible bool) {
 	return nil, false
 }
 
-// CompareFromOrder orders two base tables as FROM names them. Their numbers alone would put the right table of a RIGHT JOIN
-// first.
+// CompareFromOrder compares two base tables by their position in FROM. Comparing their numbers would put the right
+// table of a RIGHT JOIN first.
 func (c *ModifyPlan) CompareFromOrder(a, b *Table) int {
 	position := func(t *Table) int {
 		return slices.IndexFunc(c.Select.namedTables, func(named *Table) bool { return named.baseTables().Has(t.Number) })
@@ -196,7 +197,7 @@ func (c *ModifyPlan) isSystemTable(t *Table) bool {
 	return slices.ContainsFunc(c.starts, func(s joinStart) bool { return s.table == t }) && !(t.isStored() && t.isVirtual()) && t.exactRows() == 1
 }
 
-// readsAssignedColumn reports whether the value of an assignment names a column of a table that the statement assigns.
+// readsAssignedColumn reports whether the value of some assignment reads a column of t that the statement also assigns.
 func (c *ModifyPlan) readsAssignedColumn(t *Table) bool {
 	return slices.ContainsFunc(c.Assignments, func(a Assignment) bool { return a.Table == t && c.valuesRead(t, a.Column) })
 }

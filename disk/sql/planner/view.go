@@ -87,8 +87,9 @@ func (p *Planner) WrapViewError(source *Source, err error) error {
 
 const checkCascaded = 2 // WITH CASCADED CHECK OPTION, as stored in a view's .frm file
 
-// CheckOptionApplies reports whether a view's condition applies to modified rows. named is the view that the statement
-// names; view is that view or one under it. MySQL 5.5 considers only the CHECK OPTION of the named view.
+// CheckOptionApplies reports whether a view's condition applies to modified rows. The parameter `named` is the view
+// that the statement names, and `view` is that view or an underlying one. MySQL 5.5 considers only the CHECK OPTION of
+// the named view.
 func CheckOptionApplies(named, view *Source) bool {
 	check := named.View.Definition.Check
 	return check == checkCascaded || check > 0 && named == view

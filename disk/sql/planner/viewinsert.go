@@ -74,7 +74,7 @@ func viewOver(base *Table, view *Source, alias string, levels []ViewLevel) *Tabl
 	return v
 }
 
-// viewColumnFor returns the name under which a view shows a column. An insertable view shows none twice.
+// viewColumnFor returns the name under which a view exposes a column. An insertable view never exposes a column twice.
 func viewColumnFor(names map[string]string, column string) (string, bool) {
 	for name, below := range names {
 		if sameName(below, column) {

@@ -59,7 +59,7 @@ func (q *Query) isVolatile() bool {
 }
 
 // RunsOnce reports whether a volatile scalar subquery without outer references has one result for the whole statement.
-// (SELECT f()) without further clauses is only a way to write f().
+// An exception is (SELECT f()) without further clauses, which is equivalent to f().
 func (q *Query) RunsOnce() bool {
 	s := q.Selects[0]
 	bare := q.Union == nil && len(s.Tables) == 0 && !s.Grouped && !s.ExistsOnly && len(s.Having) == 0 && !s.hasWhere

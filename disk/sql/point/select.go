@@ -111,7 +111,7 @@ func extendsASCII(c *disk.Column) bool {
 		(info.Charset == "latin1" || info.Charset == "ascii" || info.Charset == "binary" || strings.HasPrefix(info.Charset, "utf8"))
 }
 
-// bindLimit reports whether LIMIT, if there is one, can let the row pass.
+// bindLimit reports whether LIMIT, if there is one, can allow the row to be returned.
 func (s *Select) bindLimit(l *ast.Limit) bool {
 	if l == nil {
 		return true
@@ -125,8 +125,8 @@ func (s *Select) bindLimit(l *ast.Limit) bool {
 	return l.Offset == nil && s.limit >= 0
 }
 
-// Run returns the row that a transaction sees, or the latest committed one if t is nil. The result is nil if there is no
-// row, and is valid until the next call. If ok is false, the query must be executed as any other.
+// Run returns the row that a transaction sees, or the latest committed row if t is nil. The result is nil if there is
+// no row, and is valid until the next call. If ok is false, the caller must execute the query in the normal way.
 func (s *Select) Run(t disk.Transaction, parameters []values.Value) (row []values.Value, ok bool) {
 	if s.limit >= 0 && (parameters[s.limit].Kind != values.Int || parameters[s.limit].Int() <= 0) {
 		return nil, false

@@ -13,8 +13,8 @@ func isLogTable(t *ast.TableName, schema string) bool {
 	return (t.Name == "general_log" || t.Name == "slow_log") && (t.Schema == "mysql" || t.Schema == "" && schema == "mysql")
 }
 
-// CheckLogTables refuses statements that would prevent the server from writing to its log tables. written reports
-// whether a log is currently written to its table.
+// CheckLogTables refuses statements that would prevent the server from writing to its log tables. The callback
+// `written` reports whether the server currently logs to a table.
 func CheckLogTables(statement ast.Statement, schema string, written func(table string) bool) error {
 	switch q := statement.(type) {
 	case *ast.Insert:

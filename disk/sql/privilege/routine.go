@@ -24,7 +24,7 @@ func Definer(r *programs.Routine) (definer string, may func(*accounts.SecurityCo
 	return r.Definer, may
 }
 
-// CanSeeRoutine reports whether a routine is visible, and whether its body is too.
+// CanSeeRoutine reports whether a routine is visible, and whether its body is visible too.
 func CanSeeRoutine(by *accounts.SecurityContext, r *programs.Routine) (visible, whole bool) {
 	if by == nil || by.RequireTable(accounts.Select, "mysql", "proc") == nil || r.Definer == by.Account() {
 		return true, true

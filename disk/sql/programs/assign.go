@@ -23,7 +23,7 @@ func (c *compiler) compileExpr(e ast.Expr) *expression {
 		return v
 	}
 	if compiled, err := expressions.Compile(e, &localResolver{c.program, c.scope, c.settings.Session}); err == nil && eval.ColumnCount(compiled) == 1 {
-		v.compiled = compiled // an error recurs, and is reported, when the program runs
+		v.compiled = compiled // on an error, the Host compiles it again at run time and reports the error
 	}
 	return v
 }
@@ -103,7 +103,7 @@ func (c *compiler) resolveTarget(e ast.Expr) (assignTarget, error) {
 // An assignment is one item of SET.
 type assignment struct {
 	assignTarget
-	value *expression // nil: the DEFAULT of a variable that declares none, which is NULL
+	value *expression // nil for the DEFAULT of a variable that declares no default; the value is then NULL
 	isRow bool        // the target is a column of NEW
 }
 
@@ -117,7 +117,7 @@ func (a *assignment) exec(r *frame) flow {
 		if err == nil {
 			err = a.assign(r.host, r.values, &x, t)
 		} else if a.local != nil && !a.isRow {
-			r.values[a.local.slot] = values.Value{} // a handler finds it NULL
+			r.values[a.local.slot] = values.Value{} // a handler sees the variable as NULL
 		}
 		return err
 	}
@@ -126,16 +126,16 @@ func (a *assignment) exec(r *frame) flow {
 	}
 	err := do()
 	if a.local == nil {
-		r.host.Session().RowCount = 0 // it is a statement, and has changed no row
+		r.host.Session().RowCount = 0 // SET counts as a statement that changed no rows
 	} else if err == nil {
 		err = r.refuseNull(a.local)
 	}
 	return r.finishStep(err)
 }
 
-// refuseNull handles NULL in a NOT NULL column of NEW. If the trigger has a handler for the error, it returns the error
-// and stores the column's zero value, as MySQL 5.5 does. Without a handler, the trigger may still replace the NULL, as
-// in 5.7. A TIMESTAMP takes the current time instead.
+// refuseNull handles NULL in a NOT NULL column of NEW. If the trigger has a handler for the error, refuseNull returns
+// the error and stores the column's zero value, as MySQL 5.5 does. Without a handler, the trigger may still replace the
+// NULL, as in 5.7. A TIMESTAMP takes the current time instead.
 func (r *frame) refuseNull(v *variable) error {
 	c := &v.column
 	if !r.values[v.slot].IsNull() || c.Nullable() || c.Check == disk.CheckAutoIncrement {
@@ -235,7 +235,7 @@ func (c *compiler) compileSelectInto(q *ast.Query, variables []ast.Expr) (step, 
 		made.targets = append(made.targets, p)
 	}
 	made.chained = readsEarlierTarget(q.Selects[0].Items, made.targets)
-	q.Selects[len(q.Selects)-1].Into = nil // the tree is the program's own
+	q.Selects[len(q.Selects)-1].Into = nil // the program owns this AST and may modify it
 	return made, nil
 }
 
@@ -259,8 +259,9 @@ func readsEarlierTarget(items []ast.SelectItem, targets []assignTarget) (reads b
 	return reads
 }
 
-// assignEarly returns the Locals.Assign of one execution. After the row it restores the local variables, so that the
-// search for a second row uses the same conditions. A failed assignment is reported when it is repeated.
+// assignEarly returns the Locals.Assign function for one execution. After the first row, that function restores the
+// local variables, so that the search for a second row uses the same conditions. If an early assignment fails, the
+// error is reported when the assignment is repeated.
 func (s *selectInto) assignEarly(r *frame) func(int, values.Value, *values.Type) {
 	before := slices.Clone(r.values)
 	return func(item int, v values.Value, t *values.Type) {
@@ -281,7 +282,7 @@ func (s *selectInto) exec(r *frame) flow {
 		return err
 	}
 	var err error
-	if s.query.Selects[0].From == nil && s.targets[0].local != nil { // all its results go into variables
+	if s.query.Selects[0].From == nil && s.targets[0].local != nil { // every result goes into a variable, so strict mode applies
 		err = r.withStrictMode(open)
 	} else {
 		err = open()

@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// Call runs a procedure. caller holds the variables of the calling program, and is nil for a client. body wraps the
-// execution of the procedure itself, after the arguments are evaluated.
+// Call runs a procedure. The parameter `caller` holds the variables of the calling program, and is nil for a client.
+// The callback `body` wraps the execution of the procedure itself, after the arguments are evaluated.
 func (p *Program) Call(h Host, args []ast.Expr, caller *Locals, body func(do func() error) error) ([]OutParameter, error) {
 	if len(args) != len(p.Parameters) {
 		return nil, errno.New(errno.SpWrongNoOfArgs, "PROCEDURE", p.Schema+"."+p.Name, len(p.Parameters), len(args))
@@ -100,8 +100,8 @@ func (p *Program) CallFunction(h Host, caller eval.Mode, args []values.Value, ty
 // RunEvent runs the body of an event.
 func (p *Program) RunEvent(h Host) error { return p.newFrame(h).execBody() }
 
-// Fire runs a trigger for a row. old or changed is nil if the event has no such row; changed receives the
-// assignments of a BEFORE trigger.
+// Fire runs a trigger for a row. The row `old` or `changed` is nil if the event has no such row. A BEFORE trigger's
+// assignments are stored in `changed`.
 func (p *Program) Fire(h Host, form disk.Form, old, changed [][]byte) error {
 	if p.MissingColumn != nil {
 		return p.MissingColumn
@@ -137,7 +137,7 @@ func (p *Program) Fire(h Host, form disk.Form, old, changed [][]byte) error {
 	return nil
 }
 
-// EachTriggerColumn calls each for the columns that a trigger reads, and then for those that it sets.
+// EachTriggerColumn calls the callback for every column that a trigger reads, and then for every column that it sets.
 func (p *Program) EachTriggerColumn(each func(name string, set bool) error) error {
 	for _, set := range []bool{false, true} {
 		for _, v := range p.variables {
@@ -165,7 +165,8 @@ func triggerRow(c *ast.Column) string {
 	return ""
 }
 
-// nameRowItems gives the select items NEW.x and OLD.x the name x, which they would lose as variables.
+// nameRowItems gives the select items NEW.x and OLD.x the name x. They would otherwise lose that name when they become
+// variables.
 func nameRowItems(items []ast.SelectItem) {
 	for i := range items {
 		if c, ok := items[i].Expr.(*ast.Column); ok && !items[i].HasAlias && triggerRow(c) != "" {
@@ -225,7 +226,7 @@ func (c *compiler) declareRowColumn(row, name string) error {
 	return nil
 }
 
-// notePassed notes the columns of the new row that a BEFORE trigger gives to a procedure.
+// notePassed records the columns of the new row that a BEFORE trigger passes to a procedure.
 func (c *compiler) notePassed(args []ast.Expr) {
 	for _, arg := range args {
 		if column, ok := arg.(*ast.Column); ok && c.isBeforeTrigger && strings.HasPrefix(column.Name, "NEW.") {

@@ -151,8 +151,8 @@ func (c *compiler) checkAllowed(s ast.Statement) error {
 	return nil
 }
 
-// checkSubStatement refuses the statements that cannot run inside another statement, as those of functions and
-// triggers do.
+// checkSubStatement refuses the statements that are not allowed in functions and triggers, which run inside another
+// statement.
 func (c *compiler) checkSubStatement(s ast.Statement) error {
 	switch properties := ast.PropertiesOf(s); {
 	case properties.Has(ast.ReturnsRows):

@@ -80,8 +80,8 @@ func TriggerText(t *ast.CreateTrigger, definer string, mode eval.Mode) string {
 	return "CREATE DEFINER=" + c.formatDefiner() + " " + t.TextFromTrigger
 }
 
-// ToClient converts a program's text from UTF-8 to the character set of the client that created it. MySQL
-// stores and parses it in that one.
+// ToClient converts a program's text from UTF-8 to the character set of the client that created it. MySQL stores and
+// parses the text in that character set.
 func ToClient(text string, client uint16) string {
 	return convert(text, collation.DefaultOf("utf8"), client)
 }

@@ -12,7 +12,7 @@ import (
 
 const latin1 = 8
 
-// show is what SHOW CREATE is to say of a program.
+// show returns the output of SHOW CREATE for a program.
 func show(t *testing.T, create string) string {
 	s, _, err := parser.Parse([]byte(create), &parser.Options{})
 	if err != nil {
@@ -31,11 +31,11 @@ func show(t *testing.T, create string) string {
 		}
 		return e.ShowCreate()
 	}
-	t.Errorf("%s is for others", create)
+	t.Errorf("%s is not supported by this test", create)
 	return ""
 }
 
-// TestDefinitions compares with what a real 5.5.9 has shown: a statement, and what became of it.
+// TestDefinitions compares each statement's SHOW CREATE output with that recorded from MySQL 5.5.9.
 func TestDefinitions(t *testing.T) {
 	const name = "testdata/definitions.txt"
 	file, err := os.ReadFile(name)

@@ -9,7 +9,7 @@ import (
 // A DiagnosticsArea holds the conditions that SHOW WARNINGS lists, oldest first. They stay until a later statement, or
 // a later step of a program, raises a condition or uses a table.
 //
-// Each running program has an area of its own, so it can neither clear its caller's conditions nor lose its own to them.
+// Each running program has its own area, so the program and its caller cannot clear each other's conditions.
 type DiagnosticsArea struct {
 	Conditions    []Condition
 	Total, Errors int  // including the conditions beyond max_error_count
@@ -43,7 +43,8 @@ func (a *DiagnosticsArea) add(c Condition, most int) {
 	}
 }
 
-// AddError records the error that ends a statement or step, unless strict mode or a called program has recorded it.
+// AddError records the error that ends a statement or step, unless strict mode or a called program has already recorded
+// it.
 func (a *DiagnosticsArea) AddError(e *errno.Error, most int) {
 	if !a.current || !slices.ContainsFunc(a.Conditions, func(c Condition) bool { return c.Error == e }) {
 		a.Add("Error", e, most)

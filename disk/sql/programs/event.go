@@ -189,7 +189,7 @@ func (d *EventDefinition) Next(after time.Time) (next time.Time, ok bool) {
 	return next, d.Ends.IsZero() || !next.After(d.Ends)
 }
 
-// nextRecurrence returns the first recurrence after a time that is not before the start.
+// nextRecurrence returns the first recurrence after the given time, which must not precede the event's start.
 func (d *EventDefinition) nextRecurrence(after time.Time) time.Time {
 	if seconds := d.Every * partSeconds(d.Unit); seconds > 0 {
 		period := time.Duration(seconds) * time.Second

@@ -46,7 +46,7 @@ func TestNext(t *testing.T) {
 			got = next.Format(form)
 		}
 		if got != c.want {
-			t.Errorf("%s: after %s comes %q, want %q", c.schedule, c.after, got, c.want)
+			t.Errorf("%s: the execution after %s is %q, want %q", c.schedule, c.after, got, c.want)
 		}
 	}
 }
@@ -69,8 +69,9 @@ func TestScheduleErrors(t *testing.T) {
 	}
 }
 
-// An event that was to run once, while no server ran, runs at the start; one that comes again waits for its turn.
-func TestTurns(t *testing.T) {
+// A one-time event that was missed while the server was down runs at startup. A recurring event waits for its next
+// scheduled time.
+func TestMissedEventsAtStartup(t *testing.T) {
 	now := time.Date(2030, 2, 1, 0, 30, 0, 0, time.UTC)
 	once, err := event(t, "AT '2030-01-01'")
 	if err != nil {
@@ -90,17 +91,17 @@ func TestTurns(t *testing.T) {
 	}
 	first := earliest()
 	if first.EventDefinition != once {
-		t.Fatalf("%s comes first", first.Name)
+		t.Fatalf("%s ran first", first.Name)
 	}
 	if ran, last := e.markExecuted(first, now); !last || ran.Status != "DISABLED" || !ran.LastExecuted.Equal(now) {
 		t.Errorf("%+v, last: %v", ran, last)
 	}
 	if ran, _ := e.markExecuted(first, now); ran != nil {
-		t.Error("it runs twice")
+		t.Error("the event ran twice")
 	}
 	second := earliest()
 	if want := time.Date(2030, 2, 1, 1, 0, 0, 0, time.UTC); second.Name != "hourly" || !second.at.Equal(want) {
-		t.Fatalf("%s comes at %v", second.Name, second.at)
+		t.Fatalf("%s ran at %v", second.Name, second.at)
 	}
 	if ran, last := e.markExecuted(second, second.at); last || ran.Status != "ENABLED" || !earliest().at.Equal(second.at.Add(time.Hour)) {
 		t.Errorf("%+v, last: %v, then %v", ran, last, earliest().at)

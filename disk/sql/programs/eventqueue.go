@@ -97,7 +97,8 @@ func (d *EventDefinition) nextDue(now time.Time) time.Time {
 	return next
 }
 
-// earliest returns the event that is due first, or nil. held reports that it has skipped some.
+// earliest returns the event that is due first, or nil. The result `held` reports that some events were skipped because
+// they are on hold.
 func (e *EventQueue) earliest() (first *queuedEvent, held bool) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -115,7 +116,7 @@ func (e *EventQueue) earliest() (first *queuedEvent, held bool) {
 
 func (e *EventQueue) holds(schema string) bool { return e.Holds != nil && e.Holds(schema) }
 
-// Begin counts an execution of one of a database's events, until end is called.
+// Begin counts an execution of one of a database's events as running, until the returned function is called.
 func (e *EventQueue) Begin(schema string) (end func()) {
 	add := func(n int) {
 		e.mu.Lock()
@@ -131,8 +132,8 @@ func (e *EventQueue) Begin(schema string) (end func()) {
 	return func() { add(-1) }
 }
 
-// IsRunning reports whether an event of a database is starting or running. Once it returns false, that stays so as long
-// as Holds returns true for the database.
+// IsRunning reports whether an event of a database is starting or running. Once it returns false, it keeps returning
+// false as long as Holds returns true for the database.
 func (e *EventQueue) IsRunning(schema string) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()

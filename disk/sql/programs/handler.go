@@ -48,7 +48,7 @@ func (c *compiler) compileHandler(b *block, d *ast.DeclareHandler) error {
 	return err
 }
 
-// How specifically a handler matches a condition.
+// These levels rank how specifically a handler matches a condition.
 const (
 	matchesErrorCode = iota
 	matchesSQLState
@@ -105,7 +105,8 @@ func (r *frame) finishStep(err error) flow {
 	return out
 }
 
-// handleConditions implements finishStep. caught reports that a handler has run, or that the error ends the program.
+// handleConditions implements finishStep. The result `caught` reports that a handler has run, or that the error ends
+// the program.
 func (r *frame) handleConditions(err error) (out flow, caught bool) {
 	var active activeHandler
 	if err == nil {
@@ -134,7 +135,7 @@ func (r *frame) handleConditions(err error) (out flow, caught bool) {
 	return out, true
 }
 
-// catchWarnings returns the handler of the last pending condition that has one.
+// catchWarnings finds the last pending condition that has a handler, and returns that handler.
 func (r *frame) catchWarnings(raised []Condition) activeHandler {
 	for i := len(raised) - 1; i >= 0; i-- {
 		if h := r.findHandler(&raised[i]); h != nil && raised[i].pending {

@@ -22,7 +22,8 @@ type Host interface {
 	EvalExpr(e ast.Expr, l *Locals) (values.Value, *values.Type, error)
 	// OpenCursor runs a query and buffers its rows.
 	OpenCursor(q *ast.Query, l *Locals) (Rows, error)
-	// Diagnostics returns the area that receives the warnings of the running program, also those of Session().Warn.
+	// Diagnostics returns the area that receives the warnings of the running program, including those raised through
+	// Session().Warn.
 	Diagnostics() *DiagnosticsArea
 	// EndStep records the error of a step, if it has one, and returns Diagnostics().EndStep().
 	EndStep(failure *errno.Error) []Condition

@@ -24,7 +24,7 @@ var rewrite = flag.Bool("rewrite", false, "regenerate testdata/answers.txt from 
 
 const utf8ID = 33
 
-// A host has programs, but no tables.
+// A host is a test Host that has programs but no tables.
 type host struct {
 	session  eval.Session
 	raised   DiagnosticsArea
@@ -86,7 +86,7 @@ func (h *host) EvalExpr(e ast.Expr, l *Locals) (values.Value, *values.Type, erro
 	return x.Eval(f), x.Type(), f.Err
 }
 
-// rows are all that a query gives.
+// rows holds the complete result of a query.
 type rows struct {
 	types []*values.Type
 	rows  [][]values.Value
@@ -158,7 +158,7 @@ func (h *host) RunStatement(s ast.Statement, l *Locals) error {
 		}
 		return nil
 	}
-	return fmt.Errorf("%T is not for this host", s)
+	return fmt.Errorf("the test host does not support %T", s)
 }
 
 func shown(v *values.Value, t *values.Type) string {
@@ -168,7 +168,7 @@ func shown(v *values.Value, t *values.Type) string {
 	return string(values.AppendText(nil, v, t))
 }
 
-// answer is what a statement gives: its rows, and its error.
+// answer returns a statement's rows and its error.
 func (h *host) answer(text string) string {
 	h.answers = nil
 	s, _, err := parser.Parse([]byte(text), &parser.Options{})
@@ -204,7 +204,7 @@ func serverAnswer(s *mysqld.Server, text string) string {
 	return strings.Join(answers, "|")
 }
 
-// TestPrograms runs programs.sql. What a real 5.5.9 answers is in answers.txt, a line for a line.
+// TestPrograms runs programs.sql. answers.txt holds the responses of MySQL 5.5.9, one per line.
 func TestPrograms(t *testing.T) {
 	script, err := os.ReadFile("testdata/programs.sql")
 	if err != nil {

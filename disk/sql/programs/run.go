@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A flow says where a program continues after a step.
+// A flow indicates where a program continues after a step.
 type flow uint8
 
 const (
@@ -184,7 +184,7 @@ func (c *conditional) exec(r *frame) flow {
 		if out, caught := r.handleConditions(err); caught {
 			return out
 		}
-		if c.operandExpr.compiled == nil { // its type is known only now
+		if c.operandExpr.compiled == nil { // the operand's type is known only now
 			typed := &variable{Name: c.operand.Name, Type: *t, slot: c.operand.slot}
 			operandScope = &scope{outer: c.operandExpr.scope, variables: map[string]*variable{typed.Name: typed}}
 		}

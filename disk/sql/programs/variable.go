@@ -21,7 +21,7 @@ type variable struct {
 	initial    *expression // its declared DEFAULT, or nil
 	slot       int         // index among the variables of the evaluation context
 	isAssigned bool        // a trigger sets this column of the new row
-	passed     bool        // a BEFORE trigger passes it to a procedure, which may set it
+	passed     bool        // a BEFORE trigger passes this column to a procedure, which may set it
 	isRead     bool        // a trigger reads this column of a row
 }
 
@@ -40,7 +40,7 @@ func (v *variable) Column() *disk.Column { return &v.column }
 func variableOf(c *disk.Column) *variable {
 	v := &variable{Name: c.Name, column: *c, Type: values.TypeOf(c)}
 	if v.Type.Nullable = true; v.Type.Column == disk.TypeDateTime && v.Type.Fraction == 0 {
-		v.Type.Decimals = 0 // else drivers append six zeros
+		v.Type.Decimals = 0 // otherwise drivers append six zeros
 	}
 	return v
 }
@@ -146,7 +146,8 @@ func (s *scope) findLabel(label string) *scope {
 type Locals struct {
 	Values []values.Value // by slot, for the evaluation context
 	Source *parser.Source // of the statement, in a procedure or an event
-	// Assign is set for a SELECT … INTO whose list reads its targets. It takes each value before the next is evaluated.
+	// Assign is set for a SELECT … INTO whose select list reads its own targets. It receives each value before the next
+	// one is evaluated.
 	Assign func(item int, v values.Value, t *values.Type)
 	scope  *scope
 	frame  *frame

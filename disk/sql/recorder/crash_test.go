@@ -14,11 +14,11 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// crashSteps are each atomic.
+// crashSteps lists the steps of the workload. Each step is atomic.
 var crashSteps = []string{
 	"CREATE TABLE a (id INT AUTO_INCREMENT PRIMARY KEY, v VARCHAR(3000)) ENGINE=InnoDB",
 	"INSERT INTO a (v) VALUES ('one'), (REPEAT('two', 900))",
-	"BEGIN; UPDATE a SET v = REPEAT('new', 900); INSERT INTO a (v) VALUES ('three'); COMMIT", // rotates in ROW
+	"BEGIN; UPDATE a SET v = REPEAT('new', 900); INSERT INTO a (v) VALUES ('three'); COMMIT", // in ROW format, this step rotates the log
 	"SET binlog_format = IF(@@binlog_format = 'ROW', 'STATEMENT', 'ROW')",
 	"CREATE TABLE b ENGINE=InnoDB SELECT id, LEFT(v, 3) AS v FROM a",
 	"ALTER TABLE a ADD n INT DEFAULT 7",
@@ -35,11 +35,12 @@ var crashSteps = []string{
 	"UPDATE a SET n = n + 1",
 }
 
-// After a power failure at any call to the disk, the tables have every acknowledged statement, at most one more, and
-// exactly what the binary log says.
+// After a power failure at any disk call, the tables contain every acknowledged statement and at most one more, and
+// they match the binary log exactly.
 func TestPowerFailure(t *testing.T) { failPower(t, crashSteps, 12, 1) }
 
-// The same holds for transactions that are too large for memory, and so write undo logs before they reach the binary log.
+// TestPowerFailureInLargeTransactions is like TestPowerFailure, for transactions that are too large for memory. They
+// write undo logs before they reach the binary log.
 func TestPowerFailureInLargeTransactions(t *testing.T) {
 	testenv.LongOnly(t)
 	const long = "BEGIN; INSERT INTO a VALUES (1, 1, ''), (2, 2, ''), (3, 3, ''), (4, 4, ''); UPDATE a SET v = REPEAT(id, 600000)"
@@ -52,7 +53,8 @@ func TestPowerFailureInLargeTransactions(t *testing.T) {
 	}, 0, 37)
 }
 
-// failPower runs steps with a power failure at so many calls in the gate, or at every longStride-th in the long tier.
+// failPower runs the steps with simulated power failures. The gate tier tests `failures` of the disk calls, and the
+// long tier tests every longStride-th call.
 func failPower(t *testing.T, steps []string, failures, longStride int) {
 	base := diotest.New()
 	if err := start(t, base).close(); err != nil {
@@ -102,7 +104,8 @@ func failPower(t *testing.T, steps []string, failures, longStride int) {
 	}
 }
 
-// Without syncs a power failure loses the end of the log, and slaves must stop instead of missing it.
+// Without syncs, a power failure loses the end of the log. Slaves must then stop instead of silently missing those
+// events.
 func TestUnsyncedLogGetsIncident(t *testing.T) {
 	folder := diotest.New()
 	s := start(t, folder, "sync_binlog", "0")
@@ -203,7 +206,8 @@ func TestConcurrentStatements(t *testing.T) {
 	s.expectReplayable(t)
 }
 
-// A second rollback to a savepoint needs the SAVEPOINT event that the first one has removed.
+// The first rollback to a savepoint removes the SAVEPOINT event from the cache. A second rollback needs that event
+// again.
 func TestRepeatedRollbackToSavepoint(t *testing.T) {
 	s := start(t, diotest.New())
 	must(t, connect(t, s.Server, "test"), `CREATE TABLE a (id INT, n INT) ENGINE=InnoDB; CREATE TABLE m (id INT, n INT) ENGINE=MyISAM;

@@ -19,7 +19,7 @@ type Definition struct {
 	UsesTemporary            bool
 	Create                   *ast.CreateTable // set if the statement is CREATE TABLE
 	Began                    time.Time
-	Failure                  error // the statement has failed after a part of its work
+	Failure                  error // set if the statement failed after doing part of its work
 }
 
 // Admits reports whether a definition is to be logged.
@@ -99,7 +99,7 @@ func (r *Recorder) WriteTemporaryDefinition(d *Definition, transactional bool) e
 	return r.End(r.cacheError(s, err))
 }
 
-// WriteCleanup logs a statement whose loss leaves slaves with nothing worse than unused temporary tables.
+// WriteCleanup logs a cleanup statement. If the statement is lost, slaves merely keep some unused temporary tables.
 func (r *Recorder) WriteCleanup(d *Definition) { r.write(&binlog.Group{Head: r.Event(d)}) }
 
 // Quote returns a string literal in the client's character set.

@@ -32,8 +32,8 @@ func NewTableFinder(c Catalog) *TableFinder {
 	return f
 }
 
-// EachTable takes the metadata locks of all tables that a statement can reach, and then calls each for the permanent
-// ones. reusable says that the AST may come again.
+// EachTable takes the metadata locks of all tables that a statement can reach, and then calls the callback for every
+// permanent one. reusable means that the same AST may be passed again.
 func (f *TableFinder) EachTable(tree ast.Statement, reusable bool, schema string, each func(*planner.Source, Use)) error {
 	defer f.footprint.reset()
 	defer f.summary.reset()
@@ -60,8 +60,9 @@ func (f *TableFinder) EachTable(tree ast.Statement, reusable bool, schema string
 	return nil
 }
 
-// Inspect calls each for all tables that a statement can reach, without locking them. It reports whether the statement
-// stores the same values when it is repeated from a log, and whether it uses a temporary table or CONNECTION_ID().
+// Inspect calls the callback for every table that a statement can reach, without locking the tables. It reports whether
+// the statement stores the same values when it is replayed from a log, and whether it uses a temporary table or
+// CONNECTION_ID().
 func (f *TableFinder) Inspect(tree ast.Statement, schema string, sysdateIsNow bool, each func(source *planner.Source, changed bool)) (repeatable, ofThread bool, err error) {
 	defer f.footprint.reset()
 	defer f.summary.reset()

@@ -16,7 +16,7 @@ type TableKind uint8
 const (
 	Permanent TableKind = iota
 	Temporary
-	Local    // a log table or the keyspace, which each server has for itself
+	Local    // a log table or the keyspace; each server has its own
 	Metadata // information_schema
 )
 
@@ -25,10 +25,10 @@ type Catalog interface {
 	// Table locks and returns a table or view, or nil if it cannot be opened. Mode 0 takes no lock. A name in a view
 	// never means a temporary table.
 	Table(schema, name string, mode mdl.Mode, inView bool) (*planner.Source, TableKind, error)
-	// Triggers calls each with the event and the body of a table's triggers.
+	// Triggers calls the callback with the event and the body of every trigger of a table.
 	Triggers(source *planner.Source, each func(event string, body ast.Statement))
-	// Routine returns the body of a stored function or procedure, or nil. With lock it stays unchanged until the
-	// transaction ends.
+	// Routine returns the body of a stored function or procedure, or nil. If lock is set, the routine cannot change
+	// until the transaction ends.
 	Routine(schema, name string, function, lock bool) (ast.Statement, error)
 }
 
@@ -46,14 +46,14 @@ const (
 	writesTemporaryNonTransactional
 )
 
-// A table is one that a statement can reach.
+// A table describes a table that a statement can reach.
 type table struct {
 	source  *planner.Source
 	kind    TableKind
 	changes changes
 }
 
-// A footprint is everything that a statement can read and change, through views, triggers and routines too.
+// A footprint is everything that a statement can read and change, including through views, triggers and routines.
 type footprint struct {
 	traits        traits
 	access        access
@@ -75,13 +75,14 @@ type pendingSummary struct {
 	inProgram bool
 }
 
-// A visit is a program's body, or a view's query with the changes that go through it.
+// A visit identifies something already visited: a program's body, or a view's query together with the changes made
+// through the view.
 type visit struct {
 	tree    any
 	changes changes
 }
 
-// summaries caches the summaries of the ASTs that are used again and again.
+// summaries caches the summaries of ASTs that are reused.
 type summaries map[ast.Statement]*summary
 
 const summariesMax = 256 // per session
@@ -109,7 +110,7 @@ func (f *footprint) reset() {
 	*f = footprint{catalog: f.catalog, summaries: f.summaries, tables: f.tables[:0], variables: f.variables[:0], pending: f.pending[:0]}
 }
 
-// build resolves a summary and all that it leads to. With lock it takes their metadata locks.
+// build resolves a summary and everything that it refers to. If lock is set, it takes their metadata locks.
 func (f *footprint) build(root *summary, schema string, lock bool) error {
 	f.reset()
 	f.lock, f.pending = lock, append(f.pending, pendingSummary{root, schema, false})
@@ -249,7 +250,7 @@ func (f *footprint) addTable(source *planner.Source, kind TableKind, use *tableU
 			f.traits |= needsRows
 		}
 	}
-	if use.upserts && countUniqueKeys(t) > 1 { // a server may find either conflict first
+	if use.upserts && countUniqueKeys(t) > 1 { // different servers may find different conflicts first
 		f.traits |= needsRows
 	}
 	if i := slices.IndexFunc(f.tables, func(known table) bool { return known.source == source }); i >= 0 {
@@ -268,15 +269,15 @@ func countUniqueKeys(t *disk.Table) (n int) {
 	return n
 }
 
-// A transactionState is what decides whether a statement may mix engines.
+// A transactionState holds the facts that decide whether a statement may mix engines.
 type transactionState struct {
 	direct      bool // binlog_direct_non_transactional_updates
 	hasEvents   bool // the transaction cache is not empty
 	weakerLevel bool // below REPEATABLE READ
 }
 
-// mixesEngines reports whether a statement of a multi-statement transaction has no correct position in the log, because
-// its non-transactional part takes effect now and the rest at the commit.
+// mixesEngines reports whether a statement of a multi-statement transaction has no correct position in the log. That
+// happens when its non-transactional changes take effect now, and its other changes only at the commit.
 func (a access) mixesEngines(t transactionState) bool {
 	both := func(x, y access) bool { return a&x != 0 && a&y != 0 }
 	const (

@@ -152,7 +152,8 @@ func (r *Recorder) appendFileFormat(text []byte, q *ast.LoadData) []byte {
 	return text
 }
 
-// fieldList names the columns even if the statement does not, since a slave's table may have more.
+// fieldList returns the list of columns, even if the statement has none, because a slave's table may have additional
+// columns.
 func (r *Recorder) fieldList(q *ast.LoadData) string {
 	var fields []string
 	for _, field := range q.Fields {

@@ -27,7 +27,7 @@ type Server struct {
 	Replicated bool
 	Unlogged   Unlogged
 
-	unsafeLogged atomic.Int64 // the last second in which the error log got an unsafe statement
+	unsafeLogged atomic.Int64 // the time, in seconds, of the last error log message about an unsafe statement
 }
 
 // A Host is the session of a Recorder.
@@ -35,7 +35,7 @@ type Host interface {
 	Catalog
 	IsTemporary(source *planner.Source) bool
 	HasTemporaryTables() bool
-	// InMultiStatementTransaction reports whether statements do not commit by themselves.
+	// InMultiStatementTransaction reports whether the session is in a transaction that spans several statements.
 	InMultiStatementTransaction() bool
 	InProcedure() bool
 	Isolation() disk.Isolation
@@ -46,11 +46,12 @@ type Host interface {
 	DefinitionOf(source *planner.Source) []byte
 	// Annotate adds the metadata that other replicas need to a group of a replicated log.
 	Annotate(g *binlog.Group, kind GroupKind)
-	// TakeCascades returns the rows that foreign keys have changed for the last row, for a replicated log.
+	// TakeCascades returns the rows that foreign key cascades changed because of the last row. It is used for a
+	// replicated log.
 	TakeCascades() ([]disk.CascadedChange, error)
 }
 
-// A GroupKind says what a group has besides rows of InnoDB.
+// A GroupKind says what a group contains in addition to InnoDB rows.
 type GroupKind uint8
 
 const (
@@ -59,8 +60,8 @@ const (
 	GroupNonTransactional                  // the rows of one statement
 )
 
-// ReplicatedBytesMax limits the events and cascades of a transaction in a replicated log. It is the same on all nodes, since each
-// must hold whatever one of them commits.
+// ReplicatedBytesMax limits the size of a transaction's events and cascades in a replicated log. It is the same on all
+// nodes, because every node must be able to hold any transaction that another node commits.
 const ReplicatedBytesMax = 256 << 20
 
 // A Recorder writes one session's changes to the binary log. It implements txn.Journal and dml.ChangeLog.
@@ -84,9 +85,9 @@ type Recorder struct {
 	footprint              footprint
 	summary                summary // of a statement that runs once
 	summaries              summaries
-	readOnlyFunctions      map[routineUse]bool // known in this statement
+	readOnlyFunctions      map[routineUse]bool // cached for the current statement
 	unreported             traits              // why statements of the running procedure were unsafe
-	rowsForTemporary       bool                // MIXED has logged rows while temporary tables existed, which slaves may lack
+	rowsForTemporary       bool                // MIXED has logged rows while temporary tables existed, so slaves may lack those tables
 
 	group   binlog.Group
 	written disk.LogPosition // the end of the last group, until TakeWritten
@@ -95,9 +96,9 @@ type Recorder struct {
 
 // A pendingTransaction describes the content of the transaction cache.
 type pendingTransaction struct {
-	changedInnoDB           bool  // so the group ends with an XID
+	changedInnoDB           bool  // if set, the group ends with an XID
 	changedNonTransactional bool  // regardless of which cache has the change
-	definedTemporary        bool  // likewise
+	definedTemporary        bool  // also regardless of the cache
 	keep                    int64 // the events up to this offset include irreversible changes
 	unframed                bool  // the cache has one statement that needs no BEGIN
 	createsTable            bool
@@ -116,7 +117,7 @@ func (r *Recorder) configureCaches() {
 	configure := func(c *binlog.Cache, memory, size string) {
 		g := r.server.Variables
 		c.MemoryMax, c.TempDir = int(min(g.Number(memory), 1<<30)), r.session.TempDir
-		c.SizeMax = int64(min(g.Number(size), 1<<62)) + int64(c.MemoryMax) // as in MySQL, the limit is that of the file
+		c.SizeMax = int64(min(g.Number(size), 1<<62)) + int64(c.MemoryMax) // as in MySQL, the limit applies to the file
 		if r.server.Replicated {
 			c.SizeMax = min(c.SizeMax, ReplicatedBytesMax)
 		}
@@ -175,7 +176,7 @@ func (r *Recorder) appendControl(dst, text []byte) []byte {
 	return binlog.AppendQuery(dst, h, &q)
 }
 
-// frame returns a stream as a group that ends with a statement, or with an XID if end is nil.
+// frame wraps a stream in a group. The group ends with the statement `end`, or with an XID if that is nil.
 func (r *Recorder) frame(s *stream, end []byte) *binlog.Group {
 	g := &r.group
 	*g = binlog.Group{Head: r.appendControl(g.Head[:0], beginText), Body: &s.cache, Cascades: &s.cascades, Tail: g.Tail[:0], WithEngine: end == nil}
@@ -187,7 +188,7 @@ func (r *Recorder) frame(s *stream, end []byte) *binlog.Group {
 	return g
 }
 
-// write logs a group that accompanies no commit.
+// write logs a group that is not part of a commit.
 func (r *Recorder) write(g *binlog.Group) error {
 	err := r.server.Log.Write(g)
 	if r.Proposed = r.Proposed || g.Published || g.InDoubt; err == nil {
@@ -244,8 +245,8 @@ func (r *Recorder) Committed() {
 	r.endTransaction()
 }
 
-// RollBack is called before a transaction is rolled back and its locks are released. If the transaction has done what
-// cannot be undone, slaves repeat it and roll back, too.
+// RollBack is called before a transaction is rolled back and its locks are released. If the transaction has made
+// irreversible changes, it is logged, so that slaves repeat it and then roll back too.
 func (r *Recorder) RollBack() {
 	r.logRollback()
 	r.endTransaction()
@@ -358,7 +359,7 @@ func (r *Recorder) RollBackTo(name string, at any) error {
 		p.logged = false
 		return nil
 	}
-	if !p.logged { // an earlier rollback has removed it
+	if !p.logged { // an earlier rollback has removed the SAVEPOINT event
 		event := r.savepointEvent("SAVEPOINT ", name)
 		if err := s.cache.Insert(p.mark.length, event); err != nil {
 			return r.cacheError(s, err)

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// A stream is a cache of events with the state of the rows that a statement is adding to it.
+// A stream is a cache of events, together with the state of the row events that a statement is adding to it.
 type stream struct {
 	cache    binlog.Cache
 	cascades binlog.Cache // only in a replicated log
@@ -69,7 +69,8 @@ func (s *stream) endRows() error {
 	return s.closeRows(binlog.RowsStatementEnd)
 }
 
-// addRow appends the images of a changed row, and the changes that it has caused. If that fails, the stream is as before.
+// addRow appends the images of a changed row, and the cascaded changes that it caused. If that fails, the stream is
+// left unchanged.
 func (r *Recorder) addRow(s *stream, source *planner.Source, before, after [][]byte, caused []disk.CascadedChange) (err error) {
 	mark := s.mark()
 	defer func() {
@@ -134,7 +135,7 @@ func (r *Recorder) addCascades(s *stream, changes []disk.CascadedChange) error {
 	}
 }
 
-// tableMapBytesMax is more than the headers of a rows event take.
+// tableMapBytesMax is an upper bound on the size of the headers that precede rows.
 const tableMapBytesMax = 32 << 10
 
 func (r *Recorder) rowsFlags() (flags uint16) {
@@ -170,7 +171,8 @@ func (r *Recorder) mapTables(s *stream, source *planner.Source) error {
 	return s.cache.Append(r.scratch)
 }
 
-// rowStream returns the stream for a table's rows. Those of CREATE TABLE … SELECT stay with their definition.
+// rowStream returns the stream for a table's rows. The rows of CREATE TABLE … SELECT go to the same stream as the
+// table's definition.
 func (r *Recorder) rowStream(source *planner.Source) *stream {
 	if source.Table.Transactional() || source == r.unit.created {
 		return &r.transaction

@@ -9,9 +9,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 )
 
-// Some variables change what a statement stores, although MySQL's query event has no field for them. Where one has an
-// unusual value, a user variable event precedes the statement, with a list such as "group_concat_max_len=8192". A
-// restore applies it. To slaves and other readers it is a variable that the statement does not use.
+// Some variables change what a statement stores, although MySQL's query event has no field for them. If any of them has
+// an unusual value, the statement is preceded by a user variable event with a list such as "group_concat_max_len=8192".
+// A restore applies that list. Slaves and other readers see only a user variable that the statement does not use.
 const settingsVariable = "panda_settings"
 
 // The values to assume for a statement that has no such list.

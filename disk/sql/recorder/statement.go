@@ -29,13 +29,13 @@ type unit struct {
 	opened    bool // it has opened a table for writing
 	create    *ast.CreateTable
 	created   *planner.Source // the permanent table that it has created
-	unchanged bool            // CREATE TABLE … SELECT has found its table to exist
+	unchanged bool            // CREATE TABLE … SELECT found that its table already exists
 
 	changedNonTransactional bool
 	changedTransactional    bool
 	start                   streamMark // of the transaction cache
 
-	// For text.
+	// These fields are used only if the text is logged.
 	stream       *stream // nil: chosen at the end
 	began        time.Time
 	header       binlog.Header
@@ -60,7 +60,7 @@ func (r *Recorder) HasEvents() bool { return r.transaction.cache.Len() > 0 }
 // LogsText reports whether the running statement will be repeated by slaves.
 func (r *Recorder) LogsText() bool { return r.unit.text }
 
-// LogsRowsOnly reports whether slaves know nothing of the session's temporary tables.
+// LogsRowsOnly reports whether the session logs only rows, so that slaves do not have its temporary tables.
 func (r *Recorder) LogsRowsOnly() bool {
 	format := r.variables.BinlogFormat
 	r.rowsForTemporary = (r.rowsForTemporary || format == variables.FormatRow) && r.host.HasTemporaryTables()
@@ -173,7 +173,7 @@ func (r *Recorder) noteContext() {
 	u.context = appendSettings(u.context, u.header, r.unusualSettings(f.traits, u.create))
 	var seen map[string]bool
 	if len(f.variables) > 0 {
-		seen = map[string]bool{settingsVariable: true} // a client's variable of that name would be taken for the list
+		seen = map[string]bool{settingsVariable: true} // a client's variable of that name would be mistaken for the settings list
 	}
 	for _, name := range f.variables {
 		if !seen[name] {
@@ -286,8 +286,8 @@ func IsLogTable(schema, name string) bool {
 	return schema == "mysql" && (name == "general_log" || name == "slow_log")
 }
 
-// Run calls do, which is the part of a statement that is undone after an error. It then logs the statement before the
-// commit. nested is set within a function or trigger.
+// Run calls the callback, which performs the part of a statement that is undone after an error. Run then logs the
+// statement before the commit. nested is set within a function or trigger.
 func (r *Recorder) Run(nested bool, do func() error) error {
 	mark := r.transaction.mark()
 	err := do()
@@ -306,8 +306,8 @@ func (r *Recorder) Run(nested bool, do func() error) error {
 	return cmp.Or(err, r.flushStatement())
 }
 
-// End ends a statement, whether or not it has reached Run. Its non-transactional tables must stay locked until now,
-// because under autocommit a statement that has read them and changed InnoDB is logged by its commit.
+// End ends a statement, whether or not it has reached Run. The statement's non-transactional tables must stay locked
+// until End. Under autocommit, a statement that reads those tables and changes InnoDB is not logged until its commit.
 func (r *Recorder) End(err error) error {
 	if r.unit.active {
 		r.unit.unchanged = r.unit.create != nil
@@ -316,7 +316,7 @@ func (r *Recorder) End(err error) error {
 	return cmp.Or(err, r.flushStatement())
 }
 
-// finish appends what the unit still has to log. If it failed, the transaction is about to be undone to mark.
+// finish appends the unit's remaining events. If the unit failed, the transaction is about to be rolled back to mark.
 func (r *Recorder) finish(failure error, mark streamMark) error {
 	u := &r.unit
 	var err error
@@ -360,8 +360,8 @@ func (r *Recorder) finishRows(failure error, mark streamMark) error {
 	return r.cacheError(&r.transaction, errors.Join(err, r.lost))
 }
 
-// textStream returns the cache for a statement's text. One that changes only non-transactional tables is logged at
-// once, unless it may depend on what the transaction has done before.
+// textStream returns the cache for a statement's text. A statement that changes only non-transactional tables is logged
+// at once, unless it may depend on the transaction's earlier changes.
 func (r *Recorder) textStream(transactional bool) *stream {
 	if transactional || !r.variables.BinlogDirect && r.transaction.cache.Len() > 0 {
 		return &r.transaction
@@ -423,7 +423,8 @@ func (r *Recorder) logUnsafe(why traits) {
 	r.server.Warn(fmt.Sprintf("%s Statement: %.1000s", errno.New(errno.BinlogUnsafeStatement, reason).Text, r.unit.query.Text))
 }
 
-// WarnUnsafe raises one note for each reason why statements were unsafe. Those of a procedure wait for the end of CALL.
+// WarnUnsafe raises one note for each reason why statements were unsafe. The notes for a procedure's statements are
+// deferred until the end of CALL.
 func (r *Recorder) WarnUnsafe() {
 	for i, reason := range unsafeReasons {
 		if r.unreported&(1<<i) != 0 {

@@ -13,7 +13,7 @@ import (
 type traits uint32
 
 const (
-	// Why the statement is unsafe, in the order of the warnings.
+	// These traits are the reasons why a statement is unsafe, in the order of their warnings.
 	unsafeLimit traits = 1 << iota
 	unsafeSystemTable
 	unsafeAutoIncrement
@@ -87,8 +87,8 @@ var triggerEvents = map[string]changes{"INSERT": inserts, "UPDATE": updates, "DE
 type tableUse struct {
 	name       *ast.TableName
 	changes    changes  // 0: it is read
-	ifColumns  []string // a multi-table UPDATE changes it if it has one of these columns
-	position   int      // in the FROM clause of a multi-table UPDATE, from 1 on
+	ifColumns  []string // a multi-table UPDATE changes the table if the table has one of these columns
+	position   int      // position in the FROM clause of a multi-table UPDATE, starting at 1
 	fromSelect bool     // a query supplies its new rows
 	upserts    bool     // ON DUPLICATE KEY UPDATE
 	inView     bool
@@ -106,7 +106,7 @@ type summary struct {
 	tables    []tableUse
 	routines  []routineUse
 	variables []string             // user variables that it reads, in lower case
-	names     map[*ast.Column]bool // names that may be a program's variables; true in LIMIT. nil: not collected
+	names     map[*ast.Column]bool // names that may be a program's variables, mapped to true if used in LIMIT; nil if not collected
 }
 
 func (s *summary) reset() {

@@ -89,7 +89,7 @@ func (r *Recorder) render(s *Statement, of *summary) ([]byte, error) {
 		switch previous = to; {
 		case kind == lexer.Placeholder && len(parameters) > 0:
 			var literal []byte
-			if from > 0 && (text[from-1] >= 'A' || text[from-1] >= '0' && text[from-1] <= '9') { // as in LIMIT?
+			if from > 0 && (text[from-1] >= 'A' || text[from-1] >= '0' && text[from-1] <= '9') { // for example, "LIMIT?" without a space
 				literal = []byte{' '}
 			}
 			edits, parameters = append(edits, edit{from, to, r.appendParameter(literal, &parameters[0])}), parameters[1:]
@@ -97,7 +97,7 @@ func (r *Recorder) render(s *Statement, of *summary) ([]byte, error) {
 			edits, delayed = append(edits, edit{from, to, nil}), false
 		}
 	})
-	for _, c := range skipped { // unlike a plain comment, it may contain others
+	for _, c := range skipped { // unlike a plain comment, a version comment may contain other comments
 		edits = blankEach(append(edits, blank(c[0]+len("/*"))), text, c[0]+len(versionComment), c[1]-len("*/"), []byte("*/"), len("*"))
 	}
 	return applyEdits(text, edits), err
@@ -121,7 +121,7 @@ func blankEach(edits []edit, text []byte, from, to int, marker []byte, offset in
 
 var utf8ID = collation.DefaultOf("utf8")
 
-// toClient converts text that the server has composed.
+// toClient converts text that the server has composed to the client's character set.
 func (r *Recorder) toClient(text string) []byte {
 	info, _ := collation.Lookup(r.variables.Client)
 	if info.ID == collation.Binary || strings.HasPrefix(info.Charset, "utf8") {

@@ -38,7 +38,8 @@ func (u *Unlogged) Note(what func() string) {
 	}
 }
 
-// noteUnlogged is called when a session without logging writes to a table. InnoDB's changes count at their commit.
+// noteUnlogged is called when a session without logging writes to a table. Changes to InnoDB tables are recorded when
+// they commit.
 func (r *Recorder) noteUnlogged(source *planner.Source) {
 	switch {
 	case r.host.IsTemporary(source) || IsLogTable(source.Schema, source.Name):

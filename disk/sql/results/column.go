@@ -56,7 +56,7 @@ func columnsOf(plan *planner.Query, rows bool) []Column {
 		}
 		if s := plan.Selects[0]; s.Rollup && plan.Columns[i].Table == nil && plan.IsRollupKey(i) {
 			columns[i].Flags &^= ColumnNotNull
-			if t := &columns[i].Type; eval.IsConstant(s.Items[i].Expr) && (t.IsTemporal() || t.Column == disk.TypeNull) { // it is kept as a text
+			if t := &columns[i].Type; eval.IsConstant(s.Items[i].Expr) && (t.IsTemporal() || t.Column == disk.TypeNull) { // the column is stored as text
 				t.Column = disk.TypeVarString
 				if info, _ := collation.Lookup(t.Collation); !info.BinaryOrder() {
 					columns[i].Flags &^= ColumnBinary
@@ -182,8 +182,8 @@ func originTable(q *planner.Query, column int) string {
 	return originTable(t.Derived, at)
 }
 
-// applyTempColumn adjusts the metadata of a column that passed through a temporary table, which has no keys. plain
-// is true for a table column, or its MIN or MAX.
+// applyTempColumn adjusts the metadata of a column that passed through a temporary table, which has no keys. The
+// parameter `plain` is true for a table column, or its MIN or MAX.
 func (c *Column) applyTempColumn(by *disk.Column, plain bool) {
 	bytes, apart := c.Type.ByteLength(), c.Type.LengthInBytes
 	c.Type, c.Flags = values.TypeOf(by), c.Flags&(ColumnNotNull|ColumnNoDefault)
@@ -232,8 +232,8 @@ func (c *Column) applyRollupKey(name string) {
 
 const bigintDigitsMin = 10 // an integer with this many digits may not fit in INT
 
-// Metadata returns the type as sent to a client that receives strings in the collation results. 0 means no
-// conversion.
+// Metadata returns the type as it is sent to a client. The parameter `results` is the collation in which the client
+// receives strings; 0 means no conversion.
 func (c *Column) Metadata(results uint16) expressions.ColumnMetadata {
 	return expressions.DescribeType(&c.Type, results)
 }

@@ -9,7 +9,8 @@ type Output interface {
 	// Row receives a row. Its values are valid until Row returns.
 	Row(row []values.Value) error
 	End(s *Status) error
-	// File requests a file from the client for LOAD DATA LOCAL, and passes it to each in pieces. nil marks the end.
+	// File requests a file from the client for LOAD DATA LOCAL, and passes it to the callback in pieces. A nil piece
+	// marks the end.
 	File(name string, each func(piece []byte) error) error
 }
 

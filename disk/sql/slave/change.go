@@ -113,8 +113,8 @@ func (s *Slave) ChangeMaster(o Settings) (warnings []*errno.Error, err error) {
 	return warnings, s.share(Threads{})
 }
 
-// movePosition returns the position that CHANGE MASTER asks for. It discards the relay log, unless the statement names a
-// position in it.
+// movePosition returns the position that CHANGE MASTER specifies. It discards the relay log, unless the statement names
+// a position in it.
 func (s *Slave) movePosition(o Settings) (at progress, err error) {
 	keepsRelayLog := o.hasAny("relay_log_file", "relay_log_pos")
 	switch at.master.LogPosition = s.master.received; {

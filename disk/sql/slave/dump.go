@@ -15,7 +15,7 @@ import (
 const (
 	packetEOF     = 0xfe
 	semiSyncMagic = 0xef
-	// batchBytesMax is the most that is collected for one write to the relay log, apart from one large event.
+	// batchBytesMax limits the bytes collected for one write to the relay log. A single large event may exceed it.
 	batchBytesMax = 256 << 10
 )
 
@@ -31,7 +31,7 @@ type dump struct {
 
 	position disk.LogPosition // after the last event
 	batch    []byte           // events that are not in the relay log yet
-	xidEnd   int              // of the last XID event in batch
+	xidEnd   int              // end of the last XID event in the batch
 	ignored  bool             // the last event is not in batch, so the SQL thread would not learn the position
 	ack      []byte           // to be sent once batch is written
 }
@@ -63,7 +63,7 @@ func writeFailure(cause any) error {
 }
 
 func (d *dump) queuePacket(packet []byte) error {
-	if packet[0] == packetEOF && len(packet) < 8 { // the master shuts down
+	if packet[0] == packetEOF && len(packet) < 8 { // the master is shutting down
 		return io.EOF
 	}
 	d.streamed = true
@@ -165,7 +165,7 @@ func (d *dump) flush() error {
 		d.batch, d.ignored = binlog.AppendRotate(d.batch, binlog.Header{}, d.position.File, d.position.Offset), false
 	}
 	if len(d.batch) > 0 {
-		// The position moves first, so that the applied one is never seen ahead of it.
+		// Advance the received position first, so that the applied position never appears to be ahead of it.
 		before := d.master.received
 		d.update(func() { d.master.received, d.starved = d.position, false })
 		err := d.relay.append(d.batch, d.xidEnd)

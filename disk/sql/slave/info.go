@@ -238,7 +238,7 @@ func (s *Slave) load() error {
 			s.applied.master.File = ""
 		}
 		if !s.options.Replicated {
-			s.options.Log.Warn("[mysql] the slave did not stop cleanly; it fetches the relay log again", "file", s.applied.master.File, "position", stored.Offset)
+			s.options.Log.Warn("[mysql] the slave did not stop cleanly; it will fetch the relay log again", "file", s.applied.master.File, "position", stored.Offset)
 		}
 		return s.discardRelayLog()
 	case lines == nil: // as after a restore without relay-log.info
@@ -248,7 +248,7 @@ func (s *Slave) load() error {
 		return s.discardRelayLog()
 	}
 	if err := s.relay.checkPosition(s.applied.relay); err != nil {
-		s.options.Log.Warn("[mysql] the relay log is incomplete; the slave fetches it again", "file", s.applied.relay.File, "error", err)
+		s.options.Log.Warn("[mysql] the relay log is incomplete; the slave will fetch it again", "file", s.applied.relay.File, "error", err)
 		return s.discardRelayLog()
 	}
 	return s.relay.rotate()

@@ -34,7 +34,7 @@ const (
 	errorCannotConnect  = 2003 // CR_CONN_HOST_ERROR
 	errorConnectionLost = 2013 // CR_SERVER_LOST
 
-	// reconnectPause keeps a master that drops every connection from being dialed in a loop.
+	// reconnectPause prevents a tight reconnect loop if the master drops every connection.
 	reconnectPause = 100 * time.Millisecond
 
 	stateConnecting   = "Connecting to master"
@@ -54,7 +54,7 @@ func fatalf(code errno.Code, format string, args ...any) error {
 
 // receive is the I/O thread. It copies the master's log into the relay log, and reconnects until it is stopped.
 func (s *Slave) receive(ctx context.Context, _ Session) *errno.Error {
-	m := s.master.Master // it changes only while no thread runs
+	m := s.master.Master // the settings change only while no thread runs
 	verb := "connecting"
 	for failures := uint64(0); ; {
 		streamed, err := s.connectAndReceive(ctx, m)
@@ -148,7 +148,7 @@ func (d *dump) request(m Master) error {
 	return d.conn.Send(append(p, d.position.File...))
 }
 
-// checkMaster learns the master's version, clock and server ID.
+// checkMaster queries the master's version, clock and server ID.
 func (d *dump) checkMaster() error {
 	version := d.conn.ServerVersion()
 	var major, minor int

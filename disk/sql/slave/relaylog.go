@@ -100,7 +100,7 @@ func (r *relayLog) write(events []byte) error {
 	return nil
 }
 
-// room returns how many more bytes the active file should take.
+// room returns how many more bytes may be written to the active file before it is rotated.
 func (r *relayLog) room() int {
 	return int(cmp.Or(r.variables.Number("max_relay_log_size"), r.variables.Number("max_binlog_size"))) - int(r.files.End().Offset)
 }

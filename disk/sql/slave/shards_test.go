@@ -22,7 +22,7 @@ import (
 
 // soleVoter is the consensus of a shard that has one replica.
 type soleVoter struct {
-	sql.Consensus // for the calls of followers
+	sql.Consensus // supplies the methods that only followers call
 	index         atomic.Uint64
 }
 
@@ -43,7 +43,8 @@ func (noFollowers) Send([]byte)                                      {}
 func (noFollowers) Await(_, _ time.Duration, _ <-chan struct{}) bool { return true }
 func (noFollowers) Close()                                           {}
 
-// twoShards is a home shard with a slave, and shard 1. That has the database d, and is the destination of "moving".
+// twoShards is a home shard with a slave, and shard 1. Shard 1 has the database d, and is the destination of the
+// database "moving".
 type twoShards struct {
 	sql.Cluster
 	home, target *shard
@@ -81,7 +82,7 @@ func (c *twoShards) OpenLink(ctx context.Context, _ int, p sql.Purpose) (sql.Lin
 	return &link{cluster: c, purpose: p, receiver: r}, err
 }
 
-// A link's Receiver does not learn that it is closed, as in a partition.
+// A link does not notify its Receiver when it is closed, as in a network partition.
 type link struct {
 	cluster  *twoShards
 	purpose  sql.Purpose
@@ -100,7 +101,7 @@ func (l *link) Send(d *sql.Delivery) (receipt *sql.Receipt, err error) {
 	return receipt, err
 }
 
-// A shard is the only replica of one.
+// A shard is a shard with a single replica.
 type shard struct {
 	node
 	path    string
@@ -178,7 +179,7 @@ func startTwoShards(t *testing.T, before, transaction []string) *twoShards {
 
 const startSlave = "CHANGE MASTER TO MASTER_HOST = 'master'; START SLAVE"
 
-// failOver gives the home shard a leader that knows only what is stored.
+// failOver gives the home shard a new leader, which has only the stored state.
 func (c *twoShards) failOver() {
 	c.home.close()
 	c.home.open(c, sql.HomeShard)
@@ -197,8 +198,9 @@ func (c *twoShards) isLastCommit(d *sql.Delivery) bool {
 	return d.Query == nil && d.Position.Offset == offsets[len(offsets)-1]
 }
 
-// The slave's commit in shard 1 is delayed, and its part in the home shard is rolled back. The commit arrives when a move
-// has already asked for that shard's position. The shard must not then skip the change of the moving database.
+// In this test the slave's commit in shard 1 is delayed, and its part in the home shard is rolled back. The commit
+// arrives after a move has already asked for the position of shard 1. That shard must still apply the change to the
+// moving database.
 func TestMoveDoesNotMissDelayedCommit(t *testing.T) {
 	for _, name := range []string{"same leader", "next leader"} {
 		t.Run(name, func(t *testing.T) {
@@ -274,7 +276,7 @@ func TestMemoryTableIsChangedOnce(t *testing.T) {
 			c.home.ask(startSlave)
 			stopped := func() bool { return lost.Load() && !c.home.slave.Running().SQL }
 			testenv.Await(c.home.t, "the slave to stop", stopped)
-			c.failOver() // which starts the slave
+			c.failOver() // the new leader starts the slave
 			if name == "together" {
 				c.wantStoppedThroughFailovers("Check the table")
 				c.wantTables("0 1")

@@ -11,15 +11,15 @@ import (
 // In a cluster only the leader is a slave. The cluster's log replicates the applied position and a sharedState. The
 // slave's files are local to the leader, and are recreated in each term.
 
-// sharedState is what a new leader needs to go on.
+// sharedState is the state that a new leader needs in order to resume replication.
 type sharedState struct {
 	MasterInfo []byte // contents of master.info; nil if the cluster is not a slave
 	Running    Threads
 	Series     uint64 `json:",omitempty"`
 }
 
-// Resume activates the slave on a new leader. stored is the last state that any replica passed to save. If it is nil,
-// the directory has just been adopted, and the state is read from its files.
+// Resume activates the slave on a new leader. The parameter `stored` is the last state that any replica passed to the
+// callback `save`. If it is nil, the directory has just been adopted, and the state is read from its files.
 func (s *Slave) Resume(stored []byte, save func(state []byte) error) error {
 	state := sharedState{Running: Threads{IO: !s.options.SkipStart, SQL: !s.options.SkipStart}}
 	if stored != nil {
@@ -55,7 +55,7 @@ func (s *Slave) Resume(stored []byte, save func(state []byte) error) error {
 	return err
 }
 
-// Suspend stops the threads and forgets the master, without telling the other replicas.
+// Suspend stops the threads and discards the master's settings, without notifying the other replicas.
 func (s *Slave) Suspend() {
 	s.control.Lock()
 	defer s.control.Unlock()
@@ -64,7 +64,7 @@ func (s *Slave) Suspend() {
 	s.join(&s.io)
 	if s.relay != nil {
 		s.relay.mu.Lock()
-		s.relay.files.Close() // the next term fetches them again
+		s.relay.files.Close() // the next term fetches the relay log again
 		s.relay.mu.Unlock()
 	}
 	s.update(func() {
@@ -74,10 +74,10 @@ func (s *Slave) Suspend() {
 	s.options.DropTemporaryTables()
 }
 
-// isSuspended reports whether the server is a replica that does not lead. The caller holds control.
+// isSuspended reports whether the server is a replica that is not the leader. The caller holds Slave.control.
 func (s *Slave) isSuspended() bool { return s.options.Replicated && s.closed }
 
-// share tells the other replicas the settings, and which threads they are to start. The caller holds control.
+// share replicates the settings, and which threads a new leader must start. The caller holds Slave.control.
 func (s *Slave) share(running Threads) error {
 	if s.save == nil {
 		return nil
@@ -100,8 +100,8 @@ func (s *Slave) share(running Threads) error {
 	return s.save(text)
 }
 
-// clearPosition removes the stored position, since the files now have it. In a cluster it stores the position instead,
-// because the stored one is always authoritative.
+// clearPosition removes the stored position, because the files now hold it. In a cluster it stores the position
+// instead, because the stored position is always authoritative there.
 func (s *Slave) clearPosition() error {
 	if s.options.Replicated {
 		return s.storePosition()
@@ -117,8 +117,8 @@ func (s *Slave) Series() uint64 {
 	return s.series
 }
 
-// beginSeries must precede storing a position that the operator has set. A new leader that found that position with the
-// old series would skip events. The caller holds control.
+// beginSeries must be called before storing a position that the operator has set. Otherwise a new leader could find
+// that position with the old series, and would skip events. The caller holds Slave.control.
 func (s *Slave) beginSeries() error {
 	s.update(func() { s.series = rand.Uint64() })
 	return s.share(Threads{})

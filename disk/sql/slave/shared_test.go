@@ -59,11 +59,11 @@ func TestNewPositionIsNeverStoredInOldSeries(t *testing.T) {
 	}
 	delete(log.positions, 0) // before the first CHANGE MASTER
 	if len(log.positions) != 3 {
-		t.Errorf("three statements have stored %v", log.positions)
+		t.Errorf("the three statements stored the positions %v", log.positions)
 	}
 	for _, positions := range log.positions {
 		if len(positions) > 1 {
-			t.Errorf("one series has %v", positions)
+			t.Errorf("one series contains the positions %v", positions)
 		}
 	}
 }

@@ -32,7 +32,7 @@ type Options struct {
 	Dial func(ctx context.Context, m Master) (Conn, error)
 	Log  *slog.Logger
 
-	// The server sets the rest.
+	// The server sets the remaining fields.
 	Variables *variables.Global
 	Commits   disk.CommitPipeline
 	FoldNames bool
@@ -40,15 +40,16 @@ type Options struct {
 	Replicated bool
 	// DropTemporaryTables is called by RESET SLAVE.
 	DropTemporaryTables func()
-	// Connect returns the session of a new thread. KILL calls kill, and SHOW PROCESSLIST calls state.
+	// Connect returns the session of a new thread. The callback `kill` is called for KILL, and `state` for SHOW
+	// PROCESSLIST.
 	Connect func(kill func(), state func() string) (Session, error)
 }
 
 // A Session is the SQL session of a slave thread.
 type Session interface {
 	applier.Host
-	// Attach makes it the session of an applier, which takes over the temporary tables of the previous one, and runs
-	// init_slave.
+	// Attach connects the session to an applier. The session takes over the temporary tables of the previous session,
+	// and runs init_slave.
 	Attach(a *applier.Applier) error
 	// Forwarder returns nil outside a cluster.
 	Forwarder() applier.Forwarder
@@ -61,20 +62,20 @@ type Session interface {
 type Slave struct {
 	options Options
 	control sync.Mutex
-	closed  bool  // under control
-	damage  error // under control: why the files could not be read
+	closed  bool  // guarded by control
+	damage  error // why the files could not be read; guarded by control
 	saving  sync.Mutex
-	save    func(state []byte) error // under control; nil unless the server leads a cluster
+	save    func(state []byte) error // nil unless the server leads a cluster; guarded by control
 
 	mu        sync.Mutex
-	relay     *relayLog // nil until the first CHANGE MASTER; changed under control too
+	relay     *relayLog // nil until the first CHANGE MASTER; changing it also requires control
 	master    masterInfo
 	applied   progress
-	refused   bool // the SQL thread has stopped at the mark of applied, which only the next START SLAVE removes
+	refused   bool // the SQL thread has stopped at the in-doubt mark in the applied position; only the next START SLAVE removes the mark
 	until     Until
 	skip      uint64
 	series    uint64        // see Series
-	changed   chan struct{} // closed at the next change of applied, or of the SQL thread's state; nil: no waiters
+	changed   chan struct{} // closed when the applied position or the SQL thread's state next changes; nil if there are no waiters
 	io, sql   thread
 	connected bool
 	semiSync  bool
@@ -82,7 +83,7 @@ type Slave struct {
 	clockSkew int64  // our clock minus the master's, in seconds
 	eventTime uint32 // of the event that is being applied; 0: the relay log is exhausted
 	starved   bool   // the SQL thread waits for the receiver
-	inGroup   bool   // it waits in the middle of a group
+	inGroup   bool   // the SQL thread waits in the middle of a group
 
 	heartbeats, retries uint64
 
@@ -91,7 +92,7 @@ type Slave struct {
 
 // A thread is the receiver or the SQL thread.
 type thread struct {
-	stop  context.CancelFunc // nil unless it runs
+	stop  context.CancelFunc // nil unless the thread is running
 	done  chan struct{}
 	state string
 	err   *errno.Error // Last_IO_Error or Last_SQL_Error
@@ -99,7 +100,7 @@ type thread struct {
 	stopped bool // stopped by STOP SLAVE since it last started
 }
 
-// isWanted reports whether it runs, or has failed and would be tried again.
+// isWanted reports whether the thread is running, or has failed and would be retried.
 func (t *thread) isWanted(retries bool) bool {
 	return t.stop != nil || t.err != nil && !t.stopped && retries
 }
@@ -131,7 +132,7 @@ func (s *Slave) AutoStart() {
 	}
 }
 
-// Wanted returns the arguments for Start in a process that takes over, and whether they differ from what AutoStart
+// Wanted returns the arguments that a successor process must pass to Start, and whether they differ from what AutoStart
 // would do. They include a thread that has failed, so that it is retried.
 func (s *Slave) Wanted() (which Threads, until Until, changed bool) {
 	s.mu.Lock()
@@ -269,7 +270,7 @@ func (s *Slave) nextChange() <-chan struct{} {
 	return s.changed
 }
 
-// Running returns the threads that run.
+// Running returns the threads that are running.
 func (s *Slave) Running() Threads {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -294,7 +295,7 @@ func (s *Slave) Stop(which Threads) (notes []*errno.Error, err error) {
 }
 
 func (s *Slave) stop(which Threads) error {
-	if which.SQL { // first, because it may need the rest of a group
+	if which.SQL { // stop the SQL thread first, because it may need the I/O thread to receive the rest of a group
 		s.join(&s.sql)
 	}
 	if which.IO {
@@ -333,7 +334,7 @@ func (s *Slave) Close() error {
 	return err
 }
 
-// Reset executes RESET SLAVE. Unless all is set, the connection settings stay in memory.
+// Reset executes RESET SLAVE. Unless `all` is set, the connection settings stay in memory.
 func (s *Slave) Reset(all bool) error {
 	s.control.Lock()
 	defer s.control.Unlock()
@@ -345,7 +346,7 @@ func (s *Slave) Reset(all bool) error {
 	}
 	err := errors.Join(s.removeInfo(s.options.MasterInfo), s.removeInfo(s.options.RelayInfo))
 	if err == nil {
-		err = s.beginSeries() // it also tells the other replicas that there is no master
+		err = s.beginSeries() // this also notifies the other replicas that there is no master
 	}
 	if err == nil && s.relay != nil {
 		err = errors.Join(s.options.Commits.Commit(disk.CommitOptions{Source: &disk.SourcePosition{}}), s.relay.reset())

@@ -17,8 +17,9 @@ import (
 
 var bothThreads = slave.Threads{IO: true, SQL: true}
 
-// TestPowerFailure recovers from a power failure before each write of a slave's life, which includes merged commits,
-// DDL, rotations, STOP SLAVE and CHANGE MASTER. The gate takes a sample.
+// TestPowerFailure simulates a power failure before each of a slave's writes, and checks the recovery. The workload
+// includes merged commits, DDL, rotations, STOP SLAVE and CHANGE MASTER. The gate tier tests only a sample of the
+// writes.
 func TestPowerFailure(t *testing.T) {
 	log, files, tears := newMasterLog(300, 140), diotest.New(), diotest.Tears(testenv.Seed(t))
 	n := newNode(t, files, log)
@@ -88,7 +89,7 @@ func (n *node) awaitError(column string, code uint64, transactions int) {
 	if got := n.status(column); got != code {
 		n.t.Fatalf("%s is %d, want %d: %v%v", column, got, code, n.status("Last_IO_Error"), n.status("Last_SQL_Error"))
 	}
-	testenv.Await(n.t, "the earlier transactions", func() bool { return n.log.counter[n.status("Exec_Master_Log_Pos").(uint64)] >= transactions })
+	testenv.Await(n.t, "the earlier transactions to be applied", func() bool { return n.log.counter[n.status("Exec_Master_Log_Pos").(uint64)] >= transactions })
 	n.run("STOP SLAVE")
 	if err := n.checkTables(); err != nil {
 		n.t.Fatal(err)
@@ -121,7 +122,7 @@ func TestDamagedEvents(t *testing.T) {
 			}
 			return event
 		}
-		n.run("CHANGE MASTER TO MASTER_CONNECT_RETRY=1; START SLAVE") // it fetches the relay log again
+		n.run("CHANGE MASTER TO MASTER_CONNECT_RETRY=1; START SLAVE") // the slave fetches the relay log again
 		n.awaitError(c.column, c.code, 99)
 		if got := n.run("SELECT n FROM d.counter"); got != "99" {
 			t.Fatalf("%s: the counter is %s", c.name, got)
@@ -138,7 +139,7 @@ func TestTruncatedRelayLog(t *testing.T) {
 	log, files := newMasterLog(20, 1000), diotest.New()
 	n := newNode(t, files, log)
 	n.run("CHANGE MASTER TO MASTER_HOST='master'; START SLAVE IO_THREAD")
-	testenv.Await(n.t, "the log", func() bool { return n.status("Read_Master_Log_Pos") == log.end })
+	testenv.Await(n.t, "the log to be received", func() bool { return n.status("Read_Master_Log_Pos") == log.end })
 	n.run("STOP SLAVE")
 	end := n.slave.RelayFiles().End()
 	n.run("FLUSH RELAY LOGS")
@@ -179,7 +180,8 @@ func TestFullDisk(t *testing.T) {
 	}
 }
 
-// TestLockConflict has a client block a transaction in the middle of merged ones. STOP SLAVE must not wait for the client.
+// TestLockConflict makes a client block one transaction in the middle of a merged batch. STOP SLAVE must not wait for
+// the client.
 func TestLockConflict(t *testing.T) {
 	log := newMasterLog(300, 1000)
 	n := newNode(t, diotest.New(), log)
@@ -215,14 +217,14 @@ func TestStatementInDoubt(t *testing.T) {
 		t.Fatal(err)
 	}
 	files = crashed.Load()
-	for restart := range 2 { // which is no decision of the operator
+	for restart := range 2 { // a restart does not count as the operator's decision to repeat the statement
 		if restart > 0 {
 			n.run("STOP SLAVE")
 			files = files.Crash(diotest.Tears(1)[2])
 		}
 		n = newNode(t, files, log)
 		n.run("START SLAVE")
-		testenv.Await(n.t, "the stop", func() bool { return !n.slave.Running().SQL })
+		testenv.Await(n.t, "the slave to stop", func() bool { return !n.slave.Running().SQL })
 		if text := n.status("Last_SQL_Error").(string); !strings.Contains(text, "INSERT INTO plain VALUES (1), (2)") {
 			t.Fatal(text)
 		}

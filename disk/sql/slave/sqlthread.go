@@ -47,9 +47,9 @@ type sqlThread struct {
 	mergeBytes  int
 	merging     bool             // a group has been waiting for its commit since mergeStart
 	origin      uint32           // the server ID of the last event
-	mergeAfter  disk.LogPosition // groups up to here are committed singly, because one of them has failed
+	mergeAfter  disk.LogPosition // groups up to here are committed one by one, because one of them has failed
 	failedTries uint64
-	lastWarning time.Time // of an order-dependent statement
+	lastWarning time.Time // time of the last warning about an order-dependent statement
 }
 
 // applyRelayLog is the SQL thread.
@@ -102,7 +102,8 @@ func (t *sqlThread) warnOrderDependent(q *applier.Statement) {
 		"compare its table, and set binlog_format=ROW on the master", "database", q.Schema, "statement", fmt.Sprintf("%.200s", q.Text))
 }
 
-// interruptOnStop ends the current group when the thread is to stop, as soon as the group can be rolled back.
+// interruptOnStop waits for a request to stop the thread, and then ends the current group as soon as the group can be
+// rolled back.
 func (t *sqlThread) interruptOnStop(ctx context.Context, session Session, ended <-chan struct{}) {
 	for wake := ctx.Done(); ; wake = nil {
 		var again <-chan time.Time
@@ -146,7 +147,7 @@ func describe(err error) *errno.Error {
 
 // run applies events from the committed position on, and returns why it stopped.
 func (t *sqlThread) run(ctx context.Context) (err error) {
-	t.boundary, t.merging = t.applied.relay, false // only this thread changes it now
+	t.boundary, t.merging = t.applied.relay, false // while the thread runs, only it changes the applied position
 	if t.reader, err = t.relay.files.NewReader(t.boundary.File, t.boundary.Offset); err != nil {
 		return err
 	}
@@ -272,7 +273,7 @@ func (t *sqlThread) apply(event []byte) error {
 		return err
 	}
 	own := h.ServerID == uint32(t.options.Variables.Number("server_id"))
-	if h.Flags&binlog.FlagRelayLog != 0 || own && (!t.options.SameServerID || h.Type == binlog.StopEvent) { // they describe the relay log itself
+	if h.Flags&binlog.FlagRelayLog != 0 || own && (!t.options.SameServerID || h.Type == binlog.StopEvent) { // these events describe the relay log itself
 		return nil
 	}
 	if t.beginsAfterUntil(h) {
@@ -284,7 +285,7 @@ func (t *sqlThread) apply(event []byte) error {
 		t.eventTime = t.time
 		t.mu.Unlock()
 	}
-	if h.ServerID != t.origin && !t.applier.InGroup() && t.applier.Merged() > 0 { // a group of our own binary log has one origin
+	if h.ServerID != t.origin && !t.applier.InGroup() && t.applier.Merged() > 0 { // a group in our own binary log can have only one origin
 		if err := t.applier.Commit(); err != nil {
 			return err
 		}

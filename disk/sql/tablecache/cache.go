@@ -141,7 +141,8 @@ func (t *Cache) anyBusyTable() chan struct{} {
 	return nil
 }
 
-// recover checks and repairs a table that a crash has left open. That reads all its rows, so it releases t.mu meanwhile.
+// recover checks and repairs a table that was open during a crash. This reads all its rows, so recover releases t.mu
+// meanwhile.
 func (t *Cache) recover(table *disk.Table) error {
 	if r, ok := t.Dir.(tableRebuilder); !ok || !r.NeedsRecovery(table) {
 		return nil
@@ -259,7 +260,8 @@ func (t *Cache) OpenTables() (all []*planner.Source) {
 	return all
 }
 
-// Redefine closes a table and calls do to change its files. No session can open the table until do returns.
+// Redefine closes a table and runs the callback to change its files. No session can open the table until the callback
+// returns.
 func (t *Cache) Redefine(source *planner.Source, do func() error) error {
 	return t.redefine(source.Schema, source.Name, source.Table.Path, do)
 }
@@ -412,8 +414,8 @@ func (t *Cache) DropMemoryTable(path string) {
 	delete(t.memory, path)
 }
 
-// Flush closes the non-transactional tables, whose files other programs may copy or modify. unused must call do if
-// no session is using the table.
+// Flush closes the non-transactional tables, whose files other programs may copy or modify. The callback `unused` must
+// call its function argument if no session is using the table.
 func (t *Cache) Flush(unused func(table string, do func())) {
 	for _, s := range t.OpenTables() {
 		if s.Table != nil && !s.Table.Transactional() && !isMemoryEngine(s.Table) {
@@ -438,7 +440,7 @@ func (t *Cache) Names(schema string) ([]string, error) {
 
 // Close saves the statistics and closes all tables.
 func (t *Cache) Close() (err error) {
-	_ = t.SaveStatistics() // they can be sampled again, so a full disk does not fail the shutdown
+	_ = t.SaveStatistics() // statistics can be sampled again, so a full disk does not fail the shutdown
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, s := range t.open {

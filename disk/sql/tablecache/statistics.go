@@ -27,7 +27,8 @@ type fileSummary struct {
 	checksum uint32
 }
 
-// summarize must not use the polynomial of the file's own checksum, which gives every valid file the same result.
+// summarize returns the fileSummary of a file. It must not use the same CRC polynomial as the file's own checksum,
+// because every valid file would then give the same result.
 func summarize(file []byte) fileSummary {
 	return fileSummary{len(file), crc32.Checksum(file, crc32.MakeTable(crc32.Castagnoli))}
 }

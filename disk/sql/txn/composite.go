@@ -12,15 +12,15 @@ import (
 type composite struct {
 	begin        func() (disk.Transaction, error) // starts the onDisk transaction when a table of the directory is first used
 	beforeCommit func() error                     // called before changes on disk are committed
-	beginScratch func() (disk.Transaction, error) // likewise for scratch
+	beginScratch func() (disk.Transaction, error) // like begin, but for the scratch transaction
 	onDisk       disk.Transaction
 	scratch      disk.Transaction // of a datadir.Scratch
 	diskWrites   int              // how many rows of the directory were written
 	usedInnoDB   bool             // onDisk or scratch has used a transactional table
 	irreversible bool             // rows of a non-transactional table were written
 	memory       memory.Transaction
-	positions    []disk.Savepoint   // triples: of onDisk, of memory and of scratch
-	carried      disk.CommitOptions // what the next commit carries besides its rows
+	positions    []disk.Savepoint   // one triple per savepoint: the positions in onDisk, memory and scratch
+	carried      disk.CommitOptions // what the next commit stores in addition to its rows
 	journal      Journal            // nil: there is no binary log
 }
 
@@ -156,7 +156,8 @@ func (t *composite) TakeCascades() []disk.CascadedChange {
 	return nil
 }
 
-// BeginLoad turns the transaction, which has inserted rows into a table, into a bulk load of it. It returns nil if it cannot.
+// BeginLoad turns the transaction, which has inserted rows into a table, into a bulk load of that table. It returns nil
+// if that is not possible.
 func (t *composite) BeginLoad(r disk.OpenTable, skipDuplicates bool) (*datadir.Load, error) {
 	part, err := t.transactionFor(r)
 	if loader, ok := part.(datadir.Loader); ok && err == nil {
@@ -261,8 +262,8 @@ func (t *composite) commitCarried() error {
 	return committer.CommitWith(t.carried)
 }
 
-// CarrySource makes the next commit store a slave's position atomically with its rows. With delayedSync that commit
-// does not wait for the disk, unless it is written to the binary log. A rollback cancels the call.
+// CarrySource makes the next commit store a slave's position atomically with its rows. With delayedSync, that commit
+// does not wait for the disk, unless it is written to the binary log. A rollback discards the position.
 func (t *composite) CarrySource(at disk.SourcePosition, delayedSync bool) {
 	t.carried.Source, t.carried.DelayedSync = &at, delayedSync
 }

@@ -5,8 +5,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 )
 
-// Pristine reports whether the transaction, if there is one, has not yet read, written or set a savepoint. It could
-// then begin again on another server without any difference.
+// Pristine reports whether the transaction, if there is one, has not yet read, written or set a savepoint. Such a
+// transaction can be restarted on another server with no visible effect.
 func (t *Txn) Pristine() bool {
 	return t.onDisk == nil && !t.irreversible && len(t.savepoints) == 0 && !t.InXA()
 }

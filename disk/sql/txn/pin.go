@@ -15,8 +15,8 @@ func (t *Txn) Scan(r disk.OpenTable, s *disk.Scan, l disk.LockMode) (disk.Cursor
 	return t.composite.Scan(r, s, l)
 }
 
-// Pin takes a snapshot of the directory, which all reads use until Unpin, in whatever transaction. It is for a session that
-// cannot write.
+// Pin takes a snapshot of the directory. All reads use that snapshot until Unpin, across transactions. It is for a
+// session that cannot write.
 func (t *Txn) Pin() error {
 	pinned, err := t.host.BeginOnDisk(disk.TransactionOptions{Isolation: disk.RepeatableRead, Snapshot: true})
 	if err == nil {

@@ -32,9 +32,9 @@ type Txn struct {
 	explicit           bool // if active: START TRANSACTION, AND CHAIN or XA START has opened it
 	savepoints         []savepoint
 	consistentSnapshot bool           // the next transaction on disk starts WITH CONSISTENT SNAPSHOT
-	isolation          disk.Isolation // of the current or the next transaction, plus 1; 0: the session's
+	isolation          disk.Isolation // level of the current or next transaction, plus 1; 0 means the session's level
 	isolationChosen    bool           // if active: SET TRANSACTION gave the level
-	access             ast.AccessMode // of the current or the next transaction; AccessUnchanged: the session's
+	access             ast.AccessMode // mode of the current or next transaction; AccessUnchanged means the session's mode
 	xa                 xaBranch
 
 	pinned disk.Transaction // serves reads in place of onDisk, from Pin to Unpin
@@ -64,8 +64,8 @@ func (t *Txn) InProgress() bool {
 	return t.active && (t.explicit || t.usedInnoDB || len(t.savepoints) > 0)
 }
 
-// EndNonTransactional ends a transaction that is active but not in progress, and keeps what was set for the next one. It
-// must be called between statements.
+// EndNonTransactional ends a transaction for which Active is true but InProgress is false. It keeps the settings for
+// the next transaction, and must be called between statements.
 func (t *Txn) EndNonTransactional() error {
 	if !t.active || t.InProgress() {
 		return nil
@@ -78,7 +78,7 @@ func (t *Txn) EndNonTransactional() error {
 	return err
 }
 
-// HasSnapshot reports whether the open transaction has begun to read, at a level at which it keeps its read view.
+// HasSnapshot reports whether the open transaction has begun to read, at an isolation level that keeps one read view.
 func (t *Txn) HasSnapshot() bool {
 	return t.active && t.onDisk != nil && t.Isolation() >= disk.RepeatableRead
 }
@@ -133,7 +133,7 @@ func (t *Txn) ClearNextAccess() {
 	}
 }
 
-// activate opens a multi-statement transaction, whose level no later SET changes.
+// activate opens a multi-statement transaction. A later SET does not change its isolation level.
 func (t *Txn) activate(explicit bool) {
 	if !t.active {
 		t.isolationChosen = t.isolation > 0
@@ -161,21 +161,21 @@ func (t *Txn) applyForeignKeyChecks(onDisk disk.Transaction) {
 
 // Begin implements START TRANSACTION. The caller has committed the previous transaction.
 func (t *Txn) Begin(consistentSnapshot bool) (err error) {
-	if t.activate(true); t.IsReadOnly() { // a later SET SESSION does not change it
+	if t.activate(true); t.IsReadOnly() { // a later SET SESSION does not change the access mode
 		t.access = ast.ReadOnly
 	} else {
 		t.access = ast.ReadWrite
 	}
-	if consistentSnapshot { // at each level InnoDB joins now, so ROLLBACK TO an early savepoint keeps its locks
+	if consistentSnapshot { // InnoDB joins the transaction now at every isolation level, so ROLLBACK TO an early savepoint keeps its locks
 		t.consistentSnapshot = t.Isolation() >= disk.RepeatableRead
 		_, err = t.transactionFor(nil)
 	}
 	return err
 }
 
-// RunStatement runs do in the open transaction, or in its own one under autocommit. If do fails, its changes are
-// rolled back; after a deadlock, so are those of the whole transaction. A nested statement, of a stored function or
-// a trigger, never commits.
+// RunStatement runs the callback in the open transaction, or in a new one under autocommit. If the callback fails, its
+// changes are rolled back; after a deadlock, the whole transaction is rolled back. A nested statement, of a stored
+// function or a trigger, never commits.
 func (t *Txn) RunStatement(nested bool, do func() error) error {
 	if !nested {
 		t.BeginStatement()
@@ -210,8 +210,8 @@ func (t *Txn) RunStatement(nested bool, do func() error) error {
 	return t.commit()
 }
 
-// ForPointRead returns the transaction in which a statement can read one row without RunStatement. It is nil under
-// autocommit, where the latest committed row is the answer. ok is false if the statement must run as any other.
+// ForPointRead returns the transaction in which a statement can read one row without RunStatement. The result is nil
+// under autocommit, where the latest committed row is read. ok is false if the statement must run in the normal way.
 func (t *Txn) ForPointRead() (onDisk disk.Transaction, ok bool) {
 	if t.active {
 		return t.onDisk, t.onDisk != nil && t.usedInnoDB

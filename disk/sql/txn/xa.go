@@ -117,8 +117,8 @@ func (b *xaBranch) moveTo(state xaState) {
 	}
 }
 
-// nextState returns the state after an XA statement, or why it is not allowed. busy says that the session has a
-// local transaction or table locks.
+// nextState returns the state after an XA statement, or an error if the statement is not allowed. The parameter `busy`
+// means that the session has a local transaction or table locks.
 func (b *xaBranch) nextState(q *ast.XA, id XID, busy bool) (xaState, error) {
 	wrong := errno.New(errno.XaerRmfail, b.state.String())
 	if q.Action == ast.XAStart {

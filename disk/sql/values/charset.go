@@ -11,7 +11,7 @@ import (
 // ConvertCharset appends a string converted between the character sets of two collations. Missing characters become
 // '?', and exact is then false.
 func ConvertCharset(dst, text []byte, from, to uint16) (_ []byte, exact bool) {
-	if isASCIICompatible(from) && isASCIICompatible(to) && isASCII(text) { // most are, and need no tables
+	if isASCIICompatible(from) && isASCIICompatible(to) && isASCII(text) { // the common case, which needs no conversion tables
 		return append(dst, text...), true
 	}
 	source, target := collation.CharsetOf(from), collation.CharsetOf(to)

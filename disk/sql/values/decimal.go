@@ -174,7 +174,7 @@ func (d *Decimal) Add(e *Decimal) (sum Decimal, lost bool) {
 	case -1:
 		d, e = e, d
 	case 0:
-		return sum, false // without decimals
+		return sum, false // the result has no decimals
 	}
 	borrow := uint32(0)
 	for i := n - 1; i >= 0; i-- {

@@ -6,7 +6,7 @@ func (d *Decimal) Divide(e *Decimal, more int) (quotient Decimal, ok bool) {
 	if e.IsZero() {
 		return quotient, false
 	}
-	if d.IsZero() { // without decimals
+	if d.IsZero() { // the result has no decimals
 		return quotient, true
 	}
 	f, g := d.fractionWords(), e.fractionWords()
@@ -35,7 +35,7 @@ func (d *Decimal) Modulo(e *Decimal) (rest Decimal, ok bool) {
 	if e.IsZero() {
 		return rest, false
 	}
-	if d.IsZero() { // without decimals
+	if d.IsZero() { // the result has no decimals
 		return rest, true
 	}
 	f := max(d.fractionWords(), e.fractionWords())

@@ -31,7 +31,7 @@ const (
 	encodedDecimal   = 0x80
 )
 
-// Kinds that only an encoding has.
+// Kinds that occur only in encoded values.
 const (
 	encodedJSON     = Time + 1 + iota // the text is followed by the document
 	encodedFraction                   // a prefix: the digits and the value follow

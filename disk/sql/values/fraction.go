@@ -71,8 +71,8 @@ func (v *Value) RoundToSeconds() Value {
 	return v.Rounded(0)
 }
 
-// Rounded rounds a DateTime or Time to the given number of fractional digits. A TIMESTAMP stays in its pass of a
-// repeated hour.
+// Rounded rounds a DateTime or Time to the given number of fractional digits. A TIMESTAMP in an hour that repeats at
+// the end of DST stays in the same occurrence of that hour.
 func (v *Value) Rounded(digits uint8) Value {
 	rounded := OfFractional(v.Kind, v.AsTemporal(), digits)
 	if v.Kind == DateTime {
@@ -81,8 +81,8 @@ func (v *Value) Rounded(digits uint8) Value {
 	return rounded
 }
 
-// Round rounds half away from zero. Micros may be a whole second. If there is no next second, because the date is
-// the last or has zero parts, Round truncates instead and returns false.
+// Round rounds half away from zero. Micros may be a whole second. If there is no next second, because the date is the
+// maximum or has zero parts, Round truncates instead and returns false.
 func (m *Temporal) Round(kind Kind, digits int) (ok bool) {
 	unit := microsPerDigit[digits]
 	if m.Micros = (m.Micros + unit/2) / unit * unit; m.Micros < microsPerSecond {
@@ -200,9 +200,9 @@ func (v *Value) ToFractionalTime() (m Temporal, flaw TimeWarning, ok bool) {
 }
 
 // The storage format is big-endian in every engine: the whole seconds, and then one byte for every two digits. A
-// TIMESTAMP counts seconds since 1970. The other two pack their parts into bit fields and invert the sign bit.
+// TIMESTAMP counts seconds since 1970. DATETIME and TIME pack their parts into bit fields and invert the sign bit.
 
-// PackedSeconds returns those bit fields: 13 × year + month, day, hour, minute, second.
+// PackedSeconds returns the bit fields of the storage format: 13 × year + month, day, hour, minute, second.
 func (m *Temporal) PackedSeconds() int64 {
 	return int64(m.Year*monthsYear+m.Month)<<22 | int64(m.Day)<<17 | int64(m.Hour)<<12 | int64(m.Minute)<<6 | int64(m.Second)
 }
@@ -247,7 +247,7 @@ func appendStoredFraction(dst []byte, c *disk.Column, seconds int64, micros int)
 }
 
 func storeFractional(dst []byte, v *Value, t *Type, c *disk.Column, o StoreOptions) ([]byte, StoreWarning) {
-	if c.Fraction() == 0 && v.fraction == 0 { // it is compared without its fraction, too
+	if c.Fraction() == 0 && v.fraction == 0 { // such a value is also compared without its fraction
 		whole := *c
 		whole.Type = c.Type.WholeSeconds()
 		var buffer [8]byte

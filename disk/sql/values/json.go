@@ -142,7 +142,7 @@ func JSONError(err error) *errno.Error {
 	return errno.New(errno.InvalidJSONBinaryData)
 }
 
-// storeJSON appends the document that a string spells. An invalid one is an error in every sql_mode.
+// storeJSON parses a string and appends the resulting document. Invalid JSON is an error in every sql_mode.
 func storeJSON(dst []byte, v *Value, t *Type, c *disk.Column) ([]byte, error) {
 	switch {
 	case v.isJSON:

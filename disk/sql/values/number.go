@@ -13,7 +13,7 @@ type numberParts struct {
 	negative        bool
 	whole, fraction []byte
 	exponent        int
-	start, end      int // of the number; end 0: there is none
+	start, end      int // bounds of the number; end is 0 if there is no number
 }
 
 func isSpace(c byte) bool { return c == ' ' || c >= '\t' && c <= '\r' }
@@ -78,7 +78,7 @@ func IsNumeric(text []byte) bool { return isAllSpace(text[scanNumber(text).end:]
 
 // ParseDouble parses the longest numeric prefix. lost reports trailing characters, a missing number or overflow.
 func ParseDouble(text []byte) (x float64, lost bool) {
-	if n := 0; len(text) > 0 && len(text) <= exactDigits { // most are short whole numbers
+	if n := 0; len(text) > 0 && len(text) <= exactDigits { // the common case: a short integer
 		for _, c := range text {
 			if !isDigit(c) {
 				return parseDouble(text)

@@ -2,8 +2,8 @@ package values
 
 import "time"
 
-// When clocks go back, two instants have the same local time. A value that is read from a TIMESTAMP column remembers
-// which of them it is, so that copying it keeps the instant, and sorting it keeps the order.
+// When clocks go back, two instants have the same local time. A value read from a TIMESTAMP column records which of the
+// two it is, so that copying preserves the instant and sorting preserves the order.
 const (
 	firstPass = 1 + iota
 	secondPass
@@ -46,7 +46,8 @@ func SecondOccurrence(seconds int64, zone *time.Location) int64 {
 // IsSecondOccurrence reports whether the value is a TIMESTAMP from the second pass through a repeated hour.
 func (v *Value) IsSecondOccurrence() bool { return v.Kind == DateTime && v.detail == secondPass }
 
-// ComparePasses orders two TIMESTAMPs from different passes through the same repeated hour. It returns 0 for all others.
+// ComparePasses orders two TIMESTAMPs from different passes through the same repeated hour. It returns 0 for any other
+// pair of values.
 func ComparePasses(a, b *Value) int {
 	if a.Kind != DateTime || b.Kind != DateTime || a.detail == 0 || b.detail == 0 || a.detail == b.detail {
 		return 0

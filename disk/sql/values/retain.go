@@ -4,8 +4,8 @@ import "slices"
 
 const retainChunkBytes = 8 << 10 // size of the buffer that retained strings share
 
-// Retain returns a copy that stays valid when the evaluation context's memory is reused. Its bytes are appended to
-// room, a buffer that several values share.
+// Retain returns a copy that stays valid when the evaluation context's memory is reused. Its bytes are appended to the
+// buffer `room`, which several values share.
 func (v Value) Retain(room []byte) (Value, []byte) {
 	if v.decimal != nil {
 		d := *v.decimal

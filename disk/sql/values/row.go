@@ -9,9 +9,9 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// Checksum computes the checksum of a row in MySQL's record format, first the NULL bitmap with its unused bits set,
-// then the values. A NULL contributes what MySQL's record holds there, which is nothing or, in an InnoDB table, the
-// column's default.
+// Checksum computes the checksum of a row in MySQL's record format: first the NULL bitmap with its unused bits set, and
+// then the values. For a NULL, it uses the bytes that MySQL's record would hold: nothing, or the column's default in an
+// InnoDB table.
 func Checksum(t *disk.Table, row *disk.Row) (sum uint32) {
 	stored, first, bits := make([]byte, t.RowLength), t.RowLength, 0
 	if t.Options&disk.OptionPackRecord == 0 {

@@ -61,8 +61,8 @@ func DecimalOfScaled(high int64, low uint64, scale int) (d Decimal) {
 	return d
 }
 
-// DecodeScaled returns a stored DECIMAL times 10 to its scale. ok is false for NULL, and for a column of more than 8 bytes,
-// whose values may not fit.
+// DecodeScaled returns a stored DECIMAL multiplied by 10^scale. ok is false for NULL, and for a column of more than 8
+// bytes, whose values may not fit.
 func DecodeScaled(c *disk.Column, value []byte) (n int64, ok bool) {
 	if len(value) == 0 || len(value) > 8 {
 		return 0, false

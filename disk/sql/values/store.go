@@ -21,9 +21,9 @@ type StoreOptions struct {
 	secondPass bool // the value is from the second pass through a repeated hour
 }
 
-// Store converts a value to a column's type and appends it in the given storage form; NULL gives nil. t is the
-// value's type, whose collation determines how a string is read. problem is the warning of MySQL 5.5, which strict
-// mode turns into an error. err reports a value that cannot be stored at all.
+// Store converts a value to a column's type and appends it in the given storage form; NULL gives nil. t is the value's
+// type, whose collation determines how a string is read. The result `problem` is MySQL 5.5's warning, which strict mode
+// turns into an error. err reports a value that cannot be stored at all.
 func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o StoreOptions) (value []byte, problem StoreWarning, err error) {
 	if v.IsNull() {
 		return nil, problem, nil
@@ -108,7 +108,7 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		value, problem = storeTemporal(dst, v, t, c, form, o)
 		return value, problem, nil
 	case disk.TypeOldDecimal, disk.TypeOldDate:
-		return nil, problem, errno.New(errno.NotSupportedYet, fmt.Sprintf("writing column %s, whose type is not 5.5's", c.Name))
+		return nil, problem, errno.New(errno.NotSupportedYet, fmt.Sprintf("writing column %s, whose type is not a MySQL 5.5 type", c.Name))
 	}
 	value, problem = storeString(dst, v, t, c)
 	return value, problem, nil
@@ -287,7 +287,7 @@ func toYear(v *Value, t *Type, c *disk.Column) (n int64, problem StoreWarning) {
 		}
 		short = len(v.text) != 4
 	} else if n = v.Int(); v.Kind == Double {
-		n = int64(max(min(v.Double(), yearMax+1), -1)) // cut, and not rounded
+		n = int64(max(min(v.Double(), yearMax+1), -1)) // truncated, not rounded
 	}
 	if v.Kind != String && (n < 0 || n >= 100 && n < yearMin || n > yearMax) {
 		return 0, outOfRange()
@@ -320,7 +320,7 @@ func toBit(v *Value, c *disk.Column) (n uint64, problem StoreWarning) {
 			return 0, outOfRange()
 		}
 		n = v.Uint()
-	case Double: // cut, and not rounded
+	case Double: // truncated, not rounded
 		cut := OfDouble(math.Trunc(v.Double()))
 		n = cut.Uint()
 	default:

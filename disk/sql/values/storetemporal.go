@@ -122,7 +122,7 @@ func toDate(v *Value, t *Type, rules DateMode) (m Temporal, problem StoreWarning
 }
 
 func toTime(v *Value, t *Type) (m Temporal, problem StoreWarning) {
-	if v.Kind == Date && t.Name == "" && !t.Merged { // it is computed: its days count as hours
+	if v.Kind == Date && t.Name == "" && !t.Merged { // a computed date: its days count as hours
 		if m = v.AsTemporal(); m.Month == 0 {
 			m.Hour = m.Day * 24
 		}

@@ -164,8 +164,8 @@ func Weekday(dayNumber int, sundayFirst bool) int {
 // Mode bits of Week. In the argument of WEEK(), the last bit is inverted when weeks begin on Sunday.
 const (
 	WeekMonday = 1 // the first day of a week
-	WeekYear   = 2 // days before the year's first week belong to the last one of the year before
-	WeekFull   = 4 // the first week is the first that begins in the year, not the one with four of its days
+	WeekYear   = 2 // days before the year's first week belong to the last week of the previous year
+	WeekFull   = 4 // the first week is the first one that begins in the year, instead of the first one with four days in the year
 )
 
 // WeekMode turns the argument of WEEK() into those bits.

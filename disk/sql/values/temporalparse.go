@@ -8,7 +8,7 @@ type DateMode uint8
 const (
 	AllowZeroParts DateMode = 1 << iota // 2010-00-00
 	AllowInvalid                        // 2010-02-31
-	NoZeroParts                         // in spite of AllowZeroParts
+	NoZeroParts                         // overrides AllowZeroParts
 	NoZeroDate
 	requireDateTime // only a date with a time; for callers that otherwise parse a time
 )
@@ -22,7 +22,7 @@ const (
 	TimeOutOfRange             // the value is out of range
 )
 
-// Valid reports whether rules allow a date whose parts are within their ranges.
+// Valid reports whether the rules allow a date. Its parts must already be within their ranges.
 func (m *Temporal) Valid(rules DateMode) bool {
 	if !m.HasDate() && !m.HasTime() {
 		return rules&NoZeroDate == 0
@@ -101,7 +101,7 @@ func (p *dateParts) scan(text []byte, at int) (ok bool) {
 	return true
 }
 
-// toTemporal makes a date of the parts.
+// toTemporal builds a date from the parts.
 func (p *dateParts) toTemporal() (m Temporal) {
 	if !p.compact {
 		p.yearWidth = p.widths[0]

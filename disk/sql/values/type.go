@@ -66,8 +66,8 @@ func (t *Type) SetClass(k Class) {
 // ResetClass undoes SetClass.
 func (t *Type) ResetClass() { t.class = 0 }
 
-// NeedsOutputConversion reports whether some values are sent to clients in another form than they are computed in.
-// Merged dates without a time are sent unchanged.
+// NeedsOutputConversion reports whether some values must be converted before they are sent to clients. Merged dates
+// without a time are sent unchanged.
 func (t *Type) NeedsOutputConversion() bool {
 	if t.Merged && t.Column == disk.TypeDate {
 		return false

@@ -39,7 +39,7 @@ type Value struct {
 	decimal   *Decimal
 }
 
-// OfInt and the like make values.
+// OfInt and the similar functions construct values.
 func OfInt(n int64) Value        { return Value{Kind: Int, bits: uint64(n)} }
 func OfUint(n uint64) Value      { return Value{Kind: Uint, bits: n} }
 func OfDouble(f float64) Value   { return Value{Kind: Double, bits: math.Float64bits(f)} }
@@ -130,7 +130,7 @@ func (v Value) WithCharset(charset uint16) Value {
 // IsBinary reports whether the value is a string that WithCharset has marked as binary.
 func (v *Value) IsBinary() bool { return v.Kind == String && v.charset == collation.Binary }
 
-// IsASCII says whether the value is a string of bytes below 128.
+// IsASCII reports whether the value is a string of bytes below 128.
 func (v *Value) IsASCII() bool {
 	return v.Kind == String && !slices.ContainsFunc(v.text, func(b byte) bool { return b >= 0x80 })
 }

@@ -12,14 +12,14 @@ type StoreWarning struct {
 	Code     errno.Code
 	Note     bool   // only a note, in strict mode too
 	TypeName string // the expected type: integer, datetime …
-	Text     string // the value, where the message has it
+	Text     string // the value, if the message includes it
 
 	temporal   bool       // strict mode uses another code and message for dates and times
 	computed   bool       // the date was already invalid, so the message names no column
 	strictCode errno.Code // the code in strict mode, if different; a note then becomes an error
 }
 
-// Error is the warning, or the error of strict mode.
+// Error returns the warning, or the error that strict mode raises.
 func (p *StoreWarning) Error(column string, row int, strict bool) *errno.Error {
 	switch {
 	case p.computed:

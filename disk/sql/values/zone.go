@@ -16,7 +16,7 @@ const (
 	zoneOffsetMax = 13 * 60
 )
 
-// zonePartsMax is the most parts of a zone's name, as in posix/America/Indiana/Knox.
+// zonePartsMax is the maximum number of parts in a zone's name, as in posix/America/Indiana/Knox.
 const zonePartsMax = 4
 
 // ParseTimeZone accepts SYSTEM, an offset such as +01:30, or a zone name. It also returns the canonical spelling.
@@ -45,8 +45,8 @@ func ParseTimeZone(name string) (*time.Location, string, bool) {
 	return time.FixedZone(name, offset*60), name, true
 }
 
-// findZone looks a zone up in the time zone database, which MySQL's time zone tables also hold once they are loaded.
-// MySQL ignores case, so each part of the name is also tried in its usual spellings.
+// findZone looks a zone up in the time zone database, from which MySQL's time zone tables are also loaded. MySQL
+// ignores case, so each part of the name is also tried in its usual spellings.
 func findZone(folder, name string) *time.Location {
 	part, rest, more := strings.Cut(name, "/")
 	usual := []byte(strings.ToLower(part))
@@ -69,7 +69,7 @@ func findZone(folder, name string) *time.Location {
 	return nil
 }
 
-// loadedZones saves CONVERT_TZ from reading two files for each row. It holds only names that exist.
+// loadedZones caches zones, so that CONVERT_TZ does not read two files for each row. It holds only names that exist.
 var loadedZones sync.Map
 
 func loadZone(name string) *time.Location {

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A Change is an assignment that Check has accepted. Apply makes it.
+// A Change is an assignment that Check has accepted. Apply performs it.
 type Change struct {
 	index        index
 	value        setting
@@ -24,7 +24,7 @@ func (c *Change) Name() string { return sysVars[aliasTargets[c.index]].name }
 // Number returns the new value of an integer variable, the position of an enumerated one, or 0 or 1 for a boolean.
 func (c *Change) Number() uint64 { return c.value.number }
 
-// IsOfNamedKeyCache reports whether the change concerns another key cache than the default one.
+// IsOfNamedKeyCache reports whether the change concerns a key cache other than the default one.
 func (c *Change) IsOfNamedKeyCache() bool { return c.keyCache != "" }
 
 // Set executes SET name = v. It is Check followed by Apply.
@@ -81,7 +81,8 @@ func (s *Session) Check(keyCache, name string, scope ast.Scope, v *values.Value)
 	return c, warnings, nil
 }
 
-// Apply makes a change. A session's DEFAULT is the global value of this moment, which the same statement may have set.
+// Apply performs a change. For a session variable, DEFAULT is the current global value, which the same statement may
+// have set.
 func (s *Session) Apply(c *Change) {
 	switch {
 	case c.keyCache != "":

@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/internal/varbin"
 )
 
-// In a cluster a session's variables follow it from server to server, and all servers share what SET GLOBAL assigns.
+// In a cluster, a session's variables follow it from server to server, and all servers share the values of SET GLOBAL.
 
 // inImage reports whether AppendImage covers a variable.
 func inImage(i index) bool {
@@ -16,8 +16,8 @@ func inImage(i index) bool {
 // Version changes whenever AppendImage might give another result.
 func (s *Session) Version() uint64 { return s.version }
 
-// AppendImage appends the session's values that differ from the compiled defaults, whether it has set them or has
-// inherited them from the global values. It leaves out those of AppendStatementFields.
+// AppendImage appends the session's values that differ from the compiled defaults, whether the session set them or
+// inherited them from the global values. It omits the values that AppendStatementFields appends.
 func (s *Session) AppendImage(dst []byte) []byte {
 	dst = varbin.AppendUints(varbin.AppendFlags(dst, s.BigSelects), uint64(s.schemaCollation))
 	for i := range index(len(sysVars)) {

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// keyCachesMax limits the number of named key caches. Servers have two or three.
+// keyCachesMax limits the number of named key caches. Real servers have two or three.
 const keyCachesMax = 1024
 
 // keyCaches holds the variables of the named key caches, such as hot.key_buffer_size. Like those of the default key
@@ -19,7 +19,7 @@ type keyCaches struct {
 	byName map[string]map[index]setting
 }
 
-// resolveKeyCache checks the name before the point of cache.variable. It returns "" for the default key cache.
+// resolveKeyCache checks the cache name in cache.variable. It returns "" for the default key cache.
 func (r *sysVar) resolveKeyCache(name string) (string, error) {
 	switch {
 	case name != "" && r.name != "key_buffer_size" && !strings.HasPrefix(r.name, "key_cache_"):

@@ -87,7 +87,7 @@ func (k flagSetKind) check(r *sysVar, v *values.Value) (setting, bool, error) {
 			return setting{}, false, wrongValue(r, item)
 		}
 		switch strings.ToLower(state) {
-		case "on", "default": // all are on at first
+		case "on", "default": // all flags are on by default
 			on |= 1 << i
 		case "off":
 			off |= 1 << i

@@ -63,7 +63,7 @@ func (g *Global) SetMaximum(name, option string) error {
 func (g *Global) InheritServerCollation() {
 	server := g.get(indexes["collation_server"])
 	g.set(indexes["collation_database"], server)
-	if info, _ := collation.Lookup(uint16(server.number)); info.CharMin > 1 { // no client speaks ucs2, utf16 or utf32
+	if info, _ := collation.Lookup(uint16(server.number)); info.CharMin > 1 { // a client cannot use ucs2, utf16 or utf32
 		return
 	}
 	for _, name := range []string{"character_set_client", "character_set_results", "collation_connection"} {
@@ -95,13 +95,13 @@ func (r *sysVar) parseOption(option string) (setting, error) {
 	case integerKind:
 		n, err := parseSize(option)
 		if err != nil {
-			return setting{}, fmt.Errorf("%s: %q is no number", r.name, option)
+			return setting{}, fmt.Errorf("%s: %q is not a number", r.name, option)
 		}
 		v = values.OfUint(n)
 	case secondsKind:
 		x, err := parseFloat(option)
 		if err != nil {
-			return setting{}, fmt.Errorf("%s: %q is no number", r.name, option)
+			return setting{}, fmt.Errorf("%s: %q is not a number", r.name, option)
 		}
 		v = values.OfDouble(x)
 	case boolKind, enumKind:

@@ -165,7 +165,7 @@ func (s *Session) check(i index, isGlobal bool, v *values.Value) (value setting,
 		return defaultSettings[aliasTargets[i]], nil, nil
 	case r.flags&hasGlobal == 0 && getters[i] != nil && r.name != "timestamp" && r.name != "pseudo_thread_id":
 		return value, nil, errno.New(errno.NoDefault, r.name)
-	case r.flags&hasGlobal == 0, r.name == "foreign_key_checks", r.name == "unique_checks": // DEFAULT also turns the last two off
+	case r.flags&hasGlobal == 0, r.name == "foreign_key_checks", r.name == "unique_checks": // for the last two, DEFAULT also means off
 		return setting{}, nil, nil
 	case s.schemaCollation != 0 && (r.name == "character_set_database" || r.name == "collation_database"):
 		return setting{number: uint64(s.schemaCollation)}, nil, nil
@@ -237,8 +237,8 @@ func (s *Session) SetNames(charset string, collation uint16) error {
 	return nil
 }
 
-// SetHandshakeCollation applies the collation that a new client asked for. If it is unknown, or is the server's
-// default for clients, the server's settings stay.
+// SetHandshakeCollation applies the collation that a new client requested. If that collation is unknown, or is the
+// server's default for clients, the server's settings are kept.
 func (s *Session) SetHandshakeCollation(id uint16) {
 	if _, known := collation.Lookup(id); !known || s.get(indexes["character_set_client"]).number == uint64(id) {
 		return
@@ -259,7 +259,7 @@ func (s *Session) SetSchemaCollation(collation uint16) {
 	s.put(indexes["collation_database"], setting{number: uint64(collation)})
 }
 
-// ReplaceSchemaCollation is SetSchemaCollation for the time that a stored program runs. It returns the arguments of
+// ReplaceSchemaCollation is like SetSchemaCollation, for the duration of a stored program. It returns the arguments for
 // RestoreSchemaCollation.
 func (s *Session) ReplaceSchemaCollation(collation uint16) (ofSchema, variable uint16) {
 	ofSchema, variable = s.schemaCollation, s.Database

@@ -15,7 +15,7 @@ type Status struct {
 	stripes  [stripeCount]stripe
 	sessions atomic.Uint32 // session counter, for assigning stripes round-robin
 	computed [counterCount]func() string
-	numbers  [pointReads + 1]func() uint64 // of SetFunc
+	numbers  [pointReads + 1]func() uint64 // the functions set by SetFunc
 	plugins  []func(f func(name, value string))
 }
 
@@ -36,7 +36,7 @@ type stripe struct {
 	_      [128]byte
 }
 
-// NewStatus returns zero counters, and the constant values of the non-numeric variables.
+// NewStatus returns a Status whose counters are zero, and whose non-numeric variables have their constant values.
 func NewStatus() *Status {
 	st := &Status{}
 	for c, word := range map[Counter]string{

@@ -27,7 +27,7 @@ var Support = support.Lists{
 			innodb_table_locks lock_wait_timeout transaction_isolation transaction_read_only tx_isolation tx_read_only`},
 		{Note: "table locks of MyISAM and MEMORY; `concurrent_insert = ALWAYS` acts as `AUTO`", Names: `concurrent_insert low_priority_updates sql_low_priority_updates`},
 		{Note: "OFF limits a column of an InnoDB key to 767 bytes", Names: `innodb_large_prefix`},
-		{Note: "with FORCE, the repair of a MyISAM table at its opening may drop damaged rows", Names: `myisam_recover_options`},
+		{Note: "with FORCE, the automatic repair of a MyISAM table may drop damaged rows", Names: `myisam_recover_options`},
 		{Note: "panda's own: the version that is reported to clients, such as 5.7.44", Names: `panda_reported_version`},
 		{Note: "replication as a slave", Names: `init_slave max_relay_log_size relay_log relay_log_index relay_log_info_file relay_log_purge relay_log_recovery
 			relay_log_space_limit report_host report_password report_port report_user slave_compressed_protocol slave_exec_mode slave_load_tmpdir
@@ -70,7 +70,7 @@ var Support = support.Lists{
 			innodb_file_format_max innodb_file_per_table`},
 		{Note: "tuning of MyISAM's internals", Names: `delay_key_write myisam_data_pointer_size myisam_max_sort_file_size myisam_mmap_size myisam_repair_threads
 			myisam_sort_buffer_size myisam_use_mmap skip_external_locking`},
-		{Note: "panda always takes the safe choice that these can switch off or ask for", Names: `innodb_checksums innodb_doublewrite innodb_fast_shutdown innodb_support_xa
+		{Note: "panda always uses the safe setting of these options", Names: `innodb_checksums innodb_doublewrite innodb_fast_shutdown innodb_support_xa
 			max_sort_length old_alter_table sync_frm unique_checks`},
 		{Note: "a slave commits its position with the rows, and fetches the relay log again after a crash", Names: `sync_master_info sync_relay_log
 			sync_relay_log_info`},
@@ -88,7 +88,7 @@ var Support = support.Lists{
 	Unsupported: []support.Group{
 		{Note: "MyISAM tables are not synced after each statement or on a timer", Names: `flush=OFF flush_time=0`},
 		{Note: "InnoDB is always there", Names: `ignore_builtin_innodb=OFF`},
-		{Note: "AUTO_INCREMENT has one way of handing out numbers", Names: `innodb_autoinc_lock_mode=1`},
+		{Note: "AUTO_INCREMENT has only one lock mode", Names: `innodb_autoinc_lock_mode=1`},
 		{Note: "gaps are locked as the isolation level says; use READ COMMITTED", Names: `innodb_locks_unsafe_for_binlog=OFF`},
 		{Note: "invalid table options stay warnings", Names: `innodb_strict_mode=OFF`},
 		{Note: "CREATE TABLE does not look for MyISAM files without a definition", Names: `keep_files_on_create=OFF`},
@@ -98,7 +98,7 @@ var Support = support.Lists{
 	},
 }
 
-// descriptive are the variables that only report something.
+// descriptive lists the purely informational variables.
 const descriptive = `character_set_system error_count external_user gtid_mode have_compress have_crypt have_csv have_dynamic_loading have_geometry have_innodb
 	have_ndbcluster have_openssl have_partitioning have_profiling have_query_cache have_rtree_keys have_ssl have_symlink hostname innodb_version
 	large_files_support large_page_size license locked_in_memory lower_case_file_system protocol_version proxy_user system_time_zone version
@@ -106,7 +106,8 @@ const descriptive = `character_set_system error_count external_user gtid_mode ha
 
 var supportByName = Support.Index()
 
-// IsOption says whether an option may set a variable: it has a global value, and does not only report something.
+// IsOption reports whether an option may set a variable. The variable must have a global value, and must not be purely
+// informational.
 func IsOption(name string) bool {
 	i, ok := indexes[name]
 	return ok && sysVars[i].flags&hasGlobal != 0 && !slices.Contains(strings.Fields(descriptive), name)

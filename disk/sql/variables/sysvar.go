@@ -105,7 +105,7 @@ func lookupIndex(name string) (index, error) {
 	return 0, errno.New(errno.UnknownSystemVariable, name)
 }
 
-// Exists says whether there is a variable of that name.
+// Exists reports whether there is a variable of that name.
 func Exists(name string) bool {
 	_, err := lookupIndex(name)
 	return err == nil
@@ -137,7 +137,7 @@ func (r *sysVar) parse(printed string) (setting, error) {
 	return s, err
 }
 
-// resolveScope chooses between the session value and the global value. read is false for SET.
+// resolveScope chooses between the session value and the global value. The parameter `read` is false for SET.
 func (r *sysVar) resolveScope(scope ast.Scope, read bool) (isGlobal bool, err error) {
 	switch {
 	case scope == ast.ScopeGlobal && r.flags&hasGlobal == 0 && (read || r.flags&readOnly != 0):

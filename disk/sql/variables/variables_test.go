@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// literal makes what the file writes as SQL.
+// literal parses an SQL literal of the test file.
 func literal(text string) *values.Value {
 	v := values.Value{}
 	switch {
@@ -35,7 +35,7 @@ func literal(text string) *values.Value {
 	return &v
 }
 
-// TestSet does what the server was asked to do when testdata/set.txt was recorded.
+// TestSet repeats the statements with which testdata/set.txt was recorded.
 func TestSet(t *testing.T) {
 	file, err := os.Open("testdata/set.txt")
 	if err != nil {
@@ -103,7 +103,7 @@ func shown(t *testing.T, s *Session, name string) string {
 	return string(v.Text(nil))
 }
 
-// TestFields: what SET changes is in the field that statements read.
+// TestFields checks that SET updates the fields that statements read.
 func TestFields(t *testing.T) {
 	g := NewGlobal(nil)
 	s, other := g.NewSession(7), g.NewSession(8)
@@ -128,7 +128,7 @@ func TestFields(t *testing.T) {
 	if !s.Autocommit {
 		t.Fatal("autocommit")
 	}
-	for _, now := range []uint64{0, 1, 2} { // for sessions that are there, too
+	for _, now := range []uint64{0, 1, 2} { // the global value also applies to existing sessions
 		if _, err := s.Set("innodb_flush_log_at_trx_commit", ast.ScopeGlobal, new(values.OfUint(now))); err != nil || other.DefersLogFlush() != (now != 1) {
 			t.Fatal(now, err)
 		}
@@ -172,11 +172,11 @@ func TestSessionsBeginWithGlobals(t *testing.T) {
 		t.Fatal(rows)
 	}
 	if err := g.Configure("no_such", "1"); err == nil {
-		t.Fatal("an unknown variable")
+		t.Fatal("an unknown variable was accepted")
 	}
 }
 
-// TestNamedZone: a time zone has a name in any case, and summer time.
+// TestNamedZone checks that time zone names are case-insensitive, and that daylight saving time applies.
 func TestNamedZone(t *testing.T) {
 	for given, want := range map[string]string{"europe/berlin": "Europe/Berlin", "America/New_York": "America/New_York", "utc": "UTC", "nowhere": "", "Local": "", "": "", "../etc": ""} {
 		if _, name, ok := values.ParseTimeZone(given); ok != (want != "") || ok && name != want {
@@ -185,6 +185,6 @@ func TestNamedZone(t *testing.T) {
 	}
 	berlin, _, _ := values.ParseTimeZone("Europe/Berlin")
 	if _, offset := time.Unix(1310000000, 0).In(berlin).Zone(); offset != 2*3600 {
-		t.Errorf("in July it is %d s before UTC", offset)
+		t.Errorf("in July the offset from UTC is %d s", offset)
 	}
 }

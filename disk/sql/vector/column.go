@@ -216,7 +216,7 @@ func fractionalNumber(packedSeconds, micros int64) int64 { return packedSeconds<
 type fractionalColumn struct {
 	integerColumn
 	bits   int            // of the fraction
-	micros int64          // in one unit of it
+	micros int64          // microseconds per unit of the fraction
 	zone   *time.Location // nil: a DATETIME
 }
 

@@ -16,7 +16,7 @@ import (
 // kernelsMax limits the kernels of a worker, and thereby the recursion depth. Each kernel has about 2 KB of vectors.
 const kernelsMax = 512
 
-// A compiler turns expressions into kernels. Its methods return nil for an expression that has none.
+// A compiler turns expressions into kernels. Its methods return nil for an expression that has no kernel.
 type compiler struct {
 	table      *Table
 	ctx        eval.Context // evaluates constants without affecting the statement's own context
@@ -31,7 +31,7 @@ func newCompiler(ctx *eval.Context, table *Table) *compiler {
 	return c
 }
 
-// hasRoom counts a kernel.
+// hasRoom counts a kernel, and reports whether it is within kernelsMax.
 func (c *compiler) hasRoom() bool {
 	c.kernels++
 	return c.kernels <= kernelsMax
@@ -154,7 +154,7 @@ func (c *compiler) exactColumn(e *eval.Column) *exact {
 	return nil
 }
 
-// rescale returns a kernel for the same numbers at a scale that is not lower.
+// rescale returns a kernel for the same numbers at an equal or higher scale.
 func (x *exact) rescale(scale int) numberKernel {
 	if scale == x.scale {
 		return x.numberKernel

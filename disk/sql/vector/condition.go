@@ -84,7 +84,7 @@ func (c *compiler) comparison(how *eval.Comparator, left, right eval.Expression,
 			}
 		}
 	case eval.AsDates:
-		if left.Type().Fraction > 0 != (right.Type().Fraction > 0) && c.isConstant(left) == c.isConstant(right) { // only a constant adopts the other's encoding
+		if left.Type().Fraction > 0 != (right.Type().Fraction > 0) && c.isConstant(left) == c.isConstant(right) { // only a constant can adopt the other operand's encoding
 			return nil
 		}
 		if c.hasRepeatedHours(left) && c.hasRepeatedHours(right) {

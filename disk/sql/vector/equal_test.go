@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// A column has values that occur everywhere, and rare ones at the edges of its type, which make kernels decline.
+// A column has common values, and rare ones at the limits of its type, which make kernels decline.
 type column struct{ name, definition, common, rare string }
 
 var (
@@ -210,7 +210,7 @@ func createTables(c client, g generator) {
 }
 
 // TestBatchesEqualRows runs random queries row by row, in batches, and in batches on several goroutines. Meanwhile the
-// reader's snapshot ages, and it and others have uncommitted changes.
+// reader's snapshot ages, and both the reader and other sessions have uncommitted changes.
 func TestBatchesEqualRows(t *testing.T) {
 	before := vector.Tuning
 	defer func() { vector.Tuning = before }()

@@ -13,7 +13,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// groupsMax is how many groups a worker collects before it passes them on. Their states then fit in the processor's cache.
+// groupsMax is how many groups a worker collects before it passes them on. The states of that many groups fit in the
+// processor's cache.
 const groupsMax = 8192
 
 // A grouper computes partial aggregates. Group i has row i of its worker's store as its first row.
@@ -57,7 +58,7 @@ type aggregate struct {
 // A state is a partial aggregate.
 type state struct {
 	count int64 // of the rows with a value
-	high  int64 // a sum is high and low; low is also the minimum or maximum of numbers
+	high  int64 // high and low form a 128-bit sum; low also holds the minimum or maximum of numbers
 	low   uint64
 	extra *extraState
 }
@@ -258,7 +259,7 @@ func (g *grouper) addAddends(a *aggregate, rows selection) {
 	}
 }
 
-// addExtremes updates MIN or MAX. Of equal values the first one stays.
+// addExtremes updates MIN or MAX. If values are equal, the first one is kept.
 func (g *grouper) addExtremes(a *aggregate, b *disk.Batch, rows selection) {
 	wanted := orderGreater
 	if a.kind == expressions.PartialMin {

@@ -9,9 +9,9 @@ import (
 type IntegerSet struct {
 	least  int64
 	span   uint64   // the greatest element minus the least
-	bitmap []uint64 // of element - least; nil: the set is sparse
-	table  []int64  // open addressing; least marks an empty slot
-	shift  uint     // from a hash to a slot of table
+	bitmap []uint64 // one bit per element, offset by the least element; nil if the set is sparse
+	table  []int64  // open addressing; an empty slot holds the least element
+	shift  uint     // shift that maps a hash to a slot of the table
 }
 
 // A bitmap may take bitmapBitsFree bits, plus bitsPerElement per element, which is what a hash table would need.

@@ -39,7 +39,7 @@ type numberKernel interface {
 	eval(f *frame, rows selection) *numbers
 }
 
-// eitherNull marks the rows in which x or y is NULL, using room if necessary.
+// eitherNull marks the rows in which x or y is NULL, using the buffer `room` if necessary.
 func eitherNull(x, y, room nulls, rows selection) nulls {
 	switch {
 	case x == nil:
@@ -203,7 +203,7 @@ func (p *datePart) eval(f *frame, rows selection) *numbers {
 		if dates.null != nil && dates.null[i] {
 			continue
 		}
-		if m.Year == 0 || m.Month == 0 || m.Day == 0 || m.Day > 28 && !m.Valid(values.NoZeroDate) { // sql_mode decides
+		if m.Year == 0 || m.Month == 0 || m.Day == 0 || m.Day > 28 && !m.Valid(values.NoZeroDate) { // the result depends on sql_mode
 			f.declined = true
 		}
 	}

@@ -31,7 +31,7 @@ func (s *Scan) startHelpers(w *worker) error {
 	}
 	var err error
 	if s.rest, err = cursor.Split(Tuning.PartPages); s.rest != nil {
-		s.searchedAt = 0 // ask again as soon as these parts are done
+		s.searchedAt = 0 // look for idle cores again as soon as these parts are done
 	}
 	for ; helpers > 0 && s.rest != nil && err == nil; helpers-- {
 		helper := s.takeWorker(w)
@@ -61,7 +61,7 @@ func (s *Scan) takeWorker(like *worker) *worker {
 	return nil
 }
 
-// help works until the cursor ends or the output must be consumed. The statement's goroutine does the rest.
+// help runs a helper until its cursor ends or its output must be consumed. The statement's goroutine does the rest.
 func (w *worker) help() {
 	defer close(w.finished)
 	defer func() { w.panicked = recover() }()

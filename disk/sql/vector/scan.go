@@ -57,7 +57,7 @@ type Scan struct {
 	row      disk.Row
 	position int64
 	checked  int
-	group    int // of row; -1: it is an ordinary row
+	group    int // group of the current row; -1 for an ordinary row
 }
 
 // NewScan returns a Scan that continues a cursor of a read without locks. It returns nil if no kernel applies. The values
@@ -77,8 +77,8 @@ func NewScan(ctx *eval.Context, cursor disk.Cursor, table Table) *Scan {
 	return s
 }
 
-// newWorker compiles kernels, which hold their vectors and so belong to one goroutine. It returns how many conditions
-// have one.
+// newWorker compiles the kernels for one worker. Kernels hold their own vectors, and so belong to one goroutine.
+// newWorker also returns how many conditions have a kernel.
 func (s *Scan) newWorker() (w *worker, compiled int) {
 	t, c := &s.table, newCompiler(s.ctx, &s.table)
 	w = &worker{killed: s.ctx.Session.Killed, source: source{width: t.Columns, lazy: t.StopsEarly}}
@@ -101,7 +101,7 @@ func (s *Scan) newWorker() (w *worker, compiled int) {
 		if x := c.exact(k.Key); x != nil && x.scale == 0 {
 			filter, at := &keyTest{numberIn{x: x.numberKernel}, k.Set}, len(w.filters)
 			if !c.mayDecline {
-				at = 0 // it is cheap, and no condition can have an effect
+				at = 0 // the key filter is cheap, and no condition can have a side effect
 			}
 			w.filters = slices.Insert(w.filters, at, predicate(filter))
 		}
@@ -183,7 +183,7 @@ func (s *Scan) finishOutput(w *worker) {
 		for i := 0; w.grouping && i < s.stored; i++ {
 			grouped += w.grouper.rows[i]
 		}
-		if s.stored >= groupsMax/2 && w.grouping && grouped*2 < int64(s.stored)*3 { // almost every row is a group
+		if s.stored >= groupsMax/2 && w.grouping && grouped*2 < int64(s.stored)*3 { // almost every row is its own group
 			s.grouping = false
 		}
 		w.clearStore()
@@ -234,8 +234,8 @@ func (s *Scan) MergeGroup(into []expressions.Accumulator) {
 	s.queue[0].grouper.merge(s.ctx, s.group, &s.row, into)
 }
 
-// StopGrouping asks the Scan to return only ordinary rows, and reports whether it already does. Otherwise a bounded
-// number of rows and groups may still come first.
+// StopGrouping makes the Scan return only ordinary rows, and reports whether that is already in effect. If not, a
+// bounded number of rows and groups may still come first.
 func (s *Scan) StopGrouping() (stopped bool) {
 	s.grouping = false
 	return !slices.ContainsFunc(s.queue, func(w *worker) bool { return w.grouping })

@@ -3,10 +3,10 @@ package vector
 import "github.com/pandabeardb/panda/disk"
 
 const (
-	// copiedRowsMin is how many rows are copied from a disk.BatchCursor that declines a batch, before it is asked again.
-	// The number doubles while it declines.
+	// copiedRowsMin is how many rows are copied from a disk.BatchCursor that declines a batch, before a batch is
+	// requested again. The number doubles each time the cursor declines.
 	copiedRowsMin = 16
-	// copiedBytesMax ends a batch of copied rows, so that large values are not held many at a time.
+	// copiedBytesMax limits a batch of copied rows, so that only a few large values are held at a time.
 	copiedBytesMax = 64 << 10
 )
 

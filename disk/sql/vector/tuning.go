@@ -2,12 +2,13 @@ package vector
 
 // Tuning decides when batches and helpers are worth their cost. Only tests change it, while no statement runs.
 var Tuning = struct {
-	// BatchAfter is how many rows the executor reads one by one before it starts a Scan. They take about as long as compiling
-	// the kernels.
+	// BatchAfter is how many rows the executor reads one by one before it starts a Scan. Reading them takes about as
+	// long as compiling the kernels.
 	BatchAfter int
 	// SplitAfter is how many rows a Scan reads before it looks for idle cores, and again after it has found none.
 	SplitAfter int64
-	// SplitSelectivity is how many rows it must read for each that it returns. The executor consumes those on one core.
+	// SplitSelectivity is how many rows a Scan must read for each row that it returns, in order to be split. The
+	// executor consumes the returned rows on one core.
 	SplitSelectivity int64
 	PartPages        int // of one goroutine's part: about a millisecond of work
 	IdleCores        func() int

@@ -5,7 +5,8 @@ import (
 )
 
 const (
-	// storeBytesMax is the memory for rows and groups at which a worker stops until they are consumed.
+	// storeBytesMax limits a worker's memory for rows and groups. At the limit, the worker stops until they are
+	// consumed.
 	storeBytesMax = 1 << 20
 	// batchesPerTurn is how many batches a worker reads between two checks for KILL, and for idle cores.
 	batchesPerTurn = 64
@@ -35,7 +36,7 @@ type worker struct {
 	ended    bool
 	failed   error // returned after the output
 
-	finished chan struct{} // of a helper: closed when its goroutine has stopped; nil: none is running
+	finished chan struct{} // for a helper: closed when its goroutine has stopped; nil if no goroutine is running
 	panicked any
 }
 
@@ -53,8 +54,8 @@ func (w *worker) clearStore() {
 	}
 }
 
-// work reads up to batchesPerTurn batches. It reports whether the output must be consumed before it goes on. With keep,
-// it copies selected rows to the store instead of stopping for them.
+// work reads up to batchesPerTurn batches. It reports whether the output must be consumed before the worker can
+// continue. If keep is set, it copies selected rows to the store instead of stopping for them.
 func (w *worker) work(keep bool) (stop bool) {
 	select {
 	case <-w.killed:

@@ -102,8 +102,8 @@ func (k *kernel) add(a *archive, module string, list *string) error {
 	return nil
 }
 
-// stripped returns a module without its debug information and signature. Checking them takes the kernel longer than the
-// rest of loading the module, and the version's own signature already covers the modules.
+// stripped returns a module without its debug information and signature. The kernel takes longer to check those parts
+// than to load the rest of the module, and the version's own signature already covers the modules.
 func stripped(module []byte) ([]byte, error) {
 	folder, err := os.MkdirTemp("", "driver")
 	if err != nil {

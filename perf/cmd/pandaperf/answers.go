@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// spec is the server under test.
+// spec returns the Spec of the server under test.
 func (s *settings) spec(memoryMB int) peer.Spec {
 	p := peer.Spec{Kind: peer.Kind(s.subject), Binary: s.panda, Threads: s.threads, MemoryMB: memoryMB, Extra: strings.Fields(s.extra)}
 	if p.Kind == peer.Memcached {
@@ -26,7 +26,7 @@ func (s *settings) spec(memoryMB int) peer.Spec {
 	return p
 }
 
-// lasts returns the duration of a check: the one given by the flag, or else quick or full.
+// lasts returns the duration of a check: the -duration flag if it is set, or else the quick or full default.
 func (s *settings) lasts(quick, full time.Duration) time.Duration {
 	switch {
 	case s.duration > 0:
@@ -40,12 +40,12 @@ func (s *settings) lasts(quick, full time.Duration) time.Duration {
 const (
 	soakMB   = 64
 	soakFull = 10 * time.Minute
-	// soakRestarts is how often a persistent server is restarted.
+	// soakRestarts is the number of times that a persistent server is restarted.
 	soakRestarts = 5
 )
 
-// soak is ten minutes of mixed load with eviction, expiry, moves, limits that
-// change and large items.
+// soak runs ten minutes of mixed load with eviction, expiry, memory rebalancing, changing memory limits and large
+// items.
 func soak(ctx context.Context, s *settings) (bool, error) {
 	if s.fsync != "" {
 		return soaksThatKeep(ctx, s)
@@ -73,7 +73,7 @@ func exhaust(ctx context.Context, s *settings) (bool, error) {
 	})
 }
 
-// check runs one of checker's checks against a server of its own.
+// check starts a server and runs one of package checker's checks against it.
 func (s *settings) check(spec peer.Spec, full time.Duration, run func(checker.Config) (fmt.Stringer, error)) (bool, error) {
 	server, err := peer.Start(spec)
 	if err != nil {
@@ -84,7 +84,7 @@ func (s *settings) check(spec peer.Spec, full time.Duration, run func(checker.Co
 		Clients: s.clients, MemoryMB: spec.MemoryMB, Seed: s.orTime(),
 	}
 	if spec.Kind == peer.Memcached {
-		config.Slack = 1500 * time.Millisecond // its clock ticks once a second
+		config.Slack = 1500 * time.Millisecond // memcached's clock ticks once a second
 		config.Original = true
 	}
 	fmt.Fprintf(s.log, "%v, seed %d, %v\n", spec.Kind, s.seed, config.Duration)

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// compareCommands measures every Redis command family, and the memory per key, beside Valkey.
+// compareCommands compares panda with Valkey on every Redis command family and on memory per key.
 func compareCommands(ctx context.Context, s *settings) (held bool, err error) {
 	const memoryMB = 2048
 	o := commands.Options{

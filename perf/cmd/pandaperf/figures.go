@@ -69,7 +69,7 @@ func guide(ctx context.Context, s *settings) (bool, error) {
 	return true, perf.Guide(ctx, *o, s.profile)
 }
 
-// figures runs package perf, and prints what benchstat reads, too.
+// figures runs package perf and prints the results, both as a table and in benchstat's format.
 func (s *settings) figures(ctx context.Context, o *perf.Options) (bool, error) {
 	if o.ProfileDir != "" {
 		if err := os.MkdirAll(o.ProfileDir, 0o755); err != nil {
@@ -128,7 +128,8 @@ func densityOf(measure func(context.Context, density.Options) (*verdict.Report, 
 	}
 }
 
-// eventsOf returns a check that runs package events, with scenes as the default selection.
+// eventsOf returns a check that calls the given function of package events. The parameter `scenes` is the default
+// selection of scenarios.
 func eventsOf(measure func(context.Context, events.Options) (*verdict.Report, error), scenes string) func(context.Context, *settings) (bool, error) {
 	return func(ctx context.Context, s *settings) (bool, error) {
 		o := events.Options{Panda: s.panda, Memcached: s.memcached, Quick: s.quick, Alone: s.alone, Scenes: s.rows, Folder: s.dir, Log: s.log}

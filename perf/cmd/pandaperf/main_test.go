@@ -25,7 +25,7 @@ func TestUsage(t *testing.T) {
 	}
 	for _, args := range [][]string{{"-rows", "("}, {"extra"}, {"-no-such-flag"}} {
 		if _, err := parse("compare", args, io.Discard); err == nil {
-			t.Errorf("%q was taken", args)
+			t.Errorf("%q was accepted", args)
 		}
 	}
 	if _, err := run(t.Context(), []string{"compare", "-subject", "memcached", "-against", "redis"}, io.Discard, io.Discard); !errors.Is(err, perf.ErrOptions) {
@@ -33,7 +33,7 @@ func TestUsage(t *testing.T) {
 	}
 }
 
-// TestNothingToMeasure: an expression that matches no row is refused before a server starts.
+// TestNothingToMeasure checks that an expression that matches no row is rejected before a server starts.
 func TestNothingToMeasure(t *testing.T) {
 	for name, want := range map[string]error{"compare": perf.ErrOptions, "durable": perf.ErrOptions, "tier": perf.ErrOptions, "redis": perf.ErrOptions, "hits": hits.ErrOptions} {
 		if _, err := run(t.Context(), []string{name, "-subject", "memcached", "-rows", "no such row", "-latency=false"}, io.Discard, io.Discard); !errors.Is(err, want) {
@@ -42,7 +42,7 @@ func TestNothingToMeasure(t *testing.T) {
 	}
 }
 
-// TestDocNamesAllChecks: the package comment is the command's manual.
+// TestDocNamesAllChecks checks that the package comment, which is the command's manual, lists every check.
 func TestDocNamesAllChecks(t *testing.T) {
 	doc, err := os.ReadFile("doc.go")
 	if err != nil {
@@ -55,7 +55,7 @@ func TestDocNamesAllChecks(t *testing.T) {
 	}
 }
 
-// The whole way, with memcached in panda's place: servers, a check, a report.
+// TestReports runs end to end, with memcached in panda's place: it starts servers, runs a check, and writes a report.
 func TestReports(t *testing.T) {
 	testenv.LongOnly(t)
 	if runtime.GOOS != "linux" {

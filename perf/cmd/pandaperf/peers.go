@@ -16,7 +16,8 @@ import (
 	"github.com/pandabeardb/panda/perf/speed"
 )
 
-// comparePeers measures the common requests beside those of memcached, Valkey and Redis that are installed.
+// comparePeers compares panda with memcached, Valkey and Redis on common requests. It skips servers that are not
+// installed.
 func comparePeers(ctx context.Context, s *settings) (held bool, err error) {
 	o := speed.Options{
 		Panda: s.panda, Rows: s.rows, ProfileDir: s.profile,

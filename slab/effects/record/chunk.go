@@ -7,8 +7,8 @@ import "iter"
 type Chunk struct {
 	Pieces  [][]byte
 	Records int
-	// Block, if not nil, is an aligned buffer for direct I/O that holds the only piece after HeadRoom bytes. The chunk
-	// can be written from it without a copy.
+	// Block, if not nil, is an aligned buffer for direct I/O. The chunk then has a single piece, which starts HeadRoom
+	// bytes into Block, and can be written without a copy.
 	Block []byte
 }
 

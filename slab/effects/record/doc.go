@@ -1,5 +1,4 @@
-// Package record defines the binary encoding of an effect, which the log, snapshots and cluster
-// replication share.
+// Package record defines the binary encoding of an effect, which the log, snapshots and cluster replication share.
 //
 // slab/effects creates records, and disk/effectlog and disk/snapshot store them in files. The
 // package imports no other package of this module, so a tool can read those files without a store.
@@ -26,6 +25,6 @@
 //	               if present: expiry 8 (ms since 1970), CAS 8, flags 4, bits 4, database 4
 //	               key, value
 //
-// Kinds, types and fields may be added, but their numbers never change. An older version that meets
-// a new one returns ErrVersion.
+// Kinds, types and fields may be added, but their numbers never change. An older release returns ErrVersion for a
+// kind, type or field that it does not know.
 package record

@@ -6,11 +6,11 @@ import (
 )
 
 // The value of a KindFlushAll is a list of marks in slot order, one for each affected slot. A mark is sequence << 14 |
-// slot, and invalidates the slot's items that have no later stamp.
+// slot, and invalidates the slot's items up to that sequence.
 
 const (
 	markLen  = 8         // bytes
-	slotMask = 1<<14 - 1 // of a stamp
+	slotMask = 1<<14 - 1 // selects the slot bits of a stamp
 )
 
 // AppendMark appends a mark. Its slot must be higher than those of the earlier marks.

@@ -27,7 +27,7 @@ const (
 	// KindFlushAll invalidates the items up to the marks in Value (marks.go). A mark with sequence 0 means that the
 	// slot's later records carry another store's sequences.
 	KindFlushAll Kind = 7
-	// KindState holds state in Value that the protocol named by Key needs after a restart.
+	// KindState holds protocol state that is needed after a restart. Key names the protocol, and Value holds the state.
 	KindState Kind = 8
 	KindMark  Kind = 9 // the item's stamp, CAS token and bits changed; its value did not
 	// KindChange describes changes to parts of the value. Its type is always TypePacked.
@@ -104,7 +104,7 @@ func AppendHead(dst []byte, r *Record, valueLen int) []byte {
 	return append(AppendFields(dst, r, len(r.Key), valueLen), r.Key...)
 }
 
-// AppendFields is AppendHead without the key, for callers that have the key and value in one slice.
+// AppendFields is like AppendHead, but omits the key too. It is for callers that have the key and value in one slice.
 func AppendFields(dst []byte, r *Record, keyLen, valueLen int) []byte {
 	if keyLen > keyMax || valueLen > valueMax {
 		panic("BUG: record: a record is too large")
@@ -172,7 +172,7 @@ func Parse(src []byte) (r Record, n int, err error) {
 	return r, n, nil
 }
 
-// ParseChecked is Parse for a record that has already been checked.
+// ParseChecked is like Parse, but for a record that has already been checked.
 func ParseChecked(src []byte) (r Record, n int) {
 	n = int(binary.LittleEndian.Uint32(src[4:]))
 	rest := src[Head:n]

@@ -41,7 +41,8 @@ func (s *site) fillDisk() {
 	}
 }
 
-// A node whose disk is full starts, answers as before, lets its operator purge the binary log, and takes writes again.
+// A node whose disk is full starts, answers as before, lets its operator purge the binary log, and then accepts writes
+// again.
 func TestStartOnAFullDisk(t *testing.T) {
 	if !inOwnMounts(t) {
 		return
@@ -86,7 +87,7 @@ func TestStartOnAFullDisk(t *testing.T) {
 			must(t, os.Remove(s.path("data/filler")))
 			n.fill(40)
 			n.stop()
-			n = s.start() // which renews the reserve at once
+			n = s.start() // a start renews the reserve at once
 			restart()
 			list, err := n.askRedis("LLEN list")
 			rows, failed := n.ask("root", password, "SELECT COUNT(*) FROM shop.own UNION ALL SELECT COUNT(*) FROM shop.plain")

@@ -26,13 +26,13 @@ const (
 	password = "pencil"
 	// waitMax bounds each wait for a condition. No result depends on it unless a node hangs.
 	waitMax = time.Minute
-	// electionMax is how long a cluster's only node gets to elect itself. A slower one passes for a refusal.
+	// electionMax is how long a cluster's only node may take to elect itself. A slower election counts as a refusal.
 	electionMax = 4 * time.Second
-	// nobody runs the nodes if the test is root, who can read every file.
+	// nobody is the user that runs the nodes if the test runs as root, because root can read every file.
 	nobody = 65534
 )
 
-// A site is a folder and the ports with which one node after another runs.
+// A site is a folder and a set of ports that successive nodes use.
 type site struct {
 	t                         *testing.T
 	root, binary              string
@@ -46,7 +46,7 @@ func newSite(t *testing.T) *site {
 	t.Cleanup(func() { os.RemoveAll(root) })
 	s := &site{t: t, root: root, binary: filepath.Join(root, "panda")}
 	s.redis, s.admin, s.clusterPort = ports.Address(t), ports.Address(t), ports.Address(t)
-	copyTree(t, testenv.Binary(t), s.binary) // nobody may not reach the original
+	copyTree(t, testenv.Binary(t), s.binary) // the user nobody may have no access to the original
 	must(t, os.WriteFile(s.path("my.cnf"), []byte("[mysqld]\ninnodb_log_file_size = 1M\ninnodb_buffer_pool_size = 16M\n"), 0o644))
 	if os.Geteuid() == 0 {
 		must(t, os.Chown(root, nobody, nobody))
@@ -133,7 +133,8 @@ func (s *site) start() *node {
 // unavailable is the error of a cluster's node without a usable replica.
 const unavailable = 1297
 
-// answers reports whether MySQL accepts or refuses a login soon. A cluster's node lets it wait for a leader.
+// answers reports whether MySQL promptly accepts or refuses a login. A cluster node delays the login until there is a
+// leader.
 func (n *node) answers() bool {
 	result := make(chan error, 1)
 	go func() { // ends with the node
@@ -154,9 +155,9 @@ func (n *node) answers() bool {
 
 var mysqlProblem = regexp.MustCompile(`.*(shards without a leader|has halted|does not serve the cluster's|clients are refused|refuses MySQL's clients).*`)
 
-// reportsProblem reports whether the node tells its operator that MySQL is not served.
+// reportsProblem reports whether the node's status shows that MySQL is not served.
 func (n *node) reportsProblem() bool {
-	status, _ := n.command("status", n.admin).CombinedOutput() // it fails if there is a problem
+	status, _ := n.command("status", n.admin).CombinedOutput() // the command fails if there is a problem
 	problems := mysqlProblem.FindAllString(n.log()+string(status), -1)
 	if problems != nil {
 		n.t.Log("refused: ", strings.Join(problems, " "))

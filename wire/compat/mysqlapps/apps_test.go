@@ -47,7 +47,7 @@ func report(t *testing.T, seed uint64, findings []*finding) {
 	}
 }
 
-// TestFixedApplications needs only MySQL 5.5.9, because 5.7's part is on file.
+// TestFixedApplications needs only MySQL 5.5.9, because the differences that 5.7 explains are recorded in a file.
 func TestFixedApplications(t *testing.T) {
 	b := newBench(t, *rewrite)
 	listed, err := os.ReadFile(disputedFile)
@@ -72,7 +72,7 @@ func TestFixedApplications(t *testing.T) {
 	}
 }
 
-// disputedLine identifies a statement together with everything that is compared of panda's outcome.
+// disputedLine identifies a statement, together with all compared parts of panda's outcome.
 func disputedLine(seed uint64, f *finding) string {
 	s := f.last()
 	text := fmt.Append(nil, s, f.got.code)

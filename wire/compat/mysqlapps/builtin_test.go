@@ -5,8 +5,9 @@ import "strings"
 // signatures lists the operators and built-in functions by the class of their result, separated by semicolons.
 //
 // {i} is an operand of the class with that prefix, {p} a condition, {+} a signed integer, and {a|b} one of some texts.
-// Leading marks: ! may warn, which a strict write turns into an error; ^ returns an unsigned integer; ~ needs MySQL 5.7.
-// A quotient is always rounded, because MySQL keeps its hidden digits in some plans only.
+// A signature may begin with marks. "!" means that it may warn, and a strict write turns that warning into an error.
+// "^" means that it returns an unsigned integer, and "~" that it needs MySQL 5.7. A quotient is always rounded,
+// because MySQL keeps its hidden digits in some plans only.
 var signatures = map[class]string{
 	boolean: `{s} REGEXP {'^a'|'b$'|'^[a-n]+$'|'ab?c'|'[0-9]'}; FIND_IN_SET({'new'|'a'|'paid'}, {s}) > 0; {s} LIKE CONCAT({s}, '%'); BINARY {n} = {n}; ISNULL({i}); ({i} < {i}) IS {UNKNOWN|NOT UNKNOWN}; ({i} & {1|2|6}) <> 0;
 		{i} BETWEEN {i} AND {i}; {da} BETWEEN {da} AND {da}; {d} NOT BETWEEN {i} AND {d}; {i} IN ({i}, {i}); !{dt} >= NOW() - INTERVAL {1|30|400} DAY; {da} < CURDATE(); RAND() < 2; {i} < LENGTH(UUID()); !{da} LIKE '2020-01%';

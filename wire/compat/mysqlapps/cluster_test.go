@@ -36,7 +36,7 @@ func TestReplicasStayEqual(t *testing.T) {
 		if err := c.CheckReplicas(settled); err != nil {
 			t.Fatalf("seed %d: %v", seed, err)
 		}
-		conn.Each("SET foreign_key_checks = 0; DROP DATABASE "+database, nil) // the files of INTO OUTFILE make it fail after the tables
+		conn.Each("SET foreign_key_checks = 0; DROP DATABASE "+database, nil) // files from INTO OUTFILE make this fail, but only after the tables are dropped
 		conn.Each("DROP DATABASE IF EXISTS "+l.database(true), nil)
 		conn.Close()
 	}

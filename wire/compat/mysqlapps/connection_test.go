@@ -28,11 +28,12 @@ const (
 )
 
 const (
-	// batchBytes of commands are sent before their replies are read. They must fit the socket's buffer.
+	// batchBytes is how many bytes of commands are sent before their replies are read. They must fit into the socket's
+	// buffer.
 	batchBytes = 32 << 10
 	// batchTimeMax is how long a server may take for a batch.
 	batchTimeMax = time.Minute
-	// textRowsMax bounds the rows of a reply that keep their text.
+	// textRowsMax limits the rows whose text a reply keeps.
 	textRowsMax = 200
 	// lost is the code of a reply that never came.
 	lost = -1
@@ -102,7 +103,7 @@ func (c *connection) flush() {
 		for more := true; more; {
 			more = c.readResult(r)
 		}
-		if r.fetched && !c.opened { // the refusal to fetch
+		if r.fetched && !c.opened { // the server has refused COM_STMT_FETCH, because no cursor is open
 			c.receive(new(reply))
 		}
 	}
@@ -199,7 +200,7 @@ func lengthPrefixed(p []byte) (value, rest []byte) {
 	return p[:n], p[n:]
 }
 
-// A field is what is needed of a column's definition to read its values.
+// A field holds the parts of a column definition that are needed to read its values.
 type field struct {
 	kind, decimals byte
 	unsigned       bool
@@ -207,7 +208,7 @@ type field struct {
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// digest is the same in every process, and mixed well enough for digests to be added up.
+// digest returns a hash that is the same in every process, and is mixed well enough that digests can be summed.
 func digest(p []byte) uint64 {
 	x := (uint64(crc32.Checksum(p, castagnoli)) | uint64(len(p))<<32) * 0x9e3779b97f4a7c15
 	return (x ^ x>>29) * 0xbf58476d1ce4e5b9

@@ -16,7 +16,7 @@ var coveredPackages = []string{"planner", "executor", "dml", "programs"}
 
 const coverageMin = 85
 
-// TestCoverage runs applications on a panda that counts the statements of its code. It leaves the profile in
+// TestCoverage runs applications on a panda that is built with coverage instrumentation. It leaves the profile in
 // .cache/mysqlapps.cover, where go tool cover shows what the generator does not reach yet.
 func TestCoverage(t *testing.T) {
 	testenv.LongOnly(t)
@@ -48,7 +48,7 @@ func TestCoverage(t *testing.T) {
 	for _, name := range coveredPackages {
 		found := regexp.MustCompile(`/sql/` + name + `\s+coverage: ([0-9.]+)%`).FindStringSubmatch(report)
 		if found == nil {
-			t.Fatalf("no figure for %s:\n%s", name, report)
+			t.Fatalf("no coverage figure for %s:\n%s", name, report)
 		}
 		t.Logf("%s: %s %%", name, found[1])
 		if percent, _ := strconv.ParseFloat(found[1], 64); percent < coverageMin {

@@ -6,16 +6,17 @@ import (
 	"strings"
 )
 
-// A script calls its databases home and away. Once it has created away, the tables, views and routines with odd numbers
-// live there, and so do the triggers of those tables. The generator writes their names bare, and a locator qualifies them.
-// So the shrinker can remove any USE, and can move everything to one database by removing createAway.
+// A script's two databases are named `home` and `away`. Once the script has created `away`, the tables, views and
+// routines with odd numbers are stored there, as are the triggers of those tables. The generator writes their names
+// unqualified, and a locator qualifies them. So the shrinker can remove any USE, and can move everything to one
+// database by removing createAway.
 const createAway = "CREATE DATABASE away CHARSET latin1"
 
 // A locator follows a script, and translates its statements for one pair of databases.
 type locator struct {
 	home   string
-	split  bool // away exists
-	abroad bool // away is the current database
+	split  bool // the database `away` exists
+	abroad bool // the current database is `away`
 }
 
 func (l *locator) database(away bool) string {
@@ -27,13 +28,14 @@ func (l *locator) database(away bool) string {
 
 var (
 	locatedName = regexp.MustCompile(`(PARTITION |'|\.|\\)?\b(home|away|digits|[tvfp]\d+(?:_\d)?)\b( [tv]\d+\b| READ ` + "`" + `| CLOSE$|\.)?`)
-	// ownContext matches the definitions in which a bare name belongs to the database of the defined object, up to its name.
+	// ownContext matches a definition up to the name of the defined object. It covers the definitions in which an
+	// unqualified name refers to that object's database.
 	ownContext = regexp.MustCompile(`^CREATE (?:TABLE|PROCEDURE|FUNCTION|TRIGGER \w+ \w+ \w+ ON) ([tfp]\d+)\b`)
 	// localName matches the statements whose meaning depends on the current database.
 	localName = regexp.MustCompile(`side|shares|narrow|carried|tenant|DATABASE\(|DUMPFILE`)
 )
 
-// livesAway reports whether a numbered object belongs to the database away.
+// livesAway reports whether a numbered object belongs to the database `away`.
 func livesAway(name string) bool {
 	name, _, _ = strings.Cut(name, "_")
 	return name != "digits" && name[len(name)-1]%2 == 1
@@ -51,7 +53,7 @@ func (l *locator) follow(text string) string {
 	return l.translate(text)
 }
 
-// translate qualifies the names of the other database, and in a fifth of the statements all names.
+// translate qualifies the names that belong to the other database. In a fifth of the statements it qualifies all names.
 func (l *locator) translate(text string) string {
 	if !l.split {
 		return text
@@ -85,8 +87,8 @@ func (g *generator) useDatabase() {
 	}
 }
 
-// tenantObjects are created in both databases. Each gets the default character set of its own. %s is its database or
-// nothing, and ? is some database or nothing.
+// tenantObjects are created in both databases. Each object gets the default character set of its database. %s stands
+// for that database or for nothing, and ? for any database or for nothing.
 var tenantObjects = []string{
 	"TABLE %stenant (id INT AUTO_INCREMENT PRIMARY KEY, s VARCHAR(20) DEFAULT 'é', n INT)",
 	"TABLE %stenant_log (s VARCHAR(40), n INT)",
@@ -109,8 +111,8 @@ var tenantStatements = []string{
 	"SELECT @@character_set_database AS tenant_set, DATABASE() LIKE '%y' AS abroad",
 }
 
-// serveTenants gives both databases objects of the same names, and runs the same texts in both, also as statements that
-// were prepared in the other one.
+// serveTenants creates objects with the same names in both databases, and runs the same statements in both. It also
+// runs statements that were prepared in the other database.
 func (g *generator) serveTenants() {
 	if !g.twoDatabases {
 		return

@@ -1,11 +1,11 @@
-// Package mysqlapps contains only tests. They generate whole applications, run them on panda in four ways, and
-// compare every answer and every changed table with MySQL 5.5.9 and 5.7.
+// Package mysqlapps contains only tests. They generate whole applications, run them on panda in four ways, and compare
+// every answer and every changed table with MySQL 5.5.9 and 5.7.
 //
 // # Applications
 //
-// An application is a script of some hundred statements, made from a seed alone. It creates tables with keys,
-// foreign keys and partitions, views, routines and triggers, and then queries and changes them under varying session
-// settings. Most tables have three to ten rows; in one application of twelve, one has up to 3,500.
+// An application is a script of some hundred statements, made from a seed alone. It creates tables with keys, foreign
+// keys and partitions, views, routines and triggers, and then queries and changes them under varying session settings.
+// Most tables have three to ten rows; in one application out of twelve, one table has up to 3,500 rows.
 //
 //	generator_test.go    the profile of an application, and its sequence of steps
 //	schema_test.go       tables and views           migration_test.go   stored objects, events, mistakes
@@ -29,30 +29,32 @@
 //
 // # Judging
 //
-// A path (path_test.go) sends the script uncached, through the parse cache, as prepared statements, or with
+// There are four execution paths (path_test.go): the script is sent uncached, through the parse cache, as prepared
+// statements, or with
 // panda_optimizer = OFF. These four must always agree. A difference from 5.5.9 is a finding, unless
 //
 //   - a rule in known_test.go names it,
 //   - 5.7 gives panda's answer, after the same history or on a dump of 5.5.9's data (dump_test.go),
-//   - 5.7 or 5.5.9 gives it on that dump once it has no indexes and merges nothing, and so contradicts itself,
-//   - 8.0 gives it on that dump, so MySQL has corrected its own answer,
-//   - 5.5.9 and 5.7 disagree, and MariaDB gives it on that dump, or
-//   - the reply, each table and the variables are each those of one original.
+//   - 5.7 or 5.5.9 contradicts itself by giving panda's answer on that dump, without indexes and without merging,
+//   - 8.0 gives panda's answer on that dump, so MySQL has corrected its own answer,
+//   - 5.5.9 and 5.7 disagree, and MariaDB gives panda's answer on that dump, or
+//   - the reply, every table and the variables match at least one original, though not necessarily the same one.
 //
-// A dump has no open transaction. So if the originals agree, it counts only if 5.5.9 repeats its answer on it.
+// A dump does not reproduce an open transaction. So if the originals agree, a result on a dump counts only if 5.5.9
+// gives its original answer on that dump too.
 //
 // Applications with JSON or fractional seconds are judged by 5.7 alone, in the statements that use them. A statement
-// that no original can judge is not counted. One that leaves the servers with different data is removed, and the
-// application continues without it. A run prints how often each reason applied.
+// that no original can judge is not counted. A statement that leaves the servers with different data is removed, and
+// the application continues without it. A run prints how often each reason applied.
 //
 // A finding is shrunk (shrink_test.go) and printed as a script for the mysql client, under the name SEED:STEP.
 //
 // # Running
 //
-// The gate runs some fixed applications beside 5.5.9. The differences that 5.7 explains are on file, each with a digest
-// of panda's answer; after a change of the generator, -rewrite renews them. PANDA_TEST=long compares a million statements
-// from a new seed, which takes about an hour of one core, and measures which code they reach. To search for five minutes
-// with little shrinking, and then to shrink a finding fully:
+// The gate runs some fixed applications beside 5.5.9. The differences that 5.7 explains are recorded in a file, each
+// with a digest of panda's answer; after a change of the generator, -rewrite records them again. PANDA_TEST=long
+// compares a million statements from a new seed, which takes about an hour of one core, and measures which code they
+// reach. To search for five minutes with little shrinking, and then to shrink a finding fully:
 //
 //	PANDA_TEST=long go test ./wire/compat/mysqlapps -run New -for 5m -effort 1000
 //	PANDA_TEST=long go test ./wire/compat/mysqlapps -run New -only SEED:STEP

@@ -15,12 +15,12 @@ var (
 	lasting = regexp.MustCompile(`^(SET [^@]|USE |(CREATE|ALTER|DROP) (OR REPLACE |ALGORITHM|SQL SECURITY|DEFINER|VIEW|PROCEDURE|FUNCTION|TRIGGER|EVENT))`)
 )
 
-// restate returns a short script that reaches the state before the last statement of a long one without its writes, and
-// then runs that statement. It takes the tables and variables from a run of the long script on p. Open transactions
-// are lost. The result is nil if the server fails.
+// restate turns a long script into a short one. The short script recreates the state before the last statement from a
+// dump, instead of repeating the writes, and then runs that statement. It takes the tables and variables from a run of
+// the long script on p. Open transactions are lost. The result is nil if the server fails.
 func restate(p *path, script []*statement) []*statement {
 	last, earlier := script[len(script)-1], script[:len(script)-1]
-	if strings.Contains(last.String(), "tenant") { // the dump would not know the databases of these objects
+	if strings.Contains(last.String(), "tenant") { // the dump would not record the databases of these objects
 		return script
 	}
 	if p.run(earlier, len(earlier), false); p.running == nil {
@@ -57,7 +57,7 @@ func restate(p *path, script []*statement) []*statement {
 		tables = append(tables, created...)
 	}
 	var rest []*statement
-	if len(earlier) > 0 && strings.HasPrefix(last.String(), "LOAD") { // its file
+	if len(earlier) > 0 && strings.HasPrefix(last.String(), "LOAD") { // keep the statement that writes the file to be loaded
 		rest = append(rest, earlier[len(earlier)-1])
 	}
 	return slices.Concat([]*statement{{node: seq(neutral)}}, tables, []*statement{d.variables(), {node: seq("SET foreign_key_checks = 1, sql_mode = ''")}}, definitions, temporary, rest, []*statement{last})
@@ -161,8 +161,8 @@ var (
 	constraint = regexp.MustCompile(`, (PRIMARY KEY|UNIQUE KEY \w+) \((\w+(\(\d+\))?,?)+\)|, FOREIGN KEY \(\w+\) REFERENCES \w+ \(\w+\)[A-Z ]*| AUTO_INCREMENT(=\d+)?|/\*!5.*`)
 )
 
-// withoutOptimizations returns an equivalent of a restated script in which MySQL 5.7 merges no view or derived table,
-// rewrites no subquery and has only the indexes that a write needs.
+// withoutOptimizations returns an equivalent of a restated script. When MySQL 5.7 runs it, it merges no view or derived
+// table, rewrites no subquery, and has only the indexes that a write needs.
 func withoutOptimizations(script []*statement) []*statement {
 	plain := []*statement{{node: seq("SET optimizer_switch = 'derived_merge=off,semijoin=off,materialization=off,block_nested_loop=off,index_condition_pushdown=off'")}}
 	for _, s := range script {
@@ -177,7 +177,7 @@ func withoutOptimizations(script []*statement) []*statement {
 	return plain
 }
 
-// groupDirection matches a clause GROUP BY up to a key's DESC, if no key before it has parentheses three deep.
+// groupDirection matches a GROUP BY clause up to a key's DESC, unless an earlier key has three levels of parentheses.
 var groupDirection = regexp.MustCompile(`(GROUP BY (?:(?:[\w.]+|\w*\((?:[^()]|\([^()]*\))*\)), )*(?:[\w.]+|\w*\((?:[^()]|\([^()]*\))*\))) DESC`)
 
 // inNewestSyntax returns a script without the directions of GROUP BY, which MySQL 8.0 refuses. No generated statement

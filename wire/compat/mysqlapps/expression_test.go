@@ -34,7 +34,7 @@ func (s *scope) count(name string) (n int) {
 	return n
 }
 
-// name returns a reference as an expression, qualified unless that is certainly needless.
+// name returns a reference as an expression, qualified unless that is certainly unnecessary.
 func (g *generator) name(s *scope, r reference, local bool) *node {
 	text := r.name
 	if r.qualifier != "" && (!local || s.qualify || s.count(r.name) != 1 || g.chance(60)) {
@@ -46,7 +46,7 @@ func (g *generator) name(s *scope, r reference, local bool) *node {
 	return &node{text: text, class: r.class, column: r.column, unsigned: r.unsigned}
 }
 
-// reference returns a name of a class, or of any class for none. It returns nil if the scope has none.
+// reference returns a name of class c, or of any class if c is `none`. It returns nil if the scope has no such name.
 func (g *generator) reference(s *scope, c class) *node {
 	for at := s; at != nil; at = at.outer {
 		if at.outer != nil && len(at.outer.references) > 0 && g.chance(12) {
@@ -178,7 +178,7 @@ func (g *generator) builtin(s *scope, c class, depth int) *node {
 		if !ok {
 			return nil
 		}
-		// Prefer a function for whose first operand there is a column.
+		// Prefer a function whose first operand can be a column.
 		if len(f.operands) == 0 || g.reference(s, f.operands[0].class) != nil || s.grouped != nil || g.chance(20) {
 			return g.apply(s, f, depth)
 		}
@@ -224,7 +224,7 @@ func (g *generator) comparedWithValue(s *scope) string {
 
 // aggregate returns an aggregate of a class over the rows of a scope, or nil.
 func (g *generator) aggregate(rows *scope, c class) *node {
-	s := &scope{references: rows.references, loops: rows.loops, qualify: rows.qualify} // outer columns would move it to the outer query
+	s := &scope{references: rows.references, loops: rows.loops, qualify: rows.qualify} // columns of the outer query would move the aggregate to that query
 	operand := func(c class) *node {
 		if n := g.reference(s, c); n != nil && g.chance(75) {
 			return n
@@ -232,7 +232,7 @@ func (g *generator) aggregate(rows *scope, c class) *node {
 		if n := g.expression(s, c, 1); mentionsColumn(n) {
 			return n.seal()
 		}
-		return g.rowConstant(s, c) // MySQL takes the aggregate of a constant for a constant
+		return g.rowConstant(s, c) // MySQL treats the aggregate of a constant as a constant
 	}
 	distinct := pick(g, "", "", "", "DISTINCT ")
 	var n *node
@@ -242,7 +242,7 @@ func (g *generator) aggregate(rows *scope, c class) *node {
 	case c == integer && p < 6:
 		if k := g.someClass(s, false); k != document {
 			e := operand(k)
-			if g.quiet && e.column == nil && (k == word || k == phrase || k == blob) { // see item
+			if g.quiet && e.column == nil && (k == word || k == phrase || k == blob) { // see generator.item
 				e = typed(k, "CONCAT(", e, ")").seal()
 			}
 			n = typed(c, "COUNT(", distinct, e, ")")
@@ -348,7 +348,7 @@ func (g *generator) comparand(left *node) func() *node {
 	}
 }
 
-// withoutNull returns a source of the other literals of a source.
+// withoutNull wraps a source of literals so that it never returns NULL.
 func withoutNull(source func() *node) func() *node {
 	return func() *node {
 		n := source()
@@ -392,7 +392,7 @@ func (g *generator) simplePredicate(s *scope, depth int) *node {
 	case n < 12:
 		return typed(boolean, left, " IS", not, " NULL")
 	case n < 22:
-		if c >= date && c != blob { // if one bound is NULL, MySQL confuses the two unless it uses an index
+		if c >= date && c != blob { // if one bound is NULL, MySQL confuses the two bounds unless it uses an index
 			value = withoutNull(value)
 		}
 		return typed(boolean, left, not, " BETWEEN ", value(), " AND ", value())
@@ -424,7 +424,7 @@ func (g *generator) simplePredicate(s *scope, depth int) *node {
 		}
 		operator := pick(g, comparisons...)
 		if len(s.references) == 0 || s.references[0].qualifier != s.references[len(s.references)-1].qualifier {
-			operator = " = " // MySQL takes any comparison of rows for one that rejects the NULLs of an outer join
+			operator = " = " // MySQL assumes that any row comparison rejects the NULLs of an outer join
 		}
 		return typed(boolean, "(", left, ", ", second, ")", operator, row())
 	case n < 62:
@@ -476,7 +476,8 @@ func (g *generator) subqueryPredicate(s *scope, depth int) *node {
 	return typed(boolean, g.leaf(s, c), pick(g, comparisons[:8]...), pick(g, "ANY ", "ALL "), sub(c))
 }
 
-// searchedColumn looks for a value, as an application would write it, in a column of any table. It may return nil.
+// searchedColumn returns a condition that searches a column of any table for a value, written as an application would
+// write it. It may return nil.
 func (g *generator) searchedColumn(s *scope, not string) *node {
 	r := g.readable(g.workMax / s.loops)
 	c, ok := pickIf(g, r.columns, func(c *column) bool { return c.sql != "" && c.class != document && !c.bits && c.idsMax == 0 })

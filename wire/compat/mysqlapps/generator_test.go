@@ -19,9 +19,9 @@ type generator struct {
 	digits    *relation   // a constant table of the numbers 0 to 9
 	routines  []*routine
 	hideable  tableSet // the table that a temporary table may hide
-	hidden    tableSet // it does so now
+	hidden    tableSet // the table that a temporary table currently hides
 	charset   string   // of the connection
-	abroad    bool     // the current database is away
+	abroad    bool     // the current database is `away`
 	skipsIDs  bool     // auto_increment_increment is 2
 	repeated  []*statement
 	objects   []object
@@ -40,18 +40,19 @@ type profile struct {
 	// MySQL does not undo a statement that fails inside a function or a trigger if a handler there catches the error.
 	// So these programs either catch no errors, or write one row at a time.
 	atomicPrograms bool
-	// Panda hides a handled warning from callers as 5.7 does, but treats NULL in BEFORE triggers, IGNORE in programs and nested
-	// CHECK OPTIONs as 5.5.9 does. So that one original can judge each statement, an application has either those or this: programs
-	// that handle warnings and run other programs.
+	// Panda hides a handled warning from callers as 5.7 does, but treats NULL in BEFORE triggers, IGNORE in programs
+	// and nested CHECK OPTIONs as 5.5.9 does. A single original must be able to judge each statement. So an application
+	// either uses the features that follow 5.5.9, or sets nestedHandlers, which allows programs that handle warnings
+	// and also run other programs.
 	nestedHandlers bool
 	large          bool // a table has thousands of rows
 	later          bool // it uses features of MySQL 5.7
 	twoDatabases   bool
 	collation      string
 	otherEngine    string
-	variety        int             // the common values of a class that it uses; with few, more conditions hold
-	favourites     map[string]bool // see often
-	types          []columnType    // of most columns
+	variety        int             // how many of a class's common values the application uses; with fewer, more conditions are true
+	favourites     map[string]bool // see generator.often
+	types          []columnType    // the types that most columns have
 }
 
 // A context restricts what is generated at some place in a statement.
@@ -62,11 +63,11 @@ type context struct {
 	nested     bool        // first in a parenthesized join, where 5.5.9 cannot parse a derived UNION
 	singleRow  bool        // a write changes at most one row
 	permissive bool        // conditions hold for most rows
-	quiet      bool        // nothing that may warn
+	quiet      bool        // generate nothing that may cause a warning
 	watchful   bool        // a handler for warnings is in scope
 	workMax    int
-	changing   tableSet // the statement changes these, so its subqueries must not read them
-	uncallable tableSet // it must call no function that reads these
+	changing   tableSet // the tables that the statement changes, which its subqueries must not read
+	uncallable tableSet // the statement must not call a function that reads these tables
 	unreadable tableSet
 	unwritable tableSet
 }
@@ -76,8 +77,8 @@ func (g *generator) mayRunPrograms() bool { return g.nestedHandlers || !g.watchf
 
 func (g *generator) chance(percent int) bool { return g.IntN(100) < percent }
 
-// often is chance for a feature that some applications use much more than others. Faults in the interplay of rare
-// features would otherwise take very long to meet.
+// often is like chance, for a feature that some applications use much more than others. Without this bias, faults in
+// the interaction of rare features would take very long to find.
 func (g *generator) often(feature string, percent int) bool {
 	favoured, decided := g.favourites[feature]
 	if !decided {
@@ -89,7 +90,7 @@ func (g *generator) often(feature string, percent int) bool {
 
 func pick[T any](g *generator, choices ...T) T { return choices[g.IntN(len(choices))] }
 
-// pickIf picks one of the choices that suit.
+// pickIf picks one of the choices for which the callback returns true.
 func pickIf[T any](g *generator, choices []T, suits func(T) bool) (picked T, ok bool) {
 	n := 0
 	for _, c := range choices {
@@ -121,7 +122,7 @@ func (g *generator) begin() {
 
 func (g *generator) emit(s *statement) { s.step, g.script = len(g.script), append(g.script, s) }
 
-// run emits a statement whose only answer is whether it fails, and after which some tables are compared.
+// run emits a statement for which only success or failure is compared, together with some tables afterwards.
 func (g *generator) run(compared tableSet, parts ...any) {
 	g.emit(&statement{node: seq(parts...), writes: compared})
 }
@@ -130,7 +131,7 @@ func (g *generator) run(compared tableSet, parts ...any) {
 type application struct {
 	later     bool
 	triggered tableSet // the tables with triggers
-	rowsMax   int      // it ends when a table outgrows this, since its joins would take too long
+	rowsMax   int      // the application ends when a table exceeds this, because its joins would take too long
 	script    []*statement
 }
 
@@ -142,7 +143,7 @@ func generate(seed uint64, mayBeLater bool) application {
 	g.twoDatabases, g.nestedHandlers = g.chance(35), g.chance(35)
 	g.zeroDates = g.zeroDates && !g.strict && !g.later
 	g.favourites, g.variety = map[string]bool{}, pick(g, 3, 5, 8, 20)
-	if g.large && g.chance(60) { // only large ones are merged
+	if g.large && g.chance(60) { // only large derived tables are merged
 		g.favourites["derived table"] = true
 	}
 	for range pick(g, 3, 6, 20) {
@@ -344,8 +345,8 @@ func (g *generator) changeSetting() {
 	}
 }
 
-// toggleIDStep changes auto_increment_increment. It is not defined how many ids the larger step has reserved, so all
-// counters are set when it ends.
+// toggleIDStep changes auto_increment_increment. The number of ids that the larger step reserves is undefined, so all
+// counters are set explicitly when the step returns to 1.
 func (g *generator) toggleIDStep() {
 	if g.hidden != 0 {
 		return
@@ -432,7 +433,7 @@ func (g *generator) useHandler() {
 	g.run(0, "HANDLER ", t.name, " CLOSE")
 }
 
-// maintain emits a statement that commits implicitly, at times between a write and a ROLLBACK.
+// maintain emits a statement that commits implicitly, sometimes between a write and a ROLLBACK.
 func (g *generator) maintain() {
 	t := pick(g, g.tables...)
 	if t.bit == g.hideable {

@@ -10,14 +10,14 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// A bench has panda's paths and the originals that judge them.
+// A bench holds panda's execution paths and the original servers that they are compared with.
 type bench struct {
 	plain    *path   // panda, uncached
 	others   []*path // panda's other paths
 	original *path   // MySQL 5.5.9
 	second   *path   // MySQL 5.7; nil if only 5.5.9 judges
-	newest   *path   // MySQL 8.0, which only says whether MySQL has corrected an answer; nil like second
-	fork     *path   // MariaDB, which is asked only where 5.5.9 and 5.7 disagree; nil like second
+	newest   *path   // MySQL 8.0, used only to check whether MySQL has corrected an answer; nil if only 5.5.9 judges
+	fork     *path   // MariaDB, used only if 5.5.9 and 5.7 disagree; nil if only 5.5.9 judges
 	scratch  map[*server]*path
 }
 
@@ -47,7 +47,7 @@ func newBench(t *testing.T, withSecond bool) *bench {
 	return b
 }
 
-// A finding is a script whose last statement has another outcome on a path of panda than on a reference.
+// A finding is a script whose last statement has different outcomes on a path of panda and on a reference.
 type finding struct {
 	step int // in the application
 	difference
@@ -57,9 +57,9 @@ type finding struct {
 	got, want *outcome
 	before    map[string]reply // the last result of each query of the state, on the suspect
 	restated  []*statement     // the script from a dump, or nil
-	witness   *path            // MySQL 5.7, if it was asked in vain
+	witness   *path            // MySQL 5.7, if it was consulted and did not explain the difference
 	testimony *outcome         // of the witness
-	arbiter   *path            // MariaDB, if it was asked in vain
+	arbiter   *path            // MariaDB, if it was consulted and did not explain the difference
 }
 
 func (f *finding) last() *statement { return f.script[len(f.script)-1] }
@@ -68,9 +68,9 @@ func (f *finding) last() *statement { return f.script[len(f.script)-1] }
 type verdict struct {
 	findings  []*finding
 	judged    int            // statements that ran on all paths and were compared with an original
-	failed    int            // of these, the ones that ended with an error
-	explained map[string]int // the differences from an original that are no findings, by their reasons
-	disputed  []*finding     // those of them that only 5.7 can explain
+	failed    int            // judged statements that ended with an error
+	explained map[string]int // counts the differences from an original that are not findings, by reason
+	disputed  []*finding     // the differences that only 5.7 can explain
 }
 
 // history returns the statements that lead to a step, without those that only read.
@@ -85,20 +85,20 @@ func diverged(s *statement, a, b *outcome) bool {
 }
 
 const (
-	// chunkSteps are run at once. What follows a divergence in them is wasted.
+	// chunkSteps is the number of steps that run in one batch. The steps after a divergence in a batch are wasted.
 	chunkSteps = 60
 	// dropsMax bounds the replays of an application.
 	dropsMax = 6
 )
 
-// A trial is the judging of one application.
+// A trial is the state of judging one application.
 type trial struct {
 	*bench
 	verdict
 	application
 	plainOutcomes []outcome
 	state         map[string]reply    // the last result of each query of the state
-	reported      map[*statement]bool // by the first execution
+	reported      map[*statement]bool // keyed by a statement's first execution
 }
 
 func (b *bench) judge(app application) verdict {
@@ -240,7 +240,8 @@ func (t *trial) askSecond(f *finding) string {
 	return t.askOnDump(f)
 }
 
-// askOnDump is askSecond on the judge's data, from which earlier writes may have led another server away.
+// askOnDump is like askSecond, but uses a dump of the judge's data. Earlier writes may have left different data on the
+// other server.
 func (t *trial) askOnDump(f *finding) string {
 	last, second := f.last(), t.scratch[t.second.server]
 	if !t.later {
@@ -250,7 +251,7 @@ func (t *trial) askOnDump(f *finding) string {
 		if partsAgree(last, f.got, f.want, f.testimony) {
 			return eachPartAgrees
 		}
-		if reason := knownDifference(f.against(f.testimony)); reason != "" && f.testimony.code == f.got.code { // a refusal would say nothing of panda's answer
+		if reason := knownDifference(f.against(f.testimony)); reason != "" && f.testimony.code == f.got.code { // an error from that server would say nothing about panda's answer
 			return reason
 		}
 	}
@@ -284,13 +285,14 @@ func (f *finding) testify(p *path, script []*statement) *outcome {
 // isAnswerOf reports whether panda's outcome equals another in all parts.
 func (f *finding) isAnswerOf(other *outcome) bool { return compare(f.last(), f.got, other) == "" }
 
-// against returns the finding with another outcome in place of the reference's.
+// against returns a copy of the finding with another outcome in place of the reference's.
 func (f finding) against(want *outcome) *finding {
 	f.want, f.difference = want, compare(f.last(), f.got, want)
 	return &f
 }
 
-// partsAgree reports whether each part of an outcome equals that of a or b, which both end as it does.
+// partsAgree reports whether each part of an outcome equals the same part of a or b. Both a and b must end with the
+// same result code as that outcome.
 func partsAgree(s *statement, got, a, b *outcome) bool {
 	for i := range got.state {
 		if d := got.state[i].digest; d != a.state[i].digest && d != b.state[i].digest {
@@ -303,8 +305,8 @@ func partsAgree(s *statement, got, a, b *outcome) bool {
 
 var laterFeature = regexp.MustCompile(`JSON|\b(js|fs)[0-9_]|DATETIME\(|NOW\(3`)
 
-// testsLaterFeature reports whether a statement uses what 5.5.9 lacks, and runs no stored program with effects. Panda runs
-// those as 5.5.9 does.
+// testsLaterFeature reports whether a statement uses a feature that 5.5.9 lacks, and runs no stored program with
+// effects. Panda runs such programs as 5.5.9 does.
 func (t *trial) testsLaterFeature(s *statement) bool {
 	return laterFeature.MatchString(s.String()) && s.writes&t.triggered == 0 && !hasPrefix(s.String(), "CALL", "SET @result", "CREATE TRIGGER faulty")
 }

@@ -167,7 +167,8 @@ func (f *finding) earlier(pattern string) bool {
 	return slices.ContainsFunc(f.script[:len(f.script)-1], func(s *statement) bool { return r.MatchString(s.String()) })
 }
 
-// differsOnlyIn reports whether each row that only got has corresponds to one that only want has, field by field.
+// differsOnlyIn compares the rows that occur in only one of two replies. It reports whether each such row of `got`
+// corresponds, field by field, to such a row of `want`.
 func differsOnlyIn(got, want reply, corresponds func(got, want string) bool) bool {
 	own, others := got.without(want), want.without(got)
 	for _, row := range own {
@@ -202,7 +203,7 @@ func rewritesNull(f *finding) bool {
 			alike := func(other string) bool {
 				return slices.EqualFunc(strings.Split(row, "|"), strings.Split(other, "|"), func(a, b string) bool { return a == b || timestamp.MatchString(b) })
 			}
-			old := slices.ContainsFunc(f.before[query].text, alike) || f.got.affected < f.want.affected && f.says("ON DUPLICATE") // or the statement's own
+			old := slices.ContainsFunc(f.before[query].text, alike) || f.got.affected < f.want.affected && f.says("ON DUPLICATE") // the old row may also come from the statement itself
 			if !strings.Contains(row, "NULL|") || !old || !slices.ContainsFunc(want, alike) {
 				return false
 			}

@@ -17,7 +17,7 @@ func (g *generator) define(name string, definition *node) {
 	g.run(0, definition)
 }
 
-// migrate emits what the deployment of a new version does to stored objects.
+// migrate emits the changes to stored objects that deploying a new application version would make.
 func (g *generator) migrate() {
 	if g.hidden != 0 { // a view cannot be created over a temporary table
 		return
@@ -130,7 +130,8 @@ func (g *generator) misplaceStatement() {
 	g.run(0, "DROP ", kind, " IF EXISTS faulty")
 }
 
-// mistake returns a copy of a statement with a slip that a programmer might make. If it still runs, its result may be undefined.
+// mistake returns a copy of a statement with an error that a programmer might make. If it still runs, its result may be
+// undefined.
 func (g *generator) mistake(n *node) *node {
 	n = n.copy(map[*node]*node{}, false)
 	var expressions, parts []*node

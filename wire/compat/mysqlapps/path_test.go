@@ -58,9 +58,9 @@ type path struct {
 	locator
 
 	conn       *connection
-	on         *mysqld.Server // which conn leads to
+	on         *mysqld.Server // the server that conn is connected to
 	applied    []string       // the statements whose effects conn and the database hold
-	replies    []*reply       // to them
+	replies    []*reply       // the replies to the statements in `applied`
 	statements map[string]uint32
 	latin1     bool
 }
@@ -69,7 +69,7 @@ func newPath(s *server, m method) *path {
 	return &path{server: s, method: m, locator: locator{home: string(m)}}
 }
 
-// scratch returns a path to the same server that leaves the database of p alone.
+// scratch returns a path to the same server that does not touch p's database.
 func (p *path) scratch() *path {
 	return &path{server: p.server, method: p.method, locator: locator{home: "scratch"}}
 }
@@ -113,8 +113,8 @@ func (p *path) reset() {
 	}
 }
 
-// run returns the outcomes of the statements of a script from an index on. Of the earlier ones it runs only those
-// whose effects the previous scripts have not left.
+// run returns the outcomes of a script's statements, starting at the given index. It runs an earlier statement only if
+// previous scripts have not already left its effect in place.
 func (p *path) run(script []*statement, from int, verbose bool) []outcome {
 	var before []*statement
 	for _, s := range script[:from] {
@@ -148,7 +148,8 @@ func hasPrefix(text string, prefixes ...string) bool {
 	return slices.ContainsFunc(prefixes, func(prefix string) bool { return strings.HasPrefix(text, prefix) })
 }
 
-// choosesDecimal matches the queries whose digits may depend on whether their rows are stored, as a cursor's are.
+// choosesDecimal matches the queries whose digits may depend on whether the result is materialized, as it is for a
+// cursor.
 var choosesDecimal = regexp.MustCompile(`(CASE|IF|COALESCE|GREATEST|LEAST).* AS d[_\d]`)
 
 func (p *path) send(s *statement, r *reply) {
@@ -236,7 +237,7 @@ func stateQueries(s *statement) (queries []string) {
 	return queries
 }
 
-// A difference says in what two outcomes differ. It is empty if they agree.
+// A difference describes how two outcomes differ. It is empty if they agree.
 type difference string
 
 const differentState difference = "state"

@@ -60,7 +60,7 @@ func (g *generator) beginProgram(r *routine) *program {
 
 var changesWithSession = regexp.MustCompile(`@|NOW|CUR|RAND|UUID|\bf\d`)
 
-// createLookup adds a function that sums up the rows which have its argument in some column.
+// createLookup adds a function that aggregates the rows in which some column equals its argument.
 func (g *generator) createLookup() {
 	t, ok := pickIf(g, g.tables, func(t *table) bool { return t.rows < 100 && t.bit != g.hideable })
 	if !ok {
@@ -132,7 +132,8 @@ func (g *generator) createTriggers(t *table) {
 	}
 }
 
-// localVariables returns the variables without NEW and OLD, on which MySQL 5.5.9 crashes in a cursor or a derived table.
+// localVariables returns the variables except NEW and OLD. MySQL 5.5.9 crashes if those are used in a cursor or a
+// derived table.
 func (g *generator) localVariables() []reference {
 	return slices.DeleteFunc(slices.Clone(g.variables), func(r reference) bool { return r.qualifier != "" })
 }
@@ -179,9 +180,10 @@ var handlesWarnings = regexp.MustCompile(`HANDLER FOR (NOT FOUND|SQLWARNING)`)
 
 var handledConditions = []string{"SQLEXCEPTION", "SQLEXCEPTION", "NOT FOUND", "SQLWARNING", "1062", "SQLSTATE '23000'", "SQLSTATE '45000'", "1048, 1452"}
 
-// handlers returns the handlers of a block. Panda chooses among them as 5.5.9 does, but hides a handled warning from callers as
-// 5.7 does. One original must be able to judge a statement, so only in an isolated procedure can the choice differ from 5.7's:
-// there SQLWARNING may follow NOT FOUND, and a handler may raise a condition for another one of its block.
+// handlers returns the handlers of a block. Panda chooses among them as 5.5.9 does, but hides a handled warning from
+// callers as 5.7 does. One original must be able to judge a statement, so the choice may differ from 5.7's only in an
+// isolated procedure. There, SQLWARNING may follow NOT FOUND, and a handler may raise a condition that another handler
+// of its block catches.
 func (g *generator) handlers(outer *program, mustContinue bool) (all []*node) {
 	p := *outer
 	p.labels, p.inHandler = nil, true
@@ -267,7 +269,7 @@ func (g *generator) assignment(p *program) *node {
 	v := pick(g, p.assignable...)
 	e := g.expression(g.programScope(p), v.class, 2)
 	switch {
-	case v.qualifier != "" && g.strict: // 5.5.9 lets a trigger cut a value in spite of strict mode
+	case v.qualifier != "" && g.strict: // 5.5.9 lets a trigger truncate a value despite strict mode
 		e = seq("COALESCE(", assignee(v), ", ", v.harmless(), ")")
 	case v.class == word:
 		e = seq("LEFT(", e, ", 30)")
@@ -295,7 +297,7 @@ func (g *generator) selectInto(p *program) *node {
 		return nil
 	}
 	want.into, want.single = seq(" INTO ", names(list)), true
-	if !p.pure && g.chance(15) { // may have too many rows, and has then stored the first
+	if !p.pure && g.chance(15) { // the query may return too many rows, and then fails after storing the first
 		want.single, want.ordered, want.unlimited = false, true, true
 	}
 	return g.query(s, want).node
@@ -439,7 +441,7 @@ func (g *generator) call(s *scope, p *program) *node {
 		}
 		arguments = append(arguments, a)
 	}
-	if p == nil && g.chance(2) { // perhaps too many, or for an OUT parameter
+	if p == nil && g.chance(2) { // sometimes pass an extra argument, or a value for an OUT parameter
 		arguments = slices.Repeat([]*node{seq("NULL")}, len(arguments)+g.IntN(2))
 	}
 	return seq("CALL ", r.name, "(", commas(arguments), ")")

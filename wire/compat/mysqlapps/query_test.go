@@ -10,16 +10,16 @@ import (
 type relation struct {
 	name        string
 	columns     []*column
-	key         []*column // identify a row, or nil
+	key         []*column // the columns that identify a row, or nil
 	rows        int       // an estimate on the high side
 	work        int       // the rows that reading it once may visit
 	reads       tableSet
 	table       *table // the table that a write changes, or nil
-	checked     bool   // a view with a condition, which a write may fail
+	checked     bool   // a view with a condition that a write may violate
 	hasSubquery bool   // in the condition of a view; MySQL 5.5.9 cannot check it
-	noInsert    bool   // that subquery is correlated, reads a view or has groups, for which 5.5.9 refuses an INSERT
-	overCheck   bool   // it or a view below has CHECK OPTION
-	checkedJoin bool   // with CHECK OPTION, for which MySQL would join a new row to whichever rows it has read last
+	noInsert    bool   // 5.5.9 refuses an INSERT, because the view's subquery is correlated, reads a view or has groups
+	overCheck   bool   // this view or an underlying view has CHECK OPTION
+	checkedJoin bool   // a join view with CHECK OPTION; MySQL would join a new row to whichever rows it has read last
 	joinView    bool   // a write to it is a multi-table statement
 }
 
@@ -35,9 +35,9 @@ func (r *relation) has(name string) bool {
 	return slices.ContainsFunc(r.columns, func(c *column) bool { return c.name == name })
 }
 
-// A shape is what the user of a query needs from it.
+// A shape describes the requirements that a query must meet.
 type shape struct {
-	classes   []class // of the columns; nil leaves them open
+	classes   []class // classes of the columns; nil allows any
 	tags      []any   // of the columns, if the shrinker may remove them
 	depth     int
 	single    bool // at most one row
@@ -48,7 +48,7 @@ type shape struct {
 	noRollup  bool
 	noUnion   bool
 	top       bool  // the client receives the rows
-	rowsMax   int   // not 0: a LIMIT of at most this
+	rowsMax   int   // if not 0, the query needs a LIMIT of at most this
 	into      *node // the INTO clause
 }
 
@@ -65,7 +65,7 @@ type source struct {
 	*relation
 }
 
-// A from is a FROM clause or a part of one.
+// The type `from` is a FROM clause or a part of one.
 type from struct {
 	*node
 	sources    []*source
@@ -78,7 +78,7 @@ func (g *generator) affords(s *scope) bool {
 	return s.loops*smallRows <= g.workMax && g.work < 2*g.workMax && g.readable(g.workMax/s.loops) != nil
 }
 
-// readable returns a table or view that the statement may read, of at most so many rows, or nil.
+// readable returns a table or view that the statement may read and that has at most rowsMax rows, or nil.
 func (g *generator) readable(rowsMax int) *relation {
 	fits := func(r *relation) bool {
 		return r.reads&(g.changing|g.unreadable|g.reads&g.hidden) == 0 && max(r.rows, r.work/4) <= rowsMax
@@ -98,7 +98,7 @@ func (g *generator) alias() string {
 	return fmt.Sprint("a", g.aliases)
 }
 
-// tableFactor returns a table, a view or a derived table that is read loops times.
+// tableFactor returns a table, a view or a derived table. The parameter loops is the number of times that it is read.
 func (g *generator) tableFactor(loops, depth int) from {
 	s := &source{g.alias(), g.readable(g.workMax / loops)}
 	var n *node
@@ -133,7 +133,7 @@ func (g *generator) indexHint(r *relation) *node {
 	return opt(pick(g, " USE", " FORCE", " IGNORE"), " INDEX", pick(g, "", "", " FOR JOIN", " FOR ORDER BY", " FOR GROUP BY"), " (", pick(g, r.table.indexes...), ")")
 }
 
-// joined returns a tree of joins over so many tables.
+// joined returns a tree of joins over the given number of tables.
 func (g *generator) joined(outer *scope, loops, tables, depth int) from {
 	left := g.tableFactor(loops, depth)
 	for tables--; tables > 0 && loops*left.rows*smallRows <= g.workMax; tables-- {
@@ -334,7 +334,7 @@ func (g *generator) selection(outer *scope, want shape) query {
 	}
 	g.selectList(s, want.exact || s.distinct || sorted && g.chance(70) || s.scope != s.rowScope)
 	if s.explicit && slices.ContainsFunc(s.items, func(item *node) bool { return !strings.HasPrefix(item.String(), "COUNT(") }) {
-		s.distinct = false // MySQL would take NULL for a duplicate of 0 or of the empty string
+		s.distinct = false // MySQL would treat NULL as a duplicate of 0 or of the empty string
 	}
 	head := seq("SELECT ")
 	if want.top && (s.scope == s.rowScope || s.explicit) && g.chance(6) {
@@ -357,7 +357,7 @@ func (g *generator) selectionWithoutTable(outer *scope, want shape) query {
 	s := &selection{want: want, scope: &scope{outer: outer, loops: outer.loops}}
 	s.rowScope, s.rows = s.scope, 1
 	g.selectList(s, true)
-	if s.node = seq("SELECT ", commas(s.items)); !want.plain { // 5.5 accepts no ORDER BY of a UNION after it
+	if s.node = seq("SELECT ", commas(s.items)); !want.plain { // 5.5 does not accept a UNION's ORDER BY after this clause
 		s.node = seq(s.node, g.maybe(30, " FROM DUAL WHERE ", g.predicate(s.scope, 1)))
 	}
 	return s.query
@@ -482,7 +482,7 @@ func (g *generator) selectList(s *selection, exact bool) {
 		}
 		if s.rollup {
 			g.addItem(s, g.rollupItem(s, c), true)
-		} else if s.scope.grouped != nil && !s.explicit && i == 0 { // without it the query would not be grouped
+		} else if s.scope.grouped != nil && !s.explicit && i == 0 { // without an aggregate, the query would not be grouped
 			g.addItem(s, g.someAggregate(s, c), true)
 		} else {
 			g.addItem(s, g.item(s, c, depth), true)
@@ -490,8 +490,8 @@ func (g *generator) selectList(s *selection, exact bool) {
 	}
 }
 
-// item returns an expression for the select list. Under IN it depends on the subquery's own rows, since MySQL
-// otherwise compares with it even if there are none.
+// item returns an expression for the select list. In an IN subquery, the expression depends on the subquery's own rows.
+// Otherwise MySQL would compare with it even if the subquery has no rows.
 func (g *generator) item(s *selection, c class, depth int) *node {
 	e := g.ownItem(s, c, depth)
 	if s.want.unlimited && e.column == nil && c == word { // to test it for NULL, MySQL converts the string of a CASE to a number, and warns
@@ -552,7 +552,7 @@ func (g *generator) having(s *selection) *node {
 		h.references = append(h.references, reference{"", &alias})
 	}
 	if i := g.IntN(len(s.items)); s.scope != s.rowScope && hasSealed(s.items[i]) && s.columns[i].class <= word && g.chance(40) {
-		item := s.items[i].children[0] // again, and not by its name
+		item := s.items[i].children[0] // repeat the expression instead of using its name
 		if text := item.String(); hasPrefix(text, "SUM(", "COUNT(", "MIN(", "MAX(") {
 			return opt(" HAVING ", text, pick(g, " >= ", " <> ", " > ", " <= "), g.value(item.class))
 		}
@@ -623,7 +623,8 @@ func (g *generator) selectStatement() *statement {
 	return &statement{node: q.node, readOnly: true, ordered: q.ordered}
 }
 
-// indexedQuery returns a plain query over the columns of one index, which the optimizer has most ways to answer.
+// indexedQuery returns a plain query over the columns of one index, for which the optimizer has the most plans to
+// choose from.
 func (g *generator) indexedQuery() *statement {
 	t, ok := pickIf(g, g.tables, func(t *table) bool { return t.indexed != nil && (t.rows > 100 || !g.large) })
 	if !ok {

@@ -12,7 +12,7 @@ const (
 	smallRows = 10 // the estimate for a small table
 )
 
-// A table is a base table. What may follow from a write to it is decided before any statement is generated.
+// A table is a base table. The side effects that a write to it may have are fixed before any statement is generated.
 type table struct {
 	relation
 	bit         tableSet
@@ -178,8 +178,8 @@ func (g *generator) createTable(rows int) {
 	g.emit(&statement{node: seq("CREATE TABLE ", t.name, " (", commas(slices.Concat(t.definitions[:len(t.columns)], constraints)), ")", t.options, partitioning)})
 }
 
-// firstFreeID returns the option that starts AUTO_INCREMENT above the ids that statements name. It is not defined
-// how many values a failed row uses up.
+// firstFreeID returns the table option that starts AUTO_INCREMENT above the ids that statements use explicitly. The
+// number of values that a failed row uses up is undefined.
 func (t *table) firstFreeID() string {
 	if !t.columns[0].auto {
 		return ""

@@ -29,7 +29,7 @@ func (s *shrinker) fails(script []*statement, cost int) bool {
 	if compare(last, got, want) != s.difference || got.code != s.got.code || want.code != s.want.code {
 		return false
 	}
-	for i, text := range s.suspect.applied[:max(len(s.suspect.applied)-1, 0)] { // a smaller definition must mean the same to both
+	for i, text := range s.suspect.applied[:max(len(s.suspect.applied)-1, 0)] { // a smaller definition must have the same meaning on both servers
 		if strings.HasPrefix(text, "CREATE") && (s.suspect.replies[i].code == 0) != (s.reference.replies[i].code == 0) {
 			return false
 		}
@@ -44,7 +44,7 @@ func (s *shrinker) fails(script []*statement, cost int) bool {
 	return s.arbiter == nil || compare(last, want, testimony) == "" || compare(last, got, s.lastOutcome(s.arbiter, script, false)) != ""
 }
 
-// trialCost is what a new database costs, counted in statements.
+// trialCost is the cost of creating a database, counted in statements.
 const trialCost = 20
 
 // copyScript returns statements that the shrinker may change. Other findings share the given ones.
@@ -58,7 +58,7 @@ func copyScript(script []*statement) (copied []*statement) {
 	return copied
 }
 
-// shrink runs so many statements at most. It reports whether the finding could be reproduced.
+// shrink runs at most `budget` statements. It reports whether the finding could be reproduced.
 func (f *finding) shrink(budget int) bool {
 	s := &shrinker{f, budget}
 	if f.restated != nil && s.fails(f.restated, 0) {
@@ -90,7 +90,8 @@ func (f *finding) shrink(budget int) bool {
 
 var objectName = regexp.MustCompile(`\b[tvfp][0-9]+\b`)
 
-// related returns the statements that may concern the objects which the last one uses, and all that name none.
+// related returns the statements that may affect the objects used by the last statement, and all statements that name
+// no object.
 func related(script []*statement) []*statement {
 	used := objectName.FindAllString(script[len(script)-1].String(), -1)
 	keep := make([]bool, len(script))
@@ -251,7 +252,7 @@ func (f *finding) String() string {
 	return b.String()
 }
 
-// describe returns a reply in one line. Of a long result it shows only rows that another lacks.
+// describe formats a reply as one line. For a long result, it shows only the rows that the other result lacks.
 func (r reply) describe(other reply) string {
 	switch {
 	case r.text == nil:
@@ -263,7 +264,7 @@ func (r reply) describe(other reply) string {
 	return fmt.Sprint(r.rows, " rows, among them  ", strings.Join(own[:min(len(own), rowsShownMax)], "  "))
 }
 
-// without returns the lines of a result that another does not have, or has less often.
+// without returns the lines of a result that the other result lacks, or contains fewer times.
 func (r reply) without(other reply) []string {
 	lines := slices.Clone(r.text)
 	for _, line := range other.text {

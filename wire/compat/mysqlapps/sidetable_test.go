@@ -105,7 +105,7 @@ func (g *generator) copyQuery() {
 	g.run(0, "DROP ", temporary, "TABLE IF EXISTS side")
 }
 
-// addAndDropColumn widens a table for a moment.
+// addAndDropColumn adds a column to a table, and drops it again.
 func (g *generator) addAndDropColumn(t *table) {
 	c := g.newColumn(t)
 	c.name, c.stamped = "added", false
@@ -160,7 +160,7 @@ func (g *generator) carryColumn() {
 	g.run(0, "CREATE FUNCTION carried(p ", declared, ") RETURNS ", declared, " BEGIN DECLARE v ", declared, "; SELECT c INTO v FROM side; RETURN ", pick(g, "p", "v"), "; END")
 	for range 3 + g.IntN(4) {
 		e, use := fmt.Sprintf(pick(g, carriers...), "c"), pick(g, "%s", "CAST(%s + 0 AS DECIMAL(30,4))", "CONCAT(%s)", "FIND_IN_SET('new', %s)")
-		if use == "%s" && strings.HasPrefix(c.sql, "BIT") { // the two protocols would show other bytes
+		if use == "%s" && strings.HasPrefix(c.sql, "BIT") { // the two protocols would return different bytes
 			use = "%s + 0"
 		}
 		switch g.IntN(4) {

@@ -117,7 +117,7 @@ func (n *node) walk(visit func(*node) bool) {
 	}
 }
 
-// copy copies a tree, with new values for its parameters if redraw is set. Shared nodes stay shared.
+// copy copies a tree, with new values for its parameters if `redraw` is set. Shared nodes stay shared.
 func (n *node) copy(copies map[*node]*node, redraw bool) *node {
 	if c := copies[n]; c != nil {
 		return c
@@ -151,12 +151,12 @@ type statement struct {
 	readOnly       bool       // it changes neither tables nor the session
 	ordered        bool       // the order of its rows is defined
 	counted        bool       // its affected rows and its insert id are defined
-	anyError       bool       // it visits rows in an open order, so it may meet any of several errors first
-	repeats        *statement // the one that it runs again with other parameters, or nil
+	anyError       bool       // it visits rows in an undefined order, so any of several errors may occur first
+	repeats        *statement // the statement that this one repeats with other parameters, or nil
 	rendered       string
 	step           int      // its index in the application
 	advisory       bool     // its rows are messages, which are not compared
 	changesSide    bool     // the table "side" is compared afterwards
-	changesTenants bool     // and so are the tables of serveTenants
+	changesTenants bool     // the tables of serveTenants are compared afterwards
 	writes         tableSet // the tables that are compared afterwards
 }

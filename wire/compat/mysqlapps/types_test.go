@@ -70,7 +70,7 @@ type columnType struct {
 	unsigned bool
 	long     bool     // a TEXT, BLOB or JSON: no default, and only a prefix in a key
 	bits     bool     // reads as a number only after + 0
-	values   []string // replace those of the class
+	values   []string // if set, they replace the values of the class
 }
 
 var memberValues = strings.Fields("'new' 'open' 'paid' 'a'")
@@ -143,7 +143,7 @@ func (g *generator) valueOf(c *column) string {
 	return g.value(c.class)
 }
 
-// sloppyValues are what forms and imported files put into a column of another type.
+// sloppyValues are values of the wrong type, such as web forms and imported files put into columns.
 var sloppyValues = map[class][]string{
 	integer:  {"' 7'", "'7 '", "'2.5'", "3.5", "'1e2'", "'12abc'", "''", "'1,234'", "'+4'", "2.5e0"},
 	decimal:  {"'1,234.50'", "'.5'", "'1e2'", "'1.2.3'", "''", "'9.99 EUR'", "0.125e0", "7"},
@@ -178,14 +178,14 @@ func (g *generator) storedValue(c *column) string {
 	return v
 }
 
-// These are values of their classes as people type them.
+// These lists hold values of each class in the forms that people type.
 var (
 	shortTimes = strings.Fields("'12:00' '00:30' '8:15:45' '12:30'")
 	shortYears = strings.Fields("20 19 99 '2020' '21'")
 )
 
-// comparedValue returns a literal to compare with a column. It may have a neighbouring type, and unless quiet is set it
-// may be a day that no month has.
+// comparedValue returns a literal to compare with a column. The literal may have a related type. Unless `quiet` is set,
+// it may be an invalid date.
 func (g *generator) comparedValue(c *column, quoted, quiet bool) string {
 	v := g.valueOf(c)
 	switch {
@@ -215,7 +215,7 @@ func (g *generator) comparedValue(c *column, quoted, quiet bool) string {
 	return v
 }
 
-// columnName returns a name for a column of a class that taken does not report.
+// columnName returns an unused name for a column of a class. The callback reports which names are taken.
 func (g *generator) columnName(c class, taken func(string) bool) string {
 	for n := 1 + g.IntN(2); ; n++ {
 		if name := fmt.Sprint(classes[c].prefix, n); !taken(name) {

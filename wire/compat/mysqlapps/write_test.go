@@ -106,7 +106,7 @@ func (g *generator) newValue(s *scope, c *column, computed int) *node {
 		return g.parameter(func() string { return g.storedValue(c) })
 	case c.idsMax > 0: // a large id would exhaust AUTO_INCREMENT
 		return seq("1 + ABS(", g.expression(s, integer, 1), " % ", c.idsMax, ")")
-	case c.bits: // whether a negative number becomes no bits or all depends on its type
+	case c.bits: // depending on its type, a negative number sets either no bits or all bits
 		return seq("ABS(", g.expression(s, integer, pick(g, 1, 1, 2)), ")")
 	case c.long && c.class != document:
 		return seq("LEFT(", g.expression(s, c.class, 2), ", 40)")
@@ -123,7 +123,7 @@ func (g *generator) insertVerb(target *relation) (verb string, upsert bool) {
 	return verb + target.name, verb[0] == 'I' && g.often("upsert", 35)
 }
 
-// onDuplicate returns ON DUPLICATE KEY UPDATE, whose expressions may also read the columns of selected.
+// onDuplicate returns an ON DUPLICATE KEY UPDATE clause, whose expressions may also read the columns in `selected`.
 func (g *generator) onDuplicate(target *relation, inserted []*column, selected []reference) *node {
 	s := &scope{references: append(target.references(target.name), selected...), outer: g.outermost(), loops: smallRows, qualify: true}
 	for _, c := range inserted {
@@ -160,7 +160,7 @@ func (g *generator) insertValues(s *statement, target *relation) {
 		for _, c := range columns {
 			values = append(values, tagged(c.origin, g.newValue(g.outermost(), c, computed)))
 		}
-		// With stored programs around, 5.5.9 reserves more ids for several rows than 5.7.
+		// If stored programs are involved, 5.5.9 reserves more ids for a multi-row INSERT than 5.7 does.
 		if rows = append(rows, opt("(", commas(values), ")")); g.singleRow || target.table.columns[0].auto && (g.stored || target.table.triggers != 0) {
 			break
 		}
@@ -224,7 +224,7 @@ func (g *generator) insertSelect(s *statement, target *relation) {
 	}
 }
 
-// assignments returns a SET list for some columns that allowed accepts, and those columns.
+// assignments returns a SET list and its columns. It uses only columns for which the callback `allowed` returns true.
 func (g *generator) assignments(s *scope, target *relation, qualifier string, allowed func(*column) bool) (*node, []*column) {
 	var items []*node
 	var columns []*column
@@ -235,7 +235,7 @@ func (g *generator) assignments(s *scope, target *relation, qualifier string, al
 		}
 		columns, items = append(columns, c), append(items, opt(qualifier, c.name, " = ", g.assignedValue(s, c, qualifier)))
 	}
-	if items == nil { // a change that changes nothing
+	if items == nil { // an assignment that changes nothing
 		c, _ := pickIf(g, target.columns, func(c *column) bool { return c.origin != nil })
 		return seq(qualifier, c.name, " = ", qualifier, c.name), nil
 	}
@@ -278,7 +278,7 @@ func (g *generator) rowOrder(target *relation) *node {
 	return seq(" ORDER BY ", commas(keys))
 }
 
-// oneRow returns a condition that at most one row of a relation with a key meets.
+// oneRow returns a condition that matches at most one row. The relation must have a key.
 func (g *generator) oneRow(target *relation, qualifier string) *node {
 	var terms []*node
 	for _, c := range target.key {
@@ -391,7 +391,8 @@ func (g *generator) joinedTarget(target *source) (f from, rows *scope, determine
 	return f, &scope{references: f.references, outer: g.outermost(), loops: f.rows, qualify: true}, determined
 }
 
-// multiCondition returns the WHERE of a multi-table statement, which selects one row unless their order is immaterial.
+// multiCondition returns the WHERE of a multi-table statement, which selects one row unless the order of rows does not
+// matter.
 func (g *generator) multiCondition(rows *scope, target *source, anyOrder bool) *node {
 	if anyOrder {
 		return g.maybe(85, " WHERE ", g.predicate(rows, 1))
@@ -399,8 +400,8 @@ func (g *generator) multiCondition(rows *scope, target *source, anyOrder bool) *
 	return seq(" WHERE ", g.oneRow(target.relation, target.alias+"."), g.maybe(30, " AND ", g.predicate(rows, 1)))
 }
 
-// independentAssignments is assignments for a multi-table UPDATE, which may evaluate them in any order: each reads
-// no assigned column but its own.
+// independentAssignments is like assignments, for a multi-table UPDATE. Such an UPDATE may evaluate them in any order,
+// so no assignment reads another assignment's column.
 func (g *generator) independentAssignments(target *source, visible []reference, loops int, allowed func(*column) bool) *node {
 	chosen := map[*column]bool{}
 	for range 2 {
@@ -499,8 +500,9 @@ func (g *generator) multiDelete(s *statement, relation *relation) {
 	}
 }
 
-// deleteRelatives deletes a row together with its parent, or with the rows of its own table that it refers to. MySQL deletes
-// from the tables in the order in which it joins them, so the child comes first. It reports whether the table has such a column.
+// deleteRelatives deletes a row together with its parent, or with the rows of its own table that it refers to. MySQL
+// deletes from the tables in join order, so the child comes first. deleteRelatives reports whether the table has a
+// column that refers to other rows.
 func (g *generator) deleteRelatives(s *statement, t *table) bool {
 	by, ok := pickIf(g, t.columns, func(c *column) bool { return c.idsMax > 0 && c.name != "id" })
 	if !ok || t.key == nil || t.bit == g.hideable {
@@ -508,7 +510,7 @@ func (g *generator) deleteRelatives(s *statement, t *table) bool {
 	}
 	other, where := t, seq(" WHERE child.id % 3 = ", g.IntN(3))
 	if by.parent != nil {
-		other, where = by.parent, seq(" WHERE child.id + 0 = ", g.valueOf(t.columns[0])) // MySQL would first read a row that its key names
+		other, where = by.parent, seq(" WHERE child.id + 0 = ", g.valueOf(t.columns[0])) // "+ 0" prevents a lookup by key, for which MySQL would read that row first
 	}
 	changed := g.reach(t) | g.reach(other)
 	if changed&(g.triggered()|g.unwritable|g.unreadable|g.hideable) != 0 || by.parent == nil && t.children != nil || by.parent != nil && len(t.key) > 1 {
@@ -541,7 +543,7 @@ func (g *generator) loadData() {
 			fields = append(fields, tagged(c.origin, c.name))
 		}
 	}
-	padded := slices.ContainsFunc(columns, func(c *column) bool { return c.sql == "BINARY(4)" }) // MySQL fills a missing one with spaces
+	padded := slices.ContainsFunc(columns, func(c *column) bool { return c.sql == "BINARY(4)" }) // MySQL fills a missing field with spaces
 	var lines, elements []*node
 	complete := true
 	for range 1 + g.IntN(4) {

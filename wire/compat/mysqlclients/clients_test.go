@@ -28,7 +28,7 @@ func start(t *testing.T, options ...string) string {
 	return socket
 }
 
-// startOn is start on a directory; it returns the process, too.
+// startOn is like start, on a given data directory. It also returns the process ID.
 func startOn(t *testing.T, dir string, options ...string) (socket string, pid int) {
 	t.Helper()
 	s := mysqld.StartPanda(t, dir, options...)
@@ -60,7 +60,7 @@ func TestClients(t *testing.T) {
 	}
 }
 
-// TestNode runs frameworks that have folders of their own.
+// TestNode runs the Node.js frameworks that are installed in their own folders.
 func TestNode(t *testing.T) {
 	testenv.LongOnly(t)
 	for _, name := range []string{"sequelize", "typeorm"} {
@@ -72,7 +72,7 @@ func TestNode(t *testing.T) {
 	}
 }
 
-// TestPackagedClients runs those that are Debian's packages, if they are installed.
+// TestPackagedClients runs the clients that come as Debian packages, if they are installed.
 func TestPackagedClients(t *testing.T) {
 	testenv.LongOnly(t)
 	for _, c := range []struct{ name, packages, program, probe, script string }{
@@ -107,13 +107,13 @@ func TestWordPress(t *testing.T) {
 	compare(t, talk(t, "", command, original.Socket()), talk(t, "", command, start(t)))
 }
 
-// TestConnectorJ needs a port: it knows no Unix sockets.
+// TestConnectorJ uses a TCP port, because Connector/J does not support Unix sockets.
 func TestConnectorJ(t *testing.T) {
 	testenv.LongOnly(t)
 	home := mysqld.Home(t, "mysql-clients")
 	classes := t.TempDir()
 	if out, err := exec.Command("javac", "-d", classes, "testdata/Client.java").CombinedOutput(); err != nil {
-		t.Skipf("there is no javac that works: %v\n%s", err, out)
+		t.Skipf("no working javac: %v\n%s", err, out)
 	}
 	jars, err := filepath.Glob(filepath.Join(home, "java", "*.jar"))
 	if err != nil || len(jars) == 0 {

@@ -41,7 +41,7 @@ func TestClientTest(t *testing.T) {
 	})
 	var fit []string
 	for _, name := range all {
-		writesFiles := follower != nil && name == "test_frm_bug" // into the directory of one replica
+		writesFiles := follower != nil && name == "test_frm_bug" // this test writes into the directory of only one replica
 		if _, failed := unfit[name]; !failed && !writesFiles {
 			fit = append(fit, name)
 		}

@@ -11,11 +11,11 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// columnsOfAllTypes are what the driver for Go says something of.
+// columnsOfAllTypes defines the columns whose metadata TestGo compares.
 const columnsOfAllTypes = `id int unsigned not null auto_increment primary key, a tinyint, b smallint unsigned, c mediumint not null, d bigint unsigned, e float, f double not null, g decimal(10,3),
 	h char(5), i varchar(10) not null, j text, k blob, l varbinary(5), m date, n datetime not null, o timestamp, p time, q year, r enum('a','b'), s set('x','y'), t bit(9), u longtext, v tinyint(1)`
 
-// TestGo compares what Go's driver says of columns, in texts and in prepared statements.
+// TestGo compares the column metadata that Go's driver reports, for text queries and for prepared statements.
 func TestGo(t *testing.T) {
 	original := mysqld.Start(t, mysqld.NewDir(t))
 	compare(t, described(t, original.Socket()), described(t, start(t)))

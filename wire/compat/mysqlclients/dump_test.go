@@ -11,7 +11,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// TestDump: what mydumper takes out of panda makes the same tables in a real server, and that one's dump in a new panda.
+// TestDump checks that mydumper's dump of panda recreates the same tables in a real server, and that a dump of that
+// server recreates them in a new panda.
 func TestDump(t *testing.T) {
 	testenv.LongOnly(t)
 	if _, err := exec.LookPath("mydumper"); err != nil {
@@ -41,7 +42,7 @@ func TestDump(t *testing.T) {
 	}
 }
 
-// dump is a folder with the database shop.
+// dump dumps the database shop, and returns the folder of the dump.
 func dump(t *testing.T, socket string) string {
 	dir := filepath.Join(t.TempDir(), "dump")
 	if out, err := exec.Command("mydumper", "-S", socket, "-u", "root", "-B", "shop", "-G", "-E", "-R", "-o", dir).CombinedOutput(); err != nil || len(out) > 0 {
@@ -50,7 +51,7 @@ func dump(t *testing.T, socket string) string {
 	return dir
 }
 
-// files are those of a dump but the one that says when it was made.
+// files returns the files of a dump, except the one that records its time.
 func files(t *testing.T, dir string) (names []string) {
 	found, err := filepath.Glob(filepath.Join(dir, "shop*"))
 	if err != nil || len(found) < 10 {

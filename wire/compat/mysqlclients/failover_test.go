@@ -16,9 +16,9 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// transferCommands returns a program for each driver and setting. It debits an account, prints "ready" and reads a line.
-// It then does what drivers and pools do by themselves, drops the errors of that, and credits another account. Its last
-// line is "committed" or an error code.
+// transferCommands returns a program for each driver and setting. Each program debits an account, prints "ready" and
+// reads a line. It then makes the calls that drivers and pools make automatically, ignores their errors, and credits
+// another account. Its last line is "committed" or an error code.
 func transferCommands(t *testing.T, home string) [][]string {
 	commands := [][]string{{"node", "testdata/failover/transfer.js"}}
 	if exec.Command("php", "-r", "new ReflectionClass('PDO');").Run() == nil {
@@ -51,7 +51,7 @@ func TestTransferAcrossFailover(t *testing.T) {
 		node.Must("CREATE DATABASE d%d; CREATE TABLE d%[1]d.account (id INT PRIMARY KEY, balance INT); INSERT INTO d%[1]d.account VALUES (1, 100), (2, 100)", i)
 		program := exec.CommandContext(t.Context(), command[0], append(command[1:], port, fmt.Sprint("d", i))...)
 		program.Env, program.Stderr = append(os.Environ(), "NODE_PATH="+filepath.Join(home, "node", "node_modules")), t.Output()
-		input, _ := program.StdinPipe() // Start fails if these do
+		input, _ := program.StdinPipe() // if creating the pipes fails, Start fails too
 		output, _ := program.StdoutPipe()
 		if err := program.Start(); err != nil {
 			t.Fatal(err)

@@ -13,10 +13,10 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// A speedRow is a request, made of a random number below the table's rows.
+// A speedRow is a kind of request. Each request is built from a random number below the table's row count.
 type speedRow struct {
 	name    string
-	bar     float64 // the most of the server's processor time
+	bar     float64 // the maximum ratio of panda's CPU time to MySQL's
 	rounds  int     // requests of one measurement
 	request func(n int) []string
 }
@@ -27,7 +27,8 @@ func one(format string) func(int) []string {
 	return func(n int) []string { return []string{fmt.Sprintf(format, n)} }
 }
 
-// speedRows are those of a table t(id, k, c, pad) as sysbench makes it, and two small ones beside it.
+// speedRows returns the requests to measure. They use a table t(id, k, c, pad) as sysbench creates it, and two small
+// tables.
 func speedRows() []speedRow {
 	return []speedRow{
 		{"select 1", 0.8, 20000, func(int) []string { return []string{"SELECT 1"} }},
@@ -68,8 +69,8 @@ func transaction(n int) []string {
 
 var rowPattern = flag.String("rows", "", "TestSpeed measures only the requests whose names match this pattern")
 
-// TestSpeed compares the processor time of requests with the server's, in turns. The tables
-// are in memory on both.
+// TestSpeed compares the CPU time of requests on panda and on MySQL, alternating between the two. Both servers have the
+// tables in memory.
 func TestSpeed(t *testing.T) {
 	testenv.BenchOnly(t)
 	rows := testenv.Scale(1024, 131_072)

@@ -11,7 +11,8 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// A load balancer learns whether a node serves the cluster's tables, and an operator gets root's account back.
+// The health port shows a load balancer whether a node serves the cluster's tables, and an operator can reset a lost
+// root password.
 func TestHealthPortAndLostPassword(t *testing.T) {
 	address := ports.Address(t)
 	c := New(t, Options{Loopback: true, Args: func(int) []string { return []string{"--set", "cluster.mysql_health_listen=" + address} }})

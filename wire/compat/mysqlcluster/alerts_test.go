@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// problems returns the output of panda status, whose exit code also reports them.
+// problems returns the output of panda status. It ignores the exit code, which also signals problems.
 func problems(n *Node) string {
 	out, _ := n.cluster.Command(n.Number, n.Binary, "status", n.localAddress(adminPort), "--once", "--json").Output()
 	return string(out)
@@ -57,9 +57,9 @@ func TestAlertForAFollowerThatKeepsRetrying(t *testing.T) {
 		return strings.Contains(problems(n), "has halted") && strings.Contains(c.Status().MySQL.Shards[0].State, "halted on node")
 	}
 	testenv.Await(t, "the alert", isReported)
-	for range 5 { // it lasts through the retries
+	for range 5 { // the alert persists through the retries
 		if !isReported() {
-			t.Fatal("the alert has ended, and its cause has not")
+			t.Fatal("the alert has ended although its cause persists")
 		}
 	}
 	onFolder(`mount -o remount,size=64m "$1"`)

@@ -113,7 +113,7 @@ func (s *site) postAndRead() error {
 	return s.request("", title)
 }
 
-// request posts a title, or reads if that is empty. The page must contain want.
+// request posts a title, or only reads the page if the title is empty. The page must contain the expected text.
 func (s *site) request(title, want string) error {
 	defer func(start time.Time) { s.slowest = max(s.slowest, time.Since(start)) }(time.Now())
 	client := &http.Client{Timeout: Patience, Transport: &http.Transport{DisableKeepAlives: true}}

@@ -14,8 +14,9 @@ func (c *Cluster) Follower() *Node {
 	return others[slices.IndexFunc(others, (*Node).Running)]
 }
 
-// Balance listens on an address of the test's own loopback interface until the test ends, and returns it. Like a load
-// balancer, it connects each client to the Socket of the first of the nodes that accepts it.
+// Balance listens on an address of the test's own loopback interface until the test ends, and returns the address. Like
+// a load balancer, it tries the nodes in order, and connects each client to the first Socket that accepts the
+// connection.
 func (c *Cluster) Balance(address string, nodes ...*Node) string {
 	c.t.Helper()
 	l, err := net.Listen("tcp", address)

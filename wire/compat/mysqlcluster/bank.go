@@ -40,7 +40,8 @@ func (w *Workload) Stop() {
 	w.running.Wait()
 }
 
-// Go starts a client that repeats a step, with a rest in between. It reconnects after any error but one from the server.
+// Go starts a client that repeats a step, with a pause in between. The client reconnects after any error that the
+// server did not send.
 func (w *Workload) Go(n *Node, port int, rest time.Duration, step func(*mysqld.Conn) error) {
 	w.running.Go(func() {
 		var conn *mysqld.Conn
@@ -99,7 +100,7 @@ type Bank struct {
 
 // A BankReport is what a bank's clients have seen.
 type BankReport struct {
-	Transfers, Totals int           // acknowledged, and read
+	Transfers, Totals int           // acknowledged transfers, and totals that auditors have read
 	Errors            map[int]int   // by code; 0 is a broken connection
 	LongestPause      time.Duration // between two acknowledged transfers
 }
@@ -189,8 +190,8 @@ func (b *Bank) Transfers() int {
 	return b.report.Transfers
 }
 
-// Check stops the clients. It fails the test unless the ledger has every acknowledged transfer and no refused one, and
-// explains every balance. It reads through the ReadPort of each node, which must be running.
+// Check stops the clients. It fails the test unless the ledger has every acknowledged transfer, has no refused
+// transfer, and matches every balance. It reads through the ReadPort of each node, which must be running.
 func (b *Bank) Check(nodes ...*Node) BankReport {
 	b.t.Helper()
 	b.Stop()

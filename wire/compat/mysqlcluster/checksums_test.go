@@ -9,7 +9,8 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// A replica's MyISAM table has a wrong value. REPAIR TABLE would keep it there, so a copy replaces the replica instead.
+// A replica's MyISAM table has a wrong value. REPAIR TABLE would keep the wrong value, so a copy replaces the replica
+// instead.
 func TestDamagedMyISAMTableIsCopied(t *testing.T) {
 	testenv.LongOnly(t)
 	const query = "SELECT v FROM mysql.notes"

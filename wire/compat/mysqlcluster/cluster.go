@@ -124,7 +124,7 @@ type Replica struct {
 	} `json:"followers"`
 }
 
-// Status asks the running nodes for the status until one knows of MySQL.
+// Status queries the running nodes until one returns a status that includes MySQL.
 func (c *Cluster) Status() (s Status) {
 	c.t.Helper()
 	testenv.Await(c.t, "the cluster's status", func() bool {
@@ -174,5 +174,5 @@ func (c *Cluster) AwaitSettled() (s Status) {
 	return s
 }
 
-// Rest paces a workload or lets a fault last. To wait for something, use Await.
+// Rest sleeps, to pace a workload or to keep a fault in effect. To wait for a condition, use Await.
 func Rest(d time.Duration) { time.Sleep(d) }

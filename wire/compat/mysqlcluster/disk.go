@@ -52,7 +52,8 @@ func (d *Disk) unmount() {
 	testenv.Await(d.t, "a disk to be unmounted", func() bool { return exec.Command("umount", d.folder).Run() == nil })
 }
 
-// control sends a request to the file system. It makes sure that this is not the one that has the folder, the host's.
+// control sends an ioctl request to the disk's file system. It first checks that the disk is mounted, so that the
+// request cannot reach the host's file system.
 func (d *Disk) control(request uint, argument int) {
 	d.t.Helper()
 	root, err := os.Open(d.folder)
@@ -69,7 +70,8 @@ func (d *Disk) control(request uint, argument int) {
 	}
 }
 
-// Hang blocks all writes while during runs. A process that waits for the disk does not end before that, even if killed.
+// Hang blocks all writes while it runs the given function. A process that waits for the disk cannot exit until the
+// function returns, even if it is killed.
 func (d *Disk) Hang(during func()) {
 	d.t.Helper()
 	if t, ok := d.t.(*testing.T); ok {

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// A node has lost a change, and has no record that would show it at its start. The operator follows the manual.
+// A node has lost a change, and nothing in its files reveals the loss at startup. The operator follows the manual.
 func TestOperatorKeepsTheFollowersRows(t *testing.T) {
 	testenv.LongOnly(t)
 	c := Start(t, Options{})
@@ -27,7 +27,7 @@ func TestOperatorKeepsTheFollowersRows(t *testing.T) {
 	awaitBalance(t, c)
 	n, old := c.Nodes[2], map[string][]byte{}
 	whileStopped := func(do func(folder, file string) error) {
-		n.Order("slots", "--check") // it has applied everything
+		n.Order("slots", "--check") // waits until the node has applied everything
 		n.Stop()
 		for _, name := range databases {
 			file := only(t, n, "shard-*/data/"+name+"/t.ibd")

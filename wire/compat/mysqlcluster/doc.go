@@ -2,7 +2,7 @@
 //
 // Each node runs in a network namespace of its own, joined to the others and to the test by a bridge. A fault between
 // nodes therefore never cuts a client off from its node. The namespaces need root, and tests skip without it.
-// Options.Loopback does without them.
+// With Options.Loopback, no namespaces are needed.
 //
 // # Types
 //

@@ -21,7 +21,7 @@ const (
 	faultDuration = 5 * time.Second
 )
 
-// faults are applied to a victim, and return when they are over.
+// faults lists functions that apply a fault to a victim node, and return when the fault is over.
 var faults = []struct {
 	name  string
 	cause func(c *Cluster, victim *Node)
@@ -113,7 +113,7 @@ func changeSchema(bank *Bank, n *Node) *int {
 	}
 	var next, done int
 	bank.Go(n, Port, 2*time.Second, func(conn *mysqld.Conn) error {
-		err := conn.Each(statements[next%len(statements)], nil) // after a fault, its counterpart may fail too
+		err := conn.Each(statements[next%len(statements)], nil) // after a fault, the statement that undoes this one may fail too
 		if next++; err == nil {
 			done++
 		}
@@ -122,7 +122,7 @@ func changeSchema(bank *Bank, n *Node) *int {
 	return &done
 }
 
-// checkReplicasEqual runs statements on the replica of each node, and has the cluster compare its replicas.
+// checkReplicasEqual runs statements on each node's replica, and makes the cluster compare its replicas.
 func checkReplicasEqual(t *testing.T, c *Cluster, statements string) {
 	t.Helper()
 	var answers []string
@@ -178,7 +178,7 @@ func (r *registers) write(conn *mysqld.Conn) error {
 	err := conn.Each(fmt.Sprintf("UPDATE registers.r SET v = %s WHERE k = %d", value, key), nil)
 	if err == nil {
 		r.add(key, porcupine.Operation{Input: value, Call: called, Return: r.now()})
-	} else if ErrorCode(err) == 0 { // an error from the server promises that nothing was written
+	} else if ErrorCode(err) == 0 { // an error from the server guarantees that nothing was written
 		r.add(key, porcupine.Operation{Input: value, Call: called, Return: math.MaxInt64})
 	}
 	return err
@@ -204,8 +204,8 @@ func (r *registers) check(t *testing.T) {
 		},
 	}
 	for key, history := range r.history {
-		// A write with an unknown outcome that no client read may as well not have happened. Each one doubles the
-		// search.
+		// Drop writes that have an unknown outcome and that no client has read. They can be treated as not having
+		// happened, and each would double the search.
 		seen := map[any]bool{}
 		for _, o := range history {
 			seen[o.Output] = true
@@ -213,7 +213,7 @@ func (r *registers) check(t *testing.T) {
 		history = slices.DeleteFunc(history, func(o porcupine.Operation) bool { return o.Return == math.MaxInt64 && !seen[o.Input] })
 		result := porcupine.CheckOperationsTimeout(model, history, Patience)
 		if t.Logf("register %d: %d operations, %s", key, len(history), result); result != porcupine.Ok || len(seen) < 3 {
-			t.Errorf("register %d is not shown to be linearizable", key)
+			t.Errorf("register %d could not be shown to be linearizable", key)
 		}
 	}
 }

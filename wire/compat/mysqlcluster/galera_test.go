@@ -55,7 +55,8 @@ func startGaleraNode(t *testing.T, network *Network, host int, dir string, more 
 	return galeraNode{cmd, conn}
 }
 
-// copiedTransfer is Galera's script for a state transfer, when the files have been copied before. Galera sends the rest.
+// copiedTransfer is a state transfer script for Galera that assumes that the files have already been copied. Galera
+// sends the remaining changes.
 const copiedTransfer = `#!/bin/sh
 case "$*" in
 *joiner*) echo "ready 127.0.0.1:4444"; echo "%[1]s" ;;
@@ -116,7 +117,7 @@ func runSysbench(t *testing.T, ip string, arguments ...string) {
 	}
 }
 
-// spentByEach returns the processor time that each process takes while do runs.
+// spentByEach returns the CPU time that each process uses while the given function runs.
 func spentByEach(t *testing.T, pids []int, do func()) (spent []time.Duration) {
 	if len(pids) == 0 {
 		do()
@@ -129,7 +130,7 @@ func spentByEach(t *testing.T, pids []int, do func()) (spent []time.Duration) {
 // A contender is a cluster under sysbench.
 type contender struct {
 	name    string
-	ip      string // that the clients connect to
+	ip      string // the address that the clients connect to
 	pids    []int
 	readers []*mysqld.Conn // one for each node, whose reads wait until it has applied every commit
 }

@@ -104,6 +104,6 @@ func TestStoppedFollowerCostsLittleThroughput(t *testing.T) {
 		ratios = append(ratios, stopped/running)
 	}
 	if ratio := middle(ratios); ratio < 0.9 {
-		t.Errorf("a stopped follower leaves %.2f of the throughput", ratio)
+		t.Errorf("with a stopped follower, the throughput drops to %.2f of normal", ratio)
 	}
 }

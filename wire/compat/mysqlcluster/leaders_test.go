@@ -21,7 +21,7 @@ func TestStatusWarnsOfDifferentTimeZones(t *testing.T) {
 	testenv.Await(t, "the warning to end", func() bool { return !strings.Contains(n.Order("status"), "time zones") })
 }
 
-// Each node leads one shard. One that returns gets its shard back only when no rows are lost by that.
+// Each node leads one shard. A node that rejoins gets its shard back only when the change of leader would lose no rows.
 func TestBalanceWaitsForMemoryTables(t *testing.T) {
 	c := Start(t, Options{})
 	c.Nodes[0].Order("spread", "t%", "--shards", "2")
@@ -62,7 +62,7 @@ func TestBalanceSkipsADamagedReplica(t *testing.T) {
 	}
 	awaitBalance(t, c)
 	n := c.Leader(0)
-	n.Order("slots", "--check") // it has applied all that
+	n.Order("slots", "--check") // waits until the node has applied everything
 	n.Stop()
 	for _, name := range databases {
 		file := only(t, n, "shard-*/data/"+name+"/t.ibd")
@@ -86,12 +86,12 @@ func TestBalanceSkipsADamagedReplica(t *testing.T) {
 		})
 	}
 	testenv.Await(t, "the damaged leader to hand over", func() bool { return readAll() == 0 && hasHandedOver() })
-	for range 15 { // the balance tries every 3 s
+	for range 15 { // the balancer retries every 3 s
 		if Rest(time.Second); readAll() > 0 || !hasHandedOver() {
 			t.Fatal("a damaged replica leads again")
 		}
 	}
-	n.TryOrder("slots", "--check") // it fails for what it repairs
+	n.TryOrder("slots", "--check") // the command fails if it had to repair something
 	awaitBalance(t, c)
 	if readAll() > 0 {
 		t.Error("the repaired replica is damaged")

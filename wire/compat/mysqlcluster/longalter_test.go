@@ -30,7 +30,7 @@ func TestFollowersKeepUpDuringLongAlter(t *testing.T) {
 	for _, statement := range []string{"ALTER TABLE d.big MODIFY v BIGINT", "ALTER TABLE d.big ADD KEY (pad)"} {
 		var longest time.Duration
 		began, outcome := time.Now(), begin(statement)
-		for last := false; !last; { // the last beat follows the statement's entry
+		for last := false; !last; { // the last heartbeat comes after the statement's log entry
 			last = len(outcome) > 0
 			want, written := mustRun(t, writer, "UPDATE d.beat SET n = n + 1; SELECT n FROM d.beat"), time.Now()
 			testenv.Await(t, "the follower", func() bool { return mustRun(t, reader, "SELECT n FROM d.beat") == want })

@@ -59,7 +59,8 @@ func inBackground(t *testing.T, n *Node, args ...string) (wait func()) {
 	}
 }
 
-// startWithTarget starts a cluster whose only spread shard exists, so that no leader changes for the sake of balance.
+// startWithTarget starts a cluster whose only spread shard already exists, so that rebalancing causes no change of
+// leader.
 func startWithTarget(t *testing.T, o Options) *Cluster {
 	c := Start(t, o)
 	c.Nodes[0].Order("spread", "first", "--shards", "1")
@@ -98,7 +99,7 @@ func TestMoveKeepsEveryObject(t *testing.T) {
 		t.Errorf("before the move:\n%s\nafter it:\n%s", before, after)
 	}
 	if shard := n.Order("locate", "shop"); shard != "1" {
-		t.Errorf("it is in shard %s", shard)
+		t.Errorf("the database is in shard %s", shard)
 	}
 	testenv.Await(t, "the original to be dropped", func() bool { return !hasFile(n, 0, "shop") })
 	expect(t, n, "SHOW DATABASES LIKE 'shop%'", "shop\nshop2")
@@ -109,7 +110,8 @@ func TestMoveKeepsEveryObject(t *testing.T) {
 	n.Order("slots", "--check")
 }
 
-// A database is not switched under a session that depends on the home shard, and follows DDL that interrupts its copy.
+// A database is not switched to its target while a session depends on the home shard. The move also picks up DDL that
+// interrupts the copy.
 func TestMoveWaitsForItsUsers(t *testing.T) {
 	c := startWithTarget(t, Options{})
 	n := c.Nodes[1]
@@ -155,7 +157,7 @@ func TestMoveCanBeCancelled(t *testing.T) {
 		t.Fatalf("the move: %v", err)
 	}
 	testenv.Await(t, "the copy to be dropped", func() bool { return !hasFile(n, 1, "shop") })
-	mustRun(t, holder, "COMMIT; INSERT shop.t SELECT 2 FROM mysql.user LIMIT 1") // it is not independent any more
+	mustRun(t, holder, "COMMIT; INSERT shop.t SELECT 2 FROM mysql.user LIMIT 1") // the transaction now depends on the home shard
 	n.Order("spread", "shop")
 	expect(t, n, "SELECT SUM(id) FROM shop.t", "3")
 }
@@ -244,7 +246,7 @@ func TestMoveWaitsForOlderStatements(t *testing.T) {
 	n.Must("INSERT parents.p VALUES (1); INSERT other.c VALUES (1)")
 }
 
-// A target that is slow gets the rows of MEMORY tables twice.
+// If the target is slow, the rows of MEMORY tables are sent to it twice.
 func TestMoveOfMemoryTables(t *testing.T) {
 	c := startWithTarget(t, Options{})
 	n := c.Nodes[0]
@@ -309,7 +311,7 @@ func (b *tenant) renumber(conn *mysqld.Conn) error {
 	return err
 }
 
-// checkMoved waits for more transfers, and then checks the books and that only the target has the database.
+// checkMoved waits for more transfers, and then checks the balances, and that only the target has the database.
 func (b *tenant) checkMoved(t *testing.T, c *Cluster, doublings int) BankReport {
 	before := b.Transfers()
 	testenv.Await(t, "transfers after the move", func() bool { return b.Transfers() > before+10 })
@@ -352,8 +354,8 @@ func TestMovesUnderLoad(t *testing.T) {
 	c.Nodes[0].Order("slots", "--check")
 }
 
-// Each round strikes at another moment of a move: when the target has its first file, or a random time after that, or
-// as soon as the home shard has stored the switch.
+// Each round causes a fault at a different moment of a move: when the target has its first file, or a random time after
+// that, or as soon as the home shard has stored the switch.
 func TestMovesSurviveFaults(t *testing.T) {
 	c := Start(t, Options{})
 	random := rand.New(rand.NewPCG(testenv.Seed(t), 0))
@@ -363,7 +365,7 @@ func TestMovesSurviveFaults(t *testing.T) {
 		b := newTenant(t, c, name, doublings)
 		home, through := c.Leader(0), c.Nodes[random.IntN(3)]
 		var ordered sync.WaitGroup
-		ordered.Go(func() { through.TryOrder("spread", name, "--shards", "1") }) // it may die with its node
+		ordered.Go(func() { through.TryOrder("spread", name, "--shards", "1") }) // the command may fail when its node dies
 		testenv.Await(t, "the copy to begin", func() bool { return hasFile(home, 1, name) })
 		victims := [][]*Node{{home}, {c.Leader(1)}, c.Nodes}[round%3]
 		if round/3%2 == 0 {
@@ -423,6 +425,6 @@ func TestOlderNodeRefusesMoves(t *testing.T) {
 	})
 	expect(t, c.Nodes[1], "SELECT id FROM tenant_1.t", "1")
 	if c.Nodes[0].Order("locate", "tenant_1") == "0" {
-		t.Error("it has not moved")
+		t.Error("the database has not moved")
 	}
 }

@@ -17,16 +17,18 @@ import (
 // insideNetwork is set in the environment of a test binary that Main has started again.
 const insideNetwork = "PANDA_INSIDE_NETWORK"
 
-// Main is the TestMain of a package that uses a Network. Outside the gate, it runs the tests in namespaces of their own.
+// Main is the TestMain of a package that uses a Network. Except in the gate tier, it runs the tests in their own
+// namespaces.
 func Main(m *testing.M) {
 	flag.Parse()
-	// unshare has made all mounts private. Shared again, they pass a Disk's unmounting on to the nodes, and not to the host.
+	// unshare has made all mounts private. Making them shared again propagates the unmounting of a Disk to the nodes,
+	// but not to the host.
 	const prepare = `mount --make-rshared / && mount -t tmpfs none /run && mkdir /run/netns && ip link set lo up && exec "$@"`
 	wanted := (testenv.Long() || testenv.Bench()) && os.Getenv(insideNetwork) == "" && flag.Lookup("test.list").Value.String() == ""
 	if !wanted || exec.Command("unshare", "-n", "-m", "sh", "-c", prepare, "sh", "ip", "link", "add", "br0", "type", "bridge").Run() != nil {
 		os.Exit(m.Run())
 	}
-	// A namespace for process ids ends all servers even if the tests time out.
+	// A PID namespace ends all servers even if the tests time out.
 	words := []string{"-n", "-m", "-p", "--mount-proc", "--kill-child", "sh", "-c", prepare, "sh"}
 	tests := exec.Command("unshare", append(words, os.Args...)...)
 	tests.Env, tests.Stdout, tests.Stderr = append(os.Environ(), insideNetwork+"=1"), os.Stdout, os.Stderr
@@ -44,7 +46,7 @@ type Network struct {
 	number int32
 	undo   [][]string // the commands that end the current faults
 
-	ports map[[2]int]string // if the hosts are all this one: the address for each host and port
+	ports map[[2]int]string // the address for each host and port, if all nodes run on the local host
 }
 
 var networks atomic.Int32
@@ -94,7 +96,7 @@ func (n *Network) AddHost(host int) {
 	n.ip("-n", space, "link", "set", "lo", "up")
 }
 
-// Command returns a command that runs on a host, under the process id that exec reports.
+// Command returns a command that runs on a host. The command keeps the process ID that os/exec reports.
 func (n *Network) Command(host int, program string, args ...string) *exec.Cmd {
 	if n.ports != nil {
 		return exec.Command(program, args...)
@@ -110,7 +112,8 @@ func (n *Network) Drop(from, to int) {
 	n.undo = append(n.undo, []string{"-n", n.namespace(from), "neighbor", "flush", "to", n.IP(to), "nud", "all"})
 }
 
-// Block is a firewall: one host cannot reach another's ports between nodes, until Heal. The other can still call it.
+// Block acts as a firewall until Heal: the first host cannot connect to the second host's inter-node ports. The second
+// host can still connect to the first.
 func (n *Network) Block(from, to int) {
 	n.t.Helper()
 	rule := []string{"to", n.IP(to), "dport", fmt.Sprint(clusterPort, "-", clusterPort+1), "blackhole"}

@@ -34,7 +34,7 @@ const logTailSize = 6000
 
 // A Node is one panda serve. Dial and Running are safe for concurrent use.
 type Node struct {
-	Number int    // of its host
+	Number int    // the number of its host
 	Dir    string // holds "own" (the data directory from before the cluster) and "cluster"
 	Binary string // what the next Start runs
 	Disk   *Disk  // nil without Options.Disks
@@ -85,7 +85,7 @@ func (n *Node) localAddress(port int) string {
 // Socket returns the path of a Unix socket that is equivalent to Port.
 func (n *Node) Socket() string { return filepath.Join(n.Dir, "socket") }
 
-// Start starts the process, and waits until it takes orders.
+// Start starts the process, and waits until it accepts cluster commands.
 func (n *Node) Start() {
 	n.t.Helper()
 	args := []string{
@@ -93,7 +93,7 @@ func (n *Node) Start() {
 		"--mysql-datadir", filepath.Join(n.Dir, "own"), "--mysql-listen", n.Address(Port),
 		"--cluster-listen", n.Address(clusterPort), "--cluster-dir", filepath.Join(n.Dir, "cluster"), "--set", fmt.Sprint("cluster.host=host", n.Number),
 	}
-	if !strings.HasSuffix(n.Binary, "0.3.0") { // which has no socket and no read port
+	if !strings.HasSuffix(n.Binary, "0.3.0") { // that release has no socket and no read port
 		args = append(args, "--mysql-socket", n.Socket(), "--mysql-read-listen", n.Address(ReadPort))
 	}
 	if more := n.cluster.options.Args; more != nil {
@@ -160,7 +160,7 @@ func end(s syscall.Signal, nodes ...*Node) {
 // Kill ends the process with SIGKILL, if there is one.
 func (n *Node) Kill() { Kill(n) }
 
-// Stop ends the process as an operator does.
+// Stop stops the process cleanly, as an operator would.
 func (n *Node) Stop() { end(syscall.SIGTERM, n) }
 
 // Pause stops the process with SIGSTOP, until Resume.
@@ -169,7 +169,7 @@ func (n *Node) Pause() { n.signal(syscall.SIGSTOP, false) }
 // Resume ends a Pause.
 func (n *Node) Resume() { n.signal(syscall.SIGCONT, true) }
 
-// ShardsDir returns the folder of the node's replicas. Removing it while the node is stopped is a wiped disk.
+// ShardsDir returns the folder of the node's replicas. Removing it while the node is stopped simulates a wiped disk.
 func (n *Node) ShardsDir() string { return filepath.Join(n.Dir, "cluster", "mysql") }
 
 // Log returns what all processes of the node have written.

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// refuses expects a command to fail with a text.
+// refuses checks that a command fails with the given text.
 func refuses(t *testing.T, n *Node, text string, args ...string) {
 	t.Helper()
 	if _, err := n.TryOrder(args...); err == nil || !strings.Contains(err.Error(), text) {
@@ -158,7 +158,7 @@ func withTenants(t *testing.T, o Options) *Cluster {
 	return c
 }
 
-// expectTenants checks the rows of withTenants, and that each shard takes writes.
+// expectTenants checks the rows of withTenants, and that each shard accepts writes.
 func expectTenants(t *testing.T, n *Node) {
 	t.Helper()
 	persist(t, n, "REPLACE own.t SELECT * FROM own.t")
@@ -242,7 +242,7 @@ func TestRecoveryFromBeforeAMove(t *testing.T) {
 	others[0].Order("spread", "first", "--shards", "1")
 	others[0].Must("CREATE DATABASE first")
 	c.AwaitSettled()
-	n.Order("slots", "--check") // it has applied all that
+	n.Order("slots", "--check") // waits until the node has applied everything
 	n.Stop()
 	others[0].Order("spread", "shop")
 	Kill(others...)
@@ -335,7 +335,7 @@ func TestDrainReplaceAndWhatOperatorsSee(t *testing.T) {
 	sees("the metrics", "\nmysql_global_status_uptime ", func() string { return fetch(t, first, "/metrics") })
 
 	hints := func() string {
-		text, _ := first.TryOrder("hints") // it fails until gossip has noticed the death
+		text, _ := first.TryOrder("hints") // the command fails until gossip has marked the node as dead
 		return text
 	}
 	dead.Kill()
@@ -356,9 +356,9 @@ func TestDrainReplaceAndWhatOperatorsSee(t *testing.T) {
 	sees("its status", `"leaderless":[0,1,2]`, func() string { return strings.Join(strings.Fields(fetch(t, heir, "/status")), "") })
 }
 
-func TestShardIsBornWhileANodeIsDown(t *testing.T) {
+func TestShardIsCreatedWhileANodeIsDown(t *testing.T) {
 	c := Start(t, Options{})
-	first, dead := c.Nodes[0], c.Nodes[1] // it is next in turn to lead
+	first, dead := c.Nodes[0], c.Nodes[1] // the dead node would have been the next leader
 	first.Order("spread", `tenant\_%`, "--shards", "2")
 	dead.Kill()
 	eachTenant(t, []*Node{first}, 8, 1, createTenant)
@@ -369,7 +369,7 @@ func TestShardIsBornWhileANodeIsDown(t *testing.T) {
 	expect(t, dead, "SELECT SUM(id) FROM tenant_0.t", "3")
 }
 
-// TestMakeCluster follows the text that make cluster prints.
+// TestMakeCluster follows the instructions that `make cluster` prints.
 func TestMakeCluster(t *testing.T) {
 	c := New(t, Options{})
 	c.AddHost(1)

@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// recoverMidMove has a node die while it receives a database, whose move the others complete. They then lose their replicas
-// of some shards. It returns that node, and what recover-mysql has said.
+// recoverMidMove kills a node while it receives a database, and lets the other nodes complete the move. Those nodes
+// then lose their replicas of some shards. It returns the killed node, and the output of recover-mysql.
 func recoverMidMove(t *testing.T, lost ...string) (n *Node, note string) {
 	testenv.LongOnly(t)
 	c := startWithTarget(t, Options{})
@@ -21,14 +21,14 @@ func recoverMidMove(t *testing.T, lost ...string) (n *Node, note string) {
 	}
 	others := c.Others(n)
 	n.Must("CREATE DATABASE shop; USE shop; CREATE TABLE t SELECT REPEAT('x', 200) v; %s DO 1", strings.Repeat("INSERT t SELECT * FROM t;", 17))
-	n.Order("slots", "--check") // it has applied all that
+	n.Order("slots", "--check") // waits until the node has applied everything
 	moved := make(chan error, 1)
 	go func() {
 		_, err := others[0].TryOrder("spread", "shop")
 		moved <- err
 	}()
 	for start := time.Now(); !hasFile(n, 1, "shop/t.frm") && time.Since(start) < Patience; {
-		Rest(time.Millisecond) // the rows take a thousand times as long
+		Rest(time.Millisecond) // copying the rows takes a thousand times as long as this pause
 	}
 	n.Kill()
 	if err := <-moved; err != nil {
@@ -56,7 +56,7 @@ func TestRecoveryGoesBackToTheWholeDatabase(t *testing.T) {
 	expect(t, n, "SELECT COUNT(*) FROM shop.t", "131072")
 	n.Order("spread", "shop")
 	if expect(t, n, "SELECT COUNT(*) FROM shop.t", "131072"); n.Order("locate", "shop") != "1" {
-		t.Error("it has not moved")
+		t.Error("the database has not moved")
 	}
 }
 

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// TestUpgradeUnderLoad upgrades a cluster of 1.0.0-rc1 node by node, beside transfers, DDL and cascades.
+// TestUpgradeUnderLoad upgrades a cluster of 1.0.0-rc1 node by node, while transfers, DDL and cascades run.
 func TestUpgradeUnderLoad(t *testing.T) {
 	testenv.LongOnly(t)
 	old := BuildRelease(t, "1.0.0-rc1")
@@ -38,13 +38,13 @@ func TestUpgradeUnderLoad(t *testing.T) {
 		c.AwaitSettled()
 	}
 	for i, n := range c.Nodes {
-		if i == 2 { // an upgraded leader with a follower that is not
+		if i == 2 { // the leader is upgraded, but a follower is not
 			for c.Leader(0) == n {
 				restart(n)
 			}
 		}
 		if sendsResults() {
-			t.Fatal("entries have results before all nodes can read them")
+			t.Fatal("log entries include results before all nodes can read that format")
 		}
 		n.Binary = testenv.Binary(t)
 		restart(n)
@@ -56,7 +56,7 @@ func TestUpgradeUnderLoad(t *testing.T) {
 	checkReplicasEqual(t, c, "SELECT * FROM bank.parent JOIN bank.child USING (id)")
 	expect(t, c.Nodes[0], "SELECT COUNT(*) FROM bank.parent JOIN bank.child USING (id)", "2")
 	for _, n := range c.Nodes {
-		if log := n.Log(); strings.Contains(log, "until a copy replaces it") || strings.Contains(log, "copied anew") { // the second is 1.0.0-rc1's
+		if log := n.Log(); strings.Contains(log, "until a copy replaces it") || strings.Contains(log, "copied anew") { // the second text is the wording of 1.0.0-rc1
 			t.Errorf("node %d could not apply an entry", n.Number)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// only returns the one file that matches a pattern in a node's folder of replicas.
+// The function `only` returns the one file in a node's replica folder that matches a pattern.
 func only(t *testing.T, n *Node, pattern string) string {
 	t.Helper()
 	files, _ := filepath.Glob(filepath.Join(n.ShardsDir(), pattern))
@@ -35,7 +35,7 @@ func TestRecoveryWithoutAUsableReplica(t *testing.T) {
 		n.Start()
 		c.AwaitSettled()
 	}
-	if err := os.WriteFile(filepath.Join(only(t, leader, "shard-0-*/data/d"), "stray.ibd"), bytes.Repeat([]byte{1}, 1<<14), 0o600); err != nil { // no copy gets past it
+	if err := os.WriteFile(filepath.Join(only(t, leader, "shard-0-*/data/d"), "stray.ibd"), bytes.Repeat([]byte{1}, 1<<14), 0o600); err != nil { // this file makes every copy fail
 		t.Fatal(err)
 	}
 	leader.Must("INSERT INTO d.broken VALUES ('a lost row')")

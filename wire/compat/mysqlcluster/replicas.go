@@ -9,7 +9,7 @@ import (
 )
 
 // Dissimilar returns Options for three nodes that differ in their time zones and in the options that affect tables. The
-// first has the zone and the options that are given, and leads at the start.
+// first node has the given zone and options, and is the initial leader.
 func Dissimilar(t testing.TB, zone, options string) Options {
 	zones := []string{zone, "America/St_Johns", "Australia/Lord_Howe"}
 	more := []string{

@@ -18,7 +18,8 @@ import (
 
 const failovers = 5
 
-// failOver ends the leader in one of three ways, and brings it back once progress has grown under another one.
+// failOver stops the leader in one of three ways, and restarts it once the workload has made progress under a new
+// leader.
 func failOver(t *testing.T, c *Cluster, round int, progress func() int) {
 	t.Helper()
 	leader := c.Leader(0)
@@ -87,7 +88,7 @@ func TestRealSlaveFollowsThroughFailovers(t *testing.T) {
 		name := strings.Fields(line)[0]
 		for _, n := range c.Others(leader) {
 			if !bytes.Equal(readOfHome(t, n, name), readOfHome(t, leader, name)) {
-				t.Errorf("node %d has another %s than the leader", n.Number, name)
+				t.Errorf("node %d's %s differs from the leader's", n.Number, name)
 			}
 		}
 	}
@@ -115,7 +116,7 @@ func TestClusterFollowsRealMasterThroughFailovers(t *testing.T) {
 		"--server-id=77", "--log-bin=old", "--max-binlog-size=65536", "--innodb-flush-log-at-trx-commit=0")
 	master.Must("CREATE DATABASE d")
 	master.Must("CREATE TABLE d.counter (id INT PRIMARY KEY, n INT)")
-	master.Must("CREATE TABLE d.trail (n INT, what CHAR(36)) ENGINE=MyISAM") // no key, so that a repeated row would stay
+	master.Must("CREATE TABLE d.trail (n INT, what CHAR(36)) ENGINE=MyISAM") // no key, so that a row that is applied twice stays visible
 	master.Must("INSERT d.counter VALUES (1, 0)")
 	c.Follower().Must("CHANGE MASTER TO master_host = '%s', master_user = 'root', master_connect_retry = 1; START SLAVE", c.IP(testHost))
 
@@ -184,7 +185,7 @@ func TestWipedNodeIsCopiedUnderLoad(t *testing.T) {
 	for range megabytes / megabytesPerStatement {
 		leader.Must("INSERT big.t (text) SELECT REPEAT(MD5(RAND()), 125) FROM big.n")
 	}
-	leader.Must("RESET MASTER") // or the copy would be twice as large
+	leader.Must("RESET MASTER") // otherwise the copy would be twice as large
 	bank := NewBank(t, leader, "bank")
 	for range 4 {
 		bank.AddTeller(leader, 5*time.Millisecond)
@@ -244,8 +245,9 @@ func needSysbench(t *testing.T) {
 	}
 }
 
-// A real server opens a stopped replica. Whatever it changes there has bypassed the log, so the replica is replaced by a copy.
-func TestReplicaThatRealServerHasUsedIsCopiedAnew(t *testing.T) {
+// A real MySQL server opens a stopped replica. Whatever it changes there has bypassed the log, so the replica is
+// replaced by a copy.
+func TestReplicaOpenedByRealServerIsRecopied(t *testing.T) {
 	c := Start(t, Options{})
 	n := c.Follower()
 	c.Leader(0).Must("CREATE DATABASE d; CREATE TABLE d.t (id INT PRIMARY KEY); INSERT d.t VALUES (1)")

@@ -135,7 +135,7 @@ func testDump(t *testing.T, n *Node) {
 	}
 	locked := dump(n.Socket())
 	if dump(n.Socket(), "--single-transaction") != locked {
-		t.Error("--single-transaction gives another dump")
+		t.Error("--single-transaction gives a different dump")
 	}
 	if !strings.Contains(dump(n.Socket(), "--single-transaction", "--master-data"), "CHANGE MASTER TO") {
 		t.Error("--master-data gives no position")

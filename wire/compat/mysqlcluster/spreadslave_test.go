@@ -32,7 +32,7 @@ func startMaster(t *testing.T, c *Cluster) *mysqld.Server {
 		serverText(t, master, "CREATE DATABASE "+name+"; USE "+name+`; CREATE TABLE counter (id INT PRIMARY KEY, n INT); INSERT counter VALUES (1, 0);
 			CREATE TABLE trail (n INT, what CHAR(36)); CREATE TABLE numbered (id INT AUTO_INCREMENT PRIMARY KEY, n INT);
 			CREATE TRIGGER counted AFTER UPDATE ON counter FOR EACH ROW INSERT numbered (n) VALUES (NEW.n);
-			CREATE EVENT yearly ON SCHEDULE EVERY 1 YEAR STARTS '2037-01-01' DO DELETE FROM trail`) // trail has no key, so that a repeated row would stay
+			CREATE EVENT yearly ON SCHEDULE EVERY 1 YEAR STARTS '2037-01-01' DO DELETE FROM trail`) // trail has no key, so that a row that is applied twice stays visible
 	}
 	return master
 }
@@ -45,7 +45,8 @@ func masterDatabases() []string {
 	return names
 }
 
-// writeToMaster runs transactions over two databases each, and if asked DDL in tenant_0, until stop is called.
+// writeToMaster runs transactions that each use two databases, until stop is called. If `defines` is true, it also runs
+// DDL in tenant_0.
 func writeToMaster(t *testing.T, master *mysqld.Server, defines bool) (stop func()) {
 	writer, err := master.As("root")
 	if err != nil {
@@ -81,7 +82,7 @@ func awaitMaster(t *testing.T, c *Cluster, master *mysqld.Server) {
 	testenv.Await(t, "the cluster to reach the master's end", func() bool {
 		conn := c.Nodes[0].Connect()
 		defer conn.Close()
-		if status, _ := Text(conn, "SHOW SLAVE STATUS"); strings.Contains(status, " Yes No ") && strings.Contains(status, "rror") { // a leader that hands over stops without one
+		if status, _ := Text(conn, "SHOW SLAVE STATUS"); strings.Contains(status, " Yes No ") && strings.Contains(status, "rror") { // during a change of leader, the slave stops without an error
 			t.Fatalf("the slave has stopped: %s", status)
 		}
 		got, _ := Text(conn, fmt.Sprintf("SELECT MASTER_POS_WAIT('%s', %s, 1) >= 0", end[0], end[1]))
@@ -152,7 +153,7 @@ func TestSlaveForwardsEveryKindOfEvent(t *testing.T) {
 		SET binlog_format = STATEMENT`)
 	awaitMaster(t, c, master)
 	checkEqualsMaster(t, c, master)
-	expect(t, n, "SELECT Table_name FROM mysql.tables_priv; SELECT Routine_name FROM mysql.procs_priv", "trail\nnote") // a slave takes the definer for the creator
+	expect(t, n, "SELECT Table_name FROM mysql.tables_priv; SELECT Routine_name FROM mysql.procs_priv", "trail\nnote") // a slave treats the definer as the creator
 
 	awaitError := func(text string) {
 		t.Helper()
@@ -192,7 +193,7 @@ func startSpreadSlave(t *testing.T) (*Cluster, *mysqld.Server) {
 	return c, master
 }
 
-// The slave has no link to the shards when it learns of the restart.
+// The slave has no connection to the shards when it receives the event of the master's restart.
 func TestMasterRestartDropsTemporaryTablesInShards(t *testing.T) {
 	c, master := startSpreadSlave(t)
 	n := c.Nodes[1]
@@ -212,7 +213,8 @@ func TestMasterRestartDropsTemporaryTablesInShards(t *testing.T) {
 	checkEqualsMaster(t, c, master)
 }
 
-// A statement that has failed halfway must be committed before the next group, which may make the slave go back.
+// A statement that has failed halfway must be committed before the next group, because that group may make the slave
+// rewind.
 func TestSlaveAppliesFailedStatementOnce(t *testing.T) {
 	c, master := startSpreadSlave(t)
 	n := c.Nodes[1]
@@ -280,7 +282,7 @@ func TestImportFillsSpreadDatabases(t *testing.T) {
 		t.Fatalf("%v: %s", err, &out)
 	}
 	if printed := out.String(); strings.Contains(printed, "MASTER_LOG_FILE") || !strings.Contains(printed, "is a spread database") {
-		t.Errorf("the import offers a way back that omits the spread databases: %s", printed)
+		t.Errorf("the import offers a position for switching back that omits the spread databases: %s", printed)
 	}
 	checkEqualsMaster(t, c, master)
 	expect(t, n, "SELECT status, COUNT(*) FROM information_schema.events GROUP BY 1", fmt.Sprint("ENABLED ", masterTenants+1))

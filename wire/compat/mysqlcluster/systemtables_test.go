@@ -14,7 +14,7 @@ func TestReplicaWithADamagedSystemTableIsCopied(t *testing.T) {
 	n := c.Follower()
 	n.Must("CREATE DATABASE d; CREATE FUNCTION d.f() RETURNS INT DETERMINISTIC RETURN 7")
 	for _, table := range []string{"user", "proc"} {
-		n.Order("slots", "--check") // it has applied everything
+		n.Order("slots", "--check") // waits until the node has applied everything
 		n.Stop()
 		data := only(t, n, "shard-0-*/data")
 		if err := os.Truncate(data+"/mysql/"+table+".MYD", 0); err != nil {

@@ -20,7 +20,7 @@ type Conn struct {
 // Dial connects to a Unix socket as a user without a password. The character set is utf8.
 func Dial(socket, user string) (*Conn, error) { return dial("unix", socket, user, "") }
 
-// DialWithPassword is Dial for a user who has one.
+// DialWithPassword is like Dial, for a user who has a password.
 func DialWithPassword(socket, user, password string) (*Conn, error) {
 	return dial("unix", socket, user, password)
 }
@@ -47,8 +47,8 @@ func (c *Conn) Within(limit time.Duration) { c.socket.SetDeadline(time.Now().Add
 // Close closes the socket without COM_QUIT, so it may interrupt a statement of another goroutine.
 func (c *Conn) Close() error { return c.socket.Close() }
 
-// An Answer holds the columns and status of a statement's first result, the rows of all its results
-// (CALL has several), and the number of warnings of the last.
+// An Answer holds the columns and status of a statement's first result, the rows of all its results (CALL has several),
+// and the warning count of its last result.
 type Answer struct {
 	client.Status
 	Columns []client.Column
@@ -60,7 +60,7 @@ type collector struct {
 	answer Answer
 	row    func([][]byte) error // may be nil
 	ended  bool                 // the first result is complete
-	err    error                // from row; the remaining rows are discarded
+	err    error                // the error from the row callback; the remaining rows are discarded
 }
 
 func (c *collector) Columns(columns []client.Column) error {
@@ -85,8 +85,8 @@ func (c *collector) End(status client.Status) error {
 	return nil
 }
 
-// Each runs one or more statements and calls row, unless it is nil, for each row of their results. The
-// values are valid until row returns.
+// Each runs one or more statements and passes each row of their results to the callback, which may be nil. The values
+// are valid until the callback returns.
 func (c *Conn) Each(statements string, row func(values [][]byte) error) error {
 	out := &collector{row: row}
 	if err := c.Run([]byte(statements), out); err != nil {

@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// StartPanda starts panda mysqld on a data directory, with options beside ours.
+// StartPanda starts panda mysqld on a data directory, with additional options.
 func StartPanda(t testing.TB, dir string, options ...string) *Server {
 	t.Helper()
 	return StartPandaBinary(t, testenv.Binary(t), dir, options...)

@@ -156,7 +156,7 @@ func (s *Server) Pid() int { return s.cmd.Process.Pid }
 // Socket returns the path of the server's socket.
 func (s *Server) Socket() string { return s.socket }
 
-// As connects a user who needs no password.
+// As connects as a user who needs no password.
 func (s *Server) As(user string) (*Conn, error) { return Dial(s.socket, user) }
 
 // Log returns the server's log.
@@ -168,8 +168,8 @@ func (s *Server) Log() string {
 	return string(text)
 }
 
-// Wrong reports whether InnoDB logged an error at startup. It ignores errors for the files of tables that were being
-// created, which a killed MySQL leaves too.
+// Wrong reports whether InnoDB logged an error at startup. It ignores errors about the files of tables that were being
+// created, because a killed MySQL leaves such files too.
 func (s *Server) Wrong() bool {
 	unborn := strings.NewReplacer("InnoDB: Error: tablespace id 0 in file", "", "InnoDB: Error: the size of single-table tablespace file", "")
 	return strings.Contains(unborn.Replace(s.Log()), "InnoDB: Error")

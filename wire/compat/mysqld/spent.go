@@ -7,7 +7,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Spent is the processor time that a process takes while do runs.
+// Spent returns the CPU time that a process uses while the given function runs.
 func Spent(t testing.TB, pid int, do func()) time.Duration {
 	t.Helper()
 	before := processorTime(t, pid)

@@ -9,7 +9,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// TestCheckFindsPlantedFaults runs all forms on MySQL 5.5.9, and then lets the history and the database disagree.
+// TestCheckFindsPlantedFaults runs all forms on MySQL 5.5.9, and then plants differences between the history and the
+// database.
 func TestCheckFindsPlantedFaults(t *testing.T) {
 	socket := mysqld.Start(t, mysqld.NewDir(t), "--skip-grant-tables=0", "--innodb-flush-log-at-trx-commit=0").Socket()
 	conn, err := mysqld.Dial(socket, "root")

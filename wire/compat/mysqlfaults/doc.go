@@ -1,4 +1,5 @@
-// Package mysqlfaults contains only tests. They check that a cluster loses, repeats and splits no transaction while
+// Package mysqlfaults contains only tests. They check that a cluster never loses, repeats or partially applies a
+// transaction while
 // applications write through real drivers, nodes fail, databases move and nodes are upgraded.
 //
 // # Parts
@@ -12,13 +13,15 @@
 //
 // # The check
 //
-// Effects are sums, so their order does not matter, and every transaction changes rows that no concurrent one changes.
-// Those rows show whether a transaction with an unknown outcome has committed. Each replica must then hold exactly the
-// sum of the committed effects. TestCheckFindsPlantedFaults confirms the effects on MySQL 5.5.9, and that the check fails.
+// Effects are sums, so their order does not matter. Every transaction also changes some rows that no concurrent
+// transaction changes. Those rows show whether a transaction with an unknown outcome has committed. Each replica must
+// then hold exactly the sum of the committed effects. TestCheckFindsPlantedFaults confirms the effects on MySQL 5.5.9,
+// and shows that the check detects planted faults.
 //
 // A run has rounds. Each creates a shop, causes four faults, and moves the shop to its shard during one of them. It
 // then stops the clients and checks all replicas. Readers check during the faults that they see whole transactions,
-// and all that were acknowledged. A failed test keeps the nodes' logs and files, and prints where.
+// and every transaction that was acknowledged. A failed test keeps the nodes' logs and files, and prints their
+// location.
 //
 // The long tier runs TestHistories for an hour, and PANDA_TEST_SCALE shortens it. It needs what mysqlcluster needs,
 // loop devices, Java, Node.js, and Debian's php-mysql and python3-mysqldb.

@@ -67,7 +67,8 @@ func startDrivers(t *testing.T) []driver {
 		if len(jars) == 0 {
 			t.Fatalf("%s has no %s", home, j.jar)
 		}
-		// The file of UsePerfData is named by the process id. If another namespace has the same, Java prints a warning.
+		// The file for UsePerfData is named after the process ID. If a process in another namespace has the same ID,
+		// Java prints a warning.
 		drivers = append(drivers, startProgram(t, j.name, "java", "-XX:-UsePerfData", "-XX:TieredStopAtLevel=1", "-XX:+UseSerialGC", "-cp", classes+":"+jars[0], "Driver", j.settings))
 	}
 	return drivers
@@ -76,7 +77,7 @@ func startDrivers(t *testing.T) []driver {
 func startProgram(t *testing.T, name string, command ...string) driver {
 	program := exec.Command(command[0], command[1:]...)
 	program.Stderr = t.Output()
-	input, _ := program.StdinPipe() // Start fails if these do
+	input, _ := program.StdinPipe() // if creating the pipes fails, Start fails too
 	output, _ := program.StdoutPipe()
 	if err := program.Start(); err != nil {
 		t.Fatal(err)
@@ -100,7 +101,7 @@ func startProgram(t *testing.T, name string, command ...string) driver {
 		if err != nil {
 			t.Errorf("%s has printed %q, so its replies no longer match the calls", name, replies.Text())
 		}
-		if code >= 2000 { // the client library's own
+		if code >= 2000 { // an error of the client library itself
 			code = 0
 		}
 		return &failure{code, text}
@@ -153,7 +154,7 @@ func (g *goClient) do(ctx context.Context, verb string, words []string) (err err
 		if g.tx != nil {
 			err, g.tx = g.tx.Rollback(), nil
 		}
-	case "ping": // a transaction has none
+	case "ping": // sql.Tx has no Ping method
 		_, err = g.tx.PrepareContext(ctx, "SELECT 1")
 	default:
 		return g.execute(ctx, words[0], words[1:])

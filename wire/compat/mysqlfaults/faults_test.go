@@ -36,7 +36,7 @@ var faults = []fault{
 		victim.Start()
 	}},
 	{"pause", func(_ *cluster, victim *node) { pause(victim, faultDuration) }},
-	{"long pause", func(_ *cluster, victim *node) { pause(victim, 13*time.Second) }}, // the leaders give up its sessions
+	{"long pause", func(_ *cluster, victim *node) { pause(victim, 13*time.Second) }}, // long enough for the leaders to close the node's sessions
 	{"isolation", func(c *cluster, victim *node) {
 		c.Isolate(victim)
 		mysqlcluster.Rest(faultDuration)
@@ -48,7 +48,7 @@ var faults = []fault{
 	{"partition of all", func(c *cluster, victim *node) {
 		c.Isolate(victim)
 		c.Isolate(c.Others(victim)[0])
-		mysqlcluster.Rest(12 * time.Second) // sessions give up waiting for a leader
+		mysqlcluster.Rest(12 * time.Second) // long enough for sessions to time out while they wait for a leader
 	}},
 	{"firewall", func(c *cluster, victim *node) {
 		for _, other := range c.Others(victim) {
@@ -79,7 +79,7 @@ func pause(n *node, d time.Duration) {
 	n.Resume()
 }
 
-// A deck deals all faults in a random order, and then again.
+// A deck yields all faults in a random order, and then starts again.
 type deck []int
 
 func (d *deck) draw(random *rand.Rand) fault {

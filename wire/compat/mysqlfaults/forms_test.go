@@ -19,13 +19,15 @@ type form struct {
 	statements []string
 	effect     func(v variables) []change
 
-	// commits is the statement, counted from 1, that commits the form under autocommit. 0: it needs a transaction.
+	// The field `commits` is the number of the statement, counted from 1, that commits the form under autocommit. 0
+	// means that the form needs a transaction.
 	commits int
-	// alone says that the form cannot be part of a transaction.
+	// The field `alone` means that the form cannot be part of a transaction.
 	alone bool
-	// makes and takes name a kind of object. An object is taken once, and only after its maker was acknowledged.
+	// The fields `makes` and `takes` name the kind of object that the form creates or consumes. An object is consumed
+	// once, and only after its creation was acknowledged.
 	makes, takes string
-	// fails is the error that the first statement must get. The transaction goes on.
+	// The field `fails` is the error that the first statement must get. The transaction continues.
 	fails int
 	// cleanup frees the session after an error. A form that has one pins its session to a shard.
 	cleanup string
@@ -93,7 +95,8 @@ func sumOfRepeated(number, count int) int {
 
 const insertJournal = "INSERT @@.journal (step, n, token) VALUES ({s}, {m}, UUID())"
 
-// transfer surrounds the other forms of a transaction: its first statement comes first, and the others last.
+// transfer surrounds the other forms of a transaction. Its first statement runs before them, and its other statements
+// after them.
 var transfer = &form{name: "transfer", statements: []string{
 	"UPDATE @@.accounts SET n = n - {m} WHERE id = {a}", "UPDATE @@.accounts SET n = n + {m} WHERE id = {b}", insertJournal},
 	effect: func(v variables) []change { return append(transferred(v), journaled(v)...) }}

@@ -27,9 +27,9 @@ const (
 	faultsPerRound = 4
 	// roundsMax stays below a cluster's 100 patterns, since each move adds one.
 	roundsMax = 95
-	// calmDuration is the load without a fault that precedes each fault.
+	// calmDuration is how long the load runs undisturbed before each fault.
 	calmDuration = 4 * time.Second
-	// hurryDuration is the full load that precedes a fault, or begins with a move.
+	// hurryDuration is how long the load runs at full speed, before a fault or from the start of a move.
 	hurryDuration = 250 * time.Millisecond
 	// findingsShownMax bounds the findings that one check prints.
 	findingsShownMax = 20
@@ -78,7 +78,7 @@ func TestUpgrade(t *testing.T) {
 		n.Start()
 		r.c.AwaitSettled()
 		r.mu.Lock()
-		clear(r.forms) // each mixture of versions gets all of them
+		clear(r.forms) // each mixture of versions must run all forms
 		r.mu.Unlock()
 		r.requireAllForms()
 		r.awaitProgress()
@@ -93,7 +93,7 @@ func TestUpgrade(t *testing.T) {
 func startTrial(t *testing.T, binary string) *trial {
 	testenv.LongOnly(t)
 	o := mysqlcluster.Dissimilar(t, "UTC", "")
-	o.Binary, o.Disks, o.Args = binary, true, nil // the options of a leader do change what its statements do
+	o.Binary, o.Disks, o.Args = binary, true, nil // a leader's options affect the results of its statements
 	c, seed := mysqlcluster.Start(t, o), testenv.Seed(t)
 	t.Cleanup(func() { keepFailure(t, c) })
 	r := &trial{load: &load{t: t, c: c}, random: rand.New(rand.NewPCG(seed, 0)), caused: map[string]int{}, interfered: map[string]int{}}
@@ -268,16 +268,17 @@ var (
 	interruptedDDL = regexp.MustCompile(`and the change was not committed|a crash interrupted a statement on|has kept a statement that was interrupted`)
 )
 
-// findDivergence returns a log's lines about replicas that were damaged or differed from the others. Those are repaired,
-// so a later check would not see them. The manual allows that only after interrupted DDL, whose lines it counts.
+// findDivergence returns a log's lines about replicas that were damaged or differed from the others. Such replicas are
+// repaired, so a later check would not detect them. The manual allows this only after interrupted DDL; the result
+// `excused` counts those lines.
 func findDivergence(log string) (lines []string, excused int) {
 	all := divergence.FindAllString(log, -1)
 	lines = slices.DeleteFunc(all, interruptedDDL.MatchString)
 	return lines, len(all) - len(lines)
 }
 
-// check stops the clients, and compares each replica with the history and with the others. The clients then go on
-// without the closing shops. It ends a test that has failed.
+// check stops the clients, and compares each replica with the history and with the other replicas. The clients then
+// continue, but no longer use the shops that are being closed. If the test has failed, check ends the test.
 func (r *trial) check(closing ...*shop) {
 	r.t.Helper()
 	shards := len(r.c.AwaitSettled().MySQL.Shards)

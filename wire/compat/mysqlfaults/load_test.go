@@ -17,14 +17,15 @@ import (
 )
 
 const (
-	// A client waits up to thinkMax after each call, so most faults find it within a transaction. That also throttles it.
+	// A client waits up to thinkMax after each call, so most faults occur in the middle of a transaction. The wait also
+	// throttles the client.
 	thinkMax = 30 * time.Millisecond
 	// rareInterval is the time between two of the rareForms.
 	rareInterval = 3 * time.Second
 )
 
-// expectedErrors are those that the manual names for faults and moves, those of locks, and those of a server that
-// stops. 0 is a broken connection.
+// expectedErrors lists the errors that the manual documents for faults and moves, lock errors, and the errors of a
+// stopping server. 0 is a broken connection.
 var expectedErrors = []int{0, 1053, 1205, 1213, 1297, 1317, 1412}
 
 // A load is one client for each driver, and a reader at each port. They use all nodes, and the shops that are open.
@@ -38,15 +39,15 @@ type load struct {
 
 	writing sync.RWMutex // clients hold it for each transaction
 
-	hurryUntil atomic.Int64 // in nanoseconds; clients do not think until then, so that a fault meets commits too
+	hurryUntil atomic.Int64 // in nanoseconds; until then clients do not pause, so that faults also hit commits
 	withoutDDL atomic.Bool
-	avoided    atomic.Int64 // the number of a node that has a fault; without a load balancer all clients would soon wait for it
+	avoided    atomic.Int64 // the number of a faulty node that clients avoid; there is no load balancer, so all clients would otherwise soon wait for it
 
 	mu       sync.Mutex
 	shops    []*shop // the first is never moved or dropped
 	lastRare time.Time
 	outcomes map[string]map[outcome]int // by driver
-	forms    map[string]int             // acknowledged
+	forms    map[string]int             // counts acknowledged uses of each form
 	errors   map[int]int
 	audits   map[string]int // by address
 }
@@ -67,7 +68,7 @@ func startLoad(t *testing.T, c *cluster, drivers []driver, seed uint64, first *s
 	}
 	t.Cleanup(func() {
 		close(l.stopped)
-		mysqlcluster.Kill(c.Nodes...) // which ends the calls that wait
+		mysqlcluster.Kill(c.Nodes...) // this ends the calls that are waiting
 		l.clients.Wait()
 		t.Log(l.report())
 	})
@@ -114,11 +115,11 @@ func (l *load) runClient(d driver, random *rand.Rand) {
 	}
 }
 
-// choose returns a shop, and the rare form that has been acknowledged least often if one is due.
+// choose returns a shop. If a rare form is due, it also returns the rare form that has been acknowledged least often.
 func (l *load) choose(random *rand.Rand) (s *shop, rare *form) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if len(l.shops) == 1 || random.IntN(20) == 0 { // it gets few, since every round reads it
+	if len(l.shops) == 1 || random.IntN(20) == 0 { // the first shop gets few transactions, because every round reads it
 		return l.shops[0], nil
 	}
 	if time.Since(l.lastRare) > rareInterval && !l.withoutDDL.Load() {

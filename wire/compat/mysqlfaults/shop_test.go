@@ -32,7 +32,7 @@ type shop struct {
 
 	mu          sync.Mutex
 	lastStep    int
-	objects     map[string][]int // that forms may take, by kind
+	objects     map[string][]int // the objects that forms may consume, by kind
 	history     []*transaction
 	journalRows int // acknowledged
 }
@@ -50,7 +50,8 @@ func (s *shop) create(conn *mysqld.Conn) error {
 	return conn.Each(fmt.Sprintf("DROP DATABASE IF EXISTS %s; CREATE DATABASE %[1]s; USE %[1]s; %s", s.name, shopSchema), nil)
 }
 
-// newStep returns a use of a form. If there is no object for it to take, it returns one of a form that makes one.
+// newStep returns a use of a form. If the form needs an object and none exists, the step instead uses a form that
+// creates such an object.
 func (s *shop) newStep(random *rand.Rand, f *form) step {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -154,7 +155,7 @@ func (s *shop) check(contents facts) (findings []string) {
 			x.outcome = absent
 		}
 	}
-	for i := len(s.history) - 1; i >= 0 && len(excess) > 0; i-- { // an object's taker comes before its maker
+	for i := len(s.history) - 1; i >= 0 && len(excess) > 0; i-- { // go backwards, so that the transaction that consumed an object is examined before the one that created it
 		if verdict := s.history[i].blame(excess); verdict != "" {
 			findings = append(findings, fmt.Sprintf("%s: %s", verdict, s.history[i]))
 		}
@@ -165,7 +166,7 @@ func (s *shop) check(contents facts) (findings []string) {
 	return findings
 }
 
-// explains reports whether the excess has all of the transaction's own effect, multiplied by sign.
+// explains reports whether the excess contains the transaction's whole ownEffect, multiplied by sign.
 func (x *transaction) explains(excess facts, sign int) bool {
 	for f, a := range x.ownEffect() {
 		if excess[f] != (amount{sign * a.rows, sign * a.sum}) {
@@ -175,7 +176,8 @@ func (x *transaction) explains(excess facts, sign int) bool {
 	return true
 }
 
-// blame removes a transaction's part from the excess, and says what has happened to it. "": it has no part.
+// blame removes a transaction's part from the excess, and describes what has happened to the transaction. It returns ""
+// if the excess contains no such part.
 func (x *transaction) blame(excess facts) string {
 	switch {
 	case x.explains(excess, -1) && (x.outcome == acknowledged || x.outcome == found):

@@ -16,8 +16,8 @@ const (
 	acknowledged outcome = "acknowledged"
 	refused      outcome = "refused" // by the server, or abandoned by the application before its commit
 	unknown      outcome = "unknown"
-	found        outcome = "unknown and found"  // a check has seen it, so it must stay
-	absent       outcome = "unknown and absent" // a check has missed it long after its end, so it must not appear
+	found        outcome = "unknown and found"  // a check has seen its effects, so they must remain
+	absent       outcome = "unknown and absent" // a check long after it ended did not find its effects, so they must never appear
 )
 
 // A step is one use of a form.
@@ -34,7 +34,7 @@ type action struct {
 
 const anyError = -1
 
-// A transaction is the calls of an application that commit some steps together, and what came of them.
+// A transaction holds the calls with which an application commits some steps together, and their outcome.
 type transaction struct {
 	steps    []step
 	actions  []action
@@ -158,7 +158,7 @@ func (s *shop) newTransaction(random *rand.Rand) *transaction {
 	return s.together(random, b, steps...)
 }
 
-// run executes a transaction as an application does. It calls think between the calls.
+// run executes a transaction as an application does. It calls the function `think` between the calls.
 func (x *transaction) run(d driver, host, database string, think func()) {
 	x.driver, x.host, x.began, x.outcome = d.name, host, time.Now(), refused
 	defer func() { x.ended = time.Now() }()

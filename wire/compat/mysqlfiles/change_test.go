@@ -15,11 +15,11 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// A model is what a table must have: texts by their id.
+// A model is the expected content of a table: texts by their id.
 type model map[int]string
 
-// TestChanges inserts, updates and deletes at random, and takes some of it back; then the
-// server does. Both go on with what the other wrote, and each time all rows are right.
+// TestChanges inserts, updates and deletes rows at random with panda, and rolls some changes back. MySQL then does the
+// same. Each continues with the files that the other wrote, and all rows must be correct after every turn.
 func TestChanges(t *testing.T) {
 	dir := mysqld.NewDir(t)
 	options := []string{"--innodb-file-per-table", "--innodb-fast-shutdown=0"}
@@ -30,7 +30,7 @@ func TestChanges(t *testing.T) {
 	want := model{}
 	for hop := range 3 {
 		changeRows(t, dir, r, want, hop%2 == 0)
-		changeRows(t, dir, r, want, hop != 1) // after a crash it is we who recover, or the server
+		changeRows(t, dir, r, want, hop != 1) // after a crash, either panda or MySQL does the recovery
 		s = mysqld.Start(t, dir, options...)
 		s.Must("set names utf8")
 		checkModel(t, s, want)
@@ -67,7 +67,7 @@ func checkModel(t *testing.T, s *mysqld.Server, want model) {
 	}
 }
 
-// changeRows changes the table and what it must have.
+// changeRows changes the table and its model.
 func changeRows(t *testing.T, dir string, r *rand.Rand, want model, clean bool) {
 	t.Helper()
 	d, err := datadir.Open(dir, datadir.Options{Write: true})
@@ -114,7 +114,7 @@ func changeRows(t *testing.T, dir string, r *rand.Rand, want model, clean bool) 
 	}
 }
 
-// changeRow does one thing; the model has the row's values before.
+// changeRow makes one change. The model holds the row's previous values.
 func changeRow(t *testing.T, tx disk.Transaction, rows disk.OpenTable, r *rand.Rand, want model) {
 	t.Helper()
 	values := func(id int, v string) [][]byte {
@@ -154,7 +154,7 @@ func changeRow(t *testing.T, tx disk.Transaction, rows disk.OpenTable, r *rand.R
 	}
 }
 
-// locked reads a row to change it.
+// locked reads and locks a row, so that it can be changed.
 func locked(t *testing.T, tx disk.Transaction, rows disk.OpenTable, id int) *disk.Row {
 	t.Helper()
 	key := [][]byte{disk.FormIndex.AppendInt(nil, int64(id), 4, true)}

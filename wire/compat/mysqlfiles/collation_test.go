@@ -13,14 +13,14 @@ import (
 )
 
 const (
-	pairsShort = 1500 // of each kind, for each collation, in `go test`
+	pairsShort = 1500 // pairs of each kind, for each collation, in `go test`
 	pairsLong  = 1 << 20
-	pairsAtOne = 5000 // in a statement
+	pairsAtOne = 5000 // pairs in one statement
 )
 
-// TestCollations asks the server how it orders pairs of texts: all characters of a
-// character set, each beside the next in our order, and some random texts. What collation.Proved
-// names must be equal in all.
+// TestCollations asks MySQL how it orders pairs of texts. It pairs each character of a character set with the next one
+// in panda's order, and adds some random texts. For the collations that collation.Proved names, all results must equal
+// panda's.
 func TestCollations(t *testing.T) {
 	limit := pairsShort
 	all := testenv.Long()
@@ -69,8 +69,8 @@ func TestCollations(t *testing.T) {
 	}
 }
 
-// letterPairs are all texts of two characters from @ to DEL, each beside the next: in some
-// languages two letters count as one.
+// letterPairs returns all two-character texts from @ to DEL, each paired with the next in order. In some languages, two
+// letters sort as one.
 func letterPairs(info *collation.Info, compare collation.Compare) (pairs [][2][]byte) {
 	charset := collation.CharsetOf(info.ID)
 	if info.CharMax == 1 || !charset.Known() {
@@ -91,7 +91,7 @@ func letterPairs(info *collation.Info, compare collation.Compare) (pairs [][2][]
 	return pairs
 }
 
-// charactersOf is every character that a character set has, as its bytes.
+// charactersOf returns the bytes of every character in a character set.
 func charactersOf(info *collation.Info) (characters [][]byte) {
 	if info.CharMax == 1 {
 		for b := range 256 {
@@ -100,7 +100,7 @@ func charactersOf(info *collation.Info) (characters [][]byte) {
 		return characters
 	}
 	charset := collation.CharsetOf(info.ID)
-	if !charset.Known() { // the server leaves out what is no character
+	if !charset.Known() { // the server omits invalid characters
 		for high := 0x81; high < 0xff; high++ {
 			for low := 0x40; low < 0xff; low++ {
 				characters = append(characters, []byte{byte(high), byte(low)})
@@ -120,10 +120,10 @@ func charactersOf(info *collation.Info) (characters [][]byte) {
 	return characters
 }
 
-// pair is two texts of some characters that have much in common.
+// pair returns two similar texts, made from the given characters.
 func (g *generator) pair(characters [][]byte) [2][]byte {
 	random := func() []byte {
-		if g.chance(60) { // among the first: ASCII and what sorts near it
+		if g.chance(60) { // pick from the first characters: ASCII and those that sort near it
 			return characters[g.IntN(min(len(characters), 1500))]
 		}
 		return characters[g.IntN(len(characters))]

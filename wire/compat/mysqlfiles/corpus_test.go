@@ -13,12 +13,12 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// An answer is what the server says to one way of reading a table.
+// An answer is MySQL's result for one way of reading a table.
 type answer struct {
-	index string // "": as a scan of the table has them
+	index string // "": a table scan
 	rows  [][][]byte
 
-	from  int    // the row of the whole index whose key is looked for
+	from  int    // position in the index of the row whose key is searched for
 	parts int    // how many columns of the key
 	how   string // ">=", ">" or "="; "": the whole index
 }
@@ -28,8 +28,8 @@ type expected struct {
 	answers []answer
 }
 
-// TestCorpus makes random tables, and reads each by each of its keys: before the server has
-// purged what was deleted, and after.
+// TestCorpus creates random tables, and reads each table by each of its keys. It does so both before and after MySQL
+// has purged the deleted rows.
 func TestCorpus(t *testing.T) {
 	count, seed := testenv.Scale(60, 1000), testenv.Seed(t)
 	testCorpus(t, count/2, seed, "--innodb-fast-shutdown=1")
@@ -48,7 +48,7 @@ func testCorpus(t *testing.T, count int, seed uint64, shutdown string) {
 		}
 	}
 	if len(tables) < count/3 {
-		t.Fatalf("the server took only %d of %d tables", len(tables), count)
+		t.Fatalf("the server accepted only %d of %d tables", len(tables), count)
 	}
 	s.Stop()
 	wantIntact(t, dir)
@@ -62,7 +62,7 @@ func testCorpus(t *testing.T, count int, seed uint64, shutdown string) {
 	}
 }
 
-// makeTable fills a table, changes and deletes some of its rows, and asks for the rest.
+// makeTable fills a table, changes and deletes some of its rows, and queries the remaining rows.
 func makeTable(s *mysqld.Server, g *generator, name string) (expected, bool) {
 	return makeTableOf(s, g, name, pick(g, "InnoDB", "InnoDB", "MyISAM"))
 }
@@ -98,7 +98,7 @@ func fillTable(s *mysqld.Server, g *generator, name, engine string) (text tableT
 	return text, true
 }
 
-// ask has the server read the table by each of its keys.
+// ask makes the server read the table by each of its keys.
 func (e *expected) ask(s *mysqld.Server, g *generator) {
 	e.answers = append(e.answers, answer{rows: s.Query("select * from " + e.text.name + " use index ()")})
 	keys := append([]string{}, e.text.keys...)
@@ -110,7 +110,7 @@ func (e *expected) ask(s *mysqld.Server, g *generator) {
 	}
 }
 
-// readKey asks for the rows in the order of a key, and for some from a value of it on.
+// readKey queries all rows in the order of a key, and also some rows that start at a given key value.
 func readKey(s *mysqld.Server, g *generator, t *tableText, key string) (answers []answer) {
 	read := func(what string) [][][]byte {
 		return s.Query(fmt.Sprintf("handler %s open; handler %s read `%s` %s limit 1000000; handler %s close", t.name, t.name, key, what, t.name))
@@ -136,8 +136,8 @@ func readKey(s *mysqld.Server, g *generator, t *tableText, key string) (answers 
 		if a.parts = len(literals); a.parts == 0 {
 			continue
 		}
-		// 5.5.9 does not find some of its own rows by a packed prefix of several-byte
-		// characters: it says nothing about those.
+		// 5.5.9 misses some of its own rows when it searches a packed prefix of multi-byte characters. It is therefore
+		// no reference for those rows.
 		same := read("= (" + strings.Join(literals, ",") + ")")
 		if slices.ContainsFunc(same, func(row [][]byte) bool { return slices.EqualFunc(row, all[a.from], bytes.Equal) }) {
 			a.rows = read(a.how + " (" + strings.Join(literals, ",") + ")")
@@ -178,7 +178,7 @@ func compareTable(t *testing.T, d *datadir.Dir, e *expected) {
 	}
 }
 
-// keyOf is the key of an index's row, in the engine's own form.
+// keyOf returns the key of an index's row, in the engine's own format.
 func keyOf(t *testing.T, rows disk.OpenTable, index, at, parts int) (key [][]byte) {
 	cursor, err := rows.Scan(&disk.Scan{Index: index})
 	if err != nil {
@@ -255,7 +255,7 @@ func kindOf(e *expected, name string) string {
 	return ""
 }
 
-// TestChangeBuffer reads a key while changes of its leaves wait in the change buffer.
+// TestChangeBuffer reads an index while changes to its leaves are pending in the change buffer.
 func TestChangeBuffer(t *testing.T) {
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir, "--innodb-buffer-pool-size=5M", "--innodb-file-per-table", "--innodb-flush-log-at-trx-commit=0")
@@ -268,7 +268,8 @@ func TestChangeBuffer(t *testing.T) {
 	s.Must("%s", "delete from c where id % 41 = 0 limit 1000; update c set k = k + 1, v = concat(v, 'x') where id % 53 = 0 limit 1000")
 	e := expected{text: tableText{name: "c"}}
 	e.answers = append(e.answers, answer{rows: s.Query("select * from c use index ()")})
-	// What each key has comes from the rows: reading it through the server would merge it.
+	// Derive each index's expected content from the rows, because reading an index through MySQL would merge its
+	// buffered changes.
 	status := string(s.Query("show engine innodb status")[0][2])
 	s.Stop()
 	wantIntact(t, dir)
@@ -280,7 +281,7 @@ func TestChangeBuffer(t *testing.T) {
 	at := strings.Index(status, "Ibuf: size")
 	t.Logf("%.60s", status[at:])
 	if strings.HasPrefix(status[at:], "Ibuf: size 1,") {
-		t.Error("the change buffer is empty: this shows nothing")
+		t.Error("the change buffer is empty, so the test proves nothing")
 	}
 	compareTable(t, d, &e)
 	for _, key := range []string{"k", "v"} {
@@ -332,7 +333,7 @@ func compareKeyWithRows(t *testing.T, d *datadir.Dir, want [][][]byte, key strin
 		id := string(asText(&table.Columns[0], row.Values[0], row.Form))
 		known := byID[id]
 		if known == nil {
-			t.Fatalf("key %s: row %s is there twice, or not at all", key, id)
+			t.Fatalf("key %s: row %s is duplicated or unexpected", key, id)
 		}
 		delete(byID, id)
 		for i := range table.Columns {

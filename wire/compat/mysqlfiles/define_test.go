@@ -14,12 +14,12 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// autoIncrement is in SHOW CREATE TABLE what 5.5 forgets when it stops.
+// autoIncrement matches the part of SHOW CREATE TABLE that 5.5 does not keep across a restart.
 var autoIncrement = regexp.MustCompile(` AUTO_INCREMENT=\d+`)
 
-// TestDefine makes tables like those that a server made. It shows the same definitions,
-// writes into them, and finds nothing wrong; and so with tables that were renamed and made
-// empty, while dropped ones are gone.
+// TestDefine makes panda create the same tables that MySQL has created. MySQL must show the same definitions for them,
+// write to them, and find no damage. The same holds for tables that were renamed or truncated, and dropped tables must
+// be gone.
 func TestDefine(t *testing.T) {
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir, "--innodb-file-per-table", "--innodb-file-format=Barracuda", "--innodb-fast-shutdown=0")
@@ -33,7 +33,7 @@ func TestDefine(t *testing.T) {
 		create := string(s.Query("show create table " + name)[0][1])
 		if strings.Contains(create, "ENGINE=InnoDB") && !strings.Contains(create, "PARTITION") && !strings.Contains(create, "COMPRESSED") && !strings.Contains(create, "KEY_BLOCK") {
 			create = autoIncrement.ReplaceAllString(create, "")
-			shown[name] = strings.ReplaceAll(create, "REFERENCES `", "REFERENCES `d`.`") // another database's, of the copy
+			shown[name] = strings.ReplaceAll(create, "REFERENCES `", "REFERENCES `d`.`") // the copy is in another database, so its references are qualified
 		}
 	}
 	const many = "select t.a + 10 * u.a + 100 * v.a + 1000 * w.a, t.a, repeat('x', 90) from digits t, digits u, digits v, digits w"
@@ -69,7 +69,8 @@ func TestDefine(t *testing.T) {
 	}
 }
 
-// sameLines spares the order of foreign keys, which a server forgets when it stops.
+// sameLines compares two definitions, but ignores the order of foreign keys, which MySQL does not keep across a
+// restart.
 func sameLines(a, b string) bool {
 	lines := func(text string) []string {
 		all := strings.Split(strings.ReplaceAll(text, ",\n", "\n"), "\n")
@@ -149,8 +150,8 @@ func moveAndEmpty(t *testing.T, d *datadir.Dir) {
 	}
 }
 
-// TestNewDirectory makes a data directory from nothing, on which the server starts, makes
-// tables, and stops; then both go on.
+// TestNewDirectory creates a data directory from scratch. MySQL starts on it, creates tables and stops. Both programs
+// then continue to use it.
 func TestNewDirectory(t *testing.T) {
 	dir := t.TempDir()
 	table := &disk.Table{Schema: "n", Name: "t", Engine: "InnoDB", Version: 50509, Collation: 8,

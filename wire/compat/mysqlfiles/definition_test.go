@@ -49,8 +49,8 @@ var definitions = []string{
 	"(a int auto_increment, key (a)) engine=myisam auto_increment=1000",
 }
 
-// TestDefinitions compares .frm files, written again, byte for byte, and the text of SHOW
-// CREATE TABLE.
+// TestDefinitions checks that panda rewrites .frm files byte for byte, and that it gives the same text for SHOW CREATE
+// TABLE.
 func TestDefinitions(t *testing.T) {
 	dir := mysqld.NewDir(t)
 	const setup = "set names utf8, time_zone='+00:00', sql_mode=''; create database if not exists d; use d"
@@ -83,7 +83,7 @@ func TestDefinitions(t *testing.T) {
 		}
 	}
 	s.Stop()
-	s = mysqld.Start(t, dir, "--innodb-file-per-table") // it finds out then what the next numbers are
+	s = mysqld.Start(t, dir, "--innodb-file-per-table") // at startup, MySQL recomputes the next AUTO_INCREMENT values
 	s.Must(setup)
 	shown := map[string]string{}
 	for _, name := range made {
@@ -128,7 +128,7 @@ func compareDefinition(t *testing.T, d *datadir.Dir, name, want string) {
 	}
 }
 
-// compareFiles writes every .frm of a directory again.
+// compareFiles re-encodes every .frm file of a directory, and compares the result with the file.
 func compareFiles(t *testing.T, dir string) {
 	files, err := filepath.Glob(filepath.Join(dir, "*", "*.frm"))
 	if err != nil || len(files) < 30 {
@@ -154,7 +154,7 @@ func compareFiles(t *testing.T, dir string) {
 			for at < min(len(have), len(want)) && have[at] == want[at] {
 				at++
 			}
-			t.Errorf("%s: written again it differs from byte %d on, %d bytes and %d (%v)", file, at, len(have), len(want), err)
+			t.Errorf("%s: the re-encoded file differs from byte %d on; the sizes are %d and %d (%v)", file, at, len(have), len(want), err)
 		}
 	}
 }

@@ -12,7 +12,7 @@
 //   - .frm files, SHOW CREATE TABLE, partitions, MERGE and packed tables, views and triggers.
 //   - The order of collations.
 //   - Files that panda writes and MySQL then reads, checks and recovers.
-//   - That checksums find damage, and refuse no table that other programs have written, crashed on or copied.
+//   - Checksums: they find damage, but accept tables that other programs wrote, copied or left after a crash.
 //   - Published sample databases. PANDA_SAKILA names their directory.
 //
 // TestFixture generates the data directory of disk/disktest. PANDA_TEST=long runs 1,000 tables, all

@@ -38,7 +38,7 @@ var rewrite = flag.Bool("rewrite", false, "write disk/disktest/testdata and the 
 // TestFixture regenerates disk/disktest's data directory on request.
 func TestFixture(t *testing.T) {
 	if !*rewrite {
-		t.Skip("it writes disk/disktest/testdata only with -rewrite")
+		t.Skip("this test runs only with -rewrite, and then writes disk/disktest/testdata")
 	}
 	dir := mysqld.NewDir(t)
 	options := []string{"--innodb-file-format=Barracuda", "--innodb-file-per-table", "--innodb-log-file-size=1M"}
@@ -129,8 +129,8 @@ func writeFixture(t *testing.T, dir string, rows []byte) {
 	}
 }
 
-// clearSpent clears what a server that has stopped needs no more: copies of pages that were
-// written, and the log before its end.
+// clearSpent zeroes the data that a stopped server no longer needs: the doublewrite copies of pages, and the log except
+// for its last block.
 func clearSpent(name string, data []byte) {
 	switch {
 	case name == "ibdata1":

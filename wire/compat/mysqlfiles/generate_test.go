@@ -6,7 +6,7 @@ import (
 	"strings"
 )
 
-// A generator makes tables and rows. The same seed makes the same.
+// A generator generates tables and rows. The same seed gives the same result.
 type generator struct {
 	*rand.Rand
 }
@@ -19,7 +19,7 @@ func pick[T any](g *generator, from ...T) T { return from[g.IntN(len(from))] }
 
 func (g *generator) chance(percent int) bool { return g.IntN(100) < percent }
 
-// A column is a column's definition, and what makes its values.
+// A column holds a column's definition, and the function that generates its values.
 type column struct {
 	name, kind string
 	notNull    bool
@@ -29,7 +29,7 @@ type column struct {
 	value      func(g *generator) string
 }
 
-// collations are of all sorts: 8 bits, several bytes, 16 and 32 bits, binary and not.
+// collations covers all kinds: 8-bit, multi-byte, 16-bit and 32-bit, binary and non-binary.
 var collations = []string{
 	"latin1_swedish_ci", "latin1_bin", "latin1_general_cs", "utf8_general_ci", "utf8_bin", "utf8_unicode_ci", "utf8_polish_ci",
 	"utf8mb4_general_ci", "utf8mb4_unicode_ci", "utf8mb4_bin", "ucs2_general_ci", "ucs2_bin", "utf16_general_ci", "utf32_general_ci",
@@ -42,7 +42,7 @@ var scripts = []string{
 	"αβγδεζηθΑΒΓΔ", "日本語漢字かなカナ", "中文数据库", "한국어", "אבגד", "😀🐼", " ",
 }
 
-// texts are characters of one script or two, as many as fit, often none, one, or all.
+// texts returns a text of up to width characters from one or two scripts. Its length is often 0, 1 or the full width.
 func (g *generator) texts(width int) string {
 	n := pick(g, 0, 1, 2, g.IntN(10), g.IntN(width+1), width, width-1)
 	if width > 300 && g.chance(80) {
@@ -60,10 +60,10 @@ func quote(s string) string {
 	return "'" + strings.NewReplacer(`\`, `\\`, `'`, `\'`, "\x00", `\0`).Replace(s) + "'"
 }
 
-// limits are lengths around which something changes in one of the formats.
+// limits lists the lengths at which one of the formats changes its encoding.
 var limits = []int{0, 1, 126, 127, 128, 254, 255, 256, 767, 768, 769, 787, 788, 789, 4000, 8000, 8100, 16330, 16331, 32660, 65535, 70000, 300000}
 
-// binary is bytes of a length near a limit, mostly of the lower ones.
+// binary returns bytes whose length is near one of the limits, usually a low one.
 func (g *generator) binary(room int) string {
 	n := g.IntN(30)
 	if g.chance(30) {
@@ -177,7 +177,7 @@ func (g *generator) list(c *column) {
 		values[i] = fmt.Sprintf("%sé%d", pick(g, "a", "B", "x y"), i)
 	}
 	collation := pick(g, "latin1_swedish_ci", "utf8_general_ci", "ucs2_general_ci")
-	if n == 1 { // 5.5.9 itself loses the end of a single value in characters of two bytes
+	if n == 1 { // 5.5.9 itself truncates the value if the list has only one and uses a two-byte character set
 		collation = "utf8_general_ci"
 	}
 	c.kind = kind + "('" + strings.Join(values, "','") + "') collate " + collation
@@ -207,16 +207,16 @@ func (g *generator) characters(c *column) {
 	c.value = func(g *generator) string { return quote(g.texts(width)) }
 }
 
-// A tableText is a table's definition and what it is filled with.
+// A tableText holds a table's definition and its data.
 type tableText struct {
 	name    string
 	create  string
 	columns []column
-	keys    []string // names of those that are no primary one
+	keys    []string // names of the secondary keys
 	primary bool
 }
 
-// column is a column's place by its name.
+// column returns the index of the column with this name.
 func (t *tableText) column(name string) int {
 	for i, c := range t.columns {
 		if c.name == name {
@@ -226,7 +226,7 @@ func (t *tableText) column(name string) int {
 	return len(t.columns) // id
 }
 
-// literal is a value as SQL; ok: it says exactly what is stored.
+// literal returns a value as an SQL literal. ok reports whether the literal represents the stored value exactly.
 func (t *tableText) literal(column int, value []byte) (_ string, ok bool) {
 	if value == nil {
 		return "null", true
@@ -269,7 +269,7 @@ func (g *generator) table(name, engine string) tableText {
 		parts = append(parts, c.name+" "+c.kind+null)
 	}
 	switch g.IntN(4) {
-	case 0: // none: rows have a number of the engine's own
+	case 0: // no primary key: the engine numbers the rows itself
 	case 1:
 		parts = append(parts, "id "+pick(g, "int", "bigint unsigned", "smallint unsigned")+" not null auto_increment primary key")
 		t.primary = true
@@ -306,7 +306,7 @@ func (g *generator) keyParts(columns []column, last string) string {
 	return strings.Join(parts, ",")
 }
 
-// insert is a statement with some rows.
+// insert returns an INSERT statement with the given number of rows.
 func (g *generator) insert(t *tableText, rows int) string {
 	var b strings.Builder
 	b.WriteString("insert ignore into " + t.name + " (")

@@ -31,14 +31,14 @@ type life struct {
 	*mysqld.Server
 	*rand.Rand
 	t       *testing.T
-	program string                 // that runs
-	rows    map[string]map[int]int // by qualified name, n by id
+	program string                 // the program that is running
+	rows    map[string]map[int]int // maps a table's qualified name to its values of n, by id
 	limit   int                    // root's max_updates, which represents the grant tables
 	copies  map[string]tableCopy   // by unqualified name
 	events  []string
 }
 
-// A tableCopy has a table's files, by what follows its name.
+// A tableCopy holds a table's files, keyed by the suffix after the table's name.
 type tableCopy struct {
 	files map[string][]byte
 	rows  map[int]int
@@ -185,7 +185,8 @@ func (l *life) runTool(schema, table string) {
 		for command := range strings.SplitSeq(commands, ";") {
 			words := strings.Fields(command)
 			l.note("%s %s", command, file)
-			// Their exit codes also report warnings and empty tables. The rows are compared later.
+			// The tools' exit codes also report warnings and empty tables, so they are ignored. The rows are compared
+			// later.
 			exec.Command(filepath.Join(tools, words[0]), append(words[1:], file)...).Run()
 		}
 	}
@@ -208,7 +209,7 @@ func (l *life) save(schema, table string) {
 	l.copies[table] = saved
 }
 
-// restore puts a copy over a table of either database, as cp or as rsync does. This build may still have it open.
+// restore puts a copy over a table of either database, as cp or rsync would. This build may still have the table open.
 func (l *life) restore(schema, table string) {
 	saved, ok := l.copies[table]
 	if !ok {
@@ -274,7 +275,7 @@ func (l *life) killInUpdate(schema, table string) {
 	<-ended
 }
 
-// backUp continues with a restored backup.
+// backUp makes a backup, restores it, and continues with the restored directory.
 func (l *life) backUp(_, _ string) {
 	if l.program != "this" {
 		return
@@ -310,7 +311,7 @@ func (l *life) verify() {
 	}
 }
 
-// verifyProtected requires that damage is found after CHECK TABLE, whatever has happened before.
+// verifyProtected checks that, after CHECK TABLE, damage is detected regardless of the table's history.
 func (l *life) verifyProtected() {
 	for _, name := range slices.Sorted(maps.Keys(l.rows)) {
 		if answer := l.Query("check table " + name); string(answer[0][3]) != "OK" {

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 )
 
-// given is of a definition what SQL says of it, and frm.Layout heeds.
+// given returns the parts of a definition that SQL specifies and that frm.Layout uses.
 func given(t *disk.Table) *disk.Table {
 	g := *t
 	g.Options &^= disk.OptionPackRecord

@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// longest is of values that are compared; 5.5.9 sends 64 MB at most here.
+// longest is the size of the longest value that is compared. 5.5.9 sends at most 64 MB here.
 const longest = 20 << 20
 
 // TestLimits reads very long values, a table without rows, and one with many.
@@ -120,7 +120,7 @@ func TestUnclean(t *testing.T) {
 	}
 	defer d.Close()
 	if d.Unclean() == nil {
-		t.Error("nothing says that rows may be missing")
+		t.Error("there is no warning that rows may be missing")
 	}
 	if rows, err := d.Open(table); err != nil {
 		t.Logf("the table was only in the log: %v", err)

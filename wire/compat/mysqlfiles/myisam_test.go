@@ -17,8 +17,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// TestMyISAM makes MyISAM tables as the server does, fills them with the server's rows,
-// changes and deletes some: the server and myisamchk find nothing wrong, and the same rows.
+// TestMyISAM makes panda create MyISAM tables as MySQL does, fill them with MySQL's rows, and change and delete some
+// rows. MySQL and myisamchk must find no damage, and MySQL must read the same rows.
 func TestMyISAM(t *testing.T) {
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir)
@@ -60,10 +60,10 @@ func TestMyISAM(t *testing.T) {
 	checkMyISAM(t, dir, tables, written)
 }
 
-// countsBit is what myisamchk says where the server takes a BIT for the column that counts.
+// countsBit is myisamchk's message for a table in which MySQL mistakes a BIT column for the AUTO_INCREMENT column.
 var countsBit = []byte("warning: Found row where the auto_increment column has the value 0")
 
-// checkMyISAM has the server and myisamchk look at the tables, and compares their rows.
+// checkMyISAM checks the tables with MySQL and myisamchk, and compares their rows.
 func checkMyISAM(t *testing.T, dir string, tables []tableText, written map[string][]string) {
 	tool := filepath.Join(mysqld.Home(t, "mariadb"), "usr", "bin", "myisamchk")
 	s := mysqld.Start(t, dir)
@@ -100,7 +100,7 @@ func checkMyISAM(t *testing.T, dir string, tables []tableText, written map[strin
 	}
 }
 
-// checkTable is what the server finds: OK, or what is wrong.
+// checkTable returns the result of CHECK TABLE: OK, or a description of the problem.
 func checkTable(s *mysqld.Server, name string) string {
 	check := s.Query("check table " + name + " extended")
 	if last := check[len(check)-1]; string(last[3]) == "OK" {
@@ -109,8 +109,7 @@ func checkTable(s *mysqld.Server, name string) string {
 	return fmt.Sprintf("%q", check)
 }
 
-// writeAgain makes a table like another, with its rows, and changes them. It returns what
-// should be there.
+// writeAgain copies a table with its rows, and then changes the rows of the copy. It returns the expected rows.
 func writeAgain(t *testing.T, d *datadir.Dir, dir string, g *generator, name, create string) ([]string, error) {
 	open := func(name string) (disk.OpenTable, error) {
 		n, err := d.Find("corpus", name)
@@ -171,7 +170,7 @@ func writeAgain(t *testing.T, d *datadir.Dir, dir string, g *generator, name, cr
 	return textsOf(target)
 }
 
-// changeSome deletes and updates rows, with values of others, and adds some again.
+// changeSome deletes rows, updates rows with values from other rows, and reinserts some rows.
 func changeSome(tx disk.Transaction, target disk.OpenTable, g *generator, rows []*disk.Row) error {
 	c, err := tx.Scan(target, &disk.Scan{Index: -1}, disk.LockExclusive)
 	if err != nil {
@@ -224,7 +223,7 @@ func textsOf(r disk.OpenTable) (texts []string, err error) {
 	}
 }
 
-// compareHeaders compares the index files of empty tables, but for times and processes.
+// compareHeaders compares the index files of empty tables, except for timestamps and process IDs.
 func compareHeaders(t *testing.T, server, ours, create string) {
 	t.Helper()
 	want, err := os.ReadFile(server)
@@ -237,7 +236,7 @@ func compareHeaders(t *testing.T, server, ours, create string) {
 	}
 	base := int(want[12])<<8 | int(want[13])
 	parts := int(want[14])<<8 | int(want[15])
-	times := base - 4*parts - 8 - 3*8 - 8 - 4 // version, and those after the map of keys
+	times := base - 4*parts - 8 - 3*8 - 8 - 4 // the version, and the fields after the key map
 	var different []string
 	for i := range min(len(have), len(want)) {
 		if have[i] != want[i] && (i < 108 || i >= 124) && (i < times || i >= times+4) && (i < times+12 || i >= times+36) {

@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// TestFileNames compares the folders of databases, whose names have all letters to U+2DFF, some of each other script,
-// and words that Windows keeps for itself.
+// TestFileNames compares the folder names of databases. The database names cover all letters up to U+2DFF, some letters
+// of every other script, and the names that Windows reserves.
 func TestFileNames(t *testing.T) {
 	names := strings.Fields("con AUX nul prn lpt1 com9 com10 con1 a-b plain_1 $ 日本 中文表")
 	var name []rune

@@ -14,12 +14,12 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// TestSakila compares the files of MySQL's example database with its statements. Servers
-// 5.0 and 5.5.35 wrote them; they are in the repository of innodb_ruby (spec/data/sakila).
+// TestSakila compares the files of MySQL's example database with the SQL statements that create it. MySQL 5.0 and
+// 5.5.35 wrote the files, which are in the repository of innodb_ruby (spec/data/sakila).
 func TestSakila(t *testing.T) {
 	home := os.Getenv("PANDA_SAKILA")
 	if home == "" {
-		t.Skip("PANDA_SAKILA is to name a folder with spec/data/sakila of innodb_ruby, and sakila-data.sql")
+		t.Skip("PANDA_SAKILA must name a folder with innodb_ruby's spec/data/sakila, and sakila-data.sql")
 	}
 	data, err := os.ReadFile(filepath.Join(home, "sakila-data.sql"))
 	if err != nil {
@@ -76,7 +76,7 @@ func loadSakila(s *mysqld.Server, data, table string) {
 	}
 }
 
-// compareSakila compares all columns but those that depend on the time zone of who loaded them.
+// compareSakila compares all columns except those that depend on the time zone in which the data was loaded.
 func compareSakila(t *testing.T, rows disk.OpenTable, want [][][]byte) {
 	t.Helper()
 	table := rows.Table()
@@ -112,7 +112,7 @@ func compareSakila(t *testing.T, rows disk.OpenTable, want [][][]byte) {
 	}
 }
 
-// TestForeignDefinitions reads the .frm files of many servers that MariaDB's tests have.
+// TestForeignDefinitions reads the .frm files in MariaDB's test suite, which come from many server versions.
 func TestForeignDefinitions(t *testing.T) {
 	testenv.LongOnly(t)
 	home := mysqld.Home(t, "mariadb-test-data")

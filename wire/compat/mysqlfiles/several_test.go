@@ -16,7 +16,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// partitions are ways to divide a table of id, a number and a text.
+// partitions lists ways to partition a table that has an id, a number and a text.
 var partitions = []string{
 	"engine=innodb partition by range (id) (partition p0 values less than (100), partition `p-1` values less than (300), partition p2 values less than maxvalue)",
 	"engine=innodb partition by hash (id) partitions 5",
@@ -26,7 +26,7 @@ var partitions = []string{
 	"engine=innodb partition by key (id) partitions 2",
 }
 
-// TestSeveral reads tables whose rows are in several: partitions and MERGE.
+// TestSeveral reads tables whose rows are spread over several tables: partitioned tables and MERGE tables.
 func TestSeveral(t *testing.T) {
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir, "--innodb-file-per-table")
@@ -70,11 +70,11 @@ func TestSeveral(t *testing.T) {
 	for _, e := range append(tables, expected{text: tableText{name: "memory"}, answers: []answer{{}}}) {
 		t.Run(e.text.name, func(t *testing.T) { compareTable(t, d, &e) })
 	}
-	os.Remove(filepath.Join(dir, "corpus", "p1.par")) // the files say enough
+	os.Remove(filepath.Join(dir, "corpus", "p1.par")) // the table must be readable without its .par file
 	compareTable(t, d, &tables[1])
 }
 
-// TestPacked reads tables that myisampack has made small.
+// TestPacked reads tables that myisampack has compressed.
 func TestPacked(t *testing.T) {
 	tools := filepath.Join(mysqld.Home(t, "mariadb"), "usr", "bin")
 	dir := mysqld.NewDir(t)
@@ -88,7 +88,7 @@ func TestPacked(t *testing.T) {
 		if !ok {
 			continue
 		}
-		s.Must("repair table %s", text.name) // 5.5.9 puts some texts that come one by one elsewhere than tools that sort them
+		s.Must("repair table %s", text.name) // 5.5.9 orders some keys differently when it inserts them one by one than when a tool sorts them
 		e := expected{text: text}
 		if e.ask(s, g); len(e.answers[0].rows) > 2 {
 			tables = append(tables, e)
@@ -124,7 +124,7 @@ func TestPacked(t *testing.T) {
 	}
 }
 
-// TestTexts writes views, triggers and all other text files again, and prints views.
+// TestTexts re-encodes the files of views and triggers and all other text files, and prints views.
 func TestTexts(t *testing.T) {
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir)
@@ -137,7 +137,7 @@ func TestTexts(t *testing.T) {
 		`create algorithm=merge sql security invoker view v2 as select * from v1 where a < 10 with cascaded check option`,
 		`create algorithm=temptable definer='me'@'%' view v3 as select count(*) n, 'żółw' as "ü" from t group by b`,
 		`create view v4 as select * from t where a = 1 with local check option`,
-		"set names latin1; create view v5 as select '\xe9''\xff\\\\' `\xe9`, `\xfc`.a from t `\xfc`; set names utf8", // by a client that has no UTF-8
+		"set names latin1; create view v5 as select '\xe9''\xff\\\\' `\xe9`, `\xfc`.a from t `\xfc`; set names utf8", // created by a client that does not use UTF-8
 	}
 	for _, v := range views {
 		s.Must("%s", v)
@@ -168,7 +168,7 @@ func TestTexts(t *testing.T) {
 	compareTexts(t, dir)
 }
 
-// compareTexts writes the text files of a directory again.
+// compareTexts re-encodes the text files of a directory, and compares the results with the files.
 func compareTexts(t *testing.T, dir string) {
 	kinds := map[string]func([]byte) ([]byte, error){
 		".TRG": func(b []byte) ([]byte, error) { l, err := frm.ParseTriggers(b); return frm.AppendTriggers(nil, l), err },
@@ -185,7 +185,7 @@ func compareTexts(t *testing.T, dir string) {
 		".frm": func(b []byte) ([]byte, error) {
 			v, err := frm.ParseView(b)
 			if err != nil {
-				return b, errors.Unwrap(err) // a table
+				return b, errors.Unwrap(err) // the file defines a table, not a view
 			}
 			return frm.AppendView(nil, v), nil
 		},
@@ -207,6 +207,6 @@ func compareTexts(t *testing.T, dir string) {
 		}
 	}
 	if len(seen) != len(kinds) {
-		t.Errorf("only %v were there", seen)
+		t.Errorf("only %v were found", seen)
 	}
 }

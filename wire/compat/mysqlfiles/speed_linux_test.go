@@ -20,8 +20,8 @@ import (
 
 const speedRounds = 5
 
-// TestSpeed measures scans and lookups beside the server's, in processor time, each in
-// turn. Both have the table in memory.
+// TestSpeed measures the CPU time of scans and lookups on panda and on MySQL, alternating between the two. Both have
+// the table in memory.
 func TestSpeed(t *testing.T) {
 	testenv.BenchOnly(t)
 	megabytes := testenv.Scale(1, 60)
@@ -35,7 +35,7 @@ func TestSpeed(t *testing.T) {
 		s.Must("insert into s select id + %d, id * 7, id / 3, d, concat('text ', id + %d), w from s", rows, rows)
 	}
 	s.Stop()
-	copied := t.TempDir() // the server's locks are for one
+	copied := t.TempDir() // the running server has locked the original files
 	if err := os.CopyFS(copied, os.DirFS(dir)); err != nil {
 		t.Fatal(err)
 	}
@@ -74,13 +74,13 @@ func TestSpeed(t *testing.T) {
 		server += mysqld.Spent(t, s.Pid(), theirs)
 	}
 	perSecond := func(d time.Duration) float64 { return float64(rows*speedRounds) / d.Seconds() / 1e6 }
-	t.Logf("scan of %d rows: %.1f million a processor second, the server %.1f: %.2f times", rows, perSecond(mine), perSecond(server), server.Seconds()/mine.Seconds())
+	t.Logf("scan of %d rows: %.1f million per CPU second, MySQL %.1f: ratio %.2f", rows, perSecond(mine), perSecond(server), server.Seconds()/mine.Seconds())
 	measureLookups(t, r, rows)
 	coldScan(t, copied, r.Bytes())
 }
 
-// measureLookups finds random rows by their primary key. Most of it is waiting for memory, of
-// which others on the machine take their part: the middle of several rounds says more than their sum.
+// measureLookups looks up random rows by their primary key. Most of the time is spent waiting for memory, which other
+// processes also use. The median of several rounds is therefore more reliable than their sum.
 func measureLookups(t *testing.T, r disk.OpenTable, rows int) {
 	const rounds, lookups = 21, 20000
 	random := rand.New(rand.NewPCG(1, 1))
@@ -127,8 +127,8 @@ func scanFor(t *testing.T, r disk.OpenTable, columns []bool, wanted []byte) (fou
 	}
 }
 
-// coldScan reads the table from the disk, and the file alone, in turn. The pool is empty, and
-// smaller than the table, as it is beside those that take long to read.
+// coldScan alternately scans the table from disk and reads its file directly. The buffer pool is empty and smaller than
+// the table, as it is for tables that take long to read.
 func coldScan(t *testing.T, dir string, size int64) {
 	var ours, alone []time.Duration
 	for range 3 * speedRounds {

@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// asText is a value as a client sees it that speaks UTF-8.
+// asText returns a value as a UTF-8 client sees it.
 func asText(c *disk.Column, value []byte, form disk.Form) []byte {
 	text := c.AppendText(nil, value, form)
 	if c.IsText() {

@@ -12,11 +12,11 @@ import (
 
 const (
 	textPairs     = 500_000 // a million texts
-	textPairsOnce = 50_000  // in a table
+	textPairsOnce = 50_000  // pairs in one table
 )
 
-// TestRandomTexts asks the server how each proved collation orders a million random texts
-// of its character set, two by two.
+// TestRandomTexts asks the server how each proved collation orders a million random texts of its character set, in
+// pairs.
 func TestRandomTexts(t *testing.T) {
 	testenv.LongOnly(t)
 	count, seed := testenv.Scale(textPairsOnce, textPairs), testenv.Seed(t)
@@ -52,7 +52,7 @@ func TestRandomTexts(t *testing.T) {
 // orders are what STRCMP returns.
 var orders = [...]string{"-1", "0", "1"}
 
-// storePairs returns the pairs as the server took them: it cuts off what is no character.
+// storePairs returns the pairs as the server has stored them. The server truncates a text at an invalid character.
 func storePairs(t *testing.T, s *mysqld.Server, charset string, pairs [][2][]byte) [][2][]byte {
 	s.Must("drop table if exists r; create table r (a varchar(40) character set %s, b varchar(40) character set %s) engine=myisam", charset, charset)
 	for at := 0; at < len(pairs); at += pairsAtOne {

@@ -11,15 +11,15 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// written are tables into which rows are inserted.
+// written lists the tables into which the tests insert rows.
 var written = []string{
 	"a (id int primary key, k int, v varchar(30) character set utf8, c char(5), d datetime, key k (k), unique v (v)) engine=innodb",
 	"b (k smallint, v text, key k (k)) engine=innodb row_format=dynamic",
 	"c (x bigint unsigned not null, y binary(4) not null, z char(3) character set utf8, unique u (x,y), key z (z(2))) engine=innodb",
 }
 
-// TestInsert inserts rows: after a clean stop, and after a crash, the server has them by
-// each key, finds nothing wrong, and goes on writing.
+// TestInsert inserts rows with panda. After a clean stop and after a crash, MySQL must find the rows by each key, find
+// no damage, and be able to continue writing.
 func TestInsert(t *testing.T) {
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir, "--innodb-file-per-table", "--innodb-file-format=Barracuda", "--innodb-fast-shutdown=0")
@@ -36,7 +36,7 @@ func TestInsert(t *testing.T) {
 	s.Must("set global innodb_fast_shutdown=0")
 	s.Stop()
 
-	insertRows(t, dir, 30, false) // as if killed: the log alone has them
+	insertRows(t, dir, 30, false) // as after a kill: the rows are only in the log
 	s = mysqld.Start(t, dir, "--innodb-file-per-table")
 	if !strings.Contains(s.Log(), "crash recovery") {
 		t.Errorf("the server had nothing to recover:\n%s", s.Log())
@@ -45,8 +45,7 @@ func TestInsert(t *testing.T) {
 	s.Stop()
 }
 
-// insertRows inserts 30 rows into each table; without a clean end the directory is left as
-// a kill leaves it.
+// insertRows inserts 30 rows into each table. If clean is false, it leaves the directory as a kill would.
 func insertRows(t *testing.T, dir string, from int, clean bool) {
 	t.Helper()
 	d, err := datadir.Open(dir, datadir.Options{Write: true})
@@ -56,7 +55,7 @@ func insertRows(t *testing.T, dir string, from int, clean bool) {
 	tables := openWritten(t, d)
 	whole := func(n int64, width int, signed bool) []byte { return disk.FormIndex.AppendInt(nil, n, width, signed) }
 	for i := from; i < from+30; i++ {
-		id := int64(i*7%60) + 10 // in no order
+		id := int64(i*7%60) + 10 // not in key order
 		tx, err := d.Begin(disk.TransactionOptions{})
 		if err != nil {
 			t.Fatal(err)
@@ -151,8 +150,8 @@ func checkWritten(t *testing.T, s *mysqld.Server, rows int) {
 	}
 }
 
-// TestWidePrefix: the beginning of a column that is too long to have one length in records has one
-// in keys, both in those that the server wrote and in ours.
+// TestWidePrefix covers a column that is too long to have a fixed length in records, but whose prefix has a fixed
+// length in keys. It checks the keys that MySQL wrote and those that panda wrote.
 func TestWidePrefix(t *testing.T) {
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir, "--innodb-file-per-table")

@@ -15,13 +15,12 @@ import (
 )
 
 const (
-	manyRows        = 5000 // more than a segment's single pages hold
+	manyRows        = 5000 // more than fit into a segment's fragment pages
 	rowsTransaction = 50
 )
 
-// TestInsertMany fills tables until their trees have several levels, in files of their own
-// and in the shared one, by rows in order and in none. The server finds nothing wrong, and
-// goes on where the pages end.
+// TestInsertMany fills tables until their trees have several levels. It uses both per-table files and the shared
+// tablespace, and both ordered and unordered inserts. MySQL must find no damage, and must be able to add further pages.
 func TestInsertMany(t *testing.T) {
 	testenv.LongOnly(t)
 	for _, clean := range []bool{true, false} {
@@ -111,8 +110,7 @@ func fillMany(t *testing.T, dir string, clean bool) {
 	}
 }
 
-// keepFiles copies the files as they are now, with the end of the log, and returns what puts
-// the copies in place.
+// keepFiles copies the current files, including the end of the log. It returns a function that restores the copies.
 func keepFiles(t *testing.T, dir string) func() {
 	t.Helper()
 	killed := dir + ".killed"

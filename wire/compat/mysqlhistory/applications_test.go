@@ -23,8 +23,8 @@ var fullGroups = []string{
 	"(select count(id) from seated where n + 0 = $other) >= 2",
 }
 
-// guards are places where that question protects an insert: definitions, and a statement that uses them. Each has the
-// condition as $full and its own $name.
+// guards lists the places in which a condition from fullGroups protects an insert. Each consists of definitions and a
+// statement that uses them. $full stands for the condition, and $name for a unique name.
 var guards = []struct{ definitions, group, statement string }{
 	{"do 0", "$other", "insert into seat (id, n) select $id, $other from dual where not $full"},
 	{"do 0", "$other", "replace into seat (id, n) select $id, $other from dual where not $full"},
@@ -39,8 +39,9 @@ const (
 	takeSeat     = "insert into seat (id, n) values (new.id, new.n)"
 )
 
-// TestGuards lets clients take seats in groups of limited size, with each condition in each place. The reads that guard the
-// limit lock, so it holds from REPEATABLE READ on, although each transaction has an older snapshot.
+// TestGuards lets clients take seats in groups of limited size, with each condition in each place. The reads that guard
+// the limit take locks. The limit therefore holds at REPEATABLE READ and above, although each transaction has an older
+// snapshot.
 func TestGuards(t *testing.T) {
 	t.Parallel()
 	eachCase(t, storages, func(t *testing.T, s site, st storage, settings string) {
@@ -76,7 +77,8 @@ func TestGuards(t *testing.T) {
 	})
 }
 
-// TestQueue lets workers take jobs, with each way to find one and each form of write. Each job goes to exactly one of them.
+// TestQueue lets workers take jobs, with each way of finding a job and each form of write. Each job must go to exactly
+// one worker.
 func TestQueue(t *testing.T) {
 	t.Parallel()
 	forms := []string{"update job set n = $id where n = 0 order by id limit 1", "delete from job where n = 0 order by id desc limit 1"}
@@ -117,8 +119,8 @@ func (s site) insertRows(t *testing.T, into string, count int, row string) {
 	s.must(t, "insert into "+into+" values "+strings.Join(rows, ", "))
 }
 
-// TestGeneratedIDs inserts batches of rows. Each batch has consecutive IDs from the one that its client receives, and no
-// reader sees a part of one.
+// TestGeneratedIDs inserts batches of rows. Each batch has consecutive IDs, starting with the ID that its client
+// receives, and no reader sees a partial batch.
 func TestGeneratedIDs(t *testing.T) {
 	t.Parallel()
 	const size = 40
@@ -206,7 +208,7 @@ func (c *client) checkSnapshot(rows int) {
 }
 
 // TestSnapshotsAndDefinitions changes a table, and then its definition, after a transaction has taken its snapshot. The
-// transaction gets the old rows or an error. Only after TRUNCATE it finds no rows, as in MySQL.
+// transaction gets the old rows or an error. Only after TRUNCATE does it find no rows, as in MySQL.
 func TestSnapshotsAndDefinitions(t *testing.T) {
 	t.Parallel()
 	if *onMySQL {

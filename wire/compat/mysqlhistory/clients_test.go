@@ -71,8 +71,8 @@ func (s site) expectNoRows(t *testing.T, what, query string) {
 	}
 }
 
-// checkSlave waits for the slave, if there is one, and compares its rows with the master's. The log must have the
-// transactions in an order in which they give the same rows, and the images that the slave's rows have.
+// checkSlave waits for the slave, if there is one, and compares its rows with the master's. The binary log must order
+// the transactions so that they produce the same rows, and its row images must match the slave's rows.
 func (s site) checkSlave(t *testing.T, queries ...string) {
 	t.Helper()
 	if s.slave == nil {
@@ -97,7 +97,8 @@ type client struct {
 	number int
 }
 
-// runClients calls work for each of clientCount clients at once, after settings in its session.
+// runClients calls work for each of clientCount clients at once, after it has applied the settings to the client's
+// session.
 func (s site) runClients(t *testing.T, settings string, work func(c *client)) {
 	t.Helper()
 	var clients []*client

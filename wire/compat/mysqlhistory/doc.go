@@ -11,21 +11,23 @@
 //     routines (schema_test.go), and every form of query and write on them (statements_test.go). Results, waits and final
 //     tables must be MySQL's. A failure is shrunk and printed as a script.
 //
-// The two servers do not take exactly the same locks, so judge_test.go decides whether a different wait does harm. A
-// wait that only MySQL has is needless if MySQL gives panda's results when the statement comes before the open
-// transactions. Otherwise a lock is missing. After a wait or a deadlock that only one server has, panda's tables must be
-// MySQL's, or those that the statements leave without waits in the order in which they have ended. That order is then
-// compared with MySQL, too. The steps after a difference are played on new tables.
+// The two servers do not take exactly the same locks, so judge_test.go decides whether a difference in waiting is
+// harmful. If only MySQL waits, the statement is moved before the open transactions. If MySQL then gives panda's
+// results, the wait was unnecessary. Otherwise panda is missing a lock. After a wait or a deadlock on only one server,
+// panda's tables must equal MySQL's. Alternatively, they must equal the tables that result from running the statements
+// in their order of completion, without waits. That order is then compared with MySQL, too. The steps after a
+// difference are played on new tables.
 //
-// A failure is excused in two cases. One is an outcome that MySQL leaves open, such as a race of two waiters, and only until
-// no session waits. The other is a replay that passes although panda does the same again.
+// A failure is excused in two cases. The first is an outcome that MySQL leaves undefined, such as a race between two
+// waiters; this excuse ends as soon as no session waits. The second is a failure that disappears in a replay although
+// panda behaves exactly as before.
 //
 // # Clients that run at once
 //
-// These histories check invariants that hold in any order. They run at each isolation level, on each kind of table, and
-// without and with the binary log. With it, a slave must end with the same rows.
+// These histories check invariants that hold in any order. They run at each isolation level, on each kind of table,
+// and without and with the binary log. With the binary log, a slave must end with the same rows.
 //
-//   - TestRandomHistories runs the generator's statements: unique keys, no orphans, indexes that agree with the rows.
+//   - TestRandomHistories runs the generator's statements, and checks unique keys, foreign keys and indexes.
 //   - TestCounters and TestTransfers (ledger_test.go) count each acknowledged commit, through every form of write.
 //   - applications_test.go has guards in triggers and functions, a job queue, AUTO_INCREMENT, transactions that do not
 //     fit in memory, and snapshots that are older than DDL.

@@ -6,14 +6,14 @@ import (
 	"strings"
 )
 
-// A verdict says how panda's play of a schedule compares with MySQL's. A play ends at the first difference in a
-// wait, and the rest of the schedule becomes a new one.
+// A verdict is the result of comparing panda's play of a schedule with MySQL's. A play ends at the first step at which
+// only one server waits, and the remaining steps become a new schedule.
 type verdict string
 
 const (
 	same verdict = "same"
 
-	// Differences without harm.
+	// Harmless differences.
 	race          verdict = "two waiters race"
 	otherVictim   verdict = "another deadlock"
 	extraDeadlock verdict = "only panda has a deadlock"
@@ -37,7 +37,8 @@ const (
 	tableInUse = "error 1442" // also for a program that locks rows of a table which the calling statement uses
 )
 
-// violations are the errors that end a statement at a row. Which one is reported for a statement that has several is not defined.
+// violations are the errors that end a statement at a row. If a statement has several, it is undefined which one is
+// reported.
 var violations = []string{"error 1062", tableInUse, "error 1451", "error 1452", "error 1557", "error 1644"}
 
 func (o outcome) equals(other outcome) bool {
@@ -48,14 +49,14 @@ func sameResult(a, b string) bool {
 	return a == b || slices.Contains(violations, a) && slices.Contains(violations, b)
 }
 
-// A play is what has happened on both servers.
+// A play is the record of a schedule's execution on both servers.
 type play struct {
 	steps    schedule
 	outcomes [2][]outcome
 	tables   [2][]string
-	killed   bool     // sessions waited for each other through locks of different kinds, which no server detects
+	killed   bool     // sessions deadlocked through locks of different kinds, which neither server detects
 	compared int      // the number of steps up to the first difference
-	rest     schedule // the steps that were not played, after those that restore the sessions' settings
+	rest     schedule // steps that restore the sessions' settings, followed by the steps that were not played
 }
 
 // count returns the number of steps after which a session of a server had a result.
@@ -68,8 +69,8 @@ func (p *play) count(server int, result string) (n int) {
 	return n
 }
 
-// judge plays a schedule on both servers, up to the first difference. If MySQL leaves an outcome open, the play ends as
-// soon as no session waits, so that this excuses nothing later.
+// judge plays a schedule on both servers, up to the first difference. If an outcome is undefined in MySQL, the play
+// ends as soon as no session waits, so that the undefined outcome cannot excuse a later difference.
 func (c *comparison) judge(steps schedule) (verdict, *play) {
 	p := &play{}
 	c.stages.both(func(_ int, g *stage) { c.reset(g) })
@@ -127,8 +128,9 @@ func (p *play) sessionSettings() (steps schedule) {
 	return slices.DeleteFunc(steps, func(s step) bool { return s.text == "" })
 }
 
-// openOutcome says why MySQL does not define the outcome of the next step, or returns same if it does. Below REPEATABLE
-// READ a session can read the changes of a statement that waits, and add rows where such a statement has read.
+// openOutcome returns the reason why the outcome of the next step is undefined in MySQL, or the verdict `same` if it is
+// defined. Below REPEATABLE READ a session can read the changes of a statement that waits, and add rows where such a
+// statement has read.
 func (p *play) openOutcome(g *stage, next step) verdict {
 	switch waiter := slices.Index(g.busy[:], true); {
 	case g.busyCount() > 1:
@@ -244,8 +246,9 @@ func (c *comparison) judgeDifference(p *play, want, have outcome) verdict {
 	return c.judgeMissingWait(p, session, have[session])
 }
 
-// judgeOwnOrder judges a play in which panda has had its own waits or deadlocks. Its tables must be MySQL's, or those that
-// the statements leave without waits, in the order in which they have ended. playSchedule compares that order with MySQL.
+// judgeOwnOrder judges a play in which only panda has waited or deadlocked. Its tables must equal MySQL's, or the
+// tables that result from running the statements in their order of completion, without waits. playSchedule compares
+// that order with MySQL.
 func (c *comparison) judgeOwnOrder(p *play, harmless verdict) verdict {
 	raced := c.stages[1].busyCount() > 1
 	if c.finish(p); p.killed {
@@ -265,8 +268,9 @@ func (c *comparison) judgeOwnOrder(p *play, harmless verdict) verdict {
 	return otherTables
 }
 
-// judgeWeakWaiter judges a statement that has another result after a wait below REPEATABLE READ. MySQL may have passed
-// rows that were committed meanwhile, so panda may also answer as if the statement had begun after that commit.
+// judgeWeakWaiter judges a statement that has a different result after a wait below REPEATABLE READ. MySQL's scan may
+// already have passed rows that were committed meanwhile, so panda may also answer as if the statement had begun after
+// that commit.
 func (c *comparison) judgeWeakWaiter(p *play, session int, have string) verdict {
 	completed := p.completionOrder()
 	v := c.judgeOwnOrder(p, weakLevel)
@@ -280,7 +284,8 @@ var mayInsert = regexp.MustCompile(`^(insert|replace|call)`)
 
 var rowWithID = regexp.MustCompile(`\((\d+)(,[^)]*)\)`)
 
-// withoutGeneratedIDs hides the values that AUTO_INCREMENT may have made. A waiter or a victim takes them early.
+// withoutGeneratedIDs hides the values that AUTO_INCREMENT may have made. A waiting statement or a deadlock victim
+// allocates its values early.
 func (c *comparison) withoutGeneratedIDs(tables []string) (hidden []string) {
 	for i, text := range tables {
 		var rows []string
@@ -296,8 +301,9 @@ func (c *comparison) withoutGeneratedIDs(tables []string) (hidden []string) {
 	return hidden
 }
 
-// leavesPartialWork reports whether a statement that has waited on panda, or has met a deadlock, is not atomic: a procedure
-// commits each statement under autocommit, and the victim of a deadlock leaves its rows in a table without transactions.
+// leavesPartialWork reports whether a statement that has waited on panda, or has deadlocked, is not atomic. A procedure
+// commits each statement under autocommit, and the victim of a deadlock leaves its rows in a table without
+// transactions.
 func (c *comparison) leavesPartialWork(p *play) bool {
 	mixed := c.schema.hasTableLocks()
 	for i, s := range p.steps {
@@ -312,9 +318,9 @@ func (c *comparison) leavesPartialWork(p *play) bool {
 	return false
 }
 
-// judgeMissingWait judges a statement that waits only on MySQL. The wait was needless if all is as if the statement had
-// come before the open transactions. It was also needless if the statement has the same result after the wait, and is not
-// the reason why the order of the transactions matters.
+// judgeMissingWait judges a statement that waits only on MySQL. The wait was unnecessary if all results are the same as
+// when the statement runs before the open transactions. It was also unnecessary if the statement has the same result
+// after the wait, and is not the reason why the order of the transactions matters.
 func (c *comparison) judgeMissingWait(p *play, session int, have string) verdict {
 	completed := p.completionOrder()
 	want := waits
@@ -328,7 +334,7 @@ func (c *comparison) judgeMissingWait(p *play, session int, have string) verdict
 	if want == waits || want == deadlock {
 		return c.judgeOwnOrder(p, otherVictim)
 	}
-	if want == tableInUse && !sameResult(want, have) { // MySQL runs the statement in no order
+	if want == tableInUse && !sameResult(want, have) { // MySQL refuses the statement in every order
 		return onlyRefused
 	}
 	if c.finish(p); p.killed {
@@ -357,9 +363,9 @@ func (c *comparison) judgeMissingWait(p *play, session int, have string) verdict
 	return missingLock
 }
 
-// orderMattersAnyway reports whether no row lock could make open transactions independent of their order. That is so if some
-// tables have no transactions, or if a session below REPEATABLE READ reads without locks. Only the rows of its locking
-// SELECTs are safe, and no gap between them.
+// orderMattersAnyway reports whether no row lock could make open transactions independent of their order. This is the
+// case if some tables have no transactions, or if a session below REPEATABLE READ reads without locks. Such a session
+// protects only the rows of its locking SELECTs, and not the gaps between them.
 func (c *comparison) orderMattersAnyway(steps schedule, p *play, session int) bool {
 	weak := slices.DeleteFunc(slices.Clone(steps), func(s step) bool { return !p.isWeak(s.session) })
 	locksRows := slices.ContainsFunc(weak, func(s step) bool { return strings.HasPrefix(s.text, "select") && locksItsReads(s.text) })
@@ -391,8 +397,8 @@ func (p *play) completionOrder() (steps schedule) {
 	return steps
 }
 
-// replayBothOrders replays a schedule with a session's last transaction after, and before, those that the others have
-// open.
+// replayBothOrders replays a schedule twice: with a session's last transaction after the other sessions' open
+// transactions, and before them.
 func (c *comparison) replayBothOrders(steps schedule, session int) (late, early *effects) {
 	var before, open, own schedule
 	begins := transactionStarts(steps)
@@ -428,10 +434,10 @@ func transactionStarts(steps schedule) (starts [sessionCount]int) {
 	return starts
 }
 
-// effects are what a replay has done.
+// effects holds the results of a replay.
 type effects struct {
 	last   string   // the result of one session's last statement
-	others []string // the results of the other sessions' statements that lock what they read
+	others []string // the results of the other sessions' locking statements
 	tables []string
 }
 

@@ -25,13 +25,14 @@ var storages = []storage{
 	{"MEMORY", "primary key (id)", "engine=MEMORY", false},
 }
 
-// eachCase runs a history for each storage, and for each isolation level if that has transactions. The gate takes only
-// one of the levels for some storages. The settings choose the level and a format of the binary log that permits it.
+// eachCase runs a history for each storage, and for each isolation level if the storage is transactional. The gate
+// takes only one of the levels for some storages. The settings choose the level and a format of the binary log that
+// permits it.
 func eachCase(t *testing.T, all []storage, history func(t *testing.T, s site, st storage, settings string)) {
 	eachSite(t, func(t *testing.T, s site) {
 		for i, st := range all {
 			for j, level := range levels {
-				if *onMySQL && strings.Contains(st.options, "partition") { // its joins lose their rows
+				if *onMySQL && strings.Contains(st.options, "partition") { // MySQL's joins lose rows of partitioned tables
 					continue
 				}
 				if !st.transactional && j != 2 || st.transactional && i > 0 && j != i%len(levels) && !testenv.Long() {
@@ -107,7 +108,7 @@ func fill(form string, id, other, amount int) string {
 	return strings.NewReplacer("$id", fmt.Sprint(id), "$other", fmt.Sprint(other), "$amount", fmt.Sprintf("(%d)", amount)).Replace(form)
 }
 
-// A ledger knows what the acknowledged commits have added to each account.
+// A ledger records what the acknowledged commits have added to each account.
 type ledger [accountCount]atomic.Int64
 
 func (s site) openAccounts(t *testing.T, st storage) *ledger {
@@ -153,7 +154,7 @@ func TestCounters(t *testing.T) {
 	})
 }
 
-// sums read the total of all accounts in one statement.
+// sums lists statements that each read the total of all accounts.
 var sums = []string{
 	"select sum(n) from account",
 	"select sum(n) from account use index () lock in share mode", // below REPEATABLE READ rows could move in the index on n

@@ -7,9 +7,9 @@ import (
 	"testing"
 )
 
-// scenes are what two or three sessions, A, B and C, do in turn, at each isolation level. The table
-// t has the rows (id, k, v) = (10, 1, 100), (20, 2, 200), (30, 3, 300), and keys on id and k; u has
-// (id, n) with a unique n, and the row (1, 1). All begin a transaction first, and commit at last.
+// scenes lists the steps that two or three sessions, A, B and C, take in turn at each isolation level. The table t has
+// the rows (id, k, v) = (10, 1, 100), (20, 2, 200), (30, 3, 300), and keys on id and k; u has (id, n) with a unique n,
+// and the row (1, 1). Each session starts by beginning a transaction, and ends by committing it.
 var scenes = []struct{ name, steps string }{
 	{"dirty read", "A update t set v=v+1 where id=10; B select v from t where id=10; A rollback; B select v from t where id=10"},
 	{"intermediate read", "A update t set v=101 where id=10; B select v from t; A update t set v=102 where id=10; A commit; B select v from t"},
@@ -98,14 +98,14 @@ var scenes = []struct{ name, steps string }{
 // related makes two tables with a foreign key, whose rows a transaction changes without naming their table.
 const related = "A create table p (id int primary key) engine=innodb; A create table c (id int primary key, p int, constraint f foreign key (p) references p (id) on delete cascade) engine=innodb; A insert into p values (1), (2); A insert into c values (1, 1), (2, 2); A begin; "
 
-// In a report, B holds its lock on a MyISAM table while it waits for a row of A's.
+// In the "report" scenes, B holds its lock on a MyISAM table while it waits for a row that A has locked.
 const (
 	myISAM        = "A create table m (id int, v int) engine=myisam; A insert into m values (10, 0), (30, 0); A begin; "
 	blockedReader = "A update t set v=0 where id=10; B select m.*, (select v from t where id=m.id lock in share mode) from m; "
 	report        = myISAM + blockedReader
 )
 
-// alone are scenes that concern all of a server.
+// alone lists the scenes that affect the whole server.
 var alone = []struct{ name, steps string }{
 	{"a read lock while a transaction is open", "A update t set v=0 where id=10; B flush tables with read lock; C select * from t; A update t set v=1 where id=10; B unlock tables; A commit; C commit; C select * from t"},
 	{"a read lock before a commit", "A update t set v=0 where id=10; B flush tables with read lock; A commit; B select * from t; B unlock tables; C commit; C select * from t"},
@@ -159,7 +159,7 @@ func compareScene(t *testing.T, stages pair, name, level, steps string) {
 	have := ""
 	for range replays {
 		stages.both(func(i int, g *stage) { outcomes[i], raced[i] = playScene(g, level, steps) })
-		if have == "" || raced[0] { // panda has another try only if two sessions are released together
+		if have == "" || raced[0] { // retry on panda only if two sessions were released together
 			have = outcomes[1]
 		}
 		if alike(outcomes[0], have) {
@@ -169,8 +169,8 @@ func compareScene(t *testing.T, stages pair, name, level, steps string) {
 	t.Errorf("%s, %s\nwant\n%s\nhave\n%s", name, level, outcomes[0], have)
 }
 
-// alike reports whether two plays are the same, or would be if B were C. When a step of A releases both, they race in
-// either server, so it is also enough that they swap their results of that step.
+// alike reports whether two plays are the same, or would be if B and C were swapped. When a step of A releases both,
+// they race on either server. The plays therefore also match if only the results of that step are swapped.
 func alike(want, have string) bool {
 	if want == have {
 		return true

@@ -22,7 +22,7 @@ const (
 	failuresMax        = 8 // each takes a while to shrink
 )
 
-// A schedule is the steps of all sessions in one order. The step of a session that waits is left out.
+// A schedule is one interleaving of the steps of all sessions. A step is skipped if its session is waiting.
 type schedule []step
 
 // TestSchedules plays random schedules on MySQL and panda in lockstep, and compares results, waits and final tables.
@@ -74,13 +74,14 @@ func (c *comparison) playSchema(t *testing.T, g *generator, number int, logged b
 		if failure := c.playSchedule(g.newSchedule(), true); failure != "" {
 			c.failures++
 			t.Errorf("schema %d: %s", number, failure)
-			return // the other schedules would find the same in its programs
+			return // the other schedules would find the same fault in this schema's programs
 		}
 	}
 }
 
-// playSchedule plays all steps, with new tables after each harmless difference, and describes the first failure. With
-// reorder, the statements of a play in which panda has waited differently are also compared in the order of their ends.
+// playSchedule plays all steps, with new tables after each harmless difference, and describes the first failure. If
+// `reorder` is set and panda has waited differently in a play, that play's statements are also compared in their order
+// of completion.
 func (c *comparison) playSchedule(steps schedule, reorder bool) (failure string) {
 	for len(steps) > 0 && failure == "" {
 		v, played := c.judge(steps)
@@ -99,8 +100,8 @@ func (c *comparison) playSchedule(steps schedule, reorder bool) (failure string)
 	return failure
 }
 
-// onlyMySQLVaries reports whether a failed play passes in a replay in which panda does the same. MySQL's locks depend on
-// when it purges deleted rows. A failure that comes and goes with panda's answers counts.
+// onlyMySQLVaries reports whether a failed play passes in a replay in which panda behaves as before. MySQL's locks
+// depend on when it purges deleted rows. An intermittent failure still counts if panda's answers vary with it.
 func (c *comparison) onlyMySQLVaries(steps schedule, failed *play) bool {
 	for range replays - 1 {
 		v, again := c.judge(steps)
@@ -112,7 +113,7 @@ func (c *comparison) onlyMySQLVaries(steps schedule, failed *play) bool {
 	return false
 }
 
-// overwrites matches the statements that may store the values which a row has already, and their table.
+// overwrites matches the statements that may store the values that a row already has, and captures their table.
 var overwrites = regexp.MustCompile(`^(?:update|replace into|insert into) v?(t\d)`)
 
 func (g *generator) newSchedule() (steps schedule) {
@@ -140,7 +141,7 @@ func (g *generator) newSchedule() (steps schedule) {
 	return steps
 }
 
-// shrink removes all steps without which the verdict stays the same, and returns the last play that had it.
+// shrink removes every step that the verdict does not depend on, and returns the last play that had this verdict.
 func (c *comparison) shrink(steps schedule, played *play, want verdict) *play {
 	for size := len(steps) / 2; size > 0; size /= 2 {
 		for end := len(steps); end >= size; end -= size {
@@ -190,7 +191,7 @@ func (o outcome) String() string {
 	return strings.Join(parts, "; ")
 }
 
-// definitionsFor returns the definitions that a text leads to, directly or through a foreign key.
+// definitionsFor returns the definitions that a text refers to, directly or through a foreign key.
 func (s *schema) definitionsFor(text string) []string {
 	isUsed := func(definition string) bool {
 		words := strings.FieldsFunc(definition, func(r rune) bool { return r == ' ' || r == '(' || r == '_' })

@@ -16,8 +16,8 @@ const (
 	refusedSignal = "signal sqlstate '45000'"
 )
 
-// A table has the integer columns id, k, u, p and v. id and k have indexes, u may be unique, p may refer to the id of
-// a parent, and v has no index. A view, named as the table with a v before it, shows all its rows.
+// A table has the integer columns id, k, u, p and v. id and k have indexes, u may be unique, p may refer to the id of a
+// parent, and v has no index. Each table has a view that shows all its rows, named like the table with the prefix v.
 type table struct {
 	name          string
 	number        int
@@ -34,7 +34,7 @@ type table struct {
 type schema struct {
 	tables           []*table
 	definitions      []string
-	readingFunctions int // so many of the first functions write nothing
+	readingFunctions int // the number of leading functions that write nothing
 }
 
 // A generator makes schemas and statements from general parts.
@@ -43,8 +43,8 @@ type generator struct {
 	*schema
 	compared     bool // the results must equal MySQL's, so the statements avoid its faults
 	mixesEngines bool // some tables are not transactional
-	// selectsCall lets plain SELECTs call functions. While it logs statements, MySQL 5.5 makes their reads lock even if
-	// they write nothing, which later versions have corrected.
+	// selectsCall lets plain SELECTs call functions. With statement-based logging, MySQL 5.5 takes locks for a
+	// function's reads even if the function writes nothing. Later versions have corrected that.
 	selectsCall bool
 }
 
@@ -121,7 +121,7 @@ func (g *generator) addTable(number int) {
 	g.tables = append(g.tables, t)
 	if parent := g.tables[g.IntN(number+1)]; t.takesForeignKeys() && parent.takesForeignKeys() && parent.primaryKey && (parent != t || g.oneIn(4)) {
 		actions := []string{"cascade", "cascade", "restrict", "set null"}
-		if parent == t && g.compared { // which rows a DELETE then still finds depends on its plan
+		if parent == t && g.compared { // the rows that a DELETE still finds after the cascade depend on its plan
 			actions = actions[:3]
 		}
 		text += fmt.Sprintf(", foreign key (p) references %s (id) on delete %s", parent.name, pick(g, actions...))

@@ -25,7 +25,7 @@ var levels = []string{"read uncommitted", "read committed", "repeatable read", "
 
 const setLevel = "set session transaction isolation level "
 
-// quickly are the options of all servers. Nothing here crashes, so nothing needs a sync.
+// The constant `quickly` holds the options for all servers. No server crashes here, so the options turn syncs off.
 var quickly = []string{"--innodb-flush-log-at-trx-commit=0", "--sync-frm=0", "--innodb-lock-wait-timeout=600", "--log-bin-trust-function-creators", "--log-warnings=0"}
 
 // withBinaryLog are the options that turn the log on.
@@ -39,13 +39,13 @@ type step struct {
 
 func (s step) String() string { return fmt.Sprintf("%c> %s", 'A'+s.session, s.text) }
 
-// An outcome has, for each session, the result of the statement that ended in a step. It has waits for one that is
-// blocked, and is otherwise empty.
+// An outcome has, for each session, the result of the statement that ended in a step. The entry is the constant `waits`
+// for a blocked session, and is otherwise empty.
 type outcome [sessionCount]string
 
 const waits = "waits"
 
-// A stage is a server on which sessions take turns. After each step it knows which of them are blocked.
+// A stage is a server on which sessions take turns. After each step it records which sessions are blocked.
 type stage struct {
 	*mysqld.Server
 	t        *testing.T
@@ -80,7 +80,7 @@ func (p pair) both(do func(i int, g *stage)) {
 	}
 }
 
-// fail gives up a server that cannot go on. It ends the goroutine that both has started.
+// fail abandons a server that cannot continue. It ends the goroutine that pair.both has started.
 func (g *stage) fail(format string, args ...any) {
 	g.t.Errorf("%s\n%s", fmt.Sprintf(format, args...), g.Log())
 	g.Kill()
@@ -128,7 +128,7 @@ func (g *stage) run(s step) outcome {
 	return g.settle(outcome{})
 }
 
-// await is run without a statement, for a session whose wait is about to time out or has been killed.
+// await is like run, but sends no statement. It is for a session whose wait is about to time out or has been killed.
 func (g *stage) await(session int) (got outcome) {
 	for g.busy[session] {
 		e := <-g.ended
@@ -137,9 +137,9 @@ func (g *stage) await(session int) (got outcome) {
 	return g.settle(got)
 }
 
-// settle adds the results of the statements that end, until the server says that all others wait. A waiter that has
-// been woken is still reported until it runs, so the server must also have no runnable thread. No duration decides
-// anything; the pauses only save processor time.
+// settle collects the results of statements as they end, until the server reports that all other statements wait. A
+// waiter that has been woken is still reported until it runs, so the server must also have no runnable thread. No
+// result depends on timing; the pauses only save processor time.
 func (g *stage) settle(got outcome) outcome {
 	deadline, pause, confirmed := time.Now().Add(hangLimit), 200*time.Microsecond, 0
 	for g.busyCount() > 0 && confirmed < 2 {

@@ -8,14 +8,14 @@ import (
 )
 
 // The statements pin their access paths with index hints and STRAIGHT_JOIN, so that both servers read the same rows in
-// the same order. They read a column without an index, or MySQL would scan and lock a whole covering index. Their
-// values come from a small range, so that sessions meet.
+// the same order. They read a column that has no index, because MySQL would otherwise scan and lock a whole covering
+// index. Their values come from a small range, so that sessions conflict.
 
-// A scope is what a part of a statement may use.
+// A scope holds the names that a part of a statement may use.
 type scope struct {
 	readable, writable []*table
 	values             []string // variables, and the columns of enclosing queries
-	functions          int      // how many of the schema's
+	functions          int      // number of the schema's functions that may be called
 	depth              int      // of subqueries
 	inProgram          bool
 	inProcedure        bool
@@ -38,7 +38,7 @@ func (in scope) nested() (scope, string) {
 	return in, fmt.Sprint("s", in.depth)
 }
 
-// key returns a number that a row has at first, or one between them.
+// key returns either the id of an initial row, or a number between two such ids.
 func (g *generator) key() string {
 	if g.oneIn(4) {
 		return fmt.Sprint(5 + 10*g.IntN(initialRows+1))
@@ -112,7 +112,7 @@ func (g *generator) access(t *table, alias string, in scope) (hint, condition st
 	return "force index (" + index + ")", strings.Replace(condition, "@", alias, 1)
 }
 
-// filter is access with, sometimes, a further condition on the row.
+// filter is like access, but sometimes adds another condition on the row.
 func (g *generator) filter(t *table, alias string, in scope) (hint, condition string) {
 	if hint, condition = g.access(t, alias, in); in.depth == 0 && g.oneIn(4) {
 		if g.compared { // how often a condition is evaluated depends on the plan
@@ -155,7 +155,7 @@ func (g *generator) joinTo(t *table) string {
 	return fmt.Sprintf(" straight_join %s b force index (%s) on b.%s = a.%s", t.name, index, column, pick(g, "id", "k", "p"))
 }
 
-// lockingClause returns one in about one of n calls.
+// lockingClause returns a locking clause in about one of n calls.
 func (g *generator) lockingClause(n int) string {
 	if !g.oneIn(n) {
 		return ""
@@ -189,12 +189,13 @@ func (g *generator) write(in scope) string {
 	return pick(g, g.insertValues, g.insertValues, g.insertSelect, g.update, g.update, g.joinedUpdate, g.delete, g.joinedDelete)(t, in)
 }
 
-// mayChangeInJoin leaves out what MySQL 5.5.9 gets wrong: it loses the position of a partition's row.
+// mayChangeInJoin excludes a case that MySQL 5.5.9 gets wrong: it loses the position of a partition's row.
 func (g *generator) mayChangeInJoin(t *table, in scope) bool {
 	return slices.Contains(in.writable, t) && !(t.partitioned && g.compared)
 }
 
-// insert returns the text around the new rows of a table. values are those that an update of a duplicate can read.
+// insert returns the text around the new rows of a table. `values` are the values that ON DUPLICATE KEY UPDATE can
+// read.
 func (g *generator) insert(t *table, rows string, values ...string) string {
 	switch into := " into " + t.name + " (" + columnList + ") " + rows; g.IntN(6) {
 	case 0:
@@ -235,7 +236,7 @@ func (g *generator) insertSelect(t *table, in scope) string {
 	if joins {
 		from += g.joinTo(pick(g, in.readable...))
 	}
-	if joins || first.partitioned { // MySQL's join buffer and its partitions have another order
+	if joins || first.partitioned { // MySQL's join buffer and its partitions return rows in a different order
 		condition += " order by a.id, a.k, a.u, a.p, a.v"
 	} else if g.oneIn(3) {
 		condition += " order by a.v + a.id desc, a.id, a.k, a.p, a.u limit 2"
@@ -276,7 +277,7 @@ func (g *generator) update(t *table, in scope) string {
 }
 
 func (g *generator) joinedUpdate(t *table, in scope) string {
-	if g.compared && t.engine != innoDB && slices.Contains(t.triggers, "update") { // it would show the order of the rows, which is open
+	if g.compared && t.engine != innoDB && slices.Contains(t.triggers, "update") { // the trigger would reveal the order of the rows, which is undefined
 		return g.update(t, in)
 	}
 	first := pick(g, in.readable...)
@@ -287,7 +288,7 @@ func (g *generator) joinedUpdate(t *table, in scope) string {
 	in = in.without(t).without(first)
 	hint, condition := g.filter(first, "a", in)
 	sets, own := g.assignment("b", in), ""
-	if g.mayChangeInJoin(first, in) && g.oneIn(2) && !(g.compared && g.mixesEngines) { // what an error leaves depends on the order of the tables
+	if g.mayChangeInJoin(first, in) && g.oneIn(2) && !(g.compared && g.mixesEngines) { // the changes that remain after an error depend on the order of the tables
 		own = pick(g, g.assignment("a", in), "a.id = a.id % 60 + 1")
 	}
 	join := g.joinTo(t)
@@ -317,7 +318,7 @@ func (g *generator) delete(t *table, in scope) string {
 }
 
 func (g *generator) joinedDelete(t *table, in scope) string {
-	if g.compared && (t.parent == t || slices.Contains(t.triggers, "delete")) { // they would show the order of the rows, which is open
+	if g.compared && (t.parent == t || slices.Contains(t.triggers, "delete")) { // cascades and triggers would reveal the order of the rows, which is undefined
 		return g.delete(t, in)
 	}
 	first := pick(g, in.without(t).readable...)
@@ -326,13 +327,13 @@ func (g *generator) joinedDelete(t *table, in scope) string {
 	if g.mayChangeInJoin(first, in) {
 		targets = pick(g, "a", "b", "a, b")
 	}
-	if g.compared && (t.descendsFrom(first) || first.parent == first || g.mixesEngines && targets == "a, b") { // MySQL deletes from a during the join
+	if g.compared && (t.descendsFrom(first) || first.parent == first || g.mixesEngines && targets == "a, b") { // MySQL deletes from the table `a` during the join
 		targets = "b"
 	}
 	return fmt.Sprintf("delete %s from %s a %s%s where %s", targets, first.name, hint, g.joinTo(t), condition)
 }
 
-// statement returns a statement of a client. Most use the tables of focus, so that sessions meet.
+// statement returns a statement of a client. Most statements use the tables in focus, so that sessions conflict.
 func (g *generator) statement(focus []*table) string {
 	in := scope{readable: g.tables, writable: focus, functions: routineCount}
 	if len(focus) > 2 {

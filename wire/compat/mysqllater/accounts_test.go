@@ -7,7 +7,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// TestPasswordsHoldInTheUserTableOfLaterVersions gives mysql.user the columns that a dump of MySQL 5.7 or 8 brings.
+// TestPasswordsHoldInTheUserTableOfLaterVersions checks that passwords still apply when mysql.user has the columns from
+// a dump of MySQL 5.7 or 8.
 func TestPasswordsHoldInTheUserTableOfLaterVersions(t *testing.T) {
 	panda := mysqld.StartPanda(t, t.TempDir(), "--innodb-flush-log-at-trx-commit=0")
 	panda.Must(`CREATE USER app@localhost IDENTIFIED BY 'old', locked@localhost;

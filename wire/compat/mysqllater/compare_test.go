@@ -102,8 +102,8 @@ INSERT INTO c VALUES (0xFFFD, _utf8mb4 x'EFBFBD62')`)
 	expectSame(t, statement, answer(t, panda, statement), answer(t, judge, statement))
 }
 
-// TestWhereMySQL57IsNoJudge checks what keeps its meaning from 5.5, and what 5.7.20 lacks.
-func TestWhereMySQL57IsNoJudge(t *testing.T) {
+// TestBehaviorThatDiffersFromMySQL57 checks the behavior that panda keeps from 5.5, and the features that 5.7.20 lacks.
+func TestBehaviorThatDiffersFromMySQL57(t *testing.T) {
 	panda := mysqld.StartPanda(t, t.TempDir(), "--innodb-flush-log-at-trx-commit=0")
 	panda.Must("CREATE DATABASE d; USE d; SET NAMES utf8mb4")
 	for _, c := range []struct{ setup, query, want string }{

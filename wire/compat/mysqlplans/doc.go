@@ -2,7 +2,7 @@
 // MySQL 5.5.9 on generated everyday queries: filters, composite indexes, paging, ORDER BY with LIMIT,
 // joins, subqueries and grouping.
 //
-// Each result must equal that of 5.5.9, and panda's own with panda_optimizer=OFF. For 99 of 100
+// Each result must equal that of 5.5.9, and also panda's result with panda_optimizer=OFF. For 99 of 100
 // queries panda may read at most twice the rows that 5.5.9 reads, plus 10 (Handler_read_…). Under
 // PANDA_TEST=bench no query may take more than five times the processor time.
 //

@@ -69,7 +69,7 @@ func (s *shop) orNull(n int) string {
 	return fmt.Sprint(n)
 }
 
-// at returns the time at which an order was placed.
+// The method `at` returns the time at which an order was placed.
 func (s *shop) at(order int) string {
 	return "'" + opened.Add(time.Duration(order)*5*time.Minute).Format(time.DateTime) + "'"
 }
@@ -122,7 +122,8 @@ func (s *shop) orderBy() string {
 	return " ORDER BY " + s.pick("o.id", "o.id DESC", "o.at, o.id", "o.at DESC, o.id DESC", "o.at DESC, o.id DESC", "o.total DESC, o.id DESC")
 }
 
-// query returns a query. joins reports that it reads a table once for each row of another when it is not optimized.
+// query returns a query. The result `joins` reports that, without the optimizer, the query reads a table once for each
+// row of another table.
 func (s *shop) query() (text string, joins bool) {
 	if s.IntN(2) == 0 {
 		return s.oneOf(s.filter, s.page, s.page, s.group), false

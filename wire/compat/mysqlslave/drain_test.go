@@ -41,7 +41,7 @@ func TestBacklogDrainsFaster(t *testing.T) {
 						began := time.Now()
 						slave.Must("START SLAVE")
 						slave.catchUp(master)
-						slave.Must("STOP SLAVE") // it syncs
+						slave.Must("STOP SLAVE") // STOP SLAVE syncs the applied transactions
 						took[i] = time.Since(began)
 					}
 					ratios = append(ratios, took[0].Seconds()/took[1].Seconds())

@@ -12,7 +12,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// incidental matches what differs between two servers that log the same: numbers that they assign, and their version.
+// incidental matches what differs between two servers that log the same events: the numbers that they assign, and their
+// version.
 var incidental = regexp.MustCompile(`xid=\d+|table_id: \d+|file_id=\d+|Server ver: [^,]+`)
 
 // logged runs a statement, and describes its outcome and the events that it has added to the log.

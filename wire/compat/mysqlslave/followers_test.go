@@ -85,7 +85,7 @@ func (n *node) feed(script string) {
 // newerVariables matches the session variables that only MariaDB has.
 var newerVariables = regexp.MustCompile(`, @@session\.(check_constraint_checks|sql_if_exists|explicit_defaults_for_timestamp|system_versioning_insert_history)=\d`)
 
-// mariadb-binlog reads the files and the stream alike, and its output rebuilds the tables on both servers.
+// mariadb-binlog reads both the files and the stream, and its output rebuilds the tables on both servers.
 func TestMariaDBBinlog(t *testing.T) {
 	testenv.LongOnly(t)
 	master := start(t, mysqld.StartPanda, 1, "--log-bin=log", "--max-binlog-size=200000")
@@ -193,7 +193,7 @@ func TestChangeDataCapture(t *testing.T) {
 			args := program(t)
 			follow := func(from string) string { return output(t, command(t, args[0], append(args[1:], from)...)) }
 			original := nodes["mysql"].port
-			if args[0] == "java" { // it cannot read the greeting of 5.5.9, which lacks a final zero
+			if args[0] == "java" { // the Java library cannot read the greeting of 5.5.9, which lacks a final zero byte
 				original = nodes["mysql"].Dir
 			}
 			if want, have := follow(original), follow(nodes["panda"].port); have != want || strings.Count(have, "\n") != 5 {

@@ -131,7 +131,7 @@ func TestDumpMatchesMySQL(t *testing.T) {
 		n.Kill()
 		n.options = append(n.options, "--server-id=0")
 		n.resume()
-		if name == "panda" { // 5.5.9 takes an explicit 0 for an ID
+		if name == "panda" { // 5.5.9 treats an explicit 0 as a real server ID
 			if have := n.requestDump("root", "", 0, "", 4).outline(); have != "error 1236: Misconfigured master - server id was not set" {
 				t.Error(have)
 			}

@@ -20,7 +20,7 @@ type program func(t testing.TB, dir string, options ...string) *mysqld.Server
 
 var programs = map[string]program{"panda": mysqld.StartPanda, "mysql": mysqld.Start}
 
-// A node is a server that listens on a port, and keeps it when it is restarted.
+// A node is a server that listens on a port, and keeps that port when it is restarted.
 type node struct {
 	*mysqld.Server
 	t       *testing.T
@@ -122,7 +122,8 @@ func (n *node) catchUp(master *node) {
 		if result != "NULL" && result != "-1" {
 			return true
 		}
-		// Without an error it may be about to start: a server does that after it has begun to listen.
+		// A stopped slave without an error may be about to start, because a server starts its slave after it has begun
+		// to listen.
 		if s := n.status(); s["Last_SQL_Errno"] != "0" || s["Slave_IO_Running"] == "No" && s["Last_IO_Errno"] != "0" {
 			n.t.Fatalf("the slave has stopped: %v\n%s", s, n.Log())
 		}

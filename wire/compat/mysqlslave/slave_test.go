@@ -51,7 +51,7 @@ func TestTakeOver(t *testing.T) {
 	}
 }
 
-// TestOperations runs what an operator does with a slave, against a real master.
+// TestOperations runs an operator's usual tasks on a slave, against a real master.
 func TestOperations(t *testing.T) {
 	master := start(t, mysqld.Start, 1, "--log-bin=master-bin")
 	slave := start(t, mysqld.StartPanda, 2, "--replicate-ignore-db=secret", "--replicate-wild-ignore-table=d.tmp%", "--replicate-rewrite-db=old->d",
@@ -89,7 +89,7 @@ func TestOperations(t *testing.T) {
 	slave.catchUp(master)
 	slave.expect("SELECT * FROM d.t", "1 1\n2 2")
 
-	// Other column types, and other columns.
+	// Different column types, and different columns.
 	slave.Must("ALTER TABLE d.t MODIFY a TINYINT, ADD extra CHAR(3) DEFAULT 'own'")
 	master.Must("INSERT INTO t VALUES (3, 1000)")
 	if status := slave.awaitStatus("Slave_SQL_Running", "No"); status["Last_SQL_Error"] != "Column 1 of table 'd.t' cannot be converted from type 'int' to type 'tinyint(4)'" {
@@ -180,7 +180,8 @@ func testTLS(t *testing.T, masterProgram program) {
 	slave.compare(master, "d")
 }
 
-// TestChain has panda pass a real master's events on to a real slave, which is also the way back after a switch-over.
+// TestChain makes panda relay a real master's events to a real slave. Switching back after a switch-over works in the
+// same way.
 func TestChain(t *testing.T) {
 	testenv.LongOnly(t)
 	for _, format := range []string{"STATEMENT", "ROW"} {

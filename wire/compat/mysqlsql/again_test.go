@@ -13,9 +13,9 @@ import (
 
 var (
 	digit = regexp.MustCompile(`'\d'|\b\d\b`)
-	// conditional is a query, and a digit in its condition.
+	// conditional matches a query that has a digit in its condition.
 	conditional = regexp.MustCompile(`^(select .* where [^<>=]*[<>=])(\d)(\).*)$`)
-	// unrepeatable calls give other results, or wait, once their digits are replaced.
+	// unrepeatable matches the calls that give different results, or that wait, once their digits are replaced.
 	unrepeatable = regexp.MustCompile(`sleep\(|rand\(|uuid`)
 	literal      = strings.NewReplacer("'", "''", `\`, `\\`)
 )
@@ -79,7 +79,7 @@ func TestAgain(t *testing.T) {
 				break
 			}
 			if at := strings.Index(text, " where "); at >= 0 {
-				quote := []string{"", "'"}[g.IntN(2)] // as many programs write numbers
+				quote := []string{"", "'"}[g.IntN(2)] // many programs quote their numbers
 				text = text[:at] + digit.ReplaceAllStringFunc(text[at:], func(string) string {
 					return quote + string(rune('0'+g.IntN(10))) + quote
 				})

@@ -6,7 +6,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// Both servers send the message of an OK packet after its length, which is not part of the message.
+// Both servers prefix the message of an OK packet with its length. The client must not treat that prefix as part of the
+// message.
 func TestClientReadsInfo(t *testing.T) {
 	for _, s := range []*mysqld.Server{mysqld.Start(t, mysqld.NewDir(t)), mysqld.StartPanda(t, mysqld.NewDir(t))} {
 		s.Must("CREATE DATABASE d; CREATE TABLE d.t ENGINE=MyISAM SELECT 1 a")

@@ -33,13 +33,13 @@ func TestCommits(t *testing.T) {
 		}
 	}
 	for name, f := range map[string][2]figure{"a commit of one row": one, "16 clients": many, "loading": load} {
-		t.Logf("%s: %.2f of the server's processor time, %.2f of its speed (%+v, it %+v)", name, f[1].used.Seconds()/f[0].used.Seconds(), f[0].took.Seconds()/f[1].took.Seconds(), f[1], f[0])
+		t.Logf("%s: %.2f of MySQL's processor time, %.2f of its speed (panda %+v, MySQL %+v)", name, f[1].used.Seconds()/f[0].used.Seconds(), f[0].took.Seconds()/f[1].took.Seconds(), f[1], f[0])
 	}
 }
 
-// TestProcessors: panda mysqld runs as many goroutines at a time as there are processors.
+// TestProcessors checks that panda mysqld runs as many goroutines at a time as there are processors.
 func TestProcessors(t *testing.T) {
-	mysqld.StartPanda(t, mysqld.NewDir(t)).Kill() // it is built, without what follows
+	mysqld.StartPanda(t, mysqld.NewDir(t)).Kill() // build the binary before the environment is changed
 	t.Setenv("GODEBUG", "schedtrace=20")
 	s := mysqld.StartPanda(t, mysqld.NewDir(t))
 	s.Must("select sleep(0.1)")
@@ -50,7 +50,7 @@ func TestProcessors(t *testing.T) {
 	}
 }
 
-// A figure is how long something took, and the processor's part of it.
+// A figure is the elapsed time of an operation, and its CPU time.
 type figure struct{ took, used time.Duration }
 
 func (f *figure) add(t *testing.T, s *mysqld.Server, do func()) {
@@ -60,7 +60,7 @@ func (f *figure) add(t *testing.T, s *mysqld.Server, do func()) {
 	f.used += processorTime(t, s.Pid()) - used
 }
 
-// processorTime is what a process has used, with its threads that have ended.
+// processorTime returns the CPU time of a process, including its threads that have ended.
 func processorTime(t *testing.T, pid int) time.Duration {
 	text, err := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 	if err != nil {
@@ -93,7 +93,7 @@ func write(t *testing.T, s *mysqld.Server, clients, commits int) {
 	group.Wait()
 }
 
-// fill makes a table of many rows, a thousand a statement.
+// fill creates a table with many rows, and inserts a thousand rows per statement.
 func fill(t *testing.T, s *mysqld.Server, round, rows int) {
 	s.Must("create table w.load%d (id int primary key, k int, v varchar(200), key (k)) engine=innodb", round)
 	var text strings.Builder

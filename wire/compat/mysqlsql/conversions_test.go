@@ -125,7 +125,7 @@ func convertAll(s *mysqld.Server, from, to string, values []string) map[string]s
 	outcomes := map[string]string{}
 	for _, mode := range []string{"", "STRICT_ALL_TABLES", "TRADITIONAL"} {
 		if mode == "TRADITIONAL" && !strings.HasPrefix(to, "date") && !strings.HasPrefix(to, "time") {
-			continue // it adds only rules for dates
+			continue // this mode only adds rules for dates
 		}
 		batch := 1 // an error would hide the other rows
 		if mode == "" {

@@ -28,15 +28,15 @@ func isGateRun() bool {
 	return testenv.Scale(0, 1) == 0 && os.Getenv("PANDA_TEST_SEED")+os.Getenv("PANDA_TEST_SCALE") == ""
 }
 
-// check compares the gate's differences with testdata/differences/NAME.txt, whose lines are a name and
-// a cause. Another seed or size has no such list: then perThousand of the cases may differ.
+// check compares the gate's differences with testdata/differences/NAME.txt, whose lines are a name and a cause. There
+// is no such list for another seed or size. In that case, up to perThousand cases in 1,000 may differ.
 func (d differences) check(t *testing.T, name string, cases, perThousand int) {
 	if !isGateRun() {
 		for _, one := range d {
 			t.Log(one)
 		}
 		if len(d)*1000 > cases*perThousand {
-			t.Errorf("%d of %d differ, at most %d in a thousand may", len(d), cases, perThousand)
+			t.Errorf("%d of %d differ; at most %d in a thousand are allowed", len(d), cases, perThousand)
 		}
 		return
 	}

@@ -32,7 +32,7 @@ const (
 	settings    = "set names utf8, sql_mode='', time_zone='+00:00', timestamp=1300000000"
 )
 
-// A reply is all that a client sees of SELECT expression.
+// A reply holds everything that a client sees of the result of "SELECT expression".
 type reply struct {
 	texts    []string // NULL, or the value in quotes, for each row
 	column   string
@@ -54,7 +54,7 @@ func quoted(text []byte) string {
 	return fmt.Sprintf("%q", text)
 }
 
-// column finds out whether an expression reads the table.
+// column matches an expression that reads the table.
 var column = regexp.MustCompile(`\bc\d+\b|\bone\b`)
 
 func selectOf(expression string) string {
@@ -64,7 +64,7 @@ func selectOf(expression string) string {
 	return "select " + expression
 }
 
-// asked is the server's reply.
+// asked returns MySQL's reply.
 func asked(t testing.TB, s *mysqld.Server, expression string) *reply {
 	t.Helper()
 	a, err := s.Ask(selectOf(expression))
@@ -73,7 +73,7 @@ func asked(t testing.TB, s *mysqld.Server, expression string) *reply {
 		return &reply{failed: fmt.Sprintf("error %d: %s", refused.Code, refused.Text)}
 	}
 	if err != nil {
-		t.Fatalf("the server fell over %s: %v", expression, err)
+		t.Fatalf("the server crashed on %s: %v", expression, err)
 	}
 	c := a.Columns[0]
 	r := &reply{column: fmt.Sprintf("type %d charset %d length %d decimals %d flags %d", c.Type, c.Charset, c.Length, c.Decimals, c.Flags)}
@@ -138,7 +138,7 @@ func (s *scope) SystemVariable(v *ast.SystemVariable) (eval.Expression, error) {
 	return nil, errno.New(errno.UnknownSystemVariable, v.Name)
 }
 
-// Library reads the table for MATCH, if it has an index for it.
+// Library reads the table for MATCH, if the table has a FULLTEXT index.
 func (s *scope) Library(_ []*eval.Column, boolean bool) (func(*eval.Context, func(*disk.Row)) error, error) {
 	if !s.fulltext && !boolean {
 		return nil, errno.New(errno.FtMatchingKeyNotFound)
@@ -153,7 +153,7 @@ func (s *scope) Library(_ []*eval.Column, boolean bool) (func(*eval.Context, fun
 
 func (*scope) WordIndex([]*eval.Column) func() *fulltext.Index { return nil }
 
-// computed is our reply.
+// computed returns panda's reply.
 func computed(s *eval.Session, expression string, from *table) (r *reply) {
 	r = new(reply)
 	fail := func(err error) *reply {
@@ -228,7 +228,7 @@ func (s *scope) group(ctx *eval.Context, rows []*disk.Row) {
 	}
 }
 
-// sent is a value as the client gets it, in utf8.
+// sent returns a value as the client receives it, in utf8.
 func sent(v *values.Value, t *values.Type) string {
 	if v.IsNull() {
 		return "NULL"
@@ -280,7 +280,7 @@ func tableOf(t testing.TB, s *mysqld.Server) *table {
 	return read(t, file, s.Query("select * from t.row"))
 }
 
-// read makes the table of its .frm file and of its values as texts.
+// read builds the table from its .frm file and from its values as texts.
 func read(t testing.TB, file []byte, rows [][][]byte) *table {
 	definition, err := frm.Parse(file)
 	if err != nil {
@@ -319,10 +319,10 @@ type table struct {
 	file    []byte     // its .frm
 	texts   [][][]byte // what SELECT * gives
 
-	fulltext bool // it has such an index
+	fulltext bool // it has a FULLTEXT index
 }
 
-// TestExpressions compares those of testdata/expressions.txt.
+// TestExpressions compares the results of the expressions in testdata/expressions.txt.
 func TestExpressions(t *testing.T) {
 	text, err := os.ReadFile(cmp.Or(*inputFile, "testdata/expressions.txt"))
 	if err != nil {

@@ -11,7 +11,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// patterns are expressions with a place for each operand: ? is any, # a small number, $ a unit of an interval.
+// patterns lists expressions with a placeholder for each operand: ? is any expression, # is a small number, and $ is
+// the unit of an interval.
 var patterns = strings.Fields(`
 ?+? ?-? ?*? ?/? ?~div~? ?%? -? ?|? ?&? ?^? ?<<# ?>># ~?
 ?=? ?<>? ?<? ?<=? ?>? ?>=? ?<=>? ?~between~?~and~? ?~in~(?,?) ?~not~in~(?,?,?) ?~is~null ?~is~not~null ?~is~true ?~like~? ?~and~? ?~or~? ?~xor~? not~?
@@ -34,7 +35,7 @@ var literals = []string{
 	"'2010-11-12'", "'2010-11-12 13:14:15'", "'13:14:15'", "'żółw'", "x'4142'", "true", "9223372036854775807", "18446744073709551615", "0.0001", "99999999999999999999.5",
 }
 
-// expression is a random one.
+// expression returns a random expression.
 func expression(r *rand.Rand, depth int) string {
 	if depth == 0 {
 		if r.IntN(3) == 0 {
@@ -64,7 +65,7 @@ func expression(r *rand.Rand, depth int) string {
 	return b.String()
 }
 
-// kindOfDifference names what differs, the gravest first; "" if nothing does.
+// kindOfDifference returns the most serious kind of difference between two replies, or "" if they are equal.
 func kindOfDifference(want, have *reply) string {
 	switch {
 	case have.failed == "" && refusesTimeAsText.MatchString(want.failed):

@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// A node is a part of a statement: its pieces are texts and nodes. Trees are kept, and not only
-// their texts, so that a statement that differs can be made smaller.
+// A node is a part of a statement, and consists of texts and other nodes. The generator keeps the tree and not only its
+// text, so that a statement that differs can be reduced.
 type node struct {
-	class  byte // of the holes that it may fill
+	class  byte // the class of the holes that it may fill
 	pieces []any
-	gone   bool // left out, if it can be
+	gone   bool // the node has been removed, if it is optional
 
 	aggregates bool // it must stay: a bare column in its place would have no defined value
 }
@@ -36,7 +36,7 @@ func (n *node) String() string {
 	return b.String()
 }
 
-// each calls visit with a node and all below it, from the top.
+// each calls visit for a node and all its descendants, parents first.
 func (n *node) each(visit func(*node)) {
 	visit(n)
 	for _, p := range n.pieces {
@@ -58,8 +58,8 @@ const (
 	whole      = 'W'
 )
 
-// productions are expressions by the class of their value, with holes: a class's letter, # a small
-// number, $ the unit of an interval, F a format of dates, P a pattern.
+// productions lists expressions by the class of their value. They contain holes: a class's letter, # for a small
+// number, $ for the unit of an interval, F for a date format, and P for a pattern.
 var productions = map[byte][]string{
 	numeric: lines(`
 N+N|N-N|N*N|N/N|N div N|N%N|-N|N\|N|N&N|N^N|N<<#|N>>#|N+#|N*#|N-#
@@ -120,7 +120,7 @@ func (g *generator) oneOf(all []string) string { return all[g.IntN(len(all))] }
 
 func (g *generator) small() string { return strconv.Itoa(g.IntN(12) - 1) }
 
-// leaf is a column, or sometimes a constant.
+// leaf returns a column, or sometimes a constant.
 func (g *generator) leaf(class byte) *node {
 	if class == condition {
 		return g.made(condition, []string{"N=#", "N>#", "S=S", "X is null", "D<D", "S like P", "N<=N"}, 0)
@@ -145,7 +145,7 @@ func (g *generator) leaf(class byte) *node {
 	return &node{class: class, pieces: []any{g.oneOf(constants[class])}}
 }
 
-// value is an expression with at most so many levels of functions.
+// value returns an expression with at most the given levels of nested functions.
 func (g *generator) value(class byte, levels int) *node {
 	if levels <= 0 || g.IntN(4) == 0 {
 		return g.leaf(class)

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// handed are tables of all formats that both servers write.
+// handed lists tables in all the formats that both servers write.
 var handed = []string{
 	"(id int primary key, k int, v varchar(80) character set utf8, t text, key (k), unique (v)) engine=innodb row_format=compact",
 	"(id int primary key, k int, v varchar(80), t text, key (k, v), unique (v)) engine=innodb row_format=redundant",
@@ -23,12 +23,12 @@ var handed = []string{
 	"(id int, k int, v varchar(80), t text, primary key (id), key (k), unique (v, id)) engine=innodb partition by hash (id) partitions 3",
 }
 
-// TestHands has panda and MySQL take turns on one data directory. A second directory, which only MySQL
-// writes, gets the same statements. After each turn both have the same rows, and CHECK TABLE finds no
-// damage. Finally MariaDB upgrades the shared directory.
-func TestHands(t *testing.T) {
+// TestAlternatingWithMySQL lets panda and MySQL take turns on one data directory. A second directory, which only MySQL writes, gets
+// the same statements. After each turn both have the same rows, and CHECK TABLE finds no damage. Finally MariaDB
+// upgrades the shared directory.
+func TestAlternatingWithMySQL(t *testing.T) {
 	t.Parallel()
-	const clean = "--innodb-fast-shutdown=0" // a server leaves no work behind that only it can do
+	const clean = "--innodb-fast-shutdown=0" // a slow shutdown leaves no pending work that only the same server could finish
 	dirs := [2]string{mysqld.NewDir(t), mysqld.NewDir(t)}
 	options := []string{"--innodb-file-per-table", "--innodb-file-format=Barracuda", clean}
 	r := rand.New(rand.NewPCG(testenv.Seed(t), 7))
@@ -41,7 +41,7 @@ func TestHands(t *testing.T) {
 			other = mysqld.StartPanda(t, dirs[1])
 		} else {
 			other = mysqld.Start(t, dirs[1], options...)
-			for i := range handed { // what panda has left
+			for i := range handed { // check the tables that panda has written
 				if check := other.Query(fmt.Sprintf("check table h.t%d extended", i)); string(check[len(check)-1][3]) != "OK" {
 					t.Errorf("hand %d: %q\n%s", hand, check, other.Log())
 				}
@@ -71,7 +71,8 @@ func TestHands(t *testing.T) {
 	}
 }
 
-// work is what one hand does. Rows that an UPDATE or a DELETE meets do not hang on their order.
+// work returns the statements of one turn. The rows that an UPDATE or a DELETE affects do not depend on the order of
+// the scan.
 func work(r *rand.Rand, hand int) (statements []string) {
 	add := func(format string, args ...any) { statements = append(statements, fmt.Sprintf(format, args...)) }
 	if add("set names utf8, sql_mode=''"); hand == 0 {
@@ -119,13 +120,13 @@ func compareHanded(t *testing.T, judge, other *mysqld.Server, hand int) {
 	t.Helper()
 	for i, table := range handed {
 		second := "v"
-		if strings.Contains(table, "partition") { // where others may have the same
+		if strings.Contains(table, "partition") { // in a partitioned table, several rows may have the same value
 			second = "v, id"
 		}
 		for _, by := range []string{"id, k, v", second} {
 			query := fmt.Sprintf("select * from h.t%d order by %s", i, by)
 			if want, have := ending(judge.Conn, query), ending(other.Conn, query); want != have {
-				t.Errorf("hand %d, t%d by %s: %d bytes, want %d, or they differ", hand, i, by, len(have), len(want))
+				t.Errorf("turn %d, t%d by %s: %d bytes, want %d, or they differ", hand, i, by, len(have), len(want))
 			}
 		}
 	}

@@ -15,13 +15,13 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// A payer moves money between accounts, and counts what it has done, there and here.
+// A payer moves money between accounts, and counts its payments both in the database and in the test.
 type payer struct {
-	id, acked, sent int // its last payment that was acknowledged, and that it asked to commit
+	id, acked, sent int // acked is its last acknowledged payment; sent is the last one that it tried to commit
 	table, row      fate
 }
 
-// A fate is what is known of a thing that comes and goes.
+// A fate is the known state of an object that is repeatedly created and dropped.
 type fate struct{ there, sure bool }
 
 func (f fate) allows(there bool) bool { return !f.sure || f.there == there }
@@ -54,7 +54,7 @@ func TestKills(t *testing.T) {
 		for _, p := range all {
 			group.Go(func() { p.pay(t, s) })
 		}
-		<-time.After(time.Duration(50+r.IntN(400)) * time.Millisecond) // any moment is as good
+		<-time.After(time.Duration(50+r.IntN(400)) * time.Millisecond) // kill at a random moment
 		s.Kill()
 		group.Wait()
 		if kill%10 == 1 {
@@ -67,13 +67,13 @@ func TestKills(t *testing.T) {
 			t.Fatalf("after kill %d\n%s", kill, s.Log())
 		}
 	}
-	t.Logf("%d kills, %d payments came back", kills, total)
+	t.Logf("%d kills, %d payments were recovered", kills, total)
 	if total == 0 {
 		t.Error("no payment was made")
 	}
 }
 
-// pay pays until the server is gone. One payer makes and drops a table instead.
+// pay makes payments until the server is killed. One payer creates and drops a table instead.
 func (p *payer) pay(t *testing.T, s *mysqld.Server) {
 	c, err := s.As("root")
 	if err != nil {
@@ -104,7 +104,7 @@ func (p *payer) pay(t *testing.T, s *mysqld.Server) {
 		switch {
 		case err == nil:
 			p.acked = n
-		case errors.As(err, &refused) && refused.Code != 1213: // a deadlock
+		case errors.As(err, &refused) && refused.Code != 1213: // 1213 is a deadlock
 			t.Errorf("%v", err)
 			return
 		}
@@ -145,7 +145,7 @@ func checkBank(t *testing.T, s *mysqld.Server, all []*payer) (payments int) {
 		t.Errorf("the accounts have %d, want %d", sum, bank)
 	}
 	if sum := whole("select sum(n) from b.accounts force index (n) where n > -1000000000"); sum != bank {
-		t.Errorf("by their key the accounts have %d, want %d", sum, bank)
+		t.Errorf("read through their key, the accounts have %d, want %d", sum, bank)
 	}
 	for _, p := range all[1:] {
 		n := whole(fmt.Sprint("select n from b.payers where id=", p.id))
@@ -164,7 +164,7 @@ func checkBank(t *testing.T, s *mysqld.Server, all []*payer) (payments int) {
 	}
 	tables, err := s.Rows("show tables from b like 'comes'")
 	if err != nil || !all[0].table.allows(len(tables) > 0) {
-		t.Errorf("the table that comes and goes: %d, %+v, %v", len(tables), all[0].table, err)
+		t.Errorf("the table that is repeatedly created and dropped: %d, %+v, %v", len(tables), all[0].table, err)
 	}
 	if len(tables) > 0 {
 		if n := whole("select count(*) from b.comes"); !all[0].row.allows(n > 0) {
@@ -174,7 +174,7 @@ func checkBank(t *testing.T, s *mysqld.Server, all []*payer) (payments int) {
 	return payments
 }
 
-// settlePayers has all go on from what is there.
+// settlePayers resets all payers to the state that is stored in the database.
 func settlePayers(s *mysqld.Server, all []*payer) {
 	for _, p := range all[1:] {
 		rows := s.Query(fmt.Sprint("select n from b.payers where id=", p.id))
@@ -183,7 +183,7 @@ func settlePayers(s *mysqld.Server, all []*payer) {
 	all[0].table = fate{len(s.Query("show tables from b like 'comes'")) > 0, true}
 }
 
-// recoverCopy has a real server recover a copy.
+// recoverCopy makes a real server recover a copy of the directory.
 func recoverCopy(t *testing.T, dir string, all []*payer) {
 	t.Helper()
 	copied := t.TempDir()
@@ -191,7 +191,7 @@ func recoverCopy(t *testing.T, dir string, all []*payer) {
 		t.Fatal(err)
 	}
 	s := mysqld.Start(t, copied)
-	if !all[0].table.sure { // of a table that was being made or dropped the definition may be left alone, as by the original
+	if !all[0].table.sure { // if a table was being created or dropped, only its definition file may remain, as in MySQL
 		if _, err := s.Rows("select 1 from b.comes limit 0"); err != nil {
 			os.Remove(filepath.Join(copied, "b", "comes.frm"))
 		}

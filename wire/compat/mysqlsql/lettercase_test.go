@@ -11,7 +11,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// TestLetterCase compares UPPER and LOWER of every letter in every collation. The gate takes those that differ most.
+// TestLetterCase compares UPPER and LOWER of every letter in every collation. The gate tests only the collations that
+// differ most from each other.
 func TestLetterCase(t *testing.T) {
 	t.Parallel()
 	original, panda := mysqld.Start(t, mysqld.NewDir(t)), mysqld.StartPanda(t, mysqld.NewDir(t))
@@ -21,8 +22,8 @@ func TestLetterCase(t *testing.T) {
 			letters = append(letters, string(r))
 		}
 	}
-	// Left out: a collation whose table panda lacks, one in which MySQL 5.5.9 damages the string, and swe7, whose
-	// letters panda converts as the ASCII characters that they replace.
+	// These are excluded: a collation whose table panda lacks, one in which MySQL 5.5.9 damages the string, and swe7,
+	// whose letters panda converts as the ASCII characters that they replace.
 	which := "collation_name NOT IN ('binary', 'latin2_czech_cs', 'ucs2_sinhala_ci') AND character_set_name <> 'swe7'"
 	which += fmt.Sprintf(" AND (is_default = 'Yes' OR collation_name LIKE '%%turkish%%' OR %d)", testenv.Scale(0, 1))
 	for _, row := range original.Query("SELECT character_set_name, collation_name FROM information_schema.collations WHERE " + which) {

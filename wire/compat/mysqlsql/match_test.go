@@ -16,7 +16,7 @@ var (
 	columns = "match(c0,c1) against ('%s'%s)"
 )
 
-// text is made of words that are looked for.
+// text returns a text made of the words that the test searches for.
 func text(r *rand.Rand, most int) string {
 	words := make([]string, r.IntN(most))
 	for i := range words {
@@ -25,7 +25,7 @@ func text(r *rand.Rand, most int) string {
 	return strings.ReplaceAll(strings.Join(words, []string{" ", ", ", "-", " ("}[r.IntN(4)]), "'", "''")
 }
 
-// booleanQuestion has operators before words, parentheses and phrases.
+// booleanQuestion returns a boolean-mode search, with operators before words, parentheses and phrases.
 func booleanQuestion(r *rand.Rand, depth int) string {
 	var b strings.Builder
 	for range 1 + r.IntN(4) {

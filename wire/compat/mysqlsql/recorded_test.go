@@ -8,10 +8,10 @@ import (
 
 const recordedFile = "testdata/recorded.json"
 
-// An answer is what the server said to SELECT expression.
+// An answer is MySQL's reply to "SELECT expression".
 type answer struct{ Expression, Reply string }
 
-// A recording is what TestExpressions has heard from the server, for machines without one.
+// A recording holds MySQL's answers in TestExpressions, for machines that have no MySQL.
 type recording struct {
 	Definition []byte     // the table's .frm
 	Rows       [][][]byte // its values as texts
@@ -28,7 +28,7 @@ func record(t *testing.T, from *table, answers []answer) {
 	}
 }
 
-// TestRecorded needs no server: it compares with what one has answered before.
+// TestRecorded needs no MySQL server, because it compares with recorded answers.
 func TestRecorded(t *testing.T) {
 	text, err := os.ReadFile(recordedFile)
 	if err != nil {

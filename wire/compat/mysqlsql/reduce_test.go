@@ -1,6 +1,6 @@
 package mysqlsql
 
-// attemptsMax is how many smaller statements are tried for one.
+// attemptsMax is the maximum number of smaller variants that are tried for one statement.
 const attemptsMax = 150
 
 func (n *node) isValue() bool {
@@ -11,8 +11,8 @@ func (n *node) isValue() bool {
 	return false
 }
 
-// reduce makes a statement smaller while it still differs: it leaves out what can be left out,
-// and puts operands in the place of their operators.
+// reduce makes a statement smaller as long as its results still differ. It removes optional parts, and replaces
+// operators by their operands.
 func reduce(root *node, differs func() bool) {
 	attempts := 0
 	try := func(n *node, pieces []any, gone bool) bool {

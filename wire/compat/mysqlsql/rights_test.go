@@ -13,8 +13,8 @@ import (
 // rightsFiles are run on one server, one after the other.
 var rightsFiles = []string{"../../../disk/sql/testdata/rights.txt", "../../../disk/sql/testdata/rights-later.txt"}
 
-// TestRights asks the real server what accounts may do, and whether the files say the same by
-// which disk/sql is tested. With RIGHTS_RECORD=1 it writes the answers into them.
+// TestRights checks that the privilege test files of disk/sql agree with what a real MySQL server allows accounts to
+// do. With RIGHTS_RECORD=1 it writes MySQL's answers into those files.
 func TestRights(t *testing.T) {
 	s := mysqld.Start(t, mysqld.NewDir(t), "--disable-skip-grant-tables")
 	users := map[string]*mysqld.Conn{"root": s.Conn}
@@ -57,7 +57,7 @@ func compareRights(t *testing.T, s *mysqld.Server, users map[string]*mysqld.Conn
 		return
 	}
 	if heard.String() != string(written) {
-		t.Errorf("the server says something else:\n%s", heard.String())
+		t.Errorf("the server's answers differ:\n%s", heard.String())
 	}
 }
 
@@ -71,7 +71,7 @@ func rightsAnswer(c *mysqld.Conn, statement string) string {
 	if err != nil {
 		return rightsRefusal(err)
 	}
-	if strings.HasPrefix(statement, "EXPLAIN") { // the numbers of rows are guesses
+	if strings.HasPrefix(statement, "EXPLAIN") { // the row counts are estimates
 		return "ok"
 	}
 	return strings.ReplaceAll(strings.TrimSpace("ok "+strings.Join(rows, "; ")), "\n", " ")

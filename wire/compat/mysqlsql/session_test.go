@@ -125,7 +125,8 @@ func TestMoreResultsAreAnnouncedBeforeTheRows(t *testing.T) {
 	}
 }
 
-// TRUNCATE of a child table does not wait for a transaction that cascaded into it, whose commit then brings no row back.
+// TRUNCATE of a child table does not wait for a transaction that has cascaded into that table. The transaction's commit
+// must then not restore any row.
 func TestTruncateBesideCascade(t *testing.T) {
 	server, app := startWithUser(t)
 	server.Must(`CREATE TABLE parent (id INT PRIMARY KEY);

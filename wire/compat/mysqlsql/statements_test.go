@@ -7,8 +7,8 @@ import (
 	"strings"
 )
 
-// A relation is a table that statements read and change. Its columns' names say their class:
-// n and a number, s and a letter, d and a letter; id is a number.
+// A relation is a table that statements read and change. A column's name shows its class: n and a digit for numbers, s
+// and a letter for strings, and d and a letter for dates. The column id is a number.
 type relation struct {
 	name, engine string
 	columns      []string // names and types
@@ -30,7 +30,7 @@ func (r *relation) fields(alias string) (all []field) {
 	return all
 }
 
-// contents are values by a column's first letters; others are by its class.
+// contents holds values for columns, by the first letters of their names. Other columns get values by their class.
 var contents = map[string][]string{
 	"id": {"1"}, "n2": {"0", "1", "7", "65535", "12345678"}, "n5": {"b'1000001'", "0", "7", "1023"}, "n7": {"2010", "1999", "0", "2011"}, "n8": {"0", "5", "99999", "12"},
 	"n4": {"-3", "0", "5", "127", "12"}, "n": {"-5", "0", "1", "2", "3", "7", "12.25", "100", "-0.5", "1234.567"}, "s3": {"'a'", "'b'", "'ccc'"}, "s4": {"'x'", "'x,z'", "''", "'y'"},
@@ -54,7 +54,7 @@ func (g *generator) content(column string) string {
 
 const rowsOfTable = 20
 
-// preparation makes the tables, and a copy of each beside it, from which it is filled again.
+// preparation returns the statements that create the tables. Each table also gets a copy, from which it is restored.
 func preparation(seed uint64) []string {
 	g := &generator{Rand: rand.New(rand.NewPCG(seed, 3))}
 	all := []string{settings, "create database w character set utf8", "use w"}
@@ -99,7 +99,7 @@ func (g *generator) source(alias string) *node {
 	return &node{class: 'T', pieces: []any{r.name, " ", alias}}
 }
 
-// from is one table or several that are joined.
+// The method `from` returns one table or a join of several.
 func (g *generator) from() *node {
 	letter := func(i int) string { return string(rune('a'+i)) + strconv.Itoa(g.depth) }
 	n := &node{class: 'F', pieces: []any{g.source(letter(0))}}
@@ -119,7 +119,7 @@ func (g *generator) from() *node {
 	return n
 }
 
-// keyOf is a column of a table that others are joined by.
+// keyOf returns a column by which other tables are joined to a table.
 func (g *generator) keyOf(alias string) string {
 	var names []string
 	for _, f := range g.fields[len(g.fields)-1] {
@@ -141,8 +141,8 @@ func (g *generator) aggregate(class byte) *node {
 	return n
 }
 
-// query is a SELECT with a column of each class. Its rows have an order of their own only if the
-// statement says so.
+// query returns a SELECT with one column for each of the classes. The order of its rows is defined only if the
+// statement has an ORDER BY.
 func (g *generator) query(classes []byte, named bool) *node {
 	g.fields = append(g.fields, nil)
 	from := g.from()
@@ -196,7 +196,7 @@ func (g *generator) query(classes []byte, named bool) *node {
 	return n
 }
 
-// within is a query within an expression.
+// within returns a subquery for use in an expression.
 func (g *generator) within(class byte) (n *node) {
 	g.depth++
 	defer func() { g.depth-- }()
@@ -218,7 +218,7 @@ func (g *generator) within(class byte) (n *node) {
 	return &node{class: class, pieces: []any{"(select ", g.aggregate(class), " from ", from, &node{class: optional, pieces: []any{" where ", g.value(condition, 1)}}, ")"}}
 }
 
-// order puts the rows of a result with so many columns in order; then a part of them may be wanted.
+// order returns an ORDER BY clause that sorts a result by the given number of columns. It may add a LIMIT.
 func (g *generator) order(columns int) *node {
 	n := &node{class: optional, pieces: []any{" order by "}}
 	for i := range columns {
@@ -233,7 +233,7 @@ func (g *generator) order(columns int) *node {
 	return n
 }
 
-// A statement is what is sent to both servers, and the table that it changes.
+// A statement holds the text that is sent to both servers, and the table that it changes.
 type statement struct {
 	*node
 	changes string
@@ -268,7 +268,7 @@ func (g *generator) statement() *statement {
 	return s
 }
 
-// change is an INSERT, REPLACE, UPDATE or DELETE, or makes a table of a query.
+// change returns an INSERT, REPLACE, UPDATE, DELETE or CREATE TABLE ... SELECT.
 func (g *generator) change() *statement {
 	r := &relations[g.IntN(len(relations))]
 	fields := r.fields("")

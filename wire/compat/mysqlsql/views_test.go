@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// TestViewsOfLatinClients has panda read the views that a server made for clients without UTF-8.
+// TestViewsOfLatinClients checks that panda reads the views that MySQL created for clients that do not use UTF-8.
 func TestViewsOfLatinClients(t *testing.T) {
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir)

@@ -30,10 +30,10 @@ type side struct {
 	start func() *mysqld.Server
 	seed  uint64
 	falls int
-	lost  error // of a statement that only observes or restores
+	lost  error // the error of an auxiliary statement, which only observes or restores data
 }
 
-// query runs such a statement. 5.5.9 sometimes crashes just after it has answered the one before.
+// query runs an auxiliary statement. 5.5.9 sometimes crashes just after it has answered the previous statement.
 func (s *side) query(format string, args ...any) [][][]byte {
 	rows, err := s.Rows(fmt.Sprintf(format, args...))
 	s.lost = cmp.Or(s.lost, err)
@@ -65,7 +65,7 @@ type outcome struct {
 	origins  []string // the tables and columns that they come from, with their keys
 	rows     []string
 	warnings []string
-	warned   int      // how many there were; the first ones are shown
+	warned   int      // the number of warnings; only the first ones are shown
 	changed  []string // the table afterwards
 	created  []string // the definition of a table that the statement made
 	vars     []string // the user variables afterwards
@@ -77,7 +77,7 @@ const typeFlags = expressions.FlagNotNull | expressions.FlagUnsigned | expressio
 
 const answerMax = 20 * time.Second
 
-// ask sends a statement, and puts back what it has changed.
+// ask sends a statement, and then undoes its changes.
 func (s *side) ask(t testing.TB, text, changes string) (o outcome) {
 	s.Within(answerMax)
 	a, err := s.Ask(text)
@@ -112,7 +112,7 @@ func (s *side) ask(t testing.TB, text, changes string) (o outcome) {
 	return o
 }
 
-// run is ask for a generated statement, with the variables that it assigns.
+// run is like ask, for a generated statement. It also reads the variables that the statement assigns.
 func (s *side) run(t testing.TB, st *statement) outcome {
 	if st.assigns {
 		s.query("set @r=0, @p=0")
@@ -124,7 +124,7 @@ func (s *side) run(t testing.TB, st *statement) outcome {
 	return o
 }
 
-// restore returns what a table has become, and makes it what it was.
+// restore returns a table's changed content, and then restores its original content.
 func (s *side) restore(table string) (changed, created []string) {
 	if table == "made" {
 		if rows, err := s.Rows("select * from made"); err == nil {
@@ -166,8 +166,9 @@ var wrongResults = []string{"errors", "rows", "table", "definition", "variables"
 // character set than latin1. Panda compares them.
 var refusesTimeAsText = regexp.MustCompile(`^error (1267: .*NUMERIC|1271: )`)
 
-// apart names what differs, the gravest first. Where rows are sorted, those that the order leaves equal come in any
-// order, and so do their warnings: of more than are shown, the number counts.
+// apart returns the most serious kind of difference between two outcomes. In a sorted result, rows that tie may come in
+// any order, and so may their warnings. If there are more warnings than the server shows, only their number is
+// compared.
 func (o *outcome) apart(p *outcome, ordered bool) (kind, want, have string) {
 	if p.failed != o.failed && refusesTimeAsText.MatchString(o.failed+": "+o.message) {
 		return "lenient", "", ""
@@ -228,8 +229,8 @@ func (o *outcome) tied(p *outcome, s *statement) bool {
 
 var picksOne = regexp.MustCompile(`group by|select distinct|union (distinct|select)`)
 
-// warningTexts returns the distinct texts of warnings. How often each comes, and for which row, depends on how often
-// 5.5 computes an expression while it plans, sorts and sends.
+// warningTexts returns the distinct texts of warnings. How often each warning occurs, and for which row, depends on how
+// often 5.5 computes an expression while it plans, sorts and sends.
 func warningTexts(warnings []string) map[string]bool {
 	texts := map[string]bool{}
 	for _, w := range warnings {
@@ -240,7 +241,8 @@ func warningTexts(warnings []string) map[string]bool {
 
 var rowNumbers = regexp.MustCompile(` at row \d+`)
 
-// keysOf are rows as ORDER BY sees them: texts that differ in case, accents or blanks at their ends are equal.
+// keysOf returns the rows as ORDER BY compares them. Texts are equal if they differ only in case, accents or trailing
+// spaces.
 func keysOf(rows []string) (keys []string) {
 	for _, row := range rows {
 		keys = append(keys, blanks.ReplaceAllString(accents.Replace(strings.ToLower(row)), `"`))
@@ -266,7 +268,7 @@ func sides(t *testing.T, seed uint64) (original, ours *side) {
 	return original, ours
 }
 
-// laterSides starts MySQL 5.7 and 8.0 with the same tables, unless the differences from 5.5.9 are on file.
+// laterSides starts MySQL 5.7 and 8.0 with the same tables, unless the differences from 5.5.9 are recorded in a file.
 func laterSides(t *testing.T, seed uint64) (all []*side) {
 	if isGateRun() {
 		return nil
@@ -288,8 +290,8 @@ func (s *side) agrees(t testing.TB, other *side, st *statement) bool {
 	return !slices.Contains(wrongResults, kind) || kind == "rows" && a.tied(&b, st)
 }
 
-// TestWritten compares the statements of testdata/statements.txt: those that have once differed. How often a warning
-// is repeated may differ.
+// TestWritten compares the statements of testdata/statements.txt: statements that have differed in the past. The number
+// of times that a warning is repeated may differ.
 func TestWritten(t *testing.T) {
 	t.Parallel()
 	path, seed := *inputFile, uint64(1)
@@ -320,7 +322,7 @@ func TestWritten(t *testing.T) {
 	}
 }
 
-// changed finds the table that a statement changes.
+// changed matches a statement that changes a table, and captures the table.
 var changed = regexp.MustCompile(`^(?:insert|update|replace|delete|create table)\b.*?\b(t[1-4]|made)\b`)
 
 // TestStatements compares whole random statements. With the gate's seed, exactly those listed in
@@ -372,15 +374,15 @@ func TestStatements(t *testing.T) {
 		}
 		wrong.add(i, kind, s.String(), want, have)
 	}
-	t.Logf("%d of %d give a wrong result; all differences: %v; the original fell %d times", len(wrong), count, kinds, original.falls)
+	t.Logf("%d of %d give a wrong result; all differences: %v; the original crashed %d times", len(wrong), count, kinds, original.falls)
 	if ours.falls > 0 {
-		t.Errorf("panda fell %d times", ours.falls)
+		t.Errorf("panda crashed %d times", ours.falls)
 	}
 	wrong.check(t, "statements", count, 15)
 }
 
-// spoilt ends a server that has overwritten its shared empty string, as 5.5.9 does. Functions with an empty result then
-// return the new content.
+// spoilt stops a server that has overwritten its shared empty string, as 5.5.9 can. In such a server, functions with an
+// empty result return the overwritten content.
 func (s *side) spoilt() bool {
 	rows, err := s.Rows("select left('a',0)")
 	if err == nil && len(rows) == 1 && len(rows[0][0]) == 0 {
@@ -391,7 +393,7 @@ func (s *side) spoilt() bool {
 	return true
 }
 
-// errorCodes are the numbers of errors that both servers tell: another one has another cause.
+// errorCodes returns the error codes of both servers, because different codes indicate different causes.
 func errorCodes(want, have string) string {
 	return fmt.Sprint(errorCode.FindString(want), errorCode.FindString(have))
 }

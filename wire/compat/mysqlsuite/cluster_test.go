@@ -13,8 +13,9 @@ import (
 
 func TestMain(m *testing.M) { mysqlcluster.Main(m) }
 
-// TestThroughFollower runs the InnoDB tests that pass on a single panda in a cluster, through a node that does not lead.
-// The nodes have different time zones and options, and their replicas must be equal after each file.
+// TestThroughFollower takes the InnoDB tests that pass on a single panda, and runs them in a cluster through a node
+// that is not the leader. The nodes have different time zones and options, and their replicas must be equal after each
+// file.
 func TestThroughFollower(t *testing.T) {
 	suite := openSuite(t)
 	options := strings.ReplaceAll("\n"+strings.Join(suiteOptions, "\n"), "\n--", "\n") + "\ndefault-storage-engine=InnoDB"
@@ -64,7 +65,7 @@ func TestReplicasOfDefinitions(t *testing.T) {
 		if !suite.only.MatchString(name) {
 			continue
 		}
-		stray, _ := filepath.Glob(filepath.Join(c.Leader(0).ShardsDir(), "*", "data", "*", "*.txt")) // of INTO OUTFILE
+		stray, _ := filepath.Glob(filepath.Join(c.Leader(0).ShardsDir(), "*", "data", "*", "*.txt")) // files left by INTO OUTFILE
 		for _, file := range stray {
 			must(t, os.Remove(file))
 		}
@@ -93,5 +94,5 @@ func TestReplicasOfDefinitions(t *testing.T) {
 	}
 }
 
-// expectedError matches the lines with which mysqltest would stop at another outcome.
+// expectedError matches the lines that would make mysqltest stop if a statement had a different outcome.
 var expectedError = regexp.MustCompile(`(?im)^[ \t]*(--[ \t]*)?error[ \t].*$`)

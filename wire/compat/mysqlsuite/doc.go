@@ -1,13 +1,13 @@
-// Package mysqlsuite contains only tests. They run MySQL 5.5's own test suite against panda, with
-// MariaDB's mysqltest or statement by statement. The suite comes with MySQL's source and is not part of this repository.
+// Package mysqlsuite contains only tests. They run MySQL 5.5's own test suite against panda, with MariaDB's mysqltest
+// or statement by statement. The suite comes with MySQL's source and is not part of this repository.
 // wire/compat/mysql-suite.sh sets up the environment and seals the run off from all networks.
 //
 // # What is tested
 //
 //   - TestSuite runs the single-server tests in testdata/suite.txt, which a real 5.5.9 passes.
 //     ../mysql-skips.txt names those that panda fails, with the reason.
-//   - TestThroughFollower runs those of them that concern InnoDB in a cluster, through a node that does not lead. It
-//     needs PANDA_TEST=long. ../mysql-cluster-skips.txt names those that fail only there.
+//   - TestThroughFollower runs the InnoDB tests from that list in a cluster, through a node that is not the leader. It
+//     needs PANDA_TEST=long. ../mysql-cluster-skips.txt names the tests that fail only in a cluster.
 //   - TestReplication runs the rpl and binlog tests in testdata/replication.txt, which two real
 //     5.5.9 servers pass, with panda as master, as slave and as both. ../mysql-replication-skips.txt
 //     names those that fail, with the reason.
@@ -18,17 +18,18 @@
 //
 // TestStatements first records each file that has no recording yet. An interpreter of mysqltest's language
 // (language_test.go) sends the file's statements to MySQL 5.5.9, and reads the tables that each write may have changed
-// (record_test.go). MySQL 5.7, with the defaults of 5.5, then gets the same steps. A statement that an original does
+// (record_test.go). MySQL 5.7, with the defaults of 5.5, then runs the same steps. A statement that an original does
 // not answer is left out. The recordings contain MySQL's statements, so they stay outside the repository. Delete them
 // after a change to the interpreter or to the servers' options.
 //
-// Each recording is replayed on a new panda. Where the originals agree, panda must agree with them in whether a
-// statement fails, in its rows and column names, affected rows and insert id, and in the tables' contents
-// (judge_test.go). The order of rows counts only as far as ORDER BY or GROUP BY fixes it. Error codes, warnings, plans
-// and counters are not compared. A difference has one of five classes:
+// Each recording is replayed on a new panda. Where the originals agree, panda must agree with them (judge_test.go).
+// The comparison covers whether a statement fails, its rows and column names, the affected rows, the insert id, and
+// the tables' contents. The order of rows counts only as far as ORDER BY or GROUP BY fixes it. Error codes, warnings,
+// plans and counters are not compared. A difference has one of five classes:
 //
 //   - new: it fails the test.
-//   - listed: testdata/exceptions.txt names its place under a reason. An entry that does not differ fails the test.
+//   - listed: testdata/exceptions.txt lists the statement's position, with a reason. A listed statement that no longer
+//     differs fails the test.
 //   - consequence: the statement uses a table, routine or variable that an earlier difference has changed.
 //   - undecided: the originals disagree, and panda agrees with neither.
 //   - later: panda refuses a statement as 5.7 does, and 5.5.9 accepts it.

@@ -10,7 +10,8 @@ import (
 
 const (
 	lockWaitTimeout = 1205
-	// timeoutsMax ends the replay of a file in which panda keeps a lock, because each timeout takes a second.
+	// timeoutsMax limits the lock timeouts in the replay of one file, because each takes a second. They occur if panda
+	// keeps a lock.
 	timeoutsMax = 8
 )
 
@@ -107,8 +108,8 @@ func sameOrder(statement string, a, b *answer) bool {
 	return true
 }
 
-// A lineage knows which tables, views, routines, prepared statements and user variables are no longer the same in panda
-// as in the originals. A difference in a statement that uses one of them is a consequence of an earlier one.
+// A lineage tracks which tables, views, routines, prepared statements and user variables are no longer the same in
+// panda as in the originals. A difference in a statement that uses one of them is a consequence of an earlier one.
 type lineage struct {
 	diverged map[string]bool
 	uses     map[string][]string // the words in the definition of a view, routine or prepared statement, or in a table's triggers
@@ -138,8 +139,8 @@ func (l *lineage) affects(words []string, seen map[string]bool) bool {
 	})
 }
 
-// follow notes a step, given how panda's answer differs from both originals', and reports whether it uses something
-// that had diverged before.
+// follow records a step, together with the way in which panda's answer differs from both originals. It reports whether
+// the step uses an object that had already diverged.
 func (l *lineage) follow(st step, difference string, failed bool) (consequence bool) {
 	if st.Action == "table" {
 		l.diverged[tableWord(st.Name)] = difference != ""
@@ -205,7 +206,7 @@ func (f *finding) String() string {
 	return b.String()
 }
 
-// describe prints an answer. Of a long result it shows the rows that the other answer lacks.
+// describe prints an answer. For a long result, it shows only the rows that the other answer lacks.
 func describe(a, other *answer, respect string) string {
 	switch {
 	case a.Code == noAnswer:
@@ -233,7 +234,7 @@ func describe(a, other *answer, respect string) string {
 	return text
 }
 
-// replay plays a recording on panda. compared counts the statements on which the originals agree.
+// replay plays a recording on panda. The result `compared` counts the statements on which the originals agree.
 func (r *recording) replay(server *player) (findings []*finding, compared int) {
 	l := &lineage{diverged: map[string]bool{}, uses: map[string][]string{}}
 	statement, inherited, timeouts := "", false, 0

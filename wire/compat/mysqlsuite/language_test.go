@@ -12,19 +12,19 @@ import (
 const (
 	// iterationsMax ends a loop of a test file. Long loops only fill tables or wait.
 	iterationsMax = 300
-	includesMax   = 16 // deep
+	includesMax   = 16 // maximum nesting depth
 )
 
-// An interpreter executes the language of mysqltest as far as it decides which statements are sent. It runs no
-// programs, never sleeps, and ignores the commands that only shape the output. A statement of "send" runs at its
+// An interpreter executes the language of mysqltest as far as is needed to determine which statements are sent. It runs
+// no programs, never sleeps, and ignores the commands that only shape the output. A statement of "send" runs at its
 // "reap", so that a file is a serial history.
 type interpreter struct {
 	dir       string             // mysql-test
-	do        func(step) *answer // nil ends the file
+	do        func(step) *answer // runs a step; a nil result ends the file
 	variables map[string]string
 	delimiter string
 	wide      *regexp.Regexp // matches a two-byte character whose second byte may look like a backslash
-	current   string         // connection
+	current   string         // name of the current connection
 	sent      map[string]step
 	sendNext  bool
 	skipNext  bool // the next statement only tests for a feature
@@ -72,7 +72,8 @@ func (s *source) until(end string) string {
 
 var blockStart = regexp.MustCompile(`^(?i:if|while)\s*\(`)
 
-// next returns the next command, or "" at the end. dashed is whether it was written with "--".
+// next returns the next command, or "" at the end. The result `dashed` reports whether the command was written with
+// "--".
 func (in *interpreter) next(s *source) (command string, dashed bool) {
 	for s.at < len(s.text) {
 		rest := s.text[s.at:]
@@ -194,7 +195,7 @@ var (
 	chinese        = regexp.MustCompile(`^[89a-f]`)
 )
 
-// execute runs a command of mysqltest, and reports false if there is none of that name.
+// execute runs a command of mysqltest, and returns false if there is no command with that name.
 func (in *interpreter) execute(s *source, name, argument string) bool {
 	switch name {
 	case "let":

@@ -51,7 +51,7 @@ type answer struct {
 	Affected, InsertID uint64
 	Columns            []string
 	Rows               [][]string
-	Count              int // of the rows, also if Rows is only their digest
+	Count              int // the number of rows, even if Rows holds only their digest
 }
 
 type collector struct {
@@ -166,7 +166,7 @@ type connection struct {
 	socket net.Conn
 }
 
-// start runs the product on a copy of its template. tests is the folder whose std_data the statements may load.
+// start runs the product on a copy of its template. `tests` is the folder whose std_data the statements may load.
 func (p *product) start(t *testing.T, tests string, options []string) *player {
 	home, err := os.MkdirTemp("", "statements")
 	must(t, err)

@@ -26,7 +26,7 @@ func openSuite(t *testing.T) *suite {
 	if from == "" || s.panda == "" || s.clients == "" {
 		t.Skip("MYSQL_TESTS names no folder with MySQL's own tests: see wire/compat/mysql-suite.sh")
 	}
-	s.dir = cmp.Or(os.Getenv("MYSQL_PREPARED"), filepath.Join(t.TempDir(), "mysql-test")) // the former outlives the run
+	s.dir = cmp.Or(os.Getenv("MYSQL_PREPARED"), filepath.Join(t.TempDir(), "mysql-test")) // a directory from MYSQL_PREPARED is kept after the run
 	if _, err := os.Stat(s.dir); err != nil {
 		s.copyFrom(t, from)
 	}
@@ -107,7 +107,7 @@ func judge(t *testing.T, name, difference string, skips map[string]string) bool 
 	case difference != "":
 		t.Logf("%s: known: %s", name, difference)
 	case known:
-		t.Logf("%s passes, and is listed as a known failure", name)
+		t.Logf("%s passes, but is listed as a known failure", name)
 	}
 	return difference == ""
 }

@@ -16,9 +16,11 @@ import (
 const (
 	// statementsMax ends the recording of a file. Longer ones repeat the same checks on variants of one table.
 	statementsMax = 12000
-	// attemptsMax is how often a file is begun again without a statement that an original did not answer.
+	// attemptsMax is how often the recording of a file is restarted to omit a statement that an original did not
+	// answer.
 	attemptsMax = 20
-	// indirectTablesMax is the most tables that are all read after a write which may reach tables that it does not name.
+	// indirectTablesMax applies after a write that may reach tables that it does not name. All tables are then read,
+	// unless there are more than this number.
 	indirectTablesMax = 12
 )
 
@@ -27,7 +29,7 @@ type recording struct {
 	Options []string
 	Steps   []step
 	Old     []answer       // of MySQL 5.5.9
-	New     map[int]answer // of MySQL 5.7, where they differ
+	New     map[int]answer // MySQL 5.7's answers, where they differ
 }
 
 func (r *recording) answers(i int) (old, newer *answer) {
@@ -116,19 +118,20 @@ func quote(name string) string { return "`" + strings.ReplaceAll(name, "`", "``"
 type recorder struct {
 	recording
 	server     *player
-	omitted    map[string]bool // places
+	omitted    map[string]bool // positions of the omitted statements
 	unanswered string          // the place at which the server stopped answering
 	statements int
 	indirect   bool           // there are views, stored programs, foreign keys or MERGE tables
 	locking    bool           // a session may hold table locks
-	pause      map[string]int // writes until a large table is read again
+	pause      map[string]int // the number of writes until a large table is read again
 }
 
 var (
 	sleepCall  = regexp.MustCompile(`(?i)\bsleep\s*\(\s*[\d.]+\s*\)`)
 	lockCall   = regexp.MustCompile(`(?i)\b(get_lock\s*\([^,()]*,)\s*\d+\s*\)`)
 	resetsTime = regexp.MustCompile(`(?i)^set\s+(@@|session\s+|@@session\.)?timestamp\s*=\s*(0|default)\s*$`)
-	// notSent matches what concerns the test runner, other sessions' numbers, other hosts or the timeouts that bound a run.
+	// notSent matches the statements that concern the test runner, other sessions' IDs, other hosts, or the timeouts
+	// that bound a run.
 	notSent = regexp.MustCompile(`(?i)^\s*(kill|shutdown|change\s+master|(start|stop)\s+slave|(un)?install)\b|\bmtr\.|debug_sync|` +
 		`^set\b.*(lock_wait_timeout|event_scheduler|\bdebug\b|\bwait_timeout)|engine\s*=?\s*['"]?federated`)
 	addsIndirection = regexp.MustCompile(`(?is)^\s*(create|alter)\b.*\b(view|trigger|procedure|function|references|union)\b`)

@@ -18,7 +18,8 @@ import (
 const noLeader = 1297
 
 var (
-	// removesRows matches the statements before which the tables that a file has changed are compared.
+	// removesRows matches the statements that remove rows. Before such a statement, the test compares the tables that
+	// the file has changed.
 	removesRows = regexp.MustCompile(`(?i)^\s*(drop\s+(tables?|database|schema)|truncate)\b`)
 	onlyReads   = regexp.MustCompile(`(?i)^[\s(]*(select|show|explain|desc|describe|checksum)\b`)
 	// outlastsFile matches the statements that would spoil the cluster for the following files.
@@ -40,7 +41,7 @@ func TestStatementsKeepReplicasEqual(t *testing.T) {
 		return err != nil || strings.HasSuffix(name, onInnoDB) // a cluster uses InnoDB anyway
 	})
 	totals := map[string]int{}
-	for len(names) > 0 { // a file that has spoilt the cluster ends its use
+	for len(names) > 0 { // if a file has spoilt the cluster, continue with a new one
 		left := len(names)
 		t.Run("cluster", func(t *testing.T) {
 			c := startComparedCluster(t, s.dir, totals)
@@ -61,7 +62,7 @@ type comparedCluster struct {
 	*mysqlcluster.Cluster
 	settled mysqlcluster.Status
 	player  *player
-	readers []*mysqld.Conn // the leader's first
+	readers []*mysqld.Conn // the leader's connection comes first
 	totals  map[string]int
 }
 
@@ -149,7 +150,8 @@ func (c *comparedCluster) play(t *testing.T, r *recording) {
 	}
 }
 
-// compare passes over a table that the leader cannot read, because it is gone, locked or in memory.
+// compare compares tables across the replicas. It skips a table that the leader cannot read, because it is gone, locked
+// or in memory.
 func (c *comparedCluster) compare(t *testing.T, place string, tables []string) {
 	for _, table := range tables {
 		var want string

@@ -78,7 +78,7 @@ type replicationSuite struct {
 	ports    atomic.Int64
 }
 
-// makeTemplate has a real server create the InnoDB files, accounts and databases that the tests expect.
+// makeTemplate makes a real server create the InnoDB files, accounts and databases that the tests expect.
 func (s *replicationSuite) makeTemplate(t *testing.T) {
 	s.template = mysqld.NewDir(t)
 	server := mysqld.Start(t, s.template)
@@ -218,6 +218,6 @@ func (s *replicationSuite) setClients(r *run, resolve func(string) string) {
 		return resolve(fmt.Sprintf("%s/%s --no-defaults --default-character-set=latin1 --user=root --socket=@mysqld.%d.socket", s.clients, program, server))
 	}
 	r.env = append(r.env, "MYSQL_BINLOG="+binlog, "MYSQL="+client("mariadb", 1), "MYSQL_SLAVE="+client("mariadb", 2),
-		"MYSQL_DUMP="+client("mariadb-dump", 1)+" --xml", "MYSQL_DUMP_SLAVE="+client("mariadb-dump", 2)+" --xml", // as SQL it needs a newer server
+		"MYSQL_DUMP="+client("mariadb-dump", 1)+" --xml", "MYSQL_DUMP_SLAVE="+client("mariadb-dump", 2)+" --xml", // XML, because an SQL dump needs a newer server
 		"DEFAULT_MASTER_PORT=3306")
 }

@@ -94,7 +94,7 @@ func judgeFindings(t *testing.T, name string, findings []*finding, listed map[st
 	}
 	for place := range listed {
 		if !seen["new"+place] {
-			t.Errorf("%s %s is listed, and does not differ", name, place)
+			t.Errorf("%s %s is listed, but does not differ", name, place)
 		}
 	}
 	if file := filepath.Join(*results, name+".txt"); *results != "" {
@@ -104,8 +104,8 @@ func judgeFindings(t *testing.T, name string, findings []*finding, listed map[st
 	}
 }
 
-// readExceptions returns the listed places of each test. A reason starts at the margin, and the indented lines below
-// it each name a test and places in it.
+// readExceptions returns the listed places of each test. In the file, each reason is on an unindented line. Each
+// indented line below it names a test and places in that test.
 func readExceptions(t *testing.T) map[string]map[string]bool {
 	exceptions, reason := map[string]map[string]bool{}, ""
 	for line := range strings.Lines(readText(t, "testdata/exceptions.txt")) {

@@ -44,8 +44,8 @@ func runSingle(t *testing.T, suite *suite, name string) string {
 	return r.compare(name, socket, test, result)
 }
 
-// files returns the paths of a test and its result. suite.name is in a folder of the suite, and ~ is replaced by a
-// slash.
+// files returns the paths of a test and its result. A name of the form SUITE.NAME refers to that suite's folder, and ~
+// stands for a slash.
 func (s *suite) files(name string) (test, result string) {
 	group, short, ok := strings.Cut(name, ".")
 	if !ok {
@@ -59,7 +59,7 @@ func (s *suite) files(name string) (test, result string) {
 var suiteOptions = []string{"--character-set-server=latin1", "--default-storage-engine=MyISAM", "--local-infile", "--log-bin-trust-function-creators=1",
 	"--key_buffer_size=1M", "--sort_buffer_size=256K", "--max_heap_table_size=1M"}
 
-// prologue is what the tests expect to be there.
+// prologue creates the objects that the tests expect to exist.
 const prologue = `--disable_query_log
 --disable_warnings
 create database if not exists test;

@@ -1,14 +1,14 @@
-// Package overload has the tests that try to end or stall the process from outside.
+// Package overload contains tests that try to crash or stall the process from outside.
 //
 // # Tests
 //
-//   - TestSQLInputs, TestRedisInputs: deep, long and huge requests for every parser, under a cap on
-//     memory. Each gets an answer or an error, and the process lives.
+//   - TestSQLInputs, TestRedisInputs: deep, long and huge requests for every parser, under a cap on memory. Each gets
+//     an answer or an error, and the process keeps running.
 //   - TestMemoryRunsOut: transactions, tables and variables that outgrow the cap get an error.
 //   - TestMoreTablesThanDescriptors: idle table files are closed.
 //   - TestStress: DDL, DML, GRANT, FLUSH and KILL from many connections against a race build. Afterwards
 //     keys, foreign keys and sums must hold, also after a restart.
 //
-// The gate runs small forms. PANDA_TEST=long runs requests of 16 MB, asserts their processor time,
+// The gate runs small versions of these tests. PANDA_TEST=long runs requests of 16 MB, asserts their processor time,
 // and runs the stress test for ten minutes. Only that tier uses a race build; the gate has TestStressAtFullSpeed.
 package overload

@@ -39,8 +39,8 @@ func writeRows(t *testing.T, rows int) (name string) {
 	return name
 }
 
-// runRepeatedly runs statements on a connection of its own, with a pause between them, until stop is called. stop returns how
-// many ran and how long the slowest took.
+// runRepeatedly runs statements on its own connection, with a pause between them, until the returned function is
+// called. That function returns how many statements ran, and how long the slowest took.
 func runRepeatedly(t *testing.T, s *mysqld.Server, pause time.Duration, statements func() string) (stop func() (count int, slowest time.Duration)) {
 	c, err := s.As("root")
 	if err != nil {

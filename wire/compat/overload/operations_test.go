@@ -18,7 +18,7 @@ const stressSchema = `CREATE DATABASE d; USE d;
 	CREATE TABLE secret (id INT);
 	CREATE USER guest@localhost; GRANT SELECT ON d.account TO guest@localhost`
 
-// An operation is statements that run in order until one fails. The worker then rolls back and unlocks.
+// An operation is a list of statements that run in order until one fails. The worker then rolls back and unlocks.
 type operation struct {
 	weight int
 	text   string
@@ -71,7 +71,7 @@ var operations = []operation{
 	{2, "SELECT COUNT(*) FROM information_schema.{PROCESSLIST|USER_PRIVILEGES|INNODB_TRX|INNODB_LOCKS|SCHEMATA|TABLES WHERE table_schema = 'd'|KEY_COLUMN_USAGE WHERE table_schema IN ('d', 'e')|VIEWS WHERE table_schema = 'd'}"},
 }
 
-// expectedErrors are what concurrent operations may rightly cause. Any other error is a finding.
+// expectedErrors lists the errors that concurrent operations may legitimately cause. Any other error is a finding.
 var expectedErrors = map[int]string{
 	1007: "database exists", 1008: "no such database", 1049: "no such database",
 	1017: "no such table to rename", 1050: "table exists", 1051: "no such table", 1146: "no such table",
@@ -84,7 +84,7 @@ var expectedErrors = map[int]string{
 	1356: "a view's table is gone", 1066: "handler is open", 1168: "the table of a MERGE table was altered",
 }
 
-// invariants are queries that never return a row. One whose table is missing for a moment is skipped.
+// invariants are queries that never return a row. A query is skipped if its table is temporarily missing.
 var invariants = []string{
 	"SELECT SUM(balance), COUNT(*) FROM account HAVING SUM(balance) <> 0 OR COUNT(*) <> %n",
 	"SELECT SUM(balance) FROM account FORCE INDEX (balance) WHERE balance IS NOT NULL HAVING SUM(balance) <> 0",

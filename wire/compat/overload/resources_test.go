@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// TestMemoryRunsOut: what grows with the data goes to disk or gets an error before the process exceeds its cap, and the
-// server goes on.
+// TestMemoryRunsOut checks that structures that grow with the data spill to disk or cause an error before the process
+// exceeds its cap, and that the server keeps running.
 func TestMemoryRunsOut(t *testing.T) {
 	capMB := testenv.Scale(128, 256)
 	capMemory(t, capMB)
@@ -20,7 +20,7 @@ func TestMemoryRunsOut(t *testing.T) {
 		CREATE TABLE n (i INT PRIMARY KEY); INSERT INTO n VALUES %s;
 		CREATE TABLE t (id INT PRIMARY KEY, k INT, s VARCHAR(1000), KEY (k));
 		CREATE TABLE empty LIKE t`, numbered(1000, "(#)", ","))
-	thousands := capMB / 3 // of rows, each of 1 KB
+	thousands := capMB / 3 // thousands of rows, each of 1 KB
 	for i := range thousands {
 		s.Must("INSERT INTO t (id, k, s) SELECT %d + i, i, REPEAT('x', 1000) FROM n", 1000*i)
 	}

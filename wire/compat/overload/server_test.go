@@ -17,7 +17,7 @@ import (
 // hangAfter only catches hangs.
 const hangAfter = 3 * time.Minute
 
-// capMemory gives the servers that the test starts the heap that a cgroup of so many MB leaves them.
+// capMemory limits the heap of the servers that the test starts, as a cgroup of capMB megabytes would.
 func capMemory(t *testing.T, capMB int) {
 	if _, err := os.Stat("/proc/self/status"); err != nil || invariant.On {
 		t.Skip("needs Linux, and a build without the race detector's memory")
@@ -29,7 +29,7 @@ func capMemory(t *testing.T, capMB int) {
 // measure runs a request, and checks the process's peak memory. The long tier also checks its processor time.
 func measure(t *testing.T, pid, capMB int, request func()) {
 	t.Helper()
-	os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0) // resets the peak, where the kernel can
+	os.WriteFile(fmt.Sprintf("/proc/%d/clear_refs", pid), []byte("5"), 0) // resets the peak, if the kernel supports that
 	done := make(chan struct{})
 	defer close(done)
 	go endRunaway(pid, done)
@@ -44,9 +44,10 @@ func measure(t *testing.T, pid, capMB int, request func()) {
 	}
 }
 
-// endRunaway makes a process print its stacks and exit if it computes far too long before done is closed.
+// endRunaway makes a process print its stacks and exit if it uses far too much CPU time before the channel `done` is
+// closed.
 func endRunaway(pid int, done <-chan struct{}) {
-	const ticksMax = 700 // of 10 ms
+	const ticksMax = 700 // clock ticks of 10 ms
 	ticks := func() (user int) {
 		stat, _ := os.ReadFile(fmt.Sprintf("/proc/%d/stat", pid))
 		if fields := strings.Fields(string(stat)); len(fields) > 13 {

@@ -15,7 +15,8 @@ import (
 // replaced by n itself.
 type shape struct {
 	name, text string
-	// works is the size up to which the statement must succeed, because programs generate such ones.
+	// The field `works` is the size up to which the statement must succeed, because real programs generate statements
+	// that large.
 	works int
 }
 
@@ -216,7 +217,8 @@ var shapes = []shape{
 	{"group_concat", "SET group_concat_max_len = 4000000000; SELECT LENGTH(GROUP_CONCAT(REPEAT('a', {N}))) FROM large", 1000},
 }
 
-// costly shapes run into a limit only after half a second or more, whatever their size. The gate leaves them out.
+// costly lists the shapes that reach a limit only after half a second or more, whatever their size. The gate skips
+// them.
 var costly = []string{"quote of quote", "convert", "collections", "xml depth", "xml pairs", "regexp optional", "like of letters",
 	"large arguments", "large variables", "declarations"}
 
@@ -250,7 +252,7 @@ func runAlone(t *testing.T, s *mysqld.Server, statements string) (code int, err 
 	return codeOf(err), err
 }
 
-// awaitDisconnect waits until the server has let go of all connections but its first.
+// awaitDisconnect waits until the server has closed all connections except its first.
 func awaitDisconnect(s *mysqld.Server) {
 	for deadline := time.Now().Add(hangAfter); time.Now().Before(deadline); <-time.After(time.Millisecond) {
 		if rows, err := s.Rows("SHOW PROCESSLIST"); err != nil || len(rows) == 1 {
@@ -262,7 +264,8 @@ func awaitDisconnect(s *mysqld.Server) {
 func TestSQLInputs(t *testing.T) {
 	const capMB = 1024
 	capMemory(t, capMB)
-	// 60 is below the limit on subqueries, 4900 below and 5100 above that on nesting, and the last fills a packet.
+	// The size 60 is below the limit on subqueries. 4900 is below the limit on nesting, and 5100 is above it. The last
+	// size fills a packet.
 	sizes := []int{60, 5100}
 	if testenv.Long() {
 		sizes = []int{24, 60, 1000, 2400, 4900, 20000, 100000, 500000, 16000000}
@@ -295,7 +298,7 @@ func TestSQLInputs(t *testing.T) {
 	}
 }
 
-// TestNestedViews: each view doubles the expression of the one below it.
+// TestNestedViews tests a stack of views, each of which doubles the expression of the view below it.
 func TestNestedViews(t *testing.T) {
 	const capMB = 1024
 	capMemory(t, capMB)

@@ -19,7 +19,7 @@ import (
 
 const (
 	stressWorkers = 12
-	stressRows    = 24 // few, so that operations meet
+	stressRows    = 24 // few rows, so that operations conflict
 	stressNames   = 3
 )
 
@@ -28,7 +28,7 @@ type stress struct {
 	t           *testing.T
 	server      *mysqld.Server
 	connections [stressWorkers]atomic.Int64 // their IDs, for KILL
-	ledger      sync.Map                    // IDs whose INSERT was answered: whether it succeeded
+	ledger      sync.Map                    // maps the ID of each answered INSERT to whether it succeeded
 	findings    sync.Map                    // reported ones, by kind
 
 	mu      sync.Mutex
@@ -46,7 +46,7 @@ func TestStressAtFullSpeed(t *testing.T) {
 	runStress(t, testenv.Scale(0, 120))
 }
 
-// runStress runs a fixed number of operations, and then more until so many seconds have passed.
+// runStress runs a fixed number of operations, and then more until the given number of seconds have passed.
 func runStress(t *testing.T, seconds int) {
 	seed, dir := testenv.Seed(t), t.TempDir()
 	s := &stress{t: t, answers: map[int]int{}, server: mysqld.StartPanda(t, dir, "--innodb-open-files=4")}
@@ -92,8 +92,8 @@ func runStress(t *testing.T, seconds int) {
 	s.checkLog()
 }
 
-// breakStalls kills a statement whenever none has been answered for a moment. A cycle of table locks and
-// row locks is no deadlock to either lock manager, as in MySQL, and would stop everybody for a second.
+// breakStalls kills a statement whenever none has been answered for a moment. As in MySQL, neither lock manager detects
+// a cycle of table locks and row locks as a deadlock. Such a cycle would stall all workers for a second.
 func (s *stress) breakStalls(done <-chan struct{}, random *rand.Rand) {
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()
@@ -238,7 +238,7 @@ func (w *worker) step(n int) {
 	}
 }
 
-// reset ends what a failed operation has begun.
+// reset rolls back and unlocks after a failed operation.
 func (w *worker) reset() {
 	if w.conn != nil && w.conn.Each("ROLLBACK; UNLOCK TABLES", nil) != nil {
 		w.disconnect()
@@ -257,10 +257,10 @@ func (w *worker) run(statement string) (rows [][][]byte, code int) {
 	case code < 0: // killed
 		if strings.Contains(err.Error(), "timeout") {
 			w.report("hang", "no answer to %s", statement)
-			syscall.Kill(w.server.Pid(), syscall.SIGQUIT) // its log gets the stacks
+			syscall.Kill(w.server.Pid(), syscall.SIGQUIT) // makes the server write its stacks to its log
 		}
 		w.disconnect()
-	case strings.Contains(statement, " tight") && (code == 1005 || code == 1025): // the foreign key exists, or does not
+	case strings.Contains(statement, " tight") && (code == 1005 || code == 1025): // the foreign key already exists, or does not exist yet
 	case expectedErrors[code] == "":
 		w.report(fmt.Sprint(code, strings.Fields(statement)[0]), "%s: %v", statement, err)
 	}

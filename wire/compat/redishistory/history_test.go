@@ -14,7 +14,7 @@ func newPandaStage(t *testing.T) *stage {
 	return newStage(t, peer.Spec{Kind: peer.Panda, Binary: testenv.Binary(t), RESP: true, Threads: 4}, "")
 }
 
-// checkHistories records histories until so many have been decided.
+// checkHistories records histories until the check has reached a verdict on the given number of them.
 func checkHistories(t *testing.T, x *stage, count int) {
 	var decided, failures, requests, dumps int
 	first := testenv.Seed(t)

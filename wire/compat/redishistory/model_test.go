@@ -8,7 +8,7 @@ import (
 )
 
 // A key's first letter is its type: string, number, list, hash, set (t), sorted set or stream (x). Elements are single
-// characters, so a value is a short text. Hashes, sets and sorted sets have one character for each of members.
+// characters, so a value is a short text. Hashes, sets and sorted sets have one character for each entry of `members`.
 var keyNames = [...]string{"h0", "h1", "l0", "l1", "n0", "n1", "s0", "s1", "t0", "t1", "x0", "x1", "z0", "z1"}
 
 const (
@@ -30,7 +30,8 @@ var channels = [...]string{"c0", "c1", "__keyspace@*"}
 
 const patternChannel = len(channels) - 1
 
-// state is everything that decides the server's future replies, and how far each client's history has been explained.
+// state holds everything that determines the server's future replies. It also records how far each client's history has
+// been explained.
 type state struct {
 	values     [keyCount]string // "": there is no such key
 	expires    [keyCount]expiry
@@ -51,7 +52,7 @@ const (
 type clientState struct {
 	requests, frames int32
 	watched          uint32 // a bit for each key
-	db, subscribed   uint8  // a bit for each of channels
+	db, subscribed   uint8  // a bit for each entry of `channels`
 	dirty            bool
 }
 
@@ -118,7 +119,7 @@ func (s *step) touch(key int) {
 	}
 }
 
-// write changes a key, and returns the reply that it was given. An empty value removes the key.
+// write changes a key, and returns its argument `reply`. An empty value removes the key.
 func (s *step) write(key int, value, event, reply string) string {
 	if value == noMembers {
 		value = ""
@@ -206,7 +207,7 @@ func (s *step) unblock(client int, reply string) {
 	s.reply(reply)
 }
 
-// command runs a command that has no others inside it.
+// command runs a simple command, that is, one that is neither EXEC nor a script.
 func (s *step) command(args []string) string {
 	if reply := s.serverCommand(args); reply != "" {
 		return reply
@@ -474,7 +475,7 @@ func sortedMembers(value string) (pairs []string) {
 	return pairs
 }
 
-// readRequest reads all of a key.
+// readRequest returns the request that reads a key's whole value.
 func readRequest(name string) []string {
 	switch name[0] {
 	case 'l':

@@ -22,7 +22,7 @@ import (
 
 const (
 	writers     = 5   // the first two subscribe
-	pipelines   = 500 // of all writers together, so that they end together
+	pipelines   = 500 // total pipelines of all writers, so that the writers finish together
 	hangTimeout = time.Minute
 )
 
@@ -91,7 +91,7 @@ func (c *connection) receive() resp.Value {
 	}
 }
 
-// call is for a request that must succeed.
+// call sends a request that must succeed.
 func (c *connection) call(args ...string) string {
 	c.send(args)
 	v := c.receive()
@@ -121,7 +121,7 @@ func (c *connection) cut(mark string) []byte {
 	return before
 }
 
-// show writes a reply as the model does. What has no order is sorted.
+// show formats a reply as the model does. It sorts unordered replies.
 func show(v resp.Value) string {
 	var parts []string
 	for _, part := range v.Values {
@@ -168,7 +168,7 @@ func (c *connection) readContent() string {
 	return list(parts...)
 }
 
-// stage is the server under test, a Redis that loads its dumps, and one that is its replica.
+// stage holds the server under test, a Redis that loads its dumps, and a Redis that is its replica.
 type stage struct {
 	server, loader, replica *peer.Server
 	flushes                 []string // see mix.flush

@@ -55,7 +55,7 @@ x xrange K - +
 	}
 )
 
-// largeElement is sent as largeBytes of its character, so that containers outgrow their items.
+// largeElement is sent as its character repeated largeBytes times, so that containers outgrow their items.
 const (
 	largeElement = "W"
 	largeBytes   = 5000
@@ -64,14 +64,14 @@ const (
 // soonMS is the longest time to live of a key that expires during a history.
 const soonMS = 2
 
-// mix is what one history concentrates on.
+// mix selects the kinds of requests that one history concentrates on.
 type mix struct {
 	types     string // first letters of keys. With few, more requests conflict
 	notifies  bool
 	publishes bool
 	blocks    bool
 	expires   bool
-	flush     []string // the template of a command for whole databases. With SWAPDB no client blocks: Redis would serve them in any order
+	flush     []string // the template of a command for whole databases; with SWAPDB no client blocks, because Redis would serve blocked clients in an undefined order
 }
 
 func newMix(g *rand.Rand, flushes []string) mix {
@@ -87,7 +87,8 @@ func newMix(g *rand.Rand, flushes []string) mix {
 	return m
 }
 
-// These commands may or may not notice a key that has expired and is still stored, so no history has them and such keys.
+// These commands may or may not see a key that has expired but is still stored. A history with expiring keys therefore
+// omits them.
 var seeExpired = []string{"keys", "dbsize", "expiretime"}
 
 // generator makes the requests of one client.
@@ -126,7 +127,7 @@ func (g *generator) expand(templates []string) request {
 	}
 }
 
-// command is one that a script may call.
+// command returns a request that a script may call.
 func (g *generator) command() request {
 	switch n := g.IntN(200); {
 	case n == 0:

@@ -23,7 +23,7 @@ type clientHistory struct {
 type request struct {
 	args   []string
 	inner  []request // of EXEC or a script
-	reply  string    // of a request that changes nothing, and whose reply is always the same
+	reply  string    // set for a request that changes nothing and always has the same reply
 	sentAt int64
 }
 
@@ -52,7 +52,8 @@ const (
 	undecided // too many requests have overlapped
 )
 
-// check says whether one thread could have produced the history, and otherwise where the best order fails.
+// check reports whether a single thread could have produced the history. If not, it describes where the best order
+// fails.
 func (h *history) check() (v verdict, why string) {
 	x := search{history: h, seed: maphash.MakeSeed(), visited: map[uint64]struct{}{}}
 	switch {
@@ -77,7 +78,7 @@ func (x *search) explore(from *state) bool {
 	var choices []*step
 	for _, client := range clients {
 		s := x.advance(from, client)
-		if s.wrong == "" && s.onlyRead(from, client) { // to take it now rules out no order
+		if s.wrong == "" && s.onlyRead(from, client) { // running a read-only request now excludes no valid order
 			return x.explore(&s.state)
 		}
 		if s.wrong == "" {
@@ -108,8 +109,8 @@ func (s *state) progress() (n int32) {
 
 func (s *state) isBlocked(client int) bool { return strings.ContainsRune(s.blocked, rune(client)) }
 
-// candidates returns the clients that may act next, the most urgent first. A request cannot take effect before the frames
-// that had been received when it was sent. done: all frames are explained.
+// candidates returns the clients that may act next, the most urgent first. A request cannot take effect before the
+// frames that had been received when it was sent. The result `done` reports that all frames are explained.
 func (x *search) candidates(s *state) (clients []int, done bool) {
 	nextFrameAt := func(client int) int64 {
 		if frames, i := x.history.clients[client].frames, s.clients[client].frames; int(i) < len(frames) {
@@ -132,7 +133,7 @@ func (x *search) candidates(s *state) (clients []int, done bool) {
 	return clients, done
 }
 
-// advance runs a client's next request, or lets its blocked one time out.
+// advance runs a client's next request, or lets its blocked request time out.
 func (x *search) advance(from *state, client int) *step {
 	s := &step{state: *from, history: x.history}
 	if s.isBlocked(client) {
@@ -143,7 +144,7 @@ func (x *search) advance(from *state, client int) *step {
 	return s
 }
 
-// onlyRead reports whether the step was a request that changes nothing in any state in which it has this reply.
+// onlyRead reports whether the step's request is read-only in every state in which it gets this reply.
 func (s *step) onlyRead(from *state, client int) bool {
 	r := &s.history.clients[client].requests[s.clients[client].requests-1]
 	return from.isBlocked(client) || r.reply != "" || r.isRead() || r.args[0] == "select"

@@ -24,7 +24,8 @@ const (
 	script       = "../redis-clients.sh"
 )
 
-// The namespaces reach no registry, so the clients are installed before they are entered.
+// The test's network namespaces cannot reach a package registry, so TestMain installs the clients before it enters
+// them.
 func TestMain(m *testing.M) {
 	if testenv.Long() && os.Getenv("PANDA_CLIENTS_INSTALLED") == "" {
 		exec.Command("sh", script, "install").Run() // an application that is missing fails its test
@@ -33,7 +34,7 @@ func TestMain(m *testing.M) {
 	mysqlcluster.Main(m)
 }
 
-// A cluster has three nodes at level quorum, of which the first is the owner at first.
+// A cluster has three nodes at the level quorum. The first node is the initial owner.
 type cluster struct {
 	*mysqlcluster.Cluster
 	t        *testing.T
@@ -86,7 +87,7 @@ func (c *cluster) awaitWhole() (owner *mysqlcluster.Node) {
 	return owner
 }
 
-// view returns how many voters have all slots, and the owner, as far as a node knows.
+// view returns the number of voters that have all slots, and the owner, according to one node.
 func (c *cluster) view(asked *mysqlcluster.Node) (whole int, owner *mysqlcluster.Node) {
 	var status struct {
 		Nodes []struct {
@@ -110,7 +111,7 @@ func (c *cluster) view(asked *mysqlcluster.Node) (whole int, owner *mysqlcluster
 	return whole, owner
 }
 
-// awaitFailover returns the owner that follows one.
+// awaitFailover waits for the successor of an owner, and returns it.
 func (c *cluster) awaitFailover(old *mysqlcluster.Node) (owner *mysqlcluster.Node) {
 	c.t.Helper()
 	testenv.Await(c.t, "a failover", func() bool {

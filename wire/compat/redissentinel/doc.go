@@ -1,5 +1,5 @@
-// Package redissentinel tests a cluster with one owner with the applications that people run on Redis Sentinel. It has
-// only tests, which the long tier runs in the network namespaces of package mysqlcluster.
+// Package redissentinel runs typical Redis Sentinel applications against a one-owner cluster. It has only tests, which
+// the long tier runs in the network namespaces of package mysqlcluster.
 //
 // The applications are in ../testdata/clients/redis, and ../redis-clients.sh installs and starts them. They run on a host
 // of their own, and find the master "mymaster" through these variables:
@@ -8,11 +8,13 @@
 //	PASSWORD           Redis's, if there is one
 //	SENTINEL_PASSWORD  likewise
 //
-// A counter increments the key that it is given ten times a second, after a read from a replica if its client can do that.
+// A counter application increments a given key ten times a second. If its client supports it, it reads from a replica
+// first.
 //
-// A job queue enqueues numbered jobs until as many are acknowledged as the file $JOBS_DIR/wanted has bytes. It appends the
-// acknowledged numbers to the file "sent" there, and its workers append those that they have run to "done". With $SERVER
-// it connects to that address instead of asking Sentinel.
+// A job queue enqueues numbered jobs until the number of acknowledged jobs equals the size of the file
+// $JOBS_DIR/wanted in bytes. It appends the acknowledged numbers to the file "sent" there, and its workers append the
+// numbers of completed jobs to "done". With $SERVER it connects to that address instead of asking Sentinel.
 //
-// PANDA_TEST_SCALE scales the jobs and faults of TestNoJobIsLost, and the flag -jobs sets the jobs of single libraries.
+// PANDA_TEST_SCALE scales the jobs and faults of TestNoJobIsLost, and the flag -jobs sets the number of jobs for
+// individual libraries.
 package redissentinel

@@ -18,7 +18,8 @@ import (
 
 var jobsFlag = flag.String("jobs", "", "numbers of jobs for TestNoJobIsLost, such as rq=5000,celery=20000")
 
-// recoveryMax is how long the libraries get to find the jobs that a lost connection has left in their own lists.
+// recoveryMax is how long the libraries may take to recover the jobs that a lost connection has left in their internal
+// lists.
 const recoveryMax = 6 * time.Minute
 
 // A queue is a running job queue.
@@ -116,13 +117,13 @@ func (c *cluster) awaitAllJobs(queues []*queue) {
 	}
 }
 
-// A fault lasts until it returns. Partitions are healed afterwards.
+// A fault lasts until its function returns. Partitions are healed afterwards.
 type fault struct {
 	name string
 	run  func(c *cluster, owner, replica *mysqlcluster.Node)
 }
 
-// outage is longer than the timeouts of most clients, and than the detection of a silent node.
+// outage is longer than the timeouts of most clients, and longer than it takes to detect a silent node.
 const outage = 6 * time.Second
 
 var faults = []fault{
@@ -184,7 +185,7 @@ func TestNoJobIsLost(t *testing.T) {
 	t.Logf("%d faults, %d failovers", rounds, failovers)
 }
 
-// The libraries are connected to a node that survives, and which passes them on to the owner.
+// The libraries are connected to a node that survives, and that node forwards their connections to the owner.
 func TestJobsThroughAnotherNode(t *testing.T) {
 	c := startCluster(t, true)
 	c.env = append(c.env, "SERVER="+c.Nodes[2].Address(redisPort))
@@ -198,7 +199,7 @@ func TestJobsThroughAnotherNode(t *testing.T) {
 	c.awaitAllJobs(queues)
 }
 
-// The next owner has seen neither a pop nor its delivery, and takes both from the other replica.
+// The next owner has missed both a pop and its delivery record, and must get both from the other replica.
 func TestPopThatOneReplicaMissed(t *testing.T) {
 	for missed := 1; missed <= 2; missed++ {
 		c := startCluster(t, false)
@@ -214,7 +215,7 @@ func TestPopThatOneReplicaMissed(t *testing.T) {
 	}
 }
 
-// A job goes back although its reply has left, if the worker's host acknowledges nothing.
+// A job is put back although its reply has been sent, if the worker's host acknowledges no data.
 func TestJobOfSilentWorker(t *testing.T) {
 	for node, name := range []string{"on the owner", "on another node"} {
 		t.Run(name, func(t *testing.T) { silenceWorker(t, node, false) })
@@ -222,7 +223,8 @@ func TestJobOfSilentWorker(t *testing.T) {
 	}
 }
 
-// silenceWorker cuts a worker off before its reply. One that gives up answers with a reset when the network is back.
+// silenceWorker disconnects a worker from the network before its reply arrives. If givesUp is set, the worker closes
+// its connection, so its host answers with a reset when the network is back.
 func silenceWorker(t *testing.T, node int, givesUp bool) {
 	c := startCluster(t, false)
 	owner, through := c.Nodes[0], c.Nodes[node].Number
@@ -244,7 +246,8 @@ func silenceWorker(t *testing.T, node int, givesUp bool) {
 	testenv.Await(t, "the job", func() bool { return string(client.Call("llen", "mail")) == ":1\r\n" })
 }
 
-// A worker sends its request into a partition and gives up. Its kernel delivers the request afterwards.
+// A worker sends its request during a partition, and then closes its connection. Its kernel delivers the request after
+// the partition has healed.
 func TestRequestThatOutlastsItsWorker(t *testing.T) {
 	c := startCluster(t, false)
 	owner := c.Nodes[0]

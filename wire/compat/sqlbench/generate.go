@@ -76,8 +76,8 @@ type insert struct {
 	rows int
 }
 
-// Load creates and fills the tables in the current database of a connection, whose statements exec runs. Scale 1 has
-// six million line items. The data depends only on the scale.
+// Load creates and fills the tables in a connection's current database. exec runs a statement on that connection. Scale
+// 1 has six million line items. The data depends only on the scale.
 func Load(scale float64, exec func(statement string) error) error {
 	count := func(perScale int) int { return max(int(scale*float64(perScale)), 2*suppliersPerPart) }
 	g := &generator{Rand: rand.New(rand.NewPCG(1, 1)), exec: exec, pending: map[string]*insert{},
@@ -130,7 +130,7 @@ func (g *generator) between(low, high int) int { return low + g.IntN(high-low+1)
 
 func (g *generator) pick(from []string) string { return from[g.IntN(len(from))] }
 
-// text returns words that fill between two fifths of most bytes and all of them.
+// text returns random words, with a total length between two fifths of the given maximum and the maximum.
 func (g *generator) text(most int) string {
 	length := g.between(most*2/5, most)
 	var b []byte

@@ -19,7 +19,7 @@ var workloadPattern = flag.String("workloads", "", "TestSysbench runs only the w
 type workload struct {
 	script string
 	events int     // transactions of one measurement
-	goal   float64 // of MySQL's processor time
+	goal   float64 // the target, as a fraction of MySQL's CPU time
 }
 
 var workloads = []workload{{"point_select", 20_000, 0.6}, {"read_only", 1000, 0.6}, {"read_write", 600, 0.8}, {"write_only", 2000, 0.85}}

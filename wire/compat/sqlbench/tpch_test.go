@@ -24,13 +24,13 @@ var (
 	rounds       = flag.Int("rounds", 3, "measurements of each query or workload")
 )
 
-// The most of MariaDB's processor time that the geometric mean and a single query may take.
+// meanMax and queryMax limit the ratio of panda's CPU time to MariaDB's, for the geometric mean and for a single query.
 const meanMax, queryMax = 0.5, 1.5
 
 // equalSettings are the options of both servers in a comparison.
 var equalSettings = []string{"--innodb-buffer-pool-size=1G", "--innodb-log-file-size=128M", "--innodb-file-per-table", "--innodb-flush-log-at-trx-commit=1"}
 
-// startLoaded starts a server, and loads the data unless an earlier run has.
+// startLoaded starts a server, and loads the data unless an earlier run has loaded it.
 func startLoaded(t *testing.T, name string, start func(testing.TB, string, ...string) *mysqld.Server) *mysqld.Server {
 	dir := filepath.Join(cmp.Or(*keptData, t.TempDir()), fmt.Sprintf("%s-%g", name, *scale))
 	if err := os.MkdirAll(dir, 0o700); err != nil {

@@ -14,8 +14,9 @@ import (
 
 var createsTable = regexp.MustCompile(`^CREATE TABLE (\w+) ?\((\w+) (?:TINY|SMALL|BIG)?INT`)
 
-// RunPartitioned is Run with every table whose first column is an integer partitioned by ranges of it, where its keys allow
-// that. Plans and metadata are not compared, nor are the statements that contain a key of different.
+// RunPartitioned is like Run, but partitions tables by ranges of their first column, if that column is an integer and
+// the table's keys allow it. It does not compare plans or metadata. It also skips the comparison for statements that
+// contain a key of the map `different`.
 func RunPartitioned(t *testing.T, different map[string]string) {
 	if *Rewrite {
 		return

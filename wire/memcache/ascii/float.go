@@ -7,7 +7,7 @@ import (
 
 const (
 	FloatLenMax = 31        // the new dialect's longest token: mc_toktod's buffer without the NUL
-	floatTiny   = 0x1p-1022 // below this C's strtod reports a range error
+	floatTiny   = 0x1p-1022 // C's strtod reports a range error for smaller values
 )
 
 // Float64 imitates memcached's safe_strtod: C's strtod, which must stop at the end of the token. The new dialect

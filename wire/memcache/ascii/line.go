@@ -23,8 +23,8 @@ const (
 	Old                // until 1.6.39: C strings and strtol
 )
 
-// Line returns the first line of in, without its \n or \r\n. n is the number of bytes consumed, or 0 if the line is
-// incomplete.
+// Line returns the first line of the input, without its \n or \r\n. n is the number of bytes consumed, or 0 if the line
+// is incomplete.
 func Line(in []byte) (line []byte, n int) {
 	end := bytes.IndexByte(in, '\n')
 	if end < 0 {

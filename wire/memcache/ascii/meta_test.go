@@ -71,7 +71,7 @@ func TestFlagErrors(t *testing.T) {
 		{"R", ErrToken, ErrToken},
 		{"C", ErrToken, ErrToken},
 		{"F", ErrFormat, ErrFormat},
-		{"Tx F", ErrToken, ErrToken}, // F keeps the text of the error before
+		{"Tx F", ErrToken, ErrToken}, // F keeps the text of the previous error
 		{"F Tx", ErrToken, ErrToken},
 		{"Tx z", ErrUnknownFlag, ErrUnknownFlag},
 		{"J", ErrInitial, ErrInitial},

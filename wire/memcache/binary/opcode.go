@@ -41,7 +41,7 @@ const (
 	SASLStep   Opcode = 0x22
 	GATK       Opcode = 0x23
 	GATKQ      Opcode = 0x24
-	GetConfig  Opcode = 0x60 // ElastiCache's; unknown to memcached, and to this server without a cluster
+	GetConfig  Opcode = 0x60 // an ElastiCache extension; memcached lacks it, and this server accepts it only in a cluster
 )
 
 // presence specifies whether a request must have a key or a value.
@@ -57,7 +57,7 @@ const (
 // Command describes an opcode, and the shape that its requests must have.
 type Command struct {
 	Name     string // "" when there is no such opcode
-	Base     Opcode // the opcode that it is a variant of, or itself
+	Base     Opcode // the base opcode of a variant; otherwise the opcode itself
 	Quiet    bool   // a routine result gets no reply
 	WithKey  bool   // the reply includes the key
 	extras   uint8  // required length of the extras

@@ -33,8 +33,8 @@ type Request struct {
 	Key       []byte
 }
 
-// Parse parses the request at the start of in, and returns the offset of its value. It returns 0 and no error if more
-// input is needed. After an error, at most the header has been parsed.
+// Parse parses the request at the start of the input, and returns the offset of its value. It returns 0 and no error if
+// more input is needed. After an error, at most the header has been parsed.
 func (r *Request) Parse(in []byte) (n int, err error) {
 	if len(in) < HeaderLen {
 		return 0, nil
@@ -62,8 +62,8 @@ func (r *Request) Parse(in []byte) (n int, err error) {
 	return n, nil
 }
 
-// Peek returns the key of the request at the start of in, and the offset of the next request. n is 0 if the header or
-// key is unavailable. The lengths are not validated.
+// Peek returns the key of the request at the start of the input, and the offset of the next request. n is 0 if the
+// header or key is unavailable. The lengths are not validated.
 func Peek(in []byte) (key []byte, n int) {
 	if len(in) < HeaderLen || in[0] != RequestMagic {
 		return nil, 0

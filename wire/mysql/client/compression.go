@@ -11,7 +11,8 @@ import (
 // is not compressed.
 const frameHead = 7
 
-// frames is the stream of a connection with CLIENT_COMPRESS. What the client sends is short, and stays uncompressed.
+// frames is the stream of a connection with CLIENT_COMPRESS. The client's own packets are short, so it sends them
+// uncompressed.
 type frames struct {
 	in       io.Reader
 	out      io.Writer

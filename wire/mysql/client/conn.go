@@ -23,8 +23,8 @@ const (
 	compressed = 0x20
 	encrypted  = 0x800
 	plugins    = 0x80000
-	// Long passwords and flags, protocol 4.1, an interactive client, transactions, secure
-	// passwords, several statements and results.
+	// capabilities are, in order: long passwords, long column flags, protocol 4.1, an interactive client, transactions,
+	// secure passwords, multiple statements and multiple results.
 	capabilities = 0x1 | 0x4 | 0x200 | 0x400 | 0x2000 | 0x8000 | 0x10000 | 0x20000
 
 	comQuit  = 1
@@ -58,7 +58,7 @@ type Options struct {
 	Collation              byte
 	Timeout                time.Duration // of the handshake
 	TLS                    *tls.Config   // if not nil, the login fails unless the connection is encrypted
-	Compress               bool          // if the server offers it
+	Compress               bool          // use compression if the server offers it
 	PacketMax              int           // 0: no limit
 }
 
@@ -153,10 +153,10 @@ func (c *Conn) handshake(o Options) error {
 		return err
 	}
 	p, err = c.Receive()
-	if err == nil && p[0] == isEOF { // another plugin, or another scramble
+	if err == nil && p[0] == isEOF { // the server requests another plugin, or sends a new scramble
 		name, rest, _ := bytes.Cut(p[1:], []byte{0})
 		if string(name) != native {
-			return fmt.Errorf("the account wants the plugin %q, which this client does not have", name)
+			return fmt.Errorf("the account requires the authentication plugin %q, which this client does not support", name)
 		}
 		if err = c.Reply(prove(password, bytes.TrimSuffix(rest, []byte{0}))); err == nil {
 			_, err = c.Receive()

@@ -146,7 +146,7 @@ func (c *Conn) parseOK(p []byte, out Output) (more bool, err error) {
 	}
 	flags := binary.LittleEndian.Uint16(rest)
 	info, _, err := text(rest[4:])
-	if err != nil { // some servers send it without a length
+	if err != nil { // some servers send the message without a length prefix
 		info = rest[4:]
 	}
 	s.Warnings, s.Info, s.PlainBackslash = int(binary.LittleEndian.Uint16(rest[2:])), string(info), flags&plainBackslash != 0

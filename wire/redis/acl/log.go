@@ -22,7 +22,7 @@ type Log struct {
 	entries []Entry // the newest first
 }
 
-// Add records a denial, and keeps no more than most entries.
+// Add records a denial, and trims the log to the given number of entries.
 func (l *Log) Add(e Entry, nowMS int64, most int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -41,7 +41,7 @@ func (l *Log) Add(e Entry, nowMS int64, most int) {
 	l.entries = l.entries[:min(len(l.entries), most)]
 }
 
-// Latest returns up to most entries, newest first.
+// Latest returns up to the given number of entries, newest first.
 func (l *Log) Latest(most int) []Entry {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -191,7 +191,8 @@ func (s *selector) addCommand(t *command.Table, name string) error {
 	return nil
 }
 
-// commandRules describes the allowed commands with as few categories as it can, followed by single commands.
+// commandRules describes the allowed commands with as few categories as possible, followed by rules for individual
+// commands.
 func (s *selector) commandRules(t *command.Table) string {
 	said, left := selector{commands: make([]bool, len(s.commands))}, s.clone()
 	out, sign := "-@all", "+"

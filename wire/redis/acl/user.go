@@ -47,7 +47,7 @@ func (u *User) clone() *User {
 // Open reports whether any client can authenticate as this user without a password.
 func (u *User) Open() bool { return u.on && u.noPass }
 
-// UsesAllKeys reports whether the user may read and write every string.
+// UsesAllKeys reports whether the user may read and write the string value of every key.
 func (u *User) UsesAllKeys(x *Users) bool {
 	get, set := x.table.Named([]byte("get")), x.table.Named([]byte("set"))
 	return slices.ContainsFunc(u.selectors, func(s selector) bool { return s.allKeys && s.commands[get.ID] && s.commands[set.ID] })
@@ -61,7 +61,7 @@ func hash(password string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// knows reports whether password is one of the user's. It compares in constant time.
+// knows reports whether the given password is one of the user's passwords. It compares in constant time.
 func (u *User) knows(password string) bool {
 	h, ok := []byte(hash(password)), 0
 	for _, p := range u.passwords {

@@ -12,7 +12,7 @@ import (
 
 // Users holds all users by name.
 type Users struct {
-	DefaultPassword string // Load gives it to the default user if that user has no password; may be ""
+	DefaultPassword string // Load gives this password to the default user if that user has none; may be ""
 
 	table *command.Table
 	mu    sync.Mutex
@@ -175,7 +175,7 @@ func (x *Users) Restricted(name, selectors string) (*User, error) {
 	return u, nil
 }
 
-// Replace gives a user the rules of a line that User.Text returned.
+// Replace replaces a user's rules with those in text, which is a line from User.Text.
 func (x *Users) Replace(name, text string) error {
 	rules := strings.Split(strings.TrimPrefix(text, name+" "), " ")
 	return x.Set(name, append([]string{"reset"}, rules...))

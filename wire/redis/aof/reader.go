@@ -26,7 +26,7 @@ type Reader struct {
 
 const readerBytes = 256 << 10
 
-// NewReader returns a Reader for in, which is positioned at the start of a file or after the file's dump.
+// NewReader returns a Reader. The input must be positioned at the start of a file, or after the file's dump.
 func NewReader(in io.Reader) *Reader { return &Reader{in: in, buf: make([]byte, 0, readerBytes)} }
 
 // Next returns the next command, which is valid until the next call. It returns io.EOF at the end of the file.

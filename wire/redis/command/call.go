@@ -34,7 +34,7 @@ type Call struct {
 	Counted  bool // the error reply has already been counted inside a script
 
 	Tracked  bool // the client has Deliveries
-	OnlyPops bool // the command is part of a transaction or script that has changed nothing so far except by pops
+	OnlyPops bool // the command is part of a transaction or script whose only changes so far are pops
 
 	MayWait bool  // see Wait
 	Waits   bool  // the command waits for one of its keys, and has not replied
@@ -99,8 +99,8 @@ func (c *Call) Wait(timeoutMS int64) bool {
 	return true
 }
 
-// Skips reports whether a blocking command should skip a key on this run, because another key has woken it. Redis 7.2
-// runs the whole command again, and so also finds the other keys that the same transaction or script has changed.
+// Skips reports whether a blocking command should skip a key on this run, because another key has woken it. As of Redis
+// 7.2, the whole command runs again, so it also finds the other keys that the same transaction or script has changed.
 func (c *Call) Skips(key []byte) bool {
 	return c.Ready != nil && string(c.Ready) != string(key) && (c.Redis70 || !c.Space.HasChanged(key))
 }

@@ -31,13 +31,13 @@ func (r *Spec) SpansKeyspace() bool {
 	return false
 }
 
-// ChecksACLWhileRunning reports whether a command reaches keys or commands that its request does not
-// name, so that the node that executes it needs the user's rules.
+// ChecksACLWhileRunning reports whether a command accesses keys or commands that its request does not name. The node
+// that executes such a command needs the user's rules.
 func (r *Spec) ChecksACLWhileRunning() bool {
 	return r.Scripts || r.Name == "sort" || r.Name == "sort_ro"
 }
 
-// AsUser is the command with which a node forwards such a request:
+// AsUser is the command with which a node forwards a request together with the user's rules:
 //
 //	PANDA.AS user rules command [argument ...]
 //

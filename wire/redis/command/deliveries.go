@@ -9,15 +9,15 @@ import (
 
 // Deliveries keeps popped elements from being lost between the owner of a cluster's keys and a client; see cluster/replica.
 type Deliveries interface {
-	// Deliver records a popped element. client identifies the connection in the cluster, and source is a Source. The
-	// element is within the first endBytes of the session's output. afterPause reports that the connection was idle
-	// before the request. Deliver returns 0 if the element cannot be tracked.
+	// Deliver records a popped element. `client` identifies the connection in the cluster, and `source` is a Source
+	// value. The element is within the first endBytes bytes of the session's output. afterPause means that the
+	// connection was idle before the request. Deliver returns 0 if the element cannot be tracked.
 	Deliver(client, endBytes uint64, db uint16, source uint8, blocking, afterPause bool, key, element []byte) (id uint64)
-	// Replied records that the replies with the elements will be written once the barrier has been passed, and that
-	// they end within the first endBytes of the session's output.
+	// Replied records that the replies containing the elements will be written once the barrier has been passed. The
+	// replies end within the first endBytes bytes of the session's output.
 	Replied(ids []uint64, barrier, endBytes uint64)
 	// Settle records that the client is now responsible for the elements, provided that their replies have reached it
-	// or will reach it. It returns how many of the first ids need no further call.
+	// or will reach it. It returns n, such that ids[:n] need not be passed to Settle again.
 	Settle(ids []uint64) (n int)
 	// IsOpen reports whether the element is neither settled nor being put back.
 	IsOpen(id uint64) bool
@@ -34,7 +34,7 @@ const (
 	FromSet                         // a set
 	FromSortedSet                   // a sorted set; the element is the score's 8 bytes followed by the member
 
-	// packed is added to a Source whose element is a pack of several elements, each preceded by its length as a
+	// packed is a flag in a Source. It marks a delivery that packs several elements, each preceded by its length as a
 	// uvarint.
 	packed Source = 0x80
 )
@@ -42,8 +42,8 @@ const (
 // packBytes is the size at which collected elements are sent as one delivery.
 const packBytes = 64 << 10
 
-// Delivers reports whether pops must be passed to Deliver. That does not apply to a script or transaction with other
-// changes, because putting an element back would undo only a part of it.
+// Delivers reports whether pops must be passed to Deliver. It is false in a script or transaction that has made other
+// changes, because putting an element back would undo only a part of that script or transaction.
 func (c *Call) Delivers() bool { return c.Tracked && (c.MayWait || c.OnlyPops) }
 
 // Deliver reports an element that the command has removed and written to its reply. It does nothing unless Delivers is

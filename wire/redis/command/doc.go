@@ -1,5 +1,5 @@
-// Package command defines a Redis command: its Spec, and the Call through which its handler gets
-// the arguments, the locked keys and the reply.
+// Package command defines a Redis command: its Spec, and the Call through which its handler gets the arguments, the
+// locked keys and the reply.
 //
 // The command families (wire/redis/strings, lists and others) import only this package, resp and
 // slab/object. wire/redis collects their commands in one Table and runs them.
@@ -33,10 +33,9 @@
 // handler runs. A subcommand is named like "xgroup|create". The sentences that COMMAND DOCS and
 // HELP show are in prose.txt.
 //
-// A handler writes exactly one reply, and its only visible effect is on the keys of its key
-// specification (Spec.Keys). It never locks, blocks, starts a goroutine or retains the Call, and it
-// takes the time from NowMS. MULTI, scripts, blocked clients, WATCH, tracking, statistics and
-// persistence then work without its help.
+// A handler writes exactly one reply, and its only visible effect is on the keys of its key specification (Spec.Keys).
+// It never locks, blocks, starts a goroutine or retains the Call, and it takes the time from NowMS. MULTI, scripts,
+// blocked clients, WATCH, tracking, statistics and persistence then need no code in the handler.
 //
 // A blocking command such as BLPOP tries its keys, and waits if they are all empty:
 //

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// facts_gen.go and docs_gen.txt are recorded from Redis 7.0. This file has what later versions of Redis, and Valkey,
-// have added or changed, as far as this server implements it.
+// facts_gen.go and docs_gen.txt are recorded from Redis 7.0. This file describes the additions and changes in later
+// versions of Redis and in Valkey, as far as this server implements them.
 
 // laterCommand is a command that Redis 7.0 does not have.
 type laterCommand struct {

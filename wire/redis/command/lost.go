@@ -6,7 +6,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// lostWrites are the prefixes of errors which mean that this server cannot do what the original server did.
+// lostWrites lists the prefixes of errors that indicate a lost write: the original server ran the command, but this
+// server could not.
 var lostWrites = []string{
 	"OOM ", "EXECABORT ", ErrTooLong, ErrOldPeers, ErrSyntax, "ERR unknown command", "ERR unknown subcommand", "ERR wrong number of arguments",
 	"ERR DB index is out of range", "ERR SELECT is not allowed", "ERR Bad data format", "ERR DUMP payload",

@@ -37,13 +37,13 @@ func Match(pattern, text string, anyCase bool) bool {
 	}
 }
 
-// These limit the pattern bytes that one match rereads when it backtracks. Beyond the limit, the match fails. Only a
-// long pattern on a repetitive text reaches it.
+// retriedMax and retriedPerByte limit the pattern bytes that one match rereads when it backtracks. Beyond the limit,
+// the match fails. Only a long pattern on a repetitive text reaches it.
 const retriedMax, retriedPerByte = 1 << 22, 16
 
 type matcher struct{ anyCase bool }
 
-// one matches a byte against the first element of a pattern, and returns the rest of the pattern.
+// The method `one` matches a byte against the first element of a pattern, and returns the rest of the pattern.
 func (m *matcher) one(p string, b byte) (rest string, ok bool) {
 	switch {
 	case p[0] == '?':

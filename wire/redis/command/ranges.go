@@ -31,7 +31,8 @@ func (c *Call) RangeArgs(arg int) (first, last int64, ok bool) {
 	return first, last, ok
 }
 
-// CountArg parses an integer that must not be below least. Otherwise it writes text as the error and returns false.
+// CountArg parses an integer with the given minimum. If the argument is invalid, it replies with the given error text
+// and returns false.
 func (c *Call) CountArg(arg int, least int64, text string) (n int, ok bool) {
 	v, ok := resp.ParseInt(c.Args[arg])
 	if !ok || v < least {

@@ -22,10 +22,10 @@ func Sample(n, count int) []int {
 	return list
 }
 
-// Sample uses a map for up to 1/sampleByMap of the numbers, where it rarely draws a number twice.
+// Sample uses a map if count is at most 1/sampleByMap of n, because it then rarely draws a number twice.
 const sampleByMap = 3
 
-// RandomArgs parses the count of HRANDFIELD or ZRANDMEMBER, and the optional keyword word, such as WITHVALUES. It
+// RandomArgs parses the count of HRANDFIELD or ZRANDMEMBER, and the given optional keyword, such as WITHVALUES. It
 // returns false after writing an error.
 func (c *Call) RandomArgs(word string) (count int64, more, ok bool) {
 	if count, ok = c.IntArg(2); !ok {
@@ -47,8 +47,9 @@ func (c *Call) RandomArgs(word string) (count int64, more, ok bool) {
 	return count, more, true
 }
 
-// RandomRanks calls begin with a number of entries, and then show with each of their random ranks below n. A positive
-// count, which must be below n, selects distinct ranks. A negative count selects -count ranks that may repeat.
+// RandomRanks draws random ranks below n. It calls `begin` with the number of ranks, and then calls `show` with each
+// rank. A positive count, which must be below n, selects distinct ranks. A negative count selects -count ranks that may
+// repeat.
 func (c *Call) RandomRanks(count int64, n int, begin, show func(int)) {
 	if count >= 0 {
 		begin(int(count))

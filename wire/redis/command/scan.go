@@ -70,8 +70,8 @@ func (c *Call) ScanArgs(arg int) (o ScanOptions, ok bool) {
 // scanCountMax limits the work of one call, regardless of COUNT.
 const scanCountMax = 1 << 20
 
-// ScanReply parses the options of a scan of an existing key, and writes the reply. run writes the matching values, and
-// returns the next cursor and the number of values.
+// ScanReply parses the options for scanning an existing key, and writes the reply. The callback `run` writes the
+// matching values, and returns the next cursor and the number of values.
 func (c *Call) ScanReply(cursor uint64, run func(o *ScanOptions) (next uint64, values int)) {
 	o, ok := c.ScanArgs(3)
 	if !ok {

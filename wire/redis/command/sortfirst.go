@@ -8,7 +8,7 @@ import (
 // insertedMax is the longest prefix that SortFirst keeps in order by insertion.
 const insertedMax = 64
 
-// SortFirst returns the first n items in a stable order, which is faster than sorting all if n is small. It
+// SortFirst returns the n smallest items, sorted stably. If n is small, that is faster than sorting all items. It
 // overwrites items.
 func SortFirst[T any](items []T, n int, compare func(a, b *T) int) []T {
 	if n >= len(items) || n > insertedMax {

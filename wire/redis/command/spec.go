@@ -18,7 +18,8 @@ type Spec struct {
 	*Facts
 	ID int // the index in the table, for statistics
 
-	// The dispatcher checks these properties for each command that runs.
+	// The dispatcher checks the following properties for each command that runs. In their comments, "it" is the
+	// command.
 	Everything        bool // it uses keys that it does not name, so EXEC and scripts lock all keys for it
 	Walks             bool // it visits all keys in turn, so no script may hold key locks meanwhile
 	Subscribes        bool // it changes subscriptions
@@ -32,7 +33,7 @@ type Spec struct {
 	subcommands map[string]*Spec // nil unless the command has subcommands
 	keys        func(*Spec, []KeyRef, [][]byte) ([]KeyRef, bool)
 	single      bool   // its only key is always Args[1]
-	only        KeyRef // that key
+	only        KeyRef // the single key, if the field `single` is set
 }
 
 // Subcommands returns the command's subcommands, sorted by name.
@@ -208,8 +209,8 @@ func (r *Spec) Subcommand(name []byte) *Spec {
 	return r.subcommands[string(b[:len(name)])]
 }
 
-// Names reports whether r, the result of Find, is the command that args names, rather than the parent of an unknown
-// subcommand.
+// Names reports whether r, the result of Find, is the command that the request names. It is false if r is only the
+// parent of an unknown subcommand.
 func Names(r *Spec, args [][]byte) bool { return r != nil && (r.subcommands == nil || len(args) == 1) }
 
 // HasSubcommands reports whether the command's first argument names a subcommand.

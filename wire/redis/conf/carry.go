@@ -2,8 +2,9 @@ package conf
 
 import "slices"
 
-// ofFiles lists the parameters that locate the data. A log stays where the configuration has put it, so the next
-// process opens its files first, and only then applies the CONFIG SET changes of these parameters.
+// ofFiles lists the parameters that determine where the data is stored. CONFIG SET does not move the log from its
+// configured location. The next process therefore opens its files first, and only then applies the CONFIG SET changes
+// of these parameters.
 var ofFiles = []string{"appendonly", "appendfsync", "dir", "dbfilename"}
 
 // BeginArguments marks the start of the command line. Parameters that are read from now on override the file, even

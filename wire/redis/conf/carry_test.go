@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// A password that was saved and is later rotated in the file must not survive an upgrade. A promotion must, because the
-// command line still names the master.
+// A password that was saved and is later rotated in the file must not survive an upgrade. A promotion to master must
+// survive it, because the command line still names the master.
 func TestRewriteEndsRuntimeChanges(t *testing.T) {
 	s := New()
 	s.File = filepath.Join(t.TempDir(), "redis.conf")

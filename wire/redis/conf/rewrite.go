@@ -11,9 +11,9 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// Rewritten returns the text of a configuration file with the current values. The lines of old, including comments,
-// keep their positions. Parameters that are missing from old and differ from their defaults are appended, followed by
-// users, the lines of the ACL users.
+// Rewritten returns the text of a configuration file with the current values. The lines of the old text, including
+// comments, keep their positions. Parameters that are missing from the old text and differ from their defaults are
+// appended. The lines that define the ACL users come last.
 func (s *Set) Rewritten(old string, users []string) string {
 	s.mu.Lock()
 	defer s.mu.Unlock()

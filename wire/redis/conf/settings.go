@@ -75,7 +75,7 @@ type Set struct {
 	File       string      // the file that was read and that Rewrite writes; may be ""
 	Directives []Directive // from the file and the command line, in order
 	SkippedDir bool        // a file sets dir, which was ignored because of Beside
-	Beside     bool        // the node's own settings locate its files, so dir is ignored
+	Beside     bool        // the server runs under panda serve, whose settings locate the files, so `dir` is ignored
 
 	// InForce maps a parameter's value to the effective one, where the node's own settings take precedence. CONFIG GET
 	// and INFO show its result, but CONFIG REWRITE does not write it. It must not call methods of the Set. If it is
@@ -172,9 +172,9 @@ var (
 	errNumber    = errors.New("wrong number of arguments")
 )
 
-// Change sets all of the given parameters or none. pairs holds alternating names and values, and local says whether the
-// client is on this host. apply is called with the new values in place. If it fails, the old values are restored and it
-// is called again.
+// Change sets all of the given parameters or none. `pairs` holds alternating names and values, and `local` says whether
+// the client is on this host. Change calls `apply` with the new values in place. If that fails, Change restores the old
+// values and calls `apply` again.
 func (s *Set) Change(pairs []string, local bool, apply func() error) error {
 	guard := s.Text("enable-protected-configs")
 	s.mu.Lock()
@@ -217,7 +217,7 @@ func (s *Set) Change(pairs []string, local bool, apply func() error) error {
 	s.version.Add(1)
 	if err = apply(); err != nil {
 		s.mu.Lock()
-		for _, i := range done { // another client may have changed the others since
+		for _, i := range done { // restore only these parameters, because another client may have changed others meanwhile
 			s.values[i] = before[i]
 		}
 		s.mu.Unlock()
@@ -236,7 +236,7 @@ func (s *Set) Change(pairs []string, local bool, apply func() error) error {
 	return nil
 }
 
-// merge returns the value of a multi-part parameter after the parts in value have been set.
+// merge returns the value of a multi-part parameter after the given parts have been set.
 func (r *row) merge(old, value string) string {
 	if r.name == "client-output-buffer-limit" {
 		return mergeBufferLimits(old, value)

@@ -40,7 +40,7 @@ func TestWorkingParametersAreRead(t *testing.T) {
 	}
 	for _, e := range Support.Entries() {
 		if e.Class == support.Working && !strings.Contains(source.String(), `"`+e.Name+`"`) {
-			t.Errorf("%s is listed as working, and no code reads it", e.Name)
+			t.Errorf("%s is listed as working, but no code reads it", e.Name)
 		}
 	}
 }

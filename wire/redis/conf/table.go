@@ -2,7 +2,7 @@ package conf
 
 import "math"
 
-// rows are the parameters that CONFIG GET * shows, in that order. The defaults were recorded from Redis 7.0.15.
+// rows lists the parameters that CONFIG GET * shows, in that order. The defaults were recorded from Redis 7.0.15.
 var rows = []row{
 	{name: "acl-pubsub-default", kind: word, initial: "resetchannels", words: []string{"allchannels", "resetchannels"}},
 	{name: "aclfile", fixed: true},

@@ -10,5 +10,6 @@
 // # Invariants
 //
 //  1. RESTORE validates the whole payload before it removes the key's old value.
-//  2. Every dump shows one moment (rdb.Pass). SAVE holds all keys throughout. BGSAVE and SYNC lock them only to begin.
+//  2. Every dump is a point-in-time snapshot (rdb.Pass). SAVE holds all keys throughout. BGSAVE and SYNC lock them
+//     only to begin.
 package dump

@@ -25,11 +25,11 @@ type Syncing struct {
 	address        string    // the replica's host, if it has announced one
 	pass           *rdb.Pass // nil: no dump is being sent
 	mark           string    // ends the dump; "": the length was sent first
-	askedMS        int64     // when the client last read all of the dump that was ready
-	offered        int       // the bytes that it was given then
+	askedMS        int64     // when the client last finished reading the available part of the dump
+	offered        int       // the bytes that the client was given at askedMS
 
 	replica *replication.Replica // nil: the client gets no changes
-	named   bool                 // the client knows its replication ID, so it can resume
+	named   bool                 // the client knows the replication ID, so it can resume
 	lost    bool                 // the client is too far behind
 	reads   bool                 // the client is still looking for the end mark, so nothing may follow the mark
 	more    bool                 // more changes are ready to be sent
@@ -48,7 +48,7 @@ const (
 
 	// retryAfterMS is how long changes wait while a script runs.
 	retryAfterMS = 10
-	// busyTries is how often one turn may find a key locked, before the dump waits.
+	// busyTries is how often one turn may find a key locked before the dump pauses.
 	busyTries = 1000
 )
 
@@ -179,8 +179,8 @@ func sendDump(c *command.Call) {
 	}
 }
 
-// partialResync attempts a partial resynchronization from where the replica's last connection broke. It reports whether
-// it has answered the request.
+// partialResync attempts a partial resynchronization from the offset at which the replica's last connection broke. It
+// reports whether it has answered the request.
 func (x *Syncing) partialResync(c *command.Call) bool {
 	from, ok := resp.ParseInt(c.Args[2])
 	if !ok || from <= 0 {
@@ -250,8 +250,8 @@ func (x *Syncing) Follows() bool { return x.replica != nil || x.pass != nil }
 // Whole reports whether the client has the whole dump and may resume after a disconnect.
 func (x *Syncing) Whole() bool { return x.named && x.pass == nil && !x.reads && !x.lost }
 
-// More writes the next part of the dump or of the changes, once the client has read its output. busy means that no key
-// can be locked now. It returns false if the client must start over.
+// More writes the next part of the dump or of the changes, once the client has read its output. `busy` means that no
+// key can be locked now. More returns false if the client must start over.
 func (x *Syncing) More(c *command.Call, busy bool) bool {
 	x.askedMS = c.NowMS
 	if x.retryMS = 0; busy && x.pass != nil {

@@ -17,7 +17,8 @@ func (p point) valid() bool {
 	return p.lon >= -maxLon && p.lon <= maxLon && p.lat >= -maxLat && p.lat <= maxLat
 }
 
-// A cell is one of the parts that result from halving each axis of the map step times.
+// A cell is one square of a grid on the map. Its field `step` is the number of times that each axis was halved to form
+// the grid.
 type cell struct {
 	bits uint64
 	step uint
@@ -76,8 +77,8 @@ func (c cell) beside(east, north int) cell {
 	return cell{spread(move(gather(c.bits), north, c.step)) | spread(move(gather(c.bits>>1), east, c.step))<<1, c.step}
 }
 
-// move adds an offset to a coordinate, with wraparound. An offset of 0 leaves a coordinate beyond the edge unchanged,
-// such as that of the 180th meridian.
+// move adds an offset to a coordinate, with wraparound. If the offset is 0, the coordinate is unchanged even if it lies
+// beyond the edge, as that of the 180th meridian does.
 func move(at uint32, by int, step uint) uint32 {
 	if by == 0 {
 		return at

@@ -13,7 +13,7 @@ import (
 type query struct {
 	area
 	unit     float64 // in meters
-	from, by bool    // GEOSEARCH was given a center and a shape, respectively
+	from, by bool    // whether GEOSEARCH was given a center, and whether it was given a shape
 
 	withDistance, withScore, withPoint bool
 
@@ -59,7 +59,7 @@ func searchMember(c *command.Call, stores bool) {
 	q.run(c, z, 5, stores)
 }
 
-// searchShape is GEOSEARCH and GEOSEARCHSTORE. at is the index of the first option.
+// searchShape is GEOSEARCH and GEOSEARCHSTORE. The parameter `at` is the index of the first option.
 func searchShape(c *command.Call, at int) {
 	z, ok := open(c, c.Args[at-1])
 	if !ok {
@@ -122,7 +122,7 @@ func (q *query) boxArg(c *command.Call, arg int) (ok bool) {
 	return ok
 }
 
-// parse parses the options, starting at the argument at. It returns false after writing an error.
+// parse parses the options, starting at the given argument index. It returns false after writing an error.
 func (q *query) parse(c *command.Call, z *object.SortedSet, at int, stores bool) bool {
 	shaped := strings.HasPrefix(c.Row.Name, "geosearch")
 	for ; at < len(c.Args); at++ {

@@ -14,11 +14,11 @@ const (
 	deleted    = 2
 )
 
-// expiredPerWrite is how many expired fields a write removes, plus one per argument, so that writers cannot outpace the
-// background removal.
+// expiredPerWrite is the base number of expired fields that a write removes. It removes one more for each argument, so
+// that writers cannot outpace the background removal.
 const expiredPerWrite = 128
 
-// RemoveExpired removes up to most expired fields of a locked key, and reports whether it has more.
+// RemoveExpired removes expired fields of a locked key, up to the given number, and reports whether more remain.
 func RemoveExpired(c *command.Call, key []byte, most int) (more bool) {
 	h, err := c.Space.EditHash(key)
 	if err != nil || h.RemoveExpired(most) == 0 {

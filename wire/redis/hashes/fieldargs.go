@@ -42,7 +42,7 @@ func (u timeUnit) parse(c *command.Call, arg int) (atMS int64, ok bool) {
 	if u.relative {
 		atMS += c.NowMS
 	}
-	if atMS > expiryMaxMS && !c.IsReplayed() { // Valkey accepts later ones
+	if atMS > expiryMaxMS && !c.IsReplayed() { // Valkey accepts later times, so a replayed command may have one
 		c.Error("ERR invalid expire time in '" + c.Row.Name + "' command")
 		return 0, false
 	}
@@ -75,8 +75,8 @@ func onlyFields(c *command.Call) (fields [][]byte, ok bool) {
 	return nil, false
 }
 
-// fieldsAt parses the list after the keyword FIELDS at i. words is the number of arguments per field. It returns nil
-// after writing an error.
+// fieldsAt parses the list that follows the keyword FIELDS at index i. `words` is the number of arguments per field. It
+// returns nil after writing an error.
 func fieldsAt(c *command.Call, i, words int, badCount string) [][]byte {
 	switch n, ok := resp.ParseInt(c.Args[i+1]); {
 	case !ok || n < 1:
@@ -101,7 +101,7 @@ const (
 
 var conditionWords = [...]string{"nx", "xx", "gt", "lt"}
 
-// allows reports whether a field that expires at oldMS, or never if that is 0, may get the time atMS.
+// allows reports whether a field's expiry time may change from oldMS to atMS. An oldMS of 0 means no expiry.
 func (x condition) allows(oldMS, atMS int64) bool {
 	if oldMS == 0 {
 		return x&(ifExpiring|ifLater) == 0

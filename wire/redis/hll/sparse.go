@@ -4,7 +4,7 @@ import "slices"
 
 // A sparse value is updated and counted run by run, without expanding it to 16,384 registers.
 
-// An update raises a register. It holds the register's number, shifted left by 8, and the new value.
+// An update increases the value of a register. It holds the register's number, shifted left by 8, and the new value.
 type update uint32
 
 func (u update) register() int { return int(u >> 8) }
@@ -49,8 +49,8 @@ func isCovered(runs []byte, updates []update) bool {
 	return true
 }
 
-// appendUpdated appends a sparse value with the updates. It returns false if the runs are damaged, or the result would
-// be longer than most or cannot be sparse.
+// appendUpdated appends a sparse value with the updates. It returns false if the runs are damaged, or if the result
+// would exceed the given length or cannot use the sparse encoding.
 func appendUpdated(dst, runs []byte, updates []update, most int) ([]byte, bool) {
 	w, at := runWriter{b: head(dst, sparse)}, 0
 	for len(runs) > 0 {

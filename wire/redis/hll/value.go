@@ -114,8 +114,8 @@ func head(dst []byte, form byte) []byte {
 	return append(dst, 0, 0, 0, 0, 0, 0, 0, outdated)
 }
 
-// appendSparse appends the sparse encoding. It returns false if that would be longer than most or cannot represent the
-// registers.
+// appendSparse appends the sparse encoding. It returns false if that encoding would exceed the given length, or cannot
+// represent the registers.
 func (r *registers) appendSparse(dst []byte, most int) ([]byte, bool) {
 	w := runWriter{b: head(dst, sparse)}
 	fits := func() bool { return w.highest <= sparseValueMax && len(w.b)-len(dst) <= most+headSize }

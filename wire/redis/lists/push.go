@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// push adds elements at one end of a list. It creates a missing list only if makes is set.
+// push adds elements at one end of a list. It creates a missing list only if the parameter `makes` is true.
 func push(c *command.Call, end object.End, makes bool) {
 	key := c.Args[1]
 	l, err := c.Space.EditList(key)

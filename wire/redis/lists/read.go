@@ -69,7 +69,7 @@ func between(c *command.Call) {
 
 // search holds the options of LPOS.
 type search struct {
-	rank   int64 // the first match to return, from 1; negative to search from the end
+	rank   int64 // which match to return first, counted from 1; negative to search from the end
 	count  int   // 0: all
 	counts bool  // COUNT was given: the reply is an array
 	most   int   // MAXLEN: the elements to examine; 0: all

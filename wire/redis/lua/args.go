@@ -52,7 +52,7 @@ func (s *State) CheckNumber(n int) float64 {
 // CheckInt is CheckNumber without the fraction.
 func (s *State) CheckInt(n int) int { return int(Truncate(s.CheckNumber(n))) }
 
-// OptInt is CheckInt for an argument that may be nil or missing.
+// OptInt is like CheckInt, but returns a default if the argument is nil or missing.
 func (s *State) OptInt(n, otherwise int) int {
 	if s.Arg(n) == Nil {
 		return otherwise
@@ -71,7 +71,7 @@ func (s *State) CheckBytes(n int) []byte {
 		s.stack[s.base+n-1] = v
 	}
 	b := s.Bytes(v)
-	s.budget -= len(b) / bytesPerStep // most callers scan it
+	s.budget -= len(b) / bytesPerStep // charge for the length, because most callers scan the bytes
 	return b
 }
 

@@ -25,7 +25,7 @@ func (s *State) openBase() {
 	s.SetField(g, "ipairs", ipairs.value())
 }
 
-// beginIteration is pairs and ipairs, which are bound to their generator and its first control value.
+// beginIteration implements pairs and ipairs. Each has its generator and its first control value as bound state.
 func beginIteration(s *State) int {
 	t, bound := s.CheckTable(1), s.bound()
 	s.Push(bound[0])
@@ -71,7 +71,8 @@ func baseError(s *State) int {
 	return 0
 }
 
-// raiseAt raises an error. A string or a number gets the position of the function at a level, unless that is 0.
+// raiseAt raises an error. If the error is a string or a number and level is not 0, it is prefixed with the source
+// position of the function at that stack level.
 func (s *State) raiseAt(err Value, level int) {
 	if err.IsText() && level > 0 {
 		err = s.Finish(s.AppendText(append(s.Buffer(), s.where(level)...), err))
@@ -98,8 +99,8 @@ func baseXpcall(s *State) int {
 	return s.ArgCount()
 }
 
-// baseCollectGarbage cannot stop or tune the collector, on which the memory limit depends. The options for that
-// return what Lua 5.1 returns in its initial state.
+// baseCollectGarbage implements collectgarbage. Scripts cannot stop or tune the collector, because the memory limit
+// depends on it. The options that would do so only return the values of Lua 5.1's initial state.
 func baseCollectGarbage(s *State) int {
 	option := []byte("collect")
 	if s.Arg(1) != Nil {
@@ -223,7 +224,7 @@ func baseLoad(s *State) int {
 	}
 }
 
-// loadText compiles a chunk, whose source name is argument 2 if there is one. It never accepts bytecode.
+// loadText compiles a chunk. Argument 2, if present, is the chunk's source name. loadText never accepts bytecode.
 func (s *State) loadText(text, source string) int {
 	if s.Arg(2) != Nil {
 		source = string(s.CheckBytes(2))

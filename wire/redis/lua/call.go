@@ -7,7 +7,7 @@ const AllResults = -1
 const (
 	maxFrames     = 20000   // nested calls of one coroutine, as in Lua 5.1
 	maxDepth      = 200     // nested calls from Go into Lua, which use Go's stack; as in Lua 5.1
-	handlerMargin = 25      // how far an error handler may exceed both
+	handlerMargin = 25      // how far an error handler may exceed maxFrames and maxDepth
 	maxValues     = 1 << 20 // arguments or results of one call; Lua 5.1 allows 8,000
 )
 
@@ -139,8 +139,8 @@ func (s *State) call1(function Value, args ...Value) Value {
 	return s.Pop()
 }
 
-// beginCall calls the value in a slot with the arguments up to the top. It pushes the frame of a Lua function, and
-// runs a Native to its end. It returns false if the Native has yielded.
+// beginCall calls the value in a slot with the arguments up to the top. For a Lua function it only pushes the frame,
+// and for a Native it runs the whole call. It returns false if the Native has yielded.
 func (s *State) beginCall(slot, wanted int) bool {
 	c := s.callee(slot)
 	if c.native == nil {
@@ -217,7 +217,7 @@ func (s *State) varargs(f *frame) []Value {
 	return s.stack[min(f.slot+1+f.closure.function.params, f.base):f.base]
 }
 
-// leave pops a frame, and moves its n results from a slot to where the caller wants them.
+// leave pops a frame, and moves its n results, which start at the given slot, to the caller's result slots.
 func (s *State) leave(first, n int) {
 	f := s.frame()
 	s.frames = s.frames[:len(s.frames)-1]
@@ -256,9 +256,9 @@ func (s *State) tailCall(slot int) bool {
 	return true
 }
 
-// ProtectedCall is Call that catches errors. After an error it returns false, and the function and its arguments
-// have been replaced by the error value. Unless handler is nil, it runs while the frames of the failed call still
-// exist, and returns the error value to use.
+// ProtectedCall is like Call, but catches errors. After an error it returns false, and the function and its arguments
+// have been replaced by the error value. The handler, if not nil, runs while the frames of the failed call still exist,
+// and returns the error value to use.
 func (s *State) ProtectedCall(args, results int, handler func(s *State, err Value) Value) bool {
 	slot, frames, base, depth, buffered := s.top-args-1, len(s.frames), s.base, s.depth, s.bufferedBytes
 	if s.try(func() { s.Call(args, results) }) {
@@ -292,7 +292,7 @@ func (s *State) runHandler(handler func(s *State, err Value) Value) {
 	s.inHandler = was
 }
 
-// Protect runs f, which may use any method of the State, and returns the value of the error that it raises, if any.
+// Protect runs f, which may use any method of the State. If f raises a Lua error, Protect returns the error value.
 func (s *State) Protect(f func()) (err Value, failed bool) {
 	top, frames, base, depth, buffered := s.top, len(s.frames), s.base, s.depth, s.bufferedBytes
 	if s.try(f) {

@@ -2,8 +2,8 @@ package lua
 
 import "bytes"
 
-// minGrowthBytes is how much garbage may gather before a collection. It is small, so that the memory that short
-// calls reuse stays in the processor's cache.
+// minGrowthBytes is how much garbage may accumulate before a collection. It is small, so that short calls reuse memory
+// that is still in the processor's cache.
 const minGrowthBytes = 128 << 10
 
 // collector is the scratch space of a collection.
@@ -13,7 +13,7 @@ type collector struct {
 	pinned  map[Value]int
 }
 
-// Pin keeps v from being collected until Unpin has been called as often.
+// Pin keeps v from being collected until each Pin has been matched by an Unpin.
 func (s *State) Pin(v Value) Value {
 	s.pinned[v]++
 	return v
@@ -59,7 +59,7 @@ func (s *State) Collect() {
 		growth = min(growth, max((s.limitBytes-s.usedBytes)/2, s.usedBytes/8))
 	}
 	s.thresholdBytes = s.usedBytes + growth
-	s.budget = min(s.budget, 1) // allocation takes time that no loop has counted
+	s.budget = min(s.budget, 1) // poll at the next step, because the time spent on allocation is not counted in steps
 }
 
 // trimBytes is the heap growth above which Trim returns memory to Go.

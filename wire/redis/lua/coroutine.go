@@ -21,7 +21,7 @@ const (
 
 var statusNames = [...]string{"suspended", "running", "normal", "dead"}
 
-// yielded is what the Native yield returns in place of a number of results.
+// yielded is the value that the Native for coroutine.yield returns instead of a number of results.
 const yielded = -1
 
 func (s *State) newCoroutine() *coroutine {
@@ -87,7 +87,8 @@ func (s *State) resume(co *coroutine, args int) (results int, ok bool) {
 	return len(values), true
 }
 
-// continueWith starts the running coroutine's function with values, or returns them from its yield.
+// continueWith passes values to the running coroutine: as the arguments of its function on the first resume, and as the
+// results of its yield afterwards.
 func (s *State) continueWith(values []Value) {
 	for _, v := range values {
 		s.Push(v)

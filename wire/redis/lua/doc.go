@@ -1,6 +1,6 @@
-// Package lua is an interpreter of Lua 5.1 (https://www.lua.org/manual/5.1/): a compiler, a register machine, a
-// garbage collector, and the base, coroutine, string, table and math libraries. It has no access to files, and loads
-// no bytecode.
+// Package lua is an interpreter of Lua 5.1 (https://www.lua.org/manual/5.1/): a compiler, a register machine, a garbage
+// collector, and the base, coroutine, string, table and math libraries. It has no access to files, and loads no
+// bytecode.
 //
 // # Where it sits
 //
@@ -18,9 +18,9 @@
 //
 // # Memory
 //
-// A State keeps its strings, tables, closures and coroutines in slots, which handles index, and their contents in
-// pooled slices. A mark-and-sweep collector returns both for reuse, so a program that has run once runs again
-// without a Go allocation. Every allocation counts against Config.MemoryLimit.
+// A State keeps its strings, tables, closures and coroutines in slots, and a handle is the index of a slot. The
+// contents of these objects are in pooled slices. A mark-and-sweep collector frees slots and slices for reuse, so a
+// program that has run once runs again without a Go allocation. Every allocation counts against Config.MemoryLimit.
 //
 // # Invariants
 //
@@ -29,14 +29,14 @@
 //     reachable from it, or pinned.
 //  2. Strings are interned: equal strings have equal Values.
 //  3. A Lua error is a Go panic, which ProtectedCall and Protect recover. Any method that allocates may raise one.
-//  4. Every loop whose length a program controls counts steps, so that Config.Poll can end it.
-//  5. Lua calls Lua without Go's stack, and coroutines are not goroutines.
+//  4. If a Lua program controls the length of a loop, the loop counts its steps, so that Config.Poll can end it.
+//  5. A call from Lua to Lua does not use Go's stack, and coroutines are not goroutines.
 //
 // # Limits
 //
-// As in Lua 5.1: 200 syntax levels, 200 local variables, 60 upvalues, 32 captures, 20,000 nested calls, and 200
-// nested calls through Natives, metamethods and coroutines. In addition: 4 million instructions in a chunk, a
-// million values from one call, and 5,000 repetitions in one pattern. Each gives a Lua error.
+// As in Lua 5.1: 200 syntax levels, 200 local variables, 60 upvalues, 32 captures, 20,000 nested calls, and 200 nested
+// calls through Natives, metamethods and coroutines. In addition: 4 million instructions in a chunk, a million values
+// from one call, and 5,000 repetitions in one pattern. Exceeding any limit raises a Lua error.
 //
 // # Differences from Lua 5.1 in C
 //

@@ -20,18 +20,18 @@ type operandKind uint8
 
 const (
 	operandNone      operandKind = iota // an empty list
-	operandConstant                     // value
-	operandLocal                        // the variable in register index
-	operandUpvalue                      // upvalue index
-	operandGlobal                       // the global named value
+	operandConstant                     // the constant in the field `value`
+	operandLocal                        // the variable in the register `index`
+	operandUpvalue                      // the upvalue numbered `index`
+	operandGlobal                       // the global whose name is in the field `value`
 	operandIndex                        // R[index][R[key]]
 	operandField                        // R[index][value], for a string
 	operandItem                         // R[index][value], for a small positive integer
-	operandRegister                     // a value in register index
-	operandPending                      // the result of instruction index, whose target register is not yet set
-	operandCondition                    // true if the comparison at instruction index jumps
-	operandCall                         // the results of instruction index
-	operandVararg                       // likewise
+	operandRegister                     // a value in the register `index`
+	operandPending                      // the result of the instruction at `index`, whose target register is not yet set
+	operandCondition                    // true if the comparison at instruction `index` jumps
+	operandCall                         // the results of the call at instruction `index`
+	operandVararg                       // the values of the "..." at instruction `index`
 )
 
 func constant(v Value) operand { return operand{kind: operandConstant, value: v} }
@@ -43,7 +43,8 @@ func (e *operand) isMultiple() bool { return e.kind == operandCall || e.kind == 
 func (e *operand) isVariable() bool { return e.kind >= operandLocal && e.kind <= operandItem }
 func (e *operand) isIndexed() bool  { return e.kind >= operandIndex && e.kind <= operandItem }
 
-// jumpList is a list of jumps whose target is not yet known: 1 + the pc of the first, whose x holds the rest.
+// jumpList is a linked list of jumps whose target is not yet known. Its value is 1 + the pc of the first jump, and that
+// jump's field x holds the rest of the list.
 type jumpList int32
 
 const noJumps jumpList = 0
@@ -55,7 +56,7 @@ type emitter struct {
 	outer   *emitter
 	line    int     // of the definition; 0 for the main function
 	locals  []int32 // the name of the variable in each register
-	active  int     // how many of them are in scope
+	active  int     // number of locals that are in scope
 	free    int     // the first free register
 	block   *block
 	holds   [maxRegisters]variable // what each temporary register was loaded from
@@ -131,7 +132,7 @@ func (f *emitter) release(e *operand) {
 
 func (f *emitter) emitJump() jumpList { return jumpList(f.emit(instruction{op: opJump}) + 1) }
 
-// join returns the union of two lists. It takes time in proportion to the second.
+// join returns the union of two lists. Its running time is proportional to the length of the second list.
 func (f *emitter) join(list, more jumpList) jumpList {
 	if more == noJumps {
 		return list
@@ -150,7 +151,8 @@ func (f *emitter) patchHere(list jumpList) {
 	f.patch(list, 0, 0, f.pc())
 }
 
-// patch sets the targets of jumps. Those that carry a value store it in a register and go to withValue.
+// patch sets the targets of the jumps in a list. A jump that carries a value stores it in the register and goes to
+// withValue. The other jumps go to withoutValue.
 func (f *emitter) patch(list jumpList, register, withValue, withoutValue int) {
 	for list != noJumps {
 		i := &f.code[list-1]
@@ -222,7 +224,7 @@ func (f *emitter) read(e *operand) {
 	e.kind = operandPending
 }
 
-// place puts the value that e has when none of its jumps is taken into a register.
+// place puts e's value into a register, for the case in which none of e's jumps is taken.
 func (f *emitter) place(e *operand, register int) {
 	switch f.read(e); e.kind {
 	case operandConstant:
@@ -239,7 +241,7 @@ func (f *emitter) place(e *operand, register int) {
 	e.kind, e.index = operandRegister, register
 }
 
-// placeAnywhere is place with a new register, unless e is already in one.
+// placeAnywhere is like place, but allocates a new register. It does nothing if e is already in a register.
 func (f *emitter) placeAnywhere(e *operand) {
 	if e.kind != operandRegister {
 		f.place(e, f.reserve(1))
@@ -299,7 +301,7 @@ func (f *emitter) resolve(e *operand) {
 	}
 }
 
-// index turns table, which is in a register, into table[key].
+// index turns the operand `table`, which is in a register, into table[key].
 func (f *emitter) index(table, key *operand) {
 	table.value, table.variable = key.value, variable{variableField, f.parser.intern("?")}
 	switch {
@@ -339,7 +341,7 @@ func (f *emitter) store(target, e *operand) {
 	f.release(e)
 }
 
-// jumpIf emits a jump that is taken if e's truth value equals truth.
+// jumpIf emits a jump that is taken if e's truth value equals the argument `truth`.
 func (f *emitter) jumpIf(e *operand, truth bool) jumpList {
 	sense := 0
 	if truth {

@@ -19,8 +19,8 @@ func (s *State) Errorf(format string, args ...any) {
 // runtimeError raises an error with the position of the running function.
 func (s *State) runtimeError(message string) { s.Raise(s.NewString(s.where(0) + message)) }
 
-// frameAt returns the frame at a level: 0 is the running function, 1 its caller. It returns nil for a function that
-// a tail call has replaced, and exists is false beyond the outermost one.
+// frameAt returns the frame at a level: 0 is the running function, 1 its caller. It returns nil for a function that a
+// tail call has replaced. The result `exists` is false if the level is beyond the outermost function.
 func (s *State) frameAt(level int) (f *frame, exists bool) {
 	for i := len(s.frames) - 1; i >= 0 && level >= 0; i-- {
 		if level == 0 {

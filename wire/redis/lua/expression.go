@@ -263,7 +263,7 @@ func (p *parser) parseKeyedField(table int) {
 }
 
 // roundSize rounds the size of a constructor up to four significant bits, as Lua 5.1 does, because the size of the
-// array decides which border the length operator finds.
+// array part determines the result of the length operator for a table with holes.
 func roundSize(n int) int {
 	shift := 0
 	for ; n >= 16; shift++ {

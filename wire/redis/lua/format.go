@@ -72,7 +72,7 @@ func twoDigits(format []byte) (n int, rest []byte) {
 }
 
 func (d *directive) append(s *State, dst []byte, arg int) []byte {
-	start, digits := len(dst), -1 // digits is where zeros may pad a number
+	start, digits := len(dst), -1 // digits is the offset at which padding zeros may be inserted
 	switch d.verb {
 	case 'c':
 		dst = append(dst, byte(s.CheckInt(arg)))

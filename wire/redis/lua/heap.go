@@ -28,7 +28,7 @@ type heap struct {
 	thresholdBytes int // the next safe point collects once usedBytes has passed this
 	limitBytes     int // see Config.MemoryLimit
 	trimmedBytes   int // usedBytes after the last Trim that collected
-	peakBytes      int // the highest usedBytes at a collection since then
+	peakBytes      int // the highest usedBytes at a collection since that Trim
 }
 
 // The sizes that are charged for objects, including their slots.
@@ -190,7 +190,7 @@ func (s *State) CheckLength(n int) {
 // MemoryBytes returns the size of the objects that have not been collected.
 func (s *State) MemoryBytes() int { return s.usedBytes }
 
-// Buffer returns an empty buffer in which to build a string. Finish takes it back.
+// Buffer returns an empty buffer in which to build a string. Pass the buffer to Finish afterwards.
 func (s *State) Buffer() []byte {
 	n := len(s.buffers) - 1
 	if n < 0 {

@@ -73,13 +73,13 @@ type lexer struct {
 	input    string
 	offset   int
 	display  string // the chunk's name
-	line     int    // the line at offset
+	line     int    // the line number at the current offset
 	lastLine int    // the line of the previous token
 	token    token
 	ahead    token
 	hasAhead bool
 	texts    []string
-	indexes  map[string]int32 // the index of each of texts
+	indexes  map[string]int32 // maps each string in texts to its index
 }
 
 func (l *lexer) fail(message string) {
@@ -121,7 +121,7 @@ func (l *lexer) peek() tokenKind {
 	return l.ahead.kind
 }
 
-// at returns the byte at a distance from the offset, or 0 beyond the end.
+// The method `at` returns the byte at a distance from the current offset, or 0 beyond the end.
 func (l *lexer) at(distance int) byte {
 	if l.offset+distance < len(l.input) {
 		return l.input[l.offset+distance]

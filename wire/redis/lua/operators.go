@@ -5,7 +5,7 @@ import "bytes"
 // These are the complete operators, with coercions and metamethods (manual, section 2.8). A parameter named register
 // gives an operand's register in the running function, so that an error can name its variable.
 
-// maxIndexChain is how many tables __index and __newindex may lead through.
+// maxIndexChain is the maximum length of a chain of __index or __newindex tables.
 const maxIndexChain = 100
 
 func (s *State) metatable(v Value) *Table {
@@ -117,7 +117,8 @@ func (s *State) negate(v Value, register int) Value {
 	return s.call1(handler, v, v)
 }
 
-// length is the operator #. In Lua 5.1 only a full userdata can have a metamethod for it, and there is none here.
+// length is the operator #. In Lua 5.1 only a full userdata can have a metamethod for this operator, and this
+// interpreter has no full userdata.
 func (s *State) length(v Value, register int) Value {
 	if t := s.Table(v); t != nil {
 		return Int(t.Len())
@@ -128,7 +129,7 @@ func (s *State) length(v Value, register int) Value {
 	return Int(len(s.Bytes(v)))
 }
 
-// concat concatenates the registers first to last from the right, each run of strings and numbers in one step.
+// concat concatenates a range of registers, from right to left. It joins each run of strings and numbers in one step.
 func (s *State) concat(base, first, last int) Value {
 	for last > first {
 		a, b := s.stack[base+last-1], s.stack[base+last]

@@ -34,8 +34,8 @@ type block struct {
 	breaks   jumpList
 }
 
-// Compile compiles source text. As in Lua, a source name that begins with "@" or "=" appears in error messages
-// without that character, and any other is quoted as the text itself. The error is a SyntaxError.
+// Compile compiles source text. As in Lua, a source name that begins with "@" or "=" appears in error messages without
+// that character, and any other name is quoted as if it were the source text. The error is a SyntaxError.
 func Compile(text, source string) (chunk *Chunk, err error) {
 	defer func() {
 		switch r := recover().(type) {
@@ -145,7 +145,7 @@ func (p *parser) closeFunction() *prototype {
 	return f.prototype
 }
 
-// declare names the next variable. It comes into scope with activate.
+// declare names the next variable. The variable comes into scope when activate is called.
 func (f *emitter) declare(name int32) {
 	if len(f.locals) >= maxLocals {
 		f.failLimit(maxLocals, "local variables")
@@ -396,7 +396,8 @@ func (p *parser) parseGenericFor(name int32) {
 	f.nameOperand(f.pc()-1, base)
 }
 
-// parseForBody emits an instruction that jumps to the end of the body, the body, and one that jumps back.
+// parseForBody emits three parts: an instruction that jumps to the end of the body, the body itself, and an instruction
+// that jumps back.
 func (p *parser) parseForBody(enter, repeat opcode, base, variables int) {
 	f := p.f
 	p.expect(tokenDo)

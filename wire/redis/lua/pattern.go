@@ -217,7 +217,8 @@ func inSet(c byte, set []byte) bool {
 	return !wanted
 }
 
-// matchLongest repeats a class as often as the rest of the pattern allows, at least up to the index least.
+// matchLongest repeats a class as often as the rest of the pattern allows. The repetitions must reach at least the text
+// index `least`.
 func (m *matcher) matchLongest(t, least, p, end int) int {
 	start := t
 	for m.matchesAt(t, p, end) {
@@ -319,7 +320,8 @@ func (m *matcher) closeCapture(t, p int) int {
 	return noMatch
 }
 
-// captured returns the text of a capture, or its position if it is "()". Without captures, the first is the whole match.
+// captured returns the text of a capture, or its position if it is "()". If the pattern has no captures, the whole
+// match counts as the first capture.
 func (m *matcher) captured(index int) (text []byte, position int) {
 	switch {
 	case index == wholeMatch || index == 0 && m.count == 0:

@@ -12,7 +12,7 @@ type Config struct {
 	Poll func() error
 
 	// MemoryLimit returns how many bytes the State may use. It is called only when the State needs more than
-	// GuaranteedBytes and more than its last answer. If it is nil, the limit is 1 GiB.
+	// GuaranteedBytes and more than the last result of MemoryLimit. If it is nil, the limit is 1 GiB.
 	MemoryLimit func() int
 }
 
@@ -39,9 +39,9 @@ type State struct {
 	names       [nameCount]Value
 	typeNames   [len(typeNames)]Value
 	thrown      Value // the error that is being raised
-	interrupted bool  // thrown comes from Poll
+	interrupted bool  // the error being raised comes from Poll
 	inHandler   bool  // an error handler is running, and may exceed the limits of depth a little
-	depth       int   // of calls from Go into Lua
+	depth       int   // the nesting depth of calls from Go into Lua
 	random      uint64
 }
 
@@ -136,7 +136,7 @@ func (s *State) spend(steps int) {
 	}
 }
 
-// Spend lets a Native that may run for long be interrupted. A step is about the time of a call.
+// Spend counts steps of work, so that a long-running Native can be interrupted. A step takes about as long as a call.
 func (s *State) Spend(steps int) { s.spend(steps) }
 
 // bytesPerStep is how many bytes a function scans or copies in the time of a step.

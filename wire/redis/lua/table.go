@@ -7,9 +7,9 @@ import (
 
 // Table is a Lua table: an array for the keys 1 to n, and a chained scatter table for the others.
 //
-// The manual lets the length operator return any border of a table with holes, but programs come to depend on the
-// one that Lua 5.1 finds. That border follows from the size of the array, so both parts grow and shrink by Lua
-// 5.1's rules.
+// The manual lets the length operator return any border of a table with holes, but real programs depend on the border
+// that Lua 5.1 finds. That border follows from the size of the array, so both parts grow and shrink by Lua 5.1's
+// rules.
 type Table struct {
 	array    []Value
 	nodes    []node // the length is 0 or a power of two
@@ -30,7 +30,7 @@ const maxArrayBits = 26
 
 const errReadOnly = "Attempt to modify a readonly table"
 
-// NewTable returns an empty table with room for the keys 1 to items, and for fields other keys.
+// NewTable returns an empty table. Its array part has room for `items` values, and its hash part for `fields` entries.
 func (s *State) NewTable(items, fields int) *Table {
 	nodes := nodeCount(fields)
 	s.charge(tableBytes + s.valuePool.capacity(items)*valueBytes + nodes*nodeBytes)
@@ -223,8 +223,8 @@ func (s *State) insert(t *Table, key, value Value) {
 	}
 }
 
-// claimNode links a node into the chain of key, and returns it; nil if the hash part is full. A node that occupies
-// the start of that chain but belongs to another one is moved away (Brent's variation).
+// claimNode links a node into the chain of key, and returns it; nil if the hash part is full. A node that occupies the
+// start of that chain but belongs to another chain is moved away (Brent's variation).
 func (s *State) claimNode(t *Table, key Value) *node {
 	if len(t.nodes) == 0 {
 		return nil
@@ -256,8 +256,8 @@ func (s *State) claimNode(t *Table, key Value) *node {
 	return head
 }
 
-// rehash resizes a full table for its entries and one new key. The array becomes the largest power of two of which
-// more than half would be used.
+// rehash resizes a full table for its entries and one new key. The array's length becomes the largest power of two for
+// which more than half of the slots would be used.
 func (s *State) rehash(t *Table, newKey Value) {
 	var counts [maxArrayBits + 1]int // counts[b] is the number of keys above 2^(b-1), up to 2^b
 	entries, integers := 1, 0
@@ -343,7 +343,7 @@ func (t *Table) Len() int {
 func (t *Table) hashedLen() int {
 	low, high := len(t.array), len(t.array)+1
 	for t.GetInt(high) != Nil {
-		if low, high = high, 2*high; high > math.MaxInt32 { // only the powers of two are there: count from the start
+		if low, high = high, 2*high; high > math.MaxInt32 { // the keys are probably just the powers of two, so search linearly from the start
 			for low = 0; t.GetInt(low+1) != Nil; {
 				low++
 			}

@@ -3,9 +3,9 @@ package lua
 import "slices"
 
 // Tracing describes a static analysis: it finds all calls of some library functions, and which of their arguments are
-// certain to be elements of one list. It is a forward data-flow analysis of the compiled code. It gives up as soon as
-// the list, the library or one of the functions could be used in a way that it does not follow, for example by being
-// stored in a table or passed to another function.
+// certain to be elements of one list. It is a forward data-flow analysis of the compiled code. The analysis fails as
+// soon as the list, the library or one of the functions could be used in a way that it cannot track, for example by
+// being stored in a table or passed to another function.
 type Tracing struct {
 	List      string   // the global that holds the list, which has no metatable
 	Libraries []string // the globals that hold the library; they and the library are read-only
@@ -16,7 +16,7 @@ type Tracing struct {
 // A TracedCall is a call of one of the functions, with a constant string as its first argument.
 type TracedCall struct {
 	Name     string // the first argument
-	InList   []bool // for each argument: it is an element of the list, or nil
+	InList   []bool // for each argument, whether it is known to be an element of the list or nil
 	Variadic bool   // the last argument may expand to any number of values
 }
 
@@ -38,7 +38,7 @@ func (s *State) Tracer(v Value) func(*Tracing) ([]TracedCall, bool) {
 	return func(config *Tracing) ([]TracedCall, bool) { return trace(config, chunk, p, first) }
 }
 
-// kind is what the analysis knows of a value. From kindList on, the value must not escape.
+// kind is what the analysis knows about a value. A value of kindList or a later kind must not escape.
 type kind uint8
 
 const (
@@ -51,7 +51,7 @@ const (
 	kindLibrary
 	kindFunction
 	kindIterator // an iterator over the list
-	kindMixed    // one of the last four on some paths
+	kindMixed    // has one of the previous four kinds on only some paths
 )
 
 // tracedValue is the state of a register or an upvalue.
@@ -166,8 +166,9 @@ func (f *flow) assignRange(first, end int) {
 	}
 }
 
-// end returns the end of the registers that start at first. count is their number plus one. It is 0 if they end with
-// the multiple results of the previous instruction, which that instruction's register represents.
+// end returns the end of the register range that starts at `first`. count is the number of registers plus one. A count
+// of 0 means that the range ends with the multiple results of the previous instruction. That instruction's register
+// then stands for all of those results.
 func (f *flow) end(pc, first int, count uint8) int {
 	if count != 0 {
 		return first + int(count) - 1
@@ -177,7 +178,7 @@ func (f *flow) end(pc, first int, count uint8) int {
 	return int(previous.a) + 1
 }
 
-// step applies one instruction to the registers, and passes its successors to reach.
+// step applies one instruction to the registers, and passes the instruction's successors to the callback `reach`.
 func (f *flow) step(pc int, reach func(pc int)) {
 	i := &f.p.code[pc]
 	a, target := int(i.a), int(i.x)
@@ -348,7 +349,8 @@ func (f *flow) iterate(a int) {
 	}
 }
 
-// closure freezes the captured variables that the analysis follows. It forgets what it knows of the others.
+// closure freezes the captured variables that the analysis tracks. For other captured variables, it discards the known
+// kind.
 func (f *flow) closure(i *instruction) {
 	f.assign(int(i.a), tracedValue{})
 	nested := f.p.nested[i.x]

@@ -2,10 +2,10 @@ package lua
 
 import "math"
 
-// execute runs Lua functions until only floor frames are left, or until the coroutine yields.
+// execute runs Lua functions until the number of frames has dropped to `floor`, or until the coroutine yields.
 //
 // The inner loop has the common case of each instruction. It calls nothing, so that its variables stay in processor
-// registers. Every other case leaves it with the pc saved, and the outer loop then loads the frame again.
+// registers. Every other case saves the pc and exits the inner loop, and the outer loop then loads the frame again.
 //
 // A value that is not a number reads as a NaN. Arithmetic and comparisons therefore check only whether their result
 // is ordered, and leave real NaNs to the slow path together with strings and metamethods.
@@ -51,7 +51,7 @@ func (s *State) execute(floor int) {
 						continue
 					}
 				}
-			case opMethod: // of a string, or of a table's class
+			case opMethod: // the fast path finds a method of a string, or of a table's class
 				object, meta := r[i.b], s.stringMeta
 				if t := s.Table(object); t != nil && t.field(i.k, uint32(i.x)) == Nil {
 					meta = t.meta
@@ -405,7 +405,7 @@ func (s *State) forValue(v Value, what string) float64 {
 	return f
 }
 
-// storeItems stores the items of a table constructor after the first offset keys.
+// storeItems stores the items of a table constructor, starting at the key offset+1.
 func (s *State) storeItems(t *Table, offset int, items []Value) {
 	if end := offset + len(items); end > len(t.array) {
 		s.resize(t, end, len(t.nodes))
@@ -424,7 +424,8 @@ func (s *State) loadVarargs(f *frame, slot, wanted int) {
 	clear(target[copy(target, s.varargs(f)):])
 }
 
-// iterate runs one round of a generic for. For next it keeps the position of the traversal in R[a+3].
+// iterate runs one iteration of a generic for. If the generator is Lua's `next`, it keeps the position of the traversal
+// in R[a+3].
 func (s *State) iterate(f *frame, i *instruction, r *[window]Value) {
 	s.spend(1)
 	kind, t := iteratorKind(0), s.Table(r[i.a+1])

@@ -11,18 +11,18 @@
 // every change, including those of memcache clients and of expiry, and its commands are deterministic.
 // A group of effects is sent as one transaction, so readers of the replica see only states that existed.
 //
-// Some changes depend on what the replica already holds, such as an insertion into the middle of a list.
-// The translator (translator.go) tracks what it needs of that. For such a change, and for a key that
-// changed while the dump was being sent, the whole key is sent with RESTORE in its state at that time.
-// Sequence numbers identify the earlier changes that this value already includes.
+// Some changes depend on what the replica already holds, such as an insertion into the middle of a list. The
+// translator (translator.go) tracks the parts of the replica's state that it needs. For such a change, and for a key
+// that changed while the dump was being sent, the key's whole current value is sent with RESTORE. Sequence numbers
+// identify the earlier changes that this value already includes.
 //
 // A replica that falls more than queueBytesMax bytes behind is disconnected and needs a full resynchronization.
 //
 // # As a replica
 //
-// State (state.go) records whether the server is a replica, and wire/redis asks it before each command
-// whether the client may run it. A Follower, which the appliance implements, fetches the master's data.
-// It applies that data as a client of this server, with the State's Token as its user name and password.
+// State (state.go) records whether the server is a replica, and wire/redis consults it before each command to check
+// whether the client may run the command. A Follower, which the appliance implements, fetches the master's data. It
+// applies that data as a client of this server, with the State's Token as its user name and password.
 //
 // # Invariants
 //

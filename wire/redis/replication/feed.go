@@ -36,7 +36,7 @@ type Feed struct {
 
 	whole   []key        // keys to be sent whole, in order
 	waiting map[key]bool // the same keys as a set
-	dumping bool         // the dump is being sent; changed keys are only added to whole
+	dumping bool         // the dump is being sent, so changed keys are only queued in the field `whole`
 	emptied bool         // the store's database 0 was flushed during the dump
 	group   record.Group // the last group that was sent
 	order   []placed     // the records of a group, sorted
@@ -60,8 +60,8 @@ type placed struct {
 	at   int
 }
 
-// NewFeed starts to follow a store's changes. A dump that begins afterwards contains all earlier changes. wake is
-// called when there is something to send.
+// NewFeed starts to follow a store's changes. A dump that begins afterwards contains all earlier changes. The callback
+// `wake` is called when there is something to send.
 func NewFeed(stream *effects.Stream, databases func() []uint16, queueBytesMax int, wake func()) *Feed {
 	f := &Feed{stream: stream, queue: effects.NewQueue(queueBytesMax, wake), waiting: map[key]bool{}, dumping: true}
 	stream.FlushSoon() // earlier changes are in the dump
@@ -88,7 +88,7 @@ func (f *Feed) Note() error {
 			at += n
 			switch {
 			case r.Kind == record.KindFlushAll:
-				f.emptied = true // every key that exists later is recorded as changed
+				f.emptied = true // any key that exists afterwards will be recorded as changed
 			case r.Kind == record.KindState:
 			case r.DB == tableDB:
 				if !f.isTable(tableOf(&r)) {
@@ -139,7 +139,7 @@ type AckRequest struct {
 	Group  record.Group
 }
 
-// GetAckCommand is REPLCONF GETACK. The replica answers with its offset before this command.
+// GetAckCommand is REPLCONF GETACK. The replica answers with the offset that it had reached before this command.
 const GetAckCommand = "*3\r\n$8\r\nREPLCONF\r\n$6\r\nGETACK\r\n$1\r\n*\r\n"
 
 // Ask schedules a REPLCONF GETACK for q. Any goroutine may call it.
@@ -195,7 +195,7 @@ func (f *Feed) Append(dst []byte, s *object.Space, nowMS int64) (out []byte, mor
 	}
 }
 
-// sendWhole sends the keys that are queued to be sent whole, until the output has most bytes.
+// sendWhole sends the keys that are queued to be sent whole, until the output has reached the given size.
 func (f *Feed) sendWhole(s *object.Space, nowMS int64, most int) error {
 	for len(f.whole) > 0 && len(f.out.Buf) < most {
 		k := f.whole[0]
@@ -292,8 +292,8 @@ func marksOf(flushed map[uint64]uint64, marks []byte) map[uint64]uint64 {
 	return flushed
 }
 
-// forget shrinks f.held when it is large. It drops each key for which no change from before its transfer can still
-// arrive.
+// forget shrinks f.held when it is large. It drops a key's entry once all changes from before the key's transfer have
+// arrived.
 func (f *Feed) forget() {
 	if len(f.held) < heldKeysMax {
 		return

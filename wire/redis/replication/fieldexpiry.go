@@ -13,8 +13,8 @@ import (
 
 // fieldExpiry is a translator's state for these commands.
 type fieldExpiry struct {
-	isAnnounced bool                           // the replica is known to support them
-	warn        func()                         // if not, called before the first such command; may be nil
+	isAnnounced bool                           // the replica is known to support hash field expiry
+	warn        func()                         // called before the first expiry command unless isAnnounced is set; may be nil
 	deferred    map[clientKey]map[string]int64 // the expiry times to send after the transaction; 0: none
 }
 
@@ -24,10 +24,11 @@ type clientKey struct {
 	name string
 }
 
-// AnnounceFieldExpiry notes that the replica has hash field expiry. Call it first.
+// AnnounceFieldExpiry records that the replica supports hash field expiry. Call it before the Feed is used.
 func (f *Feed) AnnounceFieldExpiry() { f.isAnnounced = true }
 
-// OnDoubtfulFieldExpiry sets a function that is called once, when a replica that may lack hash field expiry is sent such a time.
+// OnDoubtfulFieldExpiry sets a callback that runs once, when a field's expiry time is first sent to a replica that may
+// not support it.
 func (f *Feed) OnDoubtfulFieldExpiry(warn func()) { f.warn = warn }
 
 // expireField sets or, with 0, removes a field's expiry time.
@@ -69,7 +70,7 @@ func (t *translator) writeDeferred() {
 }
 
 // sendTimedHash sends a whole hash with expiring fields as commands, because Redis and Valkey reject each other's
-// payloads for it.
+// RESTORE payloads for such a hash.
 func (t *translator) sendTimedHash(db int, name []byte, v *object.View) {
 	t.begin()
 	defer t.end()

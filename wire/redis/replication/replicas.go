@@ -44,7 +44,8 @@ func (c *Replica) SetWake(f func()) {
 	}
 }
 
-// RecordSent records that b has been sent. At least backlog bytes are kept for resuming after a disconnect.
+// RecordSent records that b has been sent. `backlog` is the minimum number of bytes to keep for resuming after a
+// disconnect.
 func (c *Replica) RecordSent(b []byte, backlog int) {
 	c.sent.Add(int64(len(b)))
 	if c.backlog = append(c.backlog, b...); len(c.backlog) > 2*backlog {
@@ -130,7 +131,7 @@ func (x *Replicas) remove(c *Replica) {
 // leftForMS is how long a disconnected replica may still resume.
 const leftForMS = 60_000
 
-// Leave is Remove for a replica that may resume later.
+// Leave is like Remove, for a replica that may resume later.
 func (x *Replicas) Leave(c *Replica, nowMS int64) {
 	c.SetWake(nil)
 	x.mu.Lock()
@@ -224,8 +225,8 @@ func (x *Replicas) QueueCommand(words ...string) {
 	}
 }
 
-// Ask requests an acknowledgement from all replicas and returns the request's number. group contains the last change
-// that must be acknowledged.
+// Ask requests an acknowledgement from all replicas and returns the request's number. `group` is the group of effects
+// with the last change that must be acknowledged.
 func (x *Replicas) Ask(group record.Group) uint64 {
 	x.mu.Lock()
 	defer x.mu.Unlock()
@@ -249,7 +250,7 @@ func (x *Replicas) Have(ackRequest uint64) (n int64) {
 	return n
 }
 
-// HaveSynced is Have for changes that are on the replicas' disks.
+// HaveSynced is like Have, but counts only replicas that have the changes on disk.
 func (x *Replicas) HaveSynced(ackRequest uint64) (n int64) {
 	for _, c := range x.All() {
 		if c.synced.Load() >= max(ackRequest, 1) {
@@ -283,8 +284,8 @@ func (x *Replicas) shown(nowMS int64) (list []shownReplica) {
 	return list
 }
 
-// shown converts a replica's lag into an offset relative to most, the master's offset. Each replica has its own stream,
-// so the raw offsets are not comparable.
+// shown returns the replica's offset for display: the master's offset, which is the argument, minus the replica's lag.
+// Each replica has its own stream, so the raw offsets are not comparable.
 func (c *Replica) shown(most int64) int64 {
 	if c.ackedMS.Load() == 0 {
 		return 0

@@ -4,8 +4,8 @@ import (
 	"testing"
 )
 
-// TestCopyThatComesLaterIsAsked checks that a replica that connects during a WAIT is asked for an acknowledgement, too.
-func TestCopyThatComesLaterIsAsked(t *testing.T) {
+// TestLateReplicaGetsAckRequest checks that a replica that connects during a WAIT is asked for an acknowledgement, too.
+func TestLateReplicaGetsAckRequest(t *testing.T) {
 	var x Replicas
 	ackRequest := x.Ask(7)
 	c := &Replica{Feed: new(Feed)}

@@ -106,8 +106,8 @@ const (
 	errMasterDown = "MASTERDOWN Link with MASTER is down and replica-serve-stale-data is set to 'no'."
 )
 
-// Refuses returns the error with which a replica refuses a command, or "". If stale is set, commands may also run while
-// the link to the master is down.
+// Refuses returns the error with which a replica refuses a command, or "". If `stale` is set, commands may also run
+// while the link to the master is down.
 func (s *State) Refuses(flags command.Flags, readOnly, stale bool) string {
 	switch {
 	case !s.active.Load():
@@ -129,8 +129,8 @@ func (s *State) master() (host string, port int, ok bool) {
 	return s.host, s.port, s.active.Load()
 }
 
-// A Relay holds this server's address for a client that another cluster node has passed on to it. Sentinel presents
-// such a node as a replica, and its clients check that role.
+// A Relay holds this server's address, for a client whose connection another cluster node has forwarded here. Sentinel
+// presents the forwarding node as a replica, and Sentinel's clients check that role.
 type Relay struct {
 	Host string
 	Port int

@@ -83,7 +83,8 @@ func (t *translator) add(db int, name []byte, h *streamHeld, s *object.Step) {
 	h.added++
 }
 
-// setHead handles the last step of each change. Usually the entries already imply the new head, and it writes nothing.
+// setHead handles the last step of each change. Usually the entries already imply the new head, so setHead writes
+// nothing.
 func (t *translator) setHead(db int, name []byte, h *streamHeld, s *object.Step) bool {
 	if !h.there {
 		return false // a stream without entries or groups must be sent whole
@@ -147,7 +148,8 @@ func (t *translator) dropSide(db int, name []byte, h *streamHeld, x *object.Side
 	return true
 }
 
-// hasDeletedPending reports whether a new stream has a pending entry that it does not contain. XCLAIM cannot create those.
+// hasDeletedPending reports whether a new stream has a pending entry whose stream entry has been deleted. XCLAIM cannot
+// create such pending entries.
 func hasDeletedPending(value []byte) bool {
 	missing := map[object.ID]bool{}
 	for _, isEntries := range []bool{false, true} {

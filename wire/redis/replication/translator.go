@@ -27,10 +27,10 @@ type translator struct {
 	fieldExpiry
 }
 
-// held tracks the replica's state of a key.
+// The type `held` tracks the replica's state of a key.
 type held struct {
 	stamp  uint64       // the replica has the changes up to this stamp
-	group  record.Group // none of those changes is in a later group
+	group  record.Group // the latest group that contains any of those changes
 	length int          // of a list
 	stream *streamHeld
 }
@@ -102,7 +102,7 @@ func (t *translator) finish() {
 	}
 }
 
-// begin starts a transaction. end adds MULTI and EXEC only if there is more than one command.
+// begin starts a transaction. translator.end adds MULTI and EXEC only if there is more than one command.
 func (t *translator) begin() { t.began, t.commands = len(t.out.Buf), 0 }
 
 func (t *translator) end() {
@@ -122,7 +122,7 @@ func tableOf(r *record.Record) (list []uint16) {
 	return list
 }
 
-// widened returns a copy of list with at least n databases. Each added database maps to itself.
+// widened returns a copy of the list with at least n databases. Each added database maps to itself.
 func widened(list []uint16, n int) []uint16 {
 	list = slices.Clone(list)
 	for len(list) < n {
@@ -231,7 +231,8 @@ func (t *translator) steps(db int, k key, h *held, r *record.Record) bool {
 		}
 	}
 	for s, isFirst := (object.Step{}), true; ok && steps.Next(&s); isFirst = false {
-		// LMOVE within a list of one element would delete the replica's key in between, and with it the expiry time.
+		// An LMOVE within a one-element list would briefly empty the list on the replica. That would delete the key and
+		// its expiry time.
 		isEmptied := !isFirst && steps.Type == object.TypeList && h.length == 0
 		ok = !isEmptied && t.step(db, steps.Type, r.Key, h, &s)
 	}

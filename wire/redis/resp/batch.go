@@ -20,7 +20,7 @@ type Batch struct {
 // batchEnd holds a request's end in Batch.words, and its length in the input.
 type batchEnd struct{ words, bytes int }
 
-// Fill parses the requests at the start of in, and returns their number.
+// Fill parses the requests at the start of the input, and returns their number.
 func (b *Batch) Fill(in []byte) int {
 	in = in[:min(len(in), batchBytes)]
 	count, words := 0, 0
@@ -39,8 +39,8 @@ func (b *Batch) Fill(in []byte) int {
 	return count
 }
 
-// parseWords fills words with the arguments that start at the offset at, and returns their end. It returns 0 if they
-// are incomplete or unusual and must be left to Request.Parse.
+// parseWords fills words with the arguments that start at the given offset, and returns the offset of their end. It
+// returns 0 if they are incomplete or unusual and must be left to Request.Parse.
 func parseWords(words [][]byte, in []byte, at int) int {
 	for i := range words {
 		if at+shortest > len(in) {

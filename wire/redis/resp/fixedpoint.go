@@ -74,7 +74,7 @@ func (x fixedPoint) subtract(y fixedPoint) (difference fixedPoint, below bool) {
 	return x, borrow != 0
 }
 
-// round rounds to the mantissa of a long double, ties to even. inexact says that more bits follow x.
+// round rounds to the mantissa of a long double, with ties to even. `inexact` means that more bits follow x.
 func (x fixedPoint) round(inexact bool) fixedPoint {
 	top := 0
 	if x[0] == 0 {

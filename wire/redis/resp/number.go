@@ -50,7 +50,7 @@ func ParseFloat(b []byte) (v float64, ok bool) {
 	text := string(b)
 	v, err := strconv.ParseFloat(text, 64)
 	if err != nil {
-		if isHex(text) && !strings.ContainsAny(text, "pP") { // C needs no exponent
+		if isHex(text) && !strings.ContainsAny(text, "pP") { // C accepts a hexadecimal number without an exponent, but Go does not
 			v, err = strconv.ParseFloat(text+"p0", 64)
 		}
 		if err != nil && !(errors.Is(err, strconv.ErrRange) && v == 0) {

@@ -33,17 +33,17 @@ type Request struct {
 
 	// These fields hold a long request that arrives in parts.
 	held []byte // the arguments, concatenated
-	ends []int  // where each ends in held
+	ends []int  // the end offset of each argument in held
 	left int    // arguments still to come, including the current one; 0: no long request is in progress
 	need int    // bytes still to come of the current argument; -1: its length has not arrived yet
 	size int    // the length of the current argument
-	skip int    // bytes still to come of the line end after it
+	skip int    // bytes still to come of the line end after the current argument
 	own  bool   // Args point into a large buffer of their own
 }
 
-// Parse parses the next request in in. It returns the number of bytes consumed, and whether Args holds a complete
-// request. If not, call it again with the remaining input and the bytes that arrive next. An error is a *ProtocolError;
-// the caller sends it to the client and closes the connection.
+// Parse parses the next request in the input. It returns the number of bytes consumed, and whether Args holds a
+// complete request. If not, call it again with the remaining input and the bytes that arrive next. An error is a
+// *ProtocolError; the caller sends it to the client and closes the connection.
 func (r *Request) Parse(in []byte) (n int, whole bool, err error) {
 	if r.left > 0 {
 		return r.collect(in)
@@ -79,7 +79,7 @@ func (r *Request) Parse(in []byte) (n int, whole bool, err error) {
 	return at, true, nil
 }
 
-// count parses the first line of a request. at is 0 if the line is incomplete.
+// count parses the first line of a request. The result `at` is 0 if the line is incomplete.
 func (r *Request) count(in []byte) (count, at int, err error) {
 	v, at, ok := number(in, 1)
 	switch {
@@ -95,7 +95,7 @@ func (r *Request) count(in []byte) (count, at int, err error) {
 	return int(v), at, nil
 }
 
-// bulk parses the length of the bulk string at the offset at. after is 0 if the line is incomplete.
+// bulk parses the length of the bulk string at the given offset. The result `after` is 0 if the line is incomplete.
 func (r *Request) bulk(in []byte, at int) (size, after int, err error) {
 	if at >= len(in) {
 		return 0, 0, nil
@@ -123,11 +123,11 @@ func (r *Request) maxBulk() int {
 	return r.MaxBulk
 }
 
-// number parses the decimal number from at to the end of the line. after is 0 if the line is incomplete. Like Redis, it
-// looks only for \r and assumes that the next byte is \n.
+// number parses the decimal number from the given offset to the end of the line. The result `after` is 0 if the line is
+// incomplete. Like Redis, it looks only for \r and assumes that the next byte is \n.
 func number(in []byte, at int) (v int64, after int, ok bool) {
 	i := at
-	for i < len(in) && i < at+18 { // that many digits fit
+	for i < len(in) && i < at+18 { // 18 digits cannot overflow
 		d := in[i] - '0'
 		if d > 9 {
 			break
@@ -146,7 +146,7 @@ func number(in []byte, at int) (v int64, after int, ok bool) {
 	return v, i + end + 2, ok
 }
 
-// begin starts to collect the incomplete request at the start of in.
+// begin starts to collect the incomplete request at the start of the input.
 func (r *Request) begin(in []byte, count int) (n int, whole bool, err error) {
 	r.Args = r.Args[:0]
 	r.held, r.ends = r.held[:0], r.ends[:0]
@@ -233,7 +233,7 @@ func (r *Request) finish() {
 	}
 	if cap(r.held) > keptMax {
 		r.detachShortArgs()
-		memlimit.NoteLarge(cap(r.held)) // again: it may have taken long to arrive
+		memlimit.NoteLarge(cap(r.held)) // note it again, because the request may have taken a long time to arrive
 		r.held, r.own = nil, true
 	}
 	if cap(r.ends) > argsKept {
@@ -242,7 +242,7 @@ func (r *Request) finish() {
 }
 
 // detachShortArgs copies the short arguments out of a large buffer. A loop remembers the last keys that it used, and
-// would keep the whole buffer alive with them.
+// those references would keep the whole buffer alive.
 func (r *Request) detachShortArgs() {
 	const short, few = 1024, 1024
 	if len(r.Args) > few {

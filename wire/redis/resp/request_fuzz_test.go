@@ -79,7 +79,7 @@ func FuzzValue(f *testing.F) {
 		}
 		for short := range n {
 			if _, m, err := ParseValue(in[:short]); m != 0 || err != nil {
-				t.Fatalf("%d of its %d bytes are %d, error %v", short, n, m, err)
+				t.Fatalf("the first %d of its %d bytes were parsed as %d bytes, error %v", short, n, m, err)
 			}
 		}
 	})

@@ -18,8 +18,8 @@ type Writer struct {
 	Redis70 bool // where Redis 7.0 and 7.2 answer differently, the reply is that of 7.0
 	Errors  int  // the number of errors written, for statistics
 
-	// Once Buf is longer than Max, or than free memory allows, further strings are left empty and Overflow is set:
-	// the reply must not be sent. 0: no limit.
+	// Max limits the length of Buf; 0 means no limit. Once Buf exceeds Max or the free memory, further strings are left
+	// empty and Overflow is set. The reply must then not be sent.
 	Max      int
 	Overflow bool
 }
@@ -123,7 +123,7 @@ func (w *Writer) grow(n int) bool {
 		return true
 	}
 	size := max(need, 2*len(w.Buf))
-	if w.Overflow || !memlimit.Fits(int64(size+need)) { // the connection may copy it
+	if w.Overflow || !memlimit.Fits(int64(size+need)) { // the connection may make a second copy of the reply
 		return false
 	}
 	memlimit.NoteLarge(size)
@@ -139,7 +139,8 @@ func (w *Writer) bulk(b []byte) {
 	w.Buf = append(to, '\r', '\n')
 }
 
-// BulkPieces writes a string of n bytes that is not contiguous. piece returns its bytes from an offset on.
+// BulkPieces writes a string of n bytes that is not contiguous. The callback `piece` returns the string's bytes from a
+// given offset.
 func (w *Writer) BulkPieces(n int, piece func(offset int) []byte) {
 	if w.Max > 0 && (len(w.Buf) > w.Max || !w.grow(n)) {
 		n, w.Overflow = 0, true

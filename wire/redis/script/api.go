@@ -49,7 +49,7 @@ func (m *Machine) scriptExports() []lua.Export {
 		{Name: "set_repl", Function: m.setReplication},
 		{Name: "acl_check_cmd", Function: m.checkACL},
 		{Name: "replicate_commands", Function: func(s *lua.State) int { return s.Return(lua.True) }},
-		// These two do nothing outside a debugging session, and there is none.
+		// These two functions do nothing outside a debugging session, and this server has no debugger.
 		{Name: "breakpoint", Function: func(s *lua.State) int { return s.Return(lua.False) }},
 		{Name: "debug", Function: func(*lua.State) int { return 0 }},
 	}

@@ -23,8 +23,8 @@ var bitExports = []lua.Export{
 	{Name: "tohex", Function: toHex},
 }
 
-// bitsArg rounds an argument and reduces it modulo 2^32. The addition leaves that in the low bits of the mantissa
-// for numbers below 2^51, and gives Redis's results for larger ones.
+// bitsArg rounds an argument and reduces it modulo 2^32. For numbers below 2^51, the addition leaves the result in the
+// low bits of the mantissa. For larger numbers it gives the same results as Redis.
 func bitsArg(s *lua.State, n int) uint32 {
 	return uint32(math.Float64bits(s.CheckNumber(n) + (1<<52 + 1<<51)))
 }

@@ -1,5 +1,5 @@
-// Package script runs Lua for EVAL and FCALL, with the libraries that Redis gives to scripts: redis (also named
-// server, as in Valkey), cjson, cmsgpack, struct and bit.
+// Package script runs Lua for EVAL and FCALL, with the libraries that Redis gives to scripts: redis (also named server,
+// as in Valkey), cjson, cmsgpack, struct and bit.
 //
 // # Where it sits
 //
@@ -17,7 +17,7 @@
 // # Invariants
 //
 //  1. The globals and all libraries are read-only (sandbox.go), so no script can affect another.
-//  2. A command's arguments are copies of Lua's strings, and stay valid while Host.Borrows says so.
+//  2. A command's arguments are copies of Lua's strings, and stay valid as long as Host.Borrows returns true.
 //  3. A command writes its reply after the client's pending output, where reply.go decodes and removes it.
 //
 // # Tests
@@ -27,5 +27,5 @@
 // # Parallel scripts
 //
 // Scripts run in parallel if their code can name only declared keys (KeyUse). Any other script runs alone and locks
-// keys as it meets them, because two of those could deadlock and a script cannot be undone.
+// keys as it uses them, because two such scripts could deadlock and a script cannot be undone.
 package script

@@ -15,8 +15,8 @@ type KeyUse struct {
 	confined bool
 }
 
-// tracing follows the values of KEYS to redis.call. The Harmless globals give access to neither; _G and loadstring
-// would.
+// tracing follows the values of KEYS to redis.call. The Harmless globals give access to neither KEYS nor redis.call. _G
+// and loadstring would give access, so they are not listed.
 var tracing = &lua.Tracing{
 	List: "KEYS", Libraries: []string{"redis", "server"}, Functions: []string{"call", "pcall"},
 	Harmless: []string{
@@ -25,8 +25,8 @@ var tracing = &lua.Tracing{
 	},
 }
 
-// IsConfined reports whether every key of every command that the code can call is an element of KEYS. The table
-// must be the same in all calls.
+// IsConfined reports whether the code passes only elements of KEYS as keys, in every command that it can call. Every
+// call of IsConfined must pass the same table.
 func (u *KeyUse) IsConfined(table *command.Table) bool {
 	u.once.Do(func() {
 		if u.trace != nil {

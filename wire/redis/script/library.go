@@ -125,8 +125,9 @@ func (x *Libraries) Size() (libraries, functions int) {
 	return len(l.byName), len(l.functions)
 }
 
-// Change atomically changes the set of libraries. It removes all libraries if flush is set, removes the library remove
-// unless that is "", and adds more. If replace is set, an added library may replace one with the same name.
+// Change atomically changes the set of libraries. It removes all libraries if `flush` is set, removes the library named
+// by `remove` unless that is "", and then adds the given libraries. If `replace` is set, an added library may replace
+// one with the same name.
 func (x *Libraries) Change(remove string, flush, replace bool, more ...*Library) error {
 	x.mu.Lock()
 	defer x.mu.Unlock()

@@ -12,11 +12,11 @@ import (
 
 // Host is the server, as a script sees it.
 type Host interface {
-	// Run runs a command, which appends its reply to c. refusal is the error text if the command may not run.
+	// Run runs a command, which appends its reply to c. If the command may not run, Run returns the error text.
 	Run(c *command.Call, args [][]byte) (refusal string)
 	// Borrows reports whether the server still refers to the arguments of earlier commands.
 	Borrows() bool
-	// MayRun reports whether the user may run a command; known is false if there is no such command.
+	// MayRun reports whether the user may run a command. The result `known` is false if there is no such command.
 	MayRun(args [][]byte) (may, known bool)
 	// Log writes a line to the server's log.
 	Log(level int, text string)
@@ -127,7 +127,7 @@ func (m *Machine) Tidy(scripts *Scripts, libraries *Libraries) {
 	m.tidiedBytes = m.s.MemoryBytes()
 }
 
-// smallHeapBytes is the size up to which Tidy collects a heap that was used, so that INFO does not report mostly garbage.
+// smallHeapBytes is the largest heap that Tidy garbage-collects after use, so that INFO does not report mostly garbage.
 const smallHeapBytes = 256 << 10
 
 // maxLoadedScripts is how many scripts a Machine keeps loaded. A client that embeds values in a script's text creates
@@ -194,8 +194,8 @@ func (m *Machine) list(words [][]byte) lua.Value {
 	return t.Value()
 }
 
-// run calls a Lua function and writes its result to c. push pushes the function and its arguments, and returns the
-// number of arguments.
+// run calls a Lua function and writes its result to c. The callback `push` pushes the function and its arguments, and
+// returns the number of arguments.
 func (m *Machine) run(c *command.Call, host Host, name string, push func() (args int)) {
 	m.call, m.resp3, m.json.jsonSettings = c, false, jsonDefaults
 	dialect, start := c.RESP3, c.Mark()
@@ -222,11 +222,12 @@ type commandError string
 
 func (e commandError) Error() string { return string(e) }
 
-// protect calls the function that push puts on the stack, and gives its result to use. It returns an error for the client.
+// protect calls a Lua function in protected mode. The callback `push` puts the function on the stack, and the callback
+// `use` receives its result. The returned error is meant for the client.
 func (m *Machine) protect(host Host, push func() (args int), use func(result lua.Value)) (err error) {
 	m.host, m.source = host, ""
 	defer func() {
-		if r := recover(); r != nil { // one script must not end the process
+		if r := recover(); r != nil { // a panic in one script must not end the process
 			host.Log(LogWarning, fmt.Sprintf("BUG: a script has panicked: %v\n%s", r, debug.Stack()))
 			m.open()
 			err = errorText("ERR internal error in the script engine")

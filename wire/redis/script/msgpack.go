@@ -54,7 +54,7 @@ func appendPacked(s *lua.State, b []byte, v lua.Value, depth int) []byte {
 	return append(b, 0xc0)
 }
 
-// appendHead appends the header of a value of length n. If n is below most, the header is the single byte few|n.
+// appendHead appends the header of a value of length n. If n is below `most`, the header is the single byte `few | n`.
 // Otherwise it uses the format for 8, 16 or 32 bits; in8 is 0 if there is no 8-bit format.
 func appendHead(b []byte, n int, few byte, most int, in8, in16, in32 byte) []byte {
 	switch {
@@ -202,8 +202,8 @@ func (r *unpacker) value(depth int) lua.Value {
 	return lua.Nil
 }
 
-// table reads an array or a map. The table grows entry by entry as in Redis, since that decides which border an
-// array with nils has.
+// table reads an array or a map. The table grows entry by entry as in Redis, because that determines the result of the
+// length operator for an array with nils.
 func (r *unpacker) table(n int, keyed bool, depth int) lua.Value {
 	t := r.s.NewTable(0, 0)
 	for i := 1; i <= n; i++ {

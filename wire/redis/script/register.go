@@ -42,7 +42,7 @@ func (m *Machine) callbacks(library *Library, host Host) (map[string]lua.Value, 
 
 // registerFunction is redis.register_function.
 func (m *Machine) registerFunction(s *lua.State) int {
-	if m.loading == nil { // a function has kept a reference to it
+	if m.loading == nil { // called after loading, through a reference that a function has kept
 		m.raise("ERR redis.register_function can only be called on FUNCTION LOAD command")
 	}
 	f := &Function{Library: m.loading.library}

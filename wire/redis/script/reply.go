@@ -95,8 +95,8 @@ func (m *Machine) readUnordered(b []byte) (v lua.Value, rest []byte) {
 // maxReplyDepth is how deeply the tables of a result may nest.
 const maxReplyDepth = 1000
 
-// writeValue writes a script's result, or a part of it. The whole reply begins at start, and counts as the script's
-// memory, because a few tables that share their elements can expand to a reply of any size.
+// writeValue writes a script's result, or a part of it. The whole reply begins at the offset `start`. The reply counts
+// toward the script's memory, because a few tables that share their elements can expand to a reply of any size.
 func (m *Machine) writeValue(c *command.Call, v lua.Value, start, depth int) {
 	switch v.Type() {
 	case lua.TypeString:

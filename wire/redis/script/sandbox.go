@@ -10,7 +10,7 @@ import (
 func (m *Machine) openSandbox() {
 	s := m.s
 	g := s.Globals()
-	s.SetField(g, "getfenv", lua.Nil) // with these a script could change the globals of another
+	s.SetField(g, "getfenv", lua.Nil) // getfenv and setfenv would let a script change the globals of another script
 	s.SetField(g, "setfenv", lua.Nil)
 	s.SetField(g, "pcall", s.NewFunction(m.pcall))
 	m.setAPI(g, m.scriptExports())
@@ -54,7 +54,8 @@ func (m *Machine) setAPI(globals *lua.Table, exports []lua.Export) (redis, serve
 	return redis, server
 }
 
-// namedServer makes a function's errors name it as the script has called it: server.log, not redis.log.
+// namedServer wraps a function so that its errors use the name by which the script called it: server.log, not
+// redis.log.
 func (m *Machine) namedServer(f func(*lua.State) int) func(*lua.State) int {
 	return func(s *lua.State) int {
 		m.viaServer = true
@@ -94,7 +95,7 @@ func (m *Machine) completeGlobals(g *lua.Table) {
 	g.SetReadOnly(true)
 }
 
-// pcall is Lua's, except that it returns the text of an error table, as Redis's does.
+// pcall is like Lua's pcall, but returns the text of an error table, as in Redis.
 func (m *Machine) pcall(s *lua.State) int {
 	n := lua.Pcall(s)
 	if t := s.Table(s.Arg(2)); t != nil && s.Arg(1) == lua.False {

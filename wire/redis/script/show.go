@@ -2,7 +2,7 @@ package script
 
 import "github.com/pandabeardb/panda/wire/redis/command"
 
-// Show writes a library's entry in FUNCTION LIST. If text is set, it includes the source.
+// Show writes a library's entry in FUNCTION LIST. If `text` is set, the entry includes the source.
 func (x *Library) Show(c *command.Call, text bool) {
 	if text {
 		c.Map(4)

@@ -29,7 +29,7 @@ func newLayout(s *lua.State) layout {
 	return layout{s: s, format: s.CheckBytes(1), align: 1}
 }
 
-// number parses the optional number after a letter. If there is none, it returns the default, without.
+// number parses the optional number after a letter. If there is none, it returns the given default.
 func (f *layout) number(without int) int {
 	if f.at == len(f.format) || f.format[f.at]-'0' > 9 {
 		return without

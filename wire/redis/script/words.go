@@ -5,8 +5,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// words is the memory for the arguments of commands. They cannot be Lua's own strings, because the server reads the
-// names of changed keys when the script has ended, and the collector may have reused those strings by then.
+// words is the memory for the arguments of commands. The arguments cannot be Lua's own strings, because the server
+// reads the names of changed keys when the script has ended, and the collector may have reused those strings by then.
 type words struct {
 	text    []byte
 	list    [][]byte
@@ -16,7 +16,7 @@ type words struct {
 const (
 	// wordBlockBytes is the size of a block of text. A full block is left to Go's collector.
 	wordBlockBytes = 64 << 10
-	maxSpilledWord = 256 // in a script that fills blocks, a longer word would be kept alive by the keys beside it
+	maxSpilledWord = 256 // once a script has filled a block, longer words are allocated separately, so that adjacent keys do not keep them alive
 	maxNumberBytes = 32
 	maxKeptWords   = 1024
 )

@@ -265,7 +265,7 @@ func (s *session) masters([]string) {
 	}
 }
 
-// writeInstance writes the fields that every kind of instance has, followed by those in more.
+// writeInstance writes the fields that every kind of instance has, followed by the extra fields given.
 func (s *session) writeInstance(name, address, role string, n Node, more ...string) {
 	host, port, _ := net.SplitHostPort(address)
 	if n.Down {

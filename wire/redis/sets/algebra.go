@@ -8,7 +8,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// An operation calls show once for each member of its result, until show returns false. A nil set is empty.
+// An operation calls the callback `show` once for each member of its result, until the callback returns false. A nil
+// set is empty.
 type operation func(sets []*object.Set, show func(member []byte) bool)
 
 // open opens sets for reading. It returns false after writing an error.

@@ -45,8 +45,8 @@ func noteAttempt(c *command.Call, key []byte, g *object.Group, name []byte) bool
 	return err == nil
 }
 
-// consumerNamed finds or creates a consumer and updates its seen time. If active is set, it also updates its active
-// time.
+// consumerNamed finds or creates a consumer and updates its seen time. If `active` is set, it also updates the
+// consumer's active time.
 func consumerNamed(c *command.Call, key []byte, g *object.Group, name []byte, active bool) (object.Consumer, error) {
 	consumer, ok := g.Consumer(name)
 	if !ok {
@@ -124,7 +124,7 @@ func hasGaps(s *object.Stream, from object.ID) bool {
 	return s.Len() > 0 && deleted != (object.ID{}) && !deleted.Less(from)
 }
 
-// hasSkipped reports whether an entry after a group's last one may have been trimmed or deleted.
+// hasSkipped reports whether an entry after a group's last delivered entry may have been trimmed or deleted.
 func hasSkipped(s *object.Stream, g *object.Group) bool {
 	return hasGaps(s, g.LastID) || s.Len() == 0 || g.LastID.Less(firstEntry(s))
 }

@@ -19,7 +19,7 @@ func parseNumber(text []byte) (n uint64, ok bool) {
 	return n, err == nil
 }
 
-// parseID parses an ID. If the sequence number is omitted, it uses the value of missing.
+// parseID parses an ID. The second argument is the sequence number to use if the text has none.
 func parseID(text []byte, missing uint64) (id object.ID, ok bool) {
 	ms, seq, both := bytes.Cut(resp.CText(text), []byte("-"))
 	if id.MS, ok = parseNumber(ms); !ok {

@@ -151,7 +151,7 @@ func acknowledgeAndRemove(c *command.Call) {
 }
 
 // trimWithReferences removes up to n of the oldest entries under DELREF or ACKED, and returns their number. With
-// MAXLEN, it removes later entries instead of those that a group still needs.
+// MAXLEN, it skips entries that a group still needs, and removes later ones instead.
 func (t *trimming) trimWithReferences(s *object.Stream, groups []*object.Group, n int) int {
 	end := n
 	if t.references == onlyAcknowledged {

@@ -100,7 +100,8 @@ func combineSources(op simd.Op, result []byte, offset int, sources []object.Stri
 // stepBytes is how much of the result the operations with intermediate values compute at a time.
 const stepBytes = 4 << 10
 
-// firstAndOthers is DIFF, DIFF1 or ANDOR: the AND of the first source with the OR of the others, one of them negated.
+// firstAndOthers is DIFF, DIFF1 or ANDOR: the AND of the first source with the OR of the others, where one of these two
+// operands may be negated.
 type firstAndOthers struct{ negatesFirst, negatesOthers bool }
 
 func (x firstAndOthers) combine(result []byte, offset int, sources []object.String) {

@@ -95,8 +95,8 @@ type bitRange struct {
 	ended       bool // last was given
 }
 
-// parseBitRange parses [first [last [BYTE|BIT]]], starting at the argument from. It returns false after writing an
-// error.
+// parseBitRange parses [first [last [BYTE|BIT]]], starting at the given argument index. It returns false after writing
+// an error.
 func parseBitRange(c *command.Call, from int) (r bitRange, ok bool) {
 	r.last = -1
 	if len(c.Args) > from {
@@ -233,7 +233,7 @@ func findBit(c *command.Call) {
 
 // firstBit returns the position of the first matching bit in [from, end), or -1.
 func firstBit(v object.String, from, end int, bit byte) int {
-	other := bit - 1 // a byte without the bit
+	other := bit - 1 // a byte that contains no matching bit
 	i, last := from>>3, (end-1)>>3
 	x := (v.Piece(i)[0] ^ other) & (0xFF >> (from & 7))
 	for x == 0 && i < last {

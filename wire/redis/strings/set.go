@@ -44,7 +44,7 @@ func optionOf(word []byte) option {
 	return 0
 }
 
-// without returns the group of mutually exclusive options that o belongs to.
+// The method `without` returns the group of mutually exclusive options that o belongs to.
 func (o option) without() option {
 	switch {
 	case o&optionConditions != 0:
@@ -62,7 +62,7 @@ type options struct {
 	compared []byte // the argument of one of optionComparisons
 }
 
-// parseOptions parses the options, starting at the argument from. It returns false after writing an error.
+// parseOptions parses the options, starting at the given argument index. It returns false after writing an error.
 func parseOptions(c *command.Call, from int, allowed option) (o options, ok bool) {
 	for i := from; i < len(c.Args); i++ {
 		this := optionOf(c.Args[i])

@@ -92,7 +92,7 @@ func (o *conditions) run(c *command.Call, pairs [][]byte) {
 	for i := 0; i < len(pairs); i += 2 {
 		score, _ := resp.ParseFloat(pairs[i])
 		old, there := 0.0, false
-		if *o != (conditions{}) || score == 0 { // otherwise Update needs no lookup first; it distinguishes 0 and -0
+		if *o != (conditions{}) || score == 0 { // only options and a zero score need the old score, because Update treats 0 and -0 as different
 			old, there = z.Score(pairs[i+1])
 		}
 		if o.increases && there {

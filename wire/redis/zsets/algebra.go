@@ -56,7 +56,7 @@ func (r *result) store(c *command.Call, target []byte, event string) {
 	c.Int(int64(len(r.entries)))
 }
 
-// An operation calls show once for each member of its result, until show returns false.
+// An operation calls the callback `show` once for each member of its result, until the callback returns false.
 type operation func(a *algebra, show func(member []byte, score float64) bool)
 
 // bySize sorts the sources by size, as Redis does, because the order affects the rounding of sums.

@@ -47,7 +47,7 @@ func (s *source) score(member []byte) (v float64, ok bool) {
 	return 0, false
 }
 
-// each calls show for each member and its score, until show returns false.
+// each calls the callback with each member and its score, until the callback returns false.
 func (s *source) each(show func(member []byte, score float64) bool) {
 	if s.sorted != nil {
 		for e := s.sorted.All(); e.Next() && show(e.Key(), e.Score()); {

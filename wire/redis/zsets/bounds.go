@@ -97,7 +97,7 @@ type span struct{ first, end int }
 
 func (s span) len() int { return s.end - s.first }
 
-// span returns the ranks within the bounds. If back is set, the search starts at the highest rank.
+// span returns the ranks within the bounds. If `back` is set, the search starts at the highest rank.
 func (b *bounds) span(z *object.SortedSet, back bool) (s span) {
 	switch {
 	case b.by == byRank:
@@ -111,7 +111,7 @@ func (b *bounds) span(z *object.SortedSet, back bool) (s span) {
 	return s
 }
 
-// rank returns the number of members before a bound. If after is set, it includes the members equal to the bound.
+// rank returns the number of members before a bound. If `after` is set, it includes the members equal to the bound.
 func (b *bounds) rank(z *object.SortedSet, at *bound, after bool) int {
 	switch {
 	case at.below:

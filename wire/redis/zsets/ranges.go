@@ -17,7 +17,7 @@ type request struct {
 	count      int64 // negative: all
 }
 
-// parse parses the options, starting at the argument at. It returns false after writing an error.
+// parse parses the options, starting at the given argument index. It returns false after writing an error.
 func (r *request) parse(c *command.Call, at int) bool {
 	r.count = -1
 	for ; at < len(c.Args); at++ {

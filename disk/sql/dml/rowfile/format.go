@@ -33,7 +33,8 @@ func NewFormat(f *ast.FileFormat, charset uint16, plainBackslash bool) *Format {
 	}
 }
 
-// ForReading returns the format as LOAD DATA uses it: if lines end like fields, a row ends after its last column.
+// ForReading returns the format as LOAD DATA uses it. If the line terminator equals the field terminator, a row ends
+// after its last column.
 func (f Format) ForReading() (*Format, error) {
 	if len(f.quote) > 1 || len(f.escape) > 1 {
 		return nil, errno.New(errno.WrongFieldTerminators)

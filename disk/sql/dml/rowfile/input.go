@@ -24,7 +24,7 @@ type input struct {
 	multibyte *collation.Charset // nil unless a character's later bytes can look like ASCII
 	text      []byte             // of the current row
 	err       error
-	ended     bool // the file has nothing after ahead
+	ended     bool // the buffer holds the rest of the file
 }
 
 const bufferSize = 64 << 10

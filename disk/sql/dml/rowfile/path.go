@@ -9,7 +9,7 @@ import (
 // IsInsideDir reports whether a file is, or would be created, inside a directory after symbolic links are resolved.
 func IsInsideDir(name, folder string) bool {
 	at, err := filepath.EvalSymlinks(name)
-	if err != nil { // it is not there yet
+	if err != nil { // the file does not exist yet
 		at, err = filepath.EvalSymlinks(filepath.Dir(name))
 	}
 	folder, missing := filepath.EvalSymlinks(folder)

@@ -23,7 +23,7 @@ type Reader struct {
 	special   [256]bool // bytes that may begin a terminator, a quote, an escape or a character of several bytes
 }
 
-// NewReader makes a Reader.
+// NewReader returns a Reader for a file in the given format.
 func NewReader(r io.Reader, f *Format) *Reader {
 	made := &Reader{Format: f, input: newInput(r, f.Charset)}
 	for _, text := range [][]byte{f.lineEnd, f.fieldEnd, f.quote, f.escape} {
@@ -58,7 +58,7 @@ func (r *Reader) Skip(n, wanted int) {
 	}
 }
 
-// ReadLine reads a line and returns at most wanted fields. more is false at the end of the file.
+// ReadLine reads a line and returns at most `wanted` fields. The result `more` is false at the end of the file.
 func (r *Reader) ReadLine(wanted int) (fields []Field, more bool) {
 	r.fields, r.text, r.ExtraFields, r.lineEnded = r.fields[:0], r.text[:0], false, false
 	for len(r.lineStart) > 0 && !r.accept(r.lineStart) && !r.atEnd() {
@@ -76,7 +76,7 @@ func (r *Reader) ReadLine(wanted int) (fields []Field, more bool) {
 	return r.fields, len(r.fields) > 0 && r.err == nil
 }
 
-// skipRest skips to the start of the next line, and says whether there was any text before it.
+// skipRest skips to the start of the next line, and reports whether it skipped any text.
 func (r *Reader) skipRest() (skipped bool) {
 	for !r.atEnd() && !r.accept(r.lineEnd) {
 		r.accept(r.escape)
@@ -93,7 +93,7 @@ func (r *Reader) acceptEnd() bool {
 	return r.lineEnded || r.accept(r.fieldEnd)
 }
 
-// readField reads one field. last reports whether it ends the line.
+// readField reads one field.
 func (r *Reader) readField() Field {
 	start, escapedN := len(r.text), false
 	open := r.accept(r.quote)
@@ -123,7 +123,8 @@ func (r *Reader) fieldFrom(start int, escapedN, quoted bool) Field {
 	return Field{Text: text, Null: escapedN && len(text) == 1 || !quoted && len(r.quote) > 0 && string(text) == "NULL"}
 }
 
-// startsEscape says whether an escape sequence follows. An escape that is also the quote escapes only itself.
+// startsEscape reports whether an escape sequence follows. If the escape character is also the quote character, it
+// escapes only itself.
 func (r *Reader) startsEscape() bool {
 	if len(r.escape) == 0 {
 		return false

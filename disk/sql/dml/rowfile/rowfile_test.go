@@ -38,7 +38,7 @@ func TestWrittenIsRead(t *testing.T) {
 			}
 		}
 		if _, more := r.ReadLine(2); more {
-			t.Errorf("%s: there is a line behind the last", name)
+			t.Errorf("%s: the reader returned an extra line", name)
 		}
 	}
 }

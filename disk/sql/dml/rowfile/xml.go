@@ -28,12 +28,13 @@ type xmlValue struct {
 
 func (v *xmlValue) size() int { return len(v.name) + len(v.text) + 64 }
 
-// NewXMLReader makes an XMLReader. rowTag is what ROWS IDENTIFIED BY says, or "".
+// NewXMLReader returns an XMLReader. rowTag is the tag given in ROWS IDENTIFIED BY, or "".
 func NewXMLReader(r io.Reader, charset uint16, rowTag string, columns []string) *XMLReader {
 	return &XMLReader{input: newInput(r, charset), rowTag: cmp.Or(strings.Trim(rowTag, "<>"), "row"), columns: columns}
 }
 
-// Row returns a field for each column. more is false after the last row, and after an error, which Err then returns.
+// Row returns a field for each column. The result `more` is false after the last row or an error; Err returns the
+// error.
 func (r *XMLReader) Row() (fields []Field, more bool) {
 	for !r.atEnd() && r.err == nil {
 		closes := false
@@ -76,7 +77,7 @@ func (r *XMLReader) before(stops string) string {
 	return string(r.text)
 }
 
-// until returns the input before the string end, and consumes both.
+// until returns the input up to the delimiter `end`, and consumes the delimiter too.
 func (r *XMLReader) until(end string) string {
 	r.text = r.text[:0]
 	for !r.atEnd() && !r.accept([]byte(end)) {
@@ -85,7 +86,7 @@ func (r *XMLReader) until(end string) string {
 	return string(r.text)
 }
 
-// startTag reads a tag after its "<", and says whether it also ends its element.
+// startTag reads a tag after its "<", and reports whether the tag is self-closing.
 func (r *XMLReader) startTag() (empty bool) {
 	name := r.before(xmlSpace + "/>")
 	r.depth, r.element = r.depth+1, name

@@ -20,7 +20,8 @@ type Space struct {
 	Files  *uint32 // counts the files that were created; may be nil
 }
 
-// NewSpace makes a Space with the memory that a session's settings allow, or with less if the server is short of it.
+// NewSpace returns a Space with the memory that a session's settings allow, or with less if the server is short of
+// memory.
 func NewSpace(dir string, memory int) Space {
 	const share = 16
 	if available := memlimit.Available(); available > 0 {
@@ -39,13 +40,13 @@ type Buffer struct {
 	arena    []byte         // backing memory for strings
 	rowArena []values.Value // backing memory for rows
 	block    *Block         // see UseBlock; may be nil
-	retained int            // values ever copied into memory
+	retained int            // total number of values copied into memory
 	meter    memlimit.Meter
 	file     *os.File
 	runs     []run
 
 	top    int            // see KeepTop; 0: all rows are kept
-	cutoff []values.Value // the last of the top rows at the last trim
+	cutoff []values.Value // the N-th row in sort order, as of the latest trim
 	sorted bool           // the rows in memory are in order
 }
 
@@ -113,10 +114,10 @@ func (r *Buffer) Rejects(keys []values.Value) bool {
 	return r.cutoff != nil && r.order(keys, r.cutoff) >= 0
 }
 
-// trimSlackRows delays trimming: the buffer collects twice the top rows plus this many before it drops the rest.
+// trimSlackRows delays trimming. The buffer is trimmed to N rows only when it holds 2*N + trimSlackRows rows.
 const trimSlackRows = 32
 
-// trim drops all but the top rows. They are copied, so that the memory of the others is freed.
+// trim drops all but the top rows. It copies the top rows, so that the memory of the others is freed.
 func (r *Buffer) trim() {
 	r.sort()
 	top := slices.Clone(r.rows[:r.top])

@@ -7,8 +7,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// Chains is a temporary file with many lists of rows, such as one for each group of a DISTINCT aggregate. A list is a
-// chain of chunks, each of which points to the one before, so only its last Chunk takes memory.
+// Chains is a temporary file that holds many lists of rows, for example one per group of a DISTINCT aggregate. A list
+// is a chain of chunks, each pointing to the previous one, so only the position of the last Chunk is kept in memory.
 type Chains struct {
 	Space Space
 	// InMemory is a counter for callers: the bytes that they have buffered but not yet appended.
@@ -22,7 +22,7 @@ type Chains struct {
 // A Chunk is a section of the file. The zero Chunk is an empty list.
 type Chunk struct{ offset, size int64 }
 
-const chunkHeadBytes = 16 // the preceding Chunk
+const chunkHeadBytes = 16 // a chunk starts with the position of the preceding Chunk
 
 // Append adds n rows to the list that ends with last, and returns its new end.
 func (c *Chains) Append(last Chunk, n int, row func(i int) []values.Value) (_ Chunk, err error) {
@@ -48,8 +48,8 @@ func (c *Chains) Append(last Chunk, n int, row func(i int) []values.Value) (_ Ch
 	return last, nil
 }
 
-// Read calls each with the rows of a list, in no particular order. A row has width values, and is valid during the
-// call.
+// Read calls the callback for every row of a list, in no particular order. Each row has `width` values, and is valid
+// only during the callback.
 func (c *Chains) Read(last Chunk, width int, each func(row []values.Value) error) error {
 	row := make([]values.Value, width)
 	for last.size > 0 {

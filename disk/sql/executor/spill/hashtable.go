@@ -31,7 +31,7 @@ type HashTable struct {
 
 type hashEntry struct {
 	hash uint64
-	end  uint32 // in data; it begins where the preceding entry ends
+	end  uint32 // end offset in data; an entry begins where the preceding one ends
 	next int32
 }
 
@@ -135,8 +135,8 @@ func (t *HashTable) writeBlocks() (err error) {
 	return nil
 }
 
-// Find calls the callback for every entry with a hash, and reports whether it always returned true. An entry is valid
-// until the next one is passed.
+// Find calls the callback for every entry with the given hash, and reports whether the callback always returned true.
+// An entry is valid until the next one is passed.
 func (t *HashTable) Find(hash uint64, each func(entry []byte) bool) (more bool, err error) {
 	if t.file != nil {
 		return t.findInFile(hash, each)

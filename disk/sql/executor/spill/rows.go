@@ -17,7 +17,7 @@ type RowQueue struct {
 	rows   []*disk.Row
 }
 
-// rowQueueBytes is the most that a RowQueue keeps in memory. It only has to make the writes large.
+// rowQueueBytes limits the memory of a RowQueue. The buffer only needs to be large enough for efficient writes.
 const rowQueueBytes = 1 << 20
 
 // NewRowQueue returns an empty RowQueue.
@@ -44,7 +44,8 @@ func (q *RowQueue) Add(number int, rows ...*disk.Row) error {
 	return nil
 }
 
-// Next returns what an Add has stored, or no rows at the end. They are valid until the next call.
+// Next returns the number and the rows stored by the next Add, or no rows at the end. The rows are valid until the next
+// call.
 func (q *RowQueue) Next() (number int, rows []*disk.Row, err error) {
 	tuple, err := q.tuples.Next()
 	if err != nil {

@@ -18,7 +18,7 @@ type Set struct {
 	bucket [setBucketBytes]byte
 }
 
-// A fingerprint's second word is odd. In a bucket, the first zero ends the members.
+// A fingerprint is the hash of a member. Its second word is always odd, so a zero marks the end of a bucket's members.
 type fingerprint [2]uint64
 
 const (

@@ -25,7 +25,7 @@ func show(row []values.Value) (text string) {
 	return text
 }
 
-// TestOrder: rows come back whole and in order, whatever fits into the memory.
+// TestOrder checks that rows are returned intact and in order, however many of them fit in memory.
 func TestOrder(t *testing.T) {
 	byFirst := func(a, b []values.Value) int { return cmp.Compare(a[0].Int(), b[0].Int()) }
 	for _, memory := range []int{1, 2000, 50_000, 100 << 20} {
@@ -44,7 +44,7 @@ func TestOrder(t *testing.T) {
 			if order != nil {
 				slices.SortStableFunc(want, order)
 			}
-			for range 2 { // as often as wanted
+			for range 2 { // a Buffer can be read repeatedly
 				reader, err := rows.NewReader()
 				if err != nil {
 					t.Fatal(err)
@@ -56,7 +56,7 @@ func TestOrder(t *testing.T) {
 					}
 				}
 				if got, err := reader.Next(); got != nil || err != nil {
-					t.Fatal("a row too many")
+					t.Fatal("the reader returned an extra row")
 				}
 			}
 			if left, _ := os.ReadDir(dir); len(left) > 0 {
@@ -69,14 +69,14 @@ func TestOrder(t *testing.T) {
 	}
 }
 
-func TestNoPlace(t *testing.T) {
+func TestSpillDirectoryMissing(t *testing.T) {
 	rows := NewBuffer(Space{Dir: "/nowhere", Memory: 1}, nil)
 	if err := rows.Add([]values.Value{values.OfInt(1)}); err == nil || err.Error() == "" {
-		t.Error("it went somewhere")
+		t.Error("spilling to a missing directory succeeded")
 	}
 }
 
-// TestTopRows: a top-N sort returns the first rows of the stable sort, in memory and from a file.
+// TestTopRows checks that a top-N sort returns the first rows of the stable sort, both in memory and from a file.
 func TestTopRows(t *testing.T) {
 	const count, top = 5000, 70
 	for _, memory := range []int{1 << 20, 4 << 10} {
@@ -104,16 +104,16 @@ func TestTopRows(t *testing.T) {
 	}
 }
 
-// TestHashTable: the entries of each hash come in insertion order, in memory and from a file.
+// TestHashTable checks that the entries of each hash are returned in insertion order, both in memory and from a file.
 func TestHashTable(t *testing.T) {
 	const count, hashes = 6000, 700
 	for _, memory := range []int{1 << 20, 8 << 10} {
 		table := NewHashTable(Space{Dir: t.TempDir(), Memory: memory})
 		want := map[uint64][]string{}
 		for i := range uint64(count) {
-			hash := i * i % hashes << 40 // many share a bucket
+			hash := i * i % hashes << 40 // many hashes share a bucket
 			if i%3 == 0 {
-				hash = 1 // one fills several blocks
+				hash = 1 // one hash fills several blocks
 			}
 			want[hash] = append(want[hash], fmt.Sprint(i))
 			if err := table.Add(hash, fmt.Append(nil, i)); err != nil {

@@ -19,7 +19,7 @@ func Compress(dst, text []byte) []byte {
 	w.Write(text)
 	w.Close()
 	packed := b.Bytes()
-	if packed[len(packed)-1] == ' ' { // a CHAR column would lose it
+	if packed[len(packed)-1] == ' ' { // a CHAR column would drop a trailing space
 		packed = append(packed, '.')
 	}
 	return packed

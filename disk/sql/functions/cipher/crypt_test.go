@@ -2,7 +2,7 @@ package cipher
 
 import "testing"
 
-// TestCrypt has what the C library made.
+// TestCrypt compares Crypt with results from the C library.
 func TestCrypt(t *testing.T) {
 	for _, c := range []struct{ password, salt, want string }{
 		{"Ejw6/wVRMwwmHRH$l/6I3a1WwlqmsF", "iA", "iA2uwcNO0uC0Y"},

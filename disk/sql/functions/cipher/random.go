@@ -16,7 +16,7 @@ func NewConnectionRandom() Random { return NewRandom(rand.Uint32(), rand.Uint32(
 // RandomFromSeed returns the generator of RAND(seed).
 func RandomFromSeed(seed uint32) Random { return NewRandom(seed*0x10001+55555555, seed*0x10000001) }
 
-// Next is between 0 and 1.
+// Next returns the next number, which is between 0 and 1.
 func (r *Random) Next() float64 {
 	r.A = uint32((uint64(r.A)*3 + uint64(r.B)) % randomMax)
 	r.B = uint32((uint64(r.A) + uint64(r.B) + 33) % randomMax)

@@ -88,7 +88,7 @@ func (g *Geometry) Append(dst []byte, srid uint32) []byte {
 	return g.AppendWKB(binary.LittleEndian.AppendUint32(dst, srid))
 }
 
-// AppendWKB appends the geometry alone.
+// AppendWKB appends the geometry as WKB, without an SRID.
 func (g *Geometry) AppendWKB(dst []byte) []byte {
 	dst = binary.LittleEndian.AppendUint32(append(dst, littleEndian), uint32(g.Kind))
 	switch g.Kind {

@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// TestKnown has results to the last digit, as tables and the C library have them.
+// TestKnown compares results, to the last digit, with values from published tables and the C library.
 func TestKnown(t *testing.T) {
 	for _, c := range []struct {
 		name       string
@@ -29,7 +29,7 @@ func TestKnown(t *testing.T) {
 	}
 }
 
-// TestPairs compares the arithmetic with exact numbers.
+// TestPairs compares double-double arithmetic with arbitrary-precision results.
 func TestPairs(t *testing.T) {
 	exact := func(p doubleDouble) *big.Float {
 		x := new(big.Float).SetPrec(300).SetFloat64(p.hi)

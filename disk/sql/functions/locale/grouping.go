@@ -8,7 +8,7 @@ import (
 // NumberFormat holds the decimal point and digit grouping of a locale.
 type NumberFormat struct {
 	point, separator byte
-	first, next      int // digits of the last group before the point, and of the others; 0: no groups
+	first, next      int // size of the digit group next to the decimal point, and of the other groups; 0 means no grouping
 }
 
 // Append appends a number, given as digits with an optional sign and decimal point, in the locale's format.

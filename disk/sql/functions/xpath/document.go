@@ -46,7 +46,7 @@ func (d *Document) spend(steps int) bool {
 	return d.steps >= 0
 }
 
-// children calls each with the nodes whose parent is n.
+// children calls the callback for every node whose parent is n.
 func (d *Document) children(n int, each func(child int)) {
 	for child := n + 1; child < d.nodes[n].after && d.spend(1); child = d.nodes[child].after {
 		each(child)
@@ -69,7 +69,7 @@ type xmlParser struct {
 	open []int // tags that are not closed yet
 }
 
-// Parse reads a text, which the Document keeps.
+// Parse parses XML. The Document keeps a reference to source.
 func Parse(source []byte) (*Document, error) {
 	r := &xmlParser{Document: &Document{text: source, nodes: []node{{end: len(source), tagEnd: len(source)}}}, open: []int{0}}
 	for r.at < len(source) {

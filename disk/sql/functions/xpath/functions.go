@@ -6,7 +6,7 @@ import (
 	"unicode/utf8"
 )
 
-// A function of XPath, with how many arguments it takes.
+// A function is an XPath function, with the number of arguments that it takes.
 type function struct {
 	min, max int
 	run      func(c *context, args []value) value
@@ -52,7 +52,7 @@ func count(c *context, args []value) int {
 	return c.size
 }
 
-// textOf is the argument's text, or that of the node itself.
+// textOf returns the argument's text or, without an argument, the text of the context node.
 func textOf(c *context, args []value) string {
 	if len(args) == 0 {
 		return c.value(c.node)

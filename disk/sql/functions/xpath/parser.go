@@ -63,7 +63,7 @@ func (p *parser) next() {
 	p.token = p.in[p.start:p.at]
 }
 
-// accept reads a token if it is one of these.
+// accept consumes the next token if it is one of the given tokens.
 func (p *parser) accept(tokens ...string) (token string, ok bool) {
 	for _, t := range tokens {
 		if p.token == t {

@@ -5,15 +5,15 @@ import (
 	"github.com/pandabeardb/panda/internal/memlimit"
 )
 
-// Together, depthMax and chainMax bound the height of every syntax tree, and with it the stack of
-// all code that walks one. MySQL 5.5 stops before either, with its default thread_stack.
+// Together, depthMax and chainMax bound the height of every syntax tree, and therefore the stack depth of all code that
+// walks one. With its default thread_stack, MySQL 5.5 fails before it reaches either limit.
 const (
 	depthMax = 5000 // nested parentheses, calls and blocks
 	chainMax = 5000 // operators that take the result of the previous one, as in a+b+c
 
-	// workMax bounds the sum of the sizes of all subtrees, in tokens, since the compiler inspects the
-	// operands at each level. It admits the tallest chain. Each token adds workPerToken to it,
-	// so a flat statement may have any length.
+	// workMax bounds the total size of all subtrees, in tokens, because the compiler inspects the operands at each
+	// level. It is large enough for the tallest allowed chain. Each token raises the limit by workPerToken, so a flat
+	// statement may have any length.
 	workMax      = 36_000_000
 	workPerToken = 24
 
@@ -75,7 +75,7 @@ func (r *Scanner) Enter() {
 // Leave undoes Enter.
 func (r *Scanner) Leave() { r.depth-- }
 
-// BeginChain starts to measure a subtree. EndChain takes its result.
+// BeginChain starts to measure a subtree. Pass its result to EndChain.
 func (r *Scanner) BeginChain() (outer int) {
 	outer, r.chain = r.chain, 0
 	return outer

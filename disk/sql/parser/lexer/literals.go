@@ -23,7 +23,8 @@ func (r *Scanner) TakeValue() []byte {
 	return text
 }
 
-// sourceMax is the length up to which a statement is copied once, with all identifiers sharing that copy.
+// sourceMax is the maximum length of a statement that is copied as a whole, so that all identifiers can share that
+// copy.
 const sourceMax = 16 << 10
 
 // Slice returns part of the statement as a string that the AST may retain.

@@ -23,7 +23,7 @@ type Scanner struct {
 	PrevEnd      int // end offset of the token before Tok
 	lookahead    Token
 	hasLookahead bool   // lookahead holds a token
-	source       string // text as a string, which names point into
+	source       string // the text as a string; names point into it
 	complexity
 }
 
@@ -137,7 +137,7 @@ func (r *Scanner) AcceptOne(kinds ...Kind) Kind {
 	return k
 }
 
-// Expect reads tokens that must follow each other.
+// Expect consumes the given sequence of tokens, or fails.
 func (r *Scanner) Expect(kinds ...Kind) {
 	for _, k := range kinds {
 		if r.Tok.Kind != k {
@@ -176,13 +176,13 @@ func (r *Scanner) AcceptPhrase(phrases string) string {
 	}
 }
 
-// A phrase is one of those that AcceptPhrase looks for.
+// A phrase is one of the alternatives that AcceptPhrase looks for.
 type phrase struct {
 	text  string
 	words []Kind
 }
 
-var phrases sync.Map // []phrase, by the texts that AcceptPhrase is called with
+var phrases sync.Map // cache of []phrase, keyed by the argument of AcceptPhrase
 
 func phrasesOf(text string) []phrase {
 	if known, ok := phrases.Load(text); ok {
@@ -248,7 +248,7 @@ func (r *Scanner) ParseParenListOrEmpty(item func()) {
 // versions.
 func (r *Scanner) SkippedComments() (skipped [][2]int) {
 	for _, c := range r.commentRanges {
-		if c[1]-c[0] > len("/*!50000") { // the others are only markers
+		if c[1]-c[0] > len("/*!50000") { // shorter ranges are only the markers of a version comment
 			skipped = append(skipped, c)
 		}
 	}

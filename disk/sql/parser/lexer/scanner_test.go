@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// kinds reads a text and gives what its tokens say.
+// kinds scans a text and returns the values of its tokens, separated by |.
 func kinds(text string, d Dialect) (out string) {
 	d.Version = 50509
 	var r Scanner
@@ -53,7 +53,7 @@ func TestWords(t *testing.T) {
 		}
 	}
 	if lookupKeyword([]byte("count"), false) != 0 || lookupKeyword([]byte("count"), true) != Count {
-		t.Error("COUNT is a word only before a parenthesis")
+		t.Error("COUNT must be a keyword only before a parenthesis")
 	}
 }
 

@@ -11,10 +11,10 @@ const (
 	NationalLiteral                   // N'…'
 	HexLiteral                        // x'…', 0x…
 	BitLiteral                        // b'…', 0b…
-	IntegerLiteral                    // one that fits 32 bits
+	IntegerLiteral                    // fits in 32 bits
 	LongLiteral                       // 64 bits
 	UnsignedLiteral                   // 64 bits without a sign
-	DecimalLiteral                    // with a point, or longer
+	DecimalLiteral                    // has a decimal point, or exceeds 64 bits
 	FloatLiteral                      // with an exponent
 	Introducer                        // _utf8
 	Placeholder                       // ?
@@ -43,7 +43,7 @@ type Token struct {
 	at, end  int    // the range of its content, if text is nil
 	text     []byte // the content, if it differs from the source
 	near     int    // where the "near" excerpt of a syntax error begins
-	line     int    // and on which line it is
+	line     int    // the line number of that position
 }
 
 // word pairs the upper-case spelling of a keyword with its token kind.
@@ -95,7 +95,7 @@ var keywordClasses = func() (classes [lastWord - firstWord]keywordClass) {
 		classes[w.kind-firstWord] = keywordFunctionName
 	}
 	for class, words := range [][]word{reservedWords, startingWords, freeWords} {
-		for _, w := range words { // some are functions, too: USER and SESSION_USER()
+		for _, w := range words { // some keywords are also function names: USER and SESSION_USER()
 			classes[w.kind-firstWord] = keywordClass(class)
 		}
 	}

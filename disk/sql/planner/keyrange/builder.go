@@ -26,8 +26,8 @@ const (
 
 // A Builder evaluates Keys. The zero value is ready for use.
 type Builder struct {
-	// Known reports whether a value can be evaluated now. Comparisons with other values restrict nothing. If it is nil,
-	// all values are evaluated, and subqueries run.
+	// Known reports whether a value can be evaluated now. A comparison with an unknown value does not restrict the
+	// ranges. If Known is nil, all values are evaluated and subqueries are run.
 	Known func(eval.Expression) bool
 
 	ctx       *eval.Context

@@ -117,15 +117,15 @@ func compareDoubles(a, b []byte) int {
 	return cmp.Compare(math.Float64frombits(disk.FormRow.Uint(a)), math.Float64frombits(disk.FormRow.Uint(b)))
 }
 
-// A fit says how well a stored value represents the value that it was converted from.
+// A fit describes how well a stored value represents the original value.
 type fit uint8
 
 const (
 	exact      fit = iota
-	nearest        // the column has no value between the two
-	outOfRange     // like nearest, and no value of the column is equal
+	nearest        // no value of the column's type lies between the stored value and the original
+	outOfRange     // like nearest, but no value of the column can equal the original
 	unordered      // the comparison does not follow the index order, and only the stored value can be equal
-	unequal        // like unordered, and no value of the column is equal
+	unequal        // like unordered, but no value of the column can equal the original
 	unknown        // any value of the column may be equal
 )
 

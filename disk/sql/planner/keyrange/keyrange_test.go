@@ -16,7 +16,7 @@ import (
 
 const latin1 = 8
 
-// A domain is a column with the values that it holds, and further values that it is compared with.
+// A domain describes a column: the values that it stores, and additional values to compare it with.
 type domain struct {
 	column         disk.Column
 	prefix         int
@@ -202,7 +202,8 @@ func describe(c *Condition) (s string) {
 	return s
 }
 
-// check compares the ranges with evaluating the condition on every row. If exact, they must contain no other row.
+// check compares the ranges with the result of evaluating the condition on every row. If `exact` is set, the ranges
+// must contain only matching rows.
 func (x *index) check(t *testing.T, b *Builder, exact bool) {
 	ranges, last := b.Build(&eval.Context{Session: &eval.Session{Zone: time.UTC}}, &x.key), 0
 	whole := Condition{Op: And, Items: append(slices.Clip(x.key.Equal), *x.key.Range)}
@@ -236,7 +237,7 @@ func TestRangesContainEveryMatchingRow(t *testing.T) {
 	}
 }
 
-// TestRangesOfTheFirstPartAreExact fails if the analysis gives up where it need not.
+// TestRangesOfTheFirstPartAreExact fails if the analysis widens a range unnecessarily.
 func TestRangesOfTheFirstPartAreExact(t *testing.T) {
 	r := rand.New(rand.NewPCG(testenv.Seed(t), 0))
 	var b Builder

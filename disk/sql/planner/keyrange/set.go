@@ -21,7 +21,7 @@ const (
 
 var lowest, aboveNull, highest = cut{nil, before}, cut{nil, after}, cut{nil, top}
 
-// An interval holds the values between two cuts. next restricts the following key part for them.
+// An interval holds the values between two cuts. The field `next` restricts the following key part for those values.
 type interval struct {
 	low, high cut
 	next      set
@@ -37,7 +37,8 @@ func (s set) isEmpty() bool { return s != nil && len(s) == 0 }
 const (
 	// workMax bounds the intervals that AND and OR create for later key parts. Beyond it those parts stay unrestricted.
 	workMax = 1 << 18
-	// splitMax bounds how many overlapping intervals are split at each other's ends. More are merged into one.
+	// splitMax limits how many overlapping intervals are split at each other's ends. If there are more, they are merged
+	// into one.
 	splitMax = 64
 )
 

@@ -66,7 +66,7 @@ func (s *Store) Forget(path string) {
 	delete(s.tables, path)
 }
 
-// hashDefinition covers all that determines how a table's values are encoded.
+// hashDefinition hashes everything that determines how a table's values are encoded.
 func hashDefinition(t *disk.Table) uint64 {
 	h := fnv.New64a()
 	fmt.Fprintln(h, t.Engine)
@@ -118,11 +118,12 @@ func (s *Store) Encode() []byte {
 	return binary.LittleEndian.AppendUint32(file, crc32.ChecksumIEEE(file))
 }
 
-// IsKept reports whether a Store keeps the sample of a table with that many rows. A smaller table is its own sample.
+// IsKept reports whether a Store keeps the sample of a table with the given number of rows. The sample of a smaller
+// table is the whole table.
 func IsKept(tableRows float64) bool { return tableRows > sampleRows }
 
-// Load adds the samples in a statistics file, for those tables that still exist. It ignores a file that is damaged or
-// has another version. The Store retains file.
+// Load adds the samples from the contents of a statistics file, for those tables that still exist. It ignores a file
+// that is damaged or has another version. The Store keeps a reference to the contents.
 func (s *Store) Load(file []byte, exists func(path string) bool) {
 	end := len(file) - checksumBytes
 	if end < len(fileMagic) || string(file[:len(fileMagic)]) != fileMagic || crc32.ChecksumIEEE(file[:end]) != binary.LittleEndian.Uint32(file[end:]) {

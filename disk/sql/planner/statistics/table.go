@@ -11,7 +11,8 @@ import (
 
 const (
 	sampleRows = 1024
-	// valueBytesMax cuts long strings, which bounds a sample's memory together with sampleBytesMax.
+	// valueBytesMax is the length to which long strings are truncated. Together with sampleBytesMax, it limits a
+	// sample's memory.
 	valueBytesMax  = 96
 	sampleBytesMax = 1 << 20
 	// staleFraction is the fraction of rows that may change before the table is sampled again.
@@ -83,7 +84,7 @@ func takeSample(table disk.OpenTable, rows float64) *Sample {
 	} else {
 		err = s.addByScan(table, n)
 	}
-	if err != nil { // the query reports it
+	if err != nil { // the query itself reports the error
 		s.Rows = nil
 	}
 	return s

@@ -1,4 +1,5 @@
-// What people do with go-redis, each answer checked: main host port. It prints how many checks there were.
+// This program exercises common uses of go-redis, and checks each reply. It prints the number of checks. Usage: main
+// host port.
 package main
 
 import (

@@ -1,4 +1,5 @@
-// What people do with go-redis's client of Redis Cluster, each answer checked: main host port. It prints how many checks there were.
+// This program exercises common uses of go-redis's Redis Cluster client, and checks each reply. It prints the number of
+// checks. Usage: main host port.
 package main
 
 import (
@@ -80,7 +81,7 @@ func use(ctx context.Context, options *redis.ClusterOptions) {
 	listener.Close()
 
 	copies := *options
-	copies.ReadOnly, copies.RouteRandomly = true, true // replicas are read as well: they may be some milliseconds late
+	copies.ReadOnly, copies.RouteRandomly = true, true // also read from replicas, which may lag by a few milliseconds
 	replicas := redis.NewClusterClient(&copies)
 	defer replicas.Close()
 	for i := range 50 {

@@ -1,4 +1,4 @@
-// Counts through Sentinel with go-redis, see package redissentinel: main name.
+// This program increments a counter through Sentinel with go-redis; see package redissentinel. Usage: main name.
 package main
 
 import (
