@@ -57,9 +57,10 @@ type (
 	// A Literal is a constant. Text has a number's digits, or a string's bytes as the client
 	// sent them, without quotes and escapes.
 	Literal struct {
-		Kind    LiteralKind
-		Text    []byte
-		Charset string // of an introducer (_utf8'…'); "": that of the connection
+		Kind     LiteralKind
+		Text     []byte
+		Charset  string // of an introducer (_utf8'…'); "": that of the connection
+		TypeName string // DATE, TIME or TIMESTAMP, if that keyword precedes a string
 	}
 	// A Column is a column's name, perhaps with its table's and database's, or a variable
 	// of a stored program.

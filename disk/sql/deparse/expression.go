@@ -165,6 +165,9 @@ func (w *deparser) writeLiteral(l *ast.Literal) {
 			w.text = append(w.text, "0123456789ABCDEF"[c>>4], "0123456789ABCDEF"[c&15])
 		}
 	case ast.LiteralString, ast.LiteralNational:
+		if l.TypeName != "" {
+			w.write(l.TypeName, " ")
+		}
 		if l.Charset != "" {
 			w.write("_", l.Charset)
 		}

@@ -530,8 +530,12 @@ func (c *compiler) compileLiteral(e *ast.Literal) (eval.Expression, error) {
 	if e.Charset != "" {
 		return introducedLiteral(e.Text, id)
 	}
-	return stringLiteral(c.session.FromClientCharset(e.Text, id), id), nil
+	l := stringLiteral(c.session.FromClientCharset(e.Text, id), id)
+	l.Type().KindInJSON = typedLiteralKinds[e.TypeName]
+	return l, nil
 }
+
+var typedLiteralKinds = map[string]values.Kind{"DATE": values.Date, "TIME": values.Time, "TIMESTAMP": values.DateTime}
 
 // introducedLiteral compiles _charset 'text', whose bytes must be characters of that character set.
 func introducedLiteral(text []byte, id uint16) (eval.Expression, error) {

@@ -39,10 +39,14 @@ func (p *parser) parseKeywordOperand(k lexer.Kind) ast.Expr {
 		return p.parseLeadingInterval()
 	case lexer.Default, lexer.Values:
 		return p.parseDefaultOrValues(k)
-	case lexer.Date, lexer.Time, lexer.Timestamp: // DATE '2001-01-01' is treated as a plain string
+	case lexer.Date, lexer.Time, lexer.Timestamp: // DATE '2001-01-01' is a plain string, except in JSON
 		if n := p.Peek(); n == lexer.StringLiteral || n == lexer.NationalLiteral || n == lexer.Introducer {
-			p.Next()
-			return p.parseStringLiteral()
+			name := strings.ToUpper(p.TakeString())
+			x := p.parseStringLiteral()
+			if l, ok := x.(*ast.Literal); ok {
+				l.TypeName = name
+			}
+			return x
 		}
 	}
 	text := p.TokenString()
