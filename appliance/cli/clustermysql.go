@@ -236,7 +236,7 @@ func printShards(p *console.Page, m *sqlcluster.Status) {
 			p.Line("Node %d has a replica from before a recovery, which you may delete: %s", n.ID, u.Folder)
 		}
 		for _, folder := range n.Replaced {
-			p.Line("Node %d keeps a directory that a repair or a move has set aside, which you may delete:", n.ID)
+			p.Line("Node %d keeps a directory that a repair or a move has set aside. Delete it once you are sure that you need none of its rows:", n.ID)
 			p.Line("  %s", folder)
 		}
 	}

@@ -344,8 +344,12 @@ func (s *ShardStatus) describe(replicas int) string {
 			add("a file is damaged or missing on node %d: run `panda cluster slots --check`", r.Node)
 		}
 	}
-	if s.Ready && s.countMoves() > 0 {
-		add("moving to %s", strings.Trim(fmt.Sprint(slices.Sorted(slices.Values(s.Target))), "[]"))
+	switch target := slices.Sorted(slices.Values(s.Target)); {
+	case !s.Ready || s.countMoves() == 0:
+	case !slices.Equal(target, slices.Sorted(slices.Values(s.Voters))):
+		add("moving to %s", strings.Trim(fmt.Sprint(target), "[]"))
+	case len(list) == 0:
+		add("a replica is not ready yet")
 	}
 	if len(s.Target) < replicas {
 		add("there are only enough hosts for %d of %d replicas", len(s.Target), replicas)

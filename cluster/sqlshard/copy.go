@@ -74,6 +74,9 @@ func (m *machine) writeCopy(ctx context.Context, in *instance, stream io.Writer)
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
 	defer context.AfterFunc(in.closing, cancel)()
+	if err := in.replica.CheckOpenTables(); err != nil {
+		return fmt.Errorf("%w; if this persists, run `panda cluster slots --check`", err)
+	}
 	image, snapshot, err := in.takeSnapshot(ctx)
 	if err != nil {
 		return err

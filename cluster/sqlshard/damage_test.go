@@ -80,6 +80,38 @@ func TestComparisonFindsWhatTheLeaderHasLost(t *testing.T) {
 	}
 }
 
+func TestFileThatIsLostWhileItsTableIsOpen(t *testing.T) {
+	for file, table := range map[string]string{"t.frm": "d.t", "t.TRG": "d.t", "t.ibd": "d.t", "p#P#p1.ibd": "d.p", "w.frm": "d.w"} {
+		simulate(t, 3, func(c *cluster) {
+			c.run(withFiles + "; SELECT * FROM p, w")
+			c.wantEqual()
+			n := c.leader()
+			c.check(n.data.Remove("d/" + file))
+			if err := n.WriteCopy(context.Background(), new(bytes.Buffer)); err == nil {
+				t.Errorf("a copy lacks %s", file)
+			}
+			c.wantComparison([]Difference{{n.id, table, Unreadable}}, n.id)
+			c.wantCopies(n, 1)
+		})
+	}
+}
+
+func TestAlterOfAnOpenTableWithoutItsDefinition(t *testing.T) {
+	simulate(t, 3, func(c *cluster) {
+		c.run(withFiles)
+		elapse(5 * time.Second)
+		n := c.leader()
+		c.check(n.data.Remove("d/t.frm"))
+		k := c.connect(n, false)
+		if _, err := k.try("ALTER TABLE d.t ENGINE=InnoDB"); err == nil || !n.Damaged() {
+			t.Fatalf("the damage was not noticed: %v", err)
+		}
+		k.close()
+		c.await("another replica leads", func() bool { return c.leader() != n })
+		c.run("ALTER TABLE d.t ENGINE=InnoDB")
+	})
+}
+
 func TestDamageEndsWithItsTable(t *testing.T) {
 	simulate(t, 1, func(c *cluster) {
 		c.run(withFiles)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"io/fs"
 	"syscall"
 
 	"github.com/pandabeardb/panda/disk"
@@ -98,10 +99,46 @@ func (d *Dir) OwnsDamage(err error) bool {
 // CheckDefined returns an error that wraps frm.ErrDamaged if a table has data but no .frm file. DDL passes through that state.
 func (d *Dir) CheckDefined(schema, table string) error {
 	n := Name{schema, table, PathOf(schema, table)}
-	if t := d.InferTable(n); (t.Engine != "MEMORY" || t.Partitions != nil) && !d.exists(n.Path+".frm") {
-		return fmt.Errorf("%s.frm: %w: it is missing", n.Path, frm.ErrDamaged)
+	if d.exists(n.Path + ".frm") {
+		return nil
 	}
-	return nil
+	if t := d.InferTable(n); t.Engine == "MEMORY" && t.Partitions == nil {
+		return nil
+	}
+	return missingDefinition(n)
+}
+
+func missingDefinition(n Name) error {
+	return fmt.Errorf("%s.frm: %w: it is missing", n.Path, frm.ErrDamaged)
+}
+
+// CheckFiles reads the definition and the triggers of a table or view again, and looks for its .ibd files. An open table
+// goes on working without them.
+func (d *Dir) CheckFiles(schema, table string) error {
+	n := Name{schema, table, PathOf(schema, table)}
+	t, err := d.Definition(n)
+	switch {
+	case errors.Is(err, frm.ErrView):
+		_, err = d.View(n)
+		return err
+	case errors.Is(err, fs.ErrNotExist):
+		return missingDefinition(n)
+	case err != nil:
+		return err
+	}
+	paths := []string{n.Path}
+	if len(t.Partitions) > 0 {
+		if _, paths, err = d.listPartitions(t); err != nil {
+			return err
+		}
+	}
+	for _, path := range paths {
+		if e, err := d.innodb(); err == nil && e.HasOwnFile(path) && !d.exists(path+".ibd") {
+			return fmt.Errorf("%s.ibd: %w", path, innodb.ErrTablespaceMissing)
+		}
+	}
+	_, err = d.Triggers(n)
+	return err
 }
 
 // IsReplica reports whether the directory was opened for a cluster.

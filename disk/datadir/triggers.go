@@ -4,6 +4,7 @@ import (
 	"errors"
 	"fmt"
 	"io/fs"
+	"maps"
 	"path"
 	"regexp"
 	"slices"
@@ -137,10 +138,16 @@ func (d *Dir) SetTriggers(n Name, triggers []frm.Trigger) error {
 		return errors.Join(d.disk.Remove(n.Path+".TRG"), d.disk.SyncFolder(folder))
 	}
 	err := d.writeAtomically(n.Path+".TRG", frm.AppendCheckedTriggers(nil, triggers))
+	var files []string
 	for _, t := range triggers {
 		if file := triggerNameFile(n, t); file != "" && err == nil {
-			err = d.writeTriggerName(file, n)
+			files, err = append(files, file), d.writeTriggerName(file, n)
 		}
+	}
+	if known, ok := d.triggerNames.Load(folder); ok { // so that a later loss of the .TRG file is noticed
+		updated := maps.Clone(known.(map[string][]string))
+		updated[n.Table] = files
+		d.triggerNames.Store(folder, updated)
 	}
 	return err
 }

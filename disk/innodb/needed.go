@@ -12,5 +12,11 @@ func (e *Engine) OwnFiles() (names []string) {
 	return names
 }
 
+// HasOwnFile reports whether the dictionary refers to an .ibd file for a table or partition.
+func (e *Engine) HasOwnFile(path string) bool {
+	entry := e.dictionaryEntry(path)
+	return entry != nil && entry.space != 0
+}
+
 // HasSystemFiles reports whether the engine uses ibdata1 and a redo log.
 func (e *Engine) HasSystemFiles() bool { return e.store != nil }

@@ -128,6 +128,9 @@ func (s *Session) lockAndFind(schema, name string, mode mdl.Mode) (*planner.Sour
 		if err == nil {
 			err = s.acquireMDL(at.Schema, at.Table, name, mode)
 		}
+		if err == nil {
+			err = s.replica.checkDefined(at)
+		}
 		if err != nil {
 			s.replica.noteOpenError(schema, name, err)
 			return nil, err

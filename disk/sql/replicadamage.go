@@ -6,9 +6,11 @@ import (
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/datadir"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/mdl"
+	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
 // noteOpenError remembers that a table's files are damaged or missing. The statement's final error cannot show that,
@@ -23,6 +25,32 @@ func (rs *replicaSession) noteOpenError(schema, name string, err error) {
 			rs.unreadable = cmp.Or(rs.unreadable, rs.dir.CheckDefined(schema, name))
 		}
 	}
+}
+
+// checkDefined refuses DDL on an open table whose .frm file is lost. The caller has locked the table. rs may be nil.
+func (rs *replicaSession) checkDefined(n datadir.Name) error {
+	if rs == nil || strings.HasPrefix(n.Table, disk.AlterCopyPrefix) {
+		return nil
+	}
+	return rs.dir.CheckDefined(n.Schema, n.Table)
+}
+
+// CheckOpenTables returns an error if an open table or view has lost a file. Concurrent DDL can cause one too.
+func (r *Replica) CheckOpenTables() error {
+	for _, source := range r.server.tables.OpenTables() {
+		if err := checkFilesOf(r.dir, source); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// checkFilesOf skips the copies of ALTER TABLE, which come and go without a lock, and names that are not encoded.
+func checkFilesOf(dir *datadir.Dir, source *planner.Source) error {
+	if strings.HasPrefix(source.Name, "#") || strings.HasPrefix(source.Schema, "#") {
+		return nil
+	}
+	return dir.CheckFiles(source.Schema, source.Name)
 }
 
 // reportDamage tells the group if a statement has failed on a damaged or missing file, which other replicas may have intact.

@@ -188,10 +188,11 @@ func (s *Session) lockForSum(q *sumRequest, dir *datadir.Dir, held *[]string) (*
 	if errno.IsNoSuchTable(err) {
 		return nil, dir.CheckDefined(q.Schema, q.Table)
 	}
+	if err == nil {
+		err = checkFilesOf(dir, source)
+	}
 	if err == nil && source.View == nil {
-		if _, err = dir.Triggers(fileNameOf(source)); err == nil {
-			err = s.locks.lockNonTransactional(source)
-		}
+		err = s.locks.lockNonTransactional(source)
 	}
 	return source, err
 }
