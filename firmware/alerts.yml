@@ -36,7 +36,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The disk of {{ $labels.instance }} is full, and writes to keys wait"
-          description: "Free space on the data directory's disk. Writes continue by themselves."
+          description: "Free up space on the data directory's disk. Writes then resume automatically."
       - alert: PandaArchiveFails
         expr: panda_archive_failing == 1
         for: 5m

@@ -63,8 +63,8 @@ func (l *Core) unbar(c *Conn) {
 }
 
 // Passed must be called after the barrier's counter has advanced. It writes the output that was waiting. The released
-// connections continue from the ready list, so that many connections waiting for the same value delay the others by at
-// most passMax writes.
+// connections continue from the ready list. Even if many connections wait for the same value, they delay the others by
+// at most passMax writes.
 func (l *Core) Passed() {
 	l.passing, l.barred = l.barred, l.passing[:0]
 	left := passMax

@@ -29,7 +29,8 @@ const enableTimeout = 24 * time.Hour
 const enableLong = `Make this node serve the cluster's MySQL tables. Run it on each node, as root or as the
 node's user. Start with the node that has the tables: a copy of its data
 directory becomes the home shard. No node's own directory is changed.
-A node that joins later does this automatically, unless it has tables of its own.`
+A node that joins later serves the cluster's tables automatically, unless it has tables
+of its own.`
 
 const spreadLong = `Declare that the databases whose names match a LIKE pattern are independent of each
 other, such as one database per tenant. Each is hashed to one of the shards. A statement or

@@ -29,8 +29,9 @@ databases except mysql and performance_schema are exported. Further arguments na
 SQL output is what mysqldump would write, and can be loaded with the mysql client. It creates
 databases, tables, triggers and views; for whole databases, it also creates procedures,
 functions and events. CSV and JSON (one object per line) contain only rows, in UTF-8. All
-formats write binary data as 0x…. With --output, each table goes to its own file in that
-folder, one table per processor at a time. The name of an incomplete file ends in .part.
+formats write binary data as 0x…. With --output FOLDER, each table goes to its own file in
+FOLDER. Tables are exported in parallel, one per processor. The name of an incomplete
+file ends in .part.
 
 Exit code: 0 everything was written, 1 something could not be read, 64 wrong arguments.`
 
@@ -55,7 +56,7 @@ func newExport(code *int, stderr io.Writer) *cobra.Command {
 		Args:    cobra.MinimumNArgs(1),
 		Run: func(c *cobra.Command, args []string) {
 			if err := o.run(args[0], args[1:], c.OutOrStdout(), stderr); err != nil {
-				said := map[string]bool{} // report an error that affects all tables only once
+				said := map[string]bool{} // print each line once, even if the error affects all tables
 				for _, line := range strings.Split(err.Error()+o.advice(err), "\n") {
 					if !said[line] {
 						fmt.Fprintf(stderr, "panda: export: %s\n", line)

@@ -108,7 +108,7 @@ func newImport(code *int, stderr io.Writer) *cobra.Command {
 	f.StringVar(&o.spool, "spool", "", "folder for spooling a long list of keys (default: the system's temporary folder)")
 	f.BoolVar(&o.redis.once, "once", false, "Redis and MySQL: exit when the copy is complete, without replicating later changes")
 	f.DurationVar(&o.redis.pause, "pause", 0, "Redis and MySQL: at the end, block writes on the source for this long, so that the target receives the final writes")
-	f.BoolVar(&o.redis.restoresExpiry, "restore-expiry", false, "Redis: restore the expiry times that a killed import left on the target, and copy nothing")
+	f.BoolVar(&o.redis.restoresExpiry, "restore-expiry", false, "Redis: after an import was killed, restore the original expiry times on the target, and copy nothing")
 	f.BoolVar(&o.mysql.verify, "verify", false, "MySQL: compare every table on both sides by checksums, and copy nothing")
 	f.StringSliceVar(&o.mysql.skip, "skip", nil, "MySQL: leave out this DATABASE, DATABASE.NAME or USER@HOST; may be repeated")
 	o.logins[0].flag(c, "from-auth-file", "log in to a source that requires it (-Y)")

@@ -32,8 +32,9 @@ Name one destination:
 An archive needs --until: a time ("2026-05-01 14:30:00" in this host's zone, or RFC 3339),
 or end. Keys, tables and users are restored as they were when that second began.
 
-With a backup, --until applies the server's binary log to the tables. It stops before the first
-transaction at or after a time, at a position (bin.000007:1234), or at the end of the log.
+With a backup, --until applies the server's binary log to the tables. Its value is a time, a
+position (bin.000007:1234), or end. With a time, the replay stops before the first transaction
+at or after that time.
 
 The restore fails if the backup is damaged or incomplete, the log has a gap, or the
 destination has data. It also fails if the result might differ from the server's data,

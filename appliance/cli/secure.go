@@ -23,9 +23,11 @@ const secureLong = `Give memcache, Redis, MySQL and the console a random passwor
 how to connect. They take effect when the node is restarted: from then on, clients of memcache
 and Redis need TLS and the password.
 
-The files go into panda.d beside the config file, which is found as panda serve finds it, or
-created as ./panda.toml. Existing passwords and certificates are kept, so a second run only
-prints them again. If you start the node with flags, pass the same flags here. For a
+The files go into the folder panda.d beside the config file. The command looks for the config
+file as panda serve does, and creates ./panda.toml if there is none.
+
+Existing passwords and certificates are kept, so a second run only prints them again.
+If you start the node with flags, pass the same flags here. For a
 cluster, copy panda.d to the other nodes before you run panda secure on them.`
 
 // The package's config file, and the user of its service.
@@ -165,7 +167,7 @@ func (o *secureOptions) findGroup(node *config.Config, file string) (gid int, er
 	}
 	u, err := user.Lookup(name)
 	if err != nil {
-		return 0, fmt.Errorf("%w; --group names a group of the node, such as one of the unit's SupplementaryGroups=", err)
+		return 0, fmt.Errorf("%w; use --group to name a group that the node runs with, such as one listed in SupplementaryGroups= of its systemd unit", err)
 	}
 	return strconv.Atoi(u.Gid)
 }

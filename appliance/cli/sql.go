@@ -71,7 +71,7 @@ func newSQL(code *int, stderr io.Writer) *cobra.Command {
 	f.StringVar(&o.format, "format", "table", "table, csv or json (one object per line)")
 	f.StringVarP(&o.name, "user", "u", "root", "the user to log in as; you are asked for a password if one is needed")
 	f.StringVarP(&o.schema, "database", "D", "", "the current database")
-	o.flag(c, "login", "log in with a password")
+	o.flag(c, "login", "log in to the server")
 	complete(c, "format", sqlshell.Formats...)
 	return c
 }

@@ -146,7 +146,7 @@ var flags = []option{
 		note: "threads are not chosen by NAPI id"},
 	{long: "compat", arg: required, state: Effective, set: setCompat,
 		help: "    --compat=<version>    emulate the replies of memcached 1.6.45 (default) or 1.6.18\n" +
-			"                          (which are the same up to 1.6.39)",
+			"                          (1.6.18 to 1.6.39 give the same replies)",
 		note: "panda only: replies and version of memcached `1.6.45` (default), or of `1.6.18` (`1.6.38` is the same)"},
 	{short: 'o', long: "extended", arg: required, state: Effective,
 		set:  func(p *parser, v string) *Exit { return p.parseSuboptions(v) },

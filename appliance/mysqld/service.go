@@ -96,7 +96,7 @@ func (s *Service) ServeOwn() error {
 		s.log.Info("[mysql] no Unix socket: clients connect to 127.0.0.1, not to localhost; mysql.socket names one")
 	}
 	if len(c.ReadAddresses) > 0 {
-		s.log.Info("[mysql] mysql.read_listen is served once this node serves a cluster's tables")
+		s.log.Info("[mysql] mysql.read_listen takes effect only when this node serves a cluster's tables")
 	}
 	own.runEvents(s.log)
 	s.mu.Lock()

@@ -94,9 +94,9 @@ func (p *Report) persistProblems() {
 	switch k := p.Persist; {
 	case k == nil || len(p.Protocols) == 0:
 	case k.DiskFull:
-		p.problem("disk", critical, "Free space on the data directory's disk. Writes continue by themselves.", "The disk is full, and writes to keys wait")
+		p.problem("disk", critical, "Free up space on the data directory's disk. Writes then resume automatically.", "The disk is full, and writes to keys wait")
 	case k.DiskLow:
-		p.problem("disk", warning, "Free space on the data directory's disk, or enlarge it.", "The disk has only %s of %s free",
+		p.problem("disk", warning, "Free up space on the data directory's disk, or enlarge the disk.", "The disk has only %s of %s free",
 			console.Bytes(float64(k.DiskFree)), console.Bytes(float64(k.DiskTotal)))
 	}
 }
@@ -123,7 +123,7 @@ func (p *Report) mysqlProblems() {
 	if m == nil {
 		return
 	}
-	const freeSpace = "Free space on the disk of MySQL's data directory or binary log, for example with PURGE BINARY LOGS, or enlarge it."
+	const freeSpace = "Free up space on the disk that holds MySQL's data directory or binary log, for example with PURGE BINARY LOGS, or enlarge the disk."
 	if m.DiskFull {
 		p.problem("mysql_disk", critical, freeSpace, "MySQL's disk is full, and writes that need space fail")
 	} else if m.DiskLow {

@@ -19,8 +19,8 @@ type Server struct {
 	// Open holds a session constructor for each protocol. The client's own node has already authenticated the client.
 	Open []func(loop int, peer wire.Peer) wire.Session
 
-	// Tunnel creates the session for a client of another node. The client has not logged in yet. It may return nil to
-	// refuse.
+	// Tunnel creates the session for another node's client, which has not logged in yet. Tunnel may return nil to
+	// refuse the client.
 	Tunnel func(loop int, peer wire.Peer, tunnel uint64) TunnelSession
 
 	// Owns reports whether this node executes requests for a slot. epoch is the sending node's epoch. A nil Owns

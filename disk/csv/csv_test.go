@@ -125,7 +125,7 @@ func begin(t *testing.T, folder dio.FS) (disk.OpenTable, disk.Transaction) {
 	return r, x
 }
 
-// each calls do with the rows, which it may change.
+// each calls the callback `do` for every row. The callback may change the row.
 func each(t *testing.T, r disk.OpenTable, x disk.Transaction, do func(a int, row *disk.Row) error) {
 	t.Helper()
 	c, err := x.Scan(r, &disk.Scan{Index: -1}, disk.LockExclusive)

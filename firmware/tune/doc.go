@@ -1,5 +1,4 @@
-// Package tune derives kernel settings from a host's hardware, applies them, and can restore the
-// previous values.
+// Package tune derives kernel settings from a host's hardware, applies them, and can restore the previous values.
 //
 // `panda tune` and the systemd unit panda-tune run it. The node itself never changes host settings.
 //
@@ -19,6 +18,6 @@
 //  3. Apply records the current values before it changes anything. Undo restores those and nothing
 //     else.
 //
-// The tests compare the plans for six simulated machines, with 1 to 128 processors, with testdata;
-// -rewrite regenerates it.
+// The tests make plans for six simulated machines of 1 to 128 processors, and compare them with
+// testdata. -rewrite regenerates testdata.
 package tune

@@ -1,7 +1,7 @@
-// Package aio reads files with Linux's native asynchronous I/O. A Queue submits reads to the
-// kernel, and an event loop is notified of their completion while it polls its sockets.
+// Package aio reads files with Linux's native asynchronous I/O. A Queue submits reads to the kernel, and an event loop
+// is notified of their completion while it polls its sockets.
 //
-// disk/dio gives each event loop one Queue, and runs the reads that the kernel refuses on workers.
+// disk/dio gives each event loop one Queue. If the kernel refuses a read, disk/dio runs it on a worker.
 // The package is below netio because it passes addresses to the kernel, and only slab and netio may
 // use unsafe.
 //

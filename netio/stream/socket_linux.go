@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// readSocket bypasses the Go scheduler. The socket is non-blocking and the call takes a microsecond, whereas notifying
-// the scheduler would add a twentieth to a short request.
+// readSocket bypasses the Go scheduler. The socket is non-blocking and the call takes a microsecond. Notifying the
+// scheduler would make a short request 5% slower.
 
 func readSocket(fd int, p []byte) (int, error) {
 	n, _, e := syscall.RawSyscall(unix.SYS_READ, uintptr(fd), uintptr(unsafe.Pointer(unsafe.SliceData(p))), uintptr(len(p)))

@@ -214,7 +214,7 @@ func (c *client) compareAndSwap(e *entry) {
 		case reply == notFound:
 			return c.miss(e, at)
 		}
-		return fmt.Errorf("token is %v, newest was %d", current, e.tokenSeen)
+		return fmt.Errorf("unexpected reply to cas (token is current: %v; newest token seen: %d)", current, e.tokenSeen)
 	}))
 }
 
@@ -295,7 +295,7 @@ func (c *client) counted(e *entry, up bool, delta uint64, reply string, at span)
 		want = e.number - min(delta, e.number)
 	}
 	if n, err := strconv.ParseUint(reply, 10, 64); err != nil || n != want || !e.numeric {
-		return fmt.Errorf("want %d (a number: %v, was %d)", want, e.numeric, e.number)
+		return fmt.Errorf("want %d (the old value was numeric: %v; old number: %d)", want, e.numeric, e.number)
 	}
 	e.number = want
 	e.mutate(c.now(at))

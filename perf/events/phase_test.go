@@ -27,8 +27,8 @@ func TestLateRepliesAreExcused(t *testing.T) {
 		{"the idle server was late, too", at(90, 15, 0), at(112, 1, 0), 0},
 		{"it was late before", at(80, 15, 0), at(112, 1, 0), 1},
 		{"a probe was not woken", at(110, 1, 0), at(115, 1, 8), 0},
-		{"the idle one's was not", at(125, 1, 10), at(150, 1, 0), 0},
-		{"a probe was not woken later", at(110, 1, 0), at(140, 1, 8), 1},
+		{"the idle server's probe woke late", at(125, 1, 10), at(150, 1, 0), 0},
+		{"a probe woke late, but after the slow reply", at(110, 1, 0), at(140, 1, 8), 1},
 	} {
 		var p phase
 		p.add([]probe.Sample{slow, c.other}, []probe.Sample{c.idle}, 0, time.Second)

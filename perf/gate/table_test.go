@@ -23,7 +23,8 @@ const (
 var columnNames = [columns]string{"instructions", "own", "allocations", "locked", "syscalls", "shared"}
 
 const (
-	// instructionSlack allows, in the shortest rows, for hash collisions that persist for the life of a process.
+	// instructionSlack is a fixed allowance for hash collisions, which persist for the life of a process. It matters in
+	// the shortest rows.
 	instructionSlack   = 20
 	instructionPercent = 3
 	otherGoPercent     = 10

@@ -42,7 +42,7 @@
 // # Hash fields that expire
 //
 // A hash's second tree holds the expiry times of its fields (fieldexpiry.go). Reading never changes a hash: an expired
-// field is hidden until RemoveExpired removes it, which only the key's owner may call.
+// field is hidden until RemoveExpired removes it. Only the key's owner may call RemoveExpired.
 //
 // # Ownership
 //

@@ -193,8 +193,8 @@ func publishToReplicas(c *command.Call) {
 	}
 }
 
-// publishToOtherNodes forwards a message of a script or transaction, which runs on one node only. Package
-// cluster/forward sends all other messages to every node. It returns false after writing an error.
+// publishToOtherNodes forwards a message published by a script or transaction, since those run on one node only. It
+// returns false after writing an error. All other messages are sent to every node by package cluster/forward.
 func publishToOtherNodes(c *command.Call) bool {
 	w := of(c).worker
 	if w.locked && !w.server.env.Cluster.Publish(w.Index, c.Row.Name, c.Args[1], c.Args[2]) {

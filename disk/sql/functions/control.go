@@ -54,7 +54,8 @@ func (c *Call) setMergedLength(types ...*values.Type) {
 	c.typ.Length = uint32(length)
 }
 
-// setMergedDigits sets the precision of a merged number, whose length leaves no room for a decimal point.
+// setMergedDigits sets the precision of a merged number. This is needed because the merged length does not count a
+// decimal point.
 func (c *Call) setMergedDigits(types ...*values.Type) {
 	if k := c.typ.Class(); k != values.ClassInt && (k != values.ClassDecimal || c.typ.Decimals == 0) {
 		return
@@ -163,7 +164,7 @@ func prepareNullIf(c *Call, s *eval.Session) error {
 		if x.IsTemporal() && !x.Merged { // also for a subquery's result
 			bytes = int(x.Length)
 		}
-		if comparison.Mode == eval.AsStrings && y.Class() == values.ClassString && y.Coercibility < values.CoercibilityNumeric && // it is converted to be compared
+		if comparison.Mode == eval.AsStrings && y.Class() == values.ClassString && y.Coercibility < values.CoercibilityNumeric && // the first argument is converted to another character set for the comparison
 			won.Info.ID != collation.Binary && eval.DerivationOf(&x).Info.Charset != won.Info.Charset {
 			bytes = x.CharLength() * won.Info.CharMax
 		}
@@ -344,8 +345,8 @@ func (c *Call) IsGreatestOrLeast() bool {
 	return is
 }
 
-// EvalNumber evaluates functions that behave differently in numeric context. GREATEST and LEAST then compare all
-// arguments in that class; for dates, ClassString yields the date.
+// EvalNumber evaluates functions that behave differently in numeric context. GREATEST and LEAST compare all their
+// arguments in the class `in`. If they compare dates and `in` is ClassString, the result is the date.
 func (c *Call) EvalNumber(ctx *eval.Context, in values.Class) (v values.Value, ok bool) {
 	if c.typ.Fraction > 0 {
 		return v, false

@@ -62,7 +62,7 @@ var showQueries = map[string]ShowQuery{
 		" INTERVAL_VALUE AS `Interval value`, INTERVAL_FIELD AS `Interval field`, STARTS AS Starts, ENDS AS Ends, STATUS AS Status, ORIGINATOR AS Originator," +
 		" CHARACTER_SET_CLIENT AS character_set_client, COLLATION_CONNECTION AS collation_connection, DATABASE_COLLATION AS `Database Collation`" +
 		" FROM information_schema.EVENTS WHERE EVENT_SCHEMA = ?schema", "EVENT_NAME"},
-	// Without a binary log, replicas and profiles these have no rows.
+	// The following statements return no rows when there is no binary log, replication or profiling.
 	"master status": {"SELECT '' AS File, 0 AS Position, '' AS Binlog_Do_DB, '' AS Binlog_Ignore_DB" + fromNoRows, ""},
 	"slave status":  {"SELECT " + slaveStatus + fromNoRows, ""},
 	"slave hosts":   {"SELECT 0 AS Server_id, '' AS Host, 0 AS Port, 0 AS Master_id" + fromNoRows, ""},

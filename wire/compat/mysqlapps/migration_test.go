@@ -95,7 +95,7 @@ func (g *generator) manageEvent() {
 	g.catalog("EVENTS", "EVENT_SCHEMA", "EVENT_NAME, EVENT_TYPE, EXECUTE_AT, INTERVAL_VALUE, INTERVAL_FIELD, STARTS, ENDS, STATUS, ON_COMPLETION, EVENT_COMMENT")
 }
 
-// misplacedStatements are wrong at the end of some or all stored programs.
+// misplacedStatements are statements that at least one kind of stored program does not allow at its end.
 var misplacedStatements = []string{"COMMIT", "SELECT 1", "RETURN 1", "LEAVE absent", "ITERATE absent", "OPEN absent", "FETCH absent INTO absent", "SET absent = 1", "SELECT 1 INTO absent",
 	"SET NEW.id = 1", "SET OLD.id = 1", "SET @i = NEW.absent", "SET autocommit = 1", "SIGNAL absent", "LOCK TABLES t0 READ", "PREPARE s FROM 'DO 1'", "FLUSH TABLES", "USE mysql", "DROP PROCEDURE p0",
 	"DECLARE late INT", "BEGIN DECLARE twice INT; DECLARE twice INT; END", "BEGIN DECLARE v CHAR(1); DO (SELECT 1 FROM t0 LIMIT v); END", "BEGIN DECLARE EXIT HANDLER FOR absent BEGIN END; END",
@@ -157,7 +157,8 @@ func (g *generator) mistake(n *node) *node {
 	return seq(n.String())
 }
 
-// unknownName returns a copy of a write that names a column which does not exist, or the write itself.
+// unknownName returns a copy of a write statement in which one column name is replaced with an unknown one. If the
+// statement names no column, the copy is unchanged.
 func (g *generator) unknownName(n *node) *node {
 	n = n.copy(map[*node]*node{}, false)
 	var columns []*node

@@ -8,7 +8,7 @@ import (
 
 // A form is one way to write. Its statements and its effect have these variables:
 //
-//	{s}       the step: a number that this use of the form alone has
+//	{s}       the step: a number that is unique to this use of the form
 //	{o}       the step that made the object which the form takes
 //	{m}       an amount
 //	{a}, {b}  two accounts
@@ -29,7 +29,8 @@ type form struct {
 	makes, takes string
 	// The field `fails` is the error that the first statement must get. The transaction continues.
 	fails int
-	// cleanup frees the session after an error. A form that has one pins its session to a shard.
+	// cleanup is the statement that frees the session after an error. A form with a cleanup statement pins its session
+	// to a shard.
 	cleanup string
 }
 
