@@ -90,6 +90,7 @@ func (n *Node) openCluster() error {
 		LedShards: p.shards.LedShards, OnGossip: p.shards.Changed, MySQLStatus: func(ctx context.Context) any { return p.shards.Status(ctx) },
 		Pause: func() time.Duration { return p.replica.LongestPause() }, Copied: func() int64 { return p.replica.Copied() }, Lost: func() int64 { return p.replica.Lost() },
 		Empty: n.store.Stats().Items == 0, Writes: func() (time.Duration, bool) { return p.replica.Stalled(), p.replica.LacksCopies() },
+		Evicted:       func() bool { return p.replica.HasEvicted() },
 		Serves:        func() bool { return p.replica.Owns(0, 0) },
 		SwapDataOwner: n.keptCopies(), Left: func(id route.NodeID) {
 			if f := p.forward; f != nil {
@@ -323,7 +324,7 @@ var forwardProtocols = [...]forward.Protocol{
 // clusterLoad returns the load that this node gossips.
 func (n *Node) clusterLoad() member.Load {
 	s := n.store.Stats()
-	load := member.Load{Items: s.Items, Bytes: s.Bytes}
+	load := member.Load{Items: s.Items, Bytes: s.Bytes, Limit: s.LimitBytes}
 	server := n.counting.Load()
 	if server == nil {
 		return load

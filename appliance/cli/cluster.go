@@ -340,8 +340,13 @@ func (o *clusterCommand) status(ctx context.Context, w io.Writer) error {
 	p.Line("cluster %s, nodes: %d, copies of each key: %d, epoch %d, seen by node %d; leader: %s", s.Cluster, len(s.Nodes), copies, s.Epoch, s.Self, leader)
 	if s.Owner != 0 {
 		p.Line("node %d owns all keys", s.Owner)
-		for _, id := range smallerReplicas(&s) {
-			p.Line("Node %d has less memory than the owner. It may evict keys that the owner keeps, and those are lost if it takes over.", id)
+		smaller := smallerReplicas(&s)
+		for _, n := range s.Nodes {
+			if n.TooSmall {
+				p.Line("Node %d has less memory than the owner and has evicted keys, which are lost if it takes over. Give it more memory.", n.ID)
+			} else if slices.Contains(smaller, n.ID) {
+				p.Line("Node %d has less memory than the owner. It may evict keys that the owner keeps, and those are lost if it takes over.", n.ID)
+			}
 		}
 	}
 	if problem := s.WriteProblem(); problem != "" {

@@ -65,3 +65,16 @@ func TestReplicasWithLessMemoryThanTheOwner(t *testing.T) {
 		t.Errorf("got the nodes %v", got)
 	}
 }
+
+func TestClusterStatusNamesReplicaThatHasEvicted(t *testing.T) {
+	s := member.Status{Cluster: "c", Owner: 1, Nodes: []member.NodeStatus{
+		{ID: 1, Capacity: 64}, {ID: 2, Capacity: 16, Replicas: 9, TooSmall: true}, {ID: 3, Capacity: 16, Replicas: 9}, {ID: 4, Capacity: 64, Replicas: 9},
+	}}
+	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { json.NewEncoder(w).Encode(s) }))
+	defer node.Close()
+	_, stdout, _ := run(t, "cluster", "status", "--at", strings.TrimPrefix(node.URL, "http://"))
+	if !strings.Contains(stdout, "Node 2 has less memory than the owner and has evicted") ||
+		!strings.Contains(stdout, "Node 3 has less memory than the owner. It may") || strings.Count(stdout, "less memory") != 2 {
+		t.Error(stdout)
+	}
+}

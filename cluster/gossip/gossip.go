@@ -47,6 +47,8 @@ type State struct {
 	Entries    int    `json:"m,omitempty"` // highest format level of MySQL shard entries that the node can apply
 	Items      int64  `json:"i"`
 	Bytes      int64  `json:"b"`
+	Limit      int64  `json:"c,omitempty"` // bytes of memory for items; 0: the release reports neither this nor Evicted
+	Evicted    bool   `json:"x,omitempty"` // the node has evicted keys on its own, as a replica of a single owner
 	LoadPerS   int64  `json:"l"`           // requests per second
 	Leads      bool   `json:"n,omitempty"` // the node is the Raft leader
 	Format     int    `json:"f,omitempty"` // the newest topology format that the node understands

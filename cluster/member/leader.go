@@ -106,6 +106,7 @@ func (n *Node) reconcileMembers() {
 	}
 	dead, _ := n.deadIncarnations(nil)
 	_, err := n.update(ctx, func(s *topology.State) error {
+		noteEvictions(s, peers)
 		s.MarkDown(stillRegistered(s, dead)...)
 		for _, m := range slices.Clone(s.Members) {
 			generation, refused := refuses[m.ID]

@@ -53,6 +53,7 @@ type Config struct {
 	Writes        func() (stalled time.Duration, lacksCopies bool) // reports the reasons why this node is not acknowledging writes
 	Serves        func() bool                                      // reports whether this node executes the requests of a single-owner cluster; may be nil
 	Lost          func() int64                                     // counts the changes received from nodes that no longer owned their slots
+	Evicted       func() bool                                      // reports whether this node has evicted keys on its own, as a replica of a single owner; may be nil
 	SwapDataOwner func(name string) (before string)                // records the membership that owns the data directory, and returns the previous one; nil if the directory stores no replicas
 	Left          func(id route.NodeID)                            // called when a node has left, died or changed its address, which means that its pending replies will never arrive
 	LedShards     func() string                                    // the MySQL shards that this node leads, for gossip; may be nil
@@ -70,6 +71,7 @@ type Config struct {
 // Load describes a node's data and traffic.
 type Load struct {
 	Items, Bytes int64
+	Limit        int64 // for Bytes
 	Requests     int64 // since the start
 }
 
@@ -475,6 +477,7 @@ func (n *Node) gossipState() gossip.State {
 		Format: format, Shards: shards, Entries: entryFormat,
 		Leads:      l != nil && l.IsLeader(),
 		Generation: n.Generation(), Status: "up", Epoch: n.State().Epoch, Release: c.Release, Keyspace: keyspaceFormat, Address: c.Address,
+		Limit: n.last.Limit, Evicted: c.Evicted != nil && c.Evicted(),
 		Items: n.last.Items, Bytes: n.last.Bytes, LoadPerS: n.perS, Host: c.Host, Rack: c.Rack, DataCenter: c.DataCenter,
 	}
 }

@@ -57,6 +57,7 @@ type NodeStatus struct {
 	Items      int64        `json:"items"`
 	Bytes      int64        `json:"bytes"`
 	PerS       int64        `json:"requests_per_second"`
+	TooSmall   bool         `json:"too_small,omitempty"` // it has less memory than the one owner, and has evicted keys on its own
 }
 
 // Status returns the cluster's state as this node sees it.
@@ -92,7 +93,7 @@ func (n *Node) Status() Status {
 		r := NodeStatus{
 			ID: m.ID, Address: m.Address, Clients: m.Clients, Redis: m.Redis, Host: m.Host, Rack: m.Rack, DataCenter: m.DataCenter, Capacity: m.Capacity,
 			Phase: string(m.Phase), Alive: p.Alive && !m.Refuses, Epoch: p.State.Epoch, Release: p.State.Release, Items: p.State.Items, Bytes: p.State.Bytes,
-			PerS: p.State.LoadPerS,
+			PerS: p.State.LoadPerS, TooSmall: isTooSmall(&m, s.Member(st.Owner), peers),
 		}
 		if seen && r.Alive == p.Alive {
 			r.SinceS = int64(time.Since(p.Since).Seconds())

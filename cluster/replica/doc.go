@@ -60,7 +60,8 @@
 // the changes that they lack (failover.go).
 //
 // Where one node owns all slots, a failover keeps each command whole (oneowner.go), and puts back the
-// jobs that clients have just popped (deliveries.go, deliverycopies.go, receipts.go).
+// jobs that clients have just popped (deliveries.go, deliverycopies.go, receipts.go). It prefers a replica
+// that has evicted no keys on its own (evictions.go).
 //
 // # Anti-entropy
 //

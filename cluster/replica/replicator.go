@@ -127,6 +127,7 @@ type Replicator struct {
 	lost         atomic.Int64  // changes received from nodes that no longer owned their slots
 	applying     atomic.Bool   // see beginWhole
 	deliveries   deliveries
+	evictions    ownEvictions
 	lacksCopies  atomic.Bool
 	failedOver   atomic.Int64 // see LastFailover
 	deposed      atomic.Int64

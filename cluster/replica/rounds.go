@@ -115,6 +115,7 @@ func (r *Replicator) beginCopy(n *round) bool {
 	if !r.beginRound(n) {
 		return false
 	}
+	r.forgetEvictions(&n.slots)
 	for slot := range n.slots.all {
 		r.copiedUpTo[slot] = n.from[slot]
 		r.last[slot].Store(0)

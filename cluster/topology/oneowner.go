@@ -68,7 +68,26 @@ func (s *State) rebalanceWhole() {
 	if s.Target == nil {
 		s.Target = new(route.Table)
 	}
-	s.Target = withAllRows(s.Target, s.Target.Epoch, placeWhole(s.Target.Replicas(0), s.PlacementMembers(), s.Copies))
+	old := s.Target.Replicas(0)
+	row := placeWhole(old, s.PlacementMembers(), s.Copies)
+	if len(old) > 0 && !slices.Contains(row, old[0]) {
+		s.sortSuccessors(row)
+	}
+	s.Target = withAllRows(s.Target, s.Target.Epoch, row)
+}
+
+// sortSuccessors puts the best next owner first: a replica that has evicted no keys on its own, and then the one with
+// the most memory. The memory also decides where the voters have not heard of an eviction yet.
+func (s *State) sortSuccessors(row []route.NodeID) {
+	slices.SortStableFunc(row, func(x, y route.NodeID) int {
+		switch a, b := s.Member(x), s.Member(y); {
+		case a.MayLackKeys == b.MayLackKeys:
+			return cmp.Compare(b.Capacity, a.Capacity)
+		case a.MayLackKeys:
+			return 1
+		}
+		return -1
+	})
 }
 
 // updateWhole is like updateRows, for the single row that all slots share. Incomplete replicas are dropped, and synced

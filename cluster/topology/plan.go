@@ -101,7 +101,7 @@ func (s *State) living() map[route.NodeID]bool {
 }
 
 // MarkDown marks members as dead and removes their replicas. The next replica of each slot becomes its owner: this
-// is the failover.
+// is the failover. With one owner, sortSuccessors decides which replica is next.
 func (s *State) MarkDown(dead ...route.NodeID) {
 	before := s.living()
 	for _, id := range dead {
@@ -116,6 +116,9 @@ func (s *State) MarkDown(dead ...route.NodeID) {
 			return row
 		}
 		if left := slices.DeleteFunc(slices.Clone(row), isDead); len(left) > 0 {
+			if s.OneOwner && isDead(row[0]) {
+				s.sortSuccessors(left)
+			}
 			return left
 		}
 		return row

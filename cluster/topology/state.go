@@ -45,6 +45,10 @@ type Member struct {
 	// incomplete.
 	Missed uint64 `json:"missed,omitempty"`
 
+	// MayLackKeys is set, with one owner, for a replica that has evicted keys on its own or whose release cannot tell.
+	// It only orders the owner's successors, so no harm is done if a voter of an older release drops it.
+	MayLackKeys bool `json:"may_lack_keys,omitempty"`
+
 	// See survivor.go.
 	HadAllUntil uint64 `json:"had_all_until,omitempty"` // the epoch in which the member's copy became stale; 0 if it has no stale copy
 	Survivor    bool   `json:"survivor,omitempty"`      // the member has become the owner using that stale copy
@@ -53,7 +57,7 @@ type Member struct {
 // WithStatusOf returns m's description, with the ID and status of the given member.
 func (m Member) WithStatusOf(now Member) Member {
 	m.ID, m.Phase, m.Generation, m.Down, m.Resigned, m.Refuses, m.Had = now.ID, now.Phase, now.Generation, now.Down, now.Resigned, now.Refuses, now.Had
-	m.Missed, m.HadAllUntil, m.Survivor = now.Missed, now.HadAllUntil, now.Survivor
+	m.Missed, m.HadAllUntil, m.Survivor, m.MayLackKeys = now.Missed, now.HadAllUntil, now.Survivor, now.MayLackKeys
 	return m
 }
 

@@ -1,0 +1,51 @@
+package replica
+
+import "sync"
+
+// ownEvictions tracks whether a replica of the one owner has evicted keys on its own. Such a replica stays in sync,
+// because a full sync would only make it evict again, but it is a worse successor.
+type ownEvictions struct {
+	mu    sync.Mutex
+	seen  int64   // the store's count of evictions, which excludes replicated ones
+	slots slotSet // those that have had no full sync since the last eviction
+}
+
+// HasEvicted reports whether this node is a replica of the one owner, and may lack keys because it has evicted them.
+// The caller polls it.
+func (r *Replicator) HasEvicted() bool {
+	if !r.OneOwner() {
+		return false
+	}
+	e := &r.evictions
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.observe(r.env.Store.Stats().Evictions)
+	if r.ownership.executes(0) { // the owner's keys are complete by definition
+		e.slots = slotSet{}
+	}
+	return e.slots != slotSet{}
+}
+
+// forgetEvictions records that a full sync of some slots begins.
+func (r *Replicator) forgetEvictions(slots *slotSet) {
+	if !r.OneOwner() {
+		return
+	}
+	e := &r.evictions
+	e.mu.Lock()
+	defer e.mu.Unlock()
+	e.observe(r.env.Store.Stats().Evictions)
+	for i, w := range slots {
+		e.slots[i] &^= w
+	}
+}
+
+// observe takes the store's count, which falls when a client resets the statistics. mu is held.
+func (e *ownEvictions) observe(count int64) {
+	if count != e.seen && count > 0 {
+		for i := range e.slots {
+			e.slots[i] = ^uint64(0)
+		}
+	}
+	e.seen = count
+}
