@@ -503,3 +503,31 @@ func TestWritersSlowDownOnlyWhenEveryFollowerLags(t *testing.T) {
 		})
 	}
 }
+
+func TestProposalOfAnEarlierTermIsRefused(t *testing.T) {
+	withGroup(t, defaultHints(), func(r *rig) {
+		leader := r.leader()
+		if _, err := leader.Propose(leader.Status().Term-1, []byte("late")); err != ErrNotLeader {
+			r.Fatalf("got %v", err)
+		}
+	})
+}
+
+// The replica's data is ahead of its log, which still ends with an entry that was never committed.
+func TestCopyAheadOfAnUncommittedEntryIsNoFork(t *testing.T) {
+	withGroup(t, defaultHints(), func(r *rig) {
+		r.commit([]byte("first"))
+		r.stop(2, 3)
+		if err := r.nodes[1].commit([]byte("never committed")); err != ErrUnknown {
+			r.Fatalf("got %v", err)
+		}
+		r.stop(1)
+		r.start(2, 3)
+		r.commit([]byte("second"))
+		data := r.leader().machine.snapshot()
+		data.Proposals = slices.Clone(data.Proposals)
+		r.nodes[1].machine = &listMachine{usable: true, data: data, copied: data.Index}
+		r.start(1)
+		r.awaitSettled()
+	})
+}

@@ -15,7 +15,7 @@ import (
 // mutations lists the safeguards. Each entry has the source text of a safeguard, a replacement that disables it, and
 // the test that must then fail.
 var mutations = []struct{ name, file, source, mutant, test string }{
-	{"proposal in a later term", "proposal.go", " || l.term != term {", " {", "TestSimulation"},
+	{"proposal in a later term", "proposal.go", " || l.term != term {", " {", "TestProposalOfAnEarlierTermIsRefused"},
 	{"open outcome reported as refused", "leader.go", "p.finish(ErrUnknown)", "p.finish(ErrNotLeader)", "TestSimulation"},
 	{"lease never expires", "read.go", "return l.until - now", "return time.Second", "TestSimulation"},
 	{"lease counted from the end of its round", "read.go", "l.roundStart + leaseDuration", "c.now() + leaseDuration", "TestSimulation"},
@@ -33,7 +33,7 @@ var mutations = []struct{ name, file, source, mutant, test string }{
 	{"acknowledgement before the write", "storage.go", "w.responses = append(w.responses, m.GetResponses()...)",
 		"for _, r := range m.GetResponses() { if ID(r.GetTo()) == c.id { w.responses = append(w.responses, r) } else { c.sendRaft(r) } }", "TestSimulation"},
 	{"log not synced", "../raftlog/append.go", "return end, s.file.Sync()", "if number > 1 { return end, nil }; return end, s.file.Sync()", "TestSimulation"},
-	{"copy taken as proof of commits", "core.go", " && m.index > m.copied", " && m.index > 0", "TestSimulation"},
+	{"copy taken as proof of commits", "core.go", " && m.index > m.copied", " && m.index > 0", "TestCopyAheadOfAnUncommittedEntryIsNoFork"},
 	{"former majority not fenced", "core.go", "c.state.lineage:\n\t\tc.remove()", "c.state.lineage:", "TestForcedRecoveryFencesTheFormerMajority"},
 }
 
