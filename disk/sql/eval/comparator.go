@@ -60,6 +60,7 @@ func newComparator(s *Session, name string, x, y *Expression, rounds bool) (c Co
 		return newRowComparator(s, name, x, y)
 	}
 	if name != "IN" && ((*x).Type().Column == disk.TypeJSON || (*y).Type().Column == disk.TypeJSON) { // IN compares JSON as text, as in 5.7
+		*x, *y = JSONOperand(*x), JSONOperand(*y)
 		return Comparator{Mode: AsJSON}, nil
 	}
 	if a, b := (*x).Type(), (*y).Type(); a.Column == disk.TypeYear && b.Column == disk.TypeYear && min(a.Length, b.Length) == 2 {

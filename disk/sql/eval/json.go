@@ -23,8 +23,17 @@ func (ctx *Context) EvalJSON(e Expression) (doc jsondoc.Value, ok bool) {
 			return doc, ok
 		}
 	}
+	e = JSONOperand(e)
 	v := e.Eval(ctx)
 	return v.ToJSON(e.Type()), !v.IsNull()
+}
+
+// JSONOperand returns the expression that replaces e when it is converted to JSON, which is usually e itself.
+func JSONOperand(e Expression) Expression {
+	if l, ok := e.(*Literal); ok && l.InJSON != nil {
+		return l.InJSON
+	}
+	return e
 }
 
 // compareJSON is Compare in the mode AsJSON.

@@ -116,6 +116,9 @@ type Literal struct {
 	text  string // as printed in errors, if that differs from the value
 
 	source string // a float literal as the client wrote it
+
+	// InJSON is the date or time that replaces a string such as DATE '2001-01-01' when it meets JSON; otherwise nil.
+	InJSON *Literal
 }
 
 // NewFloat returns a floating-point literal that remembers its source.

@@ -531,11 +531,29 @@ func (c *compiler) compileLiteral(e *ast.Literal) (eval.Expression, error) {
 		return introducedLiteral(e.Text, id)
 	}
 	l := stringLiteral(c.session.FromClientCharset(e.Text, id), id)
-	l.Type().KindInJSON = typedLiteralKinds[e.TypeName]
+	if e.TypeName != "" {
+		l.InJSON = temporalLiteral(l.Value, e.TypeName)
+	}
 	return l, nil
 }
 
-var typedLiteralKinds = map[string]values.Kind{"DATE": values.Date, "TIME": values.Time, "TIMESTAMP": values.DateTime}
+// temporalLiteral converts a string to a constant of the type DATE, TIME or TIMESTAMP. It returns nil if the string is
+// not a valid value of that type.
+func temporalLiteral(text values.Value, typeName string) *eval.Literal {
+	m, kind, flaw := text.ToFractionalDateTime(0)
+	column, valid := disk.TypeDate, kind == values.Date
+	switch typeName {
+	case "TIMESTAMP":
+		column, valid = disk.TypeDateTime, kind == values.DateTime
+	case "TIME":
+		m, flaw, valid = text.ToFractionalTime()
+		column, kind = disk.TypeTime, values.Time
+	}
+	if !valid || flaw != values.TimeOK {
+		return nil
+	}
+	return eval.NewLiteral(values.OfTemporal(kind, &m), values.Type{Column: column, Collation: collation.Binary, Coercibility: values.CoercibilityNumeric})
+}
 
 // introducedLiteral compiles _charset 'text', whose bytes must be characters of that character set.
 func introducedLiteral(text []byte, id uint16) (eval.Expression, error) {

@@ -224,7 +224,7 @@ func checkDepth(ctx *eval.Context, doc jsondoc.Value) (_ jsondoc.Value, ok bool)
 }
 
 func castJSON(c *Call, ctx *eval.Context) (jsondoc.Value, bool) {
-	if t := c.argType(0); isText(t) && t.Collation != collation.Binary && t.KindInJSON == values.Null {
+	if t := eval.JSONOperand(c.Args[0]).Type(); isText(t) && t.Collation != collation.Binary {
 		return c.evalDocument(ctx, 0)
 	}
 	return ctx.EvalJSON(c.Args[0])

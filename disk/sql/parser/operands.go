@@ -99,11 +99,16 @@ func (p *parser) parseParenthesis() ast.Expr {
 // parseODBCEscape reads {d '2001-01-01'} and the like of ODBC.
 func (p *parser) parseODBCEscape() ast.Expr {
 	p.Next()
-	p.ParseIdentifier()
+	escape := lexer.Lower(p.ParseIdentifier())
 	x := p.parseExpr()
+	if l, ok := x.(*ast.Literal); ok && l.Kind == ast.LiteralString && l.TypeName == "" {
+		l.TypeName = odbcTypeNames[escape]
+	}
 	p.Expect('}')
 	return x
 }
+
+var odbcTypeNames = map[string]string{"d": "DATE", "t": "TIME", "ts": "TIMESTAMP"}
 
 // parseVariable reads @name, @name := value and @@name.
 func (p *parser) parseVariable() ast.Expr {

@@ -112,16 +112,6 @@ func (v *Value) ToJSON(t *Type) jsondoc.Value {
 	return jsondoc.OfOpaque(column, disk.FormRow.AppendInt(nil, n, 8, true))
 }
 
-// asTypedLiteral converts a string to a date or time of the given kind. It returns false if the string is not valid.
-func (v *Value) asTypedLiteral(kind Kind) (Value, bool) {
-	if kind == Time {
-		m, flaw, ok := v.ToFractionalTime()
-		return OfTime(&m), ok && flaw == 0
-	}
-	m, found, flaw := v.ToFractionalDateTime(0)
-	return OfTemporal(kind, &m), found == kind && flaw == 0
-}
-
 func (v *Value) stringToJSON(t *Type) jsondoc.Value {
 	switch {
 	case t.Column == disk.TypeJSON && v.isJSON:
@@ -129,10 +119,6 @@ func (v *Value) stringToJSON(t *Type) jsondoc.Value {
 	case t.Column == disk.TypeJSON:
 		if doc, err := jsondoc.Parse(v.text); err == nil {
 			return doc
-		}
-	case t.KindInJSON != Null:
-		if m, ok := v.asTypedLiteral(t.KindInJSON); ok {
-			return m.ToJSON(t)
 		}
 	case t.Collation != collation.Binary || t.Coercibility == CoercibilityNumeric:
 	case t.Column == disk.TypeVarString:

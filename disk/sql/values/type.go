@@ -14,7 +14,6 @@ type Type struct {
 	Digits           uint8     // digits of a numeric literal, whose Length excludes the sign; 0: derived from Length
 	Fraction         uint8     // the fractional digits of DATETIME(n), TIMESTAMP(n) and TIME(n); see SetFraction
 	Boolean          bool      // a condition, which JSON holds as true or false
-	KindInJSON       Kind      // Date, Time or DateTime for a string such as DATE '2001-01-01', which only JSON treats as a date
 	LengthInBytes    bool      // Length counts bytes, as for a BLOB that a function returns
 	Merged           bool      // merged from several types; a DATE is then reported as NEWDATE
 	Textual          bool      // a TIME that is compared with dates as a string, not by its digits
