@@ -157,9 +157,12 @@ func RunMySQL(c *mysqld.Config, version string, stderr io.Writer) int {
 	signals := make(chan os.Signal, 1)
 	signal.Notify(signals, syscall.SIGINT, syscall.SIGTERM)
 	signal.Ignore(syscall.SIGHUP, syscall.SIGPIPE)
+	var removed removedFiles
+	removed.watch(log, c.DataDir)
+	defer removed.stop()
 	attach := listenTableBackups(log)
 	if c.Admin != "" {
-		port, err := listenMySQLAdmin(c.Admin, version, log)
+		port, err := listenMySQLAdmin(c.Admin, version, &removed, log)
 		if err != nil {
 			log.Error("mysqld is stopping", "error", err)
 			return config.ExitFailure

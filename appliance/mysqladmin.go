@@ -23,12 +23,14 @@ import (
 type mysqlAdmin struct {
 	*admin.Server
 	started time.Time
+	log     *slog.Logger
+	removed *removedFiles
 	server  atomic.Pointer[mysqld.Server] // nil while it starts
 }
 
-// listenMySQLAdmin starts serving the admin port immediately, so that /healthz can report a long crash recovery.
-func listenMySQLAdmin(address, version string, log *slog.Logger) (a *mysqlAdmin, err error) {
-	a = &mysqlAdmin{started: time.Now()}
+// listenMySQLAdmin answers at once, so that /healthz shows a long crash recovery.
+func listenMySQLAdmin(address, version string, removed *removedFiles, log *slog.Logger) (a *mysqlAdmin, err error) {
+	a = &mysqlAdmin{started: time.Now(), log: log, removed: removed}
 	a.Server, err = admin.Listen(address, admin.Source{
 		Version: version, Status: a.addStatus, Health: a.health, Metrics: a.appendMetrics, Doors: a.doors, History: true,
 		Servers: dashboard.Servers{MySQL: a.dial, SQL: func() dashboard.SQLServer { return a.server.Load() }},
@@ -76,6 +78,7 @@ func (a *mysqlAdmin) addStatus(r *status.Reading) {
 		r.Unhealthy = errMySQLStarts.Error()
 		return
 	}
+	r.RemovedFiles = a.removed.count(a.log, time.Now(), s.DataDir())
 	state := s.State()
 	p := mysqlProtocol(state, addressTexts(s.Addrs()))
 	r.Protocols, r.MySQL = []status.Protocol{p}, mysqlStatus(state)

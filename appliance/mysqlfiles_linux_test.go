@@ -8,6 +8,7 @@ import (
 
 	"github.com/pandabeardb/panda/internal/ports"
 	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
 func TestMySQLWritesNoFilesOfOthers(t *testing.T) {
@@ -32,7 +33,16 @@ func TestMySQLWritesNoFilesOfOthers(t *testing.T) {
 	if code, printed := ask("SELECT 1 INTO OUTFILE './rows.txt'"); code != 0 {
 		t.Errorf("in its own directory: %s", printed)
 	}
-	ask("SET GLOBAL general_log_file = '" + root + "/redis.conf'; SET GLOBAL general_log = 1; DO 1; SET GLOBAL general_log = 0")
+	for file, refusal := range map[string]string{root + "/redis.conf": "Redis needs a login", "../redis.conf": "Redis needs a login", "mysql": "1231"} {
+		for _, variable := range []string{"general_log_file", "slow_query_log_file"} {
+			if _, printed := ask("SET GLOBAL " + variable + " = '" + file + "'"); !strings.Contains(printed, refusal) {
+				t.Errorf("%s = %s: %s", variable, file, printed)
+			}
+		}
+	}
+	if code, printed := ask("SET GLOBAL slow_query_log_file = 'slow.log'; SET GLOBAL general_log = 1; DO 1; SET GLOBAL general_log = 0"); code != 0 {
+		t.Errorf("a log in its own directory: %s", printed)
+	}
 	endProcess(t, pid)
 	if text, _ := os.ReadFile(root + "/redis.conf"); string(text) != "requirepass secret\n" {
 		t.Errorf("MySQL without a login has written its log into the configuration file: %s", text)
@@ -44,4 +54,14 @@ func TestMySQLWritesNoFilesOfOthers(t *testing.T) {
 	if code, printed := runProgram(t, serve("/copy")); code == 0 || !strings.Contains(printed, "belongs to the data directory "+root+"/original") {
 		t.Errorf("a copy with the original's binary log: exit code %d: %s", code, printed)
 	}
+}
+
+func TestMySQLDNoticesARemovedFile(t *testing.T) {
+	testenv.LongOnly(t) // two scans take ten seconds
+	s := mysqld.StartPanda(t, mysqld.NewDir(t))
+	s.Must("CREATE DATABASE d; CREATE TABLE d.t ENGINE=MyISAM SELECT 1 a; INSERT INTO d.t VALUES (2)")
+	if err := os.Remove(s.Dir + "/d/t.MYD"); err != nil {
+		t.Fatal(err)
+	}
+	testenv.Await(t, "the error", func() bool { return strings.Contains(s.Log(), "a data file was removed") })
 }

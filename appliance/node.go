@@ -251,6 +251,7 @@ func (n *Node) Start() error {
 	if err := n.net.Start(); err != nil {
 		return err
 	}
+	n.removed.watch(n.log, n.dataFolders()...)
 	if n.admin != nil {
 		n.admin.Start()
 	}

@@ -29,8 +29,9 @@ var dataFile = regexp.MustCompile(`^(?:ibdata\d+|ib_logfile\d+|[0-9a-f]{16}\.log
 type removedFiles struct {
 	mu        sync.Mutex
 	next      time.Time
-	suspected []string // found by the last scan
-	confirmed []string // found by both of the last two scans; the node itself may delete a file just before closing it
+	suspected []string    // by the last scan
+	confirmed []string    // by the last two, since the node itself may remove a file just before it closes it
+	watcher   *time.Timer // nil while nobody watches
 }
 
 // count returns how many files below the folders are known to be removed. It scans again if that is due.
@@ -52,7 +53,38 @@ func (r *removedFiles) count(log *slog.Logger, now time.Time, folders ...string)
 	return len(confirmed)
 }
 
-// findRemovedFiles lists the deleted data files that are still open for writing. It finds them only on Linux.
+// watch scans the folders until stop, so that the log names a removed file although nobody asks for the status.
+func (r *removedFiles) watch(log *slog.Logger, folders ...string) {
+	if strings.Join(folders, "") == "" {
+		return
+	}
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	r.watcher = time.AfterFunc(removedScanEvery, func() {
+		r.count(log, time.Now(), folders...)
+		r.mu.Lock()
+		defer r.mu.Unlock()
+		if r.watcher != nil {
+			r.watcher.Reset(time.Until(r.next))
+		}
+	})
+}
+
+func (r *removedFiles) stop() {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if r.watcher != nil {
+		r.watcher.Stop()
+		r.watcher = nil
+	}
+}
+
+// dataFolders returns the folders whose files a node keeps open. Some may be "".
+func (n *Node) dataFolders() []string {
+	return []string{n.config.Persist.Folder, n.config.MySQL.DataDir, n.config.Cluster.MySQLDir}
+}
+
+// findRemovedFiles finds none outside Linux.
 func findRemovedFiles(folders []string) (names []string) {
 	var roots []string
 	for _, folder := range folders {

@@ -94,6 +94,7 @@ func (n *Node) putBackAtEnd() {
 
 // closeStore closes the store and frees its memory. The event loops must have stopped.
 func (n *Node) closeStore() error {
+	n.removed.stop()
 	err := errors.Join(n.redis.saveDump(), n.endTierLoops(), n.closeKeyspace(), n.closeTier()) // a snapshot may read the tier
 	err = errors.Join(err, n.redis.restoreFiles())
 	if n.store == nil {

@@ -12,7 +12,7 @@ const hotKeysListed = 50
 
 // addStatus adds the figures that no statistics command reports.
 func (n *Node) addStatus(r *status.Reading) {
-	r.RemovedFiles = n.removed.count(n.log, time.Now(), n.config.Persist.Folder, n.config.MySQL.DataDir, n.config.Cluster.MySQLDir)
+	r.RemovedFiles = n.removed.count(n.log, time.Now(), n.dataFolders()...)
 	r.TimeMS = time.Now().UnixMilli()
 	r.Server.UptimeSeconds = int64(time.Since(n.started).Seconds())
 	r.Latency = turnLatency(n.net.Latency())

@@ -2,6 +2,7 @@ package appliance
 
 import (
 	"bufio"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -13,6 +14,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/appliance/credentials"
 	"github.com/pandabeardb/panda/appliance/mysqld"
 	"github.com/pandabeardb/panda/appliance/predecessor"
 )
@@ -61,21 +63,24 @@ func (p *process) checkPredecessor() error {
 	if config.IsCarried() {
 		return nil
 	}
-	found, err := p.examinePredecessor()
-	if err != nil {
-		return err
-	}
 	requester, options := dialRequester(os.Getppid())
 	if requester != nil {
-		defer requester.Close()
+		requester.Close() // the examination may take longer than the requester waits
 		if p.config.Flash.On() && !storesItems(&p.config) && !options.WithoutItems {
 			return errFlashItems
 		}
+	}
+	found, err := p.examinePredecessor(options)
+	if err != nil {
+		return err
 	}
 	if len(found.Losses) > 0 && !options.AllowLoss {
 		return fmt.Errorf("the running release passes no run-time changes on, so %w", lossError("may", found.Losses))
 	} else if len(found.Losses) > 0 {
 		found.Warnings = append(found.Warnings, "the upgrade may lose "+strings.Join(found.Losses, "; "))
+	}
+	if requester, _ = dialRequester(os.Getppid()); requester != nil {
+		defer requester.Close()
 	}
 	for _, text := range found.Warnings {
 		if p.log.Warn(text); requester != nil {
@@ -85,7 +90,7 @@ func (p *process) checkPredecessor() error {
 	return nil
 }
 
-func (p *process) examinePredecessor() (found predecessor.Findings, err error) {
+func (p *process) examinePredecessor(o UpgradeOptions) (found predecessor.Findings, err error) {
 	c, started := &p.config, predecessor.StartOf(os.Getppid())
 	isEdited := func(file string) bool {
 		info, err := os.Stat(file)
@@ -94,6 +99,13 @@ func (p *process) examinePredecessor() (found predecessor.Findings, err error) {
 	next := predecessor.Successor{
 		Memory: predecessor.Setting{Value: strconv.FormatInt(c.Memcache.Settings.MaxBytes, 10), Edited: isEdited(c.File)}, Tuning: memcacheTuning(c),
 		OnlyRedis: c.AsRedis, Redis: redisAccess(c, isEdited), Variables: map[string]predecessor.Setting{}, DataDir: c.MySQL.DataDir,
+	}
+	next.Memcache = predecessor.MemcacheAccess{Listens: len(c.Listeners) > 0 || c.Unix != nil, HasTLS: c.TLS != nil}
+	if c.AuthFile != "" { // the start reports a file that cannot be read
+		next.Memcache.Login.User, next.Memcache.Login.Password, _ = credentials.FirstToken(c.AuthFile)
+	}
+	if o.MySQLUser != "" || o.MySQLPassword != "" {
+		next.MySQLLogins = []predecessor.Login{{User: cmp.Or(o.MySQLUser, "root"), Password: o.MySQLPassword}}
 	}
 	if next.ReplicaDir, err = replicaDir(&c.Cluster); err != nil {
 		return found, err
@@ -125,7 +137,11 @@ func memcacheTuning(c *config.Config) map[string]string {
 	return map[string]string{
 		"lru_crawler": yes[s.LRUCrawler], "lru_crawler_sleep": strconv.Itoa(s.LRUCrawlerSleepUS), "lru_crawler_tocrawl": strconv.Itoa(s.LRUCrawlerToCrawl),
 		"lru_segmented": yes[s.LRUSegmented], "hot_lru_pct": strconv.Itoa(s.HotLRUPct), "warm_lru_pct": strconv.Itoa(s.WarmLRUPct),
-		"temp_lru": yes[s.TempLRU], "temporary_ttl": strconv.Itoa(s.TemporaryTTL),
+		"temp_lru": yes[s.TempLRU], "temporary_ttl": strconv.Itoa(s.TemporaryTTL), "verbosity": strconv.Itoa(c.Memcache.Verbosity),
+		"hot_max_factor": fmt.Sprintf("%.2f", s.HotMaxFactor), "warm_max_factor": fmt.Sprintf("%.2f", s.WarmMaxFactor), "slab_automove": fmt.Sprint(s.SlabAutomove),
+		"ext_item_size": fmt.Sprint(s.ExtItemSize), "ext_item_age": fmt.Sprint(s.ExtItemAge), "ext_low_ttl": fmt.Sprint(s.ExtLowTTL),
+		"ext_recache_rate": fmt.Sprint(s.ExtRecacheRate), "ext_compact_under": fmt.Sprint(s.ExtCompactUnder), "ext_drop_under": fmt.Sprint(s.ExtDropUnder),
+		"ext_max_sleep": fmt.Sprint(s.ExtMaxSleep), "ext_max_frag": fmt.Sprintf("%.2f", s.ExtMaxFrag), "ext_drop_unread": yes[s.ExtDropUnread],
 	}
 }
 

@@ -81,16 +81,30 @@ func TestUpgradeWithEarlierReleasesLosesNothingUnasked(t *testing.T) {
 	upgrade(old, "--allow-loss")
 }
 
-// The successor cannot log in to this node, and so reads its metrics and files.
+// Without the password, the successor cannot log in to these nodes, and so reads their metrics and files.
 func TestUpgradeFromAnEarlierReleaseWithPasswords(t *testing.T) {
 	testenv.LongOnly(t)
 	old, current := mysqlcluster.BuildRelease(t, "1.0.0-rc1"), program(t, "panda")
 	const lock = "UPDATE mysql.user SET password = PASSWORD('secret'); FLUSH PRIVILEGES"
 	unchanged := startUpgradedNode(t, old, "max_connections=40\nlong_query_time=0.5\nquery_cache_type=2\n")
 	unchanged.ask("CREATE DATABASE d; CREATE TABLE d.t (a INT); " + lock)
-	if _, printed := upgradeWithReport(t, unchanged.pid, "--binary", current); !strings.Contains(printed, "sql_mode") {
-		t.Errorf("no warning about the unchecked changes: %s", printed)
+	unchanged.wantRefusal(current, "sql_mode", "--mysql-password-file")
+	password := filepath.Join(t.TempDir(), "password")
+	if err := os.WriteFile(password, []byte("secret\n"), 0o600); err != nil {
+		t.Fatal(err)
 	}
+	if _, printed := upgradeWithReport(t, unchanged.pid, "--binary", current, "--mysql-password-file", password); strings.Contains(printed, "WARNING") {
+		t.Error(printed)
+	}
+
+	changed := startUpgradedNode(t, old, "")
+	changed.ask("SET GLOBAL sql_mode = 'NO_ZERO_DATE'; " + lock)
+	for user, want := range map[string]string{"root": "NO_ZERO_DATE", "nobody": "login was refused"} {
+		if code, printed := askUpgrade(t, "--binary", current, "--pid", strconv.Itoa(changed.pid), "--mysql-user", user, "--mysql-password-file", password); code != 1 || !strings.Contains(printed, want) {
+			t.Errorf("as %s: exit code %d: %s", user, code, printed)
+		}
+	}
+	upgradeTo(t, changed.pid, "--binary", current, "--allow-loss")
 
 	n := startUpgradedNode(t, old, "")
 	exchangeLines(t, n.redis, "CONFIG SET requirepass secret; QUIT")
@@ -107,9 +121,11 @@ func TestUpgradeFromAnEarlierReleaseTakesAnEditedFile(t *testing.T) {
 	n.ask("SET GLOBAL read_only = 1")
 	n.wantRefusal(program(t, "panda"), "read_only")
 	n.ask("SET GLOBAL read_only = 0")
-	exchangeLines(t, n.memcache, "lru temp_ttl 30; quit")
+	exchangeLines(t, n.memcache, "verbosity 2; quit")
+	n.wantRefusal(program(t, "panda"), "verbosity")
+	exchangeLines(t, n.memcache, "verbosity 1; quit")
 	_, printed := upgradeWithReport(t, n.pid, "--binary", program(t, "panda"))
-	if !strings.Contains(printed, `max_connections changes from "40" to the configured "50"`) || !strings.Contains(printed, "temporary_ttl") || strings.Contains(printed, "lru_crawler") {
+	if !strings.Contains(printed, `max_connections changes from "40" to the configured "50"`) || strings.Contains(printed, "memcache") {
 		t.Error(printed)
 	}
 }
@@ -127,6 +143,26 @@ func TestUpgradeFromAnEarlierRedisWithUsers(t *testing.T) {
 		testenv.Await(t, "the node", func() bool { pids, _ := Nodes(); return slices.Contains(pids, n.pid) })
 		if exchangeLines(t, "127.0.0.1:"+port, "AUTH admin b; "+command+"; QUIT"); command != "PING" {
 			n.wantRefusal(program(t, "panda"), "ACL SETUSER")
+		} else if _, printed := upgradeWithReport(t, n.pid, "--binary", program(t, "panda")); strings.Contains(printed, "WARNING") {
+			t.Error(printed)
+		}
+	}
+}
+
+func TestUpgradeFromAnEarlierMemcacheWithALogin(t *testing.T) {
+	testenv.LongOnly(t)
+	needUpgrades(t)
+	for _, command := range []string{"version", "lru temp_ttl 30"} {
+		users, port := filepath.Join(t.TempDir(), "users"), ports.Free(t)
+		if err := os.WriteFile(users, []byte("app:a\n"), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		n := &upgradedNode{t: t}
+		n.pid = launchProgram(t, exec.Command(mysqlcluster.BuildRelease(t, "1.0.0-rc1"), "serve", "--config", os.DevNull, "--listen", "127.0.0.1:"+port,
+			"--redis-listen", ports.Address(t), "--admin", "", "--set", "memcache.auth_file="+users)).Process.Pid
+		testenv.Await(t, "the node", func() bool { pids, _ := Nodes(); return slices.Contains(pids, n.pid) })
+		if exchangeLines(t, "127.0.0.1:"+port, "set x 0 0 5; app a; "+command+"; quit"); command != "version" {
+			n.wantRefusal(program(t, "panda"), "temporary_ttl")
 		} else if _, printed := upgradeWithReport(t, n.pid, "--binary", program(t, "panda")); strings.Contains(printed, "WARNING") {
 			t.Error(printed)
 		}

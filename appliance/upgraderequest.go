@@ -22,7 +22,9 @@ var (
 type UpgradeOptions struct {
 	Binary       string // "": the path under which the node was started
 	WithoutItems bool   // let a new process that cannot take over the items start without them
-	AllowLoss    bool   // allow the loss of run-time changes and of the rows of MEMORY tables
+	AllowLoss    bool   // likewise for run-time changes and the rows of MEMORY tables
+	// MySQLUser and MySQLPassword let the new process read the settings of 1.0.0-rc1 or earlier. Both may be "".
+	MySQLUser, MySQLPassword string
 }
 
 // RequestUpgrade asks the node in process pid to hand over to a new process, and returns the new process's id. It
@@ -43,7 +45,7 @@ func RequestUpgrade(pid int, o UpgradeOptions, step func(text string)) (int, err
 	}
 	warnings, err := listenAsRequester(pid, uid, o)
 	if err != nil {
-		step(fmt.Sprintf("WARNING: if it runs 1.0.0-rc1 or earlier, --allow-loss has no effect, and only its log has the warnings: %v", err))
+		step(fmt.Sprintf("WARNING: if it runs 1.0.0-rc1 or earlier, --allow-loss and the MySQL login have no effect, and only its log has the warnings: %v", err))
 	}
 	defer warnings()
 	conn.SetDeadline(time.Now().Add(2*successorTimeout + putBackTimeout + killTimeout))

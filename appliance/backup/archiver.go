@@ -268,6 +268,9 @@ func (a *Archiver) prepare() error {
 		a.held = cmp.Or(a.held, time.Now())
 		return errors.Join(locked, lock.Close())
 	}
+	if err := a.checkWriter(true); err != nil {
+		return errors.Join(err, lock.Close())
+	}
 	a.lock, a.held = lock, time.Time{}
 	var all []*series
 	for _, p := range a.parts { // errors are ignored here, because the jobs report them

@@ -31,6 +31,7 @@
 // the log that continues it. Each series is self-contained, so retention deletes whole directories.
 //
 //	ARCHIVE                         the version, and an id that the data has too; the writing node locks it
+//	WRITER                          the host and the data folder that it continues, as JSON
 //	keys/REACH, tables/REACH        the latest time that the part has covered, which reveals a lost end
 //	tables/TIME/                    a backup of the tables, with JOURNAL and binlog/shard-NUMBER/
 //	keys/TIME-nodeNUMBER/changes    of some slots: frames 'S', 'T' a group with its time, and 'J' a keyState

@@ -54,8 +54,20 @@ func TestArchiveRefusesACopyOfItsData(t *testing.T) {
 	n.awaitArchived(time.Now())
 	n.stop()
 	must(t, exec.Command("cp", "-a", root+"/data", root+"/copy").Run())
-	n = startNode(t, "--data", root+"/copy", "--mysql", "--archive", root+"/archive")
-	testenv.Await(t, "a refusal of the copy", func() bool { return strings.Contains(n.get("/status"), "is a copy of") })
-	must(t, os.Remove(root+"/data/archive-id"))
+	if out, err := exec.Command(testenv.Binary(t), "restore", root+"/archive", "--data", root+"/restored", "--until", "end").CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+	must(t, os.Rename(root+"/data", root+"/away"))
+	for i, copied := range []string{"/copy", "/restored"} {
+		if i > 0 {
+			n.stop()
+		}
+		n = startNode(t, "--data", root+copied, "--mysql", "--archive", root+"/archive")
+		testenv.Await(t, "a refusal of the copy", func() bool { return strings.Contains(n.get("/status"), "is a copy of") })
+	}
+	must(t, os.Remove(root+"/archive/WRITER"))
 	n.awaitArchived(time.Now())
+	n.stop()
+	n = startNode(t, "--data", root+"/away", "--mysql", "--archive", root+"/archive")
+	testenv.Await(t, "a refusal of the original", func() bool { return strings.Contains(n.get("/status"), "is a copy of") })
 }

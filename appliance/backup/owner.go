@@ -7,9 +7,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
-	"regexp"
 	"slices"
-	"strconv"
 	"strings"
 
 	"github.com/pandabeardb/panda/internal/durable"
@@ -27,7 +25,7 @@ func (a *Archiver) claim() error {
 	if err == nil && !strings.HasPrefix(string(own), archive.text) {
 		return a.refuseOtherData(ownFile)
 	} else if err == nil {
-		return a.claimPlace(ownFile, string(own))
+		return a.checkWriter(false)
 	} else if !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
@@ -44,32 +42,7 @@ func (a *Archiver) claim() error {
 	if err := createArchive(a.Dir, text); err != nil {
 		return err
 	}
-	return a.claimPlace(ownFile, string(text))
-}
-
-// placeLine matches an extra line of OwnerFile, which holds the path under which a node last used the file. A restore
-// omits the line.
-var placeLine = regexp.MustCompile(`(?m)^at (".*")\n`)
-
-// claimPlace refuses a copy of a data folder whose original still exists. Otherwise it records the current path in
-// OwnerFile, whose contents are passed in `own`.
-func (a *Archiver) claimPlace(ownFile, own string) error {
-	here, err := filepath.Abs(ownFile)
-	if err != nil {
-		return err
-	}
-	if match := placeLine.FindStringSubmatch(own); match != nil {
-		original, _ := strconv.Unquote(match[1])
-		if original == here {
-			return nil
-		}
-		theirs, _ := os.Stat(original)
-		if ours, _ := os.Stat(here); theirs != nil && !os.SameFile(ours, theirs) {
-			return fmt.Errorf("%s is a copy of %s, to which the archive %s belongs; name a new folder, or if the copy replaces the original, remove %s",
-				filepath.Dir(here), filepath.Dir(original), a.Dir, original)
-		}
-	}
-	return durable.WriteFile(ownFile, fmt.Appendf(nil, "%sat %q\n", placeLine.ReplaceAllString(own, ""), here), fileMode)
+	return durable.WriteFile(ownFile, text, fileMode)
 }
 
 func (a *Archiver) refuseOtherData(ownFile string) error {

@@ -10,6 +10,7 @@ import (
 
 	"github.com/pandabeardb/panda/appliance"
 	"github.com/pandabeardb/panda/appliance/config"
+	"github.com/pandabeardb/panda/appliance/credentials"
 )
 
 const upgradeLong = `Hand a running node over to a new process without refusing any client.
@@ -29,6 +30,8 @@ its items, so the cache starts empty.
 
 An upgrade that would lose settings or MEMORY rows is refused unless you pass --allow-loss.
 This affects a cluster's MEMORY tables, and upgrades from or to 1.0.0-rc1 and earlier.
+Those releases show their settings only to a client, so if MySQL's root has a password, pass
+--mysql-password-file.
 
 Only root and the node's own user may upgrade it. Sending SIGUSR2 to the node also upgrades it,
 but reports only to its log.
@@ -38,7 +41,8 @@ Exit code: 0 done, 1 failed, 64 wrong arguments.`
 // upgradeOptions are the flags of `panda upgrade`.
 type upgradeOptions struct {
 	appliance.UpgradeOptions
-	node nodeChoice
+	node         nodeChoice
+	passwordFile string
 }
 
 // newUpgrade replaces a running node's process.
@@ -64,6 +68,8 @@ func newUpgrade(code *int, stderr io.Writer) *cobra.Command {
 	f.StringVar(&o.Binary, "binary", "", "the new program (default: the path under which the node was started)")
 	f.BoolVar(&o.WithoutItems, "without-items", false, "upgrade even if the new process cannot take over the items")
 	f.BoolVar(&o.AllowLoss, "allow-loss", false, "upgrade even if run-time changes or the rows of MEMORY tables may be lost")
+	f.StringVar(&o.MySQLUser, "mysql-user", "", "the MySQL account that reads the settings of 1.0.0-rc1 or earlier (default: root)")
+	f.StringVar(&o.passwordFile, "mysql-password-file", "", "a file with that account's password")
 	o.node.flags(c)
 	return c
 }
@@ -72,6 +78,11 @@ func (o *upgradeOptions) run(stdout io.Writer) error {
 	pid, err := o.node.find(appliance.Nodes)
 	if err != nil {
 		return err
+	}
+	if o.passwordFile != "" {
+		if o.MySQLPassword, err = credentials.ReadPassword(o.passwordFile); err != nil {
+			return fmt.Errorf("--mysql-password-file: %w", err)
+		}
 	}
 	if o.Binary != "" {
 		if o.Binary, err = filepath.Abs(o.Binary); err != nil {

@@ -1,19 +1,23 @@
 package mysqld
 
 import (
+	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/fingerprint"
 	"github.com/pandabeardb/panda/appliance/querylog"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/sql"
+	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/results"
 	"github.com/pandabeardb/panda/disk/sql/values"
 	"github.com/pandabeardb/panda/disk/sql/variables"
@@ -30,17 +34,29 @@ func (e *Engine) openLogs(dir string) error {
 	e.logs.Head = fmt.Sprintf("%s, Version: %s. started with:\nTcp port: %s  Unix socket: %s\nTime                 Id Command    Argument\n",
 		program, sql.Version, v.Text("port"), v.Text("socket"))
 	configured := []string{v.Text("general_log_file"), v.Text("slow_query_log_file")}
-	e.logs.Open = func(name string) (io.WriteCloser, error) {
+	resolve := func(name string) (string, error) {
 		isClients := !slices.Contains(configured, name)
 		if !filepath.IsAbs(name) {
 			name = filepath.Join(dir, name)
 		}
 		if whole, _ := filepath.Abs(name); isClients {
-			if err := e.CheckFileWrite(whole); err != nil {
-				return nil, fmt.Errorf("%s: %w", name, err)
-			}
+			return name, e.CheckFileWrite(whole)
+		}
+		return name, nil
+	}
+	e.logs.Open = func(name string) (io.WriteCloser, error) {
+		name, err := resolve(name) // a port may have got a login since SET GLOBAL
+		if err != nil {
+			return nil, fmt.Errorf("%s: %w", name, err)
 		}
 		return OpenLog(name, "")
+	}
+	e.CheckLogFile = func(variable, file string) error {
+		name, err := resolve(file)
+		if err == nil && !canAppendTo(name) {
+			err = errno.New(errno.WrongValueForVar, variable, file)
+		}
+		return err
 	}
 	e.logs.Store = func(statement string) error { return e.RunInternal("SET lock_wait_timeout=1; " + statement) }
 	e.logs.Failed = func(err error) { e.log.Error("a statement could not be logged", "error", err) }
@@ -64,6 +80,16 @@ func (e *Engine) openLogs(dir string) error {
 	}
 	use()
 	return nil
+}
+
+// canAppendTo reports whether a file can be written or created, without doing either.
+func canAppendTo(name string) bool {
+	const write, search = 2, 1 // W_OK, X_OK
+	info, err := os.Stat(name)
+	if errors.Is(err, fs.ErrNotExist) {
+		return syscall.Access(filepath.Dir(name), write|search) == nil
+	}
+	return err == nil && !info.IsDir() && syscall.Access(name, write) == nil
 }
 
 // nameLogs gives log files without a name a default one, based on the host name.

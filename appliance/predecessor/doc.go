@@ -7,11 +7,9 @@
 //	Redis      whether a command that changes a role, a user or a setting has run
 //	MySQL      the global variables, the slave's counters and the row counts of MEMORY tables
 //
-// If a server needs a login that the successor lacks, it reads the same from the admin port's metrics. The metrics lack
-// text-valued variables and row counts, so the successor warns about those variables, and assumes that MEMORY tables
-// have rows.
-// Without metrics it can only warn, and look for MEMORY tables. A node without run-time changes must remain upgradable,
-// even by SIGUSR2, so only evidence of a change counts as a loss.
+// It logs in with the passwords of the configuration, and with the one for MySQL that panda upgrade was given. If that
+// fails, it reads what it can from the admin port's metrics, and assumes that MEMORY tables have rows. What it cannot read
+// counts as a loss, such as MySQL's variables with a text value.
 //
 // The package changes nothing, and connects to no other address.
 package predecessor

@@ -1,6 +1,7 @@
 package predecessor
 
 import (
+	"crypto/tls"
 	"errors"
 	"fmt"
 	"io"
@@ -13,7 +14,10 @@ import (
 
 const replyBytesMax = 1 << 20
 
-var errLogin = errors.New("it needs a login")
+var (
+	errLogin           = errors.New("it needs a login")
+	errUnauthenticated = errors.New("it needs the login of memcache's text protocol")
+)
 
 // A Setting is a value of the successor's configuration.
 type Setting struct {
@@ -23,13 +27,24 @@ type Setting struct {
 	Edited bool
 }
 
+// A Login is a user with a password.
+type Login struct{ User, Password string }
+
+// MemcacheAccess is what the configuration says of reaching memcache.
+type MemcacheAccess struct {
+	Listens, HasTLS bool
+	Login           Login // of the text protocol; zero: none
+}
+
 // Successor is what the new process is configured with.
 type Successor struct {
 	Memory    Setting           // the limit in bytes
 	Tuning    map[string]string // other rows of memcache's stats settings that commands can change
-	OnlyRedis bool              // it is panda redis-server
+	Memcache  MemcacheAccess
+	OnlyRedis bool // it is panda redis-server
 	Redis     RedisAccess
 
+	MySQLLogins         []Login            // to try after root without a password
 	Variables           map[string]Setting // MySQL's global ones that clients can set
 	DataDir, ReplicaDir string             // of its own tables, and of a cluster's
 }
@@ -64,7 +79,7 @@ func (e *examination) lose(format string, args ...any) {
 }
 
 func (e *examination) cannotCheck(what string) {
-	e.Warnings = append(e.Warnings, "run-time changes of "+what+" are not kept, and the previous release shows them only after a login")
+	e.lose("run-time changes of %s, which it shows only after a login", what)
 }
 
 func (e *examination) compare(name, now string, next Setting) {
@@ -89,19 +104,42 @@ func (e *examination) ask(protocol string, question func(net.Conn) error) (answe
 }
 
 func (e *examination) examineMemcache() {
-	if e.OnlyRedis || e.ask(memcacheProtocol, e.askMemcache) {
+	if e.OnlyRedis {
 		return
+	}
+	listeners := e.listeners[memcacheProtocol]
+	if e.Memcache.HasTLS {
+		listeners = slices.Concat(listeners, e.listeners[""])
+	}
+	for i, l := range listeners {
+		ask := func(login Login) error {
+			return l.talk(func(conn net.Conn) error {
+				if i >= len(e.listeners[memcacheProtocol]) { // this process holds the listener itself, so nobody else can answer there
+					conn = tls.Client(conn, &tls.Config{InsecureSkipVerify: true})
+				}
+				return e.askMemcache(conn, login)
+			})
+		}
+		// A server that needs no login would store it as an item, so it is sent only after a refusal.
+		if err := ask(Login{}); err == nil || errors.Is(err, errUnauthenticated) && ask(e.Memcache.Login) == nil {
+			return
+		}
 	}
 	if limit, ok := e.metrics["memcached_limit_bytes"]; ok {
 		e.compare("the memory limit", strconv.FormatFloat(limit, 'f', -1, 64), e.Memory)
-	} else {
-		e.cannotCheck("memcache's memory limit and settings")
+	}
+	if e.Memcache.Listens {
+		e.cannotCheck("memcache's settings")
 	}
 }
 
-func (e *examination) askMemcache(conn net.Conn) error {
-	io.WriteString(conn, "stats settings\r\n")
-	conn.(interface{ CloseWrite() error }).CloseWrite() // the quit command would need a login too
+func (e *examination) askMemcache(conn net.Conn, l Login) error {
+	request := "stats settings\r\n"
+	if l.User != "" {
+		request = fmt.Sprintf("set login 0 0 %d\r\n%s %s\r\n%s", len(l.User)+1+len(l.Password), l.User, l.Password, request)
+	}
+	io.WriteString(conn, request)
+	conn.(interface{ CloseWrite() error }).CloseWrite() // quit needs the login too
 	reply, _ := io.ReadAll(io.LimitReader(conn, replyBytesMax))
 	settings := pairs{}
 	for line := range strings.Lines(string(reply)) {
@@ -109,13 +147,16 @@ func (e *examination) askMemcache(conn net.Conn) error {
 			settings[words[1]] = words[2]
 		}
 	}
+	if strings.HasPrefix(string(reply), "CLIENT_ERROR unauthenticated") {
+		return errUnauthenticated
+	}
 	if settings["maxbytes"] == "" {
 		return errLogin
 	}
 	e.compare("the memory limit", settings["maxbytes"], e.Memory)
 	for _, name := range slices.Sorted(maps.Keys(e.Tuning)) {
-		if now, ok := settings[name]; ok { // no item depends on them, so a warning is enough
-			e.compare("memcache's "+name, now, Setting{e.Tuning[name], true})
+		if now, ok := settings[name]; ok {
+			e.compare("memcache's "+name, now, Setting{e.Tuning[name], e.Memory.Edited})
 		}
 	}
 	return nil

@@ -55,16 +55,19 @@ func TestExamine(t *testing.T) {
 		}
 	}
 	want("", "", secured, memcache, secured, redis("cmdstat_config|get:calls=3,\r\ncmdstat_config|set:calls=0,"), serve(t, "HTTP/1.1 400", "HTTP/1.1 404 Not Found\r\n\r\n"))
-	want("", "memory limit", secured)
+	want("", "", secured)
+	next.Memcache.Listens = true
+	want("memcache's settings", "", secured, admin())
+	next.Memcache.Listens = false
 	want("CONFIG SET, REPLICAOF", "", memcache, redis("cmdstat_config|set:calls=1,\r\ncmdstat_replicaof:calls=20,"))
 	want("does not admit the configured login", "", memcache, lockedRedis)
-	want("", "MySQL's global variables", memcache, lockedMySQL)
+	want("--mysql-password-file", "", memcache, lockedMySQL)
 
-	want("", "sql_mode", secured, lockedRedis, lockedMySQL, admin("mysql_global_variables_read_only 0", `mysql_transaction_isolation{level="REPEATABLE-READ"} 1`))
-	want("ACL SETUSER", "sql_mode", lockedRedis, admin(`redis_commands_total{cmd="acl|setuser"} 1`))
-	want("read_only", "sql_mode", lockedMySQL, admin("mysql_global_variables_read_only 1"))
-	want("SERIALIZABLE", "sql_mode", lockedMySQL, admin(`mysql_transaction_isolation{level="SERIALIZABLE"} 1`))
-	want("STOP SLAVE", "sql_mode", lockedMySQL, admin(`mysql_global_status_commands_total{command="slave_stop"} 1`))
+	want("sql_mode", "", secured, lockedRedis, lockedMySQL, admin("mysql_global_variables_read_only 0", `mysql_transaction_isolation{level="REPEATABLE-READ"} 1`))
+	want("ACL SETUSER", "", lockedRedis, admin(`redis_commands_total{cmd="acl|setuser"} 1`))
+	want("read_only", "", lockedMySQL, admin("mysql_global_variables_read_only 1"))
+	want("SERIALIZABLE", "", lockedMySQL, admin(`mysql_transaction_isolation{level="SERIALIZABLE"} 1`))
+	want("STOP SLAVE", "", lockedMySQL, admin(`mysql_global_status_commands_total{command="slave_stop"} 1`))
 
 	if err := os.CopyFS(next.ReplicaDir, fstest.MapFS{
 		"shard-1-ab/data/d/m.frm": {Data: []byte("\xfe\x01\x09\x06")}, "shard-1-ab/data/d/innodb.frm": {Data: []byte("\xfe\x01\x09\x0c")},
@@ -74,23 +77,25 @@ func TestExamine(t *testing.T) {
 	want("", "", lockedMySQL, admin("panda_mysql_shards 2", "mysql_global_variables_read_only 1", `panda_mysql_shard_leader{shard="1"} 0`))
 	want("MEMORY tables d.m", "", lockedMySQL, admin("panda_mysql_shards 2", `panda_mysql_shard_leader{shard="1"} 1`))
 
-	want("MEMORY tables d.m", "MySQL's global variables", memcache, lockedMySQL)
+	want("MEMORY tables d.m", "", memcache, lockedMySQL)
 
 	next.Redis.Users = [][]string{{"default", "on", "#0123"}}
-	want("", "Redis's role", memcache, lockedRedis)
+	want("Redis's role", "", memcache, lockedRedis)
 
 	wrongPassword := serve(t, "-NOAUTH\r\n", "-WRONGPASS\r\n")
 	next.Redis = RedisAccess{Password: "old", Users: [][]string{{"app", "on", ">a"}}}
 	want("does not admit the configured login", "", memcache, wrongPassword)
-	want("", "Redis's role", memcache, serve(t, "-ERR\r\n", "-ERR unknown command 'INFO'\r\n"))
+	want("Redis's role", "", memcache, serve(t, "-ERR\r\n", "-ERR unknown command 'INFO'\r\n"))
 	next.Redis.Edited = true
-	want("", "Redis's role", memcache, wrongPassword)
+	want("Redis's role", "", memcache, wrongPassword)
 
 	next.Memory.Value = "128"
 	want(`limit = "64"`, "", memcache)
-	want(`limit = "64"`, "sql_mode", secured, admin())
+	want(`limit = "64"`, "", secured, admin())
 	next.Memory.Edited = true
 	want("", `from "64" to the configured "128"`, memcache)
 	next.Tuning = map[string]string{"temp_lru": "no"}
 	want("", "temp_lru changes", memcache)
+	next.Memory = Setting{Value: "64"}
+	want(`temp_lru = "yes"`, "", memcache)
 }

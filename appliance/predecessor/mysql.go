@@ -36,14 +36,26 @@ type mysqlState struct {
 }
 
 func (e *examination) examineMySQL() {
+	for _, login := range append([]Login{{User: "root"}}, e.MySQLLogins...) {
+		if e.ask(mysqlProtocol, func(conn net.Conn) error { return e.askMySQL(conn, login) }) {
+			return
+		}
+	}
 	switch {
-	case e.ask(mysqlProtocol, e.askMySQL):
 	case e.metrics["mysql_up"] == 1:
 		e.readMySQLMetrics()
 	case e.listeners[mysqlProtocol] != nil:
-		e.cannotCheck("MySQL's global variables and slave threads")
+		e.cannotCheckMySQL("global variables and slave threads")
 		e.judgeMySQL(mysqlState{memoryTables: append(definedMemoryTables(e.DataDir, "*/*.frm"), definedMemoryTables(e.ReplicaDir, "shard-*/data/*/*.frm")...)})
 	}
+}
+
+func (e *examination) cannotCheckMySQL(what string) {
+	advice := "panda upgrade --mysql-password-file FILE lets it check them"
+	if len(e.MySQLLogins) > 0 {
+		advice = "the given MySQL login was refused, or may not read mysql.user"
+	}
+	e.lose("run-time changes of MySQL's %s, which it shows only after a login (%s)", what, advice)
 }
 
 func (e *examination) judgeMySQL(s mysqlState) {
@@ -80,8 +92,8 @@ func (p pairs) Row(values [][]byte) error {
 
 func (p pairs) isPositive(name string) bool { return p[name] != "" && p[name] != "0" }
 
-func (e *examination) askMySQL(conn net.Conn) error {
-	c, err := client.Login(conn, "root", "", "", utf8Collation, talkTimeout)
+func (e *examination) askMySQL(conn net.Conn, login Login) error {
+	c, err := client.Login(conn, login.User, login.Password, "", utf8Collation, talkTimeout)
 	if err != nil {
 		return err
 	}
@@ -126,7 +138,7 @@ func (e *examination) readMySQLMetrics() {
 	}
 	if _, s.inCluster = m["panda_mysql_shards"]; !s.inCluster {
 		s.memoryTables = definedMemoryTables(e.DataDir, "*/*.frm")
-		e.cannotCheck("MySQL's variables with a text value, such as sql_mode and time_zone,")
+		e.cannotCheckMySQL("variables with a text value, such as sql_mode and time_zone")
 	}
 	for series, value := range m {
 		if name, ok := strings.CutPrefix(series, "mysql_global_variables_"); ok {

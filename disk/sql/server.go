@@ -35,6 +35,8 @@ type Server struct {
 	// MayWriteAnywhere is called before INTO OUTFILE writes outside the data directory, unless secure_file_priv is set.
 	// It may be nil.
 	MayWriteAnywhere func() error
+	// CheckLogFile is asked before SET GLOBAL gives a query log another file; may be nil.
+	CheckLogFile func(variable, file string) error
 
 	tables      *tablecache.Cache
 	infoSchema  *infoschema.Tables

@@ -209,6 +209,9 @@ func (s setStatement) checkVariable(a *ast.Assignment, v *values.Value) (variabl
 	case s.replica != nil:
 		err = checkReplicaVariable(name, v)
 	}
+	if name := c.Name(); err == nil && (name == "general_log_file" || name == "slow_query_log_file") && v != nil && s.server.CheckLogFile != nil {
+		err = s.server.CheckLogFile(name, string(v.Text(nil)))
+	}
 	return c, cmp.Or(err, s.slaveCommands().checkSlaveVariable(c.Name(), a.Scope), s.checkLoggingVariable(&c, a.Scope))
 }
 

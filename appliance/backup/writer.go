@@ -1,0 +1,67 @@
+package backup
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/internal/durable"
+)
+
+// writerName is the file of an archive that names the data folder that it continues. Copies and restores of that folder
+// have the same OwnerFile, and a trial on one of them must not become the archive's latest state.
+const writerName = "WRITER"
+
+// A place identifies a data folder.
+type place struct {
+	Host     string `json:"host"`
+	Machine  string `json:"machine_id"`
+	Path     string `json:"path"`
+	Identity string `json:"identity"` // dio.Identity
+}
+
+func placeOf(dir string) (p place, err error) {
+	machine, _ := os.ReadFile("/etc/machine-id") // containers have none
+	p.Host, _ = os.Hostname()
+	p.Machine, p.Identity = strings.TrimSpace(string(machine)), dio.Identity(dir)
+	p.Path, err = filepath.Abs(dir)
+	return p, err
+}
+
+// continues reports whether p has taken the place of old, as a restore does, or is the same folder. That may have a new
+// path, and a new host name or machine id, as in a new container; with both new, it is taken for a cloned disk.
+func (p place) continues(old place) bool {
+	sameHost, sameMachine := p.Host == old.Host, p.Machine == old.Machine
+	return sameHost && sameMachine && p.Path == old.Path || (sameHost || sameMachine) && p.Identity != "" && p.Identity == old.Identity
+}
+
+// checkWriter refuses a data folder other than that which the archive continues. With record, which needs the archive's
+// lock, it then notes the folder's current place.
+func (a *Archiver) checkWriter(record bool) error {
+	here, err := placeOf(a.DataDir)
+	if err != nil {
+		return err
+	}
+	var old place
+	name := filepath.Join(a.Dir, writerName)
+	switch text, err := os.ReadFile(name); {
+	case errors.Is(err, fs.ErrNotExist):
+	case err != nil:
+		return err
+	case json.Unmarshal(text, &old) != nil:
+		return fmt.Errorf("%s is damaged; remove it if the archive belongs to %s", name, here.Path)
+	case !here.continues(old):
+		return fmt.Errorf("%s is a copy of %s on the host %s, to which the archive %s belongs; name a new folder, or if the copy replaces the original, "+
+			"stop the original and remove %s", here.Path, old.Path, old.Host, a.Dir, name)
+	}
+	if !record || here == old {
+		return nil
+	}
+	text, _ := json.Marshal(here) // it has only strings
+	return durable.WriteFile(name, append(text, '\n'), fileMode)
+}

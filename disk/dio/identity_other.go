@@ -1,0 +1,6 @@
+//go:build !linux
+
+package dio
+
+// Identity is known only on Linux.
+func Identity(string) string { return "" }
