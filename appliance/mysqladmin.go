@@ -28,7 +28,7 @@ type mysqlAdmin struct {
 	server  atomic.Pointer[mysqld.Server] // nil while it starts
 }
 
-// listenMySQLAdmin answers at once, so that /healthz shows a long crash recovery.
+// listenMySQLAdmin starts serving the admin port immediately, so that /healthz can report a long crash recovery.
 func listenMySQLAdmin(address, version string, removed *removedFiles, log *slog.Logger) (a *mysqlAdmin, err error) {
 	a = &mysqlAdmin{started: time.Now(), log: log, removed: removed}
 	a.Server, err = admin.Listen(address, admin.Source{

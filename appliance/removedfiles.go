@@ -29,8 +29,8 @@ var dataFile = regexp.MustCompile(`^(?:ibdata\d+|ib_logfile\d+|[0-9a-f]{16}\.log
 type removedFiles struct {
 	mu        sync.Mutex
 	next      time.Time
-	suspected []string    // by the last scan
-	confirmed []string    // by the last two, since the node itself may remove a file just before it closes it
+	suspected []string    // found by the last scan
+	confirmed []string    // found by both of the last two scans; the node itself may delete a file just before closing it
 	watcher   *time.Timer // nil while nobody watches
 }
 
@@ -84,7 +84,7 @@ func (n *Node) dataFolders() []string {
 	return []string{n.config.Persist.Folder, n.config.MySQL.DataDir, n.config.Cluster.MySQLDir}
 }
 
-// findRemovedFiles finds none outside Linux.
+// findRemovedFiles lists the deleted data files that are still open for writing. It finds them only on Linux.
 func findRemovedFiles(folders []string) (names []string) {
 	var roots []string
 	for _, folder := range folders {

@@ -22,7 +22,7 @@ var (
 type UpgradeOptions struct {
 	Binary       string // "": the path under which the node was started
 	WithoutItems bool   // let a new process that cannot take over the items start without them
-	AllowLoss    bool   // likewise for run-time changes and the rows of MEMORY tables
+	AllowLoss    bool   // allow the loss of run-time changes and of the rows of MEMORY tables
 	// MySQLUser and MySQLPassword let the new process read the settings of 1.0.0-rc1 or earlier. Both may be "".
 	MySQLUser, MySQLPassword string
 }

@@ -124,7 +124,7 @@ func TestArchiveReportsFailuresAndDamage(t *testing.T) {
 	must(t, os.Rename(at("archive"), at("unmounted")))
 	restored = startNode(t, "--data", at("restored"), "--archive", at("archive"))
 	awaitFailure(restored, "mount its disk")
-	must(t, os.Rename(at("unmounted"), at("archive")))
+	must(t, os.Remove(at("unmounted/WRITER")), os.Rename(at("unmounted"), at("archive")))
 	restored.awaitArchived(time.Now())
 }
 
@@ -224,6 +224,7 @@ func TestArchiveRefusesAPartThatWasNotRestored(t *testing.T) {
 	for only, want := range map[string]string{"tables": "restored without its keys", "keys": "is the archive of different data"} {
 		dir := filepath.Join(root, only)
 		panda(t, 0, "restore", root+"/archive", "--data", dir, "--until", "end", "--only", only)
+		must(t, os.Remove(root+"/archive/WRITER"))
 		n = startNode(t, "--data", dir, "--mysql", "--archive", root+"/archive")
 		testenv.Await(t, want, func() bool { return strings.Contains(n.get("/status"), want) })
 		id, err := os.ReadFile(root + "/archive/ARCHIVE")
@@ -232,7 +233,7 @@ func TestArchiveRefusesAPartThatWasNotRestored(t *testing.T) {
 		n.stop()
 	}
 	logs, _ := filepath.Glob(root + "/data/*.log")
-	for _, name := range append(logs, root+"/data/KEYSPACE") {
+	for _, name := range append(logs, root+"/data/KEYSPACE", root+"/archive/WRITER") {
 		must(t, os.Remove(name))
 	}
 	n = startNode(t, "--data", root+"/data", "--mysql", "--archive", root+"/archive")

@@ -29,7 +29,8 @@ func TestBackupRefusesMissingFiles(t *testing.T) {
 		refuse(name)
 		must(t, os.Rename(s.at("away"), s.at("data/"+name)))
 	}
-	for name, cut := range map[string]int{"d/z.ARZ": 1, "d/c.CSV": 2, "d/u.MRG": 2, "d/i.TRG": -1, "d/i.frm": 1, "d/v.frm": 2, "d/q.par": 4, "d/db.opt": -1} {
+	for name, cut := range map[string]int{"d/z.ARZ": 1, "d/c.CSV": 2, "d/u.MRG": 2, "d/i.TRG": -1, "d/i.frm": 1, "d/v.frm": 2, "d/q.par": 4, "d/db.opt": -1,
+		"d/p.frm": -1, "d/m.frm": -1, "d/c.frm": -1} {
 		whole, err := os.ReadFile(s.at("data/" + name))
 		must(t, err)
 		if cut < 0 {

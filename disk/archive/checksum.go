@@ -98,7 +98,9 @@ func (e *Engine) Repair(t *disk.Table) (warnings []string, err error) {
 // Verify reads all rows of a table, and returns the first damage.
 func (e *Engine) Verify(t *disk.Table) error {
 	rows, err := e.Open(t)
-	if err != nil {
+	if errors.Is(err, errOldFormat) { // which is no damage
+		return nil
+	} else if err != nil {
 		return err
 	}
 	defer rows.Close()

@@ -11,6 +11,10 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
+// eagerBytes is the size up to which a server verifies a file when it opens it. A larger one is verified before its
+// first scan, so that an insert does not wait for that.
+const eagerBytes = 1 << 20
+
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // A prefix is the length and the CRC-32C of the first bytes of a .CSV file.
@@ -46,12 +50,17 @@ type checksums struct {
 	IsReplacing bool
 }
 
+// current returns the prefix that applies in a boot, unless the file is being replaced.
+func (c *checksums) current(boot uint32) prefix {
+	if boot != 0 && boot == c.Boot {
+		return c.Written
+	}
+	return c.Synced
+}
+
 // match returns the prefix that a file has, or ErrMismatch.
 func (c *checksums) match(f io.ReaderAt, size int64, boot uint32) (prefix, error) {
-	wanted := []prefix{c.Synced}
-	if boot != 0 && boot == c.Boot {
-		wanted[0] = c.Written
-	}
+	wanted := []prefix{c.current(boot)}
 	if c.IsReplacing {
 		wanted = append(wanted, c.Next)
 	}
@@ -68,14 +77,17 @@ func (c *checksums) match(f io.ReaderAt, size int64, boot uint32) (prefix, error
 }
 
 // load verifies the file that was just opened, and finds the end of its rows. damage is ErrMismatch, ErrTruncated or nil.
-func (t *table) load() (damage, err error) {
+// With mayDefer, it leaves a large file to verifyDeferred.
+func (t *table) load(mayDefer bool) (damage, err error) {
 	size, err := t.file.Size()
 	if err != nil {
 		return nil, err
 	}
 	m := readMeta(t.engine.disk, t.definition.Path)
 	t.count, t.content = m.rows, prefix{}
-	if m.sums != nil {
+	if s := m.sums; s != nil && mayDefer && !s.IsReplacing && s.current(t.engine.boot).Size > eagerBytes && s.current(t.engine.boot).Size <= size {
+		t.content, t.isUnverified = s.current(t.engine.boot), true
+	} else if s != nil {
 		if t.content, err = m.sums.match(t.file, size, t.engine.boot); errors.Is(err, ErrMismatch) {
 			damage, err = err, nil
 		}
@@ -94,7 +106,38 @@ func (t *table) load() (damage, err error) {
 	if err == nil && damage == nil && t.engine.write && !m.closed && m.sums != nil && end == size {
 		_ = t.seal() // or the rows since the last sync would lose their checksum at the next boot; they are right without it
 	}
+	if damage == ErrMismatch && mayDefer && t.isLog() { // logging goes on, with a wrong checksum at which scans fail
+		t.content.Sum, t.isUnverified, damage = ^t.content.Sum, true, nil
+	}
 	return damage, err
+}
+
+// isLog reports whether the table is one of the server's query logs, whose files operators empty for their space.
+func (t *table) isLog() bool {
+	return t.definition.Path == "mysql/general_log" || t.definition.Path == "mysql/slow_log"
+}
+
+// verifyDeferred reads the file if load has not. The table's lock must not be held, so that inserts go on meanwhile.
+func (t *table) verifyDeferred() error {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if err := t.open(); err != nil || !t.isUnverified {
+		return err
+	}
+	f, want, have := t.file, t.content, prefix{}
+	f.users++
+	t.mu.Unlock()
+	err := have.extendTo(f, want.Size)
+	t.mu.Lock()
+	if err = errors.Join(err, f.release()); err != nil {
+		return err
+	}
+	if t.isUnverified = have != want; t.isUnverified {
+		if err = t.refuse(ErrMismatch); !t.isLog() {
+			t.refusal = err
+		}
+	}
+	return err
 }
 
 // lastBytes are the bytes that can end a complete file: a line terminator, or the Ctrl-Z of DOS.
@@ -143,7 +186,17 @@ func (t *table) saveState(next *prefix, durably bool) error {
 	if next != nil {
 		sums.Next = *next
 	}
-	return writeMeta(t.engine.disk, t.definition.Path, meta{rows: t.count, sums: sums}, durably)
+	err := writeMeta(t.engine.disk, t.definition.Path, meta{rows: t.count, sums: sums}, durably)
+	if err == nil {
+		t.saved = *sums
+	}
+	return err
+}
+
+// isReplaced reports whether another program has written the .CSM file of a table in use, as cp does.
+func (t *table) isReplaced() bool {
+	m := readMeta(t.engine.disk, t.definition.Path)
+	return m.sums == nil && m.closed || m.sums != nil && *m.sums != t.saved
 }
 
 // seal syncs the file, and writes the .CSM file of a closed table. That needs no sync of its own, since the file still
@@ -178,7 +231,7 @@ func (e *Engine) Repair(definition *disk.Table) (warnings []string, err error) {
 	}
 	defer t.file.Close()
 	before := readMeta(e.disk, definition.Path).rows
-	damage, err := t.load()
+	damage, err := t.load(false)
 	if err != nil || damage == nil {
 		return nil, err
 	}
@@ -204,5 +257,5 @@ func (e *Engine) Repair(definition *disk.Table) (warnings []string, err error) {
 // Verify reads a table's file, and returns the damage that its checksums show.
 func (e *Engine) Verify(definition *disk.Table) error {
 	t := &table{engine: e, definition: definition}
-	return errors.Join(t.open(), t.Close())
+	return errors.Join(t.verifyDeferred(), t.Close())
 }

@@ -91,3 +91,28 @@ func TestDamageIsNotRewritten(t *testing.T) {
 		t.Errorf("after closing: %v", err)
 	}
 }
+
+// An insert does not read a large file, and does not hide its damage.
+func TestDeferredVerification(t *testing.T) {
+	folder, text := diotest.New(), strings.Repeat("1,a,a,1\n", eagerBytes/4)
+	write(t, folder, "t.CSV", text)
+	insert := func() disk.OpenTable {
+		r, x := begin(t, folder)
+		if err := errors.Join(x.Insert(r, row(2, "b")), x.Commit()); err != nil {
+			t.Fatal(err)
+		}
+		return r
+	}
+	insert().Close()
+	r := insert()
+	if rows, err := read(t, r); len(rows) != eagerBytes/4+2 || err != nil {
+		t.Fatalf("%d rows, %v", len(rows), err)
+	}
+	r.Close()
+	write(t, folder, "t.CSV", "9"+textOf(t, folder, "t.CSV")[1:])
+	insert().Close()
+	r, _ = begin(t, folder)
+	if _, err := r.Scan(&disk.Scan{Index: -1}); err == nil {
+		t.Error("a scan accepts the file")
+	}
+}

@@ -99,6 +99,9 @@ func (t *table) scan(s *disk.Scan, p *past) (disk.Cursor, error) {
 	if s.Index >= 0 {
 		return nil, fmt.Errorf("%s: the table has no indexes", t.definition)
 	}
+	if err := t.verifyDeferred(); err != nil {
+		return nil, err
+	}
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if err := t.open(); err != nil {

@@ -6,7 +6,7 @@
 //
 // # File format
 //
-// A table consists of a .CSV file with one line per row and a .CSM file of 35 bytes, which holds a
+// A table consists of a .CSV file with one line per row and a .CSM file, whose first 35 bytes hold a
 // magic number, a version, the row count and an in-use flag.
 //
 //	1,"a \"b\"\n","2010-01-02"
@@ -21,7 +21,7 @@
 // there, and the checksums after the 35 bytes, so they apply only while no other program has written the table.
 //
 // They say how the .CSV file must begin. A user may therefore append lines, or fill an empty table by replacing its
-// file; any other edit needs Engine.Repair. A table's first use reads the whole file, and each scan that reaches the end
+// file; any other edit needs Engine.Repair. The whole file is verified before the first scan, and each scan that reaches the end
 // verifies it again. Each statement saves the checksum of the rows that it has added, without a sync. After the host has
 // restarted, only the checksum of the synced rows counts, since a power failure may have taken the others.
 //

@@ -30,6 +30,9 @@ type table struct {
 	gone     map[int64]bool // offsets of the lines that the next file omits
 	refusal  error          // of a file with a wrong checksum, which is not read again for each statement
 	closed   bool
+
+	saved        checksums // as a table in use has last written them
+	isUnverified bool      // content is what the .CSM file says, and the file may differ
 }
 
 // A file is an open .CSV file, which cursors may still be reading.
@@ -46,7 +49,7 @@ func (t *table) open() error {
 	if err := t.openFile(); err != nil {
 		return err
 	}
-	damage, err := t.load()
+	damage, err := t.load(t.engine.write)
 	if err == nil && damage != nil {
 		if err = t.refuse(damage); damage == ErrMismatch {
 			t.refusal = err
@@ -127,7 +130,7 @@ func (t *table) Close() error {
 	if t.file == nil || err != nil {
 		return err
 	}
-	if t.used {
+	if t.used && !t.isReplaced() {
 		err = t.seal()
 	}
 	err = errors.Join(err, t.file.release())

@@ -1,6 +1,10 @@
 package datadir
 
 import (
+	"os"
+	"path/filepath"
+	"time"
+
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/frm"
 )
@@ -45,8 +49,23 @@ func (d *Dir) protectDefinition(t *disk.Table) error {
 			return nil
 		}
 	}
-	if data, err := d.readFile(t.Path + ".frm"); err == nil && frm.AddChecksum(data) {
-		_ = d.writeAtomically(t.Path+".frm", data)
+	if data, err := d.readFile(t.Path + ".frm"); err == nil && !frm.HasChecksum(data) {
+		d.addChecksum(t.Path+".frm", data)
 	}
 	return nil
+}
+
+// addChecksum changes a .frm file in place, within one disk sector. It keeps the file's time, which is the table's
+// CREATE_TIME.
+func (d *Dir) addChecksum(name string, data []byte) {
+	f, err := d.disk.Open(name, 0)
+	if err != nil {
+		return
+	}
+	defer f.Close()
+	whole := filepath.Join(d.path, name)
+	if before, err := os.Stat(whole); err == nil && d.path != "" {
+		defer os.Chtimes(whole, time.Time{}, before.ModTime())
+	}
+	_ = frm.WriteChecksum(f, data) // see protectDefinition
 }

@@ -1,10 +1,10 @@
 package datadir
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"path"
+	"regexp"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -25,18 +25,20 @@ var filesOfEngines = map[disk.EngineKind][]string{disk.MyISAM: {".MYD", ".MYI"},
 type wholeCheck struct {
 	boot   uint32
 	sizes  map[string]int64
-	innodb []string // the files that the engine had at the moment of the snapshot
+	innodb map[string]bool // the files that the engine had at the moment of the snapshot
 }
 
 // ExpectWhole makes CopyChecked fail with ErrIncomplete if tables lack files, and at the damage that PageCheck does not
 // cover. No DDL may have run since the snapshot began.
 func (d *Dir) ExpectWhole(s *Snapshot) {
-	s.whole = &wholeCheck{boot: d.boot(), sizes: map[string]int64{}}
+	s.whole = &wholeCheck{boot: d.boot(), sizes: map[string]int64{}, innodb: map[string]bool{}}
 	for _, f := range s.files {
 		s.whole.sizes[f.Name] = f.Size
 	}
 	if e, err := d.innodb(); err == nil && e.HasSystemFiles() {
-		s.whole.innodb = append(e.OwnFiles(), "ibdata1", "ib_logfile0")
+		for _, name := range append(e.OwnFiles(), "ibdata1", "ib_logfile0") {
+			s.whole.innodb[name] = true
+		}
 	}
 }
 
@@ -51,7 +53,7 @@ func (c *wholeCheck) checkList() error {
 	if c == nil {
 		return nil
 	}
-	for _, name := range c.innodb {
+	for name := range c.innodb {
 		if table := tableOfTablespace(name); c.sizes[name] == 0 && (table == "" || c.isDefined(table)) {
 			return fmt.Errorf("%s: %w", name, ErrIncomplete)
 		}
@@ -60,8 +62,37 @@ func (c *wholeCheck) checkList() error {
 		if table, ok := strings.CutSuffix(name, ".frm"); ok && size == 0 && c.isDefined(table) {
 			return fmt.Errorf("%s: %w", name, ErrIncomplete)
 		}
+		if err := c.checkDefined(name); err != nil {
+			return err
+		}
 	}
 	return nil
+}
+
+// checkDefined fails for a file with rows whose table has no definition.
+func (c *wholeCheck) checkDefined(name string) error {
+	if table := c.tableOfRows(name); c.sizes[name] > 0 && table != "" && !c.isDefined(table) {
+		return fmt.Errorf("%s.frm, which defines the rows of %s: %w", table, name, ErrIncomplete)
+	}
+	return nil
+}
+
+// rowsFile matches a file with the rows of a table, whose path it captures. Scratch tables and the fulltext indexes of
+// later versions have no definition. An ARCHIVE table's file contains its own.
+var rowsFile = regexp.MustCompile(`^([^/]+/[^#./]+)(?:#[Pp]#[^./]*)?\.(ibd|MYD|CSV)$`)
+
+// tableOfRows returns the table whose definition a file needs, or "".
+func (c *wholeCheck) tableOfRows(name string) string {
+	match := rowsFile.FindStringSubmatch(name)
+	if match == nil || strings.HasPrefix(path.Base(name), "FTS_") || alterCopyPattern.MatchString(path.Base(name)) {
+		return ""
+	}
+	_, hasIndex := c.sizes[strings.TrimSuffix(name, "MYD")+"MYI"]
+	_, hasMeta := c.sizes[match[1]+".CSM"]
+	if match[2] == "ibd" && c.innodb[name] || match[2] == "MYD" && hasIndex || match[2] == "CSV" && hasMeta {
+		return match[1]
+	}
+	return ""
 }
 
 // checkHead checks what the first bytes of a file tell. c may be nil.
@@ -94,7 +125,11 @@ func (s *Snapshot) checkTables(alive func() error) error {
 		} else if file == "" {
 			_, err = d.SchemaCollation(Name{Path: folder})
 		}
-		if err = cmp.Or(view.failure, err); err != nil {
+		if view.failure != nil {
+			return view.failure
+		} else if err != nil && !errors.Is(err, ErrIncomplete) {
+			return fmt.Errorf("%w; backups work again once that is mended, or the table's files are moved out of the data directory", err)
+		} else if err != nil {
 			return err
 		}
 	}
@@ -110,7 +145,7 @@ func (c *wholeCheck) checkTable(d *Dir, n Name) error {
 	if err == nil {
 		_, err = d.Triggers(n)
 	}
-	if err != nil || t.Kind() == disk.CSV && n.Schema == "mysql" { // operators empty or delete the logs for their space
+	if err != nil || n.Path == "mysql/general_log" || n.Path == "mysql/slow_log" { // operators empty or delete the logs for their space
 		return err
 	}
 	parts, err := d.storedParts(t)

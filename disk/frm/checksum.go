@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"io"
 	"slices"
 
 	"github.com/pandabeardb/panda/disk"
@@ -36,7 +37,7 @@ func AppendChecked(dst []byte, t *disk.Table) ([]byte, error) {
 	start := len(dst)
 	dst, err := Append(dst, t)
 	if err == nil {
-		AddChecksum(dst[start:])
+		addChecksum(dst[start:])
 	}
 	return dst, err
 }
@@ -46,8 +47,18 @@ func HasChecksum(data []byte) bool {
 	return len(data) >= sumEnd && data[0] == 0xfe && string(data[sumAt:sumVersionAt]) == sumName
 }
 
-// AddChecksum writes a checksum into a file that Parse accepts, and reports whether it had room for one.
-func AddChecksum(data []byte) bool {
+// WriteChecksum adds a checksum to a file with the content data, which Parse accepts, unless it has one or lacks the
+// room. The name is written last, so a concurrent reader sees the whole checksum or none.
+func WriteChecksum(f io.WriterAt, data []byte) (err error) {
+	if addChecksum(data) {
+		if _, err = f.WriteAt(data[sumVersionAt:sumEnd], int64(sumVersionAt)); err == nil {
+			_, err = f.WriteAt(data[sumAt:sumVersionAt], sumAt)
+		}
+	}
+	return err
+}
+
+func addChecksum(data []byte) bool {
 	u16 := func(at int) int { return int(binary.LittleEndian.Uint16(data[at:])) }
 	if len(data) < sumEnd || headSize+u16(4)+4*u16(8) > sumAt || u16(6) < sumEnd || slices.Max(data[sumAt:sumEnd]) != 0 {
 		return false

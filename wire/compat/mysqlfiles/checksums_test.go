@@ -314,8 +314,17 @@ func TestEditedCSV(t *testing.T) {
 
 	s.write("../mysql/general_log.CSV", []byte{})
 	s.want("select * from mysql.general_log", "REPAIR TABLE")
+	s.Must("flush tables")
+	s.write("../mysql/general_log.CSV", []byte{})
+	s.Must("flush tables; do 'still logged'")
+	s.want("select * from mysql.general_log", "REPAIR TABLE")
 	s.want("repair table mysql.general_log", "used as it is")
-	s.want("select count(*) > 0 from mysql.general_log", "1;")
+	s.want("select count(*) from mysql.general_log where argument like 'flush%still logged%'", "1;")
+
+	s.Must("insert into text values (1, '')") // a whole table is copied over one in use
+	s.write("text.CSV", s.read("empty.CSV"))
+	s.write("text.CSM", s.read("empty.CSM"))
+	s.want("flush tables; select count(*) from text", "3;")
 }
 
 // MySQL uses the files that have checksums, and nothing that it does to them looks like damage, even if it is killed.
