@@ -57,7 +57,7 @@ type clusterCommand struct {
 	at     string
 	wait   bool
 	json   bool
-	mysql  bool // init
+	mysql  bool // the --mysql flag of init
 	code   *int
 	stderr io.Writer
 }
@@ -388,8 +388,8 @@ func smallerReplicas(s *member.Status) (ids []route.NodeID) {
 	return ids
 }
 
-// hostsOf returns the number of hosts if there are too few for all copies of a key, and otherwise 0. Machines that were
-// cloned from one image often have the same id.
+// hostsOf returns the number of hosts if there are too few for all copies of a key, and otherwise 0. This often happens
+// with machines that were cloned from one image, which have the same machine ID.
 func hostsOf(s *member.Status) int {
 	hosts, serving := map[string]bool{}, 0
 	for _, n := range s.Nodes {
@@ -409,7 +409,7 @@ func stateOf(n member.NodeStatus) string {
 	switch {
 	case !n.Alive && n.Release == "":
 		return "not seen yet"
-	case !n.Alive && n.Phase == "leaving": // it has the only copy of some slots, so it must return or leave must be repeated
+	case !n.Alive && n.Phase == "leaving": // the node has the only copy of some slots, so it must come back, or `panda cluster leave` must be repeated
 		return "leaving, down for " + console.Span(n.SinceS)
 	case !n.Alive:
 		return "down for " + console.Span(n.SinceS)

@@ -16,7 +16,7 @@ import (
 func TestClusterWaits(t *testing.T) {
 	for name, c := range map[string]struct {
 		order  []string
-		phases []string // of the live node, one for each request
+		phases []string // the live node's phase, one for each request
 		says   string
 	}{
 		"a node joins": {[]string{"join", "127.0.0.1:1", "token"}, []string{"serving"}, "3 copies wait for a node that is down"},
@@ -35,7 +35,7 @@ func TestClusterWaits(t *testing.T) {
 		code, _, stderr := run(t, append(append([]string{"cluster"}, c.order...), "--wait", "--at", strings.TrimPrefix(node.URL, "http://"))...)
 		node.Close()
 		if code != 0 || strings.Count(stderr, c.says) != 1 || asked != len(c.phases) {
-			t.Errorf("%s: code %d after %d questions: %s", name, code, asked, stderr)
+			t.Errorf("%s: exit code %d after %d requests: %s", name, code, asked, stderr)
 		}
 	}
 }

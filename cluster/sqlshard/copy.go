@@ -28,7 +28,8 @@ const (
 	// headerBytesMax is enough for the names of a million files.
 	headerBytesMax = 256 << 20
 
-	// A source waits for DDL, a backup or another copy, but not as long as the target waits for the source.
+	// A source waits up to snapshotWaitMax for DDL, a backup or another copy. That is shorter than the time that the
+	// target waits for the source.
 	snapshotWaitMax    = time.Minute
 	snapshotRetryPause = 20 * time.Millisecond
 )
@@ -47,7 +48,7 @@ func (m *machine) WriteCopy(ctx context.Context, stream io.ReadWriter) error {
 		return errClosed
 	}
 	defer in.users.Done()
-	if m.merges.Load() { // the copy would dispute the remaining entries
+	if m.merges.Load() { // a replica made from this copy would dispute the remaining entries
 		return errMerging
 	}
 	if in.badTable.Load() { // the copy could displace the last replica that has the table
@@ -60,7 +61,7 @@ func (m *machine) WriteCopy(ctx context.Context, stream io.ReadWriter) error {
 	return err
 }
 
-// checkCopyable reads all files as a copy would. It has no effect, even if it finds damage.
+// checkCopyable reads all files in the same way as a copy does. It changes nothing, even if it finds damage.
 func (m *machine) checkCopyable(ctx context.Context) error {
 	in := m.acquire()
 	if in == nil {
@@ -115,7 +116,7 @@ func (m *machine) writeCopy(ctx context.Context, in *instance, stream io.Writer)
 	return err
 }
 
-// takeSnapshot returns the binary log and the tables as of one index.
+// takeSnapshot returns the binary log and the tables, both as of the same log index.
 func (in *instance) takeSnapshot(ctx context.Context) (image *replicated.Image, snapshot *datadir.Snapshot, err error) {
 	for deadline := time.Now().Add(snapshotWaitMax); ; {
 		image, err = in.replica.Log().TakeImage(func() (err error) {
@@ -148,8 +149,8 @@ func (w *copyWriter) Write(data []byte) (int, error) {
 	return w.stream.Write(data)
 }
 
-// InstallCopy implements consensus.StateMachine. The old directory stays as it is until the copy is complete. It is then
-// set aside, unless it was merely behind the log.
+// InstallCopy implements consensus.StateMachine. The old directory stays as it is until the copy is complete. Then the
+// old directory is deleted if it was merely behind the log, and is set aside otherwise.
 func (m *machine) InstallCopy(_ context.Context, from route.NodeID, stream io.ReadWriter) error {
 	storage := m.options.Storage
 	err := receiveCopy(storage, stream)
@@ -174,7 +175,7 @@ func (m *machine) InstallCopy(_ context.Context, from route.NodeID, stream io.Re
 	return m.openLocked("")
 }
 
-// receiveCopy writes the state file last, which marks a copy as complete.
+// receiveCopy stores a copy from a stream. It writes the state file last, because that file marks the copy as complete.
 func receiveCopy(storage Storage, stream io.Reader) error {
 	sum := crc32.New(castagnoli)
 	r := io.TeeReader(bufio.NewReader(stream), sum)
@@ -203,8 +204,8 @@ func receiveCopy(storage Storage, stream io.Reader) error {
 	return header.State.Write(folder)
 }
 
-// checkRoom refuses a copy that cannot fit. Otherwise each retry would fill the disk, which the node's other replicas
-// share.
+// checkRoom refuses a copy that does not fit on the disk. Otherwise each retry would fill the disk, which the node's
+// other replicas share.
 func checkRoom(folder dio.FS, files []datadir.SnapshotFile) error {
 	var needed int64
 	for _, f := range files {

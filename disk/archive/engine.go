@@ -86,7 +86,8 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 	return errors.Join(err, f.Sync(), f.Close(), e.disk.SyncFolder(path.Dir(t.Path)))
 }
 
-// forget keeps a later Open from sharing a file that no longer has its name.
+// forget removes the table's file from the set of shared files, so that a later Open does not reuse a file that was
+// dropped or renamed.
 func (e *Engine) forget(t *disk.Table) {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -110,7 +111,7 @@ func (e *Engine) Rename(t, to *disk.Table) error {
 	return errors.Join(e.disk.Rename(t.Path+dataEnd, to.Path+dataEnd), e.disk.SyncFolder(path.Dir(t.Path)), e.disk.SyncFolder(path.Dir(to.Path)))
 }
 
-// Truncate is refused, like every other removal of rows.
+// Truncate always fails, because ARCHIVE does not support removing rows.
 func (e *Engine) Truncate(t *disk.Table) error { return errno.New(errno.IllegalHa, t.Name) }
 
 // Begin begins a transaction.

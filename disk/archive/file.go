@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// A file is an open .ARZ file, which all open tables of its name share.
+// A file is an open .ARZ file. All open instances of the table share it.
 type file struct {
 	engine *Engine
 	name   string
@@ -43,7 +43,8 @@ func counterColumn(t *disk.Table) int {
 	return -1
 }
 
-// counterValue returns a value of the AUTO_INCREMENT column as the header stores it: a negative one is huge.
+// counterValue returns a value of the AUTO_INCREMENT column as the header stores it. A negative value becomes a large
+// unsigned number.
 func counterValue(c *disk.Column, v []byte) uint64 {
 	if c.Unsigned() {
 		return disk.FormRow.Uint(v)

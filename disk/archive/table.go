@@ -49,7 +49,8 @@ func (t *table) Details() (*disk.Details, error) {
 	return &disk.Details{AutoIncrement: t.header.get(autoIncrementAt) + 1}, nil
 }
 
-// Reserve implements disk.AutoIncrementer. Writers hold the table's lock, so the next row has the value.
+// Reserve implements disk.AutoIncrementer. Writers hold the table's lock, so the next row inserted gets the returned
+// value.
 func (t *table) Reserve(_ int, offset, step uint64) (first uint64, err error) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -72,7 +73,7 @@ type cursor struct {
 	sorted []*disk.Row              // the rest of an index scan that had to sort
 }
 
-// Scan reads the whole file, also for a range of the one index that a table may have.
+// Scan always reads the whole file, even for an index range scan.
 func (t *table) Scan(s *disk.Scan) (disk.Cursor, error) {
 	t.mu.Lock()
 	err, columns := t.flush(), len(t.definition.Columns)
@@ -106,7 +107,7 @@ func (t *table) Scan(s *disk.Scan) (disk.Cursor, error) {
 	c.within = func(row *disk.Row) bool {
 		return passes(row.Values[at], s.Low, s.LowOpen, 1) && passes(row.Values[at], s.High, s.HighOpen, -1)
 	}
-	if index.Unique && !negative { // its values ascend
+	if index.Unique && !negative { // the column's values are in ascending order
 		return c, nil
 	}
 	sorted := []*disk.Row{}

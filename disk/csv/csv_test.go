@@ -147,7 +147,7 @@ func each(t *testing.T, r disk.OpenTable, x disk.Transaction, do func(a int, row
 	}
 }
 
-// textOf is what a file of the table has.
+// textOf returns the contents of one of the table's files.
 func textOf(t *testing.T, folder dio.FS, name string) string {
 	t.Helper()
 	f, err := folder.Open(name, dio.ReadOnly)
@@ -184,7 +184,7 @@ func TestChanges(t *testing.T) {
 		t.Fatal(err)
 	}
 	if rows, err := read(t, before); len(rows) != 5 || err != nil {
-		t.Errorf("with a row that came later there are %d, %v", len(rows), err)
+		t.Errorf("after a later insert, the scan returned %d rows, %v", len(rows), err)
 	}
 	each(t, r, x, func(a int, old *disk.Row) error {
 		switch a {
@@ -219,7 +219,7 @@ func TestChanges(t *testing.T) {
 		t.Fatal(err)
 	}
 	if m := readMeta(folder, "t"); m.rows != 4 || !m.closed {
-		t.Errorf("the .CSM says %d rows, closed: %v", m.rows, m.closed)
+		t.Errorf("the .CSM file records %d rows, closed: %v", m.rows, m.closed)
 	}
 }
 
@@ -255,12 +255,12 @@ func TestTruncated(t *testing.T) {
 	}
 }
 
-// A power failure tears the line that follows a deletion.
-func TestTornLineIsNoTruncation(t *testing.T) {
+// TestTornLineIsNotTruncation simulates a power failure that tears a line written after a deletion.
+func TestTornLineIsNotTruncation(t *testing.T) {
 	folder := diotest.New()
 	write(t, folder, "t.CSV", "1,a,a,1\n2,a,a,2\n")
 	writeMeta(folder, "t", meta{rows: 2, closed: true}, false)
-	folder = folder.Crash(diotest.Tears(1)[2]) // which keeps all writes
+	folder = folder.Crash(diotest.Tears(1)[2]) // this tear keeps all writes
 	r, x := begin(t, folder)
 	for _, id := range []uint64{0, 8} {
 		if err := x.Delete(r, &disk.Row{ID: binary.BigEndian.AppendUint64(nil, id)}); err != nil {
@@ -270,7 +270,7 @@ func TestTornLineIsNoTruncation(t *testing.T) {
 	if err := x.Commit(); err != nil {
 		t.Fatal(err)
 	}
-	folder = folder.Crash(diotest.Tears(1)[0]) // which loses all that is not synced
+	folder = folder.Crash(diotest.Tears(1)[0]) // this tear loses all unsynced writes
 	write(t, folder, "t.CSV", "7,\"b")
 	r, _ = begin(t, folder)
 	if rows, err := read(t, r); len(rows) != 0 || err != nil {
@@ -278,7 +278,7 @@ func TestTornLineIsNoTruncation(t *testing.T) {
 	}
 }
 
-// TestReplaced reads a file that replaced the table's own before its first use.
+// TestReplaced reads a table whose file was replaced before its first use.
 func TestReplaced(t *testing.T) {
 	folder := diotest.New()
 	if err := New(folder, true, 0, nil).Create(definition(), nil); err != nil {

@@ -26,7 +26,7 @@ type table struct {
 	count    int64
 	used     bool           // the in-use flag is set in the .CSM
 	isSealed bool           // the .CSM has the checksum of the whole file
-	changed  [][]byte       // lines of updated rows, with which the next file begins; nil: deleted since
+	changed  [][]byte       // lines of updated rows, which will begin the next file; nil for a row that was then deleted
 	gone     map[int64]bool // offsets of the lines that the next file omits
 	refusal  error          // of a file with a wrong checksum, which is not read again for each statement
 	closed   bool

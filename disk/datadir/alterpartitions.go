@@ -12,18 +12,19 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 )
 
-// Intents that concern some partitions of a table. They name partitions by what follows #P# in their file names.
+// These intents affect only some partitions of a table. They name a partition by the suffix after #P# in its file
+// names.
 const (
-	// intentChangePartitions has the old and the new list of partitions. The new ones are created, and the new .frm file is
-	// written under nextDefinitionSuffix. Replacing the .par file is the commit point.
+	// intentChangePartitions records the old and the new list of partitions. The operation creates the new partitions,
+	// and writes the new .frm file under nextDefinitionSuffix. Replacing the .par file is the commit point.
 	intentChangePartitions = "change partitions"
-	// intentEmptyPartitions has the partitions to truncate. Writing it is the commit point.
+	// intentEmptyPartitions records the partitions to truncate. Writing the intent is the commit point.
 	intentEmptyPartitions = "empty partitions"
 
 	nextDefinitionSuffix = ".frm.next"
 )
 
-// ChangePartitions gives a closed table a new definition, now, with the partitions listed in details. It creates the
+// ChangePartitions gives a closed table the new definition `now`, with the partitions listed in details. It creates the
 // new partitions, and drops those that are no longer listed, with their rows. The other partitions are untouched.
 func (d *Dir) ChangePartitions(now *disk.Table, details *disk.Details) error {
 	if err := checkNameLength(now.Name, details.Partitions); err != nil {
@@ -39,7 +40,7 @@ func (d *Dir) ChangePartitions(now *disk.Table, details *disk.Details) error {
 	}
 	list := partitionList(details.Partitions, old[0].Engine)
 	added := slices.DeleteFunc(slices.Clone(list), func(p frm.Partition) bool { return slices.Contains(old, p) })
-	err = d.eachPartition(added, now.Path, func(_ disk.Definer, part *disk.Table, _ *frm.Partition) error { // undoing would drop it
+	err = d.eachPartition(added, now.Path, func(_ disk.Definer, part *disk.Table, _ *frm.Partition) error { // refuse an existing partition, which an undo would drop
 		return fmt.Errorf("%s: %w", part.Path, ErrTableExists)
 	})
 	if err != nil {
@@ -102,7 +103,7 @@ func partitionList(files []string, engine string) (list []frm.Partition) {
 	return list
 }
 
-// formatPartitionList joins the names with spaces, which no file name has.
+// formatPartitionList joins the names with spaces, which cannot occur in file names.
 func formatPartitionList(list []frm.Partition) string {
 	files := make([]string, len(list))
 	for i, p := range list {

@@ -34,12 +34,12 @@ func (d *Dir) InferTable(n Name) *disk.Table {
 	if e, err := d.innodb(); err == nil && e.Has(n.Path) {
 		t.Engine = "InnoDB"
 	} else if d.exists(n.Path + ".par") {
-		t.Partitions = []byte("PARTITION BY") // Drop reads the list from that file
+		t.Partitions = []byte("PARTITION BY") // Drop reads the list from the .par file
 	}
 	return t
 }
 
-// CheckNotLost returns an error if a MyISAM table has rows, although it has no .frm file.
+// CheckNotLost returns an error if a MyISAM table has rows but no .frm file.
 func (d *Dir) CheckNotLost(schema, table string) error {
 	at := PathOf(schema, table)
 	f, err := d.disk.Open(at+".MYD", dio.ReadOnly)
@@ -71,7 +71,7 @@ func MismatchError(err error) *errno.Error {
 
 // partsOf returns those of a table's storedParts that have an engine.
 func (d *Dir) partsOf(t *disk.Table, engine disk.EngineKind) []*disk.Table {
-	parts, _ := d.storedParts(t) // opening the table reports it
+	parts, _ := d.storedParts(t) // opening the table reports any error
 	return slices.DeleteFunc(parts, func(p *disk.Table) bool { return p.Kind() != engine })
 }
 

@@ -33,9 +33,9 @@ type Dir struct {
 	singleSchema bool  // the tables are in the directory itself
 
 	descriptors *descriptorCache // disk, as its concrete type
-	snapshots   *snapshotFS      // below descriptors
+	snapshots   *snapshotFS      // the file system that descriptors wraps
 
-	syncKeepsName bool                   // see syncKeepsName
+	syncKeepsName bool                   // the result of the function syncKeepsName
 	creating      atomic.Pointer[string] // the path of the table whose .frm file is not valid yet
 
 	triggerNames sync.Map   // by folder, the first result of listTriggerNames
@@ -64,19 +64,20 @@ type Options struct {
 	// Failed, unless nil, is called when a sync has failed or InnoDB needs recovery, before any caller gets the error. The
 	// outcome of a commit is then unknown, so a server exits.
 	Failed func(error)
-	// ForceMyISAMRepair lets the repair after a crash drop unreadable rows. A replica always does, since its log repeats them.
+	// ForceMyISAMRepair lets the repair after a crash drop unreadable rows. A replica always drops them, because its
+	// log restores them.
 	ForceMyISAMRepair bool
 	// LogFiles and LogFileBytes size a new redo log; 0: MySQL's default.
 	LogFiles     int
 	LogFileBytes int64
-	// SyncKeepsName says that syncing a new file also makes its name durable. Open finds that out by itself.
+	// SyncKeepsName means that syncing a new file also makes its name durable. Open detects this automatically.
 	SyncKeepsName bool
 	// Replica opens the directory for a cluster. Without it, Write is refused for a directory that has a ReplicaFile.
 	Replica bool
 	// Budget is memory that several directories share. It replaces PoolBytes.
 	Budget *Budget
 
-	scratch bool // the files end with the process
+	scratch bool // the files are discarded when the process exits
 }
 
 // uncommittedMemoryDivisor limits the changes of open transactions to this fraction (1/n) of memory.
@@ -210,7 +211,8 @@ func (d *Dir) unlock() {
 	d.locks = nil
 }
 
-// Unclean returns what Options.Force has overridden: the reason why rows may be missing, stale or uncommitted.
+// Unclean returns the error that Options.Force has overridden. It explains why rows may be missing, stale or
+// uncommitted.
 func (d *Dir) Unclean() error {
 	if d.running != nil {
 		return d.running
@@ -319,7 +321,7 @@ func (d *Dir) Find(schema, table string) (Name, error) {
 		return Name{schema, table, exact}, nil // avoids listing what may be thousands of files
 	}
 	if d.o.Write && schema != "" && !d.singleSchema && !strings.HasPrefix(schema, "#") && !strings.HasPrefix(table, "#") {
-		return Name{}, fmt.Errorf("%s.%s: %w", schema, table, ErrNoTable) // only names with #mysql50# have files of other names
+		return Name{}, fmt.Errorf("%s.%s: %w", schema, table, ErrNoTable) // only a name with the prefix #mysql50# can have a different file name
 	}
 	names, err := d.Tables(schema)
 	if errors.Is(err, ErrNoTables) {

@@ -56,7 +56,7 @@ func (d *Dir) CreateSchema(name string, id uint16) error {
 	return err
 }
 
-// DropSchema removes a database, whose tables were dropped before.
+// DropSchema removes a database. Its tables must already have been dropped.
 func (d *Dir) DropSchema(name string) error {
 	if err := d.checkWritable(); err != nil {
 		return err

@@ -13,9 +13,9 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb"
 )
 
-// An InnoDB table is defined in three places: the dictionary, which changes atomically, its .ibd file and its .frm file.
-// While they may disagree, a marker file with this extension exists beside them, and settle makes them agree after a crash
-// or an error. Each operation needs three syncs:
+// An InnoDB table is defined in three places: its .ibd file, its .frm file, and the dictionary, which changes
+// atomically. While they may disagree, a marker file with this extension exists beside them, and settle makes them
+// agree after a crash or an error. Each operation needs three syncs:
 //
 //	CREATE            marker, .frm (sync), .ibd (sync), dictionary (sync)
 //	DROP              marker (sync), dictionary (sync), remove both files (sync)
@@ -50,7 +50,7 @@ func (d *Dir) withMarker(table, text string, waitFor []*disk.Table, do func(e *i
 		return err
 	}
 	defer d.creating.Store(nil)
-	if err = do(e); err != nil && e.Failed() == nil { // otherwise only recovery knows what the dictionary has
+	if err = do(e); err != nil && e.Failed() == nil { // after a fatal error, only recovery can tell what the dictionary contains
 		err = errors.Join(err, d.settle(e, table))
 	}
 	return err
@@ -103,7 +103,7 @@ func (d *Dir) createInnoDB(t *disk.Table, details *disk.Details, definition []by
 		d.creating.Store(&table)
 		err := d.writeFile(table+".frm", definition)
 		if err == nil {
-			err = e.Create(t, details) // syncs the folder, if names need that
+			err = e.Create(t, details) // also syncs the folder, if the file system requires that
 		}
 		if err == nil {
 			err = d.disk.Remove(table + markerExtension)
@@ -149,7 +149,8 @@ func (d *Dir) renameInnoDB(t, to *disk.Table, replace bool) error {
 	})
 }
 
-// finishMove renames the .frm file of a table that has moved in the dictionary, unless that is done.
+// finishMove renames the .frm file of a table that was renamed in the dictionary, unless the file already has its new
+// name.
 func (d *Dir) finishMove(from, to string) error {
 	err := d.disk.Rename(from+".frm", to+".frm")
 	if errors.Is(err, fs.ErrNotExist) {
@@ -215,7 +216,8 @@ func (d *Dir) settle(e *innodb.Engine, table string) error {
 	return d.endOperation(table)
 }
 
-// matchFiles removes the files of a table that the dictionary lacks, or else makes the dictionary follow the .frm file.
+// matchFiles removes a table's files if the dictionary lacks the table. Otherwise it updates the dictionary to match
+// the .frm file.
 func (d *Dir) matchFiles(e *innodb.Engine, table string) error {
 	if err := d.removeUnsynced(table + newDefinitionExtension); err != nil {
 		return err
@@ -227,9 +229,9 @@ func (d *Dir) matchFiles(e *innodb.Engine, table string) error {
 	case !e.Has(table):
 		return errors.Join(d.removeUnsynced(table+".frm"), d.removeUnsynced(table+".ibd"))
 	case err != nil:
-		return nil // the table's users get the error
+		return nil // the error is reported when the table is used
 	}
-	if err = e.MatchDefinition(t); errors.Is(err, fs.ErrNotExist) { // likewise without its .ibd file
+	if err = e.MatchDefinition(t); errors.Is(err, fs.ErrNotExist) { // a missing .ibd file is also reported when the table is used
 		err = nil
 	}
 	return err

@@ -21,7 +21,8 @@ var ErrIncomplete = errors.New("a file is missing or truncated")
 // filesOfEngines has the data files that a table or a partition needs. The InnoDB engine lists its own.
 var filesOfEngines = map[disk.EngineKind][]string{disk.MyISAM: {".MYD", ".MYI"}, disk.Archive: {".ARZ"}, disk.CSV: {".CSV"}, disk.Merge: {mergeExtension}}
 
-// A wholeCheck finds the files that a Snapshot lacks. A server goes on using a file that was removed while it is open.
+// A wholeCheck finds the files that a Snapshot lacks. The server itself may not notice, because it can still use an
+// open file that was removed.
 type wholeCheck struct {
 	boot   uint32
 	sizes  map[string]int64
@@ -48,7 +49,7 @@ func (c *wholeCheck) isDefined(table string) bool {
 	return ok && !strings.HasPrefix(path.Base(table), "#sql")
 }
 
-// checkList checks what the names and sizes tell. c may be nil.
+// checkList checks the files' names and sizes. c may be nil.
 func (c *wholeCheck) checkList() error {
 	if c == nil {
 		return nil
@@ -95,7 +96,7 @@ func (c *wholeCheck) tableOfRows(name string) string {
 	return ""
 }
 
-// checkHead checks what the first bytes of a file tell. c may be nil.
+// checkHead checks the first bytes of a file for signs of missing data. c may be nil.
 func (c *wholeCheck) checkHead(name string, head []byte) error {
 	if c == nil {
 		return nil

@@ -48,7 +48,7 @@ func ParseTriggers(data []byte) (triggers []Trigger, err error) {
 
 var triggerKeyword = regexp.MustCompile(`(?i)trigger`)
 
-// sumTriggers leaves out the definers, which administrators replace with sed.
+// sumTriggers returns the checksum of the triggers. It omits the definers, which administrators often replace with sed.
 func sumTriggers(triggers []Trigger) string {
 	var text []byte
 	for _, t := range triggers {
@@ -60,7 +60,8 @@ func sumTriggers(triggers []Trigger) string {
 	return sumText(text)
 }
 
-// AppendCheckedTriggers is AppendTriggers with a checksum. It comes first, so that a truncated file still has it.
+// AppendCheckedTriggers is like AppendTriggers, but adds a checksum. The checksum comes first, so that a truncated file
+// still has it.
 func AppendCheckedTriggers(dst []byte, triggers []Trigger) []byte {
 	return appendTriggerLines(fmt.Appendf(dst, "TYPE=TRIGGERS\n%s=%s\n", sumName, sumTriggers(triggers)), triggers)
 }

@@ -21,9 +21,10 @@ import (
 const (
 	// drainGrace is how long open transactions may go on before a planned change of leader.
 	drainGrace = 2 * time.Second
-	// sessionPollInterval is how often a replica looks at the sessions that it waits for.
+	// sessionPollInterval is how often a replica polls the sessions that it waits for.
 	sessionPollInterval = 5 * time.Millisecond
-	// replicaRowEventBytes is the size of row events. It is larger than MySQL's default, which costs more headers.
+	// replicaRowEventBytes is the size of row events. It is larger than MySQL's default, because smaller events need
+	// more headers.
 	replicaRowEventBytes = 8 << 10
 
 	// SharedStateFile is the shared file that has the state of Replica.Share.
@@ -31,8 +32,8 @@ const (
 	sharedSlaveFile = "slave"
 )
 
-// replicaDefaults apply if the user has not configured a binary log. They keep the log from refusing stored functions
-// and from filling the disk.
+// replicaDefaults apply if the user has not configured a binary log. With them, stored functions are not refused, and
+// the log does not fill the disk.
 var replicaDefaults = map[string]string{"log_bin_trust_function_creators": "ON", "expire_logs_days": "10"}
 
 // Consensus is the group of replicas, as one of them sees it.
@@ -46,7 +47,7 @@ type Consensus interface {
 	ReadIndex(ctx context.Context) error
 	// Resign ends the leadership. It must not block.
 	Resign()
-	// HandOver asks for a planned change of leader, if another replica is fit for it. It must not block.
+	// HandOver requests a planned change of leader, if another replica is able to lead. It must not block.
 	HandOver()
 	// ReportDamage notes that a statement has failed on a damaged or missing file. It must not block.
 	ReportDamage(err error)
@@ -85,7 +86,7 @@ type Replica struct {
 	closing   context.Context
 	close     context.CancelFunc
 
-	leaderTerm atomic.Pointer[leaderTerm] // nil: it does not lead
+	leaderTerm atomic.Pointer[leaderTerm] // nil if this replica is not the leader
 	doubtful   atomic.Bool                // the directory may have changes that the log lacks
 	readers    atomic.Int64               // read-only sessions that are not closed yet
 	follower   *follower                  // nil until the first entry after a start or a leader term
@@ -93,8 +94,8 @@ type Replica struct {
 	merges        atomic.Bool // see MergeConflicts
 	disputedTable string      // the table whose rows conflict with the entry being applied
 
-	flowing atomic.Pointer[context.Context] // canceled while a slow entry holds up the log
-	holdUp  context.CancelFunc              // cancels flowing
+	flowing atomic.Pointer[context.Context] // canceled while a slow entry delays the log
+	holdUp  context.CancelFunc              // cancels the context in the flowing field
 
 	// captured collects the statements with which the holder of programsLock changes the system tables.
 	captured  atomic.Pointer[[][]byte]
@@ -241,7 +242,7 @@ func (r *Replica) announce(note *replicaNote, then func()) error {
 	return r.log.Announce(text, then)
 }
 
-// resign ends the leader term at once, so that no other statement proceeds when a failed commit releases its locks.
+// resign ends the leader term at once, so that no other statement can proceed after a failed commit releases its locks.
 func (r *Replica) resign() {
 	if t := r.leaderTerm.Load(); t != nil && !t.over.Swap(true) {
 		t.cancel()
@@ -265,7 +266,7 @@ func (r *Replica) sessionsOf(t *leaderTerm) (all []*Session) {
 	return all
 }
 
-// Drain holds back new transactions, and waits a while for the open ones. StepDown must follow.
+// Drain blocks new transactions, and waits a limited time for the open ones. StepDown must follow.
 func (r *Replica) Drain() {
 	t := r.leaderTerm.Load()
 	if t == nil {
@@ -287,7 +288,8 @@ func (r *Replica) Drain() {
 	}
 }
 
-// StepDown ends the leader term. When it returns, its sessions are closed, and have left no transaction and no lock.
+// StepDown ends the leader term. When it returns, the term's sessions are closed, and none of their transactions or
+// locks remain.
 func (r *Replica) StepDown() {
 	r.log.SetTerm(0)
 	if t := r.leaderTerm.Load(); t != nil {
@@ -344,7 +346,8 @@ func (r *Replica) Close() {
 	}
 }
 
-// Share replicates a state. Each replica passes it to Server.ApplyShared, now and whenever the replica is opened.
+// Share replicates the shared state. Each replica passes it to Server.ApplyShared, now and whenever the replica is
+// opened.
 func (r *Replica) Share(term uint64, state []byte) error {
 	err := r.log.WriteShared(term, SharedStateFile, state)
 	switch {
@@ -365,7 +368,7 @@ func (r *Replica) applyShared(state []byte) error {
 	return nil
 }
 
-// binaryLogSettings returns the variables that the binary log follows.
+// binaryLogSettings returns the variables that control the binary log.
 func (s *Server) binaryLogSettings() binlog.LogSettings {
 	g := s.variables
 	return binlog.LogSettings{ServerID: uint32(g.Number("server_id")), FileBytes: int64(g.Number("max_binlog_size")), SyncEvery: g.Number("sync_binlog"),

@@ -74,7 +74,7 @@ func (f *follower) warnOfDifference(t *disk.Table) {
 		return
 	}
 	f.warned[name] = time.Now()
-	f.replica.warn("a row of " + name + " differed from the leader's, whose change replaces it. If all followers say so, the leader had lost a change; " +
+	f.replica.warn("a row of " + name + " differed from the leader's row, and was overwritten by the leader's change. If all followers report this, the leader had lost a change; " +
 		"the binary log has the row's history. Run `panda cluster slots --check`")
 }
 
@@ -110,7 +110,7 @@ func (r *Replica) Apply(entries []replicated.Entry) error {
 		switch {
 		case err == nil:
 			entries = entries[n:]
-		case n > 1 && !r.Broken(): // together they may be too large
+		case n > 1 && !r.Broken(): // the merged entries may be too large for one commit
 			limit = -1
 		case r.disputedTable != "" && !r.Broken():
 			return &DisputeError{entries[0].Index, r.disputedTable}
@@ -219,12 +219,12 @@ func (f *follower) RunRows(h binlog.Header, flags uint16, do func() error) error
 	return f.rowHost.RunRows(h, flags, do)
 }
 
-// commitRows applies the row events of entries, and commits them together with the entries. If the applier rows is nil,
-// it only commits.
+// commitRows applies the row events of entries, and commits them together with the entries. If the parameter `rows` is
+// nil, it only commits.
 func (f *follower) commitRows(entries []replicated.Entry, rows *applier.RowApplier) error {
 	var failure error // the full error; the statement keeps only its code
 	err := f.runAsStatement(rowEventText, func() error {
-		f.txn.Begin(false) // fails only with a snapshot
+		f.txn.Begin(false) // Begin can fail only if it takes a snapshot
 		for i := 0; i < len(entries) && rows != nil && failure == nil; i++ {
 			f.hasResults = entries[i].HasResults
 			failure = rows.ApplyAll(entries[i].Events, entries[i].Cascades)
@@ -254,7 +254,7 @@ func (f *follower) applyNoted(entries []replicated.Entry, note *replicaNote) err
 	r, e := f.replica, &entries[0]
 	var held []string
 	defer f.locks.manager.Release(&f.locks.owner, &held)
-	err := f.runAsStatement(rowEventText, func() error { // a global read lock must not come between the work and its position
+	err := f.runAsStatement(rowEventText, func() error { // no global read lock may be granted between doing the work and storing its position
 		err := f.locks.manager.Acquire(&f.locks.owner, mdl.GlobalKey, mdl.SharedWrite, &held)
 		if err == nil && note.Remedy == remedyDrop && len(note.Objects) > 0 && r.log.FindMark(e.Mark) == nil { // readers must not see the new table without its rows
 			err = f.locks.manager.Acquire(&f.locks.owner, note.Objects[0].Schema+"."+note.Objects[0].Name, mdl.Exclusive, &held)
@@ -271,12 +271,12 @@ func (f *follower) applyNoted(entries []replicated.Entry, note *replicaNote) err
 	if err != nil {
 		return err
 	}
-	r.server.tables.EmptyMemoryTables() // ALTER TABLE may have filled one
-	return r.dir.Commits().Sync()       // so that a crash rarely finds the mark
+	r.server.tables.EmptyMemoryTables() // ALTER TABLE may have filled a MEMORY table
+	return r.dir.Commits().Sync()       // sync now, so that crash recovery rarely finds the mark
 }
 
-// doMarkedWork sets a mark and runs those statements of an entry whose work the directory lacks. It returns the applier
-// for the entry's rows, or nil if the rows are already stored.
+// doMarkedWork sets a mark, and runs an entry's statements unless the directory already has their effects. It returns
+// the applier for the entry's rows, or nil if the rows are already stored.
 func (f *follower) doMarkedWork(e *replicated.Entry, note *replicaNote) (*applier.RowApplier, error) {
 	r := f.replica
 	m := r.log.FindMark(e.Mark)
@@ -308,9 +308,9 @@ func (f *follower) doMarkedWork(e *replicated.Entry, note *replicaNote) (*applie
 	return f.rows, f.runStatements(e, note)
 }
 
-// finishInterrupted completes the statement of an entry, which had begun to take effect before a crash.
+// finishInterrupted completes an entry's statement that had begun to take effect before a crash.
 func (f *follower) finishInterrupted(e *replicated.Entry, note *replicaNote, in *binlog.Intent) error {
-	if note.Catalog { // its statements replace or delete rows, unless they rename accounts
+	if note.Catalog { // these statements can be repeated, because they replace or delete rows, unless they rename accounts
 		if slices.ContainsFunc(note.System, func(text []byte) bool { return bytes.HasPrefix(text, []byte("UPDATE ")) }) {
 			return fmt.Errorf("%w: a crash interrupted the renaming of accounts", replicated.ErrDiverged)
 		}
@@ -374,7 +374,7 @@ func (f *follower) runDefinition(event []byte, note *replicaNote, systemZone *ti
 	err = f.RunQuery(q)
 	switch {
 	case err == nil && q.ErrorCode != 0:
-		return fmt.Errorf("'%.200s' succeeds here, and failed on the leader with error %d", q.Text, q.ErrorCode)
+		return fmt.Errorf("'%.200s' succeeded here, but failed on the leader with error %d", q.Text, q.ErrorCode)
 	case err != nil && toMySQLError(err).Code != errno.Code(q.ErrorCode):
 		return fmt.Errorf("'%.200s': %w", q.Text, err)
 	}

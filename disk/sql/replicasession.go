@@ -19,7 +19,7 @@ import (
 const (
 	// catchUpWaitMax is how long a read-only session waits for a leader, and for its replica to catch up.
 	catchUpWaitMax = 10 * time.Second
-	// heldUpAfter is how long a replica may apply one batch of entries before its readers turn to another replica.
+	// heldUpAfter is how long a replica may spend on one batch of entries before its readers switch to another replica.
 	heldUpAfter = 600 * time.Millisecond
 	// A failed write is attributed to a full disk if less than fullDiskBytes are free. No file grows by that much at
 	// once.
@@ -30,7 +30,8 @@ const (
 var (
 	// ErrNotLeader means that the statement has committed nothing, and that no transaction was open.
 	ErrNotLeader = clusterError(errno.GetTemporaryErrmsg, "This node does not lead the shard; try again")
-	// ErrRolledBack means that the open transaction has ended with the leadership, and has committed nothing.
+	// ErrRolledBack means that the open transaction was rolled back because the leadership ended. It has committed
+	// nothing.
 	ErrRolledBack = clusterError(errno.LockDeadlock, "The shard's leader has changed; try restarting transaction")
 	// ErrOutcomeUnknown means that the statement, or a part of it, may be committed.
 	ErrOutcomeUnknown = clusterError(errno.ErrorDuringCommit, "The shard's leader changed during the commit, which may or may not have succeeded")
@@ -48,17 +49,17 @@ type replicaSession struct {
 	session    *Session
 	leaderTerm *leaderTerm // nil: the session only reads
 	unreadable error       // why the statement could not open a table that exists
-	busy       atomic.Bool // it runs a statement, or has a transaction or locked tables
+	busy       atomic.Bool // the session is running a statement, or has a transaction or locked tables
 	usage      usage
 
 	// For read-only sessions.
 	locks    leaderLocks
-	pinnedAt disk.LogPosition // the end of the binary log at its LOCK TABLES
+	pinnedAt disk.LogPosition // the end of the binary log when the session ran LOCK TABLES
 
 	depth          int  // of nested calls of begin
-	wasTransaction bool // when the statement began
-	leftChanges    bool // the statement has changed the directory, and the log may lack that
-	left           bool // it is closed
+	wasTransaction bool // a transaction was open when the statement began
+	leftChanges    bool // the statement has changed the directory, and the log may lack those changes
+	left           bool // the session is closed
 	leaderMarks
 	leaderAhead
 }
@@ -76,7 +77,7 @@ func (s *Session) joinReplica() error {
 		}
 	} else {
 		rs.locks.session, s.evalSession.UserLocks, s.locks.owner.Fenced = s, &rs.locks, true
-		s.txn.SkipsShareLocks = true // share locks would block the log, but not the writers on the leader
+		s.txn.SkipsShareLocks = true // share locks would block the log, without blocking the writers on the leader
 	}
 	if rs.count().Add(1); rs.isOver() { // count before the check, so that endSessions waits for this session
 		rs.count().Add(-1)
@@ -146,7 +147,7 @@ func (rs *replicaSession) confirm() error {
 
 // abdicate ends the session's leader term.
 func (rs *replicaSession) abdicate() {
-	if !rs.leaderTerm.over.Load() { // it is the current one, since StepDown waits for this session
+	if !rs.leaderTerm.over.Load() { // the session's term is still the current one, because StepDown waits for this session
 		rs.resign()
 	}
 }
@@ -160,14 +161,14 @@ func (rs *replicaSession) catchUp(statement ast.Statement) error {
 	case readsNothing(statement) || callsOnlyLocks(statement):
 		return nil
 	case s.variables.StaleReads:
-	case s.txn.HasSnapshot() || s.locks.lockedTables != nil || s.locks.holdsGlobalReadLock(): // the log may be waiting for it
+	case s.txn.HasSnapshot() || s.locks.lockedTables != nil || s.locks.holdsGlobalReadLock(): // the log may be waiting for this session
 	default:
 		ctx, cancel := context.WithCancel(rs.closing)
 		defer cancel()
 		killed, began := s.evalSession.Killed, time.Now()
 		defer cancelWhen(func() bool { return isClosed(killed) || time.Since(began) >= catchUpWaitMax }, cancel)()
 		wait := rs.consensus.ReadIndex
-		if s.route != nil && s.route.pinnedBy() == "" && s.route.transactionState() <= Begun { // it can go on elsewhere
+		if s.route != nil && s.route.pinnedBy() == "" && s.route.transactionState() <= Begun { // the session can continue on another replica
 			wait = rs.CatchUp
 		}
 		if err := rs.waitInOnePlacement(ctx, wait); errors.Is(err, errHeldUp) {
@@ -207,8 +208,9 @@ func cancelWhen(condition func() bool, cancel func()) (stop func()) {
 	}
 }
 
-// waitInOnePlacement calls wait, and calls it again if the topology changed meanwhile. A database may have moved to
-// this shard during the wait, and the home shard acknowledged its last rows before this shard committed them.
+// waitInOnePlacement calls wait, and calls it again if the topology changed in the meantime. A database may have moved
+// to this shard during the wait. In that case the home shard acknowledged the database's last rows before this shard
+// committed them.
 func (rs *replicaSession) waitInOnePlacement(ctx context.Context, wait func(context.Context) error) error {
 	for {
 		before := rs.server.placement()
@@ -221,7 +223,7 @@ func (rs *replicaSession) waitInOnePlacement(ctx context.Context, wait func(cont
 // errHeldUp means that another replica would answer sooner.
 var errHeldUp = errors.New("the replica is busy with an entry")
 
-// CatchUp waits until the replica has applied all entries that were committed before the call. It gives up if a single
+// CatchUp waits until the replica has applied all entries that were committed before the call. It fails if a single
 // step takes longer than heldUpAfter, for example a long ALTER TABLE or a wait for a reader's lock.
 func (r *Replica) CatchUp(ctx context.Context) error {
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -234,8 +236,8 @@ func (r *Replica) CatchUp(ctx context.Context) error {
 	return err
 }
 
-// watchProgress cancels the context in r.flowing unless stop is called within heldUpAfter. In that case stop installs a
-// new context.
+// watchProgress cancels the context in r.flowing unless the returned function is called within heldUpAfter. If the
+// context was canceled, that function installs a new one.
 func (r *Replica) watchProgress() (stop func()) {
 	timer := time.AfterFunc(heldUpAfter, r.holdUp)
 	return func() {
@@ -251,8 +253,8 @@ func (r *Replica) resetFlow() {
 	r.flowing.Store(&ctx)
 }
 
-// readsNothing reports whether a statement cannot read any table. It returns false for nil, which means another
-// command.
+// readsNothing reports whether a statement cannot read any table. It returns false for nil, which stands for a command
+// other than a statement.
 func readsNothing(statement ast.Statement) bool {
 	q, ok := statement.(*ast.SetStatement)
 	if !ok {
@@ -288,7 +290,7 @@ func (rs *replicaSession) end(err error) error {
 	}
 	rs.settleMarks()
 	rs.busy.Store(s.client.replicator == nil && (s.txn.Active() || s.locks.lockedTables != nil))
-	if err != nil && rs.isDiskFull(err) { // the commit never reached the group, which would go on without this node
+	if err != nil && rs.isDiskFull(err) { // the commit never reached the group, which can continue without this node
 		rs.consensus.HandOver()
 	}
 	switch {
@@ -311,7 +313,8 @@ func (r *Replica) isDiskFull(err error) bool {
 	return err == nil && free < fullDiskBytes
 }
 
-// recheckSchema is called when USE has not found a database, which the replica may not have applied yet.
+// recheckSchema is called when USE has not found a database. The replica may not have applied the database's creation
+// yet.
 func (rs *replicaSession) recheckSchema(name string) (bool, error) {
 	if err := rs.end(rs.begin(nil)); err != nil {
 		return false, err
@@ -354,7 +357,8 @@ func checkReplicaVariable(name string, to *values.Value) error {
 	return nil
 }
 
-// limitIsolation keeps a read-only session from locking the rows that the log changes. Its snapshot is serializable.
+// limitIsolation lowers the isolation level of a read-only session, so that it does not lock rows that the log changes.
+// Reading from a snapshot is already serializable.
 func (s *Session) limitIsolation(level disk.Isolation) disk.Isolation {
 	if s.onlyReads() {
 		return min(level, disk.RepeatableRead)

@@ -56,7 +56,7 @@ func (n *node) fill(from int) {
 	n.must(strings.Join(statements, ";"))
 }
 
-// probe returns the node's answers by question. A question that gets an error has none.
+// probe returns the node's answers, keyed by question. A question that fails has no entry.
 func (n *node) probe() map[string]string {
 	answers := map[string]string{}
 	note := func(question, answer string, err error) {

@@ -16,7 +16,8 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// An accident damages a file, whose content it is given. It returns false if it does not apply.
+// An accident damages a file, and receives the file's content as an argument. It returns false if it does not apply to
+// the file.
 type accident func(t *testing.T, path string, content []byte) bool
 
 func rewrite(change func(content []byte) []byte) accident {
@@ -76,17 +77,17 @@ func accidentsOf(file string) map[string]accident {
 	return all
 }
 
-// isNew matches the accidents that leave MySQL nothing, so that it begins as on a new disk.
+// isNew matches the accidents that remove all of MySQL's files, so that MySQL starts as on a new disk.
 var isNew = regexp.MustCompile(`^(stopped|killed)/mysql/removed$`)
 
-// repeatedFiles are of the same kind as others.
+// repeatedFiles matches files that are of the same kind as other files in the test.
 var repeatedFiles = regexp.MustCompile(`/mysql/(help_|time_zone|ndb_|servers|func|slow_log|general_log|host|plugin|proxies_priv|procs_priv|columns_priv)[^/]*$|/shop/(audit|secret|audited)\.(frm|ibd)$|#P#p1`)
 
 // gateSample matches the combinations that the gate tries.
 var gateSample = regexp.MustCompile(`^(stopped|killed)/0+2.log/truncated$|^stopped/mysql/(shop/audited.TRG/removed|mysql/(removed|unreadable)|mysql/user.MYD/(emptied|content)|ibdata1/removed|ib_logfile0/removed)$|` +
 	`^killed/mysql/(ib_logfile0/(removed|content)|ib_logfile1/removed|shop/(own.ibd/removed|text.CSV/shortened|packed.ARZ/shortened|merged.MRG/emptied|own.frm/content))$`)
 
-// unusedFiles are those of a cluster node's own directory, which it no longer reads.
+// unusedFiles matches the files in a cluster node's own directory, which the node no longer reads.
 var unusedFiles = regexp.MustCompile(`^cluster/mysql/.`)
 
 func isTried(combination string) bool {
@@ -208,7 +209,7 @@ func (s *site) try(state, file, name string, want map[string]string) {
 		if refusal == "" || strings.Contains(refusal, "goroutine ") {
 			t.Errorf("no clear refusal:\n%s", refusal)
 		}
-		after := slices.DeleteFunc(listFiles(t, s.folderOf(state)), func(added string) bool { // the keys start before MySQL or the cluster refuses
+		after := slices.DeleteFunc(listFiles(t, s.folderOf(state)), func(added string) bool { // the keyspace starts, and may add files, before MySQL or the cluster refuses to start
 			return (strings.HasPrefix(file, "mysql") || strings.HasPrefix(file, "cluster")) && added == "0000000000000003.log"
 		})
 		if !slices.Equal(before, after) {
@@ -235,7 +236,7 @@ func (s *site) try(state, file, name string, want map[string]string) {
 	}
 }
 
-// transientFiles come and go with a start.
+// transientFiles matches files that a start may create or remove.
 var transientFiles = regexp.MustCompile(`(^|/)(panda-in-use|panda-reserve|panda-statistics)$`)
 
 // listFiles returns the files and folders below a folder, as far as they can be read.

@@ -48,7 +48,7 @@ func (s checkedDir) read(file string) []byte {
 	return data
 }
 
-// write replaces a file's content, or removes the file if that is nil.
+// write replaces a file's content, or removes the file if data is nil.
 func (s checkedDir) write(file string, data []byte) {
 	s.t.Helper()
 	err := os.WriteFile(s.path(file), data, 0o660)
@@ -64,7 +64,7 @@ func (s checkedDir) edit(file, old, new string) {
 	s.write(file, bytes.Replace(s.read(file), []byte(old), []byte(new), 1))
 }
 
-// want requires that the rows or the error of some statements contain a text.
+// want checks that the rows or the error of some statements contain the given text.
 func (s checkedDir) want(statements, text string) {
 	s.t.Helper()
 	var have []byte
@@ -115,7 +115,7 @@ func TestChecksumsBesideMySQL(t *testing.T) {
 	s.Must("drop database d")
 }
 
-// Whatever MySQL does to a table's header, panda does not take it for damage.
+// Panda does not mistake any of MySQL's changes to a table's header for damage.
 func TestChecksumsAfterMaintenance(t *testing.T) {
 	s := newCheckedDir(t)
 	statements := []string{"check table %s", "check table %s for upgrade", "analyze table %s", "optimize table %s", "repair table %s quick", "checksum table %s",
@@ -157,7 +157,8 @@ func TestWrongChecksums(t *testing.T) {
 	s.want("select count(*) from dynamic force index (v) where v = 'needle'", "2;")
 }
 
-// REPAIR TABLE takes the rows of a data file that was replaced alone, whether or not the table has checksums.
+// REPAIR TABLE accepts the rows of a data file that was replaced without the table's other files, whether or not the
+// table has checksums.
 func TestReplacedDataFile(t *testing.T) {
 	s := newCheckedDir(t)
 	s.Must("create table empty like fixed; create table same like fixed; insert into same select id + 10, n, v from fixed; flush tables")
@@ -169,7 +170,7 @@ func TestReplacedDataFile(t *testing.T) {
 	}
 }
 
-// Queries do without the keys that MySQL has disabled, and change no file, until ENABLE KEYS builds them.
+// Queries do not use the keys that MySQL has disabled, and change no file, until ENABLE KEYS builds those keys.
 func TestDisabledKeys(t *testing.T) {
 	s := newCheckedDir(t).restart(mysqld.Start)
 	s.Must("alter table parts add key (v); alter table parts disable keys; alter table dynamic disable keys; insert into dynamic values (4, 0, 'more')")
@@ -232,7 +233,7 @@ func TestChecksumsAfterMyISAMTools(t *testing.T) {
 	}
 }
 
-// Each damaged definition is refused, and the way out that its error names works.
+// Each damaged definition is refused, and the remedy that its error suggests works.
 func TestDamagedTexts(t *testing.T) {
 	s := newCheckedDir(t)
 	s.Stop()
@@ -279,7 +280,7 @@ func TestDamagedTexts(t *testing.T) {
 	s.Must("use made; create table t (a int); drop database made; drop database d")
 }
 
-// A .TRN file shows that a .TRG file is lost only if panda has written or checked both.
+// A .TRN file reveals the loss of a .TRG file only if panda has written or checked both files.
 func TestLeftTriggerName(t *testing.T) {
 	s := newCheckedDir(t)
 	s.Stop()
