@@ -19,7 +19,7 @@ func TestBackupRefusesMissingFiles(t *testing.T) {
 		"SET GLOBAL innodb_file_format = Barracuda; CREATE TABLE k (a INT) KEY_BLOCK_SIZE = 1; CREATE TEMPORARY TABLE brief (a INT); " +
 		"CREATE TABLE q (a INT) ENGINE=MyISAM PARTITION BY HASH (a) PARTITIONS 2; CREATE TABLE r (a INT) ENGINE=ARCHIVE PARTITION BY HASH (a) PARTITIONS 2; " +
 		"CREATE TABLE u (a INT) ENGINE=MERGE UNION=(m); CREATE TRIGGER g BEFORE INSERT ON i FOR EACH ROW SET NEW.a = 1; " +
-		"INSERT INTO z VALUES (1); INSERT INTO c VALUES (1); FLUSH TABLES; INSERT INTO r VALUES (1); INSERT INTO c VALUES (2); " +
+		"INSERT INTO m VALUES (1); INSERT INTO z VALUES (1); INSERT INTO c VALUES (1); FLUSH TABLES; INSERT INTO r VALUES (1); INSERT INTO c VALUES (2); " +
 		"CREATE TABLE big (v MEDIUMTEXT NOT NULL) ENGINE=CSV SELECT REPEAT('x', 600000) v FROM c")
 	refuse := func(name string) {
 		wantRefusal(t, name+": a file is missing or truncated", "backup", s.at("second"), "--pid", strconv.Itoa(s.Pid()))
