@@ -74,9 +74,11 @@ func TestBalanceSkipsADamagedReplica(t *testing.T) {
 	n.Start()
 	readAll := func() (failed int) {
 		for _, name := range databases {
-			if _, err := Text(n.Connect(), "SELECT * FROM "+name+".t"); err != nil {
+			conn := n.Connect()
+			if _, err := Text(conn, "SELECT * FROM "+name+".t"); err != nil {
 				failed++
 			}
+			conn.Close() // a handover that fails is repeated after 30 s, and max_connections would not last that long
 		}
 		return failed
 	}
