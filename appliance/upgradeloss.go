@@ -17,6 +17,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/credentials"
 	"github.com/pandabeardb/panda/appliance/mysqld"
 	"github.com/pandabeardb/panda/appliance/predecessor"
+	"github.com/pandabeardb/panda/wire/memcache"
 )
 
 // requesterPrefix, followed by a node's process ID, names the abstract Unix socket on which panda upgrade listens. The
@@ -100,7 +101,9 @@ func (p *process) examinePredecessor(o UpgradeOptions) (found predecessor.Findin
 		Memory: predecessor.Setting{Value: strconv.FormatInt(c.Memcache.Settings.MaxBytes, 10), Edited: isEdited(c.File)}, Tuning: memcacheTuning(c),
 		OnlyRedis: c.AsRedis, Redis: redisAccess(c, isEdited), Variables: map[string]predecessor.Setting{}, DataDir: c.MySQL.DataDir,
 	}
-	next.Memcache = predecessor.MemcacheAccess{Listens: len(c.Listeners) > 0 || c.Unix != nil, HasTLS: c.TLS != nil}
+	takesText := c.Unix != nil && c.Memcache.Protocol != memcache.ProtocolBinary ||
+		slices.ContainsFunc(c.Listeners, func(l config.Listener) bool { return l.Protocol != memcache.ProtocolBinary })
+	next.Memcache = predecessor.MemcacheAccess{Listens: takesText, HasTLS: c.TLS != nil}
 	if c.AuthFile != "" { // the start reports a file that cannot be read
 		next.Memcache.Login.User, next.Memcache.Login.Password, _ = credentials.FirstToken(c.AuthFile)
 	}

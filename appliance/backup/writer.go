@@ -37,7 +37,8 @@ func placeOf(dir string) (p place, err error) {
 // path, and a new host name or machine id, as in a new container; with both new, it is taken for a cloned disk.
 func (p place) continues(old place) bool {
 	sameHost, sameMachine := p.Host == old.Host, p.Machine == old.Machine
-	return sameHost && sameMachine && p.Path == old.Path || (sameHost || sameMachine) && p.Identity != "" && p.Identity == old.Identity
+	isUnidentified := p.Identity == "" && old.Identity == "" // so that a new container of the same volume goes on
+	return (sameHost || isUnidentified) && sameMachine && p.Path == old.Path || (sameHost || sameMachine) && p.Identity != "" && p.Identity == old.Identity
 }
 
 // checkWriter refuses a data folder other than that which the archive continues. With record, which needs the archive's

@@ -22,6 +22,9 @@ func TestPlaceContinues(t *testing.T) {
 			t.Errorf("%s: want %v", what, c.want)
 		}
 	}
+	if !(place{"f00d", "", "/data", ""}).continues(place{"beef", "", "/data", ""}) {
+		t.Error("a new container on a volume without identities is refused")
+	}
 	if (place{"db1", "m1", "/trial", ""}).continues(place{"db1", "m1", "/data", ""}) {
 		t.Error("folders without an identity count as the same")
 	}

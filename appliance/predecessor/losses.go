@@ -32,8 +32,9 @@ type Login struct{ User, Password string }
 
 // MemcacheAccess is what the configuration says of reaching memcache.
 type MemcacheAccess struct {
-	Listens, HasTLS bool
-	Login           Login // of the text protocol; zero: none
+	Listens bool // for the text protocol; the binary one cannot change settings
+	HasTLS  bool
+	Login   Login // of the text protocol; zero: none
 }
 
 // Successor is what the new process is configured with.

@@ -78,6 +78,9 @@ func TestExamine(t *testing.T) {
 	want("MEMORY tables d.m", "", lockedMySQL, admin("panda_mysql_shards 2", `panda_mysql_shard_leader{shard="1"} 1`))
 
 	want("MEMORY tables d.m", "", memcache, lockedMySQL)
+	if found := Examine([]Listener{memcache, lockedMySQL}, next); len(found.Losses) != 1 {
+		t.Errorf("a cluster stores its variables, but the losses are %q", found.Losses)
+	}
 
 	next.Redis.Users = [][]string{{"default", "on", "#0123"}}
 	want("Redis's role", "", memcache, lockedRedis)
