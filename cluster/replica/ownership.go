@@ -164,6 +164,13 @@ func (o *ownership) inherit(slots []uint16) {
 	o.env.Log.Info("this node has taken over slots of a dead node", "slots", len(slots))
 }
 
+// isInherited reports whether takeInherited has yet to return a slot and record its sequence.
+func (o *ownership) isInherited(slot uint16) bool {
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	return o.inherited.has(slot)
+}
+
 // takeInherited returns the slots inherited since the last call, provided that the given state is the newest one.
 func (o *ownership) takeInherited(adopted *topology.State) (slots slotSet) {
 	o.mu.Lock()

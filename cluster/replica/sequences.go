@@ -29,6 +29,11 @@ func (snd *sender) initOwnedSequences(old, s *topology.State) {
 		if s.Table.Owner(slot) != self || old.Table != nil && old.Table.Owner(slot) == self || !snd.ownership.isOpen(slot) {
 			continue
 		}
+		// The store's sequence may include a change that has not been sent. verifyInherited would announce that sequence,
+		// and the replicas would then discard the change as a duplicate.
+		if snd.ownership.isInherited(slot) {
+			continue
+		}
 		if now == nil {
 			now = snd.env.Store.Sequences()
 		}
