@@ -164,11 +164,11 @@ func (o *ownership) inherit(slots []uint16) {
 	o.env.Log.Info("this node has taken over slots of a dead node", "slots", len(slots))
 }
 
-// isInherited reports whether takeInherited has yet to return a slot and record its sequence.
-func (o *ownership) isInherited(slot uint16) bool {
+// inheritedSequence returns the sequence after which this node's changes begin, if takeInherited has yet to return the slot.
+func (o *ownership) inheritedSequence(slot uint16) (at uint64, ok bool) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
-	return o.inherited.has(slot)
+	return o.inheritedAt[slot], o.inherited.has(slot)
 }
 
 // takeInherited returns the slots inherited since the last call, provided that the given state is the newest one.

@@ -31,7 +31,8 @@ func (snd *sender) initOwnedSequences(old, s *topology.State) {
 		}
 		// The store's sequence may include a change that has not been sent. verifyInherited would announce that sequence,
 		// and the replicas would then discard the change as a duplicate.
-		if snd.ownership.isInherited(slot) {
+		if at, ok := snd.ownership.inheritedSequence(slot); ok {
+			snd.r.last.advance(slot, at)
 			continue
 		}
 		if now == nil {
