@@ -142,6 +142,9 @@ func stored(c results.Column) results.Column {
 
 // name appends a name in the client's character set.
 func (r *result) name(dst []byte, name string) []byte {
+	if name == "" { // a computed column has no schema, table or original name
+		return append(dst, 0)
+	}
 	r.scratch = r.conn.text(r.scratch[:0], name)
 	return appendText(dst, r.scratch)
 }
