@@ -53,14 +53,25 @@ const (
 	LiteralDefault  // DEFAULT in place of a value
 )
 
+// A TemporalKeyword gives a string literal its type, as in DATE '2001-01-01'. It is zero for other literals.
+type TemporalKeyword uint8
+
+const (
+	KeywordDate TemporalKeyword = iota + 1
+	KeywordTime
+	KeywordTimestamp
+)
+
+func (k TemporalKeyword) String() string { return [...]string{"", "DATE", "TIME", "TIMESTAMP"}[k] }
+
 type (
 	// A Literal is a constant. Text has a number's digits, or a string's bytes as the client
 	// sent them, without quotes and escapes.
 	Literal struct {
 		Kind     LiteralKind
+		Temporal TemporalKeyword
 		Text     []byte
 		Charset  string // of an introducer (_utf8'…'); "": that of the connection
-		TypeName string // DATE, TIME or TIMESTAMP, if that keyword precedes a string
 	}
 	// A Column is a column's name, perhaps with its table's and database's, or a variable
 	// of a stored program.

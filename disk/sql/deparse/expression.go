@@ -165,8 +165,8 @@ func (w *deparser) writeLiteral(l *ast.Literal) {
 			w.text = append(w.text, "0123456789ABCDEF"[c>>4], "0123456789ABCDEF"[c&15])
 		}
 	case ast.LiteralString, ast.LiteralNational:
-		if l.TypeName != "" {
-			w.write(l.TypeName, " ")
+		if l.Temporal != 0 {
+			w.write(l.Temporal.String(), " ")
 		}
 		if l.Charset != "" {
 			w.write("_", l.Charset)

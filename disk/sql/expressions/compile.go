@@ -531,21 +531,21 @@ func (c *compiler) compileLiteral(e *ast.Literal) (eval.Expression, error) {
 		return introducedLiteral(e.Text, id)
 	}
 	l := stringLiteral(c.session.FromClientCharset(e.Text, id), id)
-	if e.TypeName != "" {
-		l.InJSON = temporalLiteral(l.Value, e.TypeName)
+	if e.Temporal != 0 {
+		l.InJSON = temporalLiteral(l.Value, e.Temporal)
 	}
 	return l, nil
 }
 
 // temporalLiteral converts a string to a constant of the type DATE, TIME or TIMESTAMP. It returns nil if the string is
 // not a valid value of that type.
-func temporalLiteral(text values.Value, typeName string) *eval.Literal {
+func temporalLiteral(text values.Value, keyword ast.TemporalKeyword) *eval.Literal {
 	m, kind, flaw := text.ToFractionalDateTime(0)
 	column, valid := disk.TypeDate, kind == values.Date
-	switch typeName {
-	case "TIMESTAMP":
+	switch keyword {
+	case ast.KeywordTimestamp:
 		column, valid = disk.TypeDateTime, kind == values.DateTime
-	case "TIME":
+	case ast.KeywordTime:
 		m, flaw, valid = text.ToFractionalTime()
 		column, kind = disk.TypeTime, values.Time
 	}

@@ -41,10 +41,10 @@ func (p *parser) parseKeywordOperand(k lexer.Kind) ast.Expr {
 		return p.parseDefaultOrValues(k)
 	case lexer.Date, lexer.Time, lexer.Timestamp: // DATE '2001-01-01' is a plain string, except in JSON
 		if n := p.Peek(); n == lexer.StringLiteral || n == lexer.NationalLiteral || n == lexer.Introducer {
-			name := strings.ToUpper(p.TakeString())
+			p.Next()
 			x := p.parseStringLiteral()
 			if l, ok := x.(*ast.Literal); ok {
-				l.TypeName = name
+				l.Temporal = temporalKeywords[k]
 			}
 			return x
 		}

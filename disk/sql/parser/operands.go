@@ -101,14 +101,17 @@ func (p *parser) parseODBCEscape() ast.Expr {
 	p.Next()
 	escape := lexer.Lower(p.ParseIdentifier())
 	x := p.parseExpr()
-	if l, ok := x.(*ast.Literal); ok && l.Kind == ast.LiteralString && l.TypeName == "" {
-		l.TypeName = odbcTypeNames[escape]
+	if l, ok := x.(*ast.Literal); ok && l.Kind == ast.LiteralString && l.Temporal == 0 {
+		l.Temporal = odbcKeywords[escape]
 	}
 	p.Expect('}')
 	return x
 }
 
-var odbcTypeNames = map[string]string{"d": "DATE", "t": "TIME", "ts": "TIMESTAMP"}
+var (
+	odbcKeywords     = map[string]ast.TemporalKeyword{"d": ast.KeywordDate, "t": ast.KeywordTime, "ts": ast.KeywordTimestamp}
+	temporalKeywords = map[lexer.Kind]ast.TemporalKeyword{lexer.Date: ast.KeywordDate, lexer.Time: ast.KeywordTime, lexer.Timestamp: ast.KeywordTimestamp}
+)
 
 // parseVariable reads @name, @name := value and @@name.
 func (p *parser) parseVariable() ast.Expr {
