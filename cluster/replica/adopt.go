@@ -76,7 +76,6 @@ func (snd *sender) adopt(s *topology.State, between ...*topology.State) {
 	snd.buildRoutes(s)
 	snd.ownership.resetMine(s)
 	snd.r.schedulePurge(s)
-	snd.initOwnedSequences(old, s)
 	if snd.env.Leased != nil && anyMemberReturned(old, s) {
 		snd.r.compareSoon(snd.owned)
 	}

@@ -85,6 +85,9 @@
 //     unless no other copy is left.
 //  10. Where replies wait for the disk at level quorum, every acknowledged change is on the disks of all in-sync
 //     replicas.
+//  11. A node's sequence for a slot covers only changes that the node has applied as a replica, or has queued for every
+//     follower and hint set as the owner. A node that lacks other changes up to that sequence gets a full copy, or is
+//     compared after a failover. sequences.go lists the events that advance a sequence.
 //
 // # What can be lost
 //

@@ -59,7 +59,6 @@ const (
 // planSyncs starts sync jobs for missing replicas and cancels those no longer needed.
 func (snd *sender) planSyncs(s *topology.State) {
 	snd.replan, snd.unplanned = false, 0
-	snd.recheckHints()
 	if m := s.Member(snd.env.Self()); m != nil && m.Generation != snd.env.Generation {
 		return // a restarted process may be empty, and the voters have not yet decided whether another node's copy is better
 	}
@@ -72,6 +71,7 @@ func (snd *sender) planSyncs(s *topology.State) {
 		}
 		addSlotFor(missing, to, slot)
 	})
+	snd.recheckHints() // after the scan, so that it covers every slot that the scan found open
 	for id, c := range snd.syncs {
 		m := s.Member(id)
 		if missing[id] == nil || m == nil || m.Generation != c.generation {

@@ -27,8 +27,7 @@ func (snd *sender) handOverHeld(s *topology.State) {
 // otherwise a follower could receive an old change after a new one. The new owner itself receives the changes before
 // the release. Syncs of other slots do not delay the release.
 func (snd *sender) handOver(to route.NodeID, slots *slotSet, epoch uint64) {
-	frame := snd.r.appendPositions(binary.LittleEndian.AppendUint64(newFrame(frameRelease), epoch), slots)
-	h := &handover{to: to, frame: frame, after: map[*follower]uint64{}}
+	h := &handover{to: to, frame: snd.ownership.releaseFrame(slots, epoch), after: map[*follower]uint64{}}
 	for _, f := range snd.followers {
 		f.seal()
 		switch c := snd.syncs[f.id]; {
@@ -41,6 +40,18 @@ func (snd *sender) handOver(to route.NodeID, slots *slotSet, epoch uint64) {
 	}
 	snd.handovers = append(snd.handovers, h)
 	snd.busy.Store(true)
+}
+
+// releaseFrame returns the frameRelease for slots, with the sequences after which their new owner continues. If an
+// inherited slot moves on before takeInherited has seen it, the new owner skips ahead in place of this node.
+func (o *ownership) releaseFrame(slots *slotSet, epoch uint64) []byte {
+	b := appendSet(binary.LittleEndian.AppendUint64(newFrame(frameRelease), epoch), slots)
+	o.mu.Lock()
+	defer o.mu.Unlock()
+	for slot := range slots.all {
+		b = binary.LittleEndian.AppendUint64(b, max(o.last[slot].Load(), o.inheritedAt[slot]))
+	}
+	return b
 }
 
 // handOverFirst gives pending handovers priority over all other work for up to handoverPriorityMax, because requests

@@ -102,7 +102,7 @@ func (h *hintSet) covers(slot uint16, seq uint64) bool {
 // inheritHints starts hints for the slots taken over from a dead owner. The hints are for that owner and for replicas
 // that died with it.
 func (snd *sender) inheritHints(old, s *topology.State) {
-	if old.Table == nil || snd.env.Hints == nil {
+	if old.Table == nil || snd.env.Hints == nil || !snd.r.attached.Load() {
 		return
 	}
 	self := snd.env.Self()
@@ -303,7 +303,8 @@ func (snd *sender) queryPositions(c *syncJob) bool {
 	hinted, others := 0, 0
 	for slot := range uint16(route.Slots) {
 		switch {
-		case !c.slots.has(slot):
+		case !c.slots.has(slot): // the replay discards this slot's hints
+			h.slots.remove(slot)
 		case h.covers(slot, binary.LittleEndian.Uint64(call.Reply[8*int(slot):])):
 			hinted++
 		default:

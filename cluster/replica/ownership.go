@@ -48,7 +48,7 @@ type ownership struct {
 
 	reconcileSlots slotSet             // slots of dead owners whose replicas are being reconciled, see failover.go
 	reconciling    bool                // reconcileAll is running
-	inherited      slotSet             // slots taken over from a dead owner that verifyInherited has not processed yet
+	inherited      slotSet             // owned slots, taken over from a dead owner, that verifyInherited has not processed yet
 	inheritedAt    [route.Slots]uint64 // for an inherited slot, the sequence at which this node's own changes begin
 
 	unwanted slotSet // stale slots that this node will not get again
@@ -87,6 +87,7 @@ func (o *ownership) acquireSlots(old, s *topology.State) {
 	for slot := range uint16(route.Slots) {
 		if s.Table.Owner(slot) != self {
 			o.openSlot(slot)
+			o.inherited.remove(slot)
 			continue
 		}
 		o.mine.add(slot)
@@ -164,14 +165,9 @@ func (o *ownership) inherit(slots []uint16) {
 	o.env.Log.Info("this node has taken over slots of a dead node", "slots", len(slots))
 }
 
-// inheritedSequence returns the sequence after which this node's changes begin, if takeInherited has yet to return the slot.
-func (o *ownership) inheritedSequence(slot uint16) (at uint64, ok bool) {
-	o.mu.Lock()
-	defer o.mu.Unlock()
-	return o.inheritedAt[slot], o.inherited.has(slot)
-}
-
-// takeInherited returns the slots inherited since the last call, provided that the given state is the newest one.
+// takeInherited returns the slots inherited since the last call, and records the sequences to which they skipped. It
+// does so only if the adopted state is the newest one: this node then owns the slots, and has sent the changes that it
+// made under earlier states.
 func (o *ownership) takeInherited(adopted *topology.State) (slots slotSet) {
 	o.mu.Lock()
 	defer o.mu.Unlock()
@@ -205,8 +201,7 @@ func (o *ownership) acceptRelease(slots *slotSet, upTo []uint64, epoch uint64, c
 		if !slots.has(slot) || o.reconcileSlots.has(slot) || o.restarted { // the release came too late, or was meant for this node's previous process
 			continue
 		}
-		if upTo[slot] > o.last[slot].Load() {
-			o.last.advance(slot, upTo[slot])
+		if o.acceptSequence(slot, upTo[slot]) {
 			changes.skip(slot, upTo[slot], true)
 		}
 		o.released[slot] = max(o.released[slot], epoch)
@@ -287,9 +282,10 @@ func (o *ownership) takeHandovers(s *topology.State) map[route.NodeID]*slotSet {
 	return lost
 }
 
-// resetReleases forgets the handovers of a cluster that this node has left.
+// resetReleases forgets the handovers and failovers of a cluster that this node has left.
 func (o *ownership) resetReleases() {
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	o.lastForeignEpoch, o.released, o.holds, o.mustHandOver = [route.Slots]uint64{}, [route.Slots]uint64{}, slotSet{}, false
+	o.inherited, o.inheritedAt = slotSet{}, [route.Slots]uint64{}
 }

@@ -235,7 +235,8 @@ func (r *Replicator) Follow(s *topology.State) (published func()) {
 		return published
 	}
 	r.markStale(old, s)
-	if !r.attached.Load() && r.hasReplicas(s) {
+	attaches := !r.attached.Load() && r.hasRecipients(old, s)
+	if attaches {
 		r.env.Stream.FollowGone(r.queue)
 		r.attached.Store(true)
 	}
@@ -243,7 +244,20 @@ func (r *Replicator) Follow(s *topology.State) (published func()) {
 		o.pendingStates = append(o.pendingStates, s)
 	}
 	o.acquireSlots(old, s)
+	o.advanceToStore(r.unrecordedSlots(old, attaches))
 	return published
+}
+
+// unrecordedSlots returns the slots that may have changes in the store that sender.run never received. Those are the
+// slots that had no owner in the old state and, if the queue has just been attached, the slots that this node owned.
+func (r *Replicator) unrecordedSlots(old *topology.State, attaches bool) *slotSet {
+	slots, self := new(slotSet), r.env.Self()
+	for slot := range uint16(route.Slots) {
+		if old == nil || old.Table == nil || old.Table.Owner(slot) == 0 || attaches && old.Table.Owner(slot) == self {
+			slots.add(slot)
+		}
+	}
+	return slots
 }
 
 // publish records that the loops use the table of s.
@@ -254,12 +268,20 @@ func (r *Replicator) publish(s *topology.State) {
 	r.wakeAll()
 }
 
-// hasReplicas reports whether other nodes must receive this node's changes.
-func (r *Replicator) hasReplicas(s *topology.State) bool {
+// hasRecipients reports whether other nodes must receive this node's changes. That includes the dead owner of a slot
+// that this node takes over, which receives them as hints.
+func (r *Replicator) hasRecipients(old, s *topology.State) bool {
 	self, others := r.env.Self(), false
 	s.EachMissing(self, func(uint16, route.NodeID) { others = true })
 	for slot := uint16(0); slot < route.Slots && !others; slot++ {
-		others = s.Table.Owner(slot) == self && len(s.Table.Replicas(slot)) > 1
+		if s.Table.Owner(slot) != self {
+			continue
+		}
+		others = len(s.Table.Replicas(slot)) > 1
+		if !others && old != nil && old.Table != nil && old.Table.Owner(slot) != self {
+			before := s.Member(old.Table.Owner(slot))
+			others = before != nil && before.Down
+		}
 	}
 	return others
 }

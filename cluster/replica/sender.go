@@ -131,10 +131,7 @@ func (snd *sender) drain() (any bool) {
 		_, records, lost := snd.r.queue.Next()
 		switch {
 		case lost:
-			snd.env.Log.Warn("changes came faster than they could be sent, so the other nodes get full copies")
-			for _, f := range snd.followers {
-				f.fail()
-			}
+			snd.failRecipients()
 		case records == nil:
 			return any
 		default:
@@ -143,6 +140,20 @@ func (snd *sender) drain() (any bool) {
 			any = true
 		}
 	}
+}
+
+// failRecipients handles an overflow of the queue. Every follower and every hint set lacks the discarded changes.
+func (snd *sender) failRecipients() {
+	snd.env.Log.Warn("changes came faster than they could be sent, so the other nodes get full copies")
+	for _, f := range snd.followers {
+		f.fail()
+	}
+	for _, h := range slices.Clone(snd.hints) {
+		snd.dropHints(h)
+	}
+	snd.ownership.mu.Lock()
+	defer snd.ownership.mu.Unlock()
+	snd.ownership.advanceToStore(&snd.owned) // so that a next owner sees that its backup of the hints is incomplete
 }
 
 // A change is the position and sort key of a record in a group.

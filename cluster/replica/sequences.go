@@ -5,12 +5,20 @@ import (
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/cluster/route"
-	"github.com/pandabeardb/panda/cluster/topology"
 )
 
 // sequences holds, for each slot, the sequence up to which this node has the owner's changes. When the node returns
 // after an absence, this decides whether its hints suffice. The store's sequences cannot decide that, because a
 // replica's own evictions advance them, too.
+//
+// A replica discards every change up to the sequence that its owner has announced, so a sequence must never pass a
+// change that is still due (invariant 11). Only these events advance one:
+//
+//   - This node applies an owner's change, or queues its own for the slot's recipients.
+//   - Another node announces a sequence, and this node does not execute the slot (acceptSequence).
+//   - A slot that this node restored or inherited gets the sequence that the store had before the slot opened
+//     (acquireSlots, takeInherited).
+//   - The store has changes that no recipient expects from the stream (advanceToStore).
 type sequences [route.Slots]atomic.Uint64
 
 // advanceByStamp records that this node has a change and all earlier ones of its slot.
@@ -22,24 +30,29 @@ func (s *sequences) advance(slot uint16, seq uint64) {
 	}
 }
 
-// initOwnedSequences records the sequences of newly owned open slots. Closed ones are still receiving changes.
-func (snd *sender) initOwnedSequences(old, s *topology.State) {
-	self, now := snd.env.Self(), []uint64(nil)
-	for slot := range uint16(route.Slots) {
-		if s.Table.Owner(slot) != self || old.Table != nil && old.Table.Owner(slot) == self || !snd.ownership.isOpen(slot) {
-			continue
-		}
-		// The store's sequence may include a change that has not been sent. verifyInherited would announce that sequence,
-		// and the replicas would then discard the change as a duplicate.
-		if at, ok := snd.ownership.inheritedSequence(slot); ok {
-			snd.r.last.advance(slot, at)
-			continue
-		}
-		if now == nil {
-			now = snd.env.Store.Sequences()
-		}
-		snd.r.last.advance(slot, now[slot])
+// advanceToStore records the store's sequences for those of the slots that this node owns and has opened. The store's
+// sequence may include changes that were never queued, so any node that lacks them must get a full copy. mu is held.
+func (o *ownership) advanceToStore(slots *slotSet) {
+	if *slots == (slotSet{}) || o.latest == nil || o.latest.Table == nil {
+		return
 	}
+	self, now := o.env.Self(), o.env.Store.Sequences()
+	for slot := range slots.all {
+		if o.latest.Table.Owner(slot) == self && o.isOpen(slot) {
+			o.last.advance(slot, now[slot])
+		}
+	}
+}
+
+// acceptSequence records a sequence that another node has announced, and reports whether the slot has advanced. It
+// skips a slot that this node executes, because this node's changes may not have been sent yet. The store must have
+// reached seq, so that the changes of a slot that opens meanwhile follow seq. applyMu is held.
+func (o *ownership) acceptSequence(slot uint16, seq uint64) bool {
+	if seq <= o.last[slot].Load() || o.executes(slot) {
+		return false
+	}
+	o.last.advance(slot, seq)
+	return true
 }
 
 // FlushTo returns the sequence up to which flush_all empties a slot. seq is the slot's sequence in the store. For
@@ -93,12 +106,14 @@ func (r *Replicator) applyPositions(epoch uint64, b []byte) {
 	for slot := range uint16(route.Slots) {
 		if !slots.has(slot) || epoch < r.minEpoch[slot] {
 			list[slot] = 0
-		} else if list[slot] > r.last[slot].Load() {
-			r.last.advance(slot, list[slot])
-			r.backlog.skip(slot, list[slot], table != nil && table.Has(slot, self))
 		}
 	}
 	r.env.Store.RestoreSequences(list, 0) // this node may become the slots' next owner
+	for slot := range slots.all {
+		if r.ownership.acceptSequence(slot, list[slot]) {
+			r.backlog.skip(slot, list[slot], table != nil && table.Has(slot, self))
+		}
+	}
 }
 
 // notYet answers a frameQuery whose epoch this node does not know yet.
