@@ -93,7 +93,7 @@ func TestFullDisk(t *testing.T) {
 	}()
 	testenv.Await(t, "the disk to fill up", func() bool { return n.keyspace.Stats().DiskFull })
 	exchange(t, dial(t, n.Addrs()[0]), "get nothing\r\n", "END\r\n")
-	awaitWriteHealth(t, n.AdminAddr().String(), "the disk of the keys is full")
+	awaitWriteHealth(t, n.AdminAddr().String(), "the disk that stores the keys is full")
 	if got := talkBriefly(n.Addrs()[0].String(), "set more 0 0 1\r\nx\r\n"); got != "" {
 		t.Errorf("on a full disk: %q", got)
 	}

@@ -13,7 +13,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 trap 'exit 1' INT TERM
 
-missing() { echo "install-peers: not had: $1"; }
+missing() { echo "install-peers: could not install $1"; }
 have() { [ -x "$to/bin/$1" ] || command -v "$1" >/dev/null; }
 
 # unpack PROGRAM PACKAGE unpacks a package, because installing it would start its service.

@@ -45,7 +45,7 @@ func (n *Node) openDoors() []status.Problem {
 	redis := d[access.Redis]
 	l.add(n.redis.bound > 0 && redis.PublicKeys, "redis_login", secureAdvice, "Redis needs no login")
 	l.add(redis.Login && redis.Open, "redis_users", "Give every administrator a password in redis.conf, and restart the node.",
-		"Redis can be administered without a login, or could at some time since the start")
+		"Redis can be administered without a login, or this was possible at some time since the node started")
 	l.add(beyondLoopback(n.redis.plainAddrs), "redis_tls", secureAdvice, "Redis serves other hosts without TLS")
 	l.add(n.redis.bypass.Load() && c.Redis.ShareKeys == "on", "shared_keys", "Set redis.share_keys to auto.", "memcache and Redis share their keys, and only one needs a login")
 
@@ -56,7 +56,7 @@ func (n *Node) openDoors() []status.Problem {
 		l.add(len(others) < len(accounts), "mysql_root", secureAdvice, "MySQL's root has no password")
 		l.add(len(others) > 0, "mysql_accounts", "SELECT User, Host FROM mysql.user WHERE Password = '' lists them.", "Some of MySQL's other accounts have no password")
 		l.add(n.logins.strangerHadMySQL.Load() && len(accounts) == 0, "mysql_strangers", "Check MySQL's accounts, and restart the node.",
-			"Another user could administer MySQL without a password earlier")
+			"Since the node started, another user has been able to administer MySQL without a password")
 		l.add(beyondLoopback(mysql.Addrs()) && !mysql.OffersTLS(), "mysql_tls", secureAdvice, "MySQL serves other hosts without TLS")
 	}
 	l.add(c.AdminCommands == admin.Anyone && d.HasLogin(), "admin_commands", "Set admin.cluster_commands to auto.",

@@ -193,7 +193,7 @@ func (p *redisPart) newFollower() *migration.Follower {
 var errOneOwner = errors.New("this node is in a cluster with one owner; run REPLICAOF NO ONE, and remove replicaof from its redis.conf")
 
 // errNoWayIn means that the follower has no listener to connect to.
-var errNoWayIn = errors.New("a replica needs a Unix socket, or a port of its own that asks for no client certificate")
+var errNoWayIn = errors.New("to be a replica, this server must itself listen on a Unix socket, or on a port that asks for no client certificate")
 
 // breathe serves a loop's other clients during a long script, and keeps the watchdog from reporting a hang.
 func (p *redisPart) breathe(loop, fd int) {

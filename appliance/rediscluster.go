@@ -201,7 +201,7 @@ func (n *Node) redeliver(batch []replica.Delivery) error {
 	}
 	err := n.forward.PutBack(first.DB, first.Source, first.Key, elements)
 	if errors.Is(err, forward.ErrWrongType) {
-		n.log.Warn("popped elements are dropped, since their key has been replaced by another type", "database", first.DB, "elements", len(batch))
+		n.log.Warn("popped elements cannot be put back and are dropped, because their key now holds another type", "database", first.DB, "elements", len(batch))
 		return nil
 	}
 	return err

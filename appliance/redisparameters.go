@@ -94,7 +94,7 @@ func (p *redisPart) applyLogParameter(name string) error {
 	strengths := []string{"no", "everysec", "always"}
 	switch {
 	case name == "appendfsync" && logs && slices.Index(strengths, value) > slices.Index(strengths, c.Persist.Fsync):
-		return fmt.Errorf("the log keeps syncing as %q until the next start", c.Persist.Fsync)
+		return fmt.Errorf("the log's sync policy remains %q until the next start", c.Persist.Fsync)
 	case name == "appendonly" && value == "yes" && !logs && !c.AsRedis:
 		return errors.New("this node keeps no log; start it with --data DIR")
 	case !c.AsRedis:

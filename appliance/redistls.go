@@ -39,7 +39,7 @@ func (p *redisPart) openTLS() (err error) {
 		if port != 0 && !slices.ContainsFunc(slices.Concat(c.Listeners, added), isThere) {
 			added = append(added, config.RedisListener{Host: l.Host, Port: port, TLS: true, Optional: true})
 		} else if l.Port == port && !only {
-			p.log.Error("[redis] tls-port is not served, because redis.listen has that port; redis.tls = true turns it into TLS")
+			p.log.Error("[redis] tls-port is not served, because redis.listen uses the same port without TLS; set redis.tls = true to use TLS there")
 		}
 	}
 	if c.Settings.On("tls-cluster") { // a cluster advertises the first address to its clients

@@ -55,6 +55,6 @@ func (p *redisPart) logSharing() {
 		p.log.Info("memcache and Redis share their keys (database 0); redis.share_keys = off separates them")
 	}
 	if p.protectedKeys() == slab.ShieldCache && p.config.Redis.ShareKeys != "on" {
-		p.log.Info("memcache leaves an eighth of the memory to Redis, which may not evict memcache's items; to end this, give Redis a login or set redis.listen = []")
+		p.log.Info("memcache leaves an eighth of the memory to Redis, because Redis's clients need no login and so may not evict memcache's items; to let memcache use all memory, give Redis a login or set redis.listen = []")
 	}
 }

@@ -176,7 +176,7 @@ func (s *succession) run() (os.Signal, error) {
 			case s.left:
 				s.keep(signal)
 			default:
-				return signal, s.giveUp(fmt.Errorf("%w before this one was ended by %s", errSuccessor, signalName(signal)))
+				return signal, s.giveUp(fmt.Errorf("%w before the old process received %s", errSuccessor, signalName(signal)))
 			}
 		}
 	}

@@ -76,7 +76,7 @@ func (p *process) checkPredecessor() error {
 		return err
 	}
 	if len(found.Losses) > 0 && !options.AllowLoss {
-		return fmt.Errorf("the running release passes no run-time changes on, so %w", lossError("may", found.Losses))
+		return fmt.Errorf("the running release cannot hand over its run-time changes, so %w", lossError("may", found.Losses))
 	} else if len(found.Losses) > 0 {
 		found.Warnings = append(found.Warnings, "the upgrade may lose "+strings.Join(found.Losses, "; "))
 	}

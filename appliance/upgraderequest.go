@@ -45,7 +45,7 @@ func RequestUpgrade(pid int, o UpgradeOptions, step func(text string)) (int, err
 	}
 	warnings, err := listenAsRequester(pid, uid, o)
 	if err != nil {
-		step(fmt.Sprintf("WARNING: if it runs 1.0.0-rc1 or earlier, --allow-loss and the MySQL login have no effect, and only its log has the warnings: %v", err))
+		step(fmt.Sprintf("WARNING: if the node runs 1.0.0-rc1 or earlier, --allow-loss and the MySQL login have no effect, and warnings appear only in the node's log: %v", err))
 	}
 	defer warnings()
 	conn.SetDeadline(time.Now().Add(2*successorTimeout + putBackTimeout + killTimeout))

@@ -11,7 +11,7 @@ root=$(cd "$(dirname "$0")/.." && pwd)
 debian=$root/.cache/peers/debian-12.tar
 
 missing() { # arguments: the missing item, and the reason
-	echo "install-peers: not had: $1 ($2)"
+	echo "install-peers: could not install $1 ($2)"
 	exit 0
 }
 

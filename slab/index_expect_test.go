@@ -66,8 +66,8 @@ func TestExpect(t *testing.T) {
 	}
 }
 
-// TestExpectLater checks that non-empty indexes take the expected size at their next growth, in one step, but at most
-// double.
+// TestExpectLater checks that a non-empty index grows to the expected size in one step, but never to more than twice
+// its current size.
 func TestExpectLater(t *testing.T) {
 	const items = 20_000
 	for _, first := range []int{items * 3 / 5, items / 3} {

@@ -45,7 +45,7 @@ func (it Item) Marks() Marks {
 	return Marks(bits/bitEvictable&15 | bits/bitKeyEncoded<<4&uint32(MarkKeyEncoded) | bits/bitPadded<<5&uint32(MarkPadded))
 }
 
-// Stamp returns sequence << 14 | slot of the item's last change, not counting changes to its expiry.
+// Stamp returns the stamp (sequence << 14 | slot) of the item's last change, not counting changes to its expiry.
 func (it Item) Stamp() uint64 { return it.stamp() }
 
 // ChosenCAS returns the CAS token that a client chose, or 0 if the token is the stamp.

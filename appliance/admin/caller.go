@@ -94,7 +94,7 @@ func (s *Server) admitPrivate(r *http.Request) error {
 		return nil
 	}
 	if err := CheckOwner(r); err != nil {
-		return fmt.Errorf("this node has logins, so without the password of admin.password_file this path %w; use sudo, or see docs/security.md", err)
+		return fmt.Errorf("this node has logins; unless you give the password in admin.password_file, this path %w; use sudo, or see docs/security.md", err)
 	}
 	return nil
 }

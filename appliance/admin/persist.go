@@ -98,7 +98,7 @@ func persistHistograms(p *status.Persist) (list []Histogram) {
 	}
 	if p.Waits != nil {
 		list = append(list, histogramOf("panda_persist_wait_duration_seconds",
-			"Time from when a group's first reply starts waiting for the disk until the group is released.", p.Waits))
+			"How long the first reply in each group of changes waited for the disk.", p.Waits))
 	}
 	return list
 }

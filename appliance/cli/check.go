@@ -125,7 +125,7 @@ func (r *checkRun) checkDirectory(path string, args []string) (err error) {
 	case everything:
 		names, err = r.dir.Tables("")
 	case table != "" && len(args) > 0:
-		err = fmt.Errorf("%w: %s is one table's file", errUsage, path)
+		err = fmt.Errorf("%w: %s is the file of a single table, so no table name can follow it", errUsage, path)
 	default:
 		var chosen *exportChoice
 		if table == "" {

@@ -150,7 +150,7 @@ func printComparison(w io.Writer, c *sqlcluster.Comparison, leader route.NodeID)
 	if c.Leaderless && !hasDifferences(*c) { // either another node has compared the shard, or the shard counts as missed
 		return ""
 	} else if c.Error != "" && hasDifferences(*c) {
-		return fmt.Sprintf("%s; the log of node %d names the tables that differed until then", c.Error, leader)
+		return fmt.Sprintf("%s; the log of node %d names the tables that were found to differ before this error", c.Error, leader)
 	} else if c.Error != "" {
 		return c.Error
 	}

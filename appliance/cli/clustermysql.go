@@ -159,8 +159,8 @@ func (o *clusterCommand) afterOrder(c *cobra.Command, order member.Order, reply 
 	case order.Name == "join" || order.Name == "replace":
 		o.orderMySQL(c, sqlcluster.Order{Name: sqlcluster.OrderEnable, Joined: true})
 	case order.Name == "leave" && reply.Alone:
-		fmt.Fprintln(o.stderr, "This node keeps its replicas of MySQL's shards, and refuses MySQL's clients. `panda cluster init --mysql` continues\n"+
-			"from them in a new cluster. Commits that had not reached this node are then lost.")
+		fmt.Fprintln(o.stderr, "This node keeps its replicas of MySQL's shards, and refuses MySQL's clients. `panda cluster init --mysql` starts\n"+
+			"a new cluster from these replicas. Commits that had not reached this node are then lost.")
 	}
 }
 

@@ -105,7 +105,7 @@ func (o *exportOptions) run(path string, args []string, stdout, stderr io.Writer
 		return err
 	}
 	if table != "" && len(args) > 0 {
-		return fmt.Errorf("%w: %s is one table's file", errUsage, path)
+		return fmt.Errorf("%w: %s is the file of a single table, so no table name can follow it", errUsage, path)
 	}
 	var lost atomic.Int64
 	dir, err := datadir.Open(folder, datadir.Options{Force: o.force, Damaged: func(err error) {

@@ -28,8 +28,8 @@ type redisImport struct {
 
 const redisTarget = "redis://127.0.0.1:6379"
 
-const repeatAdvice = "To repeat the import, remove the cause and empty the target with FLUSHALL, " +
-	"but only if the source still has all data, and the target has nothing of its own or of clients that have moved"
+const repeatAdvice = "To repeat the import, remove the cause and empty the target with FLUSHALL. " +
+	"Do so only if the source still has all data, and no client has stored keys on the target"
 
 // sourceWatch is long enough to notice an application that was not stopped.
 const sourceWatch = time.Second
@@ -174,7 +174,7 @@ func (r *redisImport) summarize(p *migration.Progress, err error, took time.Dura
 	if p.Syncing.Load() && !p.Complete.Load() || p.Refused.Load()+p.Evicted.Load()+p.Missing.Load() > 0 {
 		fmt.Fprintln(stderr, "panda: the copy may be incomplete.", repeatAdvice)
 		if errors.Is(err, migration.ErrLastChanges) && p.Refused.Load() == 0 {
-			fmt.Fprintf(stderr, "panda: the target has what the source had sent until %s\n", time.UnixMilli(p.HeardMS.Load()).Format(time.DateTime))
+			fmt.Fprintf(stderr, "panda: the target has the changes that the source sent before %s\n", time.UnixMilli(p.HeardMS.Load()).Format(time.DateTime))
 		}
 	}
 	return code
@@ -216,7 +216,7 @@ func (d *followDisplay) step() {
 		if p.Keys.Load() == 1 {
 			are = "1 key is"
 		}
-		d.line(fmt.Sprintf("%s there; what changes follows. %s. Until the import ends, expiry times on the target are postponed", are, next))
+		d.line(fmt.Sprintf("%s copied; later changes are being replicated. %s. Until the import ends, expiry times on the target are postponed", are, next))
 		d.bar = nil
 	case d.bar != nil:
 		d.bar.ChangeMax64(total + 1) // a full bar would stop updating

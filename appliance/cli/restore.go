@@ -266,7 +266,7 @@ func (o *restoreOptions) describe(r *backup.Restored, note func(string)) string 
 		s.WriteByte('\n')
 	}
 	for _, protocol := range r.Unprotected {
-		note("WARNING: " + protocol + " needed a login, which is part of the configuration. Without that, any client can use the keys. " + loginAdvice[protocol])
+		note("WARNING: " + protocol + " needed a login, which a backup does not contain. Without your configuration, any client can use the keys. " + loginAdvice[protocol])
 	}
 	if len(r.Unprotected) > 0 {
 		fmt.Fprintf(&s, "start it with the configuration that has the passwords: %s --config FILE\n", start)

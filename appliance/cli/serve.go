@@ -32,7 +32,7 @@ Settings come from one TOML file: the one that --config names, or else ./panda.t
 /etc/panda/panda.toml if it exists. That file overrides the *.toml files in the panda.d
 folder beside it, and flags override both. --set changes any setting by name.
 
---print-config prints the effective settings in that format, each with its description,
+--print-config prints the effective settings as TOML, each with its description,
 its default and the reason for it. --write-config FILE writes them to a new file. (Redirecting
 the output with > would empty an existing config file before panda reads it.)`
 

@@ -29,12 +29,12 @@ upgrade is refused unless you pass --without-items. A node of version 0.2.5 cann
 its items, so the cache starts empty.
 
 An upgrade that would lose settings or MEMORY rows is refused unless you pass --allow-loss.
-This affects a cluster's MEMORY tables, and upgrades from or to 1.0.0-rc1 and earlier.
-Those releases show their settings only to a client, so if MySQL's root has a password, pass
---mysql-password-file.
+Such a loss can occur with a cluster's MEMORY tables, and in an upgrade from or to 1.0.0-rc1
+or earlier. Those releases show their settings only to a client that has logged in, so if
+MySQL's root has a password, pass --mysql-password-file.
 
-Only root and the node's own user may upgrade it. Sending SIGUSR2 to the node also upgrades it,
-but reports only to its log.
+Only root and the node's own user may upgrade a node. Sending SIGUSR2 to the node also upgrades
+it, but the result then appears only in its log.
 
 Exit code: 0 done, 1 failed, 64 wrong arguments.`
 
@@ -69,7 +69,7 @@ func newUpgrade(code *int, stderr io.Writer) *cobra.Command {
 	f.BoolVar(&o.WithoutItems, "without-items", false, "upgrade even if the new process cannot take over the items")
 	f.BoolVar(&o.AllowLoss, "allow-loss", false, "upgrade even if run-time changes or the rows of MEMORY tables may be lost")
 	f.StringVar(&o.MySQLUser, "mysql-user", "", "the MySQL account that reads the settings of 1.0.0-rc1 or earlier (default: root)")
-	f.StringVar(&o.passwordFile, "mysql-password-file", "", "a file with that account's password")
+	f.StringVar(&o.passwordFile, "mysql-password-file", "", "a file with the password of --mysql-user")
 	o.node.flags(c)
 	return c
 }
@@ -95,7 +95,7 @@ func (o *upgradeOptions) run(stdout io.Writer) error {
 		return err
 	}
 	for _, name := range appliance.UpdatePIDFiles(pid, next) {
-		fmt.Fprintf(stdout, "%s still names process %d: this user may not change it\n", name, pid)
+		fmt.Fprintf(stdout, "%s still names process %d, because you may not write to that file\n", name, pid)
 	}
 	fmt.Fprintf(stdout, "process %d has taken over from process %d, after %s\n", next, pid, time.Since(from).Round(time.Millisecond))
 	return nil

@@ -66,7 +66,7 @@ var mysqlSettings = []setting{
 		reason: "MySQL's defaults suit most uses",
 		set:    func(p *parser, v value) error { p.c.MySQL.File = v.text; return nil }},
 	{name: "mysql.root_login", kind: text, initial: "open", choices: []string{"open", "socket"},
-		help:   "Who may use a root account that has no password: every client that its host matches, or only the system's root, through the Unix socket, which then defaults to " + ServiceSocket + " (needs Linux).",
+		help:   "Who may use a root account that has no password. With open, any client from the account's host may. With socket (Linux only), only the system's root user may, through the Unix socket; mysql.socket then defaults to " + ServiceSocket + ".",
 		reason: "as in MySQL 5.5; a new installation of the Debian package chooses socket",
 		set:    func(p *parser, v value) error { p.c.MySQL.RootBySocket = v.text == "socket"; return nil }},
 	{name: "mysql.root_password_file", kind: text, initial: "", zero: "none",

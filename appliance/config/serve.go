@@ -224,7 +224,7 @@ func (s *Settings) itemMaxFits(p *parser) *Exit {
 	}
 	shownItem, shownLimit := item.show(value{n: itemMax}), memory.show(value{n: limit})
 	if _, given := s.given[item.name]; !given {
-		return s.conflict(memory.name, fmt.Sprintf("%s is less than twice %s, which is %s unless it is given", shownLimit, item.name, shownItem))
+		return s.conflict(memory.name, fmt.Sprintf("%s is less than twice %s, which is %s by default", shownLimit, item.name, shownItem))
 	}
 	return s.conflict(item.name, fmt.Sprintf("%s is more than half of %s, which is %s", shownItem, memory.name, shownLimit))
 }

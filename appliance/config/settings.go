@@ -103,7 +103,7 @@ var nodeSettings = []setting{
 		set:    func(p *parser, v value) error { p.c.Memcache.ItemSizeMax = int(v.n); return nil }},
 	{name: "memcache.requests_per_turn", kind: integer, initial: "0", min: 1, max: requestsMax, zero: "up to 0.2 ms of work",
 		help:   "Requests that one connection may run before others get a turn.",
-		reason: "a turn is already limited by its work, and a fixed count costs pipelines extra writes",
+		reason: "each turn already has a limit on its work, and a fixed count would split a pipeline's replies into more writes",
 		set:    func(p *parser, v value) error { p.c.Memcache.RequestsPerTurn = int(v.n); return nil }},
 	{name: "memcache.protocol", kind: text, initial: "auto", flag: "protocol", short: "B", choices: []string{"auto", "ascii", "binary"},
 		help:   "The memcache protocol: ascii, binary, or detected from a connection's first byte.",

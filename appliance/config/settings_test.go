@@ -178,7 +178,7 @@ func TestFlagsWinOverTheFile(t *testing.T) {
 		{"admin.address", "0.0.0.0:8088", `panda: --flag: "0.0.0.0:8088" is not allowed; expected a loopback address with a port, ` +
 			"such as 127.0.0.1:8088, because any client that reaches it sees metrics and profiles without a password"},
 		{"memcache.item_max", "33MB", `panda: --flag: "33MB" is more than half of memory.limit, which is "64MB"`},
-		{"memory.limit", "1MB", `panda: --flag: "1MB" is less than twice memcache.item_max, which is "1MB" unless it is given`},
+		{"memory.limit", "1MB", `panda: --flag: "1MB" is less than twice memcache.item_max, which is "1MB" by default`},
 		{"memcache.listen", "", "panda: memcache.listen and memcache.unix_socket are both empty, which leaves nothing to serve"},
 		{"memcache.port", "0", "panda: --flag: 0 is not allowed; -1 picks a free port, and memcache.listen = [] turns TCP off"},
 		{"memcache.cas", "maybe", `panda: --flag: "maybe" is not allowed; expected true or false`},
@@ -217,7 +217,7 @@ func TestConflictErrorNamesItsSource(t *testing.T) {
 	check("[memcache]\nitem_max = \"20MB\"\n", Override{"--memory", "memory.limit", "32"}, ExitConfig,
 		`panda.toml: memcache.item_max: "20MB" is more than half of memory.limit, which is "32MB"`)
 	check("[memory]\nlimit = \"1MB\"\n", Override{"--loops", "loops", "1"}, ExitConfig,
-		`panda.toml: memory.limit: "1MB" is less than twice memcache.item_max, which is "1MB" unless it is given`)
+		`panda.toml: memory.limit: "1MB" is less than twice memcache.item_max, which is "1MB" by default`)
 }
 
 // TestConfigErrors compares the errors for each file in testdata/files with testdata/errors.txt.

@@ -6,7 +6,9 @@
 //	GET  /console/api/overview       the last status.Report, the history and the events; no login
 //	POST /console/api/login, logout  a session for a Redis or a MySQL account
 //	POST /console/api/redis, sql     commands and statements of a session
-//	POST /console/api/statements     fingerprints, with explain and reset; locks: who blocks whom
+//	POST /console/api/statements     the statistics of SQL fingerprints, which it can also reset
+//	POST /console/api/explain        the plan of a fingerprint's statement
+//	POST /console/api/locks          which sessions block which
 //
 // The console has no access of its own to keys or tables. A session is a client connection to the
 // node's own TCP listener, so the server applies that account's privileges as it does for any client.

@@ -248,7 +248,7 @@ func (t *clusterTarget) exchange(batch []clusterRequest, mayRetry bool) (again [
 			again = append(again, r)
 			postponed[r.slot] = postponed[r.slot] || !r.asking
 		case postponed[r.slot]:
-			t.look(r.about, resp.Value{Kind: '-', Text: []byte("it overtook an earlier change while its slot was moving")})
+			t.look(r.about, resp.Value{Kind: '-', Text: []byte("the change was applied before an earlier one, because its slot was moving")})
 		default:
 			t.receive(r.pending, reply)
 		}

@@ -16,7 +16,7 @@ var (
 	// ErrPostponed means that the import could not restore the expiry times that it had postponed.
 	ErrPostponed = errors.New("keys on the target still expire 206 years late; run `panda import --restore-expiry --to URL`")
 	// ErrReservedTime means that the source has an expiry time that would look like a postponed one.
-	ErrReservedTime = errors.New("it expires in 201 to 211 years, which marks the keys of an unfinished import; change its expiry time, or run `panda import --restore-expiry` on the source")
+	ErrReservedTime = errors.New("it expires in 201 to 211 years, and panda reserves that range for the keys of an unfinished import; change its expiry time, or run `panda import --restore-expiry` on the source")
 	// ErrOtherImport means that the postponed expiry times on the target may belong to a running import.
 	ErrOtherImport = errors.New("another import is connected to the target, and restores its own expiry times when it ends")
 	// ErrLastChanges means that the import cannot confirm that it had all changes when it ended.
@@ -32,7 +32,7 @@ var (
 	// ErrPauseOnReplica means that the source is a replica, which cannot pause its master's writes.
 	ErrPauseOnReplica = errors.New("the source is a replica, so --pause cannot stop the writes: import from its master, or leave --pause out and stop the clients first")
 	// ErrAppendOnlyFile means that a dump file is followed by commands.
-	ErrAppendOnlyFile = errors.New("it is an append-only file, of which only the first part is a dump: start a server on it, and import from that")
+	ErrAppendOnlyFile = errors.New("it is an append-only file, not just a dump: start a server on this file, and import from that server")
 	// ErrAbandoned is a cancellation cause for Run's context. It ends the import without applying Config.Pause.
 	ErrAbandoned = errors.New("the import was abandoned")
 	// ErrLost means that changes were missed, so the import must start again.

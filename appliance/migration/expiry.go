@@ -65,7 +65,7 @@ func warnOfKilledImport(ctx context.Context, c *Config) {
 	m := newMigration(c, &Progress{})
 	err := m.withNewTarget(func() error { return m.findAbandoned(ctx, sampledKeys) })
 	if err == nil && m.postponed.len() > 0 {
-		c.Note("the target has expiry times that a killed import seems to have left postponed: run `panda import --restore-expiry` after this one")
+		c.Note("some expiry times on the target are still postponed, probably because an earlier import was killed: run `panda import --restore-expiry` after this import")
 	}
 }
 

@@ -118,7 +118,7 @@ func (m *migration) checkOtherNodes(source infoFields) error {
 	case errors.Is(err, ErrSecondImport):
 		return fmt.Errorf("%w: end that one first", err)
 	case err != nil && len(source.importLags()) > 0:
-		return fmt.Errorf("%w: the source has another import, and SUBSCRIBE and PUBLISH are needed to check that it has another target: %w", ErrTarget, err)
+		return fmt.Errorf("%w: another import is reading from the source, and SUBSCRIBE and PUBLISH are needed to check that it writes to a different target: %w", ErrTarget, err)
 	}
 	return nil
 }

@@ -124,7 +124,7 @@ func (m *migration) receiveLastChanges() error {
 	}
 	switch {
 	case errors.Is(err, errRefused) && !c.Once && c.Pause == 0:
-		c.Note(fmt.Sprintf("the source does not say how far it is (%v). Waiting for its next ping; make sure that no client writes to it", err))
+		c.Note(fmt.Sprintf("the source does not report its replication offset (%v). Waiting for its next ping; make sure that no client writes to it", err))
 		hasArrived = m.awaitQuietPing()
 	case err != nil && m.isSingleCopy():
 		c.Note(fmt.Sprintf("the source does not report its replication offset, so the copy may contain only its dump (%v)", err))
@@ -173,7 +173,7 @@ func (m *migration) askHowFar(info infoFields) (hasArrived func() bool, err erro
 		lags := info.importLags()
 		isCaughtUp = len(lags) > 0 && slices.Max(lags) == 0
 	}
-	return nil, errors.New("the source does not confirm them")
+	return nil, errors.New("the source does not confirm that it has sent them all")
 }
 
 // pingQuiet is how long the stream must be silent after a ping. A ping that was delayed arrives together with later

@@ -161,7 +161,7 @@ func copyEvents(r *logfiles.Reader, from LogCursor, end Position, write func(str
 			}
 			fallthrough
 		case err == io.EOF, errors.Is(err, logfiles.ErrTruncated), errors.Is(err, logfiles.ErrBogus), errors.Is(err, logfiles.ErrTooLarge), errors.Is(err, logfiles.ErrReset):
-			return false, fmt.Errorf("%w: it breaks off at %s: %w", ErrLogGap, Position(at), err)
+			return false, fmt.Errorf("%w: it ends unexpectedly at %s: %w", ErrLogGap, Position(at), err)
 		case err != nil:
 			return false, err
 		}

@@ -48,7 +48,7 @@ func (c *Config) checkForCluster() (err error) {
 		refuse("init_file", "run its statements once, as a client")
 	}
 	if c.OpenToAll {
-		refuse("skip_grant_tables", "its clients would get past the logins of all other nodes")
+		refuse("skip_grant_tables", "this node's clients could reach all tables without the login that the other nodes require")
 	}
 	for _, name := range []string{"log_bin", "log_bin_index", "relay_log", "relay_log_index", "relay_log_info_file", "master_info_file"} {
 		if file := c.given[name].Value; strings.Contains(file, "/") && !(name == "log_bin" && c.isDataDir(filepath.Dir(file))) {

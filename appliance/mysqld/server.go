@@ -118,7 +118,7 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 // they know that the outcome is unknown. An error reply would make them retry a commit that recovery may keep.
 func exitOnFailure(log *slog.Logger) func(error) {
 	return func(err error) {
-		log.Error("[mysql] exiting, because the disk did not store a change; check the disk, and the next start recovers", "error", err)
+		log.Error("[mysql] exiting, because the disk did not store a change; check the disk, then start the server, which will run crash recovery", "error", err)
 		os.Exit(config.ExitFailure)
 	}
 }

@@ -49,7 +49,7 @@ func init() {
 	}
 	setters["slave_skip_errors"] = func(c *Config, v string) (err error) {
 		if c.slave.skipErrors, err = applier.ParseErrorSet(v); err != nil {
-			c.warn("--slave-skip-errors: %v; it and what follows it are ignored", err)
+			c.warn("--slave-skip-errors: %v; this entry and all later ones are ignored", err)
 		}
 		return c.variable("slave_skip_errors", c.slave.skipErrors.String())
 	}

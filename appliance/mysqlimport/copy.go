@@ -79,7 +79,7 @@ func (j *copyJob) readBack(s *share, writer *conn, sums []checksum) error {
 			return fmt.Errorf("%s: %w", t, err)
 		}
 		if sum != sums[i] {
-			return fmt.Errorf("%s: the target does not return what the source has (%s); it may hold invalid characters, "+
+			return fmt.Errorf("%s: the copy on the target differs from the source (%s); the table may hold invalid characters, "+
 				"or a client may have written to the target", t, describeDifference(sums[i], sum))
 		}
 	}

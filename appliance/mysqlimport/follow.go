@@ -206,7 +206,7 @@ func (c *conn) awaitPosition(ctx context.Context, at Position) (applied Position
 		}
 		needsSource := status.received().compare(at) < 0
 		if status["slave_sql_running"] == "No" || needsSource && status["slave_io_running"] != "Yes" && status["last_io_errno"] != "0" {
-			return applied, fmt.Errorf("replication is at %s, before %s: %s", applied, at, cmp.Or(status["last_io_error"], "the slave is stopped"))
+			return applied, fmt.Errorf("replication is at %s and cannot reach %s: %s", applied, at, cmp.Or(status["last_io_error"], "the slave is stopped"))
 		}
 		select {
 		case <-ctx.Done():

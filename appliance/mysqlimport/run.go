@@ -136,7 +136,7 @@ func (im *importer) prepare(ctx context.Context) (*state, error) {
 	}
 	switch {
 	case slave != nil && (earlier == nil || earlier.phase == phaseCopying):
-		return nil, fmt.Errorf("the target is a slave of %s; STOP SLAVE and RESET SLAVE end that", slave.master())
+		return nil, fmt.Errorf("the target is a slave of %s; run STOP SLAVE and RESET SLAVE on the target first", slave.master())
 	case earlier == nil || im.config.Overwrite:
 	case earlier.source != im.sourceName():
 		return nil, fmt.Errorf("the target has an unfinished import from %s; finish that one, or pass --overwrite", earlier.source)

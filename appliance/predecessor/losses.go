@@ -80,7 +80,7 @@ func (e *examination) lose(format string, args ...any) {
 }
 
 func (e *examination) cannotCheck(what string) {
-	e.lose("run-time changes of %s, which it shows only after a login", what)
+	e.lose("run-time changes of %s, which the old process shows only after a login", what)
 }
 
 func (e *examination) compare(name, now string, next Setting) {

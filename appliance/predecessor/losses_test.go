@@ -60,7 +60,7 @@ func TestExamine(t *testing.T) {
 	want("memcache's settings", "", secured, admin())
 	next.Memcache.Listens = false
 	want("CONFIG SET, REPLICAOF", "", memcache, redis("cmdstat_config|set:calls=1,\r\ncmdstat_replicaof:calls=20,"))
-	want("does not admit the configured login", "", memcache, lockedRedis)
+	want("rejects the configured login", "", memcache, lockedRedis)
 	want("--mysql-password-file", "", memcache, lockedMySQL)
 
 	want("sql_mode", "", secured, lockedRedis, lockedMySQL, admin("mysql_global_variables_read_only 0", `mysql_transaction_isolation{level="REPEATABLE-READ"} 1`))
@@ -87,7 +87,7 @@ func TestExamine(t *testing.T) {
 
 	wrongPassword := serve(t, "-NOAUTH\r\n", "-WRONGPASS\r\n")
 	next.Redis = RedisAccess{Password: "old", Users: [][]string{{"app", "on", ">a"}}}
-	want("does not admit the configured login", "", memcache, wrongPassword)
+	want("rejects the configured login", "", memcache, wrongPassword)
 	want("Redis's role", "", memcache, serve(t, "-ERR\r\n", "-ERR unknown command 'INFO'\r\n"))
 	next.Redis.Edited = true
 	want("Redis's role", "", memcache, wrongPassword)

@@ -53,11 +53,11 @@ func (e *examination) examineMySQL() {
 }
 
 func (e *examination) cannotCheckMySQL(what string) {
-	advice := "panda upgrade --mysql-password-file FILE lets it check them"
+	advice := "panda upgrade --mysql-password-file FILE supplies the login"
 	if len(e.MySQLLogins) > 0 {
 		advice = "the given MySQL login was refused, or may not read mysql.user"
 	}
-	e.lose("run-time changes of MySQL's %s, which it shows only after a login (%s)", what, advice)
+	e.lose("run-time changes of MySQL's %s, which the old process shows only after a login (%s)", what, advice)
 }
 
 func (e *examination) judgeMySQL(s mysqlState) {

@@ -45,7 +45,7 @@ func (e *examination) examineRedis() {
 	case e.metrics["redis_up"] == 1:
 		e.findRedisChanges(func(command string) bool { return e.metrics[`redis_commands_total{cmd="`+command+`"}`] > 0 })
 	case e.loginRejected && !e.Redis.Edited:
-		e.lose("Redis's run-time changes, since it does not admit the configured login")
+		e.lose("Redis's run-time changes, since the old process rejects the configured login")
 	case e.listeners[redisProtocol] != nil || e.OnlyRedis:
 		e.cannotCheck("Redis's role, users and settings")
 	}
@@ -94,6 +94,6 @@ func (e *examination) findRedisChanges(hasRun func(command string) bool) {
 		}
 	}
 	if commands != nil {
-		e.lose("Redis's run-time changes, since it has run %s", strings.Join(commands, ", "))
+		e.lose("Redis's run-time changes, since a client has run %s", strings.Join(commands, ", "))
 	}
 }

@@ -9,8 +9,8 @@ func (r *Reading) WriteProblems() (reasons []string) {
 			reasons = append(reasons, reason)
 		}
 	}
-	add(r.RemovedFiles > 0, "a data file was removed while it is in use, so writes to it do not last")
-	add(r.Persist != nil && r.Persist.DiskFull, "the disk of the keys is full, and writes wait")
+	add(r.RemovedFiles > 0, "a data file was removed while it is in use, so writes to it will be lost")
+	add(r.Persist != nil && r.Persist.DiskFull, "the disk that stores the keys is full, and writes wait")
 	add(r.MySQL != nil && r.MySQL.DiskFull, "MySQL's disk is full, and writes that need space fail")
 	add(r.MySQL != nil && r.MySQL.Unwritable, "InnoDB tables are read-only, because MySQL has left entries in the change buffer")
 	add(r.Redis != nil && r.Redis.Unsaved, "Redis refuses writes, because its last dump failed")

@@ -24,7 +24,7 @@ const (
 	copyIdleTimeout = 2 * time.Minute
 )
 
-var errCopyRefused = errors.New("its replica has no recent copy of the data")
+var errCopyRefused = errors.New("the replica on that node has no recent copy of the data")
 
 // A copyStream fails when one read or write makes no progress for copyIdleTimeout.
 type copyStream struct{ conn net.Conn }

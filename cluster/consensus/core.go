@@ -274,7 +274,7 @@ func (c *core) step(m *message) {
 			break
 		}
 		if r.GetType() == pb.MsgHeartbeat && r.GetCommit() > c.last {
-			panic(fault{fmt.Errorf("%w: it lacks entries that this replica has acknowledged", raftlog.ErrDamaged)})
+			panic(fault{fmt.Errorf("%w: this replica has lost entries that it acknowledged earlier", raftlog.ErrDamaged)})
 		}
 		if r.GetType() == pb.MsgApp && c.contradictsCommitted(r) {
 			panic(fault{ErrForked})
@@ -312,8 +312,9 @@ func (c *core) contradictsCommitted(r *pb.Message) bool {
 }
 
 // knownCommitted returns the index up to which the log's entries are known to be committed. The stored commit index
-// lags by one write, so after a restart the state machine may know more: it applies only committed entries. A copy
-// proves nothing about this log, which may still have a former leader's uncommitted entries.
+// lags by one write, so after a restart the state machine may know more: it applies only committed entries. If its
+// data was copied from another replica, its index proves nothing about this log, which may still have a former
+// leader's uncommitted entries.
 func (c *core) knownCommitted() uint64 {
 	if m := &c.machine; c.state.seeded && m.index > m.copied {
 		return max(c.state.applied, m.index)

@@ -154,7 +154,7 @@ func (c *control) authenticate(next http.HandlerFunc) http.HandlerFunc {
 }
 
 // errRemoved means that the node was removed from the cluster.
-var errRemoved = errors.New("this node is a member no more")
+var errRemoved = errors.New("this node is no longer a member")
 
 const (
 	purposeControl = "panda control"

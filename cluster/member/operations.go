@@ -29,7 +29,7 @@ import (
 // Errors of operator commands.
 var (
 	ErrMember           = errors.New("this node is in a cluster already")
-	ErrAlone            = errors.New("this node is in no cluster; `panda cluster init` begins one, `panda cluster join` joins one")
+	ErrAlone            = errors.New("this node is in no cluster; create one with `panda cluster init`, or join one with `panda cluster join`")
 	ErrNoVoter          = errors.New("nothing can change until a majority of the voters is reachable; `panda cluster status` shows which nodes are down")
 	errUnknownOperation = errors.New("no such order")
 	errNoSuchNode       = errors.New("there is no such node")

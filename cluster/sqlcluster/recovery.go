@@ -62,7 +62,7 @@ func (n *Node) recoverShards(ctx context.Context, o *Order) (note string, err er
 // undoLostMoves makes databases reachable again if a recovery has rolled back their moves. Such a database is back in
 // the home shard, while the topology still names its target shard. The result is a note for the operator.
 func (n *Node) undoLostMoves(ctx context.Context) (note string) {
-	const advice = "Before clients return, repeat `panda cluster spread` for each pattern once all shards are ok. Databases whose moves were lost are missing until then"
+	const advice = "When all shards are ok, repeat `panda cluster spread` for each pattern, and only then let clients return. Until you do, databases whose moves were lost are missing"
 	t := n.membership.Load()
 	if t == nil || !t.awaitRecoveredShards(ctx) {
 		return advice
@@ -127,7 +127,7 @@ func describeRecovery(survivor topology.Survivor, replicas []ReplicaStatus) stri
 		last = max(last, r.LastIndex)
 	}
 	return fmt.Sprintf("shard %d has no usable replica, and continues from the directory of node %d, which is at log entry %d: "+
-		"THE COMMITS AFTER THAT ARE LOST, up to entry %d at least.\nNode %[2]d saves those that it has for mysqlbinlog, as %[5]s in its cluster.mysql_dir",
+		"THE COMMITS AFTER THAT ARE LOST, up to entry %d at least.\nNode %[2]d saves the lost commits that it has received in the file %[5]s in its cluster.mysql_dir; mysqlbinlog can read that file",
 		survivor.Shard, survivor.Node, stored, last, folderName(survivor.Shard, survivor.Group)+lostSuffix)
 }
 

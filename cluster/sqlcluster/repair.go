@@ -20,7 +20,7 @@ func (n *Node) repairShard(ctx context.Context, o *Order) (note string, err erro
 		return "", errOlderNode
 	}
 	if r.Disputes() {
-		note = fmt.Sprintf("\nThis replica has halted. It first applies the later commits to its own rows, and lists those that do not fit in %s: CHECK THESE ROWS.\n"+
+		note = fmt.Sprintf("\nThis replica has halted. It first applies the later commits to its own rows, and writes any conflicts to %s: CHECK THESE ROWS.\n"+
 			"A node that is down gets its copy when it returns.", r.ConflictsPath())
 	}
 	if !o.Force {

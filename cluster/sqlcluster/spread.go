@@ -70,7 +70,7 @@ func describeHidden(names []string) string {
 		return ""
 	}
 	return fmt.Sprintf("CHECK %s: these databases are served by their own shards. The home shard's directory still has the originals, "+
-		"which MAY BE NEWER, and this node's log names them all", listNames(names))
+		"which MAY BE NEWER. This node's log lists all such databases", listNames(names))
 }
 
 // addPattern adds a pattern if all matching databases can be moved. They stay in the home shard until their move.

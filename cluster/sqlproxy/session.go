@@ -15,8 +15,8 @@ import (
 
 // These errors end the client's connection.
 var (
-	errOutcomeUnknown = errors.New("the leader was lost while the statement may have committed")
-	errPinnedLost     = errors.New("the leader was lost with the session's locks or temporary tables")
+	errOutcomeUnknown = errors.New("the leader was lost, and the statement may or may not have committed")
+	errPinnedLost     = errors.New("the leader was lost, and with it the session's locks or temporary tables")
 )
 
 // bootstrapTimeout is how long CREATE DATABASE waits for a new shard.

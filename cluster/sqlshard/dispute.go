@@ -64,7 +64,7 @@ func (s *Shard) findMajority(ctx context.Context, index uint64, candidates []rou
 		}
 	}
 	if len(nodes) <= len(voters)/2 {
-		return nil, fmt.Errorf("log entry %d does not fit its rows, and no majority has applied it; choose the right replica with `panda cluster repair-mysql`", index)
+		return nil, fmt.Errorf("log entry %d conflicts with this replica's rows, and no majority has applied the entry; choose the right replica with `panda cluster repair-mysql`", index)
 	}
 	return nodes, nil
 }
@@ -99,7 +99,7 @@ func (s *Shard) prevail(ctx context.Context) (absent []route.NodeID, err error) 
 		return nil, fmt.Errorf("nothing has been changed: %w", err)
 	}
 	if absent, err = s.outvoteNodes(ctx, s.otherNodes()); err != nil {
-		s.options.Log.Warn("[mysql] a replica will be copied only when it returns", "error", err)
+		s.options.Log.Warn("[mysql] a node did not answer; its replica will be replaced by a copy when it returns", "error", err)
 	}
 	s.opening.Lock()
 	defer s.opening.Unlock()
@@ -110,7 +110,7 @@ func (s *Shard) prevail(ctx context.Context) (absent []route.NodeID, err error) 
 	if err := (replicated.Repair{Merges: true}).Write(s.options.Storage.Data()); err != nil {
 		return nil, err
 	}
-	s.options.Log.Warn("[mysql] the replica continues as the operator has decided, and lists the changes that do not fit its rows", "in", s.ConflictsPath())
+	s.options.Log.Warn("[mysql] the operator has chosen this replica: it applies the remaining commits to its own rows, and lists the conflicts", "in", s.ConflictsPath())
 	s.setMerging(in, true)
 	s.usable.Store(true)
 	s.options.Changed()

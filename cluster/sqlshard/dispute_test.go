@@ -24,7 +24,7 @@ var conflicts = []struct{ name, undone, statement, table, merged, listed string 
 	{"insert", "DELETE FROM d.t", "INSERT INTO d.t VALUES (1, 2, 5, 5)", "t", "1 2 5 5", `had ("2", "2", "0", "0"), and the leader inserted ("1", "2", "5", "5")`},
 	{"key", "DELETE FROM d.t WHERE id = 1", "UPDATE d.t SET u = 1 WHERE id = 2", "t", "2 1 0 0", `had ("1", "1", "0", "0")`},
 	{"keyless", "UPDATE d.keyless SET v = 0", "UPDATE d.keyless SET v = v + 5", "keyless", "1", `had no such row, and the leader changed ("0") to ("5")`},
-	{"alter", "UPDATE d.t SET v = -1 WHERE id = 2", "ALTER TABLE d.t DROP w", "t", "1 1 0\n2 2 0", "ALTER TABLE gave rows"},
+	{"alter", "UPDATE d.t SET v = -1 WHERE id = 2", "ALTER TABLE d.t DROP w", "t", "1 1 0\n2 2 0", "the row count and checksum are"},
 }
 
 // disputeAgainstLeader makes both followers halt, and then commits another change on the leader.

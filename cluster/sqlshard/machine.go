@@ -212,13 +212,13 @@ func (m *machine) condemn(in *instance, why error) {
 // repair reacts to an error from the replica, and returns the error.
 func (m *machine) repair(in *instance, err error) error {
 	if dispute, ok := errors.AsType[*sql.DisputeError](err); ok {
-		err = cmp.Or(m.dispute(in, dispute), fmt.Errorf("entry %d does not fit the replica's rows", dispute.Index))
+		err = cmp.Or(m.dispute(in, dispute), fmt.Errorf("entry %d conflicts with the replica's rows", dispute.Index))
 	}
 	switch {
 	case errors.Is(err, replicated.ErrDiverged) && !in.replica.Broken():
 		m.condemn(in, err)
 	case in.replica.Broken():
-		m.options.Log.Warn("[mysql] a write has failed, and the replica's directory is opened again", "error", errors.Join(err, m.closeDirectory()))
+		m.options.Log.Warn("[mysql] a write has failed; reopening the replica's directory", "error", errors.Join(err, m.closeDirectory()))
 		m.open("") // open logs any failure, and the next call retries
 	}
 	return err

@@ -21,7 +21,7 @@ const (
 
 var (
 	errWrongSource = errors.New("a repair has named another node as the source")
-	errCannotMerge = errors.New("it cannot merge the log; run `panda cluster recover-mysql`, or `repair-mysql` on a usable replica")
+	errCannotMerge = errors.New("the replica chosen for the repair cannot apply the remaining commits; run `panda cluster recover-mysql`, or `repair-mysql` on a usable replica")
 )
 
 // ReplaceOthers replaces all other replicas with copies of this one, which the operator has declared correct. It first
@@ -68,7 +68,7 @@ func (s *Shard) outvoteNodes(ctx context.Context, nodes []route.NodeID) (left []
 	asking.Wait()
 	for i, node := range nodes {
 		if failures[i] != nil {
-			left, err = append(left, node), errors.Join(err, fmt.Errorf("node %d keeps its replica: %w", node, failures[i]))
+			left, err = append(left, node), errors.Join(err, fmt.Errorf("the replica on node %d was not replaced: %w", node, failures[i]))
 		}
 	}
 	return left, err

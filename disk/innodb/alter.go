@@ -137,7 +137,7 @@ func (c *catalog) renameColumns(t *disk.Table, entry *tableEntry) (renamed bool,
 	const nameField = 4
 	rows, err := c.find(systemColumns.tree(c.system, c.Columns), [][]byte{encodeUint(entry.id, 8)})
 	if err == nil && len(rows) != len(t.Columns) {
-		err = fmt.Errorf("%s: %w: it has %d columns there", t, ErrNotInDictionary, len(rows))
+		err = fmt.Errorf("%s: %w: the dictionary's table of that name has %d columns", t, ErrNotInDictionary, len(rows))
 	}
 	for i := 0; i < len(rows) && err == nil; i++ {
 		if v := rows[i]; string(v[nameField]) != t.Columns[i].Name {

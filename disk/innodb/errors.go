@@ -14,7 +14,7 @@ var (
 	// ErrCorruptIndex means that a page does not match the page that points to it.
 	ErrCorruptIndex = errors.New("the index is broken")
 	// ErrNoSystemSpace means that a table without its own file was opened without the system tablespace.
-	ErrNoSystemSpace = errors.New("the table's rows are in an .ibd file of its own, or in ibdata1, and neither is here")
+	ErrNoSystemSpace = errors.New("the table's rows must be in its .ibd file or in ibdata1, but both files are missing")
 	// ErrCorruptBlob means that the pages of an off-page column are damaged.
 	ErrCorruptBlob = tablespace.ErrCorruptBlob
 	// ErrUnclean means that MySQL did not shut down cleanly.

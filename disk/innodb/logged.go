@@ -87,7 +87,7 @@ func (m *mtr) changeClustered(c *loggedChange, now *rowImage, keepsKeys bool) er
 		return err
 	}
 	if exists := at.found && !stored.deleted; exists != (c.old != nil) {
-		return t.pageError(at.no, fmt.Errorf("%w: a row is not as it was read", ErrCorruptIndex))
+		return t.pageError(at.no, fmt.Errorf("%w: a row has appeared or disappeared since it was read", ErrCorruptIndex))
 	}
 	r := &m.undoRecord
 	*r = undo.Record{Type: undo.Insert, TableID: l.id, Key: c.key, Changed: r.Changed[:0], Indexed: r.Indexed[:0]}

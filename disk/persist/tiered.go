@@ -97,8 +97,8 @@ func (w *walk) writeTiered() error {
 }
 
 var (
-	errMoving = errors.New("keyspace: values move in the tier faster than they are read")
-	errUnread = errors.New("keyspace: cannot read a value from the tier")
+	errMoving = errors.New("keyspace: values move on flash faster than they can be read")
+	errUnread = errors.New("keyspace: cannot read a value from flash")
 )
 
 // skipUnreadable handles a value that should be in the tier but cannot be read. If there is a log, it still holds the

@@ -120,7 +120,7 @@ func (s *Server) checkWhole(database string, statement ast.Statement) error {
 	if _, drops := statement.(*ast.DropSchema); drops || s.moves.state(database) != MoveArriving {
 		return nil
 	}
-	return clusterError(errno.GetErrmsg, "This replica has only a part of the database "+database+", from the middle of its move. "+
+	return clusterError(errno.GetErrmsg, "This replica has only a part of the database "+database+", because its move did not finish. "+
 		"After a recovery, repeat `panda cluster spread`; if this error remains, run DROP DATABASE and restore it from a backup")
 }
 

@@ -445,7 +445,7 @@ func (r *Replica) checkBlockers(before map[uint64]int) map[uint64]int {
 			continue
 		}
 		if now[w.Blocker] = before[w.Blocker] + 1; now[w.Blocker] >= blockedChecksMax {
-			r.warn(fmt.Sprintf("connection %d is closed, because its locks keep this replica from applying the log", w.Blocker))
+			r.warn(fmt.Sprintf("closing connection %d, because its locks keep this replica from applying the log", w.Blocker))
 			if blocker.disconnect != nil { // first, as in endSessions
 				blocker.disconnect()
 			}

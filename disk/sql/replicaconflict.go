@@ -33,7 +33,7 @@ type DisputeError struct {
 }
 
 func (e *DisputeError) Error() string {
-	return fmt.Sprintf("entry %d: the leader had other rows in %s", e.Index, e.Table)
+	return fmt.Sprintf("entry %d: the leader had different rows in %s", e.Index, e.Table)
 }
 
 // MergeConflicts sets whether the replica merges the entries that conflict with its rows.

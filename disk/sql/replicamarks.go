@@ -249,7 +249,7 @@ func (r *Replica) settleMarks() error {
 		}
 		if in.Remedy == remedyRepeat || in.Remedy == remedyRows || r.server.countChanged(in.Objects) > 0 {
 			o := in.Objects[0]
-			return fmt.Errorf("%w: as the leader it changed %s %s.%s, and the change was not committed", replicated.ErrDiverged, o.Kind, o.Schema, o.Name)
+			return fmt.Errorf("%w: while it was the leader, it changed %s %s.%s, and the change was not committed", replicated.ErrDiverged, o.Kind, o.Schema, o.Name)
 		}
 		if err := r.log.RemoveMark(m.ID); err != nil {
 			return err

@@ -36,7 +36,7 @@ var (
 	// ErrOutcomeUnknown means that the statement, or a part of it, may be committed.
 	ErrOutcomeUnknown = clusterError(errno.ErrorDuringCommit, "The shard's leader changed during the commit, which may or may not have succeeded")
 	// ErrNoMajority means that a read-only session cannot know that its replica is current.
-	ErrNoMajority = clusterError(errno.GetTemporaryErrmsg, "This replica cannot catch up with a majority of the shard; SET panda_stale_reads = 1 reads what it has")
+	ErrNoMajority = clusterError(errno.GetTemporaryErrmsg, "This replica cannot catch up with a majority of the shard; SET panda_stale_reads = 1 lets you read its possibly outdated rows")
 )
 
 func clusterError(code errno.Code, text string) *errno.Error {

@@ -381,7 +381,7 @@ func (f *follower) copyStored(step *definitionStep) error {
 	if f.prepared == nil {
 		var sum *rowSum
 		if sum, err = f.copyAsLeader(old, made, step.Copy); err == nil && step.Sum != "" && (sum == nil || sum.String() != step.Sum) {
-			err = f.dispute(step.Schema, step.Name, fmt.Sprintf("ALTER TABLE gave rows with the count and sum%v, and on the leader%s", sum, step.Sum))
+			err = f.dispute(step.Schema, step.Name, fmt.Sprintf("after ALTER TABLE, the row count and checksum are%v on this replica, but%s on the leader", sum, step.Sum))
 		}
 	}
 	if err == nil {

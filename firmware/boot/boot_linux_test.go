@@ -127,7 +127,7 @@ func TestWrongMachine(t *testing.T) {
 	for text, want := range map[string]string{
 		before + "ip = 10.0.0.5/24\n": "<nil>",
 		before + "ip = 10.0.0.5\n":    "line 2: ip",
-		"":                            "the new file has no key",
+		"":                            "the new file has no SSH key",
 	} {
 		if got := fmt.Sprint(checkMachineFile(before, text)); !strings.HasPrefix(got, want) {
 			t.Errorf("%q: %s, want %s", text, got, want)

@@ -183,7 +183,7 @@ func checkMachineFile(before, text string) error {
 		return err
 	}
 	if had, _ := machine.File(before); len(had.Keys) > 0 && len(s.Keys) == 0 {
-		return errors.New("the new file has no key, unlike the current one, so the machine could no longer be managed")
+		return errors.New("the new file has no SSH key, so the machine could no longer be managed")
 	}
 	return nil
 }

@@ -123,7 +123,7 @@ func TestWords(t *testing.T) {
 		}
 	}
 	if machine.installed != "version" || machine.written != "panda.toml: loops = 1" {
-		t.Errorf("%+v came", machine)
+		t.Errorf("the machine received %+v", machine)
 	}
 	if !strings.Contains(reported, Fingerprint(host)) || strings.Count(reported, "is a new host") != 1 {
 		t.Errorf("the message about the host key is %q", reported)

@@ -78,7 +78,7 @@ func (p *plan) memory() {
 }
 
 func (p *plan) network() {
-	p.atLeast("proc/sys/net/core/somaxconn", 65535, "allows a large memcache.backlog: with 4,096, 1,900 of 6,000 clients that connected to a stalled node had to retry")
+	p.atLeast("proc/sys/net/core/somaxconn", 65535, "allows a large memcache.backlog: when the limit was 4,096, a stalled node made 1,900 of 6,000 connecting clients retry")
 	if p.h.read("proc/sys/net/ipv4/tcp_congestion_control") != "bbr" { // BBR does this by itself
 		p.set("proc/sys/net/ipv4/tcp_slow_start_after_idle", "0", "a large reply after an idle period is sent at full speed: 1 MB at 100 ms latency took 0.13 s instead of 0.74 s")
 	}

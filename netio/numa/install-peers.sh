@@ -7,7 +7,7 @@ set -u
 kernel=$(cd "$(dirname "$0")/../.." && pwd)/.cache/peers/numa-kernel/vmlinuz
 
 missing() { # arguments: the missing item, and the reason
-	echo "install-peers: not had: $1 ($2)"
+	echo "install-peers: could not install $1 ($2)"
 	exit 0
 }
 

@@ -173,7 +173,8 @@ func (g *guestServer) connectFrom(cpu int) {
 	}
 }
 
-// check compares the kernel's view with the processors of the pinned threads, and with the arena's policy and nodes.
+// check verifies in /proc that the threads are pinned to the expected processors, and that the arena has the expected
+// policy and nodes.
 func (g *guestServer) check(pinned []string, policy string, pages ...string) {
 	proc := "/proc/" + strconv.Itoa(g.pid)
 	var got []string

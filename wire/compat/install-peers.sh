@@ -33,7 +33,7 @@ trap clean EXIT
 trap 'exit 1' INT TERM
 
 missing() { # what, why
-	echo "install-peers: not had: $1 ($2)"
+	echo "install-peers: could not install $1 ($2)"
 }
 
 tail_of() { # a log's last line

@@ -15,7 +15,7 @@ install() { # folder, what, function
 	[ -e "$home/complete" ] && return 0
 	rm -rf "$home"
 	$3 >"$work/log" 2>&1 && touch "$home/complete" && return 0
-	echo "mysql-peers: not had: $2 ($(tail -n 1 "$work/log"))"
+	echo "mysql-peers: could not install $2 ($(tail -n 1 "$work/log"))"
 }
 
 mysql80() {

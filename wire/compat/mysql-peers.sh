@@ -18,7 +18,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
 missing() { # what, why
-	echo "mysql-peers: not had: $1 ($2)"
+	echo "mysql-peers: could not install $1 ($2)"
 }
 
 install_server() {

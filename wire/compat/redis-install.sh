@@ -26,7 +26,7 @@ apt-get $private update >"$work/log" 2>&1
 (cd "$work/source" && apt-get $private source --download-only redis) >>"$work/log" 2>&1
 archive=$(find "$work/source" -name "redis_$version*.orig.tar.gz")
 if [ -z "$archive" ] || ! tar xzf "$archive" -C "$suite" --strip-components=1 --wildcards '*/tests' '*/runtest' '*/src/mkreleasehdr.sh' '*/redis.conf'; then
-	echo "redis-install: not had: Redis's own tests ($(tail -n 1 "$work/log"))" >&2
+	echo "redis-install: could not install Redis's own tests ($(tail -n 1 "$work/log"))" >&2
 	exit 1
 fi
 touch "$suite/complete"

@@ -7,7 +7,7 @@ cache=$(cd "$(dirname "$0")/../.." && pwd)/.cache/peers
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-missing() { echo "install-peers: not had: $1 ($(tail -n 1 "$work/log" 2>/dev/null))"; }
+missing() { echo "install-peers: could not install $1 ($(tail -n 1 "$work/log" 2>/dev/null))"; }
 
 install_server() { # folder, package
 	[ -e "$cache/$1/complete" ] && return 0

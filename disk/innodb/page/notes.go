@@ -146,7 +146,7 @@ func Check(p []byte) error {
 	origin, ok, err := First(p)
 	for ; ok && err == nil; origin, ok, err = NextRecord(p, origin, compact) {
 		if n++; n > h.Records {
-			return fmt.Errorf("%w: it has more than the %d records of the header", ErrList, h.Records)
+			return fmt.Errorf("%w: it has more records than the %d that its header states", ErrList, h.Records)
 		}
 		if mine := int(p[origin-head] & 15); mine > 0 {
 			if Slot(p, slot) != origin || mine != owned {

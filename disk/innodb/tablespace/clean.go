@@ -27,7 +27,7 @@ func (s *Space) CheckClean(folder dio.FS, canRollBack func(first []byte) bool) e
 	case err != nil:
 		return err
 	case checkpoint.LSN != flushed:
-		return fmt.Errorf("%w: %s was complete at %d, but the log continues from %d", ErrUnclean, s.Name(), flushed, checkpoint.LSN)
+		return fmt.Errorf("%w: %s was last closed at LSN %d, but the log's checkpoint is at LSN %d", ErrUnclean, s.Name(), flushed, checkpoint.LSN)
 	}
 	more, err := hasRedoAfter(folder, checkpoint)
 	if err != nil {
@@ -104,7 +104,7 @@ func (s *Space) checkTransactions(newest uint64, canRollBack func([]byte) bool) 
 		p, err := s.Get(no)
 		if err == nil && page.LSN(p.Data) > newest {
 			p.Release()
-			err = fmt.Errorf("%w: page %d of %s was written later, and %s, which has the rest, is missing", ErrUnclean, no, s.Name(), firstLog)
+			err = fmt.Errorf("%w: page %d of %s was written after the last clean shutdown, and the redo log %s is missing", ErrUnclean, no, s.Name(), firstLog)
 		}
 		return p, err
 	}

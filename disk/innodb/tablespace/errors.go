@@ -9,7 +9,7 @@ var (
 	ErrUnclean = errors.New("the server did not stop cleanly")
 	// ErrDuplicateSpaceID means that two files have the same tablespace ID, so recovery cannot decide to which the redo
 	// records apply.
-	ErrDuplicateSpaceID = errors.New("one is a copy of the other, and the log has changes of the table: take the copy out of the data directory, and start again")
+	ErrDuplicateSpaceID = errors.New("one is a copy of the other, so recovery cannot tell to which file the redo log applies; move the copy out of the data directory, and start again")
 )
 
 // TrxSystemPage is the number of the transaction system page in the system tablespace.

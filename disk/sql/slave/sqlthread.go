@@ -262,7 +262,7 @@ func (t *sqlThread) awaitEvents(ctx context.Context) error {
 	case <-changed:
 		return nil
 	case <-time.After(stopGrace):
-		return errno.New(errno.SlaveFatalError, "The slave SQL thread is stopped, leaving a group of events unfinished that has changed a non-transactional "+
+		return errno.New(errno.SlaveFatalError, "The slave SQL thread stopped in the middle of an event group that has changed a non-transactional "+
 			"table. Check the tables before START SLAVE, which repeats the group.")
 	}
 }

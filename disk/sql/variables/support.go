@@ -53,7 +53,7 @@ var Support = support.Lists{
 			multi_range_count net_buffer_length net_retry_count preload_buffer_size query_alloc_block_size query_prealloc_size range_alloc_block_size
 			read_buffer_size read_rnd_buffer_size sql_big_tables sql_buffer_result table_definition_cache tmp_table_size
 			transaction_alloc_block_size transaction_prealloc_size`},
-		{Note: "each has one value, which tools that read the binary log ask for", Names: `binlog_checksum binlog_row_image`},
+		{Note: "their values are fixed; they exist because tools that read the binary log query them", Names: `binlog_checksum binlog_row_image`},
 		{Note: "panda caches plans, not results", Names: `query_cache_limit query_cache_min_res_unit query_cache_size query_cache_type query_cache_wlock_invalidate`},
 		{Note: "connections are goroutines", Names: `slow_launch_time thread_cache_size thread_concurrency thread_handling thread_stack timed_mutexes`},
 		{Note: "hints for MySQL's optimizer", Names: `engine_condition_pushdown innodb_stats_on_metadata innodb_stats_sample_pages max_seeks_for_key
@@ -74,7 +74,7 @@ var Support = support.Lists{
 			max_sort_length old_alter_table sync_frm unique_checks`},
 		{Note: "a slave commits its position with the rows, and fetches the relay log again after a crash", Names: `sync_master_info sync_relay_log
 			sync_relay_log_info`},
-		{Note: "a slave is never held back, and MySQL 5.5 does not use the rank", Names: `innodb_replication_delay rpl_recovery_rank`},
+		{Note: "panda never delays a slave, and MySQL 5.5 does not use `rpl_recovery_rank` either", Names: `innodb_replication_delay rpl_recovery_rank`},
 		{Note: "semi-synchronous replication logs only when it starts and stops waiting", Names: `rpl_semi_sync_master_trace_level rpl_semi_sync_slave_trace_level`},
 		{Note: "as in MySQL, these need `performance_schema`", Names: `performance_schema_events_waits_history_long_size performance_schema_events_waits_history_size
 			performance_schema_max_cond_classes performance_schema_max_cond_instances performance_schema_max_file_classes
@@ -87,10 +87,10 @@ var Support = support.Lists{
 	},
 	Unsupported: []support.Group{
 		{Note: "MyISAM tables are not synced after each statement or on a timer", Names: `flush=OFF flush_time=0`},
-		{Note: "InnoDB is always there", Names: `ignore_builtin_innodb=OFF`},
+		{Note: "InnoDB cannot be turned off", Names: `ignore_builtin_innodb=OFF`},
 		{Note: "AUTO_INCREMENT has only one lock mode", Names: `innodb_autoinc_lock_mode=1`},
 		{Note: "gaps are locked as the isolation level says; use READ COMMITTED", Names: `innodb_locks_unsafe_for_binlog=OFF`},
-		{Note: "invalid table options stay warnings", Names: `innodb_strict_mode=OFF`},
+		{Note: "invalid table options cause warnings, never errors", Names: `innodb_strict_mode=OFF`},
 		{Note: "CREATE TABLE does not look for MyISAM files without a definition", Names: `keep_files_on_create=OFF`},
 		{Note: "error messages are in English", Names: `lc_messages=en_US|en_GB`},
 		{Note: "there are no performance_schema tables", Names: `performance_schema=OFF`},

@@ -99,12 +99,12 @@ func TestCheckFindsPlantedFaults(t *testing.T) {
 func TestOnlyInterruptedDDLExcusesACopy(t *testing.T) {
 	const halts = "[mysql] the replica halts, and keeps its directory until a copy replaces it: "
 	for line, want := range map[string]int{
-		halts + replicaDiffers + "entry 7: Duplicate entry":                                                  1,
-		halts + "it has a damaged or wrong table":                                                            1,
-		"[mysql] the replica's directory cannot be used: " + replicaDiffers + "its binary log is incomplete": 1,
-		halts + replicaDiffers + "as the leader it changed table d.t, and the change was not committed":      0,
-		halts + replicaDiffers + "a crash interrupted a statement on d.t":                                    0,
-		"installed a copy of the data":                                                                       0,
+		halts + replicaDiffers + "entry 7: Duplicate entry":                                                        1,
+		halts + "it has a damaged or wrong table":                                                                  1,
+		"[mysql] the replica's directory cannot be used: " + replicaDiffers + "its binary log is incomplete":       1,
+		halts + replicaDiffers + "while it was the leader, it changed table d.t, and the change was not committed": 0,
+		halts + replicaDiffers + "a crash interrupted a statement on d.t":                                          0,
+		"installed a copy of the data":                                                                             0,
 	} {
 		if got, _ := findDivergence(line); len(got) != want {
 			t.Errorf("%s: got %q", line, got)

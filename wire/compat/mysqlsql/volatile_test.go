@@ -26,8 +26,8 @@ var sessionValues = map[byte][]string{
 	moment:     lines("@d1|@d1|@d2|if(sysdate()>'2000-01-01','2010-11-12','1999-12-31')"),
 }
 
-// idioms are statements that assign variables or draw numbers row by row. The holes are those of
-// productions, and also: T, a table; K, one of its columns; C, a numeric one that is not its key;
+// idioms are statements that assign variables or draw numbers row by row. They use the same placeholders as the
+// variable productions, and also these: T, a table; K, a column of T; C, a numeric column outside T's key;
 // O, a total order; W, an optional WHERE; L, an optional LIMIT.
 var idioms = lines(`
 select id, @r:=@r+1 from T a0, (select @r:=0) i WOL

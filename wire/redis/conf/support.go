@@ -79,7 +79,7 @@ var Support = support.Lists{
 		{Note: "a shutdown does not wait for replicas", Names: `shutdown-timeout`},
 		{Note: "sockets are not marked", Names: `socket-mark-id`},
 		{Note: "put the CA certificates into tls-ca-cert-file", Names: `tls-ca-cert-dir`},
-		{Note: "keys must not be encrypted", Names: `tls-client-key-file-pass tls-key-file-pass`},
+		{Note: "private key files must not be encrypted", Names: `tls-client-key-file-pass tls-key-file-pass`},
 		{Note: "Go's TLS chooses the cipher order and the TLS 1.3 ciphers itself, and does not support DHE", Names: `tls-ciphersuites tls-dh-params-file tls-prefer-server-ciphers`},
 	},
 }
