@@ -30,7 +30,7 @@ func TestBackupRefusesMissingFiles(t *testing.T) {
 		must(t, os.Rename(s.at("away"), s.at("data/"+name)))
 	}
 	for name, cut := range map[string]int{"d/z.ARZ": 1, "d/c.CSV": 2, "d/u.MRG": 2, "d/i.TRG": -1, "d/i.frm": 1, "d/v.frm": 2, "d/q.par": 4, "d/db.opt": -1,
-		"d/p.frm": -1, "d/m.frm": -1, "d/c.frm": -1} {
+		"d/p.frm": -1, "d/m.frm": -1, "d/c.frm": -1, "d/z.frm": -1, "d/r.frm": -1, "d/u.frm": -1, "d/p.par": -1} {
 		whole, err := os.ReadFile(s.at("data/" + name))
 		must(t, err)
 		if cut < 0 {

@@ -229,7 +229,7 @@ func (b *Backup) Verify(ctx context.Context, p *Progress) error {
 	p.begin("verifying", Size(b.Files()))
 	all, buffer := []error{b.verifyFiles(ctx, b.Keys.files(), p)}, make([]byte, copyBytes)
 	for _, s := range b.allShards() {
-		pages := s.checkPages()
+		pages := s.checkPages(b.Dir)
 		for _, f := range s.Files {
 			if !f.isDir() && ctx.Err() == nil { // a restore creates a directory from the manifest
 				check := pages.file(f)

@@ -2,25 +2,31 @@ package backup
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk/datadir"
 )
 
-// shardPages checks the InnoDB pages in a shard's files, which must be read in the order of the manifest.
+// shardPages checks InnoDB's pages and MyISAM's blocks in a shard's files, which must be read in the order of the manifest.
 type shardPages struct {
 	prefix string
 	check  *datadir.PageCheck
 }
 
-func (s *ShardTables) checkPages() shardPages {
+func (s *ShardTables) checkPages(dir string) shardPages {
 	prefix := folderOfShard(s.Shard) + "/"
 	files := make([]datadir.SnapshotFile, len(s.Files))
 	for i, f := range s.Files {
 		files[i].Name = strings.TrimPrefix(f.Name, prefix)
 	}
-	return shardPages{prefix, datadir.NewPageCheck(files)}
+	return shardPages{prefix, datadir.NewPageCheck(files, func(name string, head []byte) {
+		if f, err := os.Open(filepath.Join(dir, prefix, name)); err == nil { // reading the whole file reports a failure
+			_, _ = f.ReadAt(head, 0)
+			f.Close()
+		}
+	})}
 }
 
 func (s shardPages) file(f File) *filePages {

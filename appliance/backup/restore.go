@@ -281,7 +281,7 @@ func (r *restorer) restoreTables(b *Backup, s *ShardTables) error {
 	if err := durable.MkdirAll(dir, dirMode); err != nil || s.Files == nil { // if there are no files, the replay initializes the directory
 		return err
 	}
-	buffer, pages := make([]byte, copyBytes), s.checkPages()
+	buffer, pages := make([]byte, copyBytes), s.checkPages(b.Dir)
 	for _, f := range s.Files {
 		check := pages.file(f)
 		err := r.restoreFile(b, f, check, buffer)

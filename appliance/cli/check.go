@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -23,8 +24,9 @@ tablespace. Further arguments limit it to the named databases (db) or tables (db
 For InnoDB, it checks the checksum of every page in use, every B-tree and long value, the
 lists of free and used pages, and that each index matches the rows. For MyISAM, it checks the
 rows, their checksum, each index, and the lists of deleted rows and free pages. For CSV and
-ARCHIVE, it checks every row. It also lists tables that 5.5 cannot open because they use a
-feature of MySQL 5.6 or 5.7.
+ARCHIVE, it checks every row. It reports data whose .frm file is missing, and missing or damaged
+files of triggers. It also lists tables that 5.5 cannot open because they use a feature of
+MySQL 5.6 or 5.7.
 
 Nothing is changed, except that --repair rebuilds damaged MyISAM tables from the rows that
 can be read. It keeps each old data file as TABLE-TIME.BAK.
@@ -137,7 +139,11 @@ func (r *checkRun) checkDirectory(path string, args []string) (err error) {
 			names = chosen.tables
 		}
 	}
-	if err == nil {
+	orphans, failed := r.findOrphans(schema, table, args)
+	if len(orphans) > 0 && errors.Is(err, datadir.ErrNoTables) {
+		err = nil
+	}
+	if err = cmp.Or(err, failed); err == nil {
 		r.checker, err = r.dir.NewChecker(func(bytes int64) { r.done.Add(bytes) })
 	}
 	if err != nil {
@@ -152,6 +158,11 @@ func (r *checkRun) checkDirectory(path string, args []string) (err error) {
 	}, func() {
 		for _, n := range names {
 			r.checkTable(n)
+		}
+		for _, o := range orphans {
+			r.noteDamage(o.Err())
+			r.printProblems(o.String())
+			r.tables, r.damaged = r.tables+1, r.damaged+1
 		}
 		if everything {
 			r.checker.CheckSystem(r.noteDamage)
@@ -168,6 +179,15 @@ func (r *checkRun) checkDirectory(path string, args []string) (err error) {
 	return nil
 }
 
+// findOrphans returns the tables that have data but no .frm file, in the databases that are checked as a whole.
+func (r *checkRun) findOrphans(schema, table string, args []string) ([]datadir.Orphan, error) {
+	if table != "" {
+		return nil, nil
+	}
+	all, err := r.dir.Orphans(schema)
+	return slices.DeleteFunc(all, func(o datadir.Orphan) bool { return o.Data == "" || len(args) > 0 && !slices.Contains(args, o.Schema) }), err
+}
+
 func (r *checkRun) checkTable(n datadir.Name) {
 	t, err := r.dir.Definition(n)
 	if errors.Is(err, frm.ErrView) {
@@ -176,6 +196,8 @@ func (r *checkRun) checkTable(n datadir.Name) {
 		}
 	}
 	r.tables++
+	r.checker.CheckTriggers(n, r.noteDamage)
+	isWhole := len(r.problems) == 0 // a repair does not restore triggers
 	rows, status := int64(0), "ok"
 	if err != nil {
 		r.noteDamage(err)
@@ -183,7 +205,7 @@ func (r *checkRun) checkTable(n datadir.Name) {
 		rows = r.checker.CheckTable(t, r.noteDamage)
 	}
 	if r.printProblems(n.String()) {
-		if r.damaged++; !r.repair || t == nil {
+		if r.damaged++; !r.repair || t == nil || !isWhole {
 			return
 		}
 		backups, err := r.checker.Repair(t)

@@ -20,7 +20,8 @@ func TestCheck(t *testing.T) {
 		s.Must("insert into i select id + %d, concat('key', id + %[1]d), null from i", n)
 	}
 	s.Must("create table m (id int primary key, k char(20), key (k)) engine=myisam pack_keys=0 select id, k from i; delete from m where id in (5, 9)")
-	s.Must("create view v as select 1")
+	s.Must("create view v as select 1; create trigger g before insert on i for each row set new.k = ''")
+	s.Must("set global innodb_file_per_table = 0; create table shared (id int) engine=innodb")
 	check := func(t *testing.T, wantCode int, want string, args ...string) {
 		t.Helper()
 		var out bytes.Buffer
@@ -32,6 +33,17 @@ func TestCheck(t *testing.T) {
 	s.Stop()
 	check(t, 0, "d.i: ok, 2048 rows\nd.m: ok, 2046 rows\n")
 	check(t, 1, "no such table", "d.none")
+	for file, want := range map[string]string{"i.frm": "d/i.ibd has data", "m.frm": "d/m.MYD has data", "shared.frm": "ibdata1 has data", "g.TRN": "d/g.TRN is missing"} {
+		if err := os.Rename(dir+"/d/"+file, dir+"/away"); err != nil {
+			t.Fatal(err)
+		}
+		check(t, 1, want)
+		check(t, 1, want, "d")
+		check(t, 0, "no damage", "mysql")
+		if err := os.Rename(dir+"/away", dir+"/d/"+file); err != nil {
+			t.Fatal(err)
+		}
+	}
 
 	// inPage changes a page, and gives it a valid checksum.
 	inPage := func(find func(file []byte) int, change func(p []byte, at int)) func([]byte) []byte {
@@ -60,6 +72,7 @@ func TestCheck(t *testing.T) {
 		{"short file", "d/i.ibd", "DAMAGED", func(b []byte) []byte { return b[:5*page.Size] }},
 		{"row", "d/m.MYD", "do not match", func(b []byte) []byte { b[text("key999")(b)]++; return b }},
 		{"deleted rows", "d/m.MYD", "deleted", func(b []byte) []byte { b[text("\x00\xff\xff\xff\xff\xff\xff")(b)+1]++; return b }},
+		{"triggers", "d/i.TRG", "i.TRG", func([]byte) []byte { return nil }},
 		{"lost keys", "d/m.MYI", "DAMAGED", func(b []byte) []byte { return b[:3000] }},
 		{"lost header", "d/m.MYI", "DAMAGED", func([]byte) []byte { return nil }},
 	} {

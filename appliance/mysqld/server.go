@@ -63,6 +63,7 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	if m.dir, err = datadir.Open(c.DataDir, directory); err != nil {
 		return m, err
 	}
+	m.dir.Audit(func(text string) { log.Warn("[mysql] " + text) })
 	m.dir.ResumeAutoIncrements(c.Counters)
 	clear(c.Counters)
 	if m.logLock, err = c.lockBinaryLog(c.binaryLogFiles()); err != nil {

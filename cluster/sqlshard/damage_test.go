@@ -112,6 +112,24 @@ func TestAlterOfAnOpenTableWithoutItsDefinition(t *testing.T) {
 	})
 }
 
+func TestDropOfATableWithoutItsDefinition(t *testing.T) {
+	for _, leads := range []bool{false, true} {
+		simulate(t, 3, func(c *cluster) {
+			c.run(withFiles)
+			n := c.followers()[0]
+			c.lose(n, "d/t.frm", false)
+			if c.lose(n, "d/p.frm", false); leads {
+				c.transfer(n)
+			}
+			c.run("DROP TABLE d.t, d.p; CREATE TABLE d.t (v INT); CREATE TABLE d.p (v INT) PARTITION BY HASH (v) PARTITIONS 2; INSERT INTO d.t VALUES (2)")
+			c.wantEverywhere("SELECT v FROM d.t", "2")
+			if c.wantEqual(); n.Damaged() || n.replaced != nil {
+				t.Error("the replica needed a copy")
+			}
+		})
+	}
+}
+
 func TestDamageEndsWithItsTable(t *testing.T) {
 	simulate(t, 1, func(c *cluster) {
 		c.run(withFiles)

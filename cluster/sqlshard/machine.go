@@ -153,6 +153,7 @@ func (m *machine) assemble(in *instance, adopt string) (err error) {
 	if ages.Finish(in.dir); ages.Outdated != "" {
 		return outdatedError(ages.Outdated)
 	}
+	in.dir.Audit(func(text string) { o.Log.Warn("[mysql] " + text) })
 	if in.server, in.release, err = o.Assemble(in.dir); sql.IsDamage(err) { // a table in the mysql database is damaged
 		return fmt.Errorf("%w: %w", replicated.ErrDiverged, err)
 	} else if err != nil {

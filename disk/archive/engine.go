@@ -86,6 +86,18 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 	return errors.Join(err, f.Sync(), f.Close(), e.disk.SyncFolder(path.Dir(t.Path)))
 }
 
+// IsEmpty reports whether the table at a path was closed without rows.
+func (e *Engine) IsEmpty(table string) bool {
+	f, err := e.disk.Open(table+dataEnd, dio.ReadOnly)
+	if err != nil {
+		return false
+	}
+	defer f.Close()
+	size, _ := f.Size() // readHeader refuses the size 0
+	h, err := readHeader(f, size)
+	return err == nil && h[dirtyAt] == 0 && h.get(rowsAt) == 0 && !h.hasChanged()
+}
+
 // forget removes the table's file from the set of shared files, so that a later Open does not reuse a file that was
 // dropped or renamed.
 func (e *Engine) forget(t *disk.Table) {

@@ -98,6 +98,17 @@ func (c *Checker) CheckTable(t *disk.Table, damaged func(error)) (rows int64) {
 	return rows
 }
 
+// CheckTriggers calls damaged with everything that is wrong with the files of a table's triggers.
+func (c *Checker) CheckTriggers(n Name, damaged func(error)) {
+	triggers, err := c.dir.Triggers(n)
+	if err != nil {
+		damaged(err)
+	}
+	for _, file := range c.dir.missingTriggerNames(n, triggers) {
+		damaged(fmt.Errorf("%s is missing; panda writes it again when it starts", file))
+	}
+}
+
 // readRows checks a table whose engine has no indexes, by reading all its rows.
 func (c *Checker) readRows(t *disk.Table) (rows int64, err error) {
 	opened, err := c.dir.Open(t)

@@ -21,9 +21,8 @@ func IsDataLost(err error) bool {
 	return errors.Is(err, innodb.ErrTablespaceMissing) || errors.Is(err, innodb.ErrNotInDictionary)
 }
 
-// InferTable returns a minimal definition with which Drop can remove a table whose .frm file cannot be trusted. It
-// infers the engine or the partitions from the existing data. A table without data is treated as a MEMORY table, which
-// has only a .frm file.
+// InferTable returns a minimal definition for a table whose .frm file cannot be trusted. It infers the engine or the
+// partitions from the existing data. A table without data is treated as a MEMORY table, which has only a .frm file.
 func (d *Dir) InferTable(n Name) *disk.Table {
 	t := &disk.Table{Schema: n.Schema, Name: n.Table, Path: n.Path, Engine: "MEMORY"}
 	for end, engine := range map[string]string{".MYI": "MyISAM", ".MYD": "MyISAM", ".ARZ": "ARCHIVE", ".CSV": "CSV", mergeExtension: "MRG_MYISAM"} {
@@ -34,7 +33,7 @@ func (d *Dir) InferTable(n Name) *disk.Table {
 	if e, err := d.innodb(); err == nil && e.Has(n.Path) {
 		t.Engine = "InnoDB"
 	} else if d.exists(n.Path + ".par") {
-		t.Partitions = []byte("PARTITION BY") // Drop reads the list from the .par file
+		t.Partitions = []byte("PARTITION BY")
 	}
 	return t
 }

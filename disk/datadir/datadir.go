@@ -41,6 +41,8 @@ type Dir struct {
 	triggerNames sync.Map   // by folder, the first result of listTriggerNames
 	triggersMu   sync.Mutex // serializes changes of .TRG and .TRN files, and Protect
 
+	seenOrphans sync.Map // the paths at which IsOrphan searches for partitions
+
 	ddlMu sync.Mutex // serializes changes of definitions
 	// unfinishedDDL is the path of a partitioned table whose logged operation could be neither completed nor undone.
 	unfinishedDDL atomic.Pointer[string]

@@ -149,6 +149,7 @@ func PathOf(schema, table string) string {
 }
 
 // Create creates an empty table. t must have its schema, its name and its layout (frm.Layout); Create sets its Path.
+// See CheckNoOrphan.
 func (d *Dir) Create(t *disk.Table, details *disk.Details) error {
 	t.Path = PathOf(t.Schema, t.Name)
 	if err := checkNameLength(t.Name, nil); err != nil {
@@ -171,13 +172,18 @@ func (d *Dir) Create(t *disk.Table, details *disk.Details) error {
 	if isInnoDB(t) {
 		return d.createInnoDB(t, details, definition)
 	}
-	if engine != nil {
-		if err := engine.Create(t, details); err != nil {
-			return err
-		}
+	pending := t.Path + ".frm" + tempSuffix // see undoCreate
+	if err = d.writeFile(pending, definition); err != nil {
+		return err
 	}
-	if err = d.writeAtomically(t.Path+".frm", definition); err != nil && engine != nil {
-		err = errors.Join(err, engine.Drop(t))
+	if engine != nil {
+		err = engine.Create(t, details)
+	}
+	if err == nil {
+		err = d.renameDurably(pending, t.Path+".frm")
+	}
+	if err != nil {
+		err = errors.Join(err, d.undoCreate(t.Path), d.removeUnsynced(pending))
 	}
 	return err
 }
@@ -202,7 +208,7 @@ func (d *Dir) Drop(t *disk.Table) error {
 	return d.removeIfExists(t.Path + ".frm")
 }
 
-// Rename renames a table, which must not be open. to has the new schema and name.
+// Rename renames a table, which must not be open. to has the new schema and name. See CheckNoOrphan.
 func (d *Dir) Rename(t, to *disk.Table) error {
 	to.Path = PathOf(to.Schema, to.Name)
 	if err := d.CheckNewName(t, to.Name); err != nil {

@@ -16,6 +16,7 @@
 //   - snapshotcheck.go, snapshotwhole.go: the damage at which a backup fails
 //   - check.go: offline verification and repair
 //   - damagedtable.go, protect.go: repairs in a server, and checksums for files that other programs wrote
+//   - orphans.go: tables that have lost their .frm file
 //   - scratch.go, scratchfs.go: a second directory without syncs, for temporary tables
 //   - views.go, triggers.go, schemafile.go: the files of views, triggers and databases
 //
@@ -24,7 +25,8 @@
 // An operation on an InnoDB table leaves a marker file beside the table while it runs (pending.go). One on a
 // partitioned table, or the replacement of a table of another engine, is recorded in a small log file. When
 // the directory is next opened for writing, an interrupted operation is completed or undone and leftover
-// files are removed.
+// files are removed. CREATE TABLE for another engine writes the .frm file under a temporary name first, which shows that
+// the data files are leftovers.
 //
 // # Invariants
 //

@@ -3,6 +3,7 @@ package datadir
 import (
 	"errors"
 	"fmt"
+	"io/fs"
 	"path"
 	"slices"
 	"strings"
@@ -46,6 +47,9 @@ func (u mergeEngine) Truncate(t *disk.Table) error {
 // readMergeList reads a .MRG file and returns the paths of the underlying tables.
 func (d *Dir) readMergeList(t *disk.Table) (paths []string, u frm.Union, err error) {
 	data, err := d.readFile(t.Path + mergeExtension)
+	if errors.Is(err, fs.ErrNotExist) {
+		err = fmt.Errorf("%s%s: %w: it is missing; put it back, or drop the table and create it again", t.Path, mergeExtension, frm.ErrDamaged)
+	}
 	if err != nil {
 		return nil, u, err
 	}

@@ -104,7 +104,8 @@ func (d *Dir) openParts(t *disk.Table, engines, paths []string) (parts []disk.Op
 
 const partitionSeparator = "#P#" // between the table's and the partition's name in a file name
 
-// openPartitions opens the partitions listed in the .par file or, without that file, those that have data files.
+// openPartitions opens the partitions listed in the .par file or, if it is missing from a read-only directory, those that
+// have data files.
 func (d *Dir) openPartitions(t *disk.Table) (disk.OpenTable, error) {
 	if err := d.checkNoUnfinishedDDL(t); err != nil {
 		return nil, err
@@ -126,6 +127,8 @@ func (d *Dir) listPartitions(t *disk.Table) (engines, paths []string, err error)
 	switch {
 	case err == nil:
 		partitions, err = frm.ParsePartitions(data)
+	case errors.Is(err, fs.ErrNotExist) && d.o.Write: // the files do not show the order of the partitions
+		err = fmt.Errorf("%w: it is missing; put it back, or copy that of an empty table with the same partitions", frm.ErrDamaged)
 	case errors.Is(err, fs.ErrNotExist):
 		partitions, err = d.findPartitions(t)
 	}

@@ -20,7 +20,12 @@ func (s *Snapshot) CopyChecked(write func(data []byte) error) error {
 		return err
 	}
 	hasCheckedTables := s.whole == nil
-	data, pages := dio.Aligned(readBytes), NewPageCheck(s.Files())
+	view := newSnapshotView(s, func() error { return nil })
+	data, pages := dio.Aligned(readBytes), NewPageCheck(s.Files(), func(name string, head []byte) {
+		if f, err := view.Open(name, dio.ReadOnly); err == nil {
+			_, _ = f.ReadAt(head, 0) // copying the file reports a failure
+		}
+	})
 	for _, f := range s.files {
 		if !hasCheckedTables && strings.Contains(f.Name, "/") { // after the redo log, and before a table's file is released
 			if err := s.checkTables(func() error { return write(nil) }); err != nil {
@@ -61,8 +66,8 @@ type PageCheck struct {
 	systemFiles int // that File was called for
 }
 
-// NewPageCheck returns the PageCheck for the files of one snapshot.
-func NewPageCheck(files []SnapshotFile) *PageCheck {
+// NewPageCheck returns the PageCheck for the files of one snapshot. readHead reads the first bytes of one of them, if it can.
+func NewPageCheck(files []SnapshotFile, readHead func(name string, head []byte)) *PageCheck {
 	c := &PageCheck{definitions: map[string]bool{}, myisam: map[string]*myisam.CopyCheck{}, system: pageChecker{system: true}}
 	seen := map[string]bool{}
 	for _, f := range files {
@@ -74,6 +79,7 @@ func NewPageCheck(files []SnapshotFile) *PageCheck {
 		// repair.
 		if part, ok := strings.CutSuffix(f.Name, myisam.SumsSuffix); ok && seen[part+".MYD"] && seen[part+".MYI"] && !seen[part+myisam.RepairSuffix+".MYI"] {
 			c.myisam[part] = &myisam.CopyCheck{Path: part}
+			c.myisam[part].Begin(func(head []byte) { readHead(f.Name, head) })
 		}
 	}
 	return c

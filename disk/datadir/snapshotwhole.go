@@ -4,7 +4,6 @@ import (
 	"errors"
 	"fmt"
 	"path"
-	"regexp"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
@@ -13,6 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk/csv"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/innodb/page"
+	"github.com/pandabeardb/panda/disk/myisam"
 )
 
 // ErrIncomplete means that a Snapshot lacks a table's file, or the end of one.
@@ -27,18 +27,23 @@ type wholeCheck struct {
 	boot   uint32
 	sizes  map[string]int64
 	innodb map[string]bool // the files that the engine had at the moment of the snapshot
+
+	dictionary map[string]bool // Dir.dictionary at that moment
 }
 
 // ExpectWhole makes CopyChecked fail with ErrIncomplete if tables lack files, and at the damage that PageCheck does not
 // cover. No DDL may have run since the snapshot began.
 func (d *Dir) ExpectWhole(s *Snapshot) {
-	s.whole = &wholeCheck{boot: d.boot(), sizes: map[string]int64{}, innodb: map[string]bool{}}
+	s.whole = &wholeCheck{boot: d.boot(), sizes: map[string]int64{}, innodb: map[string]bool{}, dictionary: d.dictionary()}
 	for _, f := range s.files {
 		s.whole.sizes[f.Name] = f.Size
 	}
 	if e, err := d.innodb(); err == nil && e.HasSystemFiles() {
-		for _, name := range append(e.OwnFiles(), "ibdata1", "ib_logfile0") {
-			s.whole.innodb[name] = true
+		s.whole.innodb[systemTablespace], s.whole.innodb["ib_logfile0"] = true, true
+	}
+	for part, hasOwnFile := range s.whole.dictionary {
+		if hasOwnFile {
+			s.whole.innodb[part+".ibd"] = true
 		}
 	}
 }
@@ -63,37 +68,8 @@ func (c *wholeCheck) checkList() error {
 		if table, ok := strings.CutSuffix(name, ".frm"); ok && size == 0 && c.isDefined(table) {
 			return fmt.Errorf("%s: %w", name, ErrIncomplete)
 		}
-		if err := c.checkDefined(name); err != nil {
-			return err
-		}
 	}
 	return nil
-}
-
-// checkDefined fails for a file with rows whose table has no definition.
-func (c *wholeCheck) checkDefined(name string) error {
-	if table := c.tableOfRows(name); c.sizes[name] > 0 && table != "" && !c.isDefined(table) {
-		return fmt.Errorf("%s.frm, which defines the rows of %s: %w", table, name, ErrIncomplete)
-	}
-	return nil
-}
-
-// rowsFile matches a file with the rows of a table, whose path it captures. Scratch tables and the fulltext indexes of
-// later versions have no definition. An ARCHIVE table's file contains its own.
-var rowsFile = regexp.MustCompile(`^([^/]+/[^#./]+)(?:#[Pp]#[^./]*)?\.(ibd|MYD|CSV)$`)
-
-// tableOfRows returns the table whose definition a file needs, or "".
-func (c *wholeCheck) tableOfRows(name string) string {
-	match := rowsFile.FindStringSubmatch(name)
-	if match == nil || strings.HasPrefix(path.Base(name), "FTS_") || alterCopyPattern.MatchString(path.Base(name)) {
-		return ""
-	}
-	_, hasIndex := c.sizes[strings.TrimSuffix(name, "MYD")+"MYI"]
-	_, hasMeta := c.sizes[match[1]+".CSM"]
-	if match[2] == "ibd" && c.innodb[name] || match[2] == "MYD" && hasIndex || match[2] == "CSV" && hasMeta {
-		return match[1]
-	}
-	return ""
 }
 
 // checkHead checks the first bytes of a file for signs of missing data. c may be nil.
@@ -113,17 +89,20 @@ func (c *wholeCheck) checkHead(name string, head []byte) error {
 	return nil
 }
 
-// checkTables reads each definition, and the rows of CSV and ARCHIVE tables, as a restored server would. It calls alive
-// often, and ends with its error.
+// checkTables reads each definition, the rows of CSV and ARCHIVE tables, and those of MyISAM tables that were not
+// closed, as a restored server would. It also fails at an Orphan. It calls alive often, and ends with its error.
 func (s *Snapshot) checkTables(alive func() error) error {
 	view := newSnapshotView(s, alive)
-	d := &Dir{disk: view, o: Options{Write: true}, csv: csv.New(view, false, s.whole.boot, nil), archive: archive.New(view, false, s.whole.boot)}
+	d := &Dir{disk: view, o: Options{Write: true}, csv: csv.New(view, false, s.whole.boot, nil), archive: archive.New(view, false, s.whole.boot),
+		myisam: myisam.Open(view, myisam.Options{})}
+	var schemas []Name
 	for _, f := range s.files {
 		var err error
 		folder, file := path.Split(f.Name)
 		if table, ok := strings.CutSuffix(file, ".frm"); ok && s.whole.isDefined(folder+table) && !isForeignFile(table) {
 			err = s.whole.checkTable(d, Name{collation.TableName(path.Clean(folder)), collation.TableName(table), folder + table})
 		} else if file == "" {
+			schemas = append(schemas, Name{Schema: collation.TableName(path.Clean(folder)), Path: folder})
 			_, err = d.SchemaCollation(Name{Path: folder})
 		}
 		if view.failure != nil {
@@ -134,7 +113,12 @@ func (s *Snapshot) checkTables(alive func() error) error {
 			return err
 		}
 	}
-	return nil
+	for _, o := range d.findOrphans(schemas, s.whole.dictionary) {
+		if o.Data != "" && view.failure == nil {
+			return fmt.Errorf("%w: %w", ErrIncomplete, o.Err())
+		}
+	}
+	return view.failure
 }
 
 func (c *wholeCheck) checkTable(d *Dir, n Name) error {
@@ -157,6 +141,8 @@ func (c *wholeCheck) checkTable(d *Dir, n Name) error {
 			}
 		}
 		switch part.Kind() {
+		case disk.MyISAM:
+			err = d.myisam.CheckRecovery(part)
 		case disk.CSV:
 			err = d.csv.Verify(part)
 		case disk.Archive:

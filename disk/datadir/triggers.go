@@ -29,9 +29,14 @@ func (d *Dir) Triggers(n Name) ([]frm.Trigger, error) {
 	data, err := d.readFile(n.Path + ".TRG")
 	if errors.Is(err, fs.ErrNotExist) {
 		left := slices.DeleteFunc(d.leftTriggerNames(n), func(file string) bool { return !d.isConfirmed(file) })
-		if len(left) > 0 && !d.o.Force {
-			return nil, fmt.Errorf("%s.TRG: %w; put it back, or remove %s to give up the table's triggers", n.Path, ErrTriggersMissing, strings.Join(left, " and "))
+		if len(left) == 0 {
+			return nil, nil
 		}
+		err = fmt.Errorf("%s.TRG: %w; put it back, or remove %s to give up the table's triggers", n.Path, ErrTriggersMissing, strings.Join(left, " and "))
+		if !d.o.Force {
+			return nil, err
+		}
+		d.o.Damaged(err)
 		return nil, nil
 	}
 	if err != nil {
@@ -64,6 +69,50 @@ func (d *Dir) confirmTriggerNames(n Name) error {
 	return err
 }
 
+// missingTriggerNames returns the .TRN files that a table's triggers lack. Panda does not need them, but MySQL does.
+func (d *Dir) missingTriggerNames(n Name, triggers []frm.Trigger) (files []string) {
+	if len(d.knownTriggerNames(path.Dir(n.Path))[n.Table]) >= len(triggers) { // MySQL may have read a name differently
+		return nil
+	}
+	for _, t := range triggers {
+		if file := triggerNameFile(n, t); file != "" && !d.exists(file) {
+			files = append(files, file)
+		}
+	}
+	return files
+}
+
+// auditTriggers is Audit for the triggers of a database.
+func (d *Dir) auditTriggers(schema Name, warn func(string)) {
+	folder := path.Clean(schema.Path)
+	tables := slices.Collect(maps.Keys(d.knownTriggerNames(folder)))
+	files, _ := d.disk.List(folder) // an unreadable folder is ignored
+	for _, f := range files {
+		if table, ok := strings.CutSuffix(f.Name(), ".TRG"); ok {
+			tables = append(tables, collation.TableName(table))
+		}
+	}
+	slices.Sort(tables)
+	for _, table := range slices.Compact(tables) {
+		n := Name{schema.Schema, table, schema.Path + collation.FileName(table)}
+		if !d.exists(n.Path + ".frm") {
+			continue
+		}
+		triggers, err := d.Triggers(n)
+		if err != nil {
+			warn(err.Error())
+		}
+		for _, file := range d.missingTriggerNames(n, triggers) {
+			if err := d.writeTriggerName(file, n); err != nil {
+				warn(fmt.Sprintf("%s is missing, and cannot be written: %v", file, err))
+			} else {
+				warn(fmt.Sprintf("%s was missing, and has been written again from %s.TRG", file, n.Path))
+			}
+		}
+	}
+	d.triggerNames.Delete(folder)
+}
+
 // triggerNameFile returns the path of a trigger's .TRN file, or "" if its name cannot be found.
 func triggerNameFile(n Name, t frm.Trigger) string {
 	name := triggerName(t.Create)
@@ -77,16 +126,20 @@ func (d *Dir) writeTriggerName(file string, n Name) error {
 	return d.writeAtomically(file, append(frm.AppendTriggerTable(nil, n.Table), confirmedLine...))
 }
 
-// leftTriggerNames returns the .TRN files that name a table without a .TRG file. Each database is searched once.
+// leftTriggerNames returns the .TRN files that name a table without a .TRG file.
 func (d *Dir) leftTriggerNames(n Name) []string {
-	folder := path.Dir(n.Path)
+	return slices.DeleteFunc(slices.Clone(d.knownTriggerNames(path.Dir(n.Path))[n.Table]), func(file string) bool {
+		return d.tableOfTrigger(file) != n.Table || d.exists(n.Path+".TRG")
+	})
+}
+
+// knownTriggerNames is listTriggerNames, but searches each database once.
+func (d *Dir) knownTriggerNames(folder string) map[string][]string {
 	known, ok := d.triggerNames.Load(folder)
 	if !ok {
 		known, _ = d.triggerNames.LoadOrStore(folder, d.listTriggerNames(folder))
 	}
-	return slices.DeleteFunc(slices.Clone(known.(map[string][]string)[n.Table]), func(file string) bool {
-		return d.tableOfTrigger(file) != n.Table || d.exists(n.Path+".TRG")
-	})
+	return known.(map[string][]string)
 }
 
 // listTriggerNames returns the .TRN files of a database by table.

@@ -1,15 +1,14 @@
 package innodb
 
-// OwnFiles returns the names of the .ibd files that the dictionary refers to.
-func (e *Engine) OwnFiles() (names []string) {
+// Tables returns the paths of the tables and partitions in the dictionary, and whether each has an .ibd file.
+func (e *Engine) Tables() map[string]bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
+	tables := make(map[string]bool, len(e.tables))
 	for path, entry := range e.tables {
-		if entry.space != 0 {
-			names = append(names, path+".ibd")
-		}
+		tables[path] = entry.space != 0
 	}
-	return names
+	return tables
 }
 
 // HasOwnFile reports whether the dictionary refers to an .ibd file for a table or partition.

@@ -1,13 +1,25 @@
 package myisam
 
-import "hash/crc32"
+import (
+	"encoding/binary"
+	"hash/crc32"
+)
 
 // A CopyCheck compares a table's files with their checksums while they are copied. It takes the contents of the .MYD
-// file, the .MYI file and the checksum file, in that order and in pieces of any size.
+// file, the .MYI file and the checksum file, in that order and in pieces of any size, after Begin.
 type CopyCheck struct {
 	Path        string
 	data, index blockSums
 	head, saved []byte
+	savedBytes  int64 // the size of the .MYD file when its checksums were saved
+}
+
+// Begin calls readHead for the first bytes of the checksum file. They say where the checked rows end, which after a crash
+// may be in the middle of a block.
+func (c *CopyCheck) Begin(readHead func(head []byte)) {
+	head := make([]byte, sumsHeadBytes)
+	readHead(head)
+	c.savedBytes = int64(binary.BigEndian.Uint64(head[sumsDataSizeAt:]))
 }
 
 // add extends the checksums by the next bytes of their file.
@@ -26,7 +38,7 @@ func (s *blockSums) add(p []byte, blockBytes int64) {
 
 // Data takes the next piece of the .MYD file.
 func (c *CopyCheck) Data(p []byte) error {
-	c.data.add(p, dataBlockBytes)
+	c.data.add(p[:min(int64(len(p)), max(c.savedBytes-c.data.size, 0))], dataBlockBytes)
 	return nil
 }
 
@@ -42,7 +54,7 @@ func (c *CopyCheck) Index(p []byte) error {
 func (c *CopyCheck) Sums(p []byte) error {
 	c.saved = append(c.saved, p[:min(len(p), sumsBytesMax-len(c.saved))]...)
 	saved := parseSumFile(c.saved)
-	if saved == nil {
+	if saved == nil || saved.data.size != c.savedBytes { // Begin could not read the file
 		return nil
 	}
 	h, err := ParseHeader(c.head)

@@ -134,6 +134,7 @@ func checkCopy(t *testing.T, m dio.FS) (err error) {
 		return nil
 	}
 	c := &CopyCheck{Path: "t"}
+	c.Begin(func(head []byte) { copy(head, contentOf(t, m, "t"+SumsSuffix)) })
 	for i, take := range []func([]byte) error{c.Data, c.Index, c.Sums} {
 		for piece := range slices.Chunk(contentOf(t, m, "t"+[]string{".MYD", ".MYI", SumsSuffix}[i]), 1500) {
 			err = errors.Join(err, take(piece))

@@ -59,6 +59,34 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 	return ReadHeader(e.disk, name)
 }
 
+// CheckRecovery reads the rows of a table that was not closed properly, and fails if its recovery would lose some. It changes
+// nothing, and leaves checksums to CopyCheck.
+func (e *Engine) CheckRecovery(t *disk.Table) error {
+	h, err := ReadHeader(e.disk, t.Path+".MYI")
+	if err != nil || !h.needsRecovery() {
+		return nil
+	}
+	damaged := false
+	source, err := (&Engine{disk: e.disk, damaged: func(error) { damaged = true }}).Open(t)
+	if err != nil {
+		return err
+	}
+	defer source.Close()
+	c, err := source.Scan(&disk.Scan{Index: -1})
+	if err != nil {
+		return err
+	}
+	defer c.Close()
+	count := int64(-1)
+	for row := new(disk.Row); row != nil && err == nil; count++ {
+		row, err = c.Next()
+	}
+	if err == nil && (damaged || source.(*rows).size < h.State.DataBytes) && count+1 < h.State.Records {
+		err = fmt.Errorf("%s.MYD: %w", t.Path, ErrRowsLost)
+	}
+	return err
+}
+
 func (e *Engine) closeProperly(name string, h *Header) error {
 	f, err := e.disk.Open(name, 0)
 	if err != nil {

@@ -15,10 +15,11 @@ import (
 const SumsSuffix = ".crc.opt"
 
 const (
-	sumsMagic     = 0x50435243 // PCRC
-	sumsVersion   = 1
-	sumsHeadBytes = 4 + 4 + 2*8 + 4
-	sumsBytesMax  = sumsHeadBytes + headerMax + 2*4*blocksMax + 4
+	sumsMagic      = 0x50435243 // PCRC
+	sumsVersion    = 1
+	sumsDataSizeAt = 4 + 4
+	sumsHeadBytes  = 4 + 4 + 2*8 + 4
+	sumsBytesMax   = sumsHeadBytes + headerMax + 2*4*blocksMax + 4
 )
 
 // A sumFile is the content of a checksum file. The package comment describes its layout.

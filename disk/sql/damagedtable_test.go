@@ -1,8 +1,10 @@
 package sql_test
 
 import (
+	"fmt"
 	"os"
 	"path/filepath"
+	"strings"
 	"testing"
 )
 
@@ -45,4 +47,110 @@ func TestDropDamagedTables(t *testing.T) {
 		g.run("CREATE TABLE test."+name+" (a INT) "+options, "")
 		g.run("CREATE TABLE other."+name+" (a INT) "+options, "")
 	}
+}
+
+// storageKinds has the options of a table for each way to store rows.
+var storageKinds = map[string]string{"inno": "", "isam": "ENGINE=MyISAM", "arch": "ENGINE=ARCHIVE", "text": "ENGINE=CSV", "merged": "ENGINE=MERGE UNION=(member)",
+	"parts": "PARTITION BY HASH (a) PARTITIONS 2", "isamparts": "ENGINE=MyISAM PARTITION BY HASH (a) PARTITIONS 2", "archparts": "ENGINE=ARCHIVE PARTITION BY HASH (a) PARTITIONS 2"}
+
+func createFilled(g *guest, name, options string) {
+	g.t.Helper()
+	if g.run("CREATE TABLE "+name+" (a INT NOT NULL) "+options, ""); !strings.Contains(options, "MERGE") {
+		g.run("INSERT INTO "+name+" VALUES (7)", "")
+	}
+}
+
+func mustSucceed(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// No statement may take the name of a table that has lost its .frm file, until the file is back or the table is dropped.
+func TestLostDefinition(t *testing.T) {
+	root, away := t.TempDir(), t.TempDir()
+	move := func(from, to string) {
+		for name, options := range storageKinds {
+			mustSucceed(t, os.Rename(from+"/"+name+".frm", to+"/"+name+".frm"))
+			if name != "parts" && strings.Contains(options, "PARTITION") {
+				mustSucceed(t, os.Rename(from+"/"+name+".par", to+"/"+name+".par"))
+			}
+		}
+	}
+	t.Run("create", func(t *testing.T) {
+		g := openHouse(t, root).guest("test")
+		createFilled(g, "member", "ENGINE=MyISAM")
+		for name, options := range storageKinds {
+			createFilled(g, name, options)
+			createFilled(g, "new"+name, options)
+			g.run("CREATE TABLE empty"+name+" (a INT NOT NULL) "+options, "")
+		}
+	})
+	move(root+"/test", away)
+	t.Run("refuse", func(t *testing.T) {
+		g := openHouse(t, root).guest("test")
+		for name, options := range storageKinds {
+			for _, statement := range []string{"CREATE TABLE IF NOT EXISTS % (a INT NOT NULL) " + options, "CREATE TABLE % ENGINE=MEMORY SELECT 1", "CREATE TABLE % LIKE new%",
+				"RENAME TABLE new% TO %", "ALTER TABLE new% RENAME %", "ALTER TABLE new% ADD b INT NOT NULL, RENAME %", "CREATE VIEW % AS SELECT 1"} {
+				g.run(strings.ReplaceAll(statement, "%", name), name+".frm: frm: the definition is damaged: it is missing, but")
+			}
+			g.run("SELECT * FROM new"+name, "a\n7\n")
+		}
+		for _, name := range []string{"isam", "arch", "text", "isamparts"} { // an interrupted CREATE TABLE of an earlier release leaves the same files
+			mustSucceed(t, os.Remove(root+"/test/empty"+name+".frm"))
+			createFilled(g, "empty"+name, storageKinds[name])
+		}
+		mustSucceed(t, os.WriteFile(root+"/test/report.CSV", []byte("1\n"), 0o600))
+		g.run("DROP TABLE report", "Unknown table")
+		g.run("CREATE TABLE report (a INT NOT NULL) ENGINE=CSV", "would overwrite the file test/report.CSV")
+		mustSucceed(t, os.Remove(root+"/test/report.CSV"))
+		move(away, root+"/test")
+		for name := range storageKinds {
+			g.run("SELECT * FROM "+name, "a\n7\n")
+		}
+		move(root+"/test", away) // while they are open
+		for _, name := range []string{"inno", "isam", "parts"} {
+			g.run("DROP TABLE "+name, "")
+			createFilled(g, name, storageKinds[name])
+		}
+	})
+	openHouse(t, root).guest("test").run("DROP DATABASE test", "")
+}
+
+// DROP TABLE removes a table whichever of its files is missing or empty.
+func TestDropWithoutAFile(t *testing.T) {
+	root := t.TempDir()
+	files := map[string][]string{"inno": {".frm"}, "isam": {".frm", ".MYD", ".MYI"}, "arch": {".frm", ".ARZ"}, "text": {".frm", ".CSV", ".CSM"}, "merged": {".frm", ".MRG"},
+		"parts": {".frm", ".par", "#P#p0.ibd"}, "isamparts": {".frm", ".par", "#P#p1.MYI"}, "archparts": {".par", "#P#p0.ARZ"}}
+	each := func(do func(name, options, file string, empties bool)) {
+		for kind, ends := range files {
+			for i, end := range ends {
+				for _, empties := range []bool{false, true} {
+					name := fmt.Sprintf("%s%d%t", kind, i, empties)
+					do(name, storageKinds[kind], root+"/test/"+name+end, empties)
+				}
+			}
+		}
+	}
+	t.Run("create", func(t *testing.T) {
+		g := openHouse(t, root).guest("test")
+		createFilled(g, "member", "ENGINE=MyISAM")
+		each(func(name, options, _ string, _ bool) { createFilled(g, name, options) })
+	})
+	each(func(_, _, file string, empties bool) {
+		if mustSucceed(t, os.Remove(file)); empties {
+			mustSucceed(t, os.WriteFile(file, nil, 0o600))
+		}
+	})
+	g := openHouse(t, root).guest("test")
+	g.run("SELECT * FROM parts1false", "parts1false.par")
+	each(func(name, _, _ string, _ bool) {
+		g.run("DROP TABLE "+name, "")
+		g.run("DROP TABLE "+name, "Unknown table")
+		if left, _ := filepath.Glob(root + "/test/" + name + "*"); len(left) > 0 {
+			t.Errorf("DROP TABLE has left %v", left)
+		}
+	})
+	g.run("SELECT * FROM member", "\n7\n")
 }

@@ -172,10 +172,15 @@ func (s schemaChange) dropSchema(q *ast.DropSchema, out Output) error {
 	case !exists:
 		return s.sendOK(s.noteOrError(q.IfExists, errno.New(errno.DbDropExists, q.Name)), out)
 	}
-	names, err := s.server.tables.Names(q.Name)
+	listed, err := s.server.tables.Names(q.Name)
 	if err != nil {
 		return err
 	}
+	orphans, err := s.server.tables.OrphanNames(q.Name)
+	if err != nil {
+		return err
+	}
+	names := append(listed, orphans...)
 	for _, name := range names {
 		source, err := s.lockForRemoval(q.Name, name)
 		if err != nil {
@@ -219,7 +224,7 @@ func (s schemaChange) dropSchema(q *ast.DropSchema, out Output) error {
 		s.schema = ""
 		s.variables.SetSchemaCollation(s.serverCollation())
 	}
-	return s.sendAffected(uint64(len(names)), out)
+	return s.sendAffected(uint64(len(listed)), out)
 }
 
 // checkTableName checks that a table name is valid and that its database exists.
@@ -318,10 +323,7 @@ func (s schemaChange) createTable(q *ast.CreateTable, parameters []values.Value,
 		defer p.Close()
 	}
 	if !q.Temporary {
-		if r := s.foreignKeyCatalog(&d.Table); r != nil {
-			err = firstError(r.ValidateNew(d, d.Table.Name), r.ValidateAsParent(&d.Table, ddl.CannotAddForeignKey(schema, d.Table.Name)))
-		}
-		if err != nil {
+		if err := s.checkNewTable(d); err != nil {
 			return err
 		}
 	}
@@ -346,6 +348,16 @@ func (s schemaChange) createTable(q *ast.CreateTable, parameters []values.Value,
 		return errors.Join(err, s.dropUnfinishedTable(source, q.Temporary))
 	}
 	return s.sendInsertResult(i, out)
+}
+
+// checkNewTable checks that a permanent table overwrites no data, and that the foreign keys to and from it are valid.
+func (s schemaChange) checkNewTable(d *ddl.Builder) error {
+	t := &d.Table
+	err := s.server.tables.CheckNoOrphan(t.Schema, t.Name, t)
+	if r := s.foreignKeyCatalog(t); r != nil && err == nil {
+		err = firstError(r.ValidateNew(d, t.Name), r.ValidateAsParent(t, ddl.CannotAddForeignKey(t.Schema, t.Name)))
+	}
+	return err
 }
 
 // findLike returns the table whose definition CREATE TABLE … LIKE copies, and nil for other forms.
@@ -649,8 +661,17 @@ func (s schemaChange) lockForDrop(schema, name string) (*planner.Source, error) 
 	return source, err
 }
 
-// lockForRemoval is like lockForDrop, but accepts any damage, also of the table's definition.
+// lockForRemoval is like lockForDrop, but accepts any damage, also a damaged or missing .frm file.
 func (s schemaChange) lockForRemoval(schema, name string) (*planner.Source, error) {
+	if !s.isTemporary(schema, name) && s.server.tables.IsOrphan(schema, name) {
+		if err := s.locks.acquireSchema(schema, mdl.SharedRead); err != nil {
+			return nil, err
+		}
+		if err := s.acquireMDL(schema, name, name, mdl.Exclusive); err != nil {
+			return nil, err
+		}
+		return s.server.tables.OpenForDrop(schema, name)
+	}
 	source, err := s.lockExclusive(schema, name)
 	if tablecache.IsDamage(err) {
 		return s.server.tables.OpenForDrop(schema, name)
@@ -669,7 +690,7 @@ func (s schemaChange) dropTable(schema, name string) error {
 	if err != nil {
 		return err
 	}
-	if err := s.server.tables.Redefine(source, func() error { return s.server.tables.Dir.Drop(source.Table) }); err != nil {
+	if err := s.server.tables.Drop(source); err != nil {
 		return err
 	}
 	s.server.tables.DropMemoryTable(source.Table.Path)
@@ -698,6 +719,11 @@ func (s schemaChange) renameTable(from, to *ast.TableName, restores bool) error 
 	}
 	if err := s.reserveRenameTarget(to, false); err != nil {
 		return err
+	}
+	if !restores {
+		if err := s.server.tables.CheckNoOrphan(s.resolveSchema(to.Schema), to.Name, source.Table); err != nil {
+			return err
+		}
 	}
 	triggers, err := s.server.tables.Dir.Triggers(fileNameOf(source))
 	if err != nil {

@@ -262,7 +262,7 @@ func (r *Replica) settleMarks() error {
 // dropCreated undoes CREATE TABLE.
 func (r *Replica) dropCreated(in *binlog.Intent) error {
 	o := in.Objects[0]
-	if o.Digest != "" {
+	if o.Digest != "" || r.server.tables.IsOrphan(o.Schema, o.Name) { // CREATE TABLE has refused an orphan's name
 		return nil
 	}
 	return r.server.RunInternal("SET foreign_key_checks = 0; DROP TABLE IF EXISTS " + frm.QuoteIdentifier(o.Schema) + "." + frm.QuoteIdentifier(o.Name))

@@ -53,6 +53,9 @@ func (s schemaChange) createView(q *ast.CreateView) error {
 	case err != nil && (q.Alter || !errno.IsNoSuchTable(err)):
 		return err
 	}
+	if err := s.server.tables.CheckNoOrphan(schema, q.View.Name, nil); err != nil {
+		return err
+	}
 	s.plans.openedTables = s.plans.openedTables[:0]
 	q = ast.Clone(q) // planning modifies the AST, which a routine or a prepared statement reuses
 	p := s.newPlanner(nil)
@@ -203,6 +206,9 @@ func (s schemaChange) renameView(source *planner.Source, schema, name string) er
 	}
 	if _, err := s.Find(schema, name); err == nil {
 		return errno.New(errno.TableExistsError, name)
+	}
+	if err := s.server.tables.CheckNoOrphan(schema, name, nil); err != nil {
+		return err
 	}
 	if err := s.putView(schema, name, source.View.Definition); err != nil {
 		return err

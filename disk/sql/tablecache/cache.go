@@ -312,10 +312,12 @@ func (t *Cache) redefine(schema, name, path string, do func() error) error {
 
 // Evict closes a table whose definition is changing, and the MERGE tables that include it.
 func (t *Cache) Evict(schema, name string) {
-	found, err := t.Dir.Find(schema, name)
-	if err != nil {
-		return
+	if found, err := t.Dir.Find(schema, name); err == nil {
+		t.evict(found)
 	}
+}
+
+func (t *Cache) evict(found datadir.Name) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.close(found.Path)

@@ -16,29 +16,61 @@ func IsDamage(err error) bool {
 		datadir.IsDamage(err) || datadir.IsDataLost(err)
 }
 
-// OpenForDrop is Open, but also succeeds for a damaged table. The result then serves only to drop the table.
+// IsOrphan reports whether a name belongs to a datadir.Orphan. The answer lasts only while the name is locked.
+func (t *Cache) IsOrphan(schema, name string) bool {
+	dir, ok := t.Dir.(*datadir.Dir)
+	if _, err := t.ResolveName(schema, name); !ok || !errno.IsNoSuchTable(err) {
+		return false
+	}
+	return dir.IsOrphan(datadir.Name{Schema: schema, Table: name, Path: datadir.PathOf(schema, name)})
+}
+
+// CheckNoOrphan is datadir.Dir.CheckNoOrphan. The caller has locked the name.
+func (t *Cache) CheckNoOrphan(schema, name string, table *disk.Table) error {
+	if dir, ok := t.Dir.(*datadir.Dir); ok {
+		return dir.CheckNoOrphan(schema, name, table)
+	}
+	return nil
+}
+
+// OrphanNames returns the names of a database's orphans.
+func (t *Cache) OrphanNames(schema string) (names []string, err error) {
+	dir, ok := t.Dir.(*datadir.Dir)
+	if !ok {
+		return nil, nil
+	}
+	orphans, err := dir.Orphans(schema)
+	for _, o := range orphans {
+		if t.IsOrphan(schema, o.Table) {
+			names = append(names, o.Table)
+		}
+	}
+	return names, err
+}
+
+// OpenForDrop is Open, but also succeeds for a damaged table and for an orphan. The result then has no Rows, and serves
+// only for Drop.
 func (t *Cache) OpenForDrop(schema, name string) (*planner.Source, error) {
 	s, err := t.Open(schema, name)
-	if !IsDamage(err) {
+	dir, ok := t.Dir.(*datadir.Dir)
+	if !ok || !IsDamage(err) && !(errno.IsNoSuchTable(err) && t.IsOrphan(schema, name)) {
 		return s, err
 	}
-	lost := datadir.IsDataLost(err)
 	found, err := t.ResolveName(schema, name)
 	if err != nil {
-		return nil, err
+		found = datadir.Name{Schema: schema, Table: name, Path: datadir.PathOf(schema, name)}
 	}
-	s = &planner.Source{Schema: found.Schema, Name: found.Table}
-	s.Table, err = t.Dir.Definition(found)
-	dir, ok := t.Dir.(tableInferrer)
-	if ok && (lost || IsDamage(err) || errors.Is(err, frm.ErrView)) {
-		s.Table, err = dir.InferTable(found), nil
-	}
-	return s, err
+	return &planner.Source{Schema: found.Schema, Name: found.Table, Table: dir.InferTable(found)}, nil
 }
 
-// A tableInferrer is a Directory that can guess a table's engine from its files.
-type tableInferrer interface {
-	InferTable(datadir.Name) *disk.Table
+// Drop removes the files of a table from OpenForDrop. The caller must have exclusive use of the table.
+func (t *Cache) Drop(s *planner.Source) error {
+	return t.Redefine(s, func() error {
+		n := datadir.Name{Schema: s.Schema, Table: s.Name, Path: s.Table.Path}
+		t.evict(n) // Redefine does not find a table without a .frm file
+		if dir, ok := t.Dir.(*datadir.Dir); ok && s.Rows == nil {
+			return dir.DropRemains(n)
+		}
+		return t.Dir.Drop(s.Table)
+	})
 }
-
-var _ tableInferrer = (*datadir.Dir)(nil)

@@ -67,6 +67,9 @@ func (n *node) probe() map[string]string {
 	questions := []string{"SELECT * FROM shop.needles", "SELECT shop.word()", "SELECT event_definition FROM information_schema.events",
 		"BEGIN; INSERT INTO shop.audited VALUES (1); SELECT * FROM shop.audit; ROLLBACK", "SHOW CREATE DATABASE shop", "SHOW CREATE VIEW shop.needles"}
 	for _, table := range append(tables, "merged") {
+		if table != "merged" { // applications do this at every start
+			questions = append(questions, "CREATE TABLE IF NOT EXISTS shop."+table+" (id INT NOT NULL) ENGINE=MyISAM")
+		}
 		questions = append(questions, "SELECT * FROM shop."+table+" ORDER BY id", "SELECT COUNT(*) FROM shop."+table, "SELECT v FROM shop."+table+" WHERE id = 7",
 			"SELECT v FROM shop."+table+" LIMIT 38, 1", "SHOW CREATE TABLE shop."+table)
 	}

@@ -85,7 +85,7 @@ var repeatedFiles = regexp.MustCompile(`/mysql/(help_|time_zone|ndb_|servers|fun
 
 // gateSample matches the combinations that the gate tries.
 var gateSample = regexp.MustCompile(`^(stopped|killed)/0+2.log/truncated$|^stopped/mysql/(shop/audited.TRG/removed|mysql/(removed|unreadable)|mysql/user.MYD/(emptied|content)|ibdata1/removed|ib_logfile0/removed)$|` +
-	`^killed/mysql/(ib_logfile0/(removed|content)|ib_logfile1/removed|shop/(own.ibd/removed|text.CSV/shortened|packed.ARZ/shortened|merged.MRG/emptied|own.frm/content))$`)
+	`^killed/mysql/(ib_logfile0/(removed|content)|ib_logfile1/removed|shop/(own.ibd/removed|plain.frm/removed|text.CSV/shortened|packed.ARZ/shortened|merged.MRG/emptied|own.frm/content))$`)
 
 // unusedFiles matches the files in a cluster node's own directory, which the node no longer reads.
 var unusedFiles = regexp.MustCompile(`^cluster/mysql/.`)

@@ -70,8 +70,13 @@ func TestSeveral(t *testing.T) {
 	for _, e := range append(tables, expected{text: tableText{name: "memory"}, answers: []answer{{}}}) {
 		t.Run(e.text.name, func(t *testing.T) { compareTable(t, d, &e) })
 	}
-	os.Remove(filepath.Join(dir, "corpus", "p1.par")) // the table must be readable without its .par file
-	compareTable(t, d, &tables[1])
+	os.Remove(filepath.Join(dir, "corpus", "p1.par")) // an export must read the table without its .par file
+	reader, err := datadir.Open(dir, datadir.Options{Force: true})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer reader.Close()
+	compareTable(t, reader, &tables[1])
 }
 
 // TestPacked reads tables that myisampack has compressed.

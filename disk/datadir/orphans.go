@@ -1,0 +1,244 @@
+package datadir
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"regexp"
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/frm"
+)
+
+// An Orphan is a table without its .frm file. No statement lists it, and a new table of that name would overwrite its
+// data. DDL passes through that state, so callers lock the name first.
+type Orphan struct {
+	Name
+	// Data is a file with its rows or its MERGE list. It is "" if there are none, as after an interrupted CREATE TABLE.
+	Data string
+}
+
+// Err returns an error that wraps frm.ErrDamaged, and says what to do.
+func (o Orphan) Err() error {
+	return fmt.Errorf("%w, but %s has data of the table %s; put the .frm file back, or give up the table with DROP TABLE, which deletes its data",
+		missingDefinition(o.Name), o.Data, o.Name)
+}
+
+const systemTablespace = "ibdata1"
+
+// storageExtensions are those of the files that only a table can have. SELECT … INTO OUTFILE may have written a .CSV file.
+var storageExtensions = []string{".ibd", ".MYD", ".MYI", ".CSM", ".ARZ", mergeExtension, ".par"}
+
+// partName matches the file name of a table or a partition, without the extension. It leaves out the temporary tables of
+// MySQL and of a repair, the fulltext indexes of later versions, and copies such as t.old.MYD.
+var partName = regexp.MustCompile(`^[^#.]+(#[Pp]#[^.]*)?$`)
+
+// tableOfPart returns the path of the table that a partition belongs to, or of the table itself.
+func tableOfPart(part string) string {
+	folder, name := path.Split(part)
+	name, _, _ = strings.Cut(name, "#")
+	return folder + name
+}
+
+// dictionary is innodb.Engine.Tables.
+func (d *Dir) dictionary() map[string]bool {
+	e, err := d.innodb()
+	if err != nil {
+		return nil
+	}
+	return e.Tables()
+}
+
+// listParts returns the sorted paths of the tables and partitions that have a file or an entry in InnoDB's dictionary,
+// and the set of those with a .frm file. It skips a folder that cannot be read.
+func (d *Dir) listParts(schemas []Name, dictionary map[string]bool) (parts []string, defined map[string]bool) {
+	folders, found, defined := map[string]bool{}, map[string]bool{}, map[string]bool{}
+	for _, s := range schemas {
+		files, err := d.disk.List(path.Clean(s.Path))
+		folders[s.Path] = err == nil
+		for _, f := range files {
+			end := path.Ext(f.Name())
+			if at := s.Path + strings.TrimSuffix(f.Name(), end); end == ".frm" {
+				defined[at] = true
+			} else if slices.Contains(storageExtensions, end) {
+				found[at] = true
+			}
+		}
+	}
+	for at := range dictionary {
+		if folders[path.Dir(at)+"/"] {
+			found[at] = true
+		}
+	}
+	return slices.Sorted(maps.Keys(found)), defined
+}
+
+// partsAt searches for the parts of one table. That takes as long as listing its database.
+func (d *Dir) partsAt(table string) []string {
+	folder, _ := path.Split(table)
+	parts, _ := d.listParts([]Name{{Path: folder}}, d.dictionary())
+	return slices.DeleteFunc(parts, func(part string) bool { return tableOfPart(part) != table })
+}
+
+// Orphans lists the orphans of a database, or of all (""). Their Data leaves out a file that lacks its index file or its
+// entry in the dictionary, which is more likely a spare copy.
+func (d *Dir) Orphans(schema string) ([]Orphan, error) {
+	schemas, err := d.SchemaNames()
+	schemas = slices.DeleteFunc(schemas, func(s Name) bool { return schema != "" && s.Schema != schema })
+	return d.findOrphans(schemas, d.dictionary()), err
+}
+
+func (d *Dir) findOrphans(schemas []Name, dictionary map[string]bool) (orphans []Orphan) {
+	parts, defined := d.listParts(schemas, dictionary)
+	data := map[string]string{} // by table
+	for _, part := range parts {
+		table, name := tableOfPart(part), path.Base(part)
+		if defined[table] || data[table] != "" || !partName.MatchString(name) || strings.HasPrefix(name, "FTS_") ||
+			alterCopyPattern.MatchString(name+".") || d.exists(table+".frm") { // the file's name may have another case
+			continue
+		}
+		d.seenOrphans.Store(table, true)
+		file := d.dataFileOf(part)
+		switch hasOwnFile, isKnown := dictionary[part]; {
+		case isKnown && !hasOwnFile:
+			file = systemTablespace
+		case file == part+".ibd" && !isKnown && !d.singleSchema, file == part+".MYD" && !d.exists(part+".MYI"):
+			file = ""
+		}
+		data[table] = file
+	}
+	for _, table := range slices.Sorted(maps.Keys(data)) {
+		folder, name := path.Split(table)
+		in := schemas[slices.IndexFunc(schemas, func(s Name) bool { return s.Path == folder })]
+		orphans = append(orphans, Orphan{Name{in.Schema, collation.TableName(name), table}, data[table]})
+	}
+	return orphans
+}
+
+// dataFileOf returns the file with the data of a table or a partition, or "" if it is missing or empty.
+func (d *Dir) dataFileOf(part string) string {
+	for _, end := range []string{".ibd", ".MYD", ".CSV", ".ARZ", mergeExtension} {
+		if d.hasContent(part+end) && (end != ".CSV" || d.exists(part+".CSM")) && (end != ".ARZ" || !d.archive.IsEmpty(part)) {
+			return part + end
+		}
+	}
+	return ""
+}
+
+// hasContent is also true for a file that cannot be read.
+func (d *Dir) hasContent(name string) bool {
+	f, err := d.disk.Open(name, dio.ReadOnly)
+	if err != nil {
+		return !errors.Is(err, fs.ErrNotExist) && d.exists(name)
+	}
+	defer f.Close()
+	size, err := f.Size()
+	return size > 0 || err != nil
+}
+
+// IsOrphan reports whether anything is left of a table that has no .frm file. It lists the database only for a name that an
+// earlier search has found, so it may miss partitions that have also lost their .par file.
+func (d *Dir) IsOrphan(n Name) bool {
+	if d.exists(n.Path+".frm") || d.checkNoUnfinishedDDL(&disk.Table{Path: n.Path}) != nil { // the DDL log has the rest of that table
+		return false
+	}
+	_, wasSeen := d.seenOrphans.Load(n.Path)
+	return d.isInDictionary(n.Path) || slices.ContainsFunc(storageExtensions, func(end string) bool { return d.exists(n.Path + end) }) ||
+		wasSeen && len(d.partsAt(n.Path)) > 0
+}
+
+func (d *Dir) isInDictionary(part string) bool {
+	e, err := d.innodb()
+	return err == nil && e.Has(part)
+}
+
+// CheckNoOrphan returns an error if a name without a .frm file still has data. t is the table that is to get the name,
+// or nil for a view. Create and Rename would overwrite that data.
+func (d *Dir) CheckNoOrphan(schema, table string, t *disk.Table) error {
+	n := Name{schema, table, PathOf(schema, table)}
+	if t != nil && len(t.Partitions) > 0 {
+		d.seenOrphans.Store(n.Path, true)
+	}
+	if d.IsOrphan(n) {
+		for _, part := range d.partsAt(n.Path) {
+			if file := d.dataFileOf(part); file != "" {
+				return Orphan{n, file}.Err()
+			} else if d.isInDictionary(part) {
+				return Orphan{n, systemTablespace}.Err()
+			}
+		}
+	}
+	d.seenOrphans.Delete(n.Path)
+	if t != nil && t.Kind() == disk.CSV && d.hasContent(n.Path+".CSV") {
+		return fmt.Errorf("the table %s would overwrite the file %s.CSV; move that away first", n, n.Path)
+	}
+	return nil
+}
+
+// DropRemains removes whatever is stored under the name of a closed table that is damaged or an orphan. After a crash
+// it can be repeated.
+func (d *Dir) DropRemains(n Name) error {
+	if err := d.checkWritable(); err != nil {
+		return err
+	}
+	for _, at := range d.partsAt(n.Path) {
+		if err := d.dropPart(&disk.Table{Schema: n.Schema, Name: n.Table, Path: at}); err != nil {
+			return err
+		}
+	}
+	if d.exists(n.Path + ".frm") {
+		if err := d.csv.Drop(&disk.Table{Path: n.Path}); err != nil {
+			return err
+		}
+	}
+	d.seenOrphans.Delete(n.Path)
+	return d.removeIfExists(n.Path + ".frm")
+}
+
+// dropPart drops a table or a partition in every engine.
+func (d *Dir) dropPart(t *disk.Table) (err error) {
+	if d.isInDictionary(t.Path) {
+		err = d.dropInnoDB(t)
+	}
+	if err == nil && d.exists(t.Path+".CSM") {
+		err = d.csv.Drop(t)
+	}
+	if err != nil {
+		return err
+	}
+	return errors.Join(d.myisam.Drop(t), d.archive.Drop(t), d.removeIfExists(t.Path+".ibd"), d.removeIfExists(t.Path+mergeExtension), d.removeIfExists(t.Path+".par"))
+}
+
+// undoCreate removes the data files that an interrupted Create has made.
+func (d *Dir) undoCreate(table string) error {
+	definition, _ := d.readFile(table + ".frm" + tempSuffix)
+	t, err := frm.Parse(definition)
+	if err != nil || d.exists(table+".frm") || len(t.Partitions) > 0 || isInnoDB(t) { // Create syncs the definition before it makes a file
+		return nil
+	}
+	t.Path = table
+	if engine, _ := d.engineFor(t); engine != nil && t.Kind() != disk.Federated {
+		return engine.Drop(t)
+	}
+	return nil
+}
+
+// Audit looks for lost files that no statement would report, and passes a message about each to warn. It writes
+// missing .TRN files again. A server calls it before its first statement.
+func (d *Dir) Audit(warn func(string)) {
+	schemas, _ := d.SchemaNames() // Open has listed them
+	for _, o := range d.findOrphans(schemas, d.dictionary()) {
+		if o.Data != "" {
+			warn(o.Err().Error())
+		}
+	}
+	for _, s := range schemas {
+		d.auditTriggers(s, warn)
+	}
+}

@@ -1,0 +1,112 @@
+package datadir
+
+import (
+	"errors"
+	"os"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/dio/diotest"
+	"github.com/pandabeardb/panda/disk/frm"
+	"github.com/pandabeardb/panda/internal/testenv"
+)
+
+func mustSucceed(t *testing.T, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+func TestInterruptedCreateLeavesNoOrphan(t *testing.T) {
+	base := diotest.New()
+	d, err := open(base, "", Options{Write: true, LogFileBytes: 1 << 20})
+	mustSucceed(t, err)
+	mustSucceed(t, d.CreateSchema("s", 8))
+	model, err := makeFilled(d, "model", "MyISAM", 0)
+	mustSucceed(t, err)
+	mustSucceed(t, d.Close())
+	tears := diotest.Tears(1)
+	for _, engine := range []string{"MyISAM", "CSV", "ARCHIVE", "MRG_MYISAM"} {
+		for stop, failed := 1, true; failed; stop += testenv.Scale(4, 1) {
+			m, table := base.Crash(tears[0]), *model
+			d, err := open(m, "", Options{Write: true})
+			mustSucceed(t, err)
+			m.StopAt(stop)
+			table.Name, table.Engine = "t", engine
+			failed = d.Create(&table, nil) != nil
+			tear := tears[stop%len(tears)]
+			d, err = open(m.Crash(tear), "", Options{Write: true})
+			mustSucceed(t, err)
+			if orphans, _ := d.Orphans(""); len(orphans) > 0 {
+				t.Errorf("%s, call %d, %s: %v", engine, stop, tear.Name, orphans)
+			}
+			mustSucceed(t, d.Close())
+		}
+	}
+}
+
+func TestAudit(t *testing.T) {
+	root := t.TempDir()
+	d, err := Open(root, Options{Write: true})
+	mustSucceed(t, err)
+	mustSucceed(t, d.CreateSchema("s", 8))
+	for _, name := range []string{"a", "b", "c", "whole"} {
+		_, err := makeFilled(d, name, "MyISAM", 1)
+		mustSucceed(t, err)
+		mustSucceed(t, d.SetTriggers(Name{"s", name, "s/" + name}, []frm.Trigger{{Create: "CREATE TRIGGER g" + name + " AFTER INSERT ON " + name + " FOR EACH ROW DO 1"}}))
+	}
+	mustSucceed(t, d.Close())
+	for _, file := range []string{"a.frm", "b.TRG", "gc.TRN"} {
+		mustSucceed(t, os.Remove(root+"/s/"+file))
+	}
+	for _, spare := range []string{"whole.old.MYD", "copy.MYD", "copy.ibd", "report.CSV", "#sql-1_2.ARZ"} {
+		mustSucceed(t, os.WriteFile(root+"/s/"+spare, []byte("1"), 0o600))
+	}
+	d, err = Open(root, Options{Write: true})
+	mustSucceed(t, err)
+	defer d.Close()
+	for _, want := range [][]string{{"s/a.frm", "s/b.TRG", "s/gc.TRN was missing"}, {"s/a.frm", "s/b.TRG"}} {
+		var have []string
+		if d.Audit(func(text string) { have = append(have, text) }); !slices.EqualFunc(have, want, strings.HasPrefix) {
+			t.Errorf("the warnings are %q, want %q", have, want)
+		}
+	}
+}
+
+// A copy must notice damage in a MyISAM table that has grown since its checksums were saved, and was not closed.
+func TestCopyChecksUnclosedMyISAM(t *testing.T) {
+	for name, damage := range map[string]func(rows []byte) []byte{
+		"none":         func(rows []byte) []byte { return rows },
+		"an old row":   func(rows []byte) []byte { rows[2] ^= 1; return rows },
+		"the new rows": func(rows []byte) []byte { return rows[:len(rows)/2] },
+	} {
+		root, killed := t.TempDir(), t.TempDir()
+		d, err := Open(root, Options{Write: true, LogFileBytes: 1 << 20})
+		mustSucceed(t, err)
+		mustSucceed(t, d.CreateSchema("s", 8))
+		table, err := makeFilled(d, "t", "MyISAM", 3)
+		mustSucceed(t, err)
+		opened, err := d.Open(table)
+		mustSucceed(t, err)
+		x, err := d.Begin(disk.TransactionOptions{})
+		mustSucceed(t, err)
+		for range 3 {
+			mustSucceed(t, x.Insert(opened, [][]byte{{2, 0, 0, 2}}))
+		}
+		mustSucceed(t, errors.Join(x.Commit(), os.CopyFS(killed, os.DirFS(root)), opened.Close(), d.Close()))
+		rows, err := os.ReadFile(killed + "/s/t.MYD")
+		mustSucceed(t, errors.Join(err, os.WriteFile(killed+"/s/t.MYD", damage(rows), 0)))
+		d, err = Open(killed, Options{Write: true})
+		mustSucceed(t, err)
+		s, err := d.Snapshot()
+		mustSucceed(t, err)
+		d.ExpectWhole(s)
+		if err := s.CopyChecked(func([]byte) error { return nil }); (err == nil) != (name == "none") || err != nil && !strings.Contains(err.Error(), "s/t.MYD") {
+			t.Errorf("damage to %s: %v", name, err)
+		}
+		mustSucceed(t, errors.Join(s.Close(), d.Close()))
+	}
+}
