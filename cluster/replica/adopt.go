@@ -44,7 +44,7 @@ func (snd *sender) adopt(s *topology.State, between ...*topology.State) {
 		return
 	}
 	if !affectsReplication(old, s) && !slices.ContainsFunc(between, func(s *topology.State) bool { return affectsReplication(old, s) }) {
-		snd.state = s
+		snd.state, snd.lostEarly = s, false
 		snd.adopted.Store(s.Epoch)
 		return
 	}
@@ -87,7 +87,7 @@ func (snd *sender) adopt(s *topology.State, between ...*topology.State) {
 // leaveCluster stops replicating after this node has left its cluster. From then on, replies do not wait for other
 // nodes.
 func (snd *sender) leaveCluster(s *topology.State) {
-	snd.state, snd.epoch, snd.early, snd.handovers = s, 0, nil, nil
+	snd.state, snd.epoch, snd.early, snd.lostEarly, snd.handovers = s, 0, nil, false, nil
 	snd.adopted.Store(0) // another cluster may have lower epochs
 	for id, f := range snd.followers {
 		f.fail()

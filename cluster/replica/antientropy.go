@@ -193,10 +193,12 @@ func (c *compared) addReply(id route.NodeID, slots *slotSet, own *checksummer, n
 		}
 		seq, low, high := binary.LittleEndian.Uint64(reply), binary.LittleEndian.Uint64(reply[8:]), binary.LittleEndian.Uint64(reply[16:])
 		reply = reply[checksumBytes:]
+		// A replica that is ahead of its owner has a previous owner's sequence, and discards changes as duplicates.
+		ahead := seq != seqChanged && seq > own.r.last[slot].Load() && own.r.ownership.executes(slot)
 		switch {
-		case seq == seqChanged || own.before[slot] != now[slot] || seq != now[slot]:
+		case !ahead && (seq == seqChanged || own.before[slot] != now[slot] || seq != now[slot]):
 			c.Changing++
-		case own.sums[slot] == [2]uint64{low, high}:
+		case !ahead && own.sums[slot] == [2]uint64{low, high}:
 			c.Equal++
 		default:
 			c.Different++

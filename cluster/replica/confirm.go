@@ -95,7 +95,7 @@ func (snd *sender) markConfirmations() {
 	snd.drain()
 	after := map[*follower]uint64{}
 	for _, f := range snd.followers {
-		if f.seal(); len(snd.early) == 0 {
+		if f.seal(); !snd.holdsEarly() {
 			after[f] = min(f.lastChange, f.sealed)
 		}
 	}

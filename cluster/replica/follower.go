@@ -147,6 +147,7 @@ func (f *follower) enqueueAs(epoch uint64, frame []byte) {
 func (f *follower) fail() {
 	if !f.failed {
 		f.recordStaleSlots()
+		f.keepReleases()
 	}
 	f.failed, f.waiting, f.building, f.bytes = true, nil, nil, 0
 	f.acked, f.hasDeliveries = f.sealed, false
@@ -181,6 +182,10 @@ func (f *follower) recordStaleSlots() {
 			f.staleSlots.add(slot)
 		}
 	}
+}
+
+// keepReleases saves the unacknowledged releases, so that resume can send them again.
+func (f *follower) keepReleases() {
 	keep := func(frame []byte) {
 		if frame[4] == frameRelease {
 			f.unsentReleases = append(f.unsentReleases, frame)
@@ -290,9 +295,9 @@ func (f *follower) reportFailure() {
 	if len(f.inFlight) > 0 || time.Now().Before(f.reportAt) {
 		return
 	}
-	c := &topology.Copy{From: f.sender.env.Self(), To: f.id}
+	c, table := &topology.Copy{From: f.sender.env.Self(), To: f.id}, f.sender.state.Table // nil while the first state is being adopted
 	for slot := range uint16(route.Slots) {
-		if f.staleSlots.has(slot) || f.sender.state.Table.Owner(slot) == c.From && f.sender.state.Table.Has(slot, f.id) {
+		if f.staleSlots.has(slot) || table != nil && table.Owner(slot) == c.From && table.Has(slot, f.id) {
 			c.Slots = append(c.Slots, slot)
 		}
 	}

@@ -86,7 +86,6 @@ func (o *ownership) acquireSlots(old, s *topology.State) {
 	var kept []uint64 // sequences restored from the data directory
 	for slot := range uint16(route.Slots) {
 		if s.Table.Owner(slot) != self {
-			o.openSlot(slot)
 			o.inherited.remove(slot)
 			continue
 		}
@@ -181,6 +180,21 @@ func (o *ownership) takeInherited(adopted *topology.State) (slots slotSet) {
 	return slots
 }
 
+// isLost reports whether the newest table gives a slot to another node. mu is held.
+func (o *ownership) isLost(slot uint16) bool {
+	return o.latest.Table != nil && o.latest.Table.Owner(slot) != o.env.Self()
+}
+
+// openLostSlots stops waiting for the release of slots that this node no longer owns. The loops must already use the
+// newest table; with the previous one, they would execute the requests of those slots. mu is held.
+func (o *ownership) openLostSlots() {
+	for slot := uint16(0); slot < route.Slots && o.closedCount.Load() > 0; slot++ {
+		if o.closed.has(slot) && o.isLost(slot) {
+			o.openSlot(slot)
+		}
+	}
+}
+
 func (o *ownership) openSlot(slot uint16) {
 	if o.closed.has(slot) {
 		o.openedAt[slot] = o.last[slot].Load()
@@ -199,6 +213,9 @@ func (o *ownership) acceptRelease(slots *slotSet, upTo []uint64, epoch uint64, c
 	self := o.env.Self()
 	for slot := range uint16(route.Slots) {
 		if !slots.has(slot) || o.reconcileSlots.has(slot) || o.restarted { // the release came too late, or was meant for this node's previous process
+			continue
+		}
+		if o.last[slot].Load() > upTo[slot]+sequencesAhead/2 { // another node has inherited the slot from the sender, and may still execute it
 			continue
 		}
 		if o.acceptSequence(slot, upTo[slot]) {
@@ -225,7 +242,7 @@ func (o *ownership) failOverOverdue() {
 	defer o.mu.Unlock()
 	var slots []uint16
 	for slot := range uint16(route.Slots) {
-		if !o.isOpen(slot) && !o.reconcileSlots.has(slot) && time.Since(o.closedAt[slot]) > o.releaseTimeout(slot) {
+		if !o.isOpen(slot) && !o.reconcileSlots.has(slot) && !o.isLost(slot) && time.Since(o.closedAt[slot]) > o.releaseTimeout(slot) {
 			slots = append(slots, slot)
 		}
 	}

@@ -76,7 +76,7 @@ func (snd *sender) advanceCommitPoint(group record.Group) {
 	if snd.env.Confirmed == nil {
 		return
 	}
-	if n := len(snd.commitPoints); group > snd.confirmedGroup && len(snd.early) == 0 && (n == 0 || snd.commitPoints[n-1].group < group) {
+	if n := len(snd.commitPoints); group > snd.confirmedGroup && !snd.holdsEarly() && (n == 0 || snd.commitPoints[n-1].group < group) {
 		m := commitPoint{group: group, after: map[*follower]uint64{}, at: time.Now()}
 		for _, f := range snd.followers {
 			f.seal()

@@ -264,6 +264,7 @@ func (r *Replicator) unrecordedSlots(old *topology.State, attaches bool) *slotSe
 func (r *Replicator) publish(s *topology.State) {
 	r.ownership.mu.Lock()
 	r.ownership.published = s
+	r.ownership.openLostSlots()
 	r.ownership.mu.Unlock()
 	r.wakeAll()
 }

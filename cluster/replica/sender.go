@@ -23,6 +23,7 @@ type sender struct {
 	routes         [route.Slots]*recipients
 	owned          slotSet              // slots owned in the states from which sender.routes is built
 	early          []byte               // changes of slots owned in a state that is not adopted yet
+	lostEarly      bool                 // the queue has discarded changes, and some may belong to such slots
 	leaving        *[route.Slots]uint64 // set during adopt: for each slot, the last epoch in which this node owned it, or 0 if this node still owns it
 	followers      map[route.NodeID]*follower
 	syncs          map[route.NodeID]*syncJob
@@ -142,10 +143,14 @@ func (snd *sender) drain() (any bool) {
 	}
 }
 
-// failRecipients handles an overflow of the queue. Every follower and every hint set lacks the discarded changes.
+// failRecipients handles an overflow of the queue. Every follower and every hint set lacks the discarded changes. If
+// a table has yet to be adopted, so do the recipients of its slots; sendEarly then calls failRecipients again.
 func (snd *sender) failRecipients() {
 	snd.env.Log.Warn("changes came faster than they could be sent, so the other nodes get full copies")
 	for _, f := range snd.followers {
+		if f.failed { // it may have more slots than when it failed
+			f.recordStaleSlots()
+		}
 		f.fail()
 	}
 	for _, h := range slices.Clone(snd.hints) {
@@ -153,6 +158,7 @@ func (snd *sender) failRecipients() {
 	}
 	snd.ownership.mu.Lock()
 	defer snd.ownership.mu.Unlock()
+	snd.lostEarly = len(snd.ownership.pendingStates) > 0
 	snd.ownership.advanceToStore(&snd.owned) // so that a next owner sees that its backup of the hints is incomplete
 }
 
@@ -223,8 +229,15 @@ func (snd *sender) isEarly(slot uint16) bool {
 	return snd.ownership.mine.has(slot) && !snd.owned.has(slot)
 }
 
-// sendEarly sends the changes that were made before their routes existed.
+// holdsEarly reports whether some changes wait for their routes. No change may be confirmed meanwhile.
+func (snd *sender) holdsEarly() bool { return len(snd.early) > 0 || snd.lostEarly }
+
+// sendEarly sends the changes that were made before their routes existed. If the queue has discarded any, it fails
+// their recipients.
 func (snd *sender) sendEarly() {
+	if snd.lostEarly {
+		snd.failRecipients()
+	}
 	records := snd.early
 	snd.early = nil
 	snd.send(records)

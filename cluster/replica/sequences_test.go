@@ -1,8 +1,10 @@
 package replica
 
 import (
+	"context"
 	"encoding/binary"
 	"slices"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -204,11 +206,7 @@ func TestQueueOverflowDropsHints(t *testing.T) {
 	if n.sender.adoptLatest(); !n.sender.hasHints(2, slotOfA) {
 		t.Fatal("no hints are kept")
 	}
-	n.env.Stream.Detach(n.queue)
-	n.queue = effects.NewQueue(1, nil)
-	n.env.Stream.FollowGone(n.queue)
-	n.change(t, "a", "written")
-	if n.sender.flush(); n.sender.hasHints(2, slotOfA) {
+	if n.overflow(); n.sender.hasHints(2, slotOfA) {
 		t.Error("the hints are kept, although they lack a change")
 	}
 	if got, want := n.last[slotOfA].Load(), n.store.Sequences()[slotOfA]; got != want {
@@ -248,5 +246,96 @@ func TestSlotOpensWhileSyncsArePlanned(t *testing.T) {
 	}
 	if n.sender.planSyncs(s); n.sender.syncs[3] == nil || h.covers(slotOfA, 0) {
 		t.Errorf("%d syncs; the hints cover a node at sequence 0: %v", len(n.sender.syncs), h.covers(slotOfA, 0))
+	}
+}
+
+// overflow has the sender learn that the queue has discarded a client's write.
+func (n *stepped) overflow() {
+	n.env.Stream.Detach(n.queue)
+	n.queue = effects.NewQueue(1, nil)
+	n.env.Stream.FollowGone(n.queue)
+	n.change(n.t, "a", "written")
+	n.sender.flush()
+}
+
+// TestQueueOverflowsBeforeSlotIsAdopted discards a write to a slot whose recipients the sender does not know yet. The
+// write must not be confirmed, the replica must be marked as stale, and the dead owner must get a full copy.
+func TestQueueOverflowsBeforeSlotIsAdopted(t *testing.T) {
+	for _, hadFollower := range []bool{false, true} {
+		n := newStepped(t, 2, 1, 3)
+		n.env.Confirmed, n.env.OnConfirmed = new(atomic.Uint64), func() {}
+		n.env.ReportStale = func(context.Context, *topology.Copy) error { return errUnanswered }
+		if hadFollower {
+			n.sender.follower(3)
+		}
+		n.dies(2)
+		n.overflow()
+		if n.sender.flush(); n.env.Confirmed.Load() != 0 {
+			t.Error("the write is confirmed before the slot is adopted")
+		}
+		n.sender.adoptLatest()
+		n.sender.flush()
+		if f := n.sender.follower(3); !f.staleSlots.has(slotOfA) || n.sender.hasHints(2, slotOfA) || n.env.Confirmed.Load() != 0 {
+			t.Errorf("stale: %v; hints: %v; confirmed group: %d", f.staleSlots.has(slotOfA), n.sender.hasHints(2, slotOfA), n.env.Confirmed.Load())
+		}
+		if n.sender.holdsEarly() {
+			t.Error("replies would wait forever")
+		}
+	}
+}
+
+// TestReleaseOfDeposedOwnerIsIgnored has a dead owner return while its successor hands the slot over. The slot must stay
+// closed until the successor's last changes have arrived.
+func TestReleaseOfDeposedOwnerIsIgnored(t *testing.T) {
+	n := newStepped(t, 2, 3, 1)
+	n.dies(2)
+	n.receive(frame(framePositions, positionOfA(nil, 5+sequencesAhead)))
+	n.give(1, 3)
+	if n.receive(releaseOfA(n.state.Epoch, 9)); n.Ready(slotOfA) {
+		t.Error("the deposed owner has opened the slot")
+	}
+	n.receive(frame(frameRecords, set(n.store, 6+sequencesAhead, "a", "last")))
+	if n.receive(releaseOfA(n.state.Epoch, 6+sequencesAhead)); !n.Ready(slotOfA) {
+		t.Error("the successor has not opened the slot")
+	}
+}
+
+// TestUnreleasedSlotIsNeverServed has a node lose a slot that was not released to it. The loops use the old table for a
+// moment longer, and must not execute the slot's requests.
+func TestUnreleasedSlotIsNeverServed(t *testing.T) {
+	n := newStepped(t, 2, 1, 3)
+	n.give(1, 2, 3)
+	s := n.state.Clone()
+	s.Epoch++
+	s.Table = s.Table.With(s.Epoch, []uint16{slotOfA}, func(uint16) []route.NodeID { return []route.NodeID{3, 2, 1} })
+	published := n.Follow(s)
+	if n.Owns(0, slotOfA) {
+		t.Error("the node serves the slot without its owner's last changes")
+	}
+	n.env.Router.Store(s.Table)
+	if published(); !n.ServesAll(uint32(s.Epoch)) {
+		t.Error("the lost slot is still closed")
+	}
+}
+
+// TestReplicaAheadOfOwnerDiffers has two owners inherit a slot in turn, and only the replica hears from the first. The
+// replica discards the second owner's first changes, so the comparison must not leave the slot for later.
+func TestReplicaAheadOfOwnerDiffers(t *testing.T) {
+	n := newStepped(t, 2, 1, 3)
+	n.dies(2)
+	n.sender.adoptLatest()
+	n.sender.verifyInherited()
+	var slots slotSet
+	slots.add(slotOfA)
+	own, now := n.newChecksummer(&slots, 0), n.store.Sequences()
+	n.change(t, "a", "written") // during the comparison
+	n.sender.flush()
+	for ahead, want := range []int{0, 0, 1} {
+		replica, _ := newReceiver(t)
+		replica.last[slotOfA].Store(sequencesAhead + uint64(ahead))
+		c := compared{differ: map[route.NodeID]*slotSet{}}
+		if c.addReply(3, &slots, own, now, replica.newChecksummer(&slots, 0).append(nil)); c.Different != want {
+			t.Errorf("with a replica that is %d changes ahead: %+v", ahead, c.Comparison)
+		}
 	}
 }
