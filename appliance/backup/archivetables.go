@@ -49,7 +49,7 @@ type shardCopy struct {
 	settings  string
 	cursor    mysqld.LogCursor
 	last      extent // the extent of the file that the cursor is in
-	unlogging bool   // sessions are changing tables with binary logging off
+	unlogging bool   // tables are being changed without the binary log
 	call      *call  // nil: not connected
 }
 
@@ -75,7 +75,7 @@ func (a *tableArchiver) run(ctx context.Context, j *job) error {
 			return err
 		}
 		if home := s.shard(topology.HomeShard); home.cursor.Inexact && !home.unlogging && j.hurry() {
-			a.service.Log.Warn("[archive] the binary log lacks changes, for example after sql_log_bin = 0, so a new full copy is being taken; a restore to a time before that copy and after those changes needs --allow-inexact")
+			a.service.Log.Warn("[archive] the binary log lacks changes, for example after sql_log_bin = 0 or an edit of table files, so a new full copy is being taken; a restore to a time before that copy and after those changes needs --allow-inexact")
 		}
 		if j.progress(s.From, s.through, err); more && err == nil {
 			continue

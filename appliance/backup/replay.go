@@ -178,7 +178,7 @@ func (l *logPlayer) checkStart(h *binlog.Header) error {
 		l.changed = l.origin.Settings != "" && format.Origin.Settings != "" && format.Origin.Settings != l.digest
 	}
 	if stopped := time.Unix(int64(l.last.Timestamp), 0); format.Origin.Unlogged && (l.last.Type != binlog.StopEvent || l.log.time.IsZero() || stopped.Before(l.log.time)) {
-		return l.inexact("the server has run without its binary log before it began this file")
+		return l.inexact("the server has run without its binary log, or an older copy of its data directory was put back, before it began this file")
 	}
 	return nil
 }

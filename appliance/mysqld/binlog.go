@@ -124,7 +124,7 @@ func (m *Server) openBinaryLog(c *Config, log *slog.Logger) (err error) {
 	}
 	options := sql.BinaryLogOptions{
 		Files: files, Filter: filter, RowEventBytes: cmp.Or(c.binlog.rowEventBytes, rowEventBytesDefault), ShowPasswords: c.isSet("show_slave_auth_info"),
-		Archived: c.binlog.archived, Warn: func(text string) { log.Warn("[mysql] " + text) },
+		Archived: c.binlog.archived, CountStatements: m.dir.Inventory().CountStatements, Warn: func(text string) { log.Warn("[mysql] " + text) },
 	}
 	if c.InitFile == "" { // an init file expects empty tables, on slaves too
 		options.MemoryImages = c.MemoryImages

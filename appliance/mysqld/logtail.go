@@ -19,7 +19,7 @@ import (
 // often.
 const tailBytesMax = 16 << 20
 
-// unloggedPause is how long further unlogged changes are expected after a change with sql_log_bin = 0.
+// unloggedPause is how long further unlogged changes are expected after one, such as a change with sql_log_bin = 0.
 const unloggedPause = 2 * time.Second
 
 // ErrLogGap means that a copy of a binary log can never be continued from the server's log.
@@ -89,7 +89,7 @@ func (t *LogTail) Read(ctx context.Context, from LogCursor, write func(file stri
 	return next, next.Next == end, err
 }
 
-// IsUnlogging reports whether a session has changed tables without the log in the last seconds, so that a new copy would
+// IsUnlogging reports whether tables have changed without the log in the last seconds, so that a new copy would
 // probably be outdated at once.
 func (t *LogTail) IsUnlogging() bool {
 	return time.Since(t.server.engine.LastUnloggedChange()) < unloggedPause
@@ -171,7 +171,7 @@ func copyEvents(r *logfiles.Reader, from LogCursor, end Position, write func(str
 		case err != nil || h.End != uint32(r.Position().Offset):
 			return false, fmt.Errorf("%w: the event at %s is damaged", ErrLogGap, Position(at))
 		case afterBackup && lacksChanges(h, event):
-			return false, fmt.Errorf("%w: it lacks changes at %s, as after a power failure or a run without the log", ErrLogGap, Position(at))
+			return false, fmt.Errorf("%w: it lacks changes at %s, as after a power failure, a run without the log, or a return to an older data directory", ErrLogGap, Position(at))
 		case afterBackup && sql.ReplayNote(h, event) != "":
 			inexact = true
 		case h.Type == binlog.FormatEvent:

@@ -59,7 +59,7 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	}()
 	c.warnOfRemovedLog()
 	directory := c.directoryOptions()
-	directory.Failed = exitOnFailure(log)
+	directory.Failed, directory.Inventory = exitOnFailure(log), c.binlog.enabled
 	if m.dir, err = datadir.Open(c.DataDir, directory); err != nil {
 		return m, err
 	}
@@ -77,9 +77,10 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	if err := m.openBinaryLog(c, log); err != nil {
 		return m, err
 	}
-	if m.wasBackedUp() {
+	if m.dir.Inventory().IsActive() {
 		e.NoteNextUnloggedChange()
 	}
+	m.dir.Inventory().Report(e.NoteUnloggedChange)
 	if err := m.openLogs(c.DataDir); err != nil {
 		return m, err
 	}
@@ -228,6 +229,8 @@ func (m *Server) Close() (err error) {
 		err = m.slave.Close()
 	}
 	if m.engine != nil {
+		m.dir.Inventory().Check()
+		m.dir.Inventory().Report(nil) // the binary log is about to close
 		m.engine.logs.Close()
 		err = errors.Join(err, m.engine.Close())
 	}

@@ -5,8 +5,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"slices"
 	"strconv"
@@ -17,7 +15,6 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/results"
 	"github.com/pandabeardb/panda/disk/sql/values"
-	"github.com/pandabeardb/panda/internal/durable"
 )
 
 // Writers queue behind a waiting global read lock. A snapshot therefore waits only a second for it, and tries again later.
@@ -115,6 +112,7 @@ func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waitin
 }
 
 func (m *Server) readState(session *sql.Session) (s SnapshotState, err error) {
+	m.dir.Inventory().Check() // the backup has these changes, so their note belongs before its position
 	var master, slave statusRow
 	temporary := m.engine.TemporaryTables() // the global lock does not prevent creating or dropping them
 	err = errors.Join(session.Run([]byte("SHOW MASTER STATUS"), &master), session.Run([]byte("SHOW SLAVE STATUS"), &slave))
@@ -131,29 +129,14 @@ func (m *Server) readState(session *sql.Session) (s SnapshotState, err error) {
 		}
 	}
 	if !s.Replica { // a replica refuses sql_log_bin = 0
-		if err := m.noteBackup(); err != nil {
+		m.engine.NoteNextUnloggedChange()
+		if err := m.dir.Inventory().Start(); err != nil {
 			return s, err
 		}
 	}
 	s.BinlogDir = m.binlogDir()
 	s.BinlogMark, err = MarkOfLog(filepath.Join(s.BinlogDir, s.Binlog.File), s.Binlog.Offset)
 	return s, err
-}
-
-// backedUpFile marks a data directory that has been backed up, so that a restore may need its binary log.
-const backedUpFile = "panda-backed-up"
-
-func (m *Server) wasBackedUp() bool {
-	_, err := os.Stat(filepath.Join(m.DataDir(), backedUpFile))
-	return !errors.Is(err, fs.ErrNotExist)
-}
-
-// noteBackup is called under the global read lock.
-func (m *Server) noteBackup() error {
-	if m.engine.NoteNextUnloggedChange(); m.wasBackedUp() {
-		return nil
-	}
-	return durable.WriteFile(filepath.Join(m.DataDir(), backedUpFile), nil, 0o660)
 }
 
 // binlogDir returns the absolute path of the directory with the binary log.

@@ -89,7 +89,8 @@ func OpenLog(o LogOptions) (*Log, error) {
 		if err != nil {
 			return err
 		}
-		if l.origin = (Origin{o.Digest, strings.HasPrefix(stored.File, unloggedFolder)}); crashed != "" {
+		l.origin = Origin{o.Digest, strings.HasPrefix(stored.File, unloggedFolder) || l.isAheadOf(stored)}
+		if crashed != "" {
 			l.seal(crashed, before[len(before)-1].Modified)
 		}
 		if err = l.startFile(true, incident, store); err == nil && crashed != "" {

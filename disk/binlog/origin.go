@@ -2,9 +2,12 @@ package binlog
 
 import (
 	"bytes"
+	"path"
+	"slices"
 	"strings"
 
 	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 )
 
 // A format description has a fixed-size field for the server's version, which ends at its first zero byte. The Origin
@@ -18,7 +21,7 @@ const (
 // An Origin records, for a restore, the conditions under which a file was started.
 type Origin struct {
 	Settings string // LogOptions.Digest; "": the server has not recorded it
-	Unlogged bool   // a server without a log has used the data directory since the previous file
+	Unlogged bool   // since the previous file, the data directory was used without the log, or replaced by an older copy
 }
 
 func (o Origin) appendTo(version string) string {
@@ -34,6 +37,33 @@ func (o Origin) appendTo(version string) string {
 func parseOrigin(padding []byte) (o Origin) {
 	o.Settings, o.Unlogged = strings.CutSuffix(string(bytes.TrimRight(padding, "\x00")), originUnlogged)
 	return o
+}
+
+// isAheadOf reports whether the log has changes after the position that the data directory has stored, so that the
+// directory is an older copy. The position moves with each new file and each commit of InnoDB.
+func (l *Log) isAheadOf(stored disk.LogPosition) bool {
+	files := l.files.List()
+	at := slices.IndexFunc(files, func(f logfiles.FileInfo) bool { return f.Name == path.Base(stored.File) })
+	return at >= 0 && l.hasEvent(files[at].Name, stored.Offset, XIDEvent) ||
+		slices.ContainsFunc(files[at+1:], func(f logfiles.FileInfo) bool { return l.hasEvent(f.Name, logfiles.FirstOffset, QueryEvent) })
+}
+
+// hasEvent reports whether a file has an event of a type from an offset on. A restore reports what cannot be read.
+func (l *Log) hasEvent(name string, offset uint64, kind EventType) bool {
+	r, err := l.files.NewReader(name, offset)
+	if err != nil {
+		return false
+	}
+	defer r.Close()
+	for {
+		event, err := r.Next()
+		if err != nil {
+			return false
+		}
+		if h, err := ParseHeader(event); err == nil && h.Type == kind {
+			return true
+		}
+	}
 }
 
 // ChangeDigest reports whether digest differs from that of the previous call. The first call compares it with

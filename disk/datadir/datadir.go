@@ -16,6 +16,7 @@ import (
 	"github.com/pandabeardb/panda/disk/buffer"
 	"github.com/pandabeardb/panda/disk/collation"
 	"github.com/pandabeardb/panda/disk/csv"
+	"github.com/pandabeardb/panda/disk/datadir/inventory"
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/innodb"
@@ -32,8 +33,9 @@ type Dir struct {
 	running      error // set if a running server has locked the directory
 	singleSchema bool  // the tables are in the directory itself
 
-	descriptors *descriptorCache // disk, as its concrete type
-	snapshots   *snapshotFS      // the file system that descriptors wraps
+	descriptors *descriptorCache     // disk, as its concrete type
+	snapshots   *snapshotFS          // the file system that descriptors wraps
+	inventory   *inventory.Inventory // nil without Options.Inventory
 
 	syncKeepsName bool                   // the result of the function syncKeepsName
 	creating      atomic.Pointer[string] // the path of the table whose .frm file is not valid yet
@@ -78,6 +80,8 @@ type Options struct {
 	Replica bool
 	// Budget is memory that several directories share. It replaces PoolBytes.
 	Budget *Budget
+	// Inventory gives a directory on a disk an inventory.Inventory. It needs Write.
+	Inventory bool
 
 	scratch bool // the files are discarded when the process exits
 }
@@ -118,13 +122,21 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 	if !o.Write {
 		folder = &caseFoldingFS{FS: folder}
 	}
+	var files *inventory.Inventory
+	if o.Inventory {
+		files = inventory.New(path, folder, dio.Boot(), o.Failed)
+	}
 	if o.Failed != nil {
 		folder = dio.WatchSyncs(folder, o.Failed)
 	}
 	snapshots := newSnapshotFS(folder)
 	descriptors := newDescriptorCache(snapshots)
 	folder = descriptors
-	d := &Dir{path: path, disk: folder, descriptors: descriptors, snapshots: snapshots, o: o}
+	innodbFolder := folder
+	if files != nil {
+		folder, innodbFolder = files.TableFS(descriptors), files.InnoDBFS(descriptors)
+	}
+	d := &Dir{path: path, disk: folder, descriptors: descriptors, snapshots: snapshots, inventory: files, o: o}
 	d.syncKeepsName = o.SyncKeepsName || path != "" && syncKeepsName(path)
 	names, err := d.listFRMFiles(".")
 	if err != nil {
@@ -150,8 +162,9 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 		d.unlock()
 		return nil, err
 	}
+	files.Resume()
 	d.innodb = sync.OnceValues(func() (*innodb.Engine, error) {
-		e, err := innodb.Open(folder, d.pool, innodb.Options{Damaged: o.Damaged, Write: o.Write, SyncKeepsName: d.syncKeepsName, Replicated: o.Replica, Budget: shared,
+		e, err := innodb.Open(innodbFolder, d.pool, innodb.Options{Damaged: o.Damaged, Write: o.Write, SyncKeepsName: d.syncKeepsName, Replicated: o.Replica, Budget: shared,
 			LogSize: d.logSize(), Failed: o.Failed, NoPageCleaner: path == "", ChangesBytes: memlimit.Available() / uncommittedMemoryDivisor})
 		if err == nil && o.Write {
 			err = errors.Join(d.recoverDDL(e), d.settleAll(e))
@@ -207,11 +220,15 @@ func (d *Dir) lockAll() error {
 }
 
 func (d *Dir) unlock() {
+	d.inventory.Close()
 	for _, f := range d.locks {
 		f.Close()
 	}
 	d.locks = nil
 }
+
+// Inventory returns nil without Options.Inventory.
+func (d *Dir) Inventory() *inventory.Inventory { return d.inventory }
 
 // Unclean returns the error that Options.Force has overridden. It explains why rows may be missing, stale or
 // uncommitted.

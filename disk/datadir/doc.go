@@ -14,6 +14,7 @@
 //   - descriptors.go: the cache of open file descriptors
 //   - snapshot.go, snapshotfs.go: copy-on-write snapshots of all files, for backups
 //   - snapshotcheck.go, snapshotwhole.go: the damage at which a backup fails
+//   - package inventory: the changes that other programs make to the files after a backup
 //   - check.go: offline verification and repair
 //   - damagedtable.go, protect.go: repairs in a server, and checksums for files that other programs wrote
 //   - orphans.go: tables that have lost their .frm file

@@ -28,7 +28,7 @@ func (d *Dir) Open(t *disk.Table) (disk.OpenTable, error) {
 		}
 		return e.Open(t)
 	case engine == disk.MyISAM:
-		rows, err := d.myisam.Open(t)
+		rows, err := d.openMyISAM(t)
 		return rows, d.myisamOpenError(t, err)
 	case engine == disk.Archive:
 		rows, err := d.archive.Open(t)
@@ -46,6 +46,19 @@ func (d *Dir) Open(t *disk.Table) (disk.OpenTable, error) {
 		return partitioned.New(t, nil), nil
 	}
 	return partitioned.NewUnusable(t, nil, engineError(t)), nil
+}
+
+// openMyISAM tells the inventory if the repair after a crash drops rows, which the binary log still has.
+func (d *Dir) openMyISAM(t *disk.Table) (disk.OpenTable, error) {
+	if !d.inventory.IsActive() || !d.myisam.NeedsRecovery(t) {
+		return d.myisam.Open(t)
+	}
+	before, failed := myisam.ReadHeader(d.disk, t.Path+".MYI")
+	rows, err := d.myisam.Open(t)
+	if err == nil && failed == nil && rows.Count() < before.State.Records {
+		d.inventory.Notice("the repair after a crash has dropped rows of " + t.Path)
+	}
+	return rows, err
 }
 
 // myisamOpenError maps a failure to open a MyISAM table to MySQL's error.

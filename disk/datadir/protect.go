@@ -63,6 +63,7 @@ func (d *Dir) addChecksum(name string, data []byte) {
 		return
 	}
 	defer f.Close()
+	defer d.inventory.Own(name)()
 	whole := filepath.Join(d.path, name)
 	if before, err := os.Stat(whole); err == nil && d.path != "" {
 		defer os.Chtimes(whole, time.Time{}, before.ModTime())

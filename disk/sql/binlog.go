@@ -29,6 +29,8 @@ type BinaryLogOptions struct {
 	Warn          func(text string)
 	Archived      bool              // as in binlog.LogOptions
 	MemoryImages  map[string][]byte // the images that will be passed to LoadMemoryImages
+	// CountStatements is recorder.Server.CountStatements.
+	CountStatements func(n int)
 }
 
 // masterState is the state of a server in its role as a replication master.
@@ -54,7 +56,8 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 		}
 		s.serverIDChanged.Store(false)
 	}
-	shared := &recorder.Server{Variables: g, Filter: o.Filter, Engine: g.Text("default_storage_engine"), RowEventBytes: o.RowEventBytes, Warn: o.Warn}
+	shared := &recorder.Server{Variables: g, Filter: o.Filter, Engine: g.Text("default_storage_engine"), RowEventBytes: o.RowEventBytes, Warn: o.Warn,
+		CountStatements: o.CountStatements}
 	log, err := binlog.OpenLog(binlog.LogOptions{Files: o.Files, Commits: commits, Version: Version + "-log", Warn: o.Warn, Settings: s.binaryLogSettings,
 		Archived: o.Archived, Digest: s.replaySettings(shared).Digest()})
 	if err != nil {

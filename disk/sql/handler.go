@@ -10,6 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 	"github.com/pandabeardb/panda/disk/sql/eval"
 	"github.com/pandabeardb/panda/disk/sql/planner"
+	"github.com/pandabeardb/panda/disk/sql/recorder"
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
@@ -31,10 +32,21 @@ func (r adminHost) CheckView(view *planner.Source) (why []string) {
 }
 
 func (r adminHost) Rebuild(schema, name string) (rows int64, err error) {
-	if _, err = r.schemaChange().lockForDrop(schema, name); err != nil {
+	source, err := r.schemaChange().lockForDrop(schema, name)
+	if err != nil {
 		return 0, err
 	}
+	if source.View == nil && source.Table.Kind() == disk.MyISAM {
+		r.noteRepair(schema, name)
+	}
 	return r.server.tables.Rebuild(schema, name)
+}
+
+// noteRepair tells a restore that a repair may drop or accept rows. The replayed statement would find no damage.
+func (r adminHost) noteRepair(schema, name string) {
+	if !r.isTemporary(schema, name) && !recorder.IsLogTable(schema, name) {
+		r.server.NoteUnloggedChange("REPAIR TABLE has rebuilt " + schema + "." + name + " from what its files held")
+	}
 }
 
 // Mend repairs a damaged MyISAM, CSV or ARCHIVE table. It holds an exclusive lock only meanwhile.
@@ -64,7 +76,9 @@ func (r adminHost) Mend(schema, name string) (warnings []string, err error) {
 		return nil, err
 	}
 	err = r.server.tables.Redefine(source, func() (err error) {
-		warnings, err = dir.Mend(source.Table)
+		if warnings, err = dir.Mend(source.Table); len(warnings) > 0 {
+			r.noteRepair(schema, name)
+		}
 		return err
 	})
 	return warnings, err

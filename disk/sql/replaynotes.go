@@ -9,6 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/parser"
+	"github.com/pandabeardb/panda/disk/sql/recorder"
 )
 
 // replayNote is the prefix of a comment that a server logs when its log no longer allows an exact replay.
@@ -70,28 +71,35 @@ func MayBeInexact(h binlog.Header, event []byte) bool {
 	return err != nil || h.Flags&binlog.FlagThreadSpecific != 0
 }
 
-// NoteNextUnloggedChange makes the next change with sql_log_bin = 0 leave a note in the log. It is called for each
+// NoteNextUnloggedChange makes the next change that the log lacks leave a note in the log. It is called for each
 // backup, and at each start of a server that has been backed up.
 func (s *Server) NoteNextUnloggedChange() {
 	if log := s.master.shared; log != nil {
-		log.Unlogged.ReportNext(func(what string) {
-			s.logReplayNote(what + " was changed without the binary log, as with sql_log_bin = 0")
+		log.Unlogged.ReportNext(func(reason string) {
+			if s.logReplayNote(reason); log.Warn != nil {
+				log.Warn(reason + "; a restore to a later time needs a new backup")
+			}
 		})
 	}
 }
 
-// LastUnloggedChange returns when a session last changed something with sql_log_bin = 0. The server must have a log.
+// NoteUnloggedChange records that tables have changed in a way that replaying the log would not repeat.
+func (s *Server) NoteUnloggedChange(reason string) {
+	if log := s.master.shared; log != nil {
+		log.Unlogged.Note(func() string { return reason })
+	}
+}
+
+// LastUnloggedChange returns when something last changed without the log. The server must have a log.
 func (s *Server) LastUnloggedChange() time.Time { return s.master.shared.Unlogged.Last() }
 
 // runUnlogged runs DDL that is not logged. It records the unlogged change twice, because a backup may start between the
 // first record and the statement's locks.
 func (l *sessionLog) runUnlogged(out Output, run func(Output) error) error {
 	if !l.Enabled() {
-		note := func() {
-			l.session.server.master.shared.Unlogged.Note(func() string { return "a definition or an account" })
-		}
-		note()
-		defer note()
+		const reason = "a definition or an account" + recorder.WithoutLog
+		l.session.server.NoteUnloggedChange(reason)
+		defer l.session.server.NoteUnloggedChange(reason)
 	}
 	return run(out)
 }

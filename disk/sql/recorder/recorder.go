@@ -26,6 +26,9 @@ type Server struct {
 	// ROLLBACK.
 	Replicated bool
 	Unlogged   Unlogged
+	// CountStatements, unless nil, is called with 1 before a session changes a table that cannot roll back, and with -1
+	// when both the table's files and the log have that change.
+	CountStatements func(n int)
 
 	unsafeLogged atomic.Int64 // the time, in seconds, of the last error log message about an unsafe statement
 }
@@ -88,6 +91,7 @@ type Recorder struct {
 	readOnlyFunctions      map[routineUse]bool // cached for the current statement
 	unreported             traits              // why statements of the running procedure were unsafe
 	rowsForTemporary       bool                // MIXED has logged rows while temporary tables existed, so slaves may lack those tables
+	isCounted              bool                // by Server.CountStatements
 
 	group   binlog.Group
 	written disk.LogPosition // the end of the last group, until TakeWritten
@@ -131,6 +135,7 @@ func (r *Recorder) configureCaches() {
 func (r *Recorder) Close() {
 	r.transaction.reset()
 	r.statement.reset()
+	r.endIrreversible()
 }
 
 // header returns the header for an event of the running statement.

@@ -215,6 +215,7 @@ func (r *Recorder) Opened(source *planner.Source, nested bool) error {
 		return nil
 	}
 	if u.opened = u.opened || !nested || u.function; nested || u.create == nil {
+		r.beginIrreversible(source)
 		return nil
 	}
 	transactional := source.Table.Transactional()
@@ -313,7 +314,9 @@ func (r *Recorder) End(err error) error {
 		r.unit.unchanged = r.unit.create != nil
 		err = r.finish(err, r.transaction.mark())
 	}
-	return cmp.Or(err, r.flushStatement())
+	err = cmp.Or(err, r.flushStatement())
+	r.endIrreversible()
+	return err
 }
 
 // finish appends the unit's remaining events. If the unit failed, the transaction is about to be rolled back to mark.

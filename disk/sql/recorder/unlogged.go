@@ -5,20 +5,24 @@ import (
 	"sync/atomic"
 	"time"
 
+	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// Unlogged tracks the changes of sessions with sql_log_bin = 0. MySQL logs nothing for them, but a restore must not
-// silently miss them. The first such change after a backup is therefore reported. A server without backups logs only
-// what MySQL logs.
+// WithoutLog follows the name of an object in the reason for Unlogged.Note.
+const WithoutLog = " was changed without the binary log, as with sql_log_bin = 0"
+
+// Unlogged tracks the changes that the log lacks: those of sessions with sql_log_bin = 0, of repairs and of other
+// programs. MySQL logs nothing for them, but a restore must not silently miss them. The first such change after a backup
+// is therefore reported. A server without backups logs only what MySQL logs.
 type Unlogged struct {
 	mu     sync.Mutex
-	report func(what string) // nil: no backup was taken since the last report
+	report func(reason string) // nil: no backup was taken since the last report
 	lastNS atomic.Int64
 }
 
 // ReportNext arranges for report to be called before the next unlogged change takes effect.
-func (u *Unlogged) ReportNext(report func(what string)) {
+func (u *Unlogged) ReportNext(report func(reason string)) {
 	u.mu.Lock()
 	defer u.mu.Unlock()
 	u.report = report
@@ -27,13 +31,13 @@ func (u *Unlogged) ReportNext(report func(what string)) {
 // Last returns the time of the latest unlogged change.
 func (u *Unlogged) Last() time.Time { return time.Unix(0, u.lastNS.Load()) }
 
-// Note is called before a change. what names the object.
-func (u *Unlogged) Note(what func() string) {
+// Note is called before a change. reason describes it.
+func (u *Unlogged) Note(reason func() string) {
 	u.lastNS.Store(time.Now().UnixNano())
 	u.mu.Lock()
 	defer u.mu.Unlock() // other sessions wait for the report too
 	if u.report != nil {
-		u.report(what())
+		u.report(reason())
 		u.report = nil
 	}
 }
@@ -51,5 +55,27 @@ func (r *Recorder) noteUnlogged(source *planner.Source) {
 }
 
 func (r *Recorder) noteUnloggedTable(source *planner.Source) {
-	r.server.Unlogged.Note(func() string { return "the table " + source.Schema + "." + source.Name })
+	r.server.Unlogged.Note(func() string { return "the table " + source.Schema + "." + source.Name + WithoutLog })
+}
+
+// beginIrreversible is called before a logged statement writes to a table. If a crash would keep the table's changes
+// whether or not the log has them, it counts the statement.
+func (r *Recorder) beginIrreversible(source *planner.Source) {
+	if r.isCounted || r.server.CountStatements == nil || r.host.IsTemporary(source) || IsLogTable(source.Schema, source.Name) {
+		return
+	}
+	switch source.Table.RowEngine() {
+	case disk.MyISAM, disk.Merge, disk.CSV, disk.Archive:
+		r.isCounted = true
+		r.server.CountStatements(1)
+	}
+}
+
+// endIrreversible is called after a statement. Its changes are then in the files, and in the log unless they wait in the
+// transaction cache.
+func (r *Recorder) endIrreversible() {
+	if r.isCounted && r.pending.keep == 0 {
+		r.isCounted = false
+		r.server.CountStatements(-1)
+	}
 }
