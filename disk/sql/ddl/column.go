@@ -13,6 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/errno"
+	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
 // A typeInfo holds the properties that a type name implies.
@@ -115,8 +116,13 @@ func (d *Builder) AddQueryColumn(c disk.Column, given int, from *disk.Table, col
 		origin := &from.Columns[column]
 		c.Comment = origin.Comment
 		c.Flags |= origin.Flags & disk.FlagNoDefault
-		if plain {
+		switch {
+		case plain && from.Defaults != nil:
 			value = inheritedDefault(from, origin)
+		case plain && c.Nullable() && !c.Type.IsBlob(): // an outer join may have made a derived table's column nullable
+			t := values.TypeOf(origin)
+			zero := t.Zero()
+			value, _, _ = values.Store(nil, &zero, &t, &c, disk.FormRow, values.StoreOptions{})
 		}
 	}
 	if at := d.Table.Column(c.Name); at >= 0 {

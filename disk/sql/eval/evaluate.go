@@ -68,32 +68,7 @@ func (ctx *Context) evalNumber(e Expression, in values.Class) values.Value {
 			return v
 		}
 	}
-	return AsTemporal(ctx.EvalForParsing(e), e.Type())
-}
-
-// AsTemporal converts a string back to a date or time, if its type says that it is one. Some functions, such as COALESCE
-// and ADDTIME, return those as strings. Other values stay as they are.
-func AsTemporal(v values.Value, t *values.Type) values.Value {
-	if v.Kind != values.String || !t.IsTemporal() {
-		return v
-	}
-	var m values.Temporal
-	var kind values.Kind
-	if t.HasDate() {
-		m, kind, _ = v.ToDateTime(values.AllowZeroParts | values.AllowInvalid)
-	} else {
-		m, kind, _ = v.ToTime()
-	}
-	if kind == values.Null {
-		return v
-	}
-	if kind == values.Date {
-		kind = t.TemporalKind()
-	}
-	if m.Micros != 0 && kind != values.Date {
-		return values.OfFractional(kind, m, disk.FractionMax)
-	}
-	return values.OfTemporal(kind, &m)
+	return values.RestoreTemporal(ctx.EvalForParsing(e), e.Type())
 }
 
 // EvalForParsing is Eval for a caller that reads a string as a number or a date, for which its digits must be ASCII.
@@ -461,7 +436,7 @@ func (ctx *Context) toTime(e Expression, v values.Value) (m values.Temporal, kin
 		return m, values.Null, false
 	}
 	if t := e.Type(); t.Column == disk.TypeDate {
-		v = AsTemporal(v, t)
+		v = values.RestoreTemporal(v, t)
 	}
 	_, column := e.(*Column)
 	switch {

@@ -330,16 +330,15 @@ func (b *minMaxAccumulator) Add(ctx *eval.Context) {
 	if b.comparator.Mode == eval.AsInts && v.Kind == values.String { // BIT
 		v = v.AsInteger()
 	}
-	if b.comparator.Mode == eval.AsTimes && v.Kind == values.String { // some functions return times as strings
-		if m, kind, _ := v.ToTime(); kind == values.Time {
-			v = values.OfTime(&m)
-		}
+	t := b.arg.Type()
+	if v.Kind == values.String && (b.comparator.Mode == eval.AsTimes || !t.Merged) {
+		v = values.RestoreTemporal(v, t)
 	}
-	if t := b.arg.Type(); b.best.IsNull() || b.comparator.CompareValues(ctx, &v, &b.best, t, t)*b.sign > 0 {
+	if b.best.IsNull() || b.comparator.CompareValues(ctx, &v, &b.best, t, t)*b.sign > 0 {
 		b.best = v.Clone()
-		if m := v.AsTemporal(); v.Kind == values.DateTime && m.Micros != 0 && v.Fraction() == 0 && b.arg.Type().IsTemporal() { // such a column cannot hold microseconds
+		if m := v.AsTemporal(); v.IsTemporal() && m.Micros != 0 && v.Fraction() == 0 && t.IsTemporal() { // such a column cannot hold microseconds
 			m.Micros = 0
-			b.best = values.OfDateTime(&m)
+			b.best = values.OfTemporal(v.Kind, &m)
 		}
 	}
 }

@@ -345,7 +345,7 @@ func (c *compiler) compileCall(e *ast.Call) (eval.Expression, error) {
 	if e.Schema != "" || !functions.Exists(e.Name) && !c.isLaterBuiltin(e) {
 		return c.scope.Function(e, args)
 	}
-	if e.Name == "timestampadd" && e.Unit == ast.UnitSecond && c.keepsFractions() {
+	if e.Name == "timestampadd" && (e.Unit == ast.UnitSecond || e.Unit == ast.UnitMicrosecond) && c.keepsFractions() {
 		return c.keepFraction(functions.Interval(c.session, args[1], args[0], e.Unit, false))
 	}
 	if e.Name == "from_unixtime" && len(args) == 2 && c.keepsFractions() { // the format may have %f

@@ -19,7 +19,7 @@ import (
 func Cast(s *eval.Session, x eval.Expression, to *ast.DataType) (eval.Expression, error) {
 	c := &Call{builtin: &builtin{name: "cast"}, Args: []eval.Expression{x}}
 	c.typ = eval.NumberType(disk.TypeLongLong, eval.IntDigits, 0, x.Type().Nullable)
-	if (to.Name == "datetime" || to.Name == "time") && (to.Length >= 0 || x.Type().Fraction > 0) {
+	if (to.Name == "datetime" || to.Name == "time") && (to.Length >= 0 || x.Type().Fraction > 0 || isUnquotedJSON(x)) {
 		return newFractionalCast(c, to)
 	}
 	switch to.Name {
@@ -66,7 +66,7 @@ func (c *Call) ParsesDate() bool { return c.name == "str_to_date" }
 
 // evalForIntegerCast evaluates the argument of a cast to an integer.
 func (c *Call) evalForIntegerCast(ctx *eval.Context) values.Value {
-	if d, ok := c.Args[0].(*Call); ok && d.name == "str_to_date" {
+	if d, ok := c.Args[0].(*Call); ok && d.name == "str_to_date" && d.typ.Fraction == 0 {
 		v, _ := d.EvalNumber(ctx, values.ClassInt)
 		return v
 	}
@@ -74,7 +74,7 @@ func (c *Call) evalForIntegerCast(ctx *eval.Context) values.Value {
 	if _, variable := c.Args[0].(eval.Dynamic); variable && v.Kind == values.Double {
 		return ctx.EvalFor(c.Args[0], values.ClassInt)
 	}
-	return eval.AsTemporal(v, c.argType(0)).WithWarning()
+	return values.RestoreTemporal(v, c.argType(0)).WithWarning()
 }
 
 func castSigned(c *Call, ctx *eval.Context) values.Value {

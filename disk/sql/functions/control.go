@@ -373,7 +373,7 @@ func (c *Call) EvalNumber(ctx *eval.Context, in values.Class) (v values.Value, o
 			v = values.OfTemporal(kind, &m)
 		}
 		return v, true
-	case in == values.ClassInt && !c.typ.IsTemporal() && (c.name == "addtime" || c.name == "subtime"):
+	case in != values.ClassString && !c.typ.IsTemporal() && (c.name == "addtime" || c.name == "subtime" || c.name == "timestamp"):
 		return c.addTimeAsNumber(ctx), true
 	}
 	if c.IsConditional() || c.name == "elt" && in != values.ClassDecimal {

@@ -482,6 +482,9 @@ func addTime(c *Call, ctx *eval.Context, sign int64) values.Value {
 	if !ok || other == values.DateTime {
 		return values.Value{}
 	}
+	if _, column := c.Args[1].(*eval.Column); other == values.Date && !column { // a computed date counts as midnight
+		b.Day = 0
+	}
 	n := toMicros(&a, kind) + sign*toMicros(&b, values.Time)
 	fraction := a.Micros != 0 || b.Micros != 0
 	if kind == values.Time {
@@ -499,17 +502,16 @@ func addTime(c *Call, ctx *eval.Context, sign int64) values.Value {
 	return temporalAsString(ctx, values.OfDateTime(&m), fraction)
 }
 
-// addTimeAsNumber evaluates ADDTIME in numeric context. The result is the temporal value in whole seconds, not the
-// numeric prefix of its string.
+// addTimeAsNumber evaluates ADDTIME of a string in numeric context. The result is the temporal value, not the numeric
+// prefix of its string.
 func (c *Call) addTimeAsNumber(ctx *eval.Context) values.Value {
 	v := c.Eval(ctx)
 	if v.IsNull() {
 		return v
 	}
 	m, kind, _ := v.ToTime()
-	if m.Micros = 0; kind != values.Time {
+	if kind != values.Time {
 		m, kind, _ = v.ToDateTime(values.AllowZeroParts)
-		m.Micros = 0
 	}
 	return values.OfTemporal(kind, &m)
 }

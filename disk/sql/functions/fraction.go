@@ -13,7 +13,8 @@ import (
 )
 
 // A function with an argument of type DATETIME(n), TIMESTAMP(n) or TIME(n) follows MySQL 5.7, which derives the
-// result's fractional digits from those of the arguments. Call.Eval converts the result to that type.
+// result's fractional digits from those of the arguments. So does a function of the text of a JSON value. Call.Eval
+// converts the result to that type.
 
 // requestedFraction returns the argument of NOW(n). MySQL 5.5 accepts and ignores any expression there, so anything
 // but a literal from 1 to 6 gives 0.
@@ -30,7 +31,9 @@ func (c *Call) requestedFraction() uint8 {
 func (c *Call) inheritFraction(s *eval.Session) {
 	digits := uint8(0)
 	for _, arg := range c.Args {
-		digits = max(digits, arg.Type().Fraction)
+		if digits = max(digits, arg.Type().Fraction); isUnquotedJSON(arg) {
+			digits = max(digits, fractionOf(s, arg))
+		}
 	}
 	if digits == 0 {
 		return
@@ -63,8 +66,16 @@ func (c *Call) inheritFraction(s *eval.Session) {
 	case "addtime", "subtime":
 		if first.IsTemporal() {
 			c.typ.SetFraction(resultColumn(first.HasDate()), max(first.Fraction, fractionOf(s, c.Args[1])))
+		} else {
+			c.typ.Decimals = digits // of the string in numeric context
 		}
 	}
+}
+
+// isUnquotedJSON reports whether an expression is JSON_UNQUOTE or ->>.
+func isUnquotedJSON(e eval.Expression) bool {
+	c, ok := e.(*Call)
+	return ok && c.name == "json_unquote"
 }
 
 // KeepFraction makes a call keep the fractional seconds of numbers and strings, as MySQL 5.7 does, where MySQL 5.5
@@ -84,10 +95,15 @@ func KeepFraction(s *eval.Session, e eval.Expression) {
 		column, digits = disk.TypeTime, fractionOf(s, last)
 	case "date_add_interval":
 		if digits = fractionOf(s, last); c.Unit != ast.UnitSecond || digits == 0 {
+			c.keepIntervalFraction()
 			return
 		}
 		if digits = max(digits, fractionOf(s, c.Args[0])); c.argType(0).Column == disk.TypeTime {
 			column = disk.TypeTime
+		}
+	case "str_to_date":
+		if format, known := eval.ConstantNonNull(s, last); known && c.typ.Column != disk.TypeDate && bytes.Contains(format.Bytes(), []byte("%f")) {
+			column, digits = c.typ.Column, disk.FractionMax
 		}
 	case "unix_timestamp":
 		c.setSecondsType(fractionOf(s, last))
@@ -231,22 +247,39 @@ func fromFractionalUnixtime(c *Call, ctx *eval.Context) values.Value {
 	return values.OfClock(time.UnixMicro(micros).In(ctx.Session.Zone), values.DateTime, c.typ.Fraction)
 }
 
-// inheritIntervalFraction sets the type of x + INTERVAL if x has fractional digits or is a TIME.
+// inheritIntervalFraction sets the type of x + INTERVAL if x is a TIME, or if x or the amount has fractional digits.
 func (c *Call) inheritIntervalFraction() {
-	x := c.argType(0)
-	if x.Fraction == 0 && x.Column != disk.TypeTime {
+	x, amount := c.argType(0), c.argType(1)
+	if x.Fraction == 0 && x.Column != disk.TypeTime && amount.Fraction == 0 {
 		return
 	}
 	digits := x.Fraction
-	switch parts := unitParts[c.Unit]; {
-	case c.Unit == ast.UnitSecond:
-		digits = max(digits, min(c.argType(1).Decimals, disk.FractionMax))
-	case c.Unit == ast.UnitMicrosecond, len(parts) > 0 && parts[len(parts)-1] == 1 && c.Unit != ast.UnitYearMonth:
-		digits = disk.FractionMax
+	if c.Unit == ast.UnitSecond {
+		digits = max(digits, min(amount.Decimals, disk.FractionMax))
 	}
 	if digits > 0 {
-		c.typ.SetFraction(resultColumn(x.HasDate()), digits)
+		c.typ.SetFraction(resultColumn(x.Column != disk.TypeTime), digits)
 	}
+	c.keepIntervalFraction()
+}
+
+// keepIntervalFraction makes x + INTERVAL keep microseconds. If x is a string, so is the result, and it shows a fraction
+// only if that is not zero.
+func (c *Call) keepIntervalFraction() {
+	switch parts := unitParts[c.Unit]; {
+	case !c.typ.IsTemporal():
+		c.run = addIntervalToString
+	case c.Unit == ast.UnitMicrosecond, len(parts) > 0 && parts[len(parts)-1] == 1 && c.Unit != ast.UnitYearMonth:
+		c.typ.SetFraction(resultColumn(c.typ.HasDate()), disk.FractionMax)
+	}
+}
+
+func addIntervalToString(c *Call, ctx *eval.Context) values.Value {
+	v := addInterval(c, ctx)
+	if v.Kind == values.DateTime && v.AsTemporal().Micros != 0 {
+		return v.WithFraction(disk.FractionMax)
+	}
+	return v
 }
 
 // evalAmount evaluates the amount of an INTERVAL. Seconds keep their fraction only if they are added to a fractional

@@ -124,16 +124,19 @@ func prepareCeilOrFloor(c *Call, _ *eval.Session) error {
 }
 
 func ceilOrFloor(c *Call, ctx *eval.Context, up bool) values.Value {
-	v := eval.AsTemporal(ctx.EvalFor(c.Args[0], c.typ.Class()), c.argType(0))
+	if c.typ.Column == disk.TypeDouble {
+		switch x, ok := ctx.EvalDouble(c.Args[0]); {
+		case !ok:
+			return values.Value{}
+		case up:
+			return values.OfDouble(math.Ceil(x))
+		default:
+			return values.OfDouble(math.Floor(x))
+		}
+	}
+	v := ctx.EvalFor(c.Args[0], c.typ.Class())
 	if v.IsNull() {
 		return v
-	}
-	if c.typ.Column == disk.TypeDouble {
-		x := ctx.ToDouble(&v)
-		if up {
-			return values.OfDouble(math.Ceil(x))
-		}
-		return values.OfDouble(math.Floor(x))
 	}
 	if v.Kind != values.DecimalKind {
 		return ctx.ConvertValue(v, c.argType(0), &c.typ)
@@ -203,13 +206,17 @@ func round(c *Call, ctx *eval.Context, truncate bool) values.Value {
 			decimals = math.MaxInt32
 		}
 	}
-	v := eval.AsTemporal(c.Args[0].Eval(ctx), c.argType(0))
-	if v.IsNull() {
-		return v
-	}
 	decimals = max(min(decimals, 1<<20), -1<<20)
 	if c.typ.Column == disk.TypeDouble {
-		return values.OfDouble(roundDouble(ctx.ToDouble(&v), int(decimals), truncate))
+		x, ok := ctx.EvalDouble(c.Args[0])
+		if !ok {
+			return values.Value{}
+		}
+		return values.OfDouble(roundDouble(x, int(decimals), truncate))
+	}
+	v := c.Args[0].Eval(ctx)
+	if v.IsNull() {
+		return v
 	}
 	if c.typ.Column == disk.TypeLongLong && decimals >= 0 {
 		return ctx.ConvertValue(v, c.argType(0), &c.typ)

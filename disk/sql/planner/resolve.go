@@ -62,15 +62,25 @@ type visibleColumn struct {
 
 func (s *scope) Session() *eval.Session { return s.planner.Session }
 
-// Default returns the value of DEFAULT(column).
+// Default returns the value of DEFAULT(column). It is NULL where an outer join finds no row of the column's table.
 func (s *scope) Default(c *eval.Column) (eval.Expression, error) {
-	if t := s.planner.byNumber[c.Row].Table; t != nil {
-		if value, ok := c.Definition.Default(t, nil); ok {
-			typ := values.TypeOf(c.Definition)
-			return eval.NewLiteral(values.FromColumn(c.Definition, disk.FormRow, value, s.Session().Zone), typ), nil
-		}
+	from := s.planner.byNumber[c.Row]
+	t, column, plain := from.originColumn(c.Column)
+	if t == nil || t.Columns[column].Flags&disk.FlagNoDefault != 0 {
+		return nil, errno.New(errno.NoDefaultForField, c.Definition.Name)
 	}
-	return nil, errno.New(errno.NoDefaultForField, c.Definition.Name)
+	origin := &t.Columns[column]
+	typ := values.TypeOf(origin)
+	typ.Nullable = typ.Nullable || !plain
+	v := typ.Zero()
+	if t.Defaults != nil && plain {
+		value, _ := origin.Default(t, nil)
+		v = values.FromColumn(origin, disk.FormRow, value, s.Session().Zone)
+	}
+	if from.OuterJoined {
+		return nullExtend(eval.NewLiteral(v, typ), c.Row), nil
+	}
+	return eval.NewLiteral(v, typ), nil
 }
 
 // Column resolves a name to a stored program variable, a column or an alias, searching from this scope outwards.

@@ -231,8 +231,9 @@ func (s *Select) minMaxStorageType(item int) (*values.Type, bool) {
 	return &made, true
 }
 
-// OriginColumn returns the base table column that result column i comes from, directly or through MIN or MAX. t is
-// nil if there is none. plain reports whether the column's default is inherited too.
+// OriginColumn returns the table column that result column i comes from, directly or through MIN or MAX. t is nil if
+// there is none. For a column that a derived table computes, t is that table, which has no Defaults. plain reports
+// whether the column's default is inherited too.
 func (q *Query) OriginColumn(i int) (t *disk.Table, column int, plain bool) {
 	if q.Union != nil {
 		return nil, 0, false
@@ -244,11 +245,18 @@ func (q *Query) OriginColumn(i int) (t *disk.Table, column int, plain bool) {
 	if from == nil {
 		return nil, 0, false
 	}
-	if from.Derived != nil {
-		t, column, of := from.Derived.OriginColumn(column)
-		return t, column, plain && of
+	t, column, inherits := from.originColumn(column)
+	return t, column, plain && inherits
+}
+
+// originColumn is Query.OriginColumn for a column of a table in FROM.
+func (t *Table) originColumn(i int) (origin *disk.Table, column int, plain bool) {
+	if t.Derived != nil {
+		if origin, column, plain = t.Derived.OriginColumn(i); origin != nil {
+			return origin, column, plain
+		}
 	}
-	return from.Table, column, plain
+	return t.Table, i, true
 }
 
 // FromMergedView reports whether the column is read through a merged view.

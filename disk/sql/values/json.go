@@ -69,6 +69,19 @@ func (v *Value) jsonScalar() Value {
 	return OfString(v.text)
 }
 
+// jsonToTime is ToTime for a document. Only a date, a time or a number is a time; a JSON string must be unquoted first.
+func (v *Value) jsonToTime() (m Temporal, kind Kind, flaw TimeWarning) {
+	switch x := v.jsonScalar(); {
+	case x.Kind == Date:
+		return x.AsTemporal(), DateTime, TimeOK
+	case x.IsTemporal():
+		return x.ToTime()
+	case x.Kind == String, v.JSON().Kind() == jsondoc.Bool:
+		return m, Null, TimeTruncated
+	}
+	return ParseTime(v.text)
+}
+
 // UTF8 returns a value's text in utf8mb4.
 func (v *Value) UTF8(t *Type) []byte {
 	if v.Kind != String {

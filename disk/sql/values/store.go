@@ -9,6 +9,7 @@ import (
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/jsondoc"
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
@@ -45,6 +46,17 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		narrow, in := OfString(Narrow(v.text, t)), *t
 		v, t, in.Collation = &narrow, &in, collation.UTF8MB4Binary
 	}
+	if v.isJSON && isTemporalType(c.Type.WholeSeconds()) {
+		if kind := v.JSON().Kind(); kind == jsondoc.Null || kind == jsondoc.Array || kind == jsondoc.Object {
+			return nil, temporalWarning(errno.WarnDataTruncated, "datetime", v, t), nil
+		}
+		scalar := v.jsonScalar()
+		v = &scalar
+	}
+	if v.Kind == String && c.Type == disk.TypeDecimal {
+		restored := RestoreTemporal(*v, t)
+		v = &restored
+	}
 	if t.Name != "" && (v.Kind == Date || v.Kind == DateTime) && t.Column == c.Type.WholeSeconds() && (o.DateMode == 0 || c.Type.IsTimestamp()) {
 		o.DateMode = AllowInvalid // a stored date such as February 31, or a zero TIMESTAMP, is copied as it is
 	}
@@ -56,10 +68,6 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 	case c.Type == disk.TypeGeometry && t.Column != disk.TypeGeometry && !isGeometry(v):
 		return nil, problem, errno.New(errno.CantCreateGeometryObject)
 	case c.Type.IsFractional():
-		if v.isJSON {
-			unquoted := v.forOlderColumn(c)
-			v = &unquoted
-		}
 		value, problem = storeFractional(dst, v, t, c, o)
 		return value, problem, nil
 	case c.Type == disk.TypeJSON:
@@ -69,7 +77,7 @@ func Store(dst []byte, v *Value, t *Type, c *disk.Column, form disk.Form, o Stor
 		converted := v.forOlderColumn(c)
 		v = &converted
 	}
-	if m := v.AsTemporal(); v.IsTemporal() && m.Micros != 0 && !t.Merged && v.fraction == 0 { // only string results keep microseconds
+	if m := v.AsTemporal(); v.IsTemporal() && m.Micros != 0 && !t.Merged && v.fraction == 0 && c.Type != disk.TypeDecimal { // only string results and numbers keep microseconds
 		m.Micros = 0
 		whole := OfTemporal(v.Kind, &m)
 		v = &whole

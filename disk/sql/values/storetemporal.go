@@ -149,6 +149,31 @@ func toTime(v *Value, t *Type) (m Temporal, problem StoreWarning) {
 	return m, problem
 }
 
+// RestoreTemporal converts a string back to a date or time, if its type says that it is one. Some functions, such as
+// COALESCE and ADDTIME, return those as strings. Other values stay as they are.
+func RestoreTemporal(v Value, t *Type) Value {
+	if v.Kind != String || !t.IsTemporal() {
+		return v
+	}
+	var m Temporal
+	var kind Kind
+	if t.HasDate() {
+		m, kind, _ = v.ToDateTime(AllowZeroParts | AllowInvalid)
+	} else {
+		m, kind, _ = v.ToTime()
+	}
+	if kind == Null {
+		return v
+	}
+	if kind == Date {
+		kind = t.TemporalKind()
+	}
+	if m.Micros != 0 && kind != Date {
+		return OfFractional(kind, m, disk.FractionMax)
+	}
+	return OfTemporal(kind, &m)
+}
+
 // IsDate reports whether the value can be parsed as a date, even an invalid one.
 func (v *Value) IsDate() bool {
 	_, kind, _ := v.ToDateTime(AllowZeroParts | AllowInvalid)
@@ -191,9 +216,7 @@ func (v *Value) ToTime() (m Temporal, kind Kind, flaw TimeWarning) {
 		return m, Null, TimeOK
 	case String:
 		if v.isJSON {
-			if x := v.jsonScalar(); x.IsTemporal() {
-				return x.ToTime()
-			}
+			return v.jsonToTime()
 		}
 		return ParseTime(v.text)
 	case Date: // MySQL parses the date's text as a time
