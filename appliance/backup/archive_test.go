@@ -118,7 +118,7 @@ func TestArchiveReportsFailuresAndDamage(t *testing.T) {
 		testenv.Await(t, text, func() bool { return strings.Contains(n.get("/status"), text) })
 	}
 	other := startNode(t, "--data", at("other"), "--archive", at("archive"))
-	awaitFailure(other, "is the archive of different data")
+	awaitFailure(other, "does not belong to the data in")
 	other.kill()
 	restored.kill()
 	must(t, os.Rename(at("archive"), at("unmounted")))
@@ -141,7 +141,7 @@ func TestArchiveKnowsItsSeparateTables(t *testing.T) {
 	n.stop()
 	must(t, os.Rename(root+"/mysql", root+"/unmounted"))
 	n = startNode(t, args...)
-	testenv.Await(t, "a refusal", func() bool { return strings.Contains(n.get("/status"), "is the archive of different data") })
+	testenv.Await(t, "a refusal", func() bool { return strings.Contains(n.get("/status"), "does not belong to the data in") })
 }
 
 func TestArchiveDeletesOnlyWhatHasExpired(t *testing.T) {
@@ -221,7 +221,7 @@ func TestArchiveRefusesAPartThatWasNotRestored(t *testing.T) {
 	n := startNode(t, "--data", root+"/data", "--mysql", "--archive", root+"/archive")
 	n.awaitArchived(time.Now())
 	n.stop()
-	for only, want := range map[string]string{"tables": "restored without its keys", "keys": "is the archive of different data"} {
+	for only, want := range map[string]string{"tables": "restored without its keys", "keys": "does not belong to the data in"} {
 		dir := filepath.Join(root, only)
 		panda(t, 0, "restore", root+"/archive", "--data", dir, "--until", "end", "--only", only)
 		must(t, os.Remove(root+"/archive/WRITER"))

@@ -46,7 +46,7 @@ func (a *Archiver) claim() error {
 }
 
 func (a *Archiver) refuseOtherData(ownFile string) error {
-	return fmt.Errorf("%s is the archive of different data than that in %s; if the disk with that data is missing, mount it. Otherwise name a new folder, "+
+	return fmt.Errorf("the archive %s does not belong to the data in %s; if the disk with the archived node's data is not mounted, mount it. Otherwise name a new folder, "+
 		"or to continue the archive with this data, copy its file %s to %s", a.Dir, filepath.Dir(ownFile), archiveName, ownFile)
 }
 

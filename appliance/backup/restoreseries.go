@@ -83,7 +83,7 @@ func (r *restorer) restoreSeries(s *series) error {
 			return shard.wrap(cmp.Or(err, fmt.Errorf("the journal of %s names no binary log", s.dir)))
 		}
 		if log.from = *shard.Binlog; !log.time.IsZero() && seen.Sub(known) > unsampledMax {
-			log.unsampled = fmt.Sprintf("the archive has no commit times from %s to %s, so a transaction that began before the time to stop at may have ended after it",
+			log.unsampled = fmt.Sprintf("the archive has no commit times from %s to %s, so a transaction that began before the --until time may have ended after it",
 				formatTime(known), formatTime(seen))
 		}
 	}
