@@ -72,7 +72,7 @@
 //
 //  1. An owner's changes to a slot are applied once and in sequence order, whichever connection delivers them. The
 //     items of a full sync are applied once, in the order in which the owner read them.
-//  2. A replica that may have missed a change is not in sync until it has been synced again.
+//  2. A replica that may have missed a change, or that the table has dropped, is not in sync until a new sync has ended.
 //  3. At any time, at most one live node that knows the epoch executes a slot's requests.
 //  4. A node does not process a frame from a sender with a newer table until it has that table, too.
 //  5. A follower's own changes, such as evictions, are not replicated. An owner therefore replicates even a delete that

@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -40,6 +41,7 @@ type syncJob struct {
 	items      int64
 	bytes      int64
 	reportAt   time.Time
+	endedIn    uint64      // the epoch of the first report to the voters; 0 before it
 	reporting  atomic.Bool // a report to the voters is in progress
 	hints      *hintSet    // the hints with which the node can catch up; nil for a full copy
 	throttle   syncThrottle
@@ -71,6 +73,9 @@ func (snd *sender) planSyncs(s *topology.State) {
 		}
 		addSlotFor(missing, to, slot)
 	})
+	if s.OneOwner && snd.unplanned > 0 { // wait for the remaining slots, so that one sync covers them all
+		clear(missing)
+	}
 	snd.recheckHints() // after the scan, so that it covers every slot that the scan found open
 	for id, c := range snd.syncs {
 		m := s.Member(id)
@@ -234,12 +239,24 @@ func (snd *sender) copyItems(c *syncJob) (done bool) {
 }
 
 // reportSynced reports a finished sync to the voters. It repeats the report until a new state reflects it.
+//
+// The voters may accept the report and then drop the replica, in states that this node skips. The replica then discards
+// its data. So a repeated report keeps its epoch, and the sync starts again once that epoch is obsolete.
 func (snd *sender) reportSynced(c *syncJob) {
+	c.endedIn = cmp.Or(c.endedIn, snd.state.Epoch)
+	if m := snd.state.Member(c.to.id); m != nil && m.Missed > c.endedIn {
+		if slices.Contains(snd.hints, c.hints) {
+			snd.dropHints(c.hints)
+		}
+		delete(snd.syncs, c.to.id)
+		c.to.lastChange, snd.replan = c.to.sealed+1, true
+		return
+	}
 	if time.Now().Before(c.reportAt) || !c.reporting.CompareAndSwap(false, true) {
 		return
 	}
 	c.reportAt = time.Now().Add(reportRetry)
-	report := &topology.Copy{From: snd.env.Self(), To: c.to.id, Generation: c.generation, Epoch: snd.state.Epoch, Slots: slices.Collect(c.slots.all)}
+	report := &topology.Copy{From: snd.env.Self(), To: c.to.id, Generation: c.generation, Epoch: c.endedIn, Slots: slices.Collect(c.slots.all)}
 	items, bytes := c.items, c.bytes
 	go func() {
 		defer c.reporting.Store(false)

@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bytes"
+	"context"
 	"log/slog"
 	"strings"
 	"testing"
@@ -191,5 +192,33 @@ func TestCopyIsAcknowledgedOnceLogged(t *testing.T) {
 	}
 	if string(out.Buf) != replyApplied {
 		t.Errorf("got the reply %q after the copy was logged", out.Buf)
+	}
+}
+
+// TestDroppedReplicaIsSyncedAgain has the voters accept a sync and drop the replica before the sender notices either.
+// The replica discards its data then, so the old sync must not count a second time.
+func TestDroppedReplicaIsSyncedAgain(t *testing.T) {
+	n := newStepped(t, 1)
+	reports := make(chan *topology.Copy, 2)
+	n.env.ReportSynced = func(_ context.Context, c *topology.Copy) error {
+		reports <- c
+		return nil
+	}
+	n.next(func(s *topology.State) {
+		s.Target = s.Table.With(s.Epoch+1, []uint16{slotOfA}, func(uint16) []route.NodeID { return []route.NodeID{1, 2} })
+	})
+	n.sender.adoptLatest()
+	first := n.sender.syncs[2]
+	first.stage = stageReport
+	n.sender.stepSync(first)
+	report := <-reports
+	n.next(func(s *topology.State) { s.AddReplicas(report) })
+	n.next(func(s *topology.State) { s.RemoveStaleReplicas(report) })
+	n.sender.adoptLatest()
+	if n.sender.stepSync(n.sender.syncs[2]); n.sender.replan {
+		n.sender.planSyncs(n.state)
+	}
+	if c := n.sender.syncs[2]; c == nil || c.stage != stageReset {
+		t.Error("no new copy has begun")
 	}
 }

@@ -90,10 +90,26 @@ func (s *State) sortSuccessors(row []route.NodeID) {
 	})
 }
 
-// updateWhole is like updateRows, for the single row that all slots share. Incomplete replicas are dropped, and synced
-// again.
+// updateWhole is like updateRows, for the single row that all slots share. If that row changes, incomplete replicas are
+// dropped, and synced again. Otherwise they keep their slots, so that a sync in several parts can finish.
 func (s *State) updateWhole(f func(slot uint16, row []route.NodeID) []route.NodeID) {
-	s.setWholeTable(withAllRows(s.Table, s.Epoch+1, s.convergeWhole(f(0, completeReplicas(s.Table)))))
+	row := s.convergeWhole(f(0, completeReplicas(s.Table)))
+	if !slices.Equal(row, completeReplicas(s.Table)) || !s.listsOnlyLiveTargets() {
+		s.setWholeTable(withAllRows(s.Table, s.Epoch+1, row))
+	}
+}
+
+// listsOnlyLiveTargets reports whether every node in Table is up, and is either the owner or wanted by Target.
+func (s *State) listsOnlyLiveTargets() bool {
+	lives := s.living()
+	for slot := range uint16(route.Slots) {
+		for i, id := range s.Table.Replicas(slot) {
+			if !lives[id] || i > 0 && !s.Target.Has(slot, id) {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // convergeWhole is like convergeRow, for the shared row. The owner remains the owner as long as Target includes it. A

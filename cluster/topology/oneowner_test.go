@@ -63,3 +63,41 @@ func TestOneOwnerStaysOne(t *testing.T) {
 		t.Error("the owner never changed")
 	}
 }
+
+// The leader calls MarkDown twice a second, usually without a dead node. That must not undo the first part of a sync.
+func TestSyncInPartsFinishes(t *testing.T) {
+	s := &State{OneOwner: true, Copies: 3}
+	for id := range route.NodeID(3) {
+		s.Members = append(s.Members, Member{ID: id + 1, Host: fmt.Sprint("host", id), Capacity: 1, Phase: Serving})
+		s.Rebalance()
+	}
+	report := func(to route.NodeID, half int) *Copy {
+		s.Epoch++
+		c := &Copy{From: 1, To: to, Epoch: s.Epoch}
+		for slot := range route.Slots / 2 {
+			c.Slots = append(c.Slots, uint16(2*slot+half))
+		}
+		return c
+	}
+	for half := range 2 {
+		s.AddReplicas(report(2, half))
+		s.MarkDown()
+		s.Rebalance()
+	}
+	if !hasAllSlots(s.Table, 2) {
+		t.Fatal("the replica lacks slots after both halves were synced")
+	}
+
+	early := report(3, 0)
+	s.AddReplicas(early)
+	s.MarkDown(2) // this drops the incomplete replica, too
+	s.AddReplicas(early)
+	if _, has := s.Table.Count(3); has != 0 {
+		t.Errorf("a repeated report has given %d slots back to a dropped replica", has)
+	}
+	s.AddReplicas(report(3, 0))
+	s.MarkDown(3)
+	if _, has := s.Table.Count(3); has != 0 {
+		t.Errorf("a dead replica has kept %d slots", has)
+	}
+}

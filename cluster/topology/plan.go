@@ -262,7 +262,7 @@ type Copy struct {
 	To         route.NodeID `json:"to"`
 	Generation int64        `json:"generation"` // generation of the target node's process
 	Slots      []uint16     `json:"slots"`
-	Epoch      uint64       `json:"epoch,omitempty"` // the owner's epoch at the time of the report; 0 if an older version sent the report
+	Epoch      uint64       `json:"epoch,omitempty"` // the owner's epoch at the first attempt to report; 0 if an older version sent the report
 }
 
 // AddReplicas adds replicas whose sync has finished. It ignores slots that have changed owner meanwhile. It also

@@ -9,13 +9,19 @@ import (
 // All replicas of a slot may lose their keys at once. A survivor is a node that dropped out earlier and still has an
 // older copy. It is preferred to an owner that returns empty.
 
-// setWholeTable replaces the table of a cluster with one owner, and records which members no longer have every slot.
+// setWholeTable replaces the table of a cluster with one owner, and records which members have lost slots.
 func (s *State) setWholeTable(t *route.Table) {
 	if t == s.Table {
 		return
 	}
-	for _, id := range completeReplicas(s.Table) {
-		if m := s.Member(id); m != nil && !hasAllSlots(t, id) {
+	for i := range s.Members {
+		m := &s.Members[i]
+		_, had := s.Table.Count(m.ID)
+		if _, has := t.Count(m.ID); has >= had {
+			continue
+		}
+		m.Missed = s.Epoch + 1
+		if had == route.Slots {
 			m.HadAllUntil, m.Survivor = s.Epoch+1, false
 		}
 	}
@@ -35,7 +41,7 @@ func (s *State) noteDropped(slot uint16, before, row []route.NodeID) {
 			continue
 		}
 		if m := s.Member(id); m != nil {
-			m.HadAllUntil = s.Epoch + 1
+			m.Missed, m.HadAllUntil = s.Epoch+1, s.Epoch+1
 		}
 	}
 }
