@@ -160,7 +160,7 @@ func (r *checkRun) checkDirectory(path string, args []string) (err error) {
 			r.checkTable(n)
 		}
 		for _, o := range orphans {
-			r.noteDamage(o.Err())
+			r.noteDamage(o)
 			r.printProblems(o.String())
 			r.tables, r.damaged = r.tables+1, r.damaged+1
 		}
@@ -196,8 +196,9 @@ func (r *checkRun) checkTable(n datadir.Name) {
 		}
 	}
 	r.tables++
-	r.checker.CheckTriggers(n, r.noteDamage)
-	isWhole := len(r.problems) == 0 // a repair does not restore triggers
+	for _, file := range r.checker.CheckTriggers(n, r.noteDamage) {
+		r.print("%s: %s is missing; panda writes it again when it starts", n, file)
+	}
 	rows, status := int64(0), "ok"
 	if err != nil {
 		r.noteDamage(err)
@@ -205,7 +206,7 @@ func (r *checkRun) checkTable(n datadir.Name) {
 		rows = r.checker.CheckTable(t, r.noteDamage)
 	}
 	if r.printProblems(n.String()) {
-		if r.damaged++; !r.repair || t == nil || !isWhole {
+		if r.damaged++; !r.repair || t == nil {
 			return
 		}
 		backups, err := r.checker.Repair(t)
@@ -216,6 +217,7 @@ func (r *checkRun) checkTable(n datadir.Name) {
 			r.print("  not repaired: %v", err)
 			return
 		}
+		r.checker.CheckTriggers(n, r.noteDamage)
 		if rows = r.checker.CheckTable(t, r.noteDamage); r.printProblems(n.String() + ", after the repair") {
 			return
 		}

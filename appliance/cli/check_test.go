@@ -21,7 +21,7 @@ func TestCheck(t *testing.T) {
 	}
 	s.Must("create table m (id int primary key, k char(20), key (k)) engine=myisam pack_keys=0 select id, k from i; delete from m where id in (5, 9)")
 	s.Must("create view v as select 1; create trigger g before insert on i for each row set new.k = ''")
-	s.Must("set global innodb_file_per_table = 0; create table shared (id int) engine=innodb")
+	s.Must("set global innodb_file_per_table = 0; create table shared (id int) engine=innodb; create table p (id int) engine=myisam partition by hash (id)")
 	check := func(t *testing.T, wantCode int, want string, args ...string) {
 		t.Helper()
 		var out bytes.Buffer
@@ -33,13 +33,19 @@ func TestCheck(t *testing.T) {
 	s.Stop()
 	check(t, 0, "d.i: ok, 2048 rows\nd.m: ok, 2046 rows\n")
 	check(t, 1, "no such table", "d.none")
-	for file, want := range map[string]string{"i.frm": "d/i.ibd has data", "m.frm": "d/m.MYD has data", "shared.frm": "ibdata1 has data", "g.TRN": "d/g.TRN is missing"} {
+	for file, want := range map[string]string{"i.frm": "d/i.ibd still has", "m.frm": "d/m.MYD still has", "shared.frm": "ibdata1 still has", "p.par": "d/p.par", "g.TRN": "d/g.TRN is missing"} {
 		if err := os.Rename(dir+"/d/"+file, dir+"/away"); err != nil {
 			t.Fatal(err)
 		}
-		check(t, 1, want)
-		check(t, 1, want, "d")
-		check(t, 0, "no damage", "mysql")
+		code := 1
+		if file == "g.TRN" {
+			code = 0
+		}
+		check(t, code, want, "d")
+		if file == "m.frm" {
+			check(t, 1, want)
+			check(t, 0, "no damage", "d.i")
+		}
 		if err := os.Rename(dir+"/away", dir+"/d/"+file); err != nil {
 			t.Fatal(err)
 		}

@@ -86,15 +86,22 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 	return errors.Join(err, f.Sync(), f.Close(), e.disk.SyncFolder(path.Dir(t.Path)))
 }
 
-// IsEmpty reports whether the table at a path was closed without rows.
-func (e *Engine) IsEmpty(table string) bool {
+// IsEmpty reports whether the table at a path was closed without rows, or its file is damaged and has no room for
+// rows after a definition of the given size.
+func (e *Engine) IsEmpty(table string, definitionBytes int) bool {
 	f, err := e.disk.Open(table+dataEnd, dio.ReadOnly)
 	if err != nil {
 		return false
 	}
 	defer f.Close()
-	size, _ := f.Size() // readHeader refuses the size 0
+	size, err := f.Size()
+	if err != nil {
+		return false
+	}
 	h, err := readHeader(f, size)
+	if errors.Is(err, ErrDamaged) {
+		return size <= int64(headerBytes+definitionBytes)
+	}
 	return err == nil && h[dirtyAt] == 0 && h.get(rowsAt) == 0 && !h.hasChanged()
 }
 

@@ -77,6 +77,8 @@ func (c *Checker) CheckTable(t *disk.Table, damaged func(error)) (rows int64) {
 	parts, err := c.dir.storedParts(t)
 	if err != nil {
 		damaged(err)
+	} else if len(t.Partitions) > 0 && !c.dir.exists(t.Path+".par") && t.Kind() == disk.PartitionEngine { // InnoDB's own partitions of 5.7 have no such file
+		damaged(fmt.Errorf("%s.par: %w", t.Path, errNoPartitionList))
 	}
 	for _, part := range parts {
 		n := int64(0)
@@ -98,15 +100,14 @@ func (c *Checker) CheckTable(t *disk.Table, damaged func(error)) (rows int64) {
 	return rows
 }
 
-// CheckTriggers calls damaged with everything that is wrong with the files of a table's triggers.
-func (c *Checker) CheckTriggers(n Name, damaged func(error)) {
+// CheckTriggers calls damaged if a table's .TRG file is damaged or missing. It returns the missing .TRN files, which
+// Audit writes again.
+func (c *Checker) CheckTriggers(n Name, damaged func(error)) (missing []string) {
 	triggers, err := c.dir.Triggers(n)
 	if err != nil {
 		damaged(err)
 	}
-	for _, file := range c.dir.missingTriggerNames(n, triggers) {
-		damaged(fmt.Errorf("%s is missing; panda writes it again when it starts", file))
-	}
+	return c.dir.missingTriggerNames(n, triggers)
 }
 
 // readRows checks a table whose engine has no indexes, by reading all its rows.

@@ -183,7 +183,7 @@ func (d *Dir) Create(t *disk.Table, details *disk.Details) error {
 		err = d.renameDurably(pending, t.Path+".frm")
 	}
 	if err != nil {
-		err = errors.Join(err, d.undoCreate(t.Path), d.removeUnsynced(pending))
+		err = errors.Join(err, d.undoCreate(t.Path))
 	}
 	return err
 }
@@ -227,12 +227,10 @@ func (d *Dir) Rename(t, to *disk.Table) error {
 	if isInnoDB(t) {
 		return d.renameInnoDB(t, to, false)
 	}
-	if engine != nil {
-		if err := engine.Rename(t, to); err != nil {
-			return err
-		}
+	if engine == nil {
+		return d.renameDurably(t.Path+".frm", to.Path+".frm")
 	}
-	return d.renameDurably(t.Path+".frm", to.Path+".frm")
+	return d.renameFiles(engine, t, to)
 }
 
 // lockForDDL calls innodb.Engine.LockForDDL if t is an InnoDB table.

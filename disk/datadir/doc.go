@@ -23,7 +23,7 @@
 //
 // # Crash-safe DDL
 //
-// An operation on an InnoDB table leaves a marker file beside the table while it runs (pending.go). One on a
+// An operation on an InnoDB table, or a rename, leaves a marker file beside the table while it runs (pending.go). One on a
 // partitioned table, or the replacement of a table of another engine, is recorded in a small log file. When
 // the directory is next opened for writing, an interrupted operation is completed or undone and leftover
 // files are removed. CREATE TABLE for another engine writes the .frm file under a temporary name first, which shows that

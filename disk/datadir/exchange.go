@@ -130,10 +130,9 @@ func (d *Dir) removeLeftovers() error {
 			at := folder.Name() + "/" + f.Name()
 			if copied := alterCopyPattern.FindStringSubmatch(f.Name()); copied != nil && err == nil && d.exists(at) {
 				err = d.dropAlterCopy(folder.Name()+"/"+copied[1], at)
+			} else if table, ok := strings.CutSuffix(at, ".frm"+tempSuffix); ok {
+				err = errors.Join(err, d.undoCreate(table))
 			} else if tempFilePattern.MatchString(f.Name()) {
-				if table, ok := strings.CutSuffix(at, ".frm"+tempSuffix); ok {
-					err = errors.Join(err, d.undoCreate(table))
-				}
 				err = errors.Join(err, d.removeIfExists(at))
 			}
 		}

@@ -7,8 +7,8 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lockFile locks a file on which a running server holds an exclusive lock (os_file_lock), so it also prevents a server
-// from starting. Unless exclusive is set, the lock is shared with other readers.
+// lockFile locks a file that a server locks exclusively while it runs (os_file_lock). It fails if a server is running, and
+// otherwise keeps one from starting. Unless exclusive is set, the lock is shared with other readers.
 func lockFile(path string, exclusive bool) (*os.File, error) {
 	mode, kind := os.O_RDONLY, int16(unix.F_RDLCK)
 	if exclusive {

@@ -117,6 +117,8 @@ func (d *Dir) openParts(t *disk.Table, engines, paths []string) (parts []disk.Op
 
 const partitionSeparator = "#P#" // between the table's and the partition's name in a file name
 
+var errNoPartitionList = fmt.Errorf("%w: it is missing; put it back, or copy that of an empty table with the same partitions", frm.ErrDamaged)
+
 // openPartitions opens the partitions listed in the .par file or, if it is missing from a read-only directory, those that
 // have data files.
 func (d *Dir) openPartitions(t *disk.Table) (disk.OpenTable, error) {
@@ -141,7 +143,7 @@ func (d *Dir) listPartitions(t *disk.Table) (engines, paths []string, err error)
 	case err == nil:
 		partitions, err = frm.ParsePartitions(data)
 	case errors.Is(err, fs.ErrNotExist) && d.o.Write: // the files do not show the order of the partitions
-		err = fmt.Errorf("%w: it is missing; put it back, or copy that of an empty table with the same partitions", frm.ErrDamaged)
+		err = errNoPartitionList
 	case errors.Is(err, fs.ErrNotExist):
 		partitions, err = d.findPartitions(t)
 	}

@@ -24,11 +24,17 @@ type Orphan struct {
 	Data string
 }
 
-// Err returns an error that wraps frm.ErrDamaged, and says what to do.
-func (o Orphan) Err() error {
-	return fmt.Errorf("%w, but %s has data of the table %s; put the .frm file back, or give up the table with DROP TABLE, which deletes its data",
-		missingDefinition(o.Name), o.Data, o.Name)
+// Error says what to do.
+func (o Orphan) Error() string {
+	other := ", or move its files out of the data directory"
+	if o.Data == systemTablespace || path.Ext(o.Data) == ".ibd" { // the dictionary would keep the name
+		other = ""
+	}
+	return fmt.Sprintf("%s.frm is missing, but %s still has data of the table %s; put the .frm file back, or delete the data with DROP TABLE%s", o.Path, o.Data, o.Name, other)
 }
+
+// Unwrap returns frm.ErrDamaged.
+func (o Orphan) Unwrap() error { return frm.ErrDamaged }
 
 const systemTablespace = "ibdata1"
 
@@ -36,8 +42,8 @@ const systemTablespace = "ibdata1"
 var storageExtensions = []string{".ibd", ".MYD", ".MYI", ".CSM", ".ARZ", mergeExtension, ".par"}
 
 // partName matches the file name of a table or a partition, without the extension. It leaves out the temporary tables of
-// MySQL and of a repair, the fulltext indexes of later versions, and copies such as t.old.MYD.
-var partName = regexp.MustCompile(`^[^#.]+(#[Pp]#[^.]*)?$`)
+// MySQL and of a repair, and copies such as t.old.MYD or t-old.MYD, whose names a server would encode.
+var partName = regexp.MustCompile(`^[\w@]+(#[Pp]#[\w@#]*)?$`)
 
 // tableOfPart returns the path of the table that a partition belongs to, or of the table itself.
 func tableOfPart(part string) string {
@@ -99,7 +105,7 @@ func (d *Dir) findOrphans(schemas []Name, dictionary map[string]bool) (orphans [
 	data := map[string]string{} // by table
 	for _, part := range parts {
 		table, name := tableOfPart(part), path.Base(part)
-		if defined[table] || data[table] != "" || !partName.MatchString(name) || strings.HasPrefix(name, "FTS_") ||
+		if defined[table] || data[table] != "" || !partName.MatchString(name) || strings.HasPrefix(name, "FTS_") || // a later version's fulltext index
 			alterCopyPattern.MatchString(name+".") || d.exists(table+".frm") { // the file's name may have another case
 			continue
 		}
@@ -124,7 +130,7 @@ func (d *Dir) findOrphans(schemas []Name, dictionary map[string]bool) (orphans [
 // dataFileOf returns the file with the data of a table or a partition, or "" if it is missing or empty.
 func (d *Dir) dataFileOf(part string) string {
 	for _, end := range []string{".ibd", ".MYD", ".CSV", ".ARZ", mergeExtension} {
-		if d.hasContent(part+end) && (end != ".CSV" || d.exists(part+".CSM")) && (end != ".ARZ" || !d.archive.IsEmpty(part)) {
+		if d.hasContent(part+end) && (end != ".CSV" || d.exists(part+".CSM")) && (end != ".ARZ" || !d.archive.IsEmpty(part, 0)) {
 			return part + end
 		}
 	}
@@ -149,8 +155,12 @@ func (d *Dir) IsOrphan(n Name) bool {
 		return false
 	}
 	_, wasSeen := d.seenOrphans.Load(n.Path)
-	return d.isInDictionary(n.Path) || slices.ContainsFunc(storageExtensions, func(end string) bool { return d.exists(n.Path + end) }) ||
-		wasSeen && len(d.partsAt(n.Path)) > 0
+	return d.isStored(n.Path) || wasSeen && len(d.partsAt(n.Path)) > 0
+}
+
+// isStored reports whether a table or a partition has a file or an entry in the dictionary.
+func (d *Dir) isStored(part string) bool {
+	return d.isInDictionary(part) || slices.ContainsFunc(storageExtensions, func(end string) bool { return d.exists(part + end) })
 }
 
 func (d *Dir) isInDictionary(part string) bool {
@@ -158,26 +168,41 @@ func (d *Dir) isInDictionary(part string) bool {
 	return err == nil && e.Has(part)
 }
 
-// CheckNoOrphan returns an error if a name without a .frm file still has data. t is the table that is to get the name,
-// or nil for a view. Create and Rename would overwrite that data.
-func (d *Dir) CheckNoOrphan(schema, table string, t *disk.Table) error {
+// CheckNoOrphan returns an Orphan if a name without a .frm file still has data, which Create or Rename would overwrite. t is
+// the table that is to get the name, or nil for a view. details is nil unless t is new.
+func (d *Dir) CheckNoOrphan(schema, table string, t *disk.Table, details *disk.Details) error {
 	n := Name{schema, table, PathOf(schema, table)}
-	if t != nil && len(t.Partitions) > 0 {
+	var partitions []frm.Partition
+	if details != nil {
+		partitions = partitionList(details.Partitions, "")
+	} else if t != nil && len(t.Partitions) > 0 {
+		partitions, _ = d.readPartitionList(t.Path) // Rename reports an error
+	}
+	if slices.ContainsFunc(partitions, func(p frm.Partition) bool { return d.isStored(n.Path + partitionSeparator + p.File) }) {
 		d.seenOrphans.Store(n.Path, true)
 	}
-	if d.IsOrphan(n) {
-		for _, part := range d.partsAt(n.Path) {
-			if file := d.dataFileOf(part); file != "" {
-				return Orphan{n, file}.Err()
-			} else if d.isInDictionary(part) {
-				return Orphan{n, systemTablespace}.Err()
-			}
-		}
+	if err := d.checkNoData(n); err != nil {
+		return err
 	}
-	d.seenOrphans.Delete(n.Path)
 	if t != nil && t.Kind() == disk.CSV && d.hasContent(n.Path+".CSV") {
 		return fmt.Errorf("the table %s would overwrite the file %s.CSV; move that away first", n, n.Path)
 	}
+	return nil
+}
+
+// checkNoData returns an Orphan if a name has data and no .frm file.
+func (d *Dir) checkNoData(n Name) error {
+	if !d.IsOrphan(n) {
+		return nil
+	}
+	for _, part := range d.partsAt(n.Path) {
+		if file := d.dataFileOf(part); file != "" {
+			return Orphan{n, file}
+		} else if d.isInDictionary(part) {
+			return Orphan{n, systemTablespace}
+		}
+	}
+	d.seenOrphans.Delete(n.Path)
 	return nil
 }
 
@@ -192,8 +217,8 @@ func (d *Dir) DropRemains(n Name) error {
 			return err
 		}
 	}
-	if d.exists(n.Path + ".frm") {
-		if err := d.csv.Drop(&disk.Table{Path: n.Path}); err != nil {
+	if t, err := d.Definition(n); err == nil && t.Kind() == disk.CSV { // its .CSM file may be missing
+		if err := d.csv.Drop(t); err != nil {
 			return err
 		}
 	}
@@ -215,18 +240,33 @@ func (d *Dir) dropPart(t *disk.Table) (err error) {
 	return errors.Join(d.myisam.Drop(t), d.archive.Drop(t), d.removeIfExists(t.Path+".ibd"), d.removeIfExists(t.Path+mergeExtension), d.removeIfExists(t.Path+".par"))
 }
 
-// undoCreate removes the data files that an interrupted Create has made.
+// undoCreate removes a table's temporary .frm file, and the data files that an interrupted Create has made. If the name
+// has rows, it removes nothing, because an operator has put the definition there.
 func (d *Dir) undoCreate(table string) error {
-	definition, _ := d.readFile(table + ".frm" + tempSuffix)
-	t, err := frm.Parse(definition)
-	if err != nil || d.exists(table+".frm") || len(t.Partitions) > 0 || isInnoDB(t) { // Create syncs the definition before it makes a file
+	pending := table + ".frm" + tempSuffix
+	if d.exists(table + ".frm") {
+		return d.removeIfExists(pending)
+	}
+	definition, _ := d.readFile(pending)
+	t, damaged := frm.Parse(definition) // Create syncs the definition before it makes a file
+	kind := disk.OtherEngine
+	if damaged == nil && len(t.Partitions) == 0 {
+		t.Path, kind = table, t.Kind()
+	}
+	isEmpty := kind == disk.Merge || kind == disk.Archive && d.archive.IsEmpty(table, len(definition))
+	if !isEmpty && d.checkNoData(Name{Path: table}) != nil {
 		return nil
 	}
-	t.Path = table
-	if engine, _ := d.engineFor(t); engine != nil && t.Kind() != disk.Federated {
-		return engine.Drop(t)
+	if _, hasFiles := filesOfEngines[kind]; hasFiles && (kind != disk.CSV || !d.hasContent(table+".CSV")) {
+		engine, err := d.engineFor(t)
+		if err == nil {
+			err = engine.Drop(t)
+		}
+		if err != nil {
+			return err
+		}
 	}
-	return nil
+	return d.removeIfExists(pending)
 }
 
 // Audit looks for lost files that no statement would report, and passes a message about each to warn. It writes
@@ -235,7 +275,7 @@ func (d *Dir) Audit(warn func(string)) {
 	schemas, _ := d.SchemaNames() // Open has listed them
 	for _, o := range d.findOrphans(schemas, d.dictionary()) {
 		if o.Data != "" {
-			warn(o.Err().Error())
+			warn(o.Error())
 		}
 	}
 	for _, s := range schemas {

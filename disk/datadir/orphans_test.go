@@ -48,6 +48,56 @@ func TestInterruptedCreateLeavesNoOrphan(t *testing.T) {
 	}
 }
 
+func TestStagedDefinitionIsKept(t *testing.T) {
+	root := t.TempDir()
+	d, err := Open(root, Options{Write: true, LogFileBytes: 1 << 20})
+	mustSucceed(t, err)
+	mustSucceed(t, d.CreateSchema("s", 8))
+	engines := []string{"MyISAM", "CSV", "ARCHIVE", "InnoDB", partitionedKind}
+	for _, engine := range engines {
+		_, err := makeFilled(d, engine, engine, 2)
+		mustSucceed(t, errors.Join(err, d.disk.Rename("s/"+engine+".frm", "s/"+engine+".frm.new")))
+	}
+	mustSucceed(t, d.Close())
+	d, err = Open(root, Options{Write: true})
+	mustSucceed(t, err)
+	defer d.Close()
+	for _, engine := range engines {
+		mustSucceed(t, d.disk.Rename("s/"+engine+".frm.new", "s/"+engine+".frm"))
+		if n, err := rowsOf(d, engine); n != 2 || err != nil {
+			t.Errorf("%s: %d rows, %v", engine, n, err)
+		}
+	}
+}
+
+func TestInterruptedRenameLeavesOneTable(t *testing.T) {
+	tears := diotest.Tears(1)
+	for _, engine := range []string{"MyISAM", "CSV", "ARCHIVE"}[:testenv.Scale(1, 3)] {
+		base := diotest.New()
+		d, err := open(base, "", Options{Write: true, LogFileBytes: 1 << 20})
+		mustSucceed(t, err)
+		mustSucceed(t, d.CreateSchema("s", 8))
+		table, err := makeFilled(d, "t", engine, 2)
+		mustSucceed(t, errors.Join(err, d.Close()))
+		for stop, failed := 1, true; failed; stop++ {
+			m := base.Crash(tears[0])
+			d, err := open(m, "", Options{Write: true})
+			mustSucceed(t, err)
+			m.StopAt(stop)
+			failed = d.Rename(table, &disk.Table{Schema: "s", Name: "u"}) != nil
+			tear := tears[stop%len(tears)]
+			d, err = open(m.Crash(tear), "", Options{Write: true})
+			mustSucceed(t, err)
+			before, _ := rowsOf(d, "t")
+			after, _ := rowsOf(d, "u")
+			if orphans, _ := d.Orphans(""); len(orphans) > 0 || before+after != 2 || !failed && after != 2 {
+				t.Errorf("%s, call %d, %s: %d and %d rows, %v", engine, stop, tear.Name, before, after, orphans)
+			}
+			mustSucceed(t, d.Close())
+		}
+	}
+}
+
 func TestAudit(t *testing.T) {
 	root := t.TempDir()
 	d, err := Open(root, Options{Write: true})
@@ -62,7 +112,7 @@ func TestAudit(t *testing.T) {
 	for _, file := range []string{"a.frm", "b.TRG", "gc.TRN"} {
 		mustSucceed(t, os.Remove(root+"/s/"+file))
 	}
-	for _, spare := range []string{"whole.old.MYD", "copy.MYD", "copy.ibd", "report.CSV", "#sql-1_2.ARZ"} {
+	for _, spare := range []string{"whole.old.MYD", "copy.MYD", "whole-old.MYD", "whole-old.MYI", "copy.ibd", "report.CSV", "#sql-1_2.ARZ"} {
 		mustSucceed(t, os.WriteFile(root+"/s/"+spare, []byte("1"), 0o600))
 	}
 	d, err = Open(root, Options{Write: true})

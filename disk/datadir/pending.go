@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 	"github.com/pandabeardb/panda/disk/frm"
 	"github.com/pandabeardb/panda/disk/innodb"
+	"github.com/pandabeardb/panda/disk/myisam"
 )
 
 // An InnoDB table is defined in three places: its .ibd file, its .frm file, and the dictionary, which changes
@@ -27,7 +28,8 @@ import (
 const markerExtension = ".pnd"
 
 // A marker is empty, or has two lines: one of these words, and the table's new path.
-const moveRename, moveReplace = "rename", "replace"
+// moveFiles is for a table of another engine, whose data files are renamed one by one, before its .frm file.
+const moveRename, moveReplace, moveFiles = "rename", "replace", "move"
 
 // withMarker runs an operation on an InnoDB table. It first waits for the transactions that have reached the tables in
 // waitFor through foreign keys.
@@ -149,8 +151,38 @@ func (d *Dir) renameInnoDB(t, to *disk.Table, replace bool) error {
 	})
 }
 
-// finishMove renames the .frm file of a table that was renamed in the dictionary, unless the file already has its new
-// name.
+// renameFiles renames a table of another engine than InnoDB.
+func (d *Dir) renameFiles(engine disk.Definer, t, to *disk.Table) error {
+	err := d.createMarker(t.Path, moveFiles+"\n"+to.Path+"\n")
+	if err != nil {
+		return err
+	}
+	if err = engine.Rename(t, to); err != nil {
+		return errors.Join(err, d.finishFileMove(t.Path, to.Path))
+	}
+	return d.finishMove(t.Path, to.Path)
+}
+
+// finishFileMove completes renameFiles if that has moved the first file, and removes the marker.
+func (d *Dir) finishFileMove(from, to string) error {
+	t, _ := frm.ReadTable(d.disk, from) // without it, the rename is complete
+	if t == nil || d.exists(to+".frm") || len(filesOfEngines[t.Kind()]) == 0 {
+		return d.endOperation(from)
+	}
+	if first := filesOfEngines[t.Kind()][0]; d.exists(from+first) || !d.exists(to+first) {
+		return d.endOperation(from)
+	}
+	for _, end := range []string{".MYI", myisam.SumsSuffix, ".CSM"} {
+		if d.exists(from + end) {
+			if err := d.renameDurably(from+end, to+end); err != nil {
+				return err
+			}
+		}
+	}
+	return d.finishMove(from, to)
+}
+
+// finishMove renames the .frm file of a table whose data has been renamed, unless the file already has its new name.
 func (d *Dir) finishMove(from, to string) error {
 	err := d.disk.Rename(from+".frm", to+".frm")
 	if errors.Is(err, fs.ErrNotExist) {
@@ -207,6 +239,8 @@ func (d *Dir) settle(e *innodb.Engine, table string) error {
 	switch moved := len(lines) == 3 && (lines[0] == moveRename || lines[0] == moveReplace); {
 	case moved && !e.Has(table) && e.Has(lines[1]):
 		return d.finishMove(table, lines[1])
+	case len(lines) == 3 && lines[0] == moveFiles:
+		return d.finishFileMove(table, lines[1])
 	case len(text) == 0:
 		err = d.matchFiles(e, table)
 	}

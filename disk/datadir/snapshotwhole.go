@@ -18,7 +18,7 @@ import (
 // ErrIncomplete means that a Snapshot lacks a table's file, or the end of one.
 var ErrIncomplete = errors.New("a file is missing or truncated")
 
-// filesOfEngines has the data files that a table or a partition needs. The InnoDB engine lists its own.
+// filesOfEngines has the data files that a table or a partition needs, in the order of a rename. The InnoDB engine lists its own.
 var filesOfEngines = map[disk.EngineKind][]string{disk.MyISAM: {".MYD", ".MYI"}, disk.Archive: {".ARZ"}, disk.CSV: {".CSV"}, disk.Merge: {mergeExtension}}
 
 // A wholeCheck finds the files that a Snapshot lacks. The server itself may not notice, because it can still use an
@@ -115,7 +115,7 @@ func (s *Snapshot) checkTables(alive func() error) error {
 	}
 	for _, o := range d.findOrphans(schemas, s.whole.dictionary) {
 		if o.Data != "" && view.failure == nil {
-			return fmt.Errorf("%w: %w", ErrIncomplete, o.Err())
+			return fmt.Errorf("%w: %w", ErrIncomplete, o)
 		}
 	}
 	return view.failure

@@ -220,7 +220,7 @@ func (e *Engine) open(name string, mode dio.Mode) (f dio.File, size int64, err e
 func (r *rows) match() error {
 	h := r.header
 	if h.Base.RowBytes != r.table.RowLength {
-		return fmt.Errorf("%w: its rows have %d bytes, and the table's definition %d", ErrDamaged, h.Base.RowBytes, r.table.RowLength)
+		return fmt.Errorf("%w: its header gives a row length of %d bytes, but the table's definition gives %d", ErrDamaged, h.Base.RowBytes, r.table.RowLength)
 	}
 	if h.Options&(optionPacked|optionCompress) == 0 && h.Base.PackedBytes < h.Base.RowBytes {
 		return fmt.Errorf("%w: rows are %d bytes long, but the header allots only %d bytes per row in the file", ErrDamaged, h.Base.RowBytes, h.Base.PackedBytes)

@@ -93,7 +93,7 @@ func TestLostDefinition(t *testing.T) {
 		for name, options := range storageKinds {
 			for _, statement := range []string{"CREATE TABLE IF NOT EXISTS % (a INT NOT NULL) " + options, "CREATE TABLE % ENGINE=MEMORY SELECT 1", "CREATE TABLE % LIKE new%",
 				"RENAME TABLE new% TO %", "ALTER TABLE new% RENAME %", "ALTER TABLE new% ADD b INT NOT NULL, RENAME %", "CREATE VIEW % AS SELECT 1"} {
-				g.run(strings.ReplaceAll(statement, "%", name), name+".frm: frm: the definition is damaged: it is missing, but")
+				g.run(strings.ReplaceAll(statement, "%", name), name+".frm is missing, but")
 			}
 			g.run("SELECT * FROM new"+name, "a\n7\n")
 		}
@@ -145,6 +145,10 @@ func TestDropWithoutAFile(t *testing.T) {
 	})
 	g := openHouse(t, root).guest("test")
 	g.run("SELECT * FROM parts1false", "parts1false.par")
+	mustSucceed(t, os.WriteFile(root+"/test/isam1false.CSV", []byte("1\n"), 0o600)) // as INTO OUTFILE would
+	g.run("DROP TABLE isam1false", "")
+	mustSucceed(t, os.Remove(root+"/test/isam1false.CSV"))
+	createFilled(g, "isam1false", "")
 	each(func(name, _, _ string, _ bool) {
 		g.run("DROP TABLE "+name, "")
 		g.run("DROP TABLE "+name, "Unknown table")

@@ -353,7 +353,7 @@ func (s schemaChange) createTable(q *ast.CreateTable, parameters []values.Value,
 // checkNewTable checks that a permanent table overwrites no data, and that the foreign keys to and from it are valid.
 func (s schemaChange) checkNewTable(d *ddl.Builder) error {
 	t := &d.Table
-	err := s.server.tables.CheckNoOrphan(t.Schema, t.Name, t)
+	err := s.server.tables.CheckNoOrphan(t.Schema, t.Name, t, &d.Details)
 	if r := s.foreignKeyCatalog(t); r != nil && err == nil {
 		err = firstError(r.ValidateNew(d, t.Name), r.ValidateAsParent(t, ddl.CannotAddForeignKey(t.Schema, t.Name)))
 	}
@@ -598,6 +598,9 @@ func (s schemaChange) dropTables(q *ast.DropTable) error {
 		case err != nil:
 			return err
 		}
+		if source.Rows == nil && s.server.tables.IsOrphan(schema, t.Name) {
+			s.warn("Warning", toMySQLError(errors.New(source.Table.Path+".frm was missing; DROP TABLE deletes the other files of that name")))
+		}
 		if err := s.dropTable(schema, t.Name); err != nil {
 			return err
 		}
@@ -721,7 +724,7 @@ func (s schemaChange) renameTable(from, to *ast.TableName, restores bool) error 
 		return err
 	}
 	if !restores {
-		if err := s.server.tables.CheckNoOrphan(s.resolveSchema(to.Schema), to.Name, source.Table); err != nil {
+		if err := s.server.tables.CheckNoOrphan(s.resolveSchema(to.Schema), to.Name, source.Table, nil); err != nil {
 			return err
 		}
 	}

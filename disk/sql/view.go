@@ -53,7 +53,7 @@ func (s schemaChange) createView(q *ast.CreateView) error {
 	case err != nil && (q.Alter || !errno.IsNoSuchTable(err)):
 		return err
 	}
-	if err := s.server.tables.CheckNoOrphan(schema, q.View.Name, nil); err != nil {
+	if err := s.server.tables.CheckNoOrphan(schema, q.View.Name, nil, nil); err != nil {
 		return err
 	}
 	s.plans.openedTables = s.plans.openedTables[:0]
@@ -207,7 +207,7 @@ func (s schemaChange) renameView(source *planner.Source, schema, name string) er
 	if _, err := s.Find(schema, name); err == nil {
 		return errno.New(errno.TableExistsError, name)
 	}
-	if err := s.server.tables.CheckNoOrphan(schema, name, nil); err != nil {
+	if err := s.server.tables.CheckNoOrphan(schema, name, nil, nil); err != nil {
 		return err
 	}
 	if err := s.putView(schema, name, source.View.Definition); err != nil {

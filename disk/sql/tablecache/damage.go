@@ -26,9 +26,9 @@ func (t *Cache) IsOrphan(schema, name string) bool {
 }
 
 // CheckNoOrphan is datadir.Dir.CheckNoOrphan. The caller has locked the name.
-func (t *Cache) CheckNoOrphan(schema, name string, table *disk.Table) error {
+func (t *Cache) CheckNoOrphan(schema, name string, table *disk.Table, details *disk.Details) error {
 	if dir, ok := t.Dir.(*datadir.Dir); ok {
-		return dir.CheckNoOrphan(schema, name, table)
+		return dir.CheckNoOrphan(schema, name, table, details)
 	}
 	return nil
 }
