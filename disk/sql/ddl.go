@@ -620,17 +620,25 @@ func (s schemaChange) dropTables(q *ast.DropTable) error {
 // referencingKey returns a foreign key of another table that prevents dropping a table, or nil. Keys of tables in
 // the database that is being dropped do not count.
 func (s schemaChange) referencingKey(source *planner.Source, going string) (*disk.ForeignKeyError, error) {
-	r, ok := s.server.tables.Dir.(ddl.ForeignKeyCatalog)
-	if !ok || !s.variables.ForeignKeyChecks || source.Table == nil || !isInnoDB(source.Table) || s.tempTables[source.Schema+"."+source.Name] == source {
+	if !s.variables.ForeignKeyChecks {
 		return nil, nil
 	}
-	all, err := r.ReferencedBy(source.Table)
+	all, err := s.referencingKeys(source)
 	for _, by := range all {
 		if by.Schema != going {
 			return by, err
 		}
 	}
 	return nil, err
+}
+
+// referencingKeys returns the foreign keys of other tables that refer to a table.
+func (s schemaChange) referencingKeys(source *planner.Source) ([]*disk.ForeignKeyError, error) {
+	r, ok := s.server.tables.Dir.(ddl.ForeignKeyCatalog)
+	if !ok || source.Table == nil || !isInnoDB(source.Table) || s.tempTables[source.Schema+"."+source.Name] == source {
+		return nil, nil
+	}
+	return r.ReferencedBy(source.Table)
 }
 
 // foreignKeyCatalog returns a validator for a table's foreign keys, or nil if its engine has no foreign keys.

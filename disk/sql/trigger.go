@@ -87,10 +87,10 @@ type dmlHost struct{ *Session }
 
 func (s dmlHost) Warn(level string, e *errno.Error) { s.warn(level, e) }
 
-// IsReferenced reports whether deleting a row of a table may delete other rows through foreign keys.
+// IsReferenced reports whether a foreign key refers to a table, even if foreign_key_checks is off.
 func (s dmlHost) IsReferenced(source *planner.Source) bool {
 	d, ok := source.Rows.(disk.Describer)
-	if by, err := s.schemaChange().referencingKey(source, ""); by != nil || err != nil || !ok { // a temporary table has no foreign keys
+	if by, err := s.schemaChange().referencingKeys(source); len(by) > 0 || err != nil || !ok { // a temporary table has no foreign keys
 		return ok
 	}
 	details, err := d.Details()
