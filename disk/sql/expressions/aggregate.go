@@ -52,6 +52,7 @@ type aggregate struct {
 	sign           int // -1 for MIN, 1 for MAX
 	isMean         bool
 	ungrouped      bool // see MarkUngrouped
+	keepsFraction  bool // see KeepTimeFraction
 	countsAll      bool // COUNT(*)
 }
 
@@ -99,7 +100,7 @@ func NewAggregate(s *eval.Session, tree *ast.Aggregate, args []eval.Expression) 
 	if tree.Name == "group_concat" {
 		return newGroupConcat(s, tree, args)
 	}
-	if (tree.Name == "sum" || tree.Name == "avg") && args[0].Type().Fraction > 0 {
+	if tree.Name == "sum" || tree.Name == "avg" {
 		args = []eval.Expression{functions.AsNumber(args[0])}
 	}
 	if (tree.Name == "min" || tree.Name == "max") && isEnumOfView(args[0]) { // the result is a plain string
@@ -300,7 +301,7 @@ func (a *aggregate) prepareMinMax(s *eval.Session, sign int) {
 		a.typ.Column, a.typ.WholeSeconds = eval.ClassType(t.Class(), a.typ.ByteLength()), t.IsTemporal() || t.WholeSeconds
 	}
 	a.newAccumulator = func(a *aggregate) Accumulator {
-		return &minMaxAccumulator{arg: a.args[0], comparator: how, sign: sign, plainString: a.ungrouped}
+		return &minMaxAccumulator{arg: a.args[0], comparator: how, sign: sign, plainString: a.ungrouped, keepsFraction: a.keepsFraction}
 	}
 }
 
@@ -312,14 +313,22 @@ func MarkUngrouped(of Aggregate) {
 	}
 }
 
+// KeepTimeFraction makes MIN or MAX keep the fraction of a TIME that is computed from a string, as MySQL 5.7 does.
+func KeepTimeFraction(of Aggregate) {
+	if a, ok := of.(*aggregate); ok {
+		a.keepsFraction = a.sign != 0 && a.args[0].Type().Column == disk.TypeTime
+	}
+}
+
 const intLength = 20 // display length of MIN and MAX of integers
 
 type minMaxAccumulator struct {
-	arg         eval.Expression
-	comparator  eval.Comparator
-	sign        int
-	plainString bool
-	best        values.Value
+	arg           eval.Expression
+	comparator    eval.Comparator
+	sign          int
+	plainString   bool
+	keepsFraction bool
+	best          values.Value
 }
 
 func (b *minMaxAccumulator) Add(ctx *eval.Context) {
@@ -336,7 +345,7 @@ func (b *minMaxAccumulator) Add(ctx *eval.Context) {
 	}
 	if b.best.IsNull() || b.comparator.CompareValues(ctx, &v, &b.best, t, t)*b.sign > 0 {
 		b.best = v.Clone()
-		if m := v.AsTemporal(); v.IsTemporal() && m.Micros != 0 && v.Fraction() == 0 && t.IsTemporal() { // such a column cannot hold microseconds
+		if m := v.AsTemporal(); v.IsTemporal() && m.Micros != 0 && v.Fraction() == 0 && t.IsTemporal() && !b.keepsFraction { // such a column cannot hold microseconds
 			m.Micros = 0
 			b.best = values.OfTemporal(v.Kind, &m)
 		}

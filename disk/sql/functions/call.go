@@ -110,9 +110,10 @@ func (c *Call) Eval(ctx *eval.Context) values.Value {
 // PassesArgument reports whether the result is one of the arguments, and thus warns if it is not numeric.
 func (c *Call) PassesArgument() bool { return c.flags&flagPassesArgument != 0 }
 
-// SetName names a CAST in the select list, for warnings.
+// SetName names a CAST in the select list, for warnings. A DATE gets no name, since it would then be converted to a
+// TIME as a column is.
 func (c *Call) SetName(name string) {
-	if c.name == "cast" {
+	if c.name == "cast" && c.typ.Column != disk.TypeDate {
 		c.typ.Name = name
 	}
 }

@@ -66,7 +66,7 @@ func (c *Call) ParsesDate() bool { return c.name == "str_to_date" }
 
 // evalForIntegerCast evaluates the argument of a cast to an integer.
 func (c *Call) evalForIntegerCast(ctx *eval.Context) values.Value {
-	if d, ok := c.Args[0].(*Call); ok && d.name == "str_to_date" && d.typ.Fraction == 0 {
+	if d, ok := c.Args[0].(*Call); ok && d.typ.Fraction == 0 && (d.ParsesDate() || d.choosesAmongDates()) {
 		v, _ := d.EvalNumber(ctx, values.ClassInt)
 		return v
 	}

@@ -1,6 +1,7 @@
 package functions
 
 import (
+	"slices"
 	"strconv"
 
 	"github.com/pandabeardb/panda/disk"
@@ -345,6 +346,13 @@ func (c *Call) IsGreatestOrLeast() bool {
 	return is
 }
 
+// choosesAmongDates reports whether the call is a GREATEST or LEAST that compares its arguments as dates, and none of
+// them is a TIME.
+func (c *Call) choosesAmongDates() bool {
+	how, ok := c.state.(*greatestState)
+	return ok && how.Mode == eval.AsDates && !slices.ContainsFunc(c.Args, func(e eval.Expression) bool { return e.Type().Column == disk.TypeTime })
+}
+
 // EvalNumber evaluates functions that behave differently in numeric context. GREATEST and LEAST compare all their
 // arguments in the class `in`. If they compare dates and `in` is ClassString, the result is the date.
 func (c *Call) EvalNumber(ctx *eval.Context, in values.Class) (v values.Value, ok bool) {
@@ -373,7 +381,7 @@ func (c *Call) EvalNumber(ctx *eval.Context, in values.Class) (v values.Value, o
 			v = values.OfTemporal(kind, &m)
 		}
 		return v, true
-	case in != values.ClassString && !c.typ.IsTemporal() && (c.name == "addtime" || c.name == "subtime" || c.name == "timestamp"):
+	case in != values.ClassString && c.addsTimeToString():
 		return c.addTimeAsNumber(ctx), true
 	}
 	if c.IsConditional() || c.name == "elt" && in != values.ClassDecimal {

@@ -502,6 +502,11 @@ func addTime(c *Call, ctx *eval.Context, sign int64) values.Value {
 	return temporalAsString(ctx, values.OfDateTime(&m), fraction)
 }
 
+// addsTimeToString reports whether the call is an ADDTIME, SUBTIME or TIMESTAMP whose result is a string.
+func (c *Call) addsTimeToString() bool {
+	return !c.typ.IsTemporal() && (c.name == "addtime" || c.name == "subtime" || c.name == "timestamp")
+}
+
 // addTimeAsNumber evaluates ADDTIME of a string in numeric context. The result is the temporal value, not the numeric
 // prefix of its string.
 func (c *Call) addTimeAsNumber(ctx *eval.Context) values.Value {

@@ -64,9 +64,12 @@ func (c *Call) inheritFraction(s *eval.Session) {
 	case "timediff":
 		c.typ.SetFraction(disk.TypeTime, max(fractionOf(s, c.Args[0]), fractionOf(s, c.Args[1])))
 	case "addtime", "subtime":
-		if first.IsTemporal() {
+		switch {
+		case first.Column == disk.TypeDate && isUnquotedJSON(c.Args[1]): // a string, which shows a fraction only if it has one
+			c.typ.Column, c.typ.Textual, c.typ.Decimals = disk.TypeString, false, digits
+		case first.IsTemporal():
 			c.typ.SetFraction(resultColumn(first.HasDate()), max(first.Fraction, fractionOf(s, c.Args[1])))
-		} else {
+		default:
 			c.typ.Decimals = digits // of the string in numeric context
 		}
 	}
@@ -202,10 +205,13 @@ func castFractional(c *Call, ctx *eval.Context) values.Value {
 	return ctx.ToFractional(&v, c.typ.TemporalKind(), c.typ.Fraction)
 }
 
-// AsNumber converts a fractional time to the DECIMAL that represents it in arithmetic. It returns other expressions
-// unchanged.
+// AsNumber converts a fractional time to the DECIMAL that represents it in arithmetic, and lets ADDTIME of a string
+// show whatever fraction it has. It returns other expressions unchanged.
 func AsNumber(e eval.Expression) eval.Expression {
 	t := e.Type()
+	if c, ok := e.(*Call); ok && c.addsTimeToString() {
+		t.Decimals = values.NotFixedDecimals
+	}
 	if t.Fraction == 0 {
 		return e
 	}

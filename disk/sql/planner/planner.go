@@ -265,6 +265,7 @@ func (p *Planner) planSelect(q *ast.Select, outer *scope) (*Select, *scope, erro
 	if p.ignoresStar == q && len(items) == 1 && s.isValidStar(items[0].Expr) {
 		items = []ast.SelectItem{{Expr: &ast.Literal{Kind: ast.LiteralNull}, Text: "NULL"}}
 	}
+	s.mergesRows = q.Distinct || len(q.Group) > 0
 	if err := s.compileSelectList(items, compile); err != nil {
 		return nil, nil, err
 	}

@@ -47,6 +47,7 @@ type scope struct {
 	readsVolatileItem    bool             // it refers to a volatile item of an outer query
 	hiddenFromSubqueries bool             // subqueries do not see its tables
 	rollup               bool             // the SELECT has WITH ROLLUP, or is a view merged into such a SELECT
+	mergesRows           bool             // the SELECT has DISTINCT or GROUP BY
 	rollupColumns        []string         // see rollupColumnsOf
 	mergedIntoSubquery   bool             // it belongs to a view that is merged into a subquery
 	aggregatesOuterAlias bool             // the aggregate being compiled names an outer select item, and so stays in this SELECT
@@ -62,7 +63,8 @@ type visibleColumn struct {
 
 func (s *scope) Session() *eval.Session { return s.planner.Session }
 
-// Default returns the value of DEFAULT(column). It is NULL where an outer join finds no row of the column's table.
+// Default returns the value of DEFAULT(column). As in MySQL, that of a NOT NULL column is NULL where an outer join finds
+// no row, but only in SET and in a select list without DISTINCT or GROUP BY.
 func (s *scope) Default(c *eval.Column) (eval.Expression, error) {
 	from := s.planner.byNumber[c.Row]
 	t, column, plain := from.originColumn(c.Column)
@@ -77,7 +79,7 @@ func (s *scope) Default(c *eval.Column) (eval.Expression, error) {
 		value, _ := origin.Default(t, nil)
 		v = values.FromColumn(origin, disk.FormRow, value, s.Session().Zone)
 	}
-	if from.OuterJoined {
+	if from.OuterJoined && !from.Table.Columns[c.Column].Nullable() && s.clause == clauseFields && !s.mergesRows {
 		return nullExtend(eval.NewLiteral(v, typ), c.Row), nil
 	}
 	return eval.NewLiteral(v, typ), nil
@@ -351,6 +353,9 @@ func (s *scope) Aggregate(a *ast.Aggregate, args []eval.Expression) (eval.Expres
 	made, err := expressions.NewAggregate(s.Session(), a, args)
 	if err != nil {
 		return nil, err
+	}
+	if s.KeepsFractions() {
+		expressions.KeepTimeFraction(made)
 	}
 	for at := s; at != owner; at = at.outer {
 		at.hasOuterAggregates = true
