@@ -21,8 +21,12 @@ const (
 	schemaMarkFile = "db.required.opt"
 )
 
-// wholeSchemaFile matches a db.opt that is intact, although it may name no collation or an unknown one.
-var wholeSchemaFile = regexp.MustCompile(`(?m)^default-collation=\w+\r?\n|\Adefault-character-set=\w+\s*\n\z`)
+var (
+	// collationLine matches a db.opt that is intact, although it may name an unknown collation.
+	collationLine = regexp.MustCompile(`(?m)^default-collation=\w+\r?\n`)
+	// onlyCharset matches a db.opt that was written by hand, or has lost its second line.
+	onlyCharset = regexp.MustCompile(`\Adefault-character-set=(\w+)\s*\n\z`)
+)
 
 // SchemaCollation returns the default collation of a table's database, or 0 if it is unspecified.
 func (d *Dir) SchemaCollation(n Name) (uint16, error) {
@@ -39,7 +43,10 @@ func (d *Dir) SchemaCollation(n Name) (uint16, error) {
 		err = nil
 	}
 	id := frm.ParseSchema(data)
-	if len(data) > 0 && id == 0 && d.o.Write && !wholeSchemaFile.Match(data) {
+	if charset := onlyCharset.FindSubmatch(data); charset != nil && !(d.o.Write && d.exists(mark)) {
+		return collation.DefaultOf(string(charset[1])), err
+	}
+	if len(data) > 0 && id == 0 && d.o.Write && !collationLine.Match(data) {
 		err = fmt.Errorf("%s is damaged; %s", name, advice)
 	}
 	return id, err

@@ -10,5 +10,7 @@
 //
 // A cluster's node may also refuse by running without MySQL, if its status says so.
 //
+// Two kinds of damage to the latest rows of a killed node's MyISAM table are skipped, because panda cannot detect them.
+//
 // The gate tries a fixed sample, and PANDA_TEST=long every combination.
 package accidents
