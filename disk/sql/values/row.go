@@ -50,8 +50,8 @@ func Checksum(t *disk.Table, row *disk.Row) (sum uint32) {
 	if t.Options&disk.OptionPackRecord == 0 {
 		stored[0] |= 1
 	}
-	if bits%8 > 0 {
-		stored[bits/8] |= 0xff << (bits % 8)
+	if bits > 0 { // if the last byte has no unused bits, MySQL sets all its bits
+		stored[(bits-1)/8] |= 0xff << (bits % 8)
 	}
 	sum = crc32.Update(0, crc32.IEEETable, stored[:first])
 	for _, v := range value {
