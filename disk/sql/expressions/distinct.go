@@ -186,16 +186,16 @@ func (c *concatAccumulator) Result(ctx *eval.Context) values.Value {
 		if g.countedIn != ctx {
 			g.countedIn, g.rows = ctx, 0
 		}
+		start := len(joined)
 		if g.rows++; joined == nil {
 			joined = []byte{}
 		} else {
 			joined = append(joined, g.separator...)
 		}
-		start := len(joined)
 		for j := range g.valueCount {
 			joined = g.appendValue(joined, &row[j], g.args[j])
 		}
-		if !ctx.Reserve(len(g.separator)+len(joined)-start, "the result of GROUP_CONCAT") {
+		if !ctx.Reserve(len(joined)-start, "the result of GROUP_CONCAT") {
 			joined = nil
 			return false
 		}
@@ -203,7 +203,6 @@ func (c *concatAccumulator) Result(ctx *eval.Context) values.Value {
 			return true
 		}
 		ctx.Warn(errno.CutValueGroupConcat, g.rows)
-		start = min(start, g.limit)
 		joined = joined[:start+values.WellFormedLen(joined[start:g.limit], g.typ.Collation)]
 		return false
 	})
