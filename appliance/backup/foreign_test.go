@@ -2,10 +2,12 @@ package backup_test
 
 import (
 	"bytes"
+	"encoding/base64"
 	"fmt"
 	"os"
 	"os/exec"
 	"path/filepath"
+	"strconv"
 	"strings"
 	"testing"
 	"time"
@@ -47,6 +49,7 @@ const tablesOfAllEngines = `CREATE DATABASE d; USE d; CREATE TABLE i (n INT NOT 
 	INSERT INTO i VALUES (1); INSERT INTO m VALUES (1); INSERT INTO c VALUES (1); INSERT INTO a VALUES (1); INSERT INTO p VALUES (1)`
 
 func TestUntilRefusesChangesOfOtherPrograms(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	s := startLogging(t, "--binlog-format=ROW")
 	s.Must(tablesOfAllEngines + "; CREATE DATABASE e; CREATE TABLE e.t (n INT) ENGINE=MyISAM; FLUSH TABLES")
@@ -101,6 +104,7 @@ func TestUntilRefusesChangesOfOtherPrograms(t *testing.T) {
 }
 
 func TestOrdinaryWorkLeavesNoNote(t *testing.T) {
+	testenv.LongOnly(t)
 	t.Parallel()
 	s := startLogging(t, "--binlog-format=MIXED", "--log-output=TABLE", "--general-log")
 	s.Must(tablesOfAllEngines)
@@ -131,16 +135,53 @@ func TestOrdinaryWorkLeavesNoNote(t *testing.T) {
 	}
 }
 
-func TestUntilRefusesAnInterruptedMyISAMStatement(t *testing.T) {
+func TestOnlyEditsAndInterruptedStatementsLeaveNotes(t *testing.T) {
 	t.Parallel()
 	s := startLogging(t, "--binlog-format=ROW")
 	s.Must("CREATE DATABASE d; CREATE TABLE d.m (n INT) ENGINE=MyISAM")
 	s.backUp()
+	s.Must("CREATE TABLE d.i (n INT); INSERT INTO d.i VALUES (1); INSERT INTO d.m VALUES (1)")
+	s.Kill()
+	s.start()
+	s.Must("INSERT INTO d.m VALUES (2); FLUSH TABLES")
+	s.shell("cp d/m.frm d/new.frm")
+	s.Must("SHOW TABLES FROM d")
 	other, err := s.As("root")
 	must(t, err)
 	defer other.Close()
 	go other.Each("INSERT INTO d.m VALUES (1), (SLEEP(60))", nil)
 	testenv.Await(t, "the first row", func() bool { return strings.Contains(query(t, s.Conn, "SHOW PROCESSLIST"), "User sleep") })
+	s.Kill()
+	s.start()
+	if notes := s.notes(); len(notes) != 2 || !strings.Contains(notes[1], "a crash has interrupted a statement") {
+		t.Errorf("the log has %q", notes)
+	}
+	wantRefusal(t, "added d/new.frm", s.restoring("--until", "end")...)
+}
+
+func TestUntilRefusesInterruptedRowEvents(t *testing.T) {
+	testenv.LongOnly(t)
+	t.Parallel()
+	s := startLogging(t, "--binlog-format=ROW")
+	s.Must(`CREATE DATABASE d; USE d; CREATE TABLE a (n INT) ENGINE=MyISAM; CREATE TABLE b LIKE a;
+		CREATE TRIGGER g AFTER INSERT ON a FOR EACH ROW INSERT INTO b VALUES (1); INSERT INTO a VALUES (1)`)
+	log, err := os.ReadFile(s.at("log/bin.000001"))
+	must(t, err)
+	var events []byte
+	for _, e := range s.Query("SHOW BINLOG EVENTS") {
+		if kind := string(e[2]); kind == "Format_desc" || kind == "Table_map" || kind == "Write_rows" {
+			from, _ := strconv.Atoi(string(e[1]))
+			to, _ := strconv.Atoi(string(e[4]))
+			events = append(events, log[from:to]...)
+		}
+	}
+	s.backUp()
+	s.Must("LOCK TABLES b WRITE")
+	other, err := s.As("root")
+	must(t, err)
+	defer other.Close()
+	go other.Each("BINLOG '"+base64.StdEncoding.EncodeToString(events)+"'", nil)
+	testenv.Await(t, "the second table", func() bool { return strings.Contains(query(t, s.Conn, "SHOW PROCESSLIST"), "Waiting for table") })
 	s.Kill()
 	s.start()
 	wantRefusal(t, "a crash has interrupted a statement", s.restoring("--until", "end")...)

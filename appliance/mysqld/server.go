@@ -80,7 +80,7 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 	if m.dir.Inventory().IsActive() {
 		e.NoteNextUnloggedChange()
 	}
-	m.dir.Inventory().Report(e.NoteUnloggedChange)
+	m.dir.Inventory().Report(e)
 	if err := m.openLogs(c.DataDir); err != nil {
 		return m, err
 	}

@@ -259,6 +259,15 @@ func (l *Log) endBatch() {
 	l.batch, l.withIncident = l.batch[:0], false
 }
 
+// SyncPublished makes the published events durable. Commits do not wait for it.
+func (l *Log) SyncPublished() error {
+	f, err := l.files.OpenFile(l.files.End().File, 0) // earlier files were synced when they ended
+	if err != nil {
+		return err
+	}
+	return errors.Join(f.Sync(), f.Close())
+}
+
 // Rotate ends the active file and starts the next one.
 func (l *Log) Rotate() error { return l.rotate(false) }
 

@@ -20,6 +20,7 @@ func (s *Server) logReplayNote(text string) {
 		if err := s.logOwnStatement("", replayNote+strings.ReplaceAll(text, "*/", "* /")+" */"); err != nil {
 			log.Log.ReportLostEvents(err)
 		}
+		_ = s.SyncBinaryLog() // the server exits if the disk fails
 	}
 }
 
@@ -89,6 +90,9 @@ func (s *Server) NoteUnloggedChange(reason string) {
 		log.Unlogged.Note(func() string { return reason })
 	}
 }
+
+// SyncBinaryLog makes what has been logged durable, whatever sync_binlog is. The server must have a log.
+func (s *Server) SyncBinaryLog() error { return s.master.shared.Log.SyncPublished() }
 
 // LastUnloggedChange returns when something last changed without the log. The server must have a log.
 func (s *Server) LastUnloggedChange() time.Time { return s.master.shared.Unlogged.Last() }

@@ -49,7 +49,9 @@ func (s rowHost) OpenForRows(schema, name string) (*planner.Source, error) {
 	if err := s.locks.lockNonTransactional(source); err != nil {
 		return nil, err
 	}
-	s.limitHeap(source)
+	if s.limitHeap(source); s.binlog != nil {
+		s.binlog.BeginIrreversible(source)
+	}
 	return source, s.beforeReplicatedWrite(source)
 }
 

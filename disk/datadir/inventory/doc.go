@@ -3,8 +3,8 @@
 //
 // Package datadir routes its file operations through an Inventory. The Inventory is inactive until the directory's first
 // backup. From then on it knows the size and the modification time of each file that defines a table or holds its rows,
-// and updates them around each of the server's own changes. It compares them when the server opens, writes or lists a
-// file, at the start, and about once a second.
+// and updates them around each of the server's own changes. The writes of one statement count as one change. It compares
+// them when the server opens, changes or lists a file, at the start, and about once a second.
 //
 // InnoDB's files are compared only at the start, since InnoDB keeps them open and writes them all the time.
 //
@@ -19,14 +19,14 @@
 // Before the server writes a file, it appends a line with a lease: the time until which it may write without another line.
 // After a crash, a file is therefore the server's own if its time is between those of its last line. Lines that were not
 // synced survive the process but not the host, so the first line for a settled file is synced. A file that has been idle for
-// some seconds is synced, and is then settled again.
+// some seconds is synced, as is the binary log, and is then settled again.
 //
 // A crash itself can separate the tables from the log, and is then reported like a foreign change: if it interrupts a
 // statement that cannot be rolled back, or if the host fails while a file with rows is not settled.
 //
 // # Invariants
 //
-//  1. A change is reported, or stored as unreported, before the inventory accepts the file's new state.
+//  1. A change is durably reported, or stored as unreported, before the inventory accepts the file's new state.
 //  2. Failing to store the inventory fails no statement. It can only cause a needless report at the next start.
-//  3. Reporting commits to InnoDB. Once there is a reporter, InnoDB's writes therefore never wait for Inventory.mu.
+//  3. Reporting commits to InnoDB. Once there is a Log, InnoDB's writes therefore never wait for Inventory.mu.
 package inventory

@@ -25,11 +25,7 @@ func (v *Inventory) renewInnoDBLease() {
 	if !v.active.Load() {
 		return
 	}
-	if !v.store.isBegun.Load() {
-		v.mu.Lock()
-		v.beginStore()
-		v.mu.Unlock()
-	}
+	v.beginStoreOnce()
 	if now := time.Now().UnixNano(); needsRenewal(v.store.innodbLeaseNS.Load(), now) {
 		v.store.renewInnoDBLease(now)
 	}

@@ -25,7 +25,17 @@ const (
 
 	checkEvery     = time.Second
 	checkCostShare = 200 // limits the periodic check to 0.5% of a core
+	// checkPauseMax keeps one stalled check from postponing the next by hours.
+	checkPauseMax = time.Minute
 )
+
+// A Log is the server's binary log.
+type Log interface {
+	// NoteUnloggedChange durably records why the log may lack a change.
+	NoteUnloggedChange(reason string)
+	// SyncBinaryLog may also be called after the log was closed.
+	SyncBinaryLog() error
+}
 
 // An Inventory follows the table files of one data directory. It is safe for concurrent use. Resume, Check, Own, Report
 // and Close do nothing if it is nil.
@@ -38,12 +48,15 @@ type Inventory struct {
 	active     atomic.Bool
 	stop, done chan struct{} // of the goroutine that runs watch
 	store      store
+	firstSave  sync.Once // see beginStoreOnce
 
 	mu         sync.Mutex
 	folders    map[string]map[string]*entry // by folder and by whole name; the folder "." has the databases
 	writable   map[*tableFile]struct{}
-	report     func(reason string)
-	unreported string // the first reason that was found while there was no reporter
+	statements int      // see CountStatements
+	held       []*entry // see hold
+	log        Log
+	unreported string // the first reason that was found while there was no log
 }
 
 // A state says what a crash may have done to an entry's file.
@@ -62,8 +75,9 @@ type entry struct {
 	state      state
 	leaseNS    int64
 	isLeaseNew bool // its line still has the fingerprint from before the write, which an older copy of the file has too
+	isHeld     bool // it is in Inventory.held
 	changed    time.Time
-	changing   int // the number of the server's operations in progress
+	changing   int // the number of the server's operations in progress, and one more if it is held
 }
 
 // New returns an inactive Inventory of the directory at the path root, whose file system is disk. boot is dio.Boot. The
@@ -108,24 +122,22 @@ func (v *Inventory) acceptAll() {
 	}
 }
 
-// Report sets the function that is told why the binary log may lack a change, and calls it if a reason is waiting. The
-// operation that has met the change waits for the call. With nil, reasons wait for the next reporter, also across a restart.
-func (v *Inventory) Report(to func(reason string)) {
+// Report sets the log that is told of changes, and tells it if a reason is waiting. The operation that has met a change
+// waits for the log. With nil, reasons wait for the next log, also across a restart.
+func (v *Inventory) Report(to Log) {
 	if v == nil {
 		return
 	}
+	if to != nil {
+		v.beginStoreOnce() // invariant 3
+	}
 	v.mu.Lock()
 	defer v.mu.Unlock()
-	if v.report = to; to == nil || !v.active.Load() {
-		return
+	if v.log = to; to != nil && v.unreported != "" {
+		v.notice(v.unreported)
+		v.unreported = ""
+		_ = v.save(nil) // invariant 2
 	}
-	if v.unreported != "" {
-		to(v.unreported)
-	} else if v.store.isBegun.Load() {
-		return
-	}
-	v.unreported = ""
-	_ = v.save(nil) // invariant 2
 }
 
 // Notice reports a reason why the binary log lacks a change.
@@ -138,8 +150,8 @@ func (v *Inventory) Notice(reason string) {
 
 // notice reports a reason, or keeps it. v.mu is held.
 func (v *Inventory) notice(reason string) {
-	if v.report != nil {
-		v.report(reason)
+	if v.log != nil {
+		v.log.NoteUnloggedChange(reason)
 	} else if v.unreported == "" {
 		v.unreported = reason
 		v.store.append(appendReason(nil, reason), true)
@@ -193,7 +205,7 @@ func (v *Inventory) verify(e *entry) {
 	}
 	if now, ok := v.stat(e.name); ok && now != e.fingerprint {
 		v.noticeFile(e.name, e.fingerprint, now)
-		e.fingerprint = now
+		e.fingerprint, e.state = now, recent // needs no sync, since the earlier line would cause another report
 		v.record(e, recent, 0)
 	}
 }
@@ -277,9 +289,9 @@ func needsRenewal(leaseNS, nowNS int64) bool {
 	return left < lease/2 || left > 2*lease
 }
 
-// end takes the fingerprint of a file that the server has changed. v.mu is held.
+// end takes the fingerprint of a file after the last of the server's changes in progress. v.mu is held.
 func (v *Inventory) end(e *entry) {
-	if e.changing--; v.active.Load() {
+	if e.changing--; e.changing == 0 && v.active.Load() {
 		before := e.timeNS
 		if now, ok := v.stat(e.name); ok {
 			e.fingerprint = now
@@ -289,7 +301,24 @@ func (v *Inventory) end(e *entry) {
 			e.isLeaseNew = false
 		}
 	}
-	v.forgetIfMissing(e)
+}
+
+// hold extends a write that has begun until releaseHeld, if a statement is running. The statement's further writes then
+// need no fingerprints. v.mu is held.
+func (v *Inventory) hold(e *entry) {
+	if v.statements > 0 && !e.isHeld && v.active.Load() {
+		e.isHeld, v.held = true, append(v.held, e)
+		e.changing++
+	}
+}
+
+// releaseHeld is called when any statement ends, when any file is closed, and every second. v.mu is held.
+func (v *Inventory) releaseHeld() {
+	for _, e := range v.held {
+		e.isHeld = false
+		v.end(e)
+	}
+	v.held = v.held[:0]
 }
 
 // Own lets the caller change a file without the inventory's file system, until it calls the returned function.
@@ -305,11 +334,19 @@ func (v *Inventory) Own(name string) (done func()) {
 		v.mu.Lock()
 		defer v.mu.Unlock()
 		v.end(e)
+		v.forgetIfMissing(e)
 	}
 }
 
 // CountStatements adds n to the number of statements that may have changed a table irreversibly, and are not yet logged.
-func (v *Inventory) CountStatements(n int) { v.store.countStatements(n) }
+func (v *Inventory) CountStatements(n int) {
+	v.mu.Lock()
+	defer v.mu.Unlock()
+	if v.statements += n; n < 0 {
+		v.releaseHeld()
+	}
+	v.store.setWriting(v.statements > 0)
+}
 
 // watch checks and settles the files until the inventory is closed.
 func (v *Inventory) watch() {
@@ -322,10 +359,11 @@ func (v *Inventory) watch() {
 		}
 		if began := time.Now(); began.After(nextCheck) {
 			v.Check()
-			nextCheck = began.Add(checkCostShare * time.Since(began))
+			nextCheck = began.Add(min(checkCostShare*time.Since(began), checkPauseMax))
 		}
 		v.settle(settleAfter)
 		v.mu.Lock()
+		v.releaseHeld()
 		if v.store.isBegun.Load() && (!v.store.isComplete() || v.store.isBloated()) {
 			_ = v.save(nil) // invariant 2
 		}
@@ -333,7 +371,7 @@ func (v *Inventory) watch() {
 	}
 }
 
-// settle syncs the changed files that have been idle for some time.
+// settle syncs the changed files that have been idle for some time, and the log that has their changes.
 func (v *Inventory) settle(idle time.Duration) {
 	due := map[*entry]entry{}
 	v.mu.Lock()
@@ -344,7 +382,11 @@ func (v *Inventory) settle(idle time.Duration) {
 			}
 		}
 	}
+	log := v.log
 	v.mu.Unlock()
+	if len(due) == 0 || log != nil && log.SyncBinaryLog() != nil {
+		return
+	}
 	synced := map[string]bool{}
 	for _, e := range due {
 		for _, name := range []string{e.name, path.Dir(e.name)} {
@@ -410,6 +452,17 @@ func (v *Inventory) beginStore() {
 	if !v.store.isBegun.Load() {
 		_ = v.save(nil) // invariant 2
 	}
+}
+
+// beginStoreOnce is beginStore for callers that do not hold v.mu. Once a call has returned, no other waits for v.mu.
+func (v *Inventory) beginStoreOnce() {
+	v.firstSave.Do(func() {
+		v.mu.Lock()
+		defer v.mu.Unlock()
+		if v.active.Load() {
+			v.beginStore()
+		}
+	})
 }
 
 // save rewrites the stored inventory. innodb is nil while the server runs. v.mu is held.

@@ -18,6 +18,16 @@ type server struct {
 	t       *testing.T
 	files   dio.FS
 	reasons []string
+	onNote  func()
+	syncErr error // of the log
+}
+
+func (s *server) SyncBinaryLog() error { return s.syncErr }
+
+func (s *server) NoteUnloggedChange(reason string) {
+	if s.reasons = append(s.reasons, reason); s.onNote != nil {
+		s.onNote()
+	}
 }
 
 func must(t *testing.T, errs ...error) {
@@ -28,12 +38,18 @@ func must(t *testing.T, errs ...error) {
 }
 
 func start(t *testing.T, root string, boot uint32) *server {
+	s := resume(t, root, boot)
+	s.Report(s)
+	return s
+}
+
+// resume starts a server up to the point where it opens its log.
+func resume(t *testing.T, root string, boot uint32) *server {
 	folder, err := dio.Folder(root)
 	must(t, err)
 	s := &server{Inventory: New(root, folder, boot, nil), t: t}
 	s.files = s.TableFS(folder)
 	s.Resume()
-	s.Report(func(reason string) { s.reasons = append(s.reasons, reason) })
 	t.Cleanup(s.Close)
 	return s
 }
@@ -84,6 +100,8 @@ func TestStartAfterACrash(t *testing.T) {
 		"statement":     {before: func(s *server) { s.CountStatements(1) }, boot: 1, want: "interrupted a statement"},
 		"power":         {before: func(s *server) { s.write("d/t.MYD") }, boot: 2, want: "the host has failed"},
 		"power, idle":   {before: func(s *server) { s.write("d/t.MYD"); s.settle(0) }, boot: 2},
+		"power, log":    {before: func(s *server) { s.syncErr = os.ErrClosed; s.write("d/t.MYD"); s.settle(0) }, boot: 2, want: "the host has failed"},
+		"power, start":  {after: func(s *server) { start(s.t, s.root, 1).crash() }, boot: 2},
 		"power, DDL":    {func(s *server) { s.write("d/u.frm") }, func(s *server) { os.Remove(s.root + "/d/u.frm") }, 2, ""},
 		"power, edit":   {after: func(s *server) { s.touch("d/t.MYD", time.Hour) }, boot: 2, want: "changed d/t.MYD"},
 		"damaged":       {after: func(s *server) { os.Truncate(s.root+"/"+FileName, 20) }, boot: 1, want: "is damaged"},
@@ -109,18 +127,78 @@ func TestStartAfterACrash(t *testing.T) {
 	}
 }
 
+// The commit of a note may wait for InnoDB's first write.
+func TestInnoDBWritesDuringTheFirstNote(t *testing.T) {
+	s := startBackedUp(t)
+	s.Close()
+	s.touch("d/t.frm", time.Hour)
+	s = resume(t, s.root, 1)
+	s.onNote = func() {
+		written := make(chan struct{})
+		go func() {
+			s.renewInnoDBLease()
+			close(written)
+		}()
+		select {
+		case <-written:
+		case <-time.After(time.Minute):
+			t.Error("the write waits for the note")
+		}
+	}
+	if s.Report(s); len(s.reasons) != 1 {
+		t.Errorf("got %q", s.reasons)
+	}
+}
+
+func TestFurtherWritesDoNotAllocate(t *testing.T) {
+	for _, isBackedUp := range []bool{false, true} {
+		s := start(t, t.TempDir(), 1)
+		if must(t, s.files.MakeFolder("d")); isBackedUp {
+			must(t, s.Start())
+		}
+		s.CountStatements(1)
+		f, row := s.write("d/t.MYD"), []byte("row")
+		if n := testing.AllocsPerRun(1000, func() { f.WriteAt(row, 0) }); n != 0 {
+			t.Errorf("backed up: %t: a write makes %v allocations", isBackedUp, n)
+		}
+	}
+}
+
+func TestEditAfterAStatementIsNoticed(t *testing.T) {
+	s := startBackedUp(t)
+	s.CountStatements(1) // of another session, which goes on
+	for name, end := range map[string]func(f dio.File){
+		"end":   func(dio.File) { s.CountStatements(-1) },
+		"close": func(f dio.File) { f.Close() },
+	} {
+		s.CountStatements(1)
+		end(s.write("d/t.MYD"))
+		if s.Check(); s.reasons != nil {
+			t.Errorf("%s: the server's own write is reported: %q", name, s.reasons)
+		}
+		s.touch("d/t.MYD", time.Hour)
+		if s.Check(); len(s.reasons) != 1 {
+			t.Errorf("%s: got %q", name, s.reasons)
+		}
+		s.reasons = nil
+	}
+}
+
 func TestChecksDuringOwnChangesReportNothing(t *testing.T) {
 	s := startBackedUp(t)
 	var writers sync.WaitGroup
 	for i := range 3 {
 		name := fmt.Sprintf("d/t#P#p%d.CSV", i)
 		writers.Go(func() {
-			for range 20 {
+			for range 5 {
+				s.CountStatements(1)
 				f := s.write(name + ".new")
 				s.files.Rename(name+".new", name)
 				for at := range int64(20) {
 					f.WriteAt([]byte("x"), at)
-					s.files.List("d")
+					if s.files.List("d"); at == 10 {
+						s.CountStatements(-1)
+					}
 				}
 				f.Close()
 				s.files.Remove(name)

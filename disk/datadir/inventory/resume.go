@@ -48,6 +48,8 @@ func (v *Inventory) compareTables(old *stored) {
 	for _, name := range slices.Compact(names) {
 		before, now := cmp.Or(old.tables[name], &entry{fingerprint: missing, state: settled}), v.entry(name)
 		switch lostLines := old.boot != v.boot && before.state != settled; {
+		case before.state == settled && before.fingerprint == now.fingerprint:
+			now.state = settled
 		case lostLines && holdsRows(name) && now.fingerprint != missing:
 			v.notice("the host has failed just after a write to " + name + ", which may have lost changes")
 		case lostLines, before.state == relinking, before.fingerprint == now.fingerprint:

@@ -90,11 +90,10 @@ type store struct {
 	size, replacedSize int64
 	lacksLines         bool
 
-	mu         sync.Mutex // is never held during a sync
-	file       dio.File   // changes only under Inventory.mu too; nil: this process has not written the file
-	head       head
-	statements int
-	buffer     []byte
+	mu     sync.Mutex // is never held during a sync
+	file   dio.File   // changes only under Inventory.mu too; nil: this process has not written the file
+	head   head
+	buffer []byte
 }
 
 func (s *store) isComplete() bool { return s.file != nil && !s.lacksLines }
@@ -175,11 +174,11 @@ func (s *store) renewInnoDBLease(nowNS int64) {
 	s.innodbLeaseNS.Store(s.head.innodbLeaseNS)
 }
 
-func (s *store) countStatements(n int) {
+func (s *store) setWriting(isWriting bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.statements += n; s.head.isWriting != (s.statements > 0) {
-		s.head.isWriting = s.statements > 0
+	if s.head.isWriting != isWriting {
+		s.head.isWriting = isWriting
 		s.writeHead(s.file)
 	}
 }

@@ -107,6 +107,7 @@ func (f *tableFile) beginWrite() *entry {
 	}
 	e := f.v.entry(f.name)
 	f.v.begin(e, false)
+	f.v.hold(e)
 	return e
 }
 
@@ -143,6 +144,7 @@ func (f *tableFile) Close() error {
 	v := f.v
 	v.mu.Lock()
 	delete(v.writable, f)
+	v.releaseHeld() // after FLUSH TABLES, an operator may replace the file
 	if e := v.folders[path.Dir(f.name)][f.name]; e != nil && e.changing == 0 {
 		if e.leaseNS != 0 {
 			v.record(e, recent, 0)

@@ -215,7 +215,7 @@ func (r *Recorder) Opened(source *planner.Source, nested bool) error {
 		return nil
 	}
 	if u.opened = u.opened || !nested || u.function; nested || u.create == nil {
-		r.beginIrreversible(source)
+		r.BeginIrreversible(source)
 		return nil
 	}
 	transactional := source.Table.Transactional()

@@ -58,9 +58,9 @@ func (r *Recorder) noteUnloggedTable(source *planner.Source) {
 	r.server.Unlogged.Note(func() string { return "the table " + source.Schema + "." + source.Name + WithoutLog })
 }
 
-// beginIrreversible is called before a logged statement writes to a table. If a crash would keep the table's changes
+// BeginIrreversible is called before a logged statement writes to a table. If a crash would keep the table's changes
 // whether or not the log has them, it counts the statement.
-func (r *Recorder) beginIrreversible(source *planner.Source) {
+func (r *Recorder) BeginIrreversible(source *planner.Source) {
 	if r.isCounted || r.server.CountStatements == nil || r.host.IsTemporary(source) || IsLogTable(source.Schema, source.Name) {
 		return
 	}
