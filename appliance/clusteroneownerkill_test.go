@@ -244,6 +244,9 @@ func TestWritesNeedMinCopies(t *testing.T) {
 	if !strings.Contains(nodes[0].order(t, "status"), "refuses writes") || !isAnswered(nodes[0].admin, "GET /cluster/health HTTP/1.0\r\nHost: localhost\r\n", "HTTP/1.0 503") {
 		t.Error("the status or the health check does not report that writes are refused")
 	}
+	if !hasHealth(nodes[1], "503") {
+		t.Error("a node that forwards to the owner reports itself healthy")
+	}
 	nodes[2].Process.Signal(syscall.SIGCONT)
 	testenv.Await(t, "a write", func() bool { return isAnswered(redis[0], "set key value", "+OK") })
 }

@@ -74,7 +74,7 @@ func TestClusterStatusNamesReplicaThatHasEvicted(t *testing.T) {
 	defer node.Close()
 	_, stdout, _ := run(t, "cluster", "status", "--at", strings.TrimPrefix(node.URL, "http://"))
 	if !strings.Contains(stdout, "Node 2 has less memory than the owner and has evicted") ||
-		!strings.Contains(stdout, "Node 3 has less memory than the owner. It may") || strings.Count(stdout, "less memory") != 2 {
+		!strings.Contains(stdout, "Node 3 has less memory than the owner. If it takes over") || strings.Count(stdout, "less memory") != 2 {
 		t.Error(stdout)
 	}
 }

@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// queryServes asks the owner of a single-owner cluster whether it executes requests. If not, the answer is an error.
+// queryServes asks the owner of a single-owner cluster whether it executes requests, including writes. If not, the
+// answer is an error.
 const queryServes = "serves"
 
 // servesTimeout is below the usual timeout of a load balancer's check.
@@ -36,6 +37,9 @@ func (n *Node) checkHealth(ctx context.Context) error {
 func (n *Node) answerServes() ([]byte, error) {
 	if n.config.Serves != nil && !n.config.Serves() {
 		return nil, errors.New("it does not serve them yet")
+	}
+	if s := n.Status(); s.WriteProblem() != "" {
+		return nil, errors.New(s.WriteProblem())
 	}
 	return nil, nil
 }

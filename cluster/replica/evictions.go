@@ -2,16 +2,16 @@ package replica
 
 import "sync"
 
-// ownEvictions tracks whether a replica of the one owner has evicted keys on its own. Such a replica stays in sync,
-// because a full sync would only make it evict again, but it is a worse successor.
+// ownEvictions tracks whether a replica in a --one-owner cluster has evicted keys that the owner still has. Such a
+// replica stays in sync, because a full sync would only make it evict again, but it is a worse successor.
 type ownEvictions struct {
 	mu    sync.Mutex
 	seen  int64   // the store's count of evictions, which excludes replicated ones
 	slots slotSet // those that have had no full sync since the last eviction
 }
 
-// HasEvicted reports whether this node is a replica of the one owner, and may lack keys because it has evicted them.
-// The caller polls it.
+// HasEvicted reports whether this node is a replica in a --one-owner cluster, and may lack keys because it has evicted
+// them. The caller polls it.
 func (r *Replicator) HasEvicted() bool {
 	if !r.OneOwner() {
 		return false

@@ -50,6 +50,11 @@ var commands = map[string]row{
 	"sentinel slaves":                  {1, 1, ofMaster((*session).writeReplicas)},
 	"sentinel sentinels":               {1, 1, ofMaster((*session).writeSentinels)},
 	"sentinel ckquorum":                {1, 1, ofMaster((*session).writeQuorum)},
+
+	// Valkey's names for the same commands.
+	"sentinel primaries":                {0, 0, (*session).masters},
+	"sentinel get-primary-addr-by-name": {1, 1, (*session).masterAddress},
+	"sentinel primary":                  {1, 1, ofMaster((*session).writeMaster)},
 }
 
 func (s *session) run(request [][]byte) {
