@@ -386,3 +386,28 @@ func TestReturnedOwnerHasNothingToRelease(t *testing.T) {
 		}
 	})
 }
+
+// The owner was killed before it had stored the state that lists its replica. The new process is empty, and the replica
+// would discard its changes as duplicates, so it must not serve the slot.
+func TestRestartedOwnerWithOutdatedStateWaits(t *testing.T) {
+	for _, quorum := range []bool{false, true} {
+		r, _ := newReceiver(t, func(env *Env) {
+			if env.Generation = 2; quorum {
+				env.Leased = func() bool { return true }
+			}
+		})
+		r.Close()
+		r.stop = make(chan struct{})
+		n := &stepped{node: &node{Replicator: r}, t: t}
+		n.state = &topology.State{Copies: 2, Table: new(route.Table), Members: []topology.Member{{ID: 1, Generation: 1}, {ID: 2}}}
+		if n.give(1); n.Ready(slotOfA) == quorum {
+			t.Errorf("quorum %v: the slot without a known replica is served: %v", quorum, quorum)
+		}
+		if n.give(1, 2); n.Ready(slotOfA) {
+			t.Errorf("quorum %v: the slot is served although a replica has its keys", quorum)
+		}
+		if n.next(func(s *topology.State) { s.MarkUp(1, 2, false, 2) }); n.state.Table.Owner(slotOfA) != 1 || !n.Ready(slotOfA) {
+			t.Errorf("quorum %v: the registered process does not serve its slot", quorum)
+		}
+	}
+}

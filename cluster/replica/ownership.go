@@ -123,9 +123,10 @@ func (o *ownership) closeSlot(old, s *topology.State, slot uint16, now time.Time
 		before, epoch = old.Table.Owner(slot), old.Epoch
 	}
 	switch {
+	case before == o.env.Self() && o.awaitsVoters(s, slot) && !o.awaitsVoters(old, slot): // the stored state was outdated
 	case before == o.env.Self():
 		return false
-	case before == 0 && (!o.restarted || len(s.Table.Replicas(slot)) < 2):
+	case before == 0 && !o.awaitsVoters(s, slot):
 		return false
 	case before == 0:
 		before = o.env.Self()
@@ -142,6 +143,13 @@ func (o *ownership) closeSlot(old, s *topology.State, slot uint16, now time.Time
 	o.closed.add(slot)
 	o.closedCount.Add(1)
 	return true
+}
+
+// awaitsVoters reports whether a restarted process must keep one of its slots closed until the voters have registered
+// it, because another node may have a better copy. The state on disk may predate that copy, so at level quorum it is
+// enough that the cluster makes copies.
+func (o *ownership) awaitsVoters(s *topology.State, slot uint16) bool {
+	return o.restarted && (len(s.Table.Replicas(slot)) > 1 || o.env.Leased != nil && s.Copies > 1)
 }
 
 // inherit opens slots whose previous owner is dead. That owner's last changes are lost, so the sequences skip ahead to
