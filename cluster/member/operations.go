@@ -789,8 +789,9 @@ func countSoleCopies(s *topology.State, self route.NodeID, peers map[int]gossip.
 		m, p := s.Member(id), peers[int(id)]
 		return id != self && m != nil && (!p.Alive || p.State.Generation == m.Generation)
 	}
+	table := s.FailoverTable()
 	for slot := range uint16(route.Slots) {
-		if s.Table.Owner(slot) == self && !slices.ContainsFunc(s.Table.Replicas(slot), has) && slices.ContainsFunc(s.Target.Replicas(slot), gets) {
+		if table.Owner(slot) == self && !slices.ContainsFunc(table.Replicas(slot), has) && slices.ContainsFunc(s.Target.Replicas(slot), gets) {
 			slots++
 		}
 	}

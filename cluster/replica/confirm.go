@@ -135,6 +135,7 @@ func (snd *sender) replicaSets() [][]route.NodeID {
 	}
 	if all.table != table {
 		all.table, all.sets = table, nil
+		table = snd.state.FailoverTable()
 		seen := map[[route.CopiesMax]route.NodeID]bool{}
 		for slot := range uint16(route.Slots) {
 			var row [route.CopiesMax]route.NodeID

@@ -1,7 +1,6 @@
 package replica
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -41,7 +40,7 @@ type syncJob struct {
 	items      int64
 	bytes      int64
 	reportAt   time.Time
-	endedIn    uint64      // the epoch of the first report to the voters; 0 before it
+	validIn    uint64      // the last epoch in which the finished sync was known to hold; 0 before the first report
 	reporting  atomic.Bool // a report to the voters is in progress
 	hints      *hintSet    // the hints with which the node can catch up; nil for a full copy
 	throttle   syncThrottle
@@ -241,10 +240,9 @@ func (snd *sender) copyItems(c *syncJob) (done bool) {
 // reportSynced reports a finished sync to the voters. It repeats the report until a new state reflects it.
 //
 // The voters may accept the report and then drop the replica, in states that this node skips. The replica then discards
-// its data. So a repeated report keeps its epoch, and the sync starts again once that epoch is obsolete.
+// its data. So the sync starts again if the replica has been dropped since the previous call.
 func (snd *sender) reportSynced(c *syncJob) {
-	c.endedIn = cmp.Or(c.endedIn, snd.state.Epoch)
-	if m := snd.state.Member(c.to.id); m != nil && m.Missed > c.endedIn {
+	if m := snd.state.Member(c.to.id); m != nil && c.validIn != 0 && m.Missed > c.validIn {
 		if slices.Contains(snd.hints, c.hints) {
 			snd.dropHints(c.hints)
 		}
@@ -252,11 +250,12 @@ func (snd *sender) reportSynced(c *syncJob) {
 		c.to.lastChange, snd.replan = c.to.sealed+1, true
 		return
 	}
+	c.validIn = snd.state.Epoch
 	if time.Now().Before(c.reportAt) || !c.reporting.CompareAndSwap(false, true) {
 		return
 	}
 	c.reportAt = time.Now().Add(reportRetry)
-	report := &topology.Copy{From: snd.env.Self(), To: c.to.id, Generation: c.generation, Epoch: c.endedIn, Slots: slices.Collect(c.slots.all)}
+	report := &topology.Copy{From: snd.env.Self(), To: c.to.id, Generation: c.generation, Epoch: c.validIn, Slots: slices.Collect(c.slots.all)}
 	items, bytes := c.items, c.bytes
 	go func() {
 		defer c.reporting.Store(false)

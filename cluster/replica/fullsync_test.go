@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"log/slog"
+	"slices"
 	"strings"
 	"testing"
 	"testing/synctest"
@@ -220,5 +221,78 @@ func TestDroppedReplicaIsSyncedAgain(t *testing.T) {
 	}
 	if c := n.sender.syncs[2]; c == nil || c.stage != stageReset {
 		t.Error("no new copy has begun")
+	}
+}
+
+// A voter or an owner of an older release may list a dropped replica again. The replica empties the slot then.
+func TestReplicaWithoutSyncReportsItself(t *testing.T) {
+	n := newStepped(t, 2, 1)
+	reports := make(chan *topology.Copy, 1)
+	n.env.ReportStale = func(_ context.Context, c *topology.Copy) error {
+		reports <- c
+		return nil
+	}
+	n.receive(frame(frameRecords, set(n.store, 1, "a", "written")))
+	n.give(2)
+	n.give(2, 1)
+	select {
+	case c := <-reports:
+		if c.To != 1 || !slices.Equal(c.Slots, []uint16{slotOfA}) {
+			t.Errorf("got the report %+v", c)
+		}
+	case <-time.After(10 * time.Second):
+		t.Error("the empty replica counts as in sync")
+	}
+	var slots slotSet
+	slots.add(slotOfA)
+	sums := n.newChecksummer(&slots, 0)
+	for !sums.walk(n.store.Handle(0)) {
+	}
+	if sums.sums[slotOfA] != [2]uint64{} {
+		t.Error("a comparison would not notice that the slot is empty")
+	}
+}
+
+func TestSlotWithoutAnyCopyIsLogged(t *testing.T) {
+	for name, c := range map[string]struct {
+		row    []route.NodeID
+		events func(n *stepped)
+		lost   bool
+	}{
+		"a failover":           {[]route.NodeID{2, 1}, func(n *stepped) { n.dies(2) }, false},
+		"a stale slot":         {[]route.NodeID{2, 1}, func(n *stepped) { n.give(2); n.give(1) }, true},
+		"an unknown slot":      {[]route.NodeID{2}, func(n *stepped) { n.give(1) }, true},
+		"an owner restarts":    {[]route.NodeID{1}, (*stepped).restart, true},
+		"the replica restarts": {[]route.NodeID{2, 1}, (*stepped).restart, false},
+	} {
+		var log bytes.Buffer
+		n := newStepped(t, c.row...)
+		n.env.Log = slog.New(slog.NewTextHandler(&log, nil))
+		if c.events(n); strings.Contains(log.String(), "continue empty") != c.lost {
+			t.Errorf("%s: the log has %q", name, &log)
+		}
+	}
+}
+
+func (n *stepped) restart() {
+	n.env.Generation++
+	n.next(func(s *topology.State) { s.MarkUp(1, n.env.Generation, false) })
+}
+
+// With one owner, two replicas that each lack a slot are no copy, because neither can take over.
+func TestIncompleteReplicasAreNoCopies(t *testing.T) {
+	n := newStepped(t, 1)
+	n.env.MinCopies, n.env.RefuseWrites = 2, func(bool) {}
+	all := make([]uint16, route.Slots)
+	for slot := range all {
+		all[slot] = uint16(slot)
+	}
+	n.next(func(s *topology.State) {
+		s.OneOwner = true
+		s.Table = s.Table.With(s.Epoch+1, all, func(slot uint16) []route.NodeID { return []route.NodeID{1, route.NodeID(2 + slot%2)} })
+	})
+	n.sender.adoptLatest()
+	if copies := Confirmed(n.sender.replicaSets()).Count(); !n.LacksCopies() || copies != 0 {
+		t.Errorf("writes are refused: %v; WAIT counts up to %d replicas", n.LacksCopies(), copies)
 	}
 }

@@ -122,6 +122,7 @@ type Replicator struct {
 
 	last         sequences
 	stale        atomicSlotSet // see stale.go
+	startedEmpty bool          // the store had no keys when the process started
 	rounds       atomic.Uint32 // number of rounds begun by this node
 	attached     atomic.Bool   // changes are being replicated
 	lost         atomic.Int64  // changes received from nodes that no longer owned their slots
@@ -137,6 +138,7 @@ type Replicator struct {
 // New returns a Replicator. It is idle until Follow is called.
 func New(env Env) *Replicator {
 	r := newReplicator(env)
+	r.startedEmpty = env.Store.Stats().Items == 0
 	env.Stream.Own(func(slot uint16) bool { return env.Router.Load() == nil || r.ownership.executes(slot) })
 	if env.Hints != nil {
 		if err := clearHints(env.Hints); err != nil {

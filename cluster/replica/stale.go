@@ -12,7 +12,8 @@ import (
 // A slot becomes stale on this node when other nodes continue to serve it without this node. A full sync or hinted
 // handoff makes the slot current again. If no other replica is left, the node may regain the slot without either. The
 // slot then starts empty, unless the voters have chosen this node for its older copy (topology.State.PreferSurvivor).
-// Stale slots that the node will not get again are purged to free their memory.
+// If another node owns such a slot, this node asks for a sync, because that owner may have keys. Stale slots that the
+// node will not get again are purged to free their memory.
 
 // purgeRetry is the delay before a failed purge of stale slots is retried.
 const purgeRetry = time.Second
@@ -26,18 +27,24 @@ func (r *Replicator) markStale(old, s *topology.State) {
 		return // the voters have yet to decide which slots in the data directory are current
 	}
 	joined := first && s.Epoch > 1 && m != nil // a new member may get slots that only a dead node had
-	if !first && m != nil {
-		before := old.Member(self)
-		first = before != nil && before.Generation != m.Generation
-	}
+	restarted := !first && m != nil && old.Member(self) != nil && old.Member(self).Generation != m.Generation
+	first = first || restarted
+	unsynced, lost := &topology.Copy{To: self}, 0
 	for slot := range uint16(route.Slots) {
-		had, has := first || old.Table.Has(slot, self), s.Table.Has(slot, self)
+		had, has, owns := first || old.Table.Has(slot, self), s.Table.Has(slot, self), s.Table.Owner(slot) == self
 		switch {
 		case has && m != nil && m.Survivor && !joined:
 			r.stale.remove(slot)
 		case has && (joined || r.stale.has(slot)):
+			if owns {
+				lost++
+			} else if !joined {
+				unsynced.Slots = append(unsynced.Slots, slot)
+			}
 			regained = append(regained, slot)
 			r.stale.remove(slot)
+		case owns && (restarted && r.startedEmpty || !had && r.round[slot].Load() == 0):
+			lost++
 		case had && !has:
 			r.stale.add(slot)
 			r.ownership.purged.remove(slot)
@@ -49,7 +56,33 @@ func (r *Replicator) markStale(old, s *topology.State) {
 	if m != nil && m.Survivor && old != nil && (old.Member(self) == nil || !old.Member(self).Survivor) {
 		r.env.Log.Warn("all current copies are lost: this node continues with its older one")
 	}
+	if lost > 0 {
+		r.env.Log.Warn("no node has a copy of some slots, so they continue empty, and any keys that they had are lost", "slots", lost)
+	}
 	r.emptySlots(regained)
+	if len(unsynced.Slots) > 0 {
+		r.env.Log.Warn("this node has become a replica without a sync, and asks for a full copy", "slots", len(unsynced.Slots))
+		r.running.Go(func() { r.reportUnsynced(unsynced) })
+	}
+}
+
+// reportUnsynced asks the voters to drop this node's replicas of some slots, and repeats that until they have.
+func (r *Replicator) reportUnsynced(c *topology.Copy) {
+	stopped, stop := r.stopContext()
+	defer stop()
+	for r.env.Self() == c.To {
+		ctx, cancel := context.WithTimeout(stopped, voterTimeout)
+		err := r.env.ReportStale(ctx, c)
+		if cancel(); err == nil {
+			return
+		}
+		r.env.Log.Warn("could not yet report that this node needs a full copy", "error", err)
+		select {
+		case <-stopped.Done():
+			return
+		case <-time.After(reportRetry):
+		}
+	}
 }
 
 // emptySlots empties slots at once. Their memory is reclaimed lazily.

@@ -78,8 +78,9 @@ func (r *Replicator) hasTooFewCopies(s *topology.State) bool {
 	if r.env.MinCopies <= 1 || s.Table == nil {
 		return false
 	}
+	table := s.FailoverTable()
 	for slot := range uint16(route.Slots) {
-		if s.Table.Owner(slot) == r.env.Self() && len(s.Table.Replicas(slot)) < r.env.MinCopies {
+		if table.Owner(slot) == r.env.Self() && len(table.Replicas(slot)) < r.env.MinCopies {
 			return true
 		}
 	}

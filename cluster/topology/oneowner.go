@@ -49,6 +49,15 @@ func completeReplicas(t *route.Table) []route.NodeID {
 	return row
 }
 
+// FailoverTable returns Table without the replicas that could not take over. With one owner, those are the replicas
+// that lack some slots. Use it to count copies.
+func (s *State) FailoverTable() *route.Table {
+	if !s.OneOwner || s.Table == nil {
+		return s.Table
+	}
+	return withAllRows(s.Table, s.Table.Epoch, completeReplicas(s.Table))
+}
+
 // withAllRows returns a table in which every slot has the given replicas. It returns t itself if t already matches.
 func withAllRows(t *route.Table, epoch uint64, row []route.NodeID) *route.Table {
 	var changed []uint16
@@ -93,18 +102,19 @@ func (s *State) sortSuccessors(row []route.NodeID) {
 // updateWhole is like updateRows, for the single row that all slots share. If that row changes, incomplete replicas are
 // dropped, and synced again. Otherwise they keep their slots, so that a sync in several parts can finish.
 func (s *State) updateWhole(f func(slot uint16, row []route.NodeID) []route.NodeID) {
-	row := s.convergeWhole(f(0, completeReplicas(s.Table)))
-	if !slices.Equal(row, completeReplicas(s.Table)) || !s.listsOnlyLiveTargets() {
+	complete := completeReplicas(s.Table)
+	row := s.convergeWhole(f(0, complete))
+	if !slices.Equal(row, complete) || !s.mayKeepIncomplete(complete) {
 		s.setWholeTable(withAllRows(s.Table, s.Epoch+1, row))
 	}
 }
 
-// listsOnlyLiveTargets reports whether every node in Table is up, and is either the owner or wanted by Target.
-func (s *State) listsOnlyLiveTargets() bool {
+// mayKeepIncomplete reports whether every node in Table is up, and is either complete or wanted by Target.
+func (s *State) mayKeepIncomplete(complete []route.NodeID) bool {
 	lives := s.living()
 	for slot := range uint16(route.Slots) {
-		for i, id := range s.Table.Replicas(slot) {
-			if !lives[id] || i > 0 && !s.Target.Has(slot, id) {
+		for _, id := range s.Table.Replicas(slot) {
+			if !lives[id] || !slices.Contains(complete, id) && !s.Target.Has(slot, id) {
 				return false
 			}
 		}

@@ -101,3 +101,90 @@ func TestSyncInPartsFinishes(t *testing.T) {
 		t.Errorf("a dead replica has kept %d slots", has)
 	}
 }
+
+// newCopied returns a cluster in which every replica has been synced.
+func newCopied(t *testing.T, oneOwner bool, nodes route.NodeID, copies int) *State {
+	s := &State{OneOwner: oneOwner, Copies: copies}
+	for id := range nodes {
+		s.Members = append(s.Members, Member{ID: id + 1, Host: fmt.Sprint("host", id), Capacity: 1, Phase: Serving})
+		if id == 0 || id == nodes-1 {
+			s.Rebalance()
+		}
+	}
+	finishSyncs(t, s)
+	return s
+}
+
+// finishSyncs reports the missing replicas as synced until none is left, with the leader's MarkDown in between.
+func finishSyncs(t *testing.T, s *State) {
+	t.Helper()
+	for range 5 {
+		for _, m := range s.Members {
+			missing := map[route.NodeID][]uint16{}
+			s.EachMissing(m.ID, func(slot uint16, to route.NodeID) { missing[to] = append(missing[to], slot) })
+			for _, to := range s.Members {
+				if slots := missing[to.ID]; slots != nil {
+					s.AddReplicas(&Copy{From: m.ID, To: to.ID, Slots: slots})
+				}
+			}
+		}
+		if s.MarkDown(); s.Target.Moved(s.Table) == 0 {
+			return
+		}
+	}
+	t.Fatalf("the syncs repeat without end: slot 0 is on %v, and should be on %v", s.Table.Replicas(0), s.Target.Replicas(0))
+}
+
+func TestSyncInPartsFinishesBesideADrainingReplica(t *testing.T) {
+	s := newCopied(t, true, 3, 2)
+	s.Member(2).Phase = Draining
+	s.Rebalance()
+	s.AddReplicas(&Copy{From: 1, To: 3, Slots: []uint16{7}})
+	if s.MarkDown(); !s.Table.Has(7, 3) {
+		t.Error("the first part of the sync is undone")
+	}
+	if s.FailoverTable().Has(7, 3) || !s.FailoverTable().Has(7, 2) {
+		t.Errorf("%v can take over", s.FailoverTable().Replicas(7))
+	}
+}
+
+// A row holds at most CopiesMax nodes. A new replica must not displace one that is wanted.
+func TestNodeIsDrainedFromAFullRow(t *testing.T) {
+	for _, oneOwner := range []bool{true, false} {
+		for _, drained := range []route.NodeID{1, 2} {
+			if !oneOwner && drained == 2 { // node 1 is both an owner and a replica there
+				continue
+			}
+			s := newCopied(t, oneOwner, route.CopiesMax+1, route.CopiesMax)
+			s.Member(drained).Phase = Draining
+			s.Rebalance()
+			finishSyncs(t, s)
+			if _, left := s.Table.Count(drained); left != 0 {
+				t.Errorf("node %d still has %d slots", drained, left)
+			}
+		}
+	}
+}
+
+// The owner may have stopped sending changes while its report was delayed.
+func TestDelayedReportIsIgnored(t *testing.T) {
+	for name, meanwhile := range map[string]func(s *State){
+		"Target has changed": func(s *State) { s.Target = s.Target.With(s.Epoch+1, nil, nil) },
+		"the owner was down": func(s *State) { s.MarkDown(1); s.MarkUp(1, 0, true) },
+	} {
+		s := newCopied(t, true, 2, 2)
+		report := &Copy{From: 1, To: 2, Slots: []uint16{7}}
+		s.MarkDown(2)
+		s.MarkUp(2, 0, true)
+		s.Epoch++
+		report.Epoch = s.Epoch
+		meanwhile(s)
+		if s.AddReplicas(report); s.Table.Has(7, 2) {
+			t.Errorf("%s: the report counts", name)
+		}
+		report.Epoch++
+		if s.AddReplicas(report); !s.Table.Has(7, 2) {
+			t.Errorf("%s: the repeated report does not count", name)
+		}
+	}
+}

@@ -72,15 +72,28 @@ func convergeRow(row, want []route.NodeID, lives map[route.NodeID]bool) []route.
 		}
 		return want
 	}
-	for _, id := range want {
-		if !slices.Contains(row, id) {
-			return row
+	for i, id := range want {
+		if slices.Contains(row, id) {
+			continue
 		}
+		if len(row) == route.CopiesMax && lives[id] && lastSurplus(row, want) == 0 { // only the owner can make room
+			return slices.Delete(slices.Clone(want), i, i+1)
+		}
+		return row
 	}
 	if len(want) == 0 {
 		return row
 	}
 	return want
+}
+
+// lastSurplus returns the position of the last replica in a row that is not wanted, or -1.
+func lastSurplus(row, want []route.NodeID) int {
+	i := len(row) - 1
+	for i >= 0 && slices.Contains(want, row[i]) {
+		i--
+	}
+	return i
 }
 
 // without removes a node from a row, unless that node is the row's only replica.
@@ -262,14 +275,18 @@ type Copy struct {
 	To         route.NodeID `json:"to"`
 	Generation int64        `json:"generation"` // generation of the target node's process
 	Slots      []uint16     `json:"slots"`
-	Epoch      uint64       `json:"epoch,omitempty"` // the owner's epoch at the first attempt to report; 0 if an older version sent the report
+	Epoch      uint64       `json:"epoch,omitempty"` // an epoch in which the owner knew the sync to be complete; 0 if an older version sent the report
 }
 
 // AddReplicas adds replicas whose sync has finished. It ignores slots that have changed owner meanwhile. It also
 // ignores the report if the target node has since restarted or missed changes.
+//
+// An owner stops sending changes when Target no longer wants the replica, or when it loses the slots. Both can be undone
+// while the report is delayed. So a report that predates such an event is ignored, and the owner repeats it if the sync
+// still holds.
 func (s *State) AddReplicas(c *Copy) {
-	to := s.Member(c.To)
-	if to == nil || to.Down || to.Generation != c.Generation || c.Epoch != 0 && c.Epoch < to.Missed {
+	from, to := s.Member(c.From), s.Member(c.To)
+	if from == nil || to == nil || to.Down || to.Generation != c.Generation || c.Epoch != 0 && c.Epoch < max(to.Missed, from.Missed, s.Target.Epoch) {
 		return
 	}
 	listed := slotSet(c.Slots)
@@ -278,7 +295,11 @@ func (s *State) AddReplicas(c *Copy) {
 			return row
 		}
 		if len(row) == route.CopiesMax {
-			row = row[:route.CopiesMax-1]
+			surplus := lastSurplus(row, s.Target.Replicas(slot))
+			if surplus <= 0 { // the owner must hand the slot over first; see convergeRow
+				return row
+			}
+			row = without(row, row[surplus])
 		}
 		return append(slices.Clone(row), c.To)
 	})
