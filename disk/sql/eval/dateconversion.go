@@ -59,10 +59,7 @@ func (t *timeOfString) Eval(ctx *Context) values.Value {
 	if v.IsNull() {
 		return v
 	}
-	m, _, ok := v.ToFractionalTime()
-	if !ok {
-		m = values.Temporal{}
-	}
+	m, _, _ := v.ToFractionalTime()
 	if t.typ.Fraction > 0 {
 		return values.OfTime(&m).WithFraction(disk.FractionMax)
 	}

@@ -178,14 +178,17 @@ func (v *Value) ToFractionalDateTime(rules DateMode) (m Temporal, kind Kind, fla
 	return m, kind, flaw
 }
 
-// ToFractionalTime is ToTime by the same rules. The result has no date.
+// ToFractionalTime is ToTime by the same rules. The result has no date, and is zero unless ok.
 func (v *Value) ToFractionalTime() (m Temporal, flaw TimeWarning, ok bool) {
 	if v.Kind == Date {
 		return m, TimeOK, true
 	}
 	rest, micros, negative := v.splitFraction()
 	m, kind, flaw := rest.ToTime()
-	if kind == Time {
+	switch kind {
+	case Null:
+		return Temporal{}, flaw, false
+	case Time:
 		m.FoldDays()
 	}
 	m.Year, m.Month, m.Day, m.Negative = 0, 0, 0, m.Negative || negative
@@ -196,7 +199,7 @@ func (v *Value) ToFractionalTime() (m Temporal, flaw TimeWarning, ok bool) {
 			flaw = clamped
 		}
 	}
-	return m, flaw, kind != Null
+	return m, flaw, true
 }
 
 // The storage format is big-endian in every engine: the whole seconds, and then one byte for every two digits. A
