@@ -76,6 +76,8 @@ func TestUntilRefusesChangesOfOtherPrograms(t *testing.T) {
 		{"INSERT INTO d.m VALUES (8), (9)", `cp -p d/m.MYD ../time; head -c -7 ../time > d/m.MYD; head -c 7 /dev/zero >> d/m.MYD; touch -r ../time d/m.MYD`,
 			"SELECT * FROM d.m", "has dropped rows of d/m", func() { s.Kill() }},
 		{"", "", "REPAIR NO_WRITE_TO_BINLOG TABLE d.m USE_FRM", "REPAIR TABLE has rebuilt d.m", nil},
+		{"INSERT INTO d.i VALUES (1), (2)", "", "ALTER IGNORE TABLE d.i ADD UNIQUE (n)", "dropped rows of d.i in an order", nil},
+		{"CREATE TABLE d.keyless (n INT) SELECT 1 n UNION SELECT 2", "", "ALTER TABLE d.keyless ADD id SERIAL", "rows of d.keyless in an order", nil},
 		{"CHECK TABLE d.p", `f='d/p#P#p1.MYD'; cp -p $f ../time; printf x | dd of=$f bs=1 seek=2 conv=notrunc; touch -r ../time $f`, // as a failing disk would
 			"ALTER TABLE d.p REPAIR PARTITION p1", "REPAIR TABLE has rebuilt d.p", func() { s.Stop() }},
 	} {
@@ -116,7 +118,8 @@ func TestOrdinaryWorkLeavesNoNote(t *testing.T) {
 		s.Must(rows+`; OPTIMIZE TABLE m, p; REPAIR TABLE m, c, a; CHECK TABLE m, c, a, i; ANALYZE TABLE m; ALTER TABLE p REBUILD PARTITION p0;
 			CREATE DATABASE e; USE e; CREATE TABLE t ENGINE=MyISAM SELECT * FROM d.m; CREATE TABLE u (n INT NOT NULL) ENGINE=MERGE UNION=(t); INSERT INTO t VALUES (1);
 			DROP TABLE u; CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET @a = 1; CREATE VIEW v AS SELECT 1; RENAME TABLE t TO r; TRUNCATE r;
-			ALTER TABLE r ENGINE=CSV; ALTER TABLE r ENGINE=InnoDB; ALTER TABLE r ADD KEY (n); ALTER DATABASE e CHARACTER SET utf8; DROP DATABASE e; USE d;
+			ALTER TABLE r ENGINE=CSV; ALTER TABLE r ENGINE=InnoDB; ALTER TABLE r ADD KEY (n);
+			INSERT INTO r VALUES (1), (2); ALTER IGNORE TABLE r ADD PRIMARY KEY (n); ALTER TABLE r ADD id SERIAL; ALTER DATABASE e CHARACTER SET utf8; DROP DATABASE e; USE d;
 			GRANT SELECT ON d.* TO u%d; SELECT 1 INTO OUTFILE 'export%[1]d.CSV'; FLUSH TABLES; FLUSH LOGS; BEGIN; `+rows+"; COMMIT", i)
 		end()
 		s.shell("chmod -R g+w .; mv ../data ../moved; cp -a ../moved ../data; rm -r ../moved")

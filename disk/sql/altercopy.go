@@ -3,6 +3,7 @@ package sql
 import (
 	"fmt"
 	"math/rand/v2"
+	"slices"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/sql/ast"
@@ -71,7 +72,27 @@ func (c *copyAlter) fill(order []ast.OrderItem) (err error) {
 	if s.dmlState.Dropped > 0 && s.variables.ForeignKeyChecks && dmlHost(s).IsReferenced(source) { // the duplicates that IGNORE drops may have children
 		return errno.New(errno.RowIsReferenced)
 	}
+	if s.server.replica == nil && !c.temporary && c.dependedOnRowOrder() {
+		s.server.NoteUnloggedChange("ALTER TABLE has numbered or dropped rows of " + source.Schema + "." + source.Name + " in an order that the log does not record")
+	}
 	return c.noted.finish()
+}
+
+// dependedOnRowOrder reports whether the copy could have had another result on a server that has replayed the binary
+// log. That server has the same rows, but their order is the same only if a key determines it.
+func (c *copyAlter) dependedOnRowOrder() bool {
+	old, d := c.source.Table, c.definition
+	if isOrderedByKey(old) {
+		return false
+	}
+	auto := slices.IndexFunc(d.Table.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement })
+	numbered := auto >= 0 && (d.Origin[auto] < 0 || old.Columns[d.Origin[auto]].Check != disk.CheckAutoIncrement)
+	return numbered && c.copied > 1 || c.session.dmlState.Dropped > 0
+}
+
+// isOrderedByKey reports whether a table's rows are stored in the order of a unique key.
+func isOrderedByKey(t *disk.Table) bool {
+	return t.RowEngine() == disk.InnoDB && ddl.HasNotNullUniqueKey(t)
 }
 
 func (c *copyAlter) swap() error {

@@ -314,7 +314,7 @@ func (s schemaChange) replicaCopyOrder(source *planner.Source, d *ddl.Builder, o
 		return nil, errno.New(errno.NotSupportedYet, "converting a table whose rows only the leader has; use CREATE TABLE ... SELECT")
 	}
 	numbers := slices.ContainsFunc(d.Table.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement })
-	if !numbers && !ignore || source.Table.RowEngine() == disk.InnoDB && ddl.HasNotNullUniqueKey(source.Table) {
+	if !numbers && !ignore || isOrderedByKey(source.Table) {
 		return ordered, nil
 	}
 	var byValue, byBytes []string // values can be equal in a collation and still differ in their bytes
