@@ -38,7 +38,7 @@ func (n *Node) answerServes() ([]byte, error) {
 	if n.config.Serves != nil && !n.config.Serves() {
 		return nil, errors.New("it does not serve them yet")
 	}
-	if s := n.Status(); s.WriteProblem() != "" {
+	if s := n.Status(); s.LacksCopies || s.NoMajority { // a short wait for replicas must not take all nodes out of service
 		return nil, errors.New(s.WriteProblem())
 	}
 	return nil, nil

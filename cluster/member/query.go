@@ -31,12 +31,20 @@ func (n *Node) Query(ctx context.Context, id route.NodeID, name string, request 
 		return nil, errRemoved
 	}
 	reply, err := n.control.call(ctx, http.MethodPost, m.Address, "/query/"+name, request)
-	if _, unreachable := errors.AsType[*url.Error](err); unreachable || errors.Is(err, io.ErrUnexpectedEOF) || err != nil && err.Error() == errSilent.Error() {
-		err = errSilent // a stopping node sends the same reply
-	} else if err != nil && strings.HasPrefix(err.Error(), "404 ") { // net/http's reply for an unknown path
-		err = ErrUnknownQuery
+	return reply, toQueryError(err)
+}
+
+// toQueryError restores the identity of an error that another member has sent as text.
+func toQueryError(err error) error {
+	_, unreachable := errors.AsType[*url.Error](err)
+	switch {
+	case err == nil:
+	case unreachable, errors.Is(err, io.ErrUnexpectedEOF), err.Error() == errSilent.Error(): // a stopping node sends that text
+		return errSilent
+	case err.Error() == ErrUnknownQuery.Error(), strings.HasPrefix(err.Error(), "404 "): // a release without queries sends 404
+		return ErrUnknownQuery
 	}
-	return reply, err
+	return err
 }
 
 func (n *Node) answerQuery(name string, request []byte) ([]byte, error) {

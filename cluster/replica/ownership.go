@@ -146,10 +146,10 @@ func (o *ownership) closeSlot(old, s *topology.State, slot uint16, now time.Time
 }
 
 // awaitsVoters reports whether a restarted process must keep one of its slots closed until the voters have registered
-// it, because another node may have a better copy. The state on disk may predate that copy, so at level quorum it is
-// enough that the cluster makes copies.
+// it, because another node may have a better copy. The state on disk may predate that copy, so at level quorum the
+// process always waits.
 func (o *ownership) awaitsVoters(s *topology.State, slot uint16) bool {
-	return o.restarted && (len(s.Table.Replicas(slot)) > 1 || o.env.Leased != nil && s.Copies > 1)
+	return o.restarted && (len(s.Table.Replicas(slot)) > 1 || o.env.Leased != nil)
 }
 
 // inherit opens slots whose previous owner is dead. That owner's last changes are lost, so the sequences skip ahead to

@@ -109,11 +109,16 @@ func (s *State) updateWhole(f func(slot uint16, row []route.NodeID) []route.Node
 	}
 }
 
-// mayKeepIncomplete reports whether every node in Table is up, and is either complete or wanted by Target.
+// mayKeepIncomplete reports whether every node in Table is up, and is either complete or wanted by Target. An
+// incomplete replica must also not fill a row in which only the owner could make room.
 func (s *State) mayKeepIncomplete(complete []route.NodeID) bool {
 	lives := s.living()
 	for slot := range uint16(route.Slots) {
-		for _, id := range s.Table.Replicas(slot) {
+		row := s.Table.Replicas(slot)
+		if len(row) == route.CopiesMax && lastSurplus(row, s.Target.Replicas(slot)) == 0 {
+			return false
+		}
+		for _, id := range row {
 			if !lives[id] || !slices.Contains(complete, id) && !s.Target.Has(slot, id) {
 				return false
 			}

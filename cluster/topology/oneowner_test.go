@@ -188,3 +188,13 @@ func TestDelayedReportIsIgnored(t *testing.T) {
 		}
 	}
 }
+
+func TestIncompleteReplicasDoNotBlockEachOther(t *testing.T) {
+	s := newCopied(t, true, route.CopiesMax+1, route.CopiesMax)
+	lagging := s.Table.Replicas(7)[route.CopiesMax-1]
+	s.Member(1).Phase = Draining
+	s.Target = withAllRows(s.Target, s.Target.Epoch, placeWhole(s.Target.Replicas(0), s.PlacementMembers(), s.Copies))
+	s.RemoveStaleReplicas(&Copy{From: 1, To: lagging, Slots: []uint16{7}})
+	s.AddReplicas(&Copy{From: 1, To: s.Target.Replicas(0)[route.CopiesMax-1], Slots: []uint16{7}})
+	finishSyncs(t, s)
+}
