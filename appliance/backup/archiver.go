@@ -36,7 +36,7 @@ const (
 	// scheduledPauseMax bounds the growing pause between attempts at a scheduled copy, each of which may fill the disk.
 	scheduledPauseMax = 30 * time.Minute
 	remindsEvery      = 10 * time.Minute
-	// hurriedCopiesMax limits the unscheduled copies between two scheduled ones.
+	// hurriedCopiesMax limits the unscheduled copies within any period of ArchiveOptions.BackupEvery.
 	hurriedCopiesMax = 4
 )
 
@@ -88,7 +88,7 @@ type part struct {
 	whole    bool          // all slots are being archived
 	backoff  time.Duration // the pause after the last failure of a scheduled copy
 	covering []*job        // the jobs that last covered all slots
-	hurried  time.Time     // when a copy was last taken ahead of the schedule
+	hurried  []time.Time   // when the recent copies were taken ahead of the schedule
 
 	// Owned by the supervisor.
 	noted reach
@@ -126,10 +126,11 @@ func (j *job) hurry() bool {
 	a, p := j.archiver, j.part
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if j.outdated || !p.hurried.IsZero() && time.Since(p.hurried) < a.BackupEvery/hurriedCopiesMax {
+	p.hurried = slices.DeleteFunc(p.hurried, func(t time.Time) bool { return time.Since(t) >= a.BackupEvery })
+	if j.outdated || len(p.hurried) >= hurriedCopiesMax {
 		return false
 	}
-	j.outdated, p.hurried = true, time.Now()
+	j.outdated, p.hurried = true, append(p.hurried, time.Now())
 	return true
 }
 

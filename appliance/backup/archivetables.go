@@ -18,6 +18,7 @@ import (
 	"github.com/pandabeardb/panda/appliance/mysqld"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
@@ -51,6 +52,9 @@ type shardCopy struct {
 	last      extent // the extent of the file that the cursor is in
 	unlogging bool   // tables are being changed without the binary log
 	call      *call  // nil: not connected
+
+	recorded eventStates      // as in the journal
+	reported []sql.EventState // by the last pull
 }
 
 func (a *tableArchiver) run(ctx context.Context, j *job) error {
@@ -154,7 +158,7 @@ func (a *Archiver) open(stored *series) (*tableSeries, error) {
 		if t.Binlog == nil || !t.Settings.Complete {
 			return nil, t.wrap(errors.New("the server has no binary log, or runs an older release"))
 		}
-		s.shards[t.Shard] = &shardCopy{shard: t.Shard, settings: t.Settings.Digest(),
+		s.shards[t.Shard] = &shardCopy{shard: t.Shard, settings: t.Settings.Digest(), recorded: eventStates{},
 			cursor: mysqld.LogCursor{Next: mysqld.Position{File: t.Binlog.File}, Marked: *t.Binlog, Mark: t.BinlogMark}}
 	}
 	s.journal, err = stored.eachEntry(func(e *entry) bool {
@@ -171,7 +175,7 @@ func (a *Archiver) open(stored *series) (*tableSeries, error) {
 // event.
 func (s *tableSeries) shard(number int) *shardCopy {
 	if s.shards[number] == nil {
-		s.shards[number] = &shardCopy{shard: number}
+		s.shards[number] = &shardCopy{shard: number, recorded: eventStates{}}
 	}
 	return s.shards[number]
 }
@@ -179,6 +183,9 @@ func (s *tableSeries) shard(number int) *shardCopy {
 // advance applies a journal entry to the series.
 func (s *tableSeries) advance(e *entry) {
 	s.through = e.Through
+	for shard, states := range e.Events {
+		s.shard(shard).recorded.add(states, e.At, time.Time{})
+	}
 	for _, f := range e.Files {
 		if f.Cursor != nil {
 			s.shard(f.Shard).cursor, s.shard(f.Shard).last = *f.Cursor, f
@@ -228,7 +235,7 @@ func (s *tableSeries) round(ctx context.Context) (more bool, err error) {
 	case !placesAlike(layout, s.backup.Layout):
 		return false, gapError{errors.New("databases are being spread")}
 	}
-	e := &entry{Through: s.through}
+	e := &entry{Through: s.through, Events: map[int][]sql.EventState{}}
 	var mu sync.Mutex
 	var pulling sync.WaitGroup
 	for shard, node := range nodes {
@@ -242,6 +249,9 @@ func (s *tableSeries) round(ctx context.Context) (more bool, err error) {
 				return
 			}
 			e.Files, more = append(e.Files, files...), more || !complete
+			if changed := c.recorded.changes(c.reported); changed != nil {
+				e.Events[shard] = changed
+			}
 		})
 	}
 	pulling.Wait()
@@ -297,7 +307,7 @@ func (c *shardCopy) pull(ctx context.Context, s *tableSeries, q request) (grown 
 			if w.closeFile(); len(w.grown) > 0 {
 				w.grown[len(w.grown)-1].Cursor = r.Log
 			}
-			c.unlogging = r.Unlogging
+			c.unlogging, c.reported = r.Unlogging, r.Events
 			return w.grown, r.Complete, w.failure
 		}
 	}

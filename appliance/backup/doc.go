@@ -37,6 +37,7 @@
 //	keys/TIME-nodeNUMBER/changes    of some slots: frames 'S', 'T' a group with its time, and 'J' a keyState
 //	keys/TIME-nodeNUMBER/JOURNAL    a line each second: the time up to which the files are complete, and the files' sizes and sums
 //
+// The journal of the tables also records the states of scheduled events, which the binary log lacks (eventstates.go).
 // A replay of tables stops at a commit time from the journal; event timestamps are used only between two journal
 // entries. For keys, a restore picks a series for each slot, and turns those into a temporary backup.
 // The first series of keys after a restart copies the data folder's snapshot and log, and so begins where the

@@ -287,6 +287,21 @@ func TestUntilReplaysSpreadShards(t *testing.T) {
 	wantRefusal(t, "has created a shard since the backup", append(restore, filepath.Join(root, "refused"))...)
 }
 
+func TestUntilNumbersRowsAsTheClusterDid(t *testing.T) {
+	testenv.LongOnly(t)
+	n, root := newClusterHistory(t).nodes[0], t.TempDir()
+	sql := n.dialSQL()
+	must(t, sql.Each("CREATE DATABASE d; CREATE TABLE d.t (n INT); INSERT INTO d.t VALUES (3), (1), (2)", nil))
+	n.awaitArchived(time.Now()) // a node runs one backup at a time
+	panda(t, 0, "backup", root+"/backup", "--pid", n.id, "--only", "tables")
+	must(t, sql.Each("ALTER TABLE d.t ADD id SERIAL", nil))
+	panda(t, 0, "restore", root+"/backup", "--until", n.nextSecond(), "--data", root+"/restored")
+	const rows = "SELECT n, id FROM d.t ORDER BY id"
+	if got, want := query(t, mysqld.StartPanda(t, root+"/restored/mysql").Conn, rows), query(t, sql, rows); got != want {
+		t.Errorf("got the rows %s, want %s", got, want)
+	}
+}
+
 func TestServiceFindsOrRefusesARestoredFolder(t *testing.T) {
 	root := t.TempDir()
 	dir, state := filepath.Join(root, "backup"), filepath.Join(root, "state")

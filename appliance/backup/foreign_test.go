@@ -78,6 +78,7 @@ func TestUntilRefusesChangesOfOtherPrograms(t *testing.T) {
 		{"", "", "REPAIR NO_WRITE_TO_BINLOG TABLE d.m USE_FRM", "REPAIR TABLE has rebuilt d.m", nil},
 		{"INSERT INTO d.i VALUES (1), (2)", "", "ALTER IGNORE TABLE d.i ADD UNIQUE (n)", "dropped rows of d.i in an order", nil},
 		{"CREATE TABLE d.keyless (n INT) SELECT 1 n UNION SELECT 2", "", "ALTER TABLE d.keyless ADD id SERIAL", "rows of d.keyless in an order", nil},
+		{"CREATE TABLE d.prefix (s CHAR(9) NOT NULL, UNIQUE (s(3))) SELECT 1 s UNION SELECT 2", "", "ALTER TABLE d.prefix ADD id SERIAL", "rows of d.prefix in an order", nil},
 		{"CHECK TABLE d.p", `f='d/p#P#p1.MYD'; cp -p $f ../time; printf x | dd of=$f bs=1 seek=2 conv=notrunc; touch -r ../time $f`, // as a failing disk would
 			"ALTER TABLE d.p REPAIR PARTITION p1", "REPAIR TABLE has rebuilt d.p", func() { s.Stop() }},
 	} {
@@ -119,7 +120,8 @@ func TestOrdinaryWorkLeavesNoNote(t *testing.T) {
 			CREATE DATABASE e; USE e; CREATE TABLE t ENGINE=MyISAM SELECT * FROM d.m; CREATE TABLE u (n INT NOT NULL) ENGINE=MERGE UNION=(t); INSERT INTO t VALUES (1);
 			DROP TABLE u; CREATE TRIGGER g BEFORE INSERT ON t FOR EACH ROW SET @a = 1; CREATE VIEW v AS SELECT 1; RENAME TABLE t TO r; TRUNCATE r;
 			ALTER TABLE r ENGINE=CSV; ALTER TABLE r ENGINE=InnoDB; ALTER TABLE r ADD KEY (n);
-			INSERT INTO r VALUES (1), (2); ALTER IGNORE TABLE r ADD PRIMARY KEY (n); ALTER TABLE r ADD id SERIAL; ALTER DATABASE e CHARACTER SET utf8; DROP DATABASE e; USE d;
+			INSERT INTO r VALUES (1), (2); ALTER IGNORE TABLE r ADD PRIMARY KEY (n); ALTER TABLE r ADD id SERIAL;
+			CREATE TABLE k (n INT PRIMARY KEY) ENGINE=MyISAM SELECT n FROM r; ALTER TABLE k MODIFY n INT AUTO_INCREMENT; ALTER DATABASE e CHARACTER SET utf8; DROP DATABASE e; USE d;
 			GRANT SELECT ON d.* TO u%d; SELECT 1 INTO OUTFILE 'export%[1]d.CSV'; FLUSH TABLES; FLUSH LOGS; BEGIN; `+rows+"; COMMIT", i)
 		end()
 		s.shell("chmod -R g+w .; mv ../data ../moved; cp -a ../moved ../data; rm -r ../moved")

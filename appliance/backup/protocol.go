@@ -8,6 +8,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/datadir"
+	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/slab"
 )
 
@@ -102,6 +103,7 @@ type report struct {
 	Log       *mysqld.LogCursor `json:"log,omitempty"`  // the cursor after that data
 	Complete  bool              `json:"complete,omitempty"`
 	Unlogging bool              `json:"unlogging,omitempty"` // as mysqld.LogTail.IsUnlogging
+	Events    []sql.EventState  `json:"events,omitempty"`    // of all scheduled events
 	Gap       string            `json:"gap,omitempty"`       // why the log does not continue at the cursor
 }
 

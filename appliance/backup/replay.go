@@ -2,6 +2,7 @@ package backup
 
 import (
 	"bufio"
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -42,6 +43,8 @@ type shardLog struct {
 	committed mysqld.Position
 	seen      time.Time
 	unsampled string // why the events after l.committed may be past the time limit; "" if they are not
+
+	events eventStates // at the time limit; only an archive has them
 }
 
 // isLate reports whether the event that ends at the given position happened at or after the stop time.
@@ -76,7 +79,8 @@ type logPlayer struct {
 	unsure  bool          // only event timestamps indicate that the last events were committed before the stop time
 }
 
-func (r *restorer) replay(s *ShardTables, log *shardLog) error {
+// replay applies a shard's log. clustered means that a cluster wrote it.
+func (r *restorer) replay(s *ShardTables, log *shardLog, clustered bool) error {
 	total := -int64(log.from.Offset)
 	for _, name := range log.files {
 		if info, err := os.Stat(filepath.Join(log.dir, name)); err == nil {
@@ -86,7 +90,7 @@ func (r *restorer) replay(s *ShardTables, log *shardLog) error {
 	r.progress.begin("replaying the binary log", total)
 	l := &logPlayer{restorer: r, log: log, sealed: s.Settings.Complete, digest: s.Settings.Digest(), applied: log.from}
 	ordered := false
-	options := sql.ReplayOptions{Settings: s.Settings, HadRows: s.HadRows, Temporary: s.TemporaryTables, Inexact: r.inexact, OrderDependent: func(text []byte) {
+	options := sql.ReplayOptions{Settings: s.Settings, Replica: clustered, HadRows: s.HadRows, Temporary: s.TemporaryTables, Inexact: r.inexact, OrderDependent: func(text []byte) {
 		if !ordered {
 			r.warn(fmt.Sprintf("statements such as %.200q depend on the order in which rows are read; binlog_format=ROW rules out any difference", text))
 		}
@@ -97,6 +101,9 @@ func (r *restorer) replay(s *ShardTables, log *shardLog) error {
 		err := l.playFiles()
 		if err == nil && l.unsure && log.unsampled != "" {
 			err = r.inexact(log.unsampled)
+		}
+		if err == nil {
+			err = replayer.RestoreEventStates(log.events, cmp.Or(log.time, l.eventTime.Add(time.Second)))
 		}
 		if replayer.Statements() > 0 && !s.Settings.Complete {
 			r.warn("the release that wrote this backup did not record its options, so logged statements ran with the default ones and this host's time zone")

@@ -180,7 +180,7 @@ func (r *restorer) restoreShards(b *Backup, logs map[int]*shardLog) error {
 		r.TableBytes += Size(s.Files)
 		err := r.restoreTables(b, s)
 		if err == nil && logs != nil {
-			err = r.replay(s, logs[s.Shard])
+			err = r.replay(s, logs[s.Shard], b.Tables.Replica)
 		}
 		if err != nil {
 			return s.wrap(err)

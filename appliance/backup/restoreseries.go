@@ -50,9 +50,16 @@ func (r *restorer) restoreSeries(s *series) error {
 	}
 	t, logs, seen := r.TablesTime, map[int]*shardLog{}, time.Time{}
 	known := s.From // the last entry before t
+	events := map[int]eventStates{}
 	_, err = r.readUpTo(s, t, func(e *entry) {
 		if seen = e.At; !seen.After(t) {
 			known = seen
+		}
+		for shard, states := range e.Events {
+			if events[shard] == nil {
+				events[shard] = eventStates{}
+			}
+			events[shard].add(states, e.At, r.to.Replay.Time)
 		}
 		for _, f := range e.Files {
 			name := path.Base(f.Name)
@@ -72,7 +79,7 @@ func (r *restorer) restoreSeries(s *series) error {
 		return err
 	}
 	for _, number := range slices.Sorted(maps.Keys(logs)) {
-		if logs[number].seen = seen; !slices.ContainsFunc(b.allShards(), func(t ShardTables) bool { return t.Shard == number }) {
+		if logs[number].seen, logs[number].events = seen, events[number]; !slices.ContainsFunc(b.allShards(), func(t ShardTables) bool { return t.Shard == number }) {
 			initial := mysqld.SnapshotState{Binlog: &logs[number].from, Settings: b.Tables.Settings}
 			b.Shards = append(b.Shards, ShardTables{number, Tables{SnapshotState: initial}})
 		}

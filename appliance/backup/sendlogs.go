@@ -216,7 +216,7 @@ func sendTail(ctx context.Context, tail *mysqld.LogTail, from mysqld.LogCursor, 
 	if err != nil {
 		return err
 	}
-	return writeMessage(out, report{Log: &next, Complete: complete, Unlogging: tail.IsUnlogging()})
+	return writeMessage(out, report{Log: &next, Complete: complete, Unlogging: tail.IsUnlogging(), Events: tail.EventStates})
 }
 
 // dataFrames is an io.Writer that sends each piece as a frame of data.

@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/mysqld"
+	"github.com/pandabeardb/panda/disk/sql"
 	"github.com/pandabeardb/panda/internal/durable"
 	"github.com/pandabeardb/panda/slab"
 )
@@ -69,6 +70,8 @@ type entry struct {
 	At      time.Time `json:"at"`      // everything in the files up to this entry happened at or before this time
 	Through time.Time `json:"through"` // the files contain everything that happened before this time
 	Files   []extent  `json:"files,omitempty"`
+	// Events has, for each shard, the scheduled events whose state has changed since the previous entry.
+	Events map[int][]sql.EventState `json:"events,omitempty"`
 }
 
 // An extent records the length and checksum of a series' file at one point in time.

@@ -95,6 +95,22 @@ func TestVerifyFindsInexactStatements(t *testing.T) {
 	wantGapsAreRefusals(t, root+"/archive")
 }
 
+func TestVerifyTellsAStatementOnACopiedTableFromDamage(t *testing.T) {
+	testenv.LongOnly(t)
+	root := t.TempDir()
+	n := startNode(t, "--data", root+"/data", "--mysql", "--archive", root+"/archive")
+	sql := n.dialSQL()
+	n.awaitArchived(time.Now())
+	must(t, sql.Each("CREATE DATABASE d; CREATE TABLE d.t (n INT) ENGINE=MyISAM; FLUSH TABLES", nil))
+	must(t, exec.Command("sh", "-ec", "cd $0/data/mysql/d; for e in frm MYD MYI; do cp t.$e x.$e; done", root).Run())
+	must(t, sql.Each("ALTER TABLE d.x ENGINE=InnoDB", nil))
+	n.nextSecond()
+	n.stop()
+	if out := panda(t, 2, "backup", "--verify", root+"/archive"); !strings.Contains(out, "added d/x.") || !strings.Contains(out, "even that fails") {
+		t.Error(out)
+	}
+}
+
 func TestVerifyFindsTimesWithoutCommitTimes(t *testing.T) {
 	testenv.LongOnly(t)
 	root := t.TempDir()

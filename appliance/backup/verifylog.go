@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sort"
+	"strings"
 	"time"
 
 	"github.com/pandabeardb/panda/appliance/mysqld"
@@ -168,11 +169,19 @@ func (v *logSurvey) replay(p *Progress) (err error) {
 		return nil
 	}
 	r := &restorer{ctx: v.ctx, to: Destination{Replay: &Replay{}, Inexact: true}, progress: p}
-	r.TablesTime, r.onInexact = v.through, func(reason string, at time.Time) { v.note(reason+needsInexact, at) }
+	diverged := false
+	r.TablesTime, r.onInexact = v.through, func(reason string, at time.Time) {
+		diverged = true
+		v.note(reason+needsInexact, at)
+	}
 	if r.staging, err = os.MkdirTemp(parent, "panda-verify-"); err != nil {
 		return err
 	}
-	if err = r.restoreSeries(v.series); err != nil {
+	if err = r.restoreSeries(v.series); err != nil && diverged { // the files are intact, but a statement may need what the log lacks
+		cause, _, _ := strings.Cut(err.Error(), "\n")
+		v.doubt.Reason += fmt.Sprintf(", and even that fails after %s: %s", formatTime(r.eventTime), cause)
+		err = nil
+	} else if err != nil {
 		err = fmt.Errorf("a restore of %s in %s fails: %w", v.dir, parent, err)
 	}
 	return errors.Join(err, os.RemoveAll(r.staging))
@@ -198,7 +207,7 @@ func (v *logSurvey) unsampled() []Gap {
 		if first > last || v.entries[last].at.Sub(known) <= unsampledMax || !isUnsure(v.entries[first:last+1], t) {
 			return ""
 		}
-		return "the archive has no commit times, as after a crash or a failure to write it" + needsInexact
+		return "the archive has no commit times, as during its first copy of the tables, after a crash, or while it could not be written" + needsInexact
 	})
 }
 

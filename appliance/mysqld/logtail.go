@@ -42,6 +42,8 @@ type LogTail struct {
 	server   *Server
 	settings string
 	hold     *logfiles.Reader
+	// EventStates are the states of the scheduled events, as of the end of the log that the last Read saw.
+	EventStates []sql.EventState
 }
 
 // TailLog returns a LogTail for the node's own server, or for its replica of a shard. `settings` is the digest of the
@@ -75,6 +77,7 @@ func (t *LogTail) Read(ctx context.Context, from LogCursor, write func(file stri
 	}
 	defer r.Close()
 	end := Position(files.End())
+	t.EventStates = m.engine.EventStates()                                         // read later than the end, so that an event whose changes are copied counts as executed
 	if m.sharers.Load() == 0 && m.engine.ReplaySettings().Digest() != t.settings { // a cluster logs only rows
 		return from, false, fmt.Errorf("%w: the server's options have changed", ErrLogGap)
 	}

@@ -81,16 +81,18 @@ func (c *copyAlter) fill(order []ast.OrderItem) (err error) {
 // dependedOnRowOrder reports whether the copy could have had another result on a server that has replayed the binary
 // log. That server has the same rows, but their order is the same only if a key determines it.
 func (c *copyAlter) dependedOnRowOrder() bool {
-	old, d := c.source.Table, c.definition
-	if isOrderedByKey(old) {
-		return false
-	}
-	auto := slices.IndexFunc(d.Table.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement })
-	numbered := auto >= 0 && (d.Origin[auto] < 0 || old.Columns[d.Origin[auto]].Check != disk.CheckAutoIncrement)
-	return numbered && c.copied > 1 || c.session.dmlState.Dropped > 0
+	done := &c.session.dmlState.Progress
+	return !isClusteredByKey(c.source.Table) && (done.Numbered && c.copied > 1 || done.Dropped > 0 && c.statement.Ignore)
 }
 
-// isOrderedByKey reports whether a table's rows are stored in the order of a unique key.
+// isClusteredByKey reports whether a table's rows are stored in the order of a unique key.
+func isClusteredByKey(t *disk.Table) bool {
+	return t.RowEngine() == disk.InnoDB && slices.ContainsFunc(t.Indexes, func(x disk.Index) bool {
+		return x.Primary() || x.Unique && !slices.ContainsFunc(x.Parts, func(p disk.KeyPart) bool { return p.Prefix || t.Columns[p.Column].Nullable() })
+	})
+}
+
+// isOrderedByKey is like isClusteredByKey, but also accepts a key on a prefix. Replicas of all releases must agree on it.
 func isOrderedByKey(t *disk.Table) bool {
 	return t.RowEngine() == disk.InnoDB && ddl.HasNotNullUniqueKey(t)
 }

@@ -81,6 +81,8 @@ func (s *Server) FilledMemoryTables() []string { return s.tables.FilledMemoryTab
 // ReplayOptions configure a Replayer.
 type ReplayOptions struct {
 	Settings ReplaySettings
+	// Replica means that a cluster wrote the log.
+	Replica bool
 	// HadRows reports whether the MEMORY table at path may have had rows at the start of the replay.
 	HadRows func(path string) bool
 	// Temporary lists the temporary tables that existed where the replay begins.
@@ -135,6 +137,7 @@ func (s *Server) NewReplayer(o ReplayOptions) (_ *Replayer, err error) {
 			h.unknown[t.Path] = true
 		}
 	}
+	h.sortsCopies = o.Replica
 	h.variables.BinaryLog, h.variables.MaxHeapTableSize = false, math.MaxInt64
 	h.applier = applier.New(h, applier.Options{RowOptions: applier.RowOptions{Variables: s.variables, FoldNames: s.options.FoldNames},
 		OrderDependent: func(q *applier.Statement) { o.OrderDependent(q.Text) }})

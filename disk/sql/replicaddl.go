@@ -307,10 +307,11 @@ func (s schemaChange) pinAlter(details *disk.Details) {
 // key in different orders. Without a fixed order they would assign different AUTO_INCREMENT values, or keep different
 // duplicates.
 func (s schemaChange) replicaCopyOrder(source *planner.Source, d *ddl.Builder, ordered []ast.OrderItem, ignore bool) ([]ast.OrderItem, error) {
-	if s.server.replica == nil || s.isTemporary(source.Schema, source.Name) {
+	replays := s.client.replicator != nil && s.client.replicator.sortsCopies
+	if s.server.replica == nil && !replays || s.isTemporary(source.Schema, source.Name) {
 		return ordered, nil
 	}
-	if !isReplicatedTable(source) && isReplicatedTable(&planner.Source{Schema: source.Schema, Name: source.Name, Table: &d.Table}) && source.Rows.Count() > 0 {
+	if !replays && !isReplicatedTable(source) && isReplicatedTable(&planner.Source{Schema: source.Schema, Name: source.Name, Table: &d.Table}) && source.Rows.Count() > 0 {
 		return nil, errno.New(errno.NotSupportedYet, "converting a table whose rows only the leader has; use CREATE TABLE ... SELECT")
 	}
 	numbers := slices.ContainsFunc(d.Table.Columns, func(c disk.Column) bool { return c.Check == disk.CheckAutoIncrement })

@@ -51,6 +51,8 @@ type replicator struct {
 	zone                  *time.Location
 	clientAsked, clientID uint16
 	schemaCollations      map[string]uint16
+
+	sortsCopies bool // it replays a cluster's log, so ALTER TABLE must copy rows in replicaCopyOrder
 }
 
 // newReplicator connects a session that has all privileges and the server's settings.

@@ -65,6 +65,7 @@ func (w *Writer) copyRows(from *planner.Source, next func() (*disk.Row, error), 
 		}
 		if err == nil {
 			err = w.passExplicitID(w.assignAutoIncrement(made), false)
+			w.Numbered = w.Numbered || w.generatedID != 0
 		}
 		if err == nil {
 			err = w.insert(made, false)

@@ -1,0 +1,55 @@
+package backup_test
+
+import (
+	"testing"
+	"time"
+
+	"github.com/pandabeardb/panda/internal/testenv"
+	"github.com/pandabeardb/panda/wire/compat/mysqld"
+)
+
+const feeEvent = `CREATE DATABASE d; CREATE TABLE d.t (n INT); INSERT INTO d.t VALUES (100);
+	CREATE EVENT d.fee ON SCHEDULE AT NOW() + INTERVAL 1 SECOND ON COMPLETION PRESERVE DO UPDATE d.t SET n = n - 10`
+
+func TestArchiveRestoresTheStatesOfEvents(t *testing.T) {
+	testenv.LongOnly(t)
+	root := t.TempDir()
+	n := startNode(t, "--data", root+"/data", "--mysql", "--archive", root+"/archive")
+	sql := n.dialSQL()
+	n.awaitArchived(time.Now())
+	const events = "SELECT name, status, last_executed, created, modified, (SELECT n FROM d.t) FROM mysql.event ORDER BY name"
+	seen := map[string]string{}
+	for _, statements := range []string{
+		feeEvent + "; CREATE EVENT d.hourly ON SCHEDULE EVERY 1 HOUR STARTS NOW() + INTERVAL 4 SECOND DO DO 1; DO SLEEP(1)", // the scheduler is off
+		"SET GLOBAL event_scheduler = ON; DO SLEEP(3)",
+		"ALTER EVENT d.fee ON SCHEDULE AT NOW() + INTERVAL 1 HOUR", // it stays disabled
+	} {
+		must(t, sql.Each(statements, nil))
+		at := n.nextSecond()
+		seen[at] = query(t, sql, events)
+	}
+	seen["end"] = query(t, sql, events)
+	n.stop()
+	for until, want := range seen {
+		dir := t.TempDir()
+		panda(t, 0, "restore", root+"/archive", "--mysql-datadir", dir, "--until", until)
+		if got := query(t, mysqld.StartPanda(t, dir).Conn, events); got != want {
+			t.Errorf("at %s: got %s, want %s", until, got, want)
+		}
+	}
+}
+
+func TestUntilRefusesAnEventThatMayHaveRun(t *testing.T) {
+	testenv.LongOnly(t)
+	t.Parallel()
+	s := startLogging(t, "--binlog-format=ROW", "--event-scheduler=ON")
+	s.backUp()
+	s.Must(feeEvent + "; CREATE EVENT d.later ON SCHEDULE AT NOW() + INTERVAL 1 HOUR DO DO 1")
+	testenv.Await(t, "the event", func() bool { return query(t, s.Conn, "SELECT n FROM d.t") == "90" })
+	s.Stop()
+	wantRefusal(t, "event d.fee was due", s.restoring("--until", "end")...)
+	panda(t, 0, s.restoring("--until", "end", "--allow-inexact")...)
+	if got := s.restored("SELECT GROUP_CONCAT(status ORDER BY name) FROM mysql.event"); got[0] != "DISABLED,ENABLED" {
+		t.Errorf("got %s", got)
+	}
+}

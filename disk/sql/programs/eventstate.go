@@ -1,0 +1,46 @@
+package programs
+
+import (
+	"fmt"
+	"time"
+)
+
+// An EventName identifies an event.
+type EventName struct {
+	Schema string `json:"schema"`
+	Name   string `json:"name"`
+}
+
+// An EventState holds the attributes of an event that replaying the binary log does not reproduce. The scheduler and a
+// slave set them without logging it. The times are Unix seconds.
+type EventState struct {
+	EventName
+	Modified   int64  `json:"modified"`           // of the definition to which the state belongs
+	Executed   int64  `json:"executed,omitempty"` // 0: never
+	Status     string `json:"status"`
+	Originator uint32 `json:"originator"`
+}
+
+// State returns the event's state.
+func (d *EventDefinition) State() EventState {
+	s := EventState{EventName: EventName{d.Schema, d.Name}, Modified: d.Modified.Unix(), Status: d.Status, Originator: d.Originator}
+	if !d.LastExecuted.IsZero() {
+		s.Executed = d.LastExecuted.Unix()
+	}
+	return s
+}
+
+// IsOverdue reports whether a one-time event was due before t, and has yet to run.
+func (d *EventDefinition) IsOverdue(t time.Time) bool {
+	return !d.At.IsZero() && d.At.Before(t) && !d.nextDue(t).IsZero()
+}
+
+// UpdateSQL returns the statement that stores the state in mysql.event.
+func (s EventState) UpdateSQL() string {
+	executed := "NULL"
+	if s.Executed != 0 {
+		executed = quoteString(time.Unix(s.Executed, 0).UTC().Format(time.DateTime))
+	}
+	return fmt.Sprintf("UPDATE mysql.event SET last_executed=%s, status=%s, originator=%d, created=created, modified=modified WHERE db=%s AND name=%s",
+		executed, quoteString(s.Status), s.Originator, quoteString(s.Schema), quoteString(s.Name))
+}
