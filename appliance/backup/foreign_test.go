@@ -73,7 +73,7 @@ func TestUntilRefusesChangesOfOtherPrograms(t *testing.T) {
 		{"INSERT INTO d.p VALUES (3)", "cp -p ../old/p#P#* d", "", "changed d/p#P#p", func() { s.Kill() }},
 		{"", "touch d/i.ibd", "", "changed d/i.ibd", func() { s.Stop() }},
 		{"", "touch -d '2 seconds' ibdata1", "", "changed ibdata1", func() { s.Kill() }},
-		{"INSERT INTO d.m VALUES (8), (9)", `cp -p d/m.MYD ../time; head -c -7 ../time > d/m.MYD; head -c 7 /dev/zero >> d/m.MYD; touch -r ../time d/m.MYD`,
+		{"INSERT INTO d.m VALUES (8), (9)", `cp -p d/m.MYD ../time; head -c -7 ../time > d/m.MYD; head -c 7 /dev/zero >> d/m.MYD; touch -r ../time d/m.MYD; rm d/m.crc.opt`, // without checksums, this is a torn write
 			"SELECT * FROM d.m", "has dropped rows of d/m", func() { s.Kill() }},
 		{"", "", "REPAIR NO_WRITE_TO_BINLOG TABLE d.m USE_FRM", "REPAIR TABLE has rebuilt d.m", nil},
 		{"INSERT INTO d.i VALUES (1), (2)", "", "ALTER IGNORE TABLE d.i ADD UNIQUE (n)", "dropped rows of d.i in an order", nil},

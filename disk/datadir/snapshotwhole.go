@@ -94,7 +94,7 @@ func (c *wholeCheck) checkHead(name string, head []byte) error {
 func (s *Snapshot) checkTables(alive func() error) error {
 	view := newSnapshotView(s, alive)
 	d := &Dir{disk: view, o: Options{Write: true}, csv: csv.New(view, false, s.whole.boot, nil), archive: archive.New(view, false, s.whole.boot),
-		myisam: myisam.Open(view, myisam.Options{})}
+		myisam: myisam.Open(view, myisam.Options{Boot: s.whole.boot})}
 	var schemas []Name
 	for _, f := range s.files {
 		var err error

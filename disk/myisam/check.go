@@ -2,6 +2,7 @@ package myisam
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"hash/crc32"
 	"slices"
@@ -49,6 +50,9 @@ func (e *Engine) Check(t *disk.Table, damaged func(error)) (*Check, error) {
 	}
 	if r.size < r.header.State.DataBytes {
 		damaged(&PlaceError{r.name, r.size, ErrShort})
+	}
+	if err := e.verifyDigest(t.Path, r.header); errors.Is(err, ErrMismatch) { // checkRows reports what it cannot read
+		damaged(err)
 	}
 	if err := r.checkRows(c); err != nil {
 		return nil, err

@@ -37,9 +37,11 @@ type checkedFile struct {
 
 	mu sync.RWMutex // readers set unknown checksums atomically
 	blockSums
-	head    []byte      // a copy of the file's header, which has one checksum
-	learned atomic.Bool // a read has set a checksum
-	pending []uint32    // memory for WriteAt
+	head    []byte        // a copy of the file's header, which has one checksum
+	learned atomic.Bool   // a read has set a checksum
+	known   atomic.Int64  // the number of blocks that have a checksum
+	digest  atomic.Uint32 // the sum of their digestTerm
+	pending []uint32      // memory for WriteAt
 	block   []byte
 }
 
@@ -49,6 +51,38 @@ func blockCount(size, blockBytes int64) int64 { return min((size+blockBytes-1)/b
 func (f *checkedFile) resize(size int64) {
 	f.size = size
 	f.sums = append(f.sums, make([]uint32, blockCount(size, f.blockBytes)-int64(len(f.sums)))...)
+}
+
+// adopt takes over saved checksums.
+func (f *checkedFile) adopt(saved blockSums) {
+	f.blockSums = saved
+	known, digest := int64(0), uint32(0)
+	for b, sum := range f.sums {
+		if digest += digestTerm(int64(b), sum); sum != unknownSum {
+			known++
+		}
+	}
+	f.known.Store(known)
+	f.digest.Store(digest)
+}
+
+// setSum changes a block's checksum.
+func (f *checkedFile) setSum(b int64, sum uint32) {
+	old := atomic.SwapUint32(&f.sums[b], sum)
+	f.digest.Add(digestTerm(b, sum) - digestTerm(b, old))
+	switch {
+	case old == unknownSum && sum != unknownSum:
+		f.known.Add(1)
+	case old != unknownSum && sum == unknownSum:
+		f.known.Add(-1)
+	}
+}
+
+// currentDigest returns the file's digest. ok is false if a block has no checksum.
+func (f *checkedFile) currentDigest() (digest uint32, ok bool) {
+	f.mu.Lock() // readers set checksums, too
+	defer f.mu.Unlock()
+	return f.digest.Load(), f.known.Load() == int64(len(f.sums))
 }
 
 // blocks returns the checked blocks that a range of bytes touches.
@@ -106,7 +140,7 @@ func (f *checkedFile) verify(b int64, data []byte) error {
 		}
 		f.damaged(err)
 	}
-	atomic.StoreUint32(&f.sums[b], have)
+	f.setSum(b, have)
 	f.learned.Store(true)
 	return nil
 }
@@ -151,11 +185,11 @@ func (f *checkedFile) WriteAt(p []byte, offset int64) (int, error) {
 		copy(f.head[offset:], p)
 	}
 	if last := f.size / f.blockBytes; offset > f.size && last < int64(len(f.sums)) { // the gap before offset extends the last block
-		f.sums[last] = unknownSum
+		f.setSum(last, unknownSum)
 	}
 	f.resize(max(f.size, to))
-	if first < end {
-		copy(f.sums[first:], f.pending)
+	for i, sum := range f.pending {
+		f.setSum(first+int64(i), sum)
 	}
 	return n, err
 }

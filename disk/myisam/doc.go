@@ -48,6 +48,11 @@
 // While a table is marked as open, the saved checksums describe its earlier rows. Before it overwrites those, the store
 // sets one of 32 bits in the header and syncs it. After a crash, the checksums of the other regions still apply.
 //
+// A digest covers the whole .MYD file of such a table: the sum of its blocks' CRCs, each multiplied by an odd number.
+// The state that a statement writes at its end includes the digest, and the next statement clears it before it changes
+// a row. Neither write is synced, so a tag ties the digest to the stamp and to dio.Boot: it applies after a crash of the
+// process between two statements, and not after a power failure. A table has a digest only if all its blocks have checksums.
+//
 // # Limits
 //
 // Changing a table disables its FULLTEXT and SPATIAL indexes in the file, as DISABLE KEYS does.

@@ -20,6 +20,7 @@ var (
 	// ErrMismatch means that a block has changed since its checksum was computed.
 	ErrMismatch = errors.New("the checksum is wrong; restore the table's files, or use REPAIR TABLE, which keeps the rows as they are now")
 	errHeader   = fmt.Errorf("in the header, %w", ErrMismatch)
+	errDigest   = fmt.Errorf("the file has changed since the server last wrote it: %w", ErrMismatch)
 	// ErrKeyDisabled means that another program has stopped maintaining an index.
 	ErrKeyDisabled = errors.New("it is disabled; ALTER TABLE ... ENABLE KEYS builds it")
 	// ErrOpen means that the server that had the table open did not shut down cleanly.
@@ -37,7 +38,16 @@ type PlaceError struct {
 	Err    error
 }
 
-func (e *PlaceError) Error() string { return fmt.Sprintf("%s: offset %d: %v", e.File, e.Offset, e.Err) }
+// unknownOffset is the Offset of damage that may be anywhere in the file.
+const unknownOffset = -1
+
+func (e *PlaceError) Error() string {
+	if e.Offset == unknownOffset {
+		return fmt.Sprintf("%s: %v", e.File, e.Err)
+	}
+	return fmt.Sprintf("%s: offset %d: %v", e.File, e.Offset, e.Err)
+}
+
 func (e *PlaceError) Unwrap() error { return e.Err }
 
 // isInData reports whether an error begins with a wrong checksum in a data file.

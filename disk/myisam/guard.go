@@ -26,7 +26,7 @@ type guard struct {
 
 // renewStamp updates a closed table's state for a new checksum file.
 func (s *State) renewStamp() {
-	s.stamp, s.overwritten, s.writes = rand.Uint64()|1, 0, 0
+	s.stamp, s.overwritten, s.writes, s.digest = rand.Uint64()|1, 0, 0, 0
 	s.Changed &^= stateChanged
 }
 
@@ -41,7 +41,9 @@ func (e *Engine) newGuard(table string, h *Header, saved *sumFile, data, index d
 		index: &checkedFile{File: index, name: table + ".MYI", blockBytes: indexBlockBytes, damaged: e.damaged, start: int64(h.Size), head: slices.Clone(h.raw)},
 	}
 	if saved != nil {
-		g.data.blockSums, g.index.blockSums, g.isSaved, g.savedBytes = saved.data, saved.index, true, saved.data.size
+		g.data.adopt(saved.data)
+		g.index.adopt(saved.index)
+		g.isSaved, g.savedBytes = true, saved.data.size
 		return g, nil
 	}
 	for _, f := range []*checkedFile{g.data, g.index} {

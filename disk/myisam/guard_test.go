@@ -226,9 +226,9 @@ func TestEveryDamageIsFound(t *testing.T) {
 	must(t, err)
 	h, err := ReadHeader(pristine, "t.MYI")
 	must(t, err)
-	isSpare := func(name string, at int) bool { // flags, the stamp, times and statistics, and the padding after the header
+	isSpare := func(name string, at int) bool { // flags, the stamp, the digest, times and statistics, and the padding after the header
 		return name == "t"+SumsSuffix || name == "t.MYI" && (at >= stateAt && at < countsAt || at >= stampAt && at < rootsAt ||
-			at >= h.State.keyMapAt()+8 && at < h.baseAt || at >= h.Size && at < keyBlockUnit)
+			at >= h.State.digestAt() && at < h.State.digestAt()+digestBytes || at >= h.State.keyMapAt()+8 && at < h.baseAt || at >= h.Size && at < keyBlockUnit)
 	}
 	for _, name := range []string{"t.MYD", "t.MYI", "t" + SumsSuffix} {
 		for offset := range contentOf(t, pristine, name) {

@@ -41,6 +41,9 @@ type State struct {
 	stamp       uint64 // ties the table to its checksums
 	overwritten uint32 // a bit for each region of the data file that has changed since the checksums were saved
 	writes      uint32 // writes of the state since the checksums were saved; 0: the table is not in use
+
+	// MySQL keeps these bytes (sec_index_changed and sec_index_used), and never uses them.
+	digest uint64 // of the data file between two statements, and a tag; 0: none
 }
 
 func (s *State) appendStamp(dst []byte) []byte {
@@ -50,7 +53,8 @@ func (s *State) appendStamp(dst []byte) []byte {
 	return b
 }
 
-func (s *State) keyMapAt() int { return rootsAt + 8*(len(s.Roots)+len(s.FreePages)) + 12 }
+func (s *State) digestAt() int { return rootsAt + 8*(len(s.Roots)+len(s.FreePages)) }
+func (s *State) keyMapAt() int { return s.digestAt() + digestBytes + 4 }
 
 // Base is the immutable part of the header.
 type Base struct {
@@ -183,7 +187,8 @@ func (h *Header) parseState(r *reader, keys, blockSizes int) {
 	for range blockSizes {
 		s.FreePages = append(s.FreePages, int64(r.u(8)))
 	}
-	r.skip(12)
+	s.digest = r.u(digestBytes)
+	r.skip(4)
 	s.KeyMap = r.u(8)
 }
 

@@ -40,7 +40,10 @@ func (e *Engine) readAll(t *disk.Table) error {
 		return err
 	}
 	defer r.Close()
-	return r.guard.readAll()
+	if err = r.guard.readAll(); isInData(err) {
+		return err
+	}
+	return errors.Join(e.verifyDigest(t.Path, h), err)
 }
 
 // Protect verifies all blocks of an open table, and gives checksums to those that have none.

@@ -59,12 +59,15 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 	return ReadHeader(e.disk, name)
 }
 
-// CheckRecovery reads the rows of a table that was not closed properly, and fails if its recovery would lose some. It changes
-// nothing, and leaves checksums to CopyCheck.
+// CheckRecovery reads the rows of a table that was not closed properly, and fails if its recovery would lose some, or
+// if they do not match their digest. It changes nothing, and leaves the blocks' checksums to CopyCheck.
 func (e *Engine) CheckRecovery(t *disk.Table) error {
 	h, err := ReadHeader(e.disk, t.Path+".MYI")
 	if err != nil || !h.needsRecovery() {
 		return nil
+	}
+	if err := e.verifyDigest(t.Path, h); err != nil {
+		return err
 	}
 	damaged := false
 	source, err := (&Engine{disk: e.disk, damaged: func(error) { damaged = true }}).Open(t)
@@ -281,5 +284,6 @@ func (s *State) appendState(dst []byte) []byte {
 	for _, offset := range s.FreePages {
 		b.u(8, uint64(offset))
 	}
+	b.u(digestBytes, s.digest)
 	return b
 }

@@ -16,6 +16,7 @@ import (
 type Engine struct {
 	forceRepair bool
 	unchecked   bool
+	boot        uint32
 	disk        dio.FS
 	damaged     func(error) // receives the errors of skipped data; nil: nothing is skipped
 	write       bool
@@ -37,11 +38,13 @@ type Options struct {
 	ForceRepair bool
 	// Unchecked disables checksums. It is for tables that do not outlive the process.
 	Unchecked bool
+	// Boot is dio.Boot, or 0 for a file system that may lose writes while the host stays up.
+	Boot uint32
 }
 
 // Open returns the engine of a data directory.
 func Open(folder dio.FS, o Options) *Engine {
-	return &Engine{disk: folder, damaged: o.Damaged, write: o.Write, forceRepair: o.ForceRepair, unchecked: o.Unchecked, stores: map[string]*store{}}
+	return &Engine{disk: folder, damaged: o.Damaged, write: o.Write, forceRepair: o.ForceRepair, unchecked: o.Unchecked, boot: o.Boot, stores: map[string]*store{}}
 }
 
 // rows is an open table.

@@ -33,6 +33,7 @@ type store struct {
 	appendsFrom *extent // the file's extent before the running concurrent insert; nil if there is none
 	failed      error   // the error of a partly applied change
 	packed      []byte  // buffer for a packed row
+	state       []byte  // buffer for the state
 	keys        [][]byte
 	watchers    []watcher
 	paging      sync.Mutex // guards the trees' cached pages
@@ -166,9 +167,12 @@ func (s *store) begin() error {
 	s.dirty = true
 	s.header.State.Changed |= stateUnsorted
 	if s.marked {
+		if err := s.clearDigest(); err != nil {
+			return err
+		}
 		return s.trim()
 	}
-	s.header.State.writes = 1
+	s.header.State.writes, s.header.State.digest = 1, 0
 	marked := s.header.State
 	marked.OpenCount++
 	_, err := s.index.WriteAt(marked.appendState(nil), stateAt)
@@ -237,6 +241,7 @@ func (s *store) flush() error {
 		}
 	}
 	s.header.State.writes = max(s.header.State.writes+1, 1)
+	s.updateDigest()
 	if err := s.writeState(); err != nil {
 		return s.fail(err)
 	}
@@ -246,7 +251,8 @@ func (s *store) flush() error {
 
 // writeState writes the mutable part of the header.
 func (s *store) writeState() error {
-	_, err := s.index.WriteAt(s.header.State.appendState(nil), stateAt)
+	s.state = s.header.State.appendState(s.state[:0])
+	_, err := s.index.WriteAt(s.state, stateAt)
 	return err
 }
 

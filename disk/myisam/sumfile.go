@@ -79,7 +79,8 @@ func (s *sumFile) restrictTo(h *Header, table string) (valid bool, err error) {
 		to = min(to, len(h.raw))
 		return len(h.raw) != len(saved.raw) || from < to && !bytes.Equal(h.raw[from:to], saved.raw[from:to])
 	}
-	wasInUse, sameState := h.State.writes != 0, !differs(countsAt, saved.State.keyMapAt()+8)
+	digestAt := saved.State.digestAt() // a power failure may keep the last digest in a closed table
+	wasInUse, sameState := h.State.writes != 0, !differs(countsAt, digestAt) && !differs(digestAt+digestBytes, saved.State.keyMapAt()+8)
 	if differs(0, stateAt) || differs(saved.baseAt, saved.Size) || !sameState && !wasInUse && !h.unclean() {
 		return false, &PlaceError{table + ".MYI", 0, errHeader}
 	}

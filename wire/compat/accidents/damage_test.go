@@ -80,16 +80,12 @@ func accidentsOf(file string) map[string]accident {
 // isNew matches the accidents that remove all of MySQL's files, so that MySQL starts as on a new disk.
 var isNew = regexp.MustCompile(`^(stopped|killed)/mysql/removed$`)
 
-// undetected matches damage that gives wrong answers, as docs/mysql-files.md says. The rows that were added to a MyISAM
-// table before a crash have no checksums, and recovery takes the loss of the last one for a torn write.
-var undetected = regexp.MustCompile(`^killed/mysql/shop/plain.MYD/(end|shortened)$`)
-
 // repeatedFiles matches files that are of the same kind as other files in the test.
 var repeatedFiles = regexp.MustCompile(`/mysql/(help_|time_zone|ndb_|servers|func|slow_log|general_log|host|plugin|proxies_priv|procs_priv|columns_priv)[^/]*$|/shop/(audit|secret|audited)\.(frm|ibd)$|#P#p1`)
 
 // gateSample matches the combinations that the gate tries.
 var gateSample = regexp.MustCompile(`^(stopped|killed)/0+2.log/truncated$|^stopped/mysql/(shop/audited.TRG/removed|mysql/(removed|unreadable)|mysql/user.MYD/(emptied|content)|ibdata1/removed|ib_logfile0/removed)$|` +
-	`^killed/mysql/(ib_logfile0/(removed|content)|ib_logfile1/removed|shop/(own.ibd/removed|plain.frm/removed|text.CSV/shortened|packed.ARZ/shortened|merged.MRG/emptied|own.frm/content))$`)
+	`^killed/mysql/(ib_logfile0/(removed|content)|ib_logfile1/removed|shop/(own.ibd/removed|plain.frm/removed|plain.MYD/end|text.CSV/shortened|packed.ARZ/shortened|merged.MRG/emptied|own.frm/content))$`)
 
 // unusedFiles matches the files in a cluster node's own directory, which the node no longer reads.
 var unusedFiles = regexp.MustCompile(`^cluster/mysql/.`)
@@ -124,9 +120,6 @@ func TestDamagedFiles(t *testing.T) {
 				for _, name := range slices.Sorted(maps.Keys(accidentsOf(file))) {
 					if isTried(state + "/" + file + "/" + name) {
 						t.Run(strings.ReplaceAll(file, "/", ":")+":"+name, func(t *testing.T) {
-							if undetected.MatchString(state + "/" + file + "/" + name) {
-								t.Skip("known limit: panda does not detect this damage")
-							}
 							trial := *s
 							trial.t = t
 							trial.try(state, file, name, want)
