@@ -146,6 +146,11 @@ type ForeignKeyError struct {
 func (e *ForeignKeyError) Error() string { return ErrForeignKey.Error() }
 func (e *ForeignKeyError) Unwrap() error { return ErrForeignKey }
 
+// A StatementEnder is a Transaction that must know when a statement ends without a commit.
+type StatementEnder interface {
+	EndStatement()
+}
+
 // A ForeignChecker is a Transaction that supports foreign_key_checks.
 type ForeignChecker interface {
 	CheckForeignKeys(check bool)

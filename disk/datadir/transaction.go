@@ -82,6 +82,13 @@ func (t *transaction) BeginStatement() {
 	}
 }
 
+// EndStatement implements disk.StatementEnder.
+func (t *transaction) EndStatement() {
+	if ender, ok := t.byEngine[disk.MyISAM].(disk.StatementEnder); ok {
+		ender.EndStatement()
+	}
+}
+
 func (t *transaction) Scan(r disk.OpenTable, s *disk.Scan, l disk.LockMode) (disk.Cursor, error) {
 	if several := partitioned.Of(r); several != nil {
 		return several.ScanIn(t, s, l)

@@ -1,6 +1,7 @@
 package myisam
 
 import (
+	"encoding/binary"
 	"errors"
 	"io"
 	"math/bits"
@@ -36,6 +37,20 @@ func (s *store) updateDigest() {
 	}
 	if digest, ok := s.guard.data.currentDigest(); ok {
 		state.digest = state.tagged(digest, s.engine.boot)
+	}
+}
+
+// writeDigest writes the digest without the rest of the state.
+func (s *store) writeDigest() {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	state := &s.header.State
+	if s.closed || state.digest != 0 {
+		return
+	}
+	if s.updateDigest(); state.digest != 0 {
+		s.state = binary.BigEndian.AppendUint64(s.state[:0], state.digest)
+		_, _ = s.index.WriteAt(s.state, int64(state.digestAt())) // a table works without a digest
 	}
 }
 

@@ -49,7 +49,7 @@
 // sets one of 32 bits in the header and syncs it. After a crash, the checksums of the other regions still apply.
 //
 // A digest covers the whole .MYD file of such a table: the sum of its blocks' CRCs, each multiplied by an odd number.
-// The state that a statement writes at its end includes the digest, and the next statement clears it before it changes
+// A statement writes the digest into the header at its end, and the next statement clears it before it changes
 // a row. Neither write is synced, so a tag ties the digest to the stamp and to dio.Boot: it applies after a crash of the
 // process between two statements, and not after a power failure. A table has a digest only if all its blocks have checksums.
 //

@@ -25,6 +25,13 @@ func (e *Engine) Begin(disk.TransactionOptions) (disk.Transaction, error) {
 
 func (t *transaction) BeginStatement() {}
 
+// EndStatement writes the digests of the changed tables. Their key pages and state wait for the commit.
+func (t *transaction) EndStatement() {
+	for s := range t.tables {
+		s.writeDigest()
+	}
+}
+
 func (t *transaction) Scan(r disk.OpenTable, s *disk.Scan, _ disk.LockMode) (disk.Cursor, error) {
 	return r.Scan(s)
 }

@@ -199,6 +199,11 @@ func (t *Txn) RunStatement(nested bool, do func() error) error {
 		if t.onDisk != nil {
 			t.activate(false)
 		}
+		if t.irreversible {
+			if ender, ok := t.onDisk.(disk.StatementEnder); ok {
+				ender.EndStatement()
+			}
+		}
 		return err
 	case err != nil:
 		t.Abort()

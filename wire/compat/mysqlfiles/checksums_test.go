@@ -170,6 +170,25 @@ func TestReplacedDataFile(t *testing.T) {
 	}
 }
 
+// After a kill between statements, changed rows are refused, unless MySQL has changed them.
+func TestMyISAMAfterKill(t *testing.T) {
+	s := newCheckedDir(t)
+	s.Must("create table pending like fixed; create table intact like fixed; insert into fixed values (4, 0, 'last'); update dynamic set n = 1; update parts set n = 1")
+	s.Must("begin; insert into pending values (1, 0, 'last'); insert into intact select * from fixed")
+	s.Kill()
+	s = s.restart(mysqld.Start)
+	s.want("update dynamic set n = 2; select sum(n) from dynamic", "6;")
+	s.want("check table parts", "status OK")
+	s = s.restart(mysqld.StartPanda)
+	s.want("select sum(n) from dynamic; select sum(n) from parts; select sum(id) from intact", "6;3;10;")
+	for _, table := range []string{"fixed", "pending"} {
+		s.edit(table+".MYD", "last", "lost")
+		s.want("select * from "+table, "REPAIR TABLE")
+		s.want("repair table "+table, "may have wrong values")
+		s.want("select v from "+table, "lost;")
+	}
+}
+
 // Queries do not use the keys that MySQL has disabled, and change no file, until ENABLE KEYS builds those keys.
 func TestDisabledKeys(t *testing.T) {
 	s := newCheckedDir(t).restart(mysqld.Start)
