@@ -50,6 +50,16 @@ func (e *PlaceError) Error() string {
 
 func (e *PlaceError) Unwrap() error { return e.Err }
 
+// A sizeError means that a closed table's data file does not have the size that its index file gives. It counts as an
+// ErrMismatch, since the remedies are the same.
+type sizeError struct{ have, want int64 }
+
+func (e sizeError) Error() string {
+	return fmt.Sprintf("the file has %d bytes, but the .MYI file says %d; restore the table's files, or use REPAIR TABLE, which keeps the rows as they are now", e.have, e.want)
+}
+
+func (sizeError) Is(target error) bool { return target == ErrMismatch }
+
 // isInData reports whether an error begins with a wrong checksum in a data file.
 func isInData(err error) bool {
 	place, ok := errors.AsType[*PlaceError](err)

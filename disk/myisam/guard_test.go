@@ -330,6 +330,27 @@ func TestOtherRepairCrashed(t *testing.T) {
 	must(t, err)
 }
 
+// A closed table is refused until a repair, if only one of its files was replaced by an older version.
+func TestOlderFileIsRefused(t *testing.T) {
+	for _, name := range []string{"t.MYD", "t.MYI"} {
+		m, definition := newMemoryTable(t)
+		older := contentOf(t, m, name)
+		e := Open(m, Options{Write: true})
+		workAndClose(t, e, definition, rand.New(rand.NewPCG(1, 12)), 9, 100)
+		replace(t, m, name, older)
+		if _, err := e.Open(definition); !errors.Is(err, ErrMismatch) || !e.IsSuspect(definition) {
+			t.Fatalf("an older %s gives %v", name, err)
+		}
+		_, err := e.Mend(definition)
+		must(t, err)
+		rows, err := e.Open(definition)
+		must(t, err)
+		if (rows.Count() > 0) != (name == "t.MYI") {
+			t.Errorf("with an older %s, the repair leaves %d rows", name, rows.Count())
+		}
+	}
+}
+
 // A write next to a damaged row must not give that row a valid checksum.
 func TestWriteKeepsMismatch(t *testing.T) {
 	pristine, definition := newMemoryTable(t)

@@ -49,7 +49,7 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 		return nil, err
 	}
 	if whole {
-		err = e.closeProperly(name, h)
+		err = e.closeProperly(t.Path, h)
 	} else {
 		err = e.repair(t, &h.State)
 	}
@@ -90,8 +90,16 @@ func (e *Engine) CheckRecovery(t *disk.Table) error {
 	return err
 }
 
-func (e *Engine) closeProperly(name string, h *Header) error {
-	f, err := e.disk.Open(name, 0)
+// closeProperly marks a consistent table as closed. It first syncs the rows, which a killed server has not done.
+func (e *Engine) closeProperly(table string, h *Header) error {
+	data, err := e.disk.Open(table+".MYD", 0)
+	if err == nil {
+		err = errors.Join(data.Sync(), data.Close())
+	}
+	if err != nil {
+		return err
+	}
+	f, err := e.disk.Open(table+".MYI", 0)
 	if err != nil {
 		return err
 	}

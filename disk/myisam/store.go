@@ -69,7 +69,10 @@ func (e *Engine) acquire(path string, h *Header, saved *sumFile) (*store, error)
 	if s.index, err = e.disk.Open(path+".MYI", 0); err != nil {
 		return nil, errors.Join(err, s.data.Close())
 	}
-	if err = s.attachGuard(saved); err != nil {
+	if err = s.checkDataSize(); err == nil {
+		err = s.attachGuard(saved)
+	}
+	if err != nil {
 		return nil, errors.Join(err, s.data.Close(), s.index.Close())
 	}
 	for i := range h.Keys {
@@ -81,6 +84,15 @@ func (e *Engine) acquire(path string, h *Header, saved *sumFile) (*store, error)
 	}
 	e.stores[path] = s
 	return s, nil
+}
+
+// checkDataSize refuses a data file that has lost rows, or has rows that the next insert would overwrite.
+func (s *store) checkDataSize() error {
+	size, err := s.data.Size()
+	if want := s.header.State.DataBytes; err == nil && size != want {
+		return &PlaceError{s.path + ".MYD", unknownOffset, sizeError{size, want}}
+	}
+	return err
 }
 
 // Close closes all writable tables that are still open.
