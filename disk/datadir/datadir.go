@@ -10,6 +10,7 @@ import (
 	"strings"
 	"sync"
 	"sync/atomic"
+	"syscall"
 
 	"github.com/pandabeardb/panda/disk"
 	"github.com/pandabeardb/panda/disk/archive"
@@ -171,7 +172,7 @@ func open(folder dio.FS, path string, o Options) (*Dir, error) {
 		}
 		return e, err
 	})
-	d.myisam = myisam.Open(folder, myisam.Options{Damaged: o.Damaged, Write: o.Write, ForceRepair: o.ForceMyISAMRepair || o.Replica, Unchecked: o.scratch, Boot: d.boot()})
+	d.myisam = myisam.Open(folder, myisam.Options{Damaged: o.Damaged, Write: o.Write, ForceRepair: o.ForceMyISAMRepair || o.Replica, Unchecked: o.scratch, Boot: d.myisamBoot()})
 	d.archive, d.csv = archive.New(folder, o.Write, d.boot()), csv.New(folder, o.Write, d.boot(), o.Damaged)
 	if o.Write { // crash recovery finishes before any table is opened
 		if _, err = d.innodb(); err == nil {
@@ -191,6 +192,16 @@ func (d *Dir) boot() uint32 {
 		return 0
 	}
 	return dio.Boot()
+}
+
+// myisamBoot returns myisam.Options.Boot. It includes the device, because a snapshot of the volume lacks unsynced writes
+// even on the same host. It is 0 for a replica, which must recover by itself and replays its log.
+func (d *Dir) myisamBoot() uint32 {
+	info, err := os.Stat(d.path)
+	if err != nil || d.o.Replica || d.boot() == 0 {
+		return 0
+	}
+	return d.boot() ^ uint32(info.Sys().(*syscall.Stat_t).Dev)<<1
 }
 
 // serverFiles matches the files that a running server locks.

@@ -28,13 +28,14 @@ type wholeCheck struct {
 	sizes  map[string]int64
 	innodb map[string]bool // the files that the engine had at the moment of the snapshot
 
+	myisamBoot uint32
 	dictionary map[string]bool // Dir.dictionary at that moment
 }
 
 // ExpectWhole makes CopyChecked fail with ErrIncomplete if tables lack files, and at the damage that PageCheck does not
 // cover. No DDL may have run since the snapshot began.
 func (d *Dir) ExpectWhole(s *Snapshot) {
-	s.whole = &wholeCheck{boot: d.boot(), sizes: map[string]int64{}, innodb: map[string]bool{}, dictionary: d.dictionary()}
+	s.whole = &wholeCheck{boot: d.boot(), myisamBoot: d.myisamBoot(), sizes: map[string]int64{}, innodb: map[string]bool{}, dictionary: d.dictionary()}
 	for _, f := range s.files {
 		s.whole.sizes[f.Name] = f.Size
 	}
@@ -94,7 +95,7 @@ func (c *wholeCheck) checkHead(name string, head []byte) error {
 func (s *Snapshot) checkTables(alive func() error) error {
 	view := newSnapshotView(s, alive)
 	d := &Dir{disk: view, o: Options{Write: true}, csv: csv.New(view, false, s.whole.boot, nil), archive: archive.New(view, false, s.whole.boot),
-		myisam: myisam.Open(view, myisam.Options{Boot: s.whole.boot})}
+		myisam: myisam.Open(view, myisam.Options{Boot: s.whole.myisamBoot})}
 	var schemas []Name
 	for _, f := range s.files {
 		var err error

@@ -20,7 +20,7 @@ var (
 	// ErrMismatch means that a block has changed since its checksum was computed.
 	ErrMismatch = errors.New("the checksum is wrong; restore the table's files, or use REPAIR TABLE, which keeps the rows as they are now")
 	errHeader   = fmt.Errorf("in the header, %w", ErrMismatch)
-	errDigest   = fmt.Errorf("the file has changed since the server last wrote it: %w", ErrMismatch)
+	errDigest   = fmt.Errorf("the file has changed, or has lost writes, since the crash: %w", ErrMismatch)
 	// ErrKeyDisabled means that another program has stopped maintaining an index.
 	ErrKeyDisabled = errors.New("it is disabled; ALTER TABLE ... ENABLE KEYS builds it")
 	// ErrOpen means that the server that had the table open did not shut down cleanly.

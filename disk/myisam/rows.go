@@ -38,7 +38,7 @@ type Options struct {
 	ForceRepair bool
 	// Unchecked disables checksums. It is for tables that do not outlive the process.
 	Unchecked bool
-	// Boot is dio.Boot, or 0 for a file system that may lose writes while the host stays up.
+	// Boot identifies the time in which unsynced writes cannot be lost, as dio.Boot does. 0 disables digests.
 	Boot uint32
 }
 
