@@ -70,7 +70,7 @@ func (n *Node) serveOwn() error {
 		return errors.Join(os.Remove(n.supersededPath()), n.server.ServeOwn())
 	}
 	n.config.Log.Error(fmt.Sprintf("[mysql] MySQL's clients are refused: this node has served a cluster's tables, but the files that record this are missing from %s. "+
-		"Put those files back, or join the cluster again, or run panda cluster enable-mysql. To serve the outdated tables of its own directory, remove %s and restart",
+		"Put back the latest version of those files, or join the cluster again, or run panda cluster enable-mysql. To serve the outdated tables of its own directory, remove %s and restart",
 		n.config.Dir, n.supersededPath()))
 	n.lostState = true
 	return n.server.Refuse("this node has lost the files of its cluster")

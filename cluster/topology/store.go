@@ -50,7 +50,7 @@ func checkFile(path string) (err error) {
 	defer debug.SetPanicOnFault(debug.SetPanicOnFault(true))
 	defer func() {
 		if cause := recover(); cause != nil {
-			err = fmt.Errorf("%w: %s: %v; put it back, or join the cluster again with an empty directory", errDamaged, path, cause)
+			err = fmt.Errorf("%w: %s: %v; put back its latest version, or join the cluster again with an empty directory", errDamaged, path, cause)
 		}
 	}()
 	return db.View(func(tx *bbolt.Tx) error {

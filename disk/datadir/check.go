@@ -79,6 +79,10 @@ func (c *Checker) CheckTable(t *disk.Table, damaged func(error)) (rows int64) {
 		damaged(err)
 	} else if len(t.Partitions) > 0 && !c.dir.exists(t.Path+".par") && t.Kind() == disk.PartitionEngine { // InnoDB's own partitions of 5.7 have no such file
 		damaged(fmt.Errorf("%s.par: %w", t.Path, errNoPartitionList))
+	} else if len(t.Partitions) > 0 {
+		if err := c.dir.checkPartitionList(t.Path); err != nil {
+			damaged(err)
+		}
 	}
 	for _, part := range parts {
 		n := int64(0)

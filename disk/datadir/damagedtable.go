@@ -16,9 +16,10 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// IsDataLost reports whether Open failed because InnoDB lacks a table's file, or has no such table in its dictionary.
+// IsDataLost reports whether Open failed because InnoDB lacks a table's file, or has no table of that name and with those
+// columns in its dictionary.
 func IsDataLost(err error) bool {
-	return errors.Is(err, innodb.ErrTablespaceMissing) || errors.Is(err, innodb.ErrNotInDictionary)
+	return errors.Is(err, innodb.ErrTablespaceMissing) || errors.Is(err, innodb.ErrNotInDictionary) || errors.Is(err, innodb.ErrOtherColumns)
 }
 
 // InferTable returns a minimal definition for a table whose .frm file cannot be trusted. It infers the engine or the
@@ -51,7 +52,7 @@ func (d *Dir) CheckNotLost(schema, table string) error {
 	defer f.Close()
 	size, err := f.Size()
 	if size > 0 && !d.exists(at+".frm") {
-		return fmt.Errorf("%s.frm is missing; put it back, or remove %[1]s.MYD to give up the table's rows", at)
+		return fmt.Errorf("%s.frm is missing; put back its latest version, or remove %[1]s.MYD to give up the table's rows", at)
 	}
 	return err
 }

@@ -46,6 +46,9 @@ type Dir struct {
 
 	seenOrphans sync.Map // the paths at which IsOrphan searches for partitions
 
+	suspectLists   sync.Map  // the paths of the tables that checkPartitionList examines
+	searchUnlisted sync.Once // calls findUnlisted in a read-only directory
+
 	ddlMu sync.Mutex // serializes changes of definitions
 	// unfinishedDDL is the path of a partitioned table whose logged operation could be neither completed nor undone.
 	unfinishedDDL atomic.Pointer[string]

@@ -61,7 +61,7 @@ func (d *Dir) checkNoInnoDB(tables []Name) error {
 			return err
 		}
 		if err == nil && t.Transactional() {
-			return fmt.Errorf("ibdata1 is missing or empty, but there are InnoDB tables, such as %s; put the file back, or restore a backup", n)
+			return fmt.Errorf("ibdata1 is missing or empty, but there are InnoDB tables, such as %s; put back the latest version of the file, or restore a backup", n)
 		}
 	}
 	return nil

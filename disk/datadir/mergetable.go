@@ -48,7 +48,7 @@ func (u mergeEngine) Truncate(t *disk.Table) error {
 func (d *Dir) readMergeList(t *disk.Table) (paths []string, u frm.Union, err error) {
 	data, err := d.readFile(t.Path + mergeExtension)
 	if errors.Is(err, fs.ErrNotExist) {
-		err = fmt.Errorf("%s%s: %w: it is missing; put it back, or drop the table and create it again", t.Path, mergeExtension, frm.ErrDamaged)
+		err = fmt.Errorf("%s%s: %w: it is missing; put back its latest version, or drop the table and create it again", t.Path, mergeExtension, frm.ErrDamaged)
 	}
 	if err != nil {
 		return nil, u, err

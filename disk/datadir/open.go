@@ -117,12 +117,17 @@ func (d *Dir) openParts(t *disk.Table, engines, paths []string) (parts []disk.Op
 
 const partitionSeparator = "#P#" // between the table's and the partition's name in a file name
 
-var errNoPartitionList = fmt.Errorf("%w: it is missing; put it back, or copy that of an empty table with the same partitions", frm.ErrDamaged)
+var errNoPartitionList = fmt.Errorf("%w: it is missing; put back its latest version, or copy that of an empty table with the same partitions", frm.ErrDamaged)
 
 // openPartitions opens the partitions listed in the .par file or, if it is missing from a read-only directory, those that
 // have data files.
 func (d *Dir) openPartitions(t *disk.Table) (disk.OpenTable, error) {
 	if err := d.checkNoUnfinishedDDL(t); err != nil {
+		return nil, err
+	}
+	if err := d.checkPartitionList(t.Path); err != nil && d.o.Force && d.o.Damaged != nil {
+		d.o.Damaged(err)
+	} else if err != nil {
 		return nil, err
 	}
 	engines, paths, err := d.listPartitions(t)
@@ -144,6 +149,7 @@ func (d *Dir) listPartitions(t *disk.Table) (engines, paths []string, err error)
 		partitions, err = frm.ParsePartitions(data)
 	case errors.Is(err, fs.ErrNotExist) && d.o.Write: // the files do not show the order of the partitions
 		err = errNoPartitionList
+		d.suspectLists.Store(t.Path, true)
 	case errors.Is(err, fs.ErrNotExist):
 		partitions, err = d.findPartitions(t)
 	}

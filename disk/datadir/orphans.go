@@ -30,7 +30,7 @@ func (o Orphan) Error() string {
 	if o.Data == systemTablespace || path.Ext(o.Data) == ".ibd" { // the dictionary would keep the name
 		other = ""
 	}
-	return fmt.Sprintf("%s.frm is missing, but %s still has data of the table %s; put the .frm file back, or delete the data with DROP TABLE%s", o.Path, o.Data, o.Name, other)
+	return fmt.Sprintf("%s.frm is missing, but %s still has data of the table %s; put back the latest version of the .frm file, or delete the data with DROP TABLE%s", o.Path, o.Data, o.Name, other)
 }
 
 // Unwrap returns frm.ErrDamaged.
@@ -277,6 +277,9 @@ func (d *Dir) Audit(warn func(string)) {
 		if o.Data != "" {
 			warn(o.Error())
 		}
+	}
+	for _, err := range d.findUnlisted() {
+		warn(err.Error())
 	}
 	for _, s := range schemas {
 		d.auditTriggers(s, warn)

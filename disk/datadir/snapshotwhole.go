@@ -30,12 +30,14 @@ type wholeCheck struct {
 
 	myisamBoot uint32
 	dictionary map[string]bool // Dir.dictionary at that moment
+	unlisted   []error         // Dir.findUnlisted at that moment
 }
 
 // ExpectWhole makes CopyChecked fail with ErrIncomplete if tables lack files, and at the damage that PageCheck does not
 // cover. No DDL may have run since the snapshot began.
 func (d *Dir) ExpectWhole(s *Snapshot) {
-	s.whole = &wholeCheck{boot: d.boot(), myisamBoot: d.myisamBoot(), sizes: map[string]int64{}, innodb: map[string]bool{}, dictionary: d.dictionary()}
+	s.whole = &wholeCheck{boot: d.boot(), myisamBoot: d.myisamBoot(), sizes: map[string]int64{}, innodb: map[string]bool{}, dictionary: d.dictionary(),
+		unlisted: d.findUnlisted()}
 	for _, f := range s.files {
 		s.whole.sizes[f.Name] = f.Size
 	}
@@ -59,6 +61,9 @@ func (c *wholeCheck) isDefined(table string) bool {
 func (c *wholeCheck) checkList() error {
 	if c == nil {
 		return nil
+	}
+	if len(c.unlisted) > 0 {
+		return c.unlisted[0]
 	}
 	for name := range c.innodb {
 		if table := tableOfTablespace(name); c.sizes[name] == 0 && (table == "" || c.isDefined(table)) {

@@ -32,7 +32,7 @@ func (d *Dir) Triggers(n Name) ([]frm.Trigger, error) {
 		if len(left) == 0 {
 			return nil, nil
 		}
-		err = fmt.Errorf("%s.TRG: %w; put it back, or remove %s to give up the table's triggers", n.Path, ErrTriggersMissing, strings.Join(left, " and "))
+		err = fmt.Errorf("%s.TRG: %w; put back its latest version, or remove %s to give up the table's triggers", n.Path, ErrTriggersMissing, strings.Join(left, " and "))
 		if !d.o.Force {
 			return nil, err
 		}

@@ -48,7 +48,10 @@ func (e *Engine) MatchDefinition(t *disk.Table) error {
 		return err
 	}
 	changed := *entry
-	changed.indexes = nil
+	changed.indexes, changed.columns = nil, slices.Clone(entry.columns)
+	for i := range min(len(changed.columns), len(t.Columns)) {
+		changed.columns[i].name = t.Columns[i].Name
+	}
 	return e.runDDL(func(_ *mtr, c *catalog) (func(), error) {
 		renamed, err := c.renameColumns(t, entry)
 		for _, x := range entry.indexes {

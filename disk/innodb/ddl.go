@@ -214,6 +214,7 @@ func (c *catalog) addName(name string, entry *tableEntry, columns int) error {
 
 func (c *catalog) addTable(t *disk.Table, entry *tableEntry) error {
 	id := encodeUint(entry.id, 8)
+	entry.columns = storedColumns(t)
 	err := c.addName(t.Path, entry, len(t.Columns))
 	for i := range t.Columns {
 		if err != nil {

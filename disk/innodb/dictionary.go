@@ -20,6 +20,7 @@ type tableEntry struct {
 	space              uint32
 	flags              uint32
 	indexes            []indexEntry
+	columns            []storedColumn    // nil: unknown
 	pendingForeignKeys []disk.ForeignKey // of an ALTER TABLE copy, until it is renamed
 	autoIncrement      uint64            // the initial value given at creation; not stored on disk
 	completeFrom       uint64            // older snapshots cannot read the table, because ALTER TABLE copied only the latest rows
@@ -33,7 +34,7 @@ type indexEntry struct {
 	root  uint32
 }
 
-// dictionary holds the contents of SYS_TABLES and SYS_INDEXES.
+// dictionary holds the contents of SYS_TABLES, SYS_COLUMNS and SYS_INDEXES.
 type dictionary map[string]*tableEntry
 
 // A systemTable is a table of the data dictionary.
@@ -54,7 +55,7 @@ func systemCursor(s *tablespace.Space, t systemTable, root uint32) *cursor {
 	return newCursor(*x, x.columnLayout, t.fields)
 }
 
-// readDictionary reads the whole dictionary. Any damage is an error.
+// readDictionary reads the whole dictionary. Any damage outside SYS_COLUMNS is an error.
 func readDictionary(s *tablespace.Space) (dictionary, error) {
 	head, err := s.Get(dictionaryPage)
 	if err != nil {
@@ -75,6 +76,7 @@ func readDictionary(s *tablespace.Space) (dictionary, error) {
 	if err != nil {
 		return nil, err
 	}
+	readColumns(s, roots.Columns, byID)
 	return tables, scanSystemTable(s, systemIndexes, roots.Indexes, func(v [][]byte) error {
 		if t := byID[u(v[0])]; t != nil {
 			t.indexes = append(t.indexes, parseIndexEntry(v))

@@ -166,7 +166,7 @@ func recoverFiles(folder dio.FS, names []string, size LogSize, writes *tablespac
 	}
 	crashed, err = tablespace.RecoverLog(folder, names, writes, func(skipped []uint32) error { return checkSkippedSpaces(folder, names, skipped) })
 	if errors.Is(err, io.EOF) {
-		err = fmt.Errorf("%s is cut short; put the whole file back, or restore a backup", names[len(names)-1])
+		err = fmt.Errorf("%s is cut short; put back the latest version of the whole file, or restore a backup", names[len(names)-1])
 	}
 	return crashed, err
 }
@@ -232,7 +232,13 @@ func (e *Engine) Open(t *disk.Table) (disk.OpenTable, error) {
 	if entry != nil && entry.space != r.space.ID {
 		entry = nil // the file was copied from another server: ignore the dictionary
 	}
-	if err := r.open(entry); err != nil {
+	if err = r.open(entry); err == nil && entry != nil {
+		if err = checkColumns(t, entry.columns); err != nil && e.onDamage != nil {
+			e.onDamage(fmt.Errorf("%s: %w", t, err))
+			err = nil
+		}
+	}
+	if err != nil {
 		r.Close()
 		return nil, fmt.Errorf("%s: %w", t, err)
 	}

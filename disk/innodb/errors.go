@@ -9,6 +9,8 @@ import (
 var (
 	// ErrNotInDictionary means that the table has a definition but InnoDB does not know it.
 	ErrNotInDictionary = errors.New("InnoDB's dictionary does not have the table")
+	// ErrOtherColumns means that a table's .frm file and InnoDB's dictionary describe different columns.
+	ErrOtherColumns = errors.New("the .frm file does not match the table's rows")
 	// ErrTablespaceMissing means that the file with the table's rows does not exist.
 	ErrTablespaceMissing = errors.New("the file with the table's rows is missing")
 	// ErrCorruptIndex means that a page does not match the page that points to it.
@@ -19,6 +21,9 @@ var (
 	ErrCorruptBlob = tablespace.ErrCorruptBlob
 	// ErrUnclean means that MySQL did not shut down cleanly.
 	ErrUnclean = tablespace.ErrUnclean
+
+	// errRowIDTaken means that the dictionary's counter is behind the rows of a table without a primary key.
+	errRowIDTaken = errors.New("the table already has the next row ID, so ibdata1 is older than its rows; put back the latest version of ibdata1, or dump the tables and load them into a new data directory")
 
 	// errCopied prevents writes to a copied file: recovery would apply its redo to the table with the same space
 	// ID.

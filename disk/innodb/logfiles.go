@@ -39,7 +39,7 @@ func unmarkInUse(folder dio.FS) error {
 	return errors.Join(err, folder.SyncFolder("."))
 }
 
-var errLogLost = errors.New("ib_logfile0 is missing, and the server did not shut down cleanly, so commits would be lost; put the redo log back, or restore a backup. " +
+var errLogLost = errors.New("ib_logfile0 is missing, and the server did not shut down cleanly, so commits would be lost; put back the latest version of the redo log, or restore a backup. " +
 	"If MySQL has shut this directory down cleanly since, remove the file " + InUseFile)
 
 // replaceRemovedLog creates a new redo log if the old one was removed after a clean shutdown, which is how MySQL 5.5
@@ -86,7 +86,7 @@ func checkSkippedSpaces(folder dio.FS, names []string, skipped []uint32) error {
 		table, _, _ := strings.Cut(name, "#P#")
 		if f, err := folder.Open(table+".frm", dio.ReadOnly); err == nil {
 			f.Close()
-			return fmt.Errorf("%s.ibd is missing or damaged, and the redo log has changes for it; put the file back, or remove %s.frm to give up the table", name, table)
+			return fmt.Errorf("%s.ibd is missing or damaged, and the redo log has changes for it; put back the latest version of the file, or remove %s.frm to give up the table", name, table)
 		}
 	}
 	return err

@@ -184,6 +184,9 @@ func (t *Transaction) addVersion(ts *tableState, row *rowImage, old *mvcc.Versio
 		LockDuplicate: func(order int, key [][]byte) error { return t.lockDuplicate(ts.indexStates[order], key) }})
 	if taken {
 		t.CompactLocks()
+		if ts.indexStates[order].number < 0 {
+			return fmt.Errorf("%s: %w", ts.table, errRowIDTaken)
+		}
 		err = &disk.DuplicateError{Index: ts.indexStates[order].number}
 	}
 	return err

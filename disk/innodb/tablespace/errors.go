@@ -7,6 +7,10 @@ var (
 	ErrCorruptBlob = errors.New("a long value is broken")
 	// ErrUnclean means that MySQL did not shut down cleanly.
 	ErrUnclean = errors.New("the server did not stop cleanly")
+	// ErrOldLog means that the redo log is an older copy.
+	ErrOldLog = errors.New("the redo log is older than ibdata1")
+	// ErrOldSystemSpace means that the system tablespace is an older copy.
+	ErrOldSystemSpace = errors.New("ibdata1 is older than the redo log")
 	// ErrDuplicateSpaceID means that two files have the same tablespace ID, so recovery cannot decide to which the redo
 	// records apply.
 	ErrDuplicateSpaceID = errors.New("one is a copy of the other, so recovery cannot tell to which file the redo log applies; move the copy out of the data directory, and start again")

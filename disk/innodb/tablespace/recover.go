@@ -63,8 +63,11 @@ func RecoverLog(folder dio.FS, names []string, writes *LastWrites, confirm func(
 	if _, err = r.system.files[0].ReadAt(p, 0); err != nil {
 		return false, err
 	}
-	flushed := page.FlushLSN(p)
-	if err = log.Replay(r.apply); err != nil {
+	flushed, checkpoint := page.FlushLSN(p), log.LSN()
+	if err = log.Replay(r.apply); err == nil {
+		err = checkAges(r.system, flushed, checkpoint, log.LSN())
+	}
+	if err != nil {
 		return false, err
 	}
 	if len(r.pages) == 0 && flushed == log.LSN() {

@@ -1,0 +1,104 @@
+package datadir
+
+import (
+	"fmt"
+	"maps"
+	"path"
+	"slices"
+	"strings"
+
+	"github.com/pandabeardb/panda/disk"
+	"github.com/pandabeardb/panda/disk/collation"
+	"github.com/pandabeardb/panda/disk/frm"
+)
+
+// findUnlisted returns an error for each table whose .par file omits a partition that has rows, as an older copy of
+// that file does. From then on, such a table cannot be opened. No DDL may be running.
+func (d *Dir) findUnlisted() (found []error) {
+	schemas, _ := d.SchemaNames() // Open has listed them
+	parts, defined := d.listParts(schemas, d.dictionary())
+	byTable := map[string][]string{}
+	for _, part := range parts {
+		if table := tableOfPart(part); table != part && defined[table] {
+			byTable[table] = append(byTable[table], part)
+		}
+	}
+	for _, table := range slices.Sorted(maps.Keys(byTable)) {
+		if err := d.checkListed(table, byTable[table]); err != nil {
+			d.suspectLists.Store(table, true)
+			found = append(found, err)
+		}
+	}
+	return found
+}
+
+// checkPartitionList repeats the check of findUnlisted for a table that has failed it, or whose .par file was missing.
+// Other tables are spared the listing of their database.
+func (d *Dir) checkPartitionList(table string) error {
+	if !d.o.Write {
+		d.searchUnlisted.Do(func() { d.findUnlisted() })
+	}
+	if _, isSuspect := d.suspectLists.Load(table); !isSuspect {
+		return nil
+	}
+	err := d.checkListed(table, d.partsAt(table))
+	if err == nil {
+		d.suspectLists.Delete(table)
+	}
+	return err
+}
+
+// checkListed fails if one of a table's parts has rows and is not in its .par file. MySQL may leave empty partitions
+// behind when ALTER TABLE fails, and temporary ones, whose names end in #TMP# or #REN#.
+func (d *Dir) checkListed(table string, parts []string) error {
+	list, _ := d.readPartitionList(table) // opening the table reports an error
+	if len(list) == 0 || d.checkNoUnfinishedDDL(&disk.Table{Path: table}) != nil || alterCopyPattern.MatchString(path.Base(table)+".") {
+		return nil
+	}
+	listed := map[string]bool{}
+	for _, p := range list {
+		listed[foldPartName(table+partitionSeparator+p.File)] = true
+	}
+	for _, part := range parts {
+		if !listed[foldPartName(part)] && part != table && partName.MatchString(path.Base(part)) && !strings.HasSuffix(part, "#") && d.hasRows(table, part) {
+			return fmt.Errorf("%s.par: %w: it does not list the partition %s, which has rows; put back the latest version of the .par and .frm files, "+
+				"or copy those of an empty table with the latest partitions", table, frm.ErrDamaged, part)
+		}
+	}
+	return nil
+}
+
+// foldPartName returns a partition's path in lowercase. MySQL on Windows changes the case of some names.
+func foldPartName(part string) string {
+	names := strings.Split(part, "#")
+	for i := range names {
+		names[i] = strings.ToLower(collation.TableName(names[i]))
+	}
+	return strings.Join(names, "#")
+}
+
+// hasRows reports whether a partition is known to have rows. It ignores a file that lacks its index file or its entry in
+// the dictionary, which is more likely a spare copy.
+func (d *Dir) hasRows(table, part string) bool {
+	if !d.isInDictionary(part) {
+		file := d.dataFileOf(part)
+		return file == part+".ARZ" || file == part+".MYD" && d.exists(part+".MYI")
+	}
+	t, err := frm.ReadTable(d.disk, table)
+	if err != nil {
+		return false
+	}
+	t.Path, t.Engine, t.Partitions = part, disk.InnoDB.String(), nil
+	rows, err := d.Open(t)
+	if err != nil {
+		return false
+	}
+	defer rows.Close()
+	cursor, err := rows.Scan(&disk.Scan{Index: -1})
+	if err != nil {
+		return false
+	}
+	defer cursor.Close()
+	row, _ := cursor.Next()
+	return row != nil
+}

@@ -1,0 +1,41 @@
+package tablespace
+
+import (
+	"fmt"
+
+	"github.com/pandabeardb/panda/disk/dio"
+	"github.com/pandabeardb/panda/disk/innodb/page"
+)
+
+// checkAges fails if the system tablespace and the redo log cannot be of the same moment, because one is an older copy.
+// flushed is the tablespace's flush LSN, and the log has the changes from checkpoint to end.
+func checkAges(system *Files, flushed, checkpoint, end uint64) error {
+	p := dio.Aligned(page.Size)
+	lsnOf := func(no uint32) (uint64, error) {
+		_, err := system.ReadVec([][]byte{p}, int64(no)*page.Size)
+		return page.LSN(p), err
+	}
+	// The first transaction after a start changes this page, and no page is written before its redo is durable.
+	newest, err := lsnOf(TrxSystemPage)
+	if err != nil {
+		return err
+	}
+	if system.isIntact(TrxSystemPage, p) && newest > end || flushed > end {
+		return fmt.Errorf("%w: it ends at LSN %d, and ibdata1 has reached %d; put back the latest version of all ib_logfile* files, or restore a backup. "+
+			"If the server shut down cleanly, remove those files instead", ErrOldLog, end, max(newest, flushed))
+	}
+	// MySQL begins a new log in the block after the flush LSN. A later checkpoint means that changes were flushed, and those
+	// leave a newer page in the system tablespace, if only in its doublewrite buffer.
+	newLog := (flushed+page.LogBlock-1)/page.LogBlock*page.LogBlock + page.LogBlockStart
+	if checkpoint <= flushed || checkpoint == newLog {
+		return nil
+	}
+	for no := uint32(0); newest <= flushed && err == nil; no++ {
+		if !system.has(no) {
+			return fmt.Errorf("%w: it was closed at LSN %d, and the log's checkpoint is at %d; put back the latest version of ibdata1, or restore a backup. "+
+				"`panda export --force` saves the readable rows", ErrOldSystemSpace, flushed, checkpoint)
+		}
+		newest, err = lsnOf(no)
+	}
+	return err
+}
