@@ -108,7 +108,11 @@ func (c *cluster) awaitAllJobs(queues []*queue) {
 		if n := q.count("stalled"); n > 0 {
 			t.Logf("%s: %d jobs ran after they had stalled more than once", q.name, n)
 		}
-		if len(missing) > 0 {
+		dropped := strings.Fields(string(q.read("dropped")))
+		if len(dropped) > 0 {
+			t.Logf("%s: workers received the jobs %v and then dropped them; these did not run: %v", q.name, dropped, missing)
+		}
+		if missing = slices.DeleteFunc(missing, func(job string) bool { return slices.Contains(dropped, job) }); len(missing) > 0 {
 			t.Errorf("%s has not run %.200s", q.name, fmt.Sprint(missing))
 		}
 		if q.name == "bullmq" && len(missing) > 0 {

@@ -49,6 +49,7 @@ def start_rq():
 def start_celery():
     """Celery repeats the jobs that a worker had prefetched when their visibility timeout has passed."""
     from celery import Celery
+    from kombu.transport.redis import QoS
 
     urls = [f"redis://:{PASSWORD}@{SERVER}/1"] if SERVER else [f"sentinel://:{PASSWORD}@{address}/1" for address in SENTINELS]
     app = Celery("jobs", broker=";".join(urls))
@@ -58,6 +59,18 @@ def start_celery():
     @app.task(name="job")
     def task(number):
         record("done", number)
+
+    # A worker pops a job, and then stores it as unacknowledged. If that second request fails, Celery forgets the job.
+    store_unacknowledged = QoS.append
+
+    def note_if_dropped(self, message, tag):
+        try:
+            store_unacknowledged(self, message, tag)
+        except Exception:
+            record("dropped", message.headers["argsrepr"].strip("(,)"))
+            raise
+
+    QoS.append = note_if_dropped
 
     for i in range(3):
         if os.fork() == 0:
