@@ -134,6 +134,16 @@ func (l *islands) kill(i int) {
 	l.nodes[i].Wait()
 }
 
+func (l *islands) restartInTurn() {
+	for i := range l.nodes {
+		l.kill(i)
+		l.start(i)
+		if !l.rest() {
+			l.t.Fatal("the cluster does not recover")
+		}
+	}
+}
+
 func (l *islands) order(i int, args ...string) string {
 	l.t.Helper()
 	return command(l.t, append([]string{"ip", "netns", "exec", fmt.Sprint("n", i), l.panda, "cluster", "--at", "127.0.0.1:8088"}, args...)...)
@@ -333,7 +343,9 @@ func TestHistoriesUnderFaults(t *testing.T) {
 		each = time.Minute
 	}
 	for i := range testenv.Scale(1, 6) {
-		l.folders = i%2 == 1
+		if l.folders = i%2 == 1; l.folders {
+			l.restartInTurn() // a node gets its data folder only when it starts
+		}
 		if result := l.history(seed+uint64(i), each); result != porcupine.Ok {
 			t.Fatalf("a history is %s", result)
 		}
