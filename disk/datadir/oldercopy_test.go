@@ -95,6 +95,21 @@ func TestOlderPartitionList(t *testing.T) {
 	}
 }
 
+func TestLeftoverPartitionsAreIgnored(t *testing.T) {
+	root := t.TempDir()
+	d, err := Open(root, Options{Write: true, LogFileBytes: 1 << 20})
+	mustSucceed(t, err)
+	defer d.Close()
+	mustSucceed(t, d.CreateSchema("s", 8))
+	_, err = makeFilled(d, "t", partitionedKind, 2) // the rows are in p1
+	mustSucceed(t, err)
+	mustSucceed(t, os.WriteFile(root+"/s/t.par", frm.AppendPartitions(nil, partitionList([]string{"p0"}, "InnoDB")), 0o600))
+	mustSucceed(t, os.WriteFile(root+"/s/#sql-t.par", nil, 0o600))
+	if found := d.findUnlisted(); found != nil {
+		t.Errorf("after MySQL's crash in ALTER TABLE: %v", found)
+	}
+}
+
 func TestOlderSystemFiles(t *testing.T) {
 	root, old := t.TempDir(), t.TempDir()
 	for _, name := range []string{"first", "second"} {

@@ -3,6 +3,7 @@ package datadir
 import (
 	"fmt"
 	"maps"
+	"math"
 	"path"
 	"slices"
 	"strings"
@@ -55,17 +56,32 @@ func (d *Dir) checkListed(table string, parts []string) error {
 	if len(list) == 0 || d.checkNoUnfinishedDDL(&disk.Table{Path: table}) != nil || alterCopyPattern.MatchString(path.Base(table)+".") {
 		return nil
 	}
-	listed := map[string]bool{}
+	if shadow := path.Dir(table) + "/#sql-" + path.Base(table); d.exists(shadow+".par") || d.exists(shadow+".frm") {
+		return nil // MySQL has crashed in ALTER TABLE, while it filled partitions that the list does not have yet
+	}
+	listed, oldest := map[string]bool{}, uint64(math.MaxUint64)
 	for _, p := range list {
-		listed[foldPartName(table+partitionSeparator+p.File)] = true
+		part := table + partitionSeparator + p.File
+		listed[foldPartName(part)], oldest = true, min(oldest, d.tableID(part))
 	}
 	for _, part := range parts {
+		if id := d.tableID(part); id != 0 && id < oldest { // a leftover of an earlier table with this name
+			continue
+		}
 		if !listed[foldPartName(part)] && part != table && partName.MatchString(path.Base(part)) && !strings.HasSuffix(part, "#") && d.hasRows(table, part) {
 			return fmt.Errorf("%s.par: %w: it does not list the partition %s, which has rows; put back the latest version of the .par and .frm files, "+
-				"or copy those of an empty table with the latest partitions", table, frm.ErrDamaged, part)
+				"or copy those of an empty table with the latest partitions. If the partition is a leftover, move its files away", table, frm.ErrDamaged, part)
 		}
 	}
 	return nil
+}
+
+// tableID returns a partition's ID in InnoDB's dictionary, or 0 if it is not there. Newer tables have higher IDs.
+func (d *Dir) tableID(part string) uint64 {
+	if e, err := d.innodb(); err == nil {
+		return e.TableID(part)
+	}
+	return 0
 }
 
 // foldPartName returns a partition's path in lowercase. MySQL on Windows changes the case of some names.
