@@ -29,11 +29,30 @@ func TestEventStatesLeaveOutWhatHappenedAfterTheLimit(t *testing.T) {
 		state(10, 99, "DISABLED"):  state(10, 99, "DISABLED"),
 		state(10, 100, "DISABLED"): old,
 		state(100, 0, "DISABLED"):  old,
-		state(99, 100, "DISABLED"): state(99, 0, "ENABLED"),
+		state(99, 100, "DISABLED"): state(99, sql.ExecutedUnknown, "ENABLED"),
 	} {
 		m := eventStates{old.EventName: old}
 		if m.add([]sql.EventState{read}, time.Unix(100, 1), time.Unix(100, 0)); m[old.EventName] != want {
 			t.Errorf("after %v: got %v, want %v", read, m[old.EventName], want)
+		}
+	}
+}
+
+func TestEventStatesRecordOneExecutionAMinute(t *testing.T) {
+	state := func(modified, executed int64, status string) sql.EventState {
+		return sql.EventState{Modified: modified, Executed: executed, Status: status}
+	}
+	m := eventStates{{}: state(10, 1000, "ENABLED")}
+	for s, want := range map[sql.EventState]bool{
+		state(10, 1000, "ENABLED"):  false,
+		state(10, 1059, "ENABLED"):  false,
+		state(10, 1060, "ENABLED"):  true,
+		state(10, 1001, "DISABLED"): true,
+		state(11, 1001, "ENABLED"):  true,
+		state(10, 0, "ENABLED"):     true,
+	} {
+		if got := m.changes([]sql.EventState{s}) != nil; got != want {
+			t.Errorf("%v: recorded is %v", s, got)
 		}
 	}
 }

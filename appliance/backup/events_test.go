@@ -42,14 +42,24 @@ func TestArchiveRestoresTheStatesOfEvents(t *testing.T) {
 func TestUntilRefusesAnEventThatMayHaveRun(t *testing.T) {
 	testenv.LongOnly(t)
 	t.Parallel()
-	s := startLogging(t, "--binlog-format=ROW", "--event-scheduler=ON")
-	s.backUp()
-	s.Must(feeEvent + "; CREATE EVENT d.later ON SCHEDULE AT NOW() + INTERVAL 1 HOUR DO DO 1")
-	testenv.Await(t, "the event", func() bool { return query(t, s.Conn, "SELECT n FROM d.t") == "90" })
-	s.Stop()
-	wantRefusal(t, "event d.fee was due", s.restoring("--until", "end")...)
-	panda(t, 0, s.restoring("--until", "end", "--allow-inexact")...)
-	if got := s.restored("SELECT GROUP_CONCAT(status ORDER BY name) FROM mysql.event"); got[0] != "DISABLED,ENABLED" {
-		t.Errorf("got %s", got)
+	for name, last := range map[string]string{
+		"plain":         "DO 1",
+		"old timestamp": "SET timestamp = 1000; INSERT INTO d.t VALUES (1)",
+		"rescheduled":   "ALTER EVENT d.fee ON SCHEDULE AT NOW() + INTERVAL 1 HOUR",
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			s := startLogging(t, "--binlog-format=ROW", "--event-scheduler=ON")
+			s.backUp()
+			s.Must(feeEvent + "; CREATE EVENT d.later ON SCHEDULE AT NOW() + INTERVAL 1 HOUR DO DO 1")
+			testenv.Await(t, "the event", func() bool { return query(t, s.Conn, "SELECT n FROM d.t") == "90" })
+			s.Must("%s", last)
+			s.Kill() // a stop would log an event with the current time
+			wantRefusal(t, "event d.fee was due", s.restoring("--until", "end")...)
+			panda(t, 0, s.restoring("--until", "end", "--allow-inexact")...)
+			if got := s.restored("SELECT GROUP_CONCAT(status ORDER BY name) FROM mysql.event"); got[0] != "DISABLED,ENABLED" {
+				t.Errorf("got %s", got)
+			}
+		})
 	}
 }

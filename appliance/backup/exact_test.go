@@ -300,6 +300,11 @@ func TestUntilNumbersRowsAsTheClusterDid(t *testing.T) {
 	if got, want := query(t, mysqld.StartPanda(t, root+"/restored/mysql").Conn, rows), query(t, sql, rows); got != want {
 		t.Errorf("got the rows %s, want %s", got, want)
 	}
+	must(t, sql.Each("CREATE TABLE d.prefix (s CHAR(9) NOT NULL, UNIQUE (s(3))); INSERT INTO d.prefix VALUES (2), (1); ALTER TABLE d.prefix ADD id SERIAL", nil))
+	restore := []string{"restore", root + "/backup", "--until", n.nextSecond(), "--data", root + "/refused"}
+	wantRefusal(t, "rows of d.prefix in an order", restore...)
+	editManifest(t, root+"/backup", `"complete": true`, `"complete": false`) // as older releases wrote it
+	wantRefusal(t, "rows of d.t in an order", restore...)
 }
 
 func TestServiceFindsOrRefusesARestoredFolder(t *testing.T) {

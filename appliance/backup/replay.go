@@ -95,7 +95,7 @@ func (r *restorer) replay(s *ShardTables, log *shardLog, clustered bool) error {
 			r.warn(fmt.Sprintf("statements such as %.200q depend on the order in which rows are read; binlog_format=ROW rules out any difference", text))
 		}
 		ordered = true
-	}}
+	}, EventStates: log.events}
 	err := mysqld.Replay(filepath.Join(r.staging, folderOfShard(s.Shard)), options, func(replayer *sql.Replayer) error {
 		l.replayer = replayer
 		err := l.playFiles()
@@ -103,7 +103,7 @@ func (r *restorer) replay(s *ShardTables, log *shardLog, clustered bool) error {
 			err = r.inexact(log.unsampled)
 		}
 		if err == nil {
-			err = replayer.RestoreEventStates(log.events, cmp.Or(log.time, l.eventTime.Add(time.Second)))
+			err = replayer.RestoreEventStates(cmp.Or(log.time, later(l.Replayed.Last, l.eventTime).Add(time.Second)))
 		}
 		if replayer.Statements() > 0 && !s.Settings.Complete {
 			r.warn("the release that wrote this backup did not record its options, so logged statements ran with the default ones and this host's time zone")

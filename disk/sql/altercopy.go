@@ -24,6 +24,7 @@ type copyAlter struct {
 	made      *planner.Source // the new table; nil before it is created and after swap has installed it
 	noted     *notedCopy      // nil outside a cluster
 	copied    uint64
+	sorted    bool // replicaCopyOrder determines the order of the rows
 	unchecked bool // MySQL 5.5 would leave the rows in place, and so not check their values
 }
 
@@ -40,9 +41,11 @@ func (c *copyAlter) build() (err error) {
 			Text: "ORDER BY ignored as there is a user-defined clustered index in the table '" + source.Name + "'"})
 		order = nil
 	}
+	requested := len(order)
 	if order, err = s.replicaCopyOrder(source, d, order, q.Ignore); err != nil {
 		return err
 	}
+	c.sorted = len(order) > requested
 	d.Table.Name, d.Table.Path = c.copyName, ""
 	d.MarkUnchangedForeignKeys(source.Table)
 	made, err := s.createFromDefinition(d, c.temporary)
@@ -73,7 +76,12 @@ func (c *copyAlter) fill(order []ast.OrderItem) (err error) {
 		return errno.New(errno.RowIsReferenced)
 	}
 	if s.server.replica == nil && !c.temporary && c.dependedOnRowOrder() {
-		s.server.NoteUnloggedChange("ALTER TABLE has numbered or dropped rows of " + source.Schema + "." + source.Name + " in an order that the log does not record")
+		reason := "ALTER TABLE has numbered or dropped rows of " + source.Schema + "." + source.Name + " in an order that the log does not record"
+		if r := s.client.replicator; r == nil || r.checkCopyOrder == nil {
+			s.server.NoteUnloggedChange(reason)
+		} else if err := r.checkCopyOrder(reason, c.sorted); err != nil {
+			return err
+		}
 	}
 	return c.noted.finish()
 }

@@ -87,6 +87,8 @@ type ReplayOptions struct {
 	HadRows func(path string) bool
 	// Temporary lists the temporary tables that existed where the replay begins.
 	Temporary []TemporaryTable
+	// EventStates are the states of the scheduled events where the replay ends. It is nil without an archive.
+	EventStates map[EventName]EventState
 	// Inexact is called before a statement that may store different values than it did on the server. If it returns an
 	// error, the replay stops.
 	Inexact func(reason string) error
@@ -137,7 +139,7 @@ func (s *Server) NewReplayer(o ReplayOptions) (_ *Replayer, err error) {
 			h.unknown[t.Path] = true
 		}
 	}
-	h.sortsCopies = o.Replica
+	h.sortsCopies, h.checkCopyOrder = o.Replica, h.checkRowOrder
 	h.variables.BinaryLog, h.variables.MaxHeapTableSize = false, math.MaxInt64
 	h.applier = applier.New(h, applier.Options{RowOptions: applier.RowOptions{Variables: s.variables, FoldNames: s.options.FoldNames},
 		OrderDependent: func(q *applier.Statement) { o.OrderDependent(q.Text) }})
@@ -159,9 +161,21 @@ func (r *Replayer) Apply(event []byte) error {
 		err = a.Commit()
 	}
 	if err != nil {
-		return errors.Join(err, a.Abort(err))
+		return errors.Join(applyError{err}, a.Abort(err))
 	}
 	return nil
+}
+
+// An applyError is the reason why Apply has failed.
+type applyError struct{ error }
+
+func (e applyError) Unwrap() error { return e.error }
+
+// IsRejectedChange reports whether a replay has failed because a logged change does not apply to the tables. It is false
+// for other causes, such as a full disk or a damaged log.
+func IsRejectedChange(err error) bool {
+	e, ok := errors.AsType[applyError](err)
+	return ok && !isTemporaryFailure(e.error) && disk.IOErrno(err) == 0 && !errors.Is(err, binlog.ErrCorrupt)
 }
 
 // InGroup reports whether the last event left a transaction or a statement incomplete.
@@ -197,6 +211,9 @@ func (h *replayHost) RunQuery(q *applier.Statement) error {
 	admit := q.Admit
 	defer func() { q.Admit = admit }()
 	q.Admit = func(statement ast.Statement) (bool, error) {
+		if err := h.checkReschedule(statement, time.Unix(int64(q.Header.Timestamp), 0)); err != nil {
+			return false, err
+		}
 		run, err := h.examine(statement, q.Text, q.Header.Flags&binlog.FlagThreadSpecific != 0)
 		switch {
 		case err != nil:
@@ -371,6 +388,15 @@ func (h *replayHost) followDefinition(statement ast.Statement, text []byte) erro
 		}
 	}
 	return nil
+}
+
+// checkRowOrder is called after an ALTER TABLE whose result has depended on the order of the rows. The result is exact
+// only if both the server and the replay have sorted them. Older releases did not record whether the server did.
+func (h *replayHost) checkRowOrder(reason string, sorted bool) error {
+	if !sorted || !h.options.Settings.Complete {
+		h.refusal = h.options.Inexact(reason)
+	}
+	return h.refusal
 }
 
 func (h *replayHost) inexact(text []byte, why string) error {

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"time"
 
+	"github.com/pandabeardb/panda/disk/sql/ast"
 	"github.com/pandabeardb/panda/disk/sql/programs"
 )
 
@@ -12,6 +13,9 @@ type (
 	EventState = programs.EventState
 	EventName  = programs.EventName
 )
+
+// ExecutedUnknown, as EventState.Executed, makes RestoreEventStates keep the value that the replay has left.
+const ExecutedUnknown = -1
 
 // EventStates returns the states of all scheduled events. The binary log lacks them.
 func (s *Server) EventStates() (states []EventState) {
@@ -24,24 +28,26 @@ func (s *Server) EventStates() (states []EventState) {
 // RestoreEventStates gives the scheduled events the states that they had on the server. It must be the last call before
 // Close. A one-time event that has no known state and was due before `end` may have run. That makes the replay inexact,
 // and the event is disabled.
-func (r *Replayer) RestoreEventStates(known map[EventName]EventState, end time.Time) error {
+func (r *Replayer) RestoreEventStates(end time.Time) error {
 	if err := r.applier.Abort(nil); err != nil {
 		return err
 	}
 	s := r.host.server
 	for _, d := range s.events.List() {
 		replayed := d.State()
-		state, ok := known[replayed.EventName]
+		state, ok := r.host.options.EventStates[replayed.EventName]
 		if !ok {
 			if !d.IsOverdue(end) {
 				continue
 			}
-			reason := fmt.Sprintf("the one-time event %s.%s was due, and the log does not show whether it has run; a restore leaves it disabled", d.Schema, d.Name)
-			if err := r.host.options.Inexact(reason); err != nil {
+			if err := r.host.reportOverdue(d); err != nil {
 				return err
 			}
 			state = replayed
 			state.Status = "DISABLED"
+		}
+		if state.Executed == ExecutedUnknown {
+			state.Executed = replayed.Executed
 		}
 		if state.Modified = replayed.Modified; state != replayed {
 			if err := s.StoreEvent(state.UpdateSQL()); err != nil {
@@ -50,4 +56,23 @@ func (r *Replayer) RestoreEventStates(known map[EventName]EventState, end time.T
 		}
 	}
 	return nil
+}
+
+// checkReschedule is called before each statement, with its time. An ALTER EVENT that sets a schedule but no status keeps
+// the status, which is DISABLED if a one-time event has run. After that statement the event no longer looks overdue.
+func (h *replayHost) checkReschedule(statement ast.Statement, when time.Time) error {
+	q, ok := statement.(*ast.CreateEvent)
+	if !ok || !q.Alter || q.Status != "" || q.At == nil && q.Every == nil || h.options.EventStates != nil {
+		return nil
+	}
+	if d := h.server.events.Get(h.resolveSchema(q.Schema), q.Name); d != nil && d.IsOverdue(when.Add(time.Second)) {
+		q.Status = "DISABLE"
+		return h.reportOverdue(d)
+	}
+	return nil
+}
+
+func (h *replayHost) reportOverdue(d *programs.EventDefinition) error {
+	h.refusal = h.options.Inexact(fmt.Sprintf("the one-time event %s.%s was due, and the log does not show whether it has run; a restore leaves it disabled", d.Schema, d.Name))
+	return h.refusal
 }

@@ -53,6 +53,8 @@ type replicator struct {
 	schemaCollations      map[string]uint16
 
 	sortsCopies bool // it replays a cluster's log, so ALTER TABLE must copy rows in replicaCopyOrder
+
+	checkCopyOrder func(reason string, sorted bool) error // replayHost.checkRowOrder; nil outside a replay
 }
 
 // newReplicator connects a session that has all privileges and the server's settings.
