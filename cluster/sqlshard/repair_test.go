@@ -130,7 +130,7 @@ func TestRepairCopiesOnlyFromItsSource(t *testing.T) {
 				c.check(n.outvote("page", nil))
 			}
 			wrong.ignoresRepairs.Store(true)
-			if err := right.ReplaceOthers(context.Background()); err == nil || !strings.Contains(err.Error(), "node 3 keeps") {
+			if err := right.ReplaceOthers(context.Background()); err == nil || !strings.Contains(err.Error(), "node 3 was not replaced") {
 				c.t.Fatalf("got %v", err)
 			}
 			wrong.withholdsCopies.Store(false)
