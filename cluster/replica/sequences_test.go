@@ -339,3 +339,16 @@ func TestReplicaAheadOfOwnerDiffers(t *testing.T) {
 		}
 	}
 }
+
+func TestResetWaitsUntilAFormerOwnerHasAdoptedTheTable(t *testing.T) {
+	n := newStepped(t, 1, 2)
+	n.give(2)
+	s := &session{r: n.Replicator, frame: newFrame(frameReset)}
+	finishFrame(s.frame, n.state.Table.Epoch)
+	if s.canApply() {
+		t.Error("the reset may begin while the sender still replicates the slot")
+	}
+	if n.sender.adoptLatest(); !s.canApply() {
+		t.Error("the reset still waits")
+	}
+}

@@ -89,12 +89,14 @@ func (s *session) isComplete() bool {
 	return len(s.frame) >= frameHead && len(s.frame) == int(binary.LittleEndian.Uint32(s.frame))+4
 }
 
-// canApply reports whether this node uses the frame's table and its log has room. A frameQuery also waits until
-// sender.run has adopted that table and flushed this node's own changes.
+// canApply reports whether this node uses the frame's table and its log has room. A frameQuery or frameReset also
+// waits until sender.run has adopted that table and flushed this node's own changes. Otherwise the sender of a former
+// owner would take the reset's deletions for its own changes, and their sequences would hide the new owner's.
 func (s *session) canApply() bool {
 	epoch := frameEpoch(s.frame)
 	given, logged := s.r.env.Stream.Kept()
-	return given-logged < unloggedMax && s.r.knowsEpoch(epoch) && (s.frame[4] != frameQuery || s.r.sender.adopted.Load() >= epoch)
+	needsSender := s.frame[4] == frameQuery || s.frame[4] == frameReset
+	return given-logged < unloggedMax && s.r.knowsEpoch(epoch) && (!needsSender || s.r.sender.adopted.Load() >= epoch)
 }
 
 // needsDurability reports whether the changes applied before this frame must be logged first. The end of a sync always

@@ -149,6 +149,7 @@ func TestFramesWaitForTheirTable(t *testing.T) {
 			if learns {
 				answer = replyApplied
 				r.env.Router.Store(ownedBy(slot, 2, 2))
+				r.sender.adopted.Store(2)
 			} else {
 				want = "old"
 				out.NowMS += tableWaitMS
