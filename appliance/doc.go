@@ -36,7 +36,7 @@
 //   - An event loop owns its poller, connections and sessions, one read buffer, a wire.Out, a slab.Handle and its
 //     counters. It takes shard locks, and posts tasks to other loops.
 //   - A TLS handshake runs on a goroutine of its own, which then hands the connection to a loop.
-//   - The populator faults in arena memory ahead of use. Taking a run wakes it.
+//   - The populator faults in arena memory ahead of use. It wakes up when the store allocates a run.
 //   - The WAL writer owns the log and the buffers that it takes from the loops. It publishes the durable group's
 //     number, and calls netio.Server.Passed.
 //   - The snapshotter writes a snapshot, and holds a shard's lock for 16 buckets at a time.
@@ -49,7 +49,7 @@
 //   - A shard's keeper opens, bootstraps and deletes one local replica, following a view of the topology and gossip.
 //   - InnoDB's page cleaner writes the pages of the flush list, and its purge removes the oldest undo log in short
 //     mini-transactions. Each exists only while it has work.
-//   - A slave's I/O thread owns the connection to the master, and its SQL thread a sql.Session and the
+//   - A slave's I/O thread owns the connection to the master, and its SQL thread owns a sql.Session and the
 //     applier.Applier. The relay log connects them.
 //   - A MySQL connection owns its sql.Session and txn.Txn. It takes metadata locks, row locks and InnoDB's latch.
 //
@@ -58,8 +58,8 @@
 //   - Invalid request: The client gets the original's error, and is disconnected only where the original would do so.
 //   - Request too large or too deep: It gets an error. Code whose memory grows with a request calls memlimit.Fits
 //     first; wire/compat/overload tests each parser.
-//   - Client does not read: memcache: the connection is no longer read. Redis: replies queue within a budget
-//     (netio.Core.extendBacklog). MySQL: only that session blocks.
+//   - Client does not read: For memcache, the server stops reading the connection. For Redis, replies queue within a
+//     budget (netio.Core.extendBacklog). For MySQL, only that session blocks.
 //   - Endless pipeline: Its turn ends, and it queues behind the other connections (netio.Core.RunReady).
 //   - Keyspace full: slab.Handle.reclaim evicts one run at a time. If nothing can be evicted or compacted, the write is
 //     refused. A Redis command is checked once (slab.Handle.Admit), and then runs to its end, above the limit if need
@@ -76,9 +76,9 @@
 //   - Loop hangs: /healthz fails and systemd's watchdog is no longer notified (appliance.pulse.hung).
 //   - Shutdown, upgrade: appliance.Node.Stop answers what was already read. appliance.succession.run passes the
 //     listeners to a new binary; if that fails, the old one continues.
-//   - Bug: A violated invariant panics with BUG: , a failure of the environment with FATAL: . The process exits rather
-//     than serve corrupt data. A panic in a SQL statement closes only its connection, unless storage or shared state
-//     may be damaged (sql.Server.Recovered).
+//   - Bug: A violated invariant panics with the prefix "BUG: ", and a failure of the environment with "FATAL: ". The
+//     process exits rather than serve corrupt data. A panic in a SQL statement closes only its connection, unless
+//     storage or shared state may be damaged (sql.Server.Recovered).
 //
 // # Invariants
 //

@@ -47,7 +47,7 @@ func (p *redisPart) warnOfConfigFile() {
 	set := p.config.Redis.Settings
 	p.warnOfParameters(set.Changed())
 	if set.Int("databases") > object.DatabasesMax {
-		p.log.Warn(fmt.Sprintf("[redis] databases is lowered to %d, the most that panda has", object.DatabasesMax))
+		p.log.Warn(fmt.Sprintf("[redis] databases is lowered to %d, the maximum that panda supports", object.DatabasesMax))
 	}
 	if set.SkippedDir {
 		p.log.Warn("[redis] dir is ignored under panda serve, where persist.folder decides")

@@ -8,7 +8,7 @@ func (n *Node) reload() {
 	n.reloadCredentials()
 	if n.admin != nil {
 		if err := n.readAdminPassword(); err != nil {
-			n.log.Warn("the admin port keeps its password", "error", err)
+			n.log.Warn("cannot reload the admin port's password; keeping the previous one", "error", err)
 		}
 	}
 }

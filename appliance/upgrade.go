@@ -275,7 +275,7 @@ func (s *succession) leave(complaint string) {
 	}
 	if addTableState(&last); hasMySQL { // the successor waits for the data directory
 		if err := last.Write(s.carried); err != nil {
-			s.step("WARNING: MySQL's last changes of variables and the rows of its MEMORY tables are not passed on: %v", err)
+			s.step("WARNING: recent changes to MySQL's variables and the rows of MEMORY tables were not transferred to the new process: %v", err)
 		}
 	}
 }

@@ -43,27 +43,27 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} cannot archive its {{ $labels.part }}"
-          description: "panda status and the node's log have the cause. Changes since then cannot be restored."
+          description: "panda status and the node's log have the cause. Changes since the failure cannot be restored."
       - alert: PandaDiskLow
         expr: panda_persist_disk_low == 1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "The disk of {{ $labels.instance }} is nearly full"
-          description: "Free space on the data directory's disk, or enlarge it."
+          description: "Free up space on the data directory's disk, or enlarge the disk."
       - alert: PandaMySQLDiskFull
         expr: panda_mysql_disk_full == 1
         labels: {severity: critical}
         annotations:
           summary: "MySQL's disk on {{ $labels.instance }} is full, and writes that need space fail"
-          description: "Free space on the disk of MySQL's data directory or binary log, for example with PURGE BINARY LOGS."
+          description: "Free up space on the disk of MySQL's data directory or binary log, for example with PURGE BINARY LOGS."
       - alert: PandaMySQLDiskLow
         expr: panda_mysql_disk_low == 1
         for: 10m
         labels: {severity: warning}
         annotations:
           summary: "MySQL's disk on {{ $labels.instance }} is nearly full"
-          description: "Free space on the disk of MySQL's data directory or binary log, or enlarge it."
+          description: "Free up space on the disk of MySQL's data directory or binary log, or enlarge the disk."
       - alert: PandaMySQLUnwritable
         expr: panda_mysql_unwritable == 1
         labels: {severity: critical}
@@ -161,7 +161,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "The disk of the MySQL replicas on {{ $labels.instance }} does not answer"
-          description: "Check the disk of cluster.mysql_dir. Other nodes lead its shards meanwhile."
+          description: "Check the disk of cluster.mysql_dir. Other nodes lead this node's shards meanwhile."
       - alert: PandaShardIncomplete
         expr: panda_mysql_shards_incomplete > 0
         for: 30m

@@ -22,9 +22,9 @@
 //     dated by SOURCE_DATE_EPOCH, which defaults to the commit time.
 //  2. The installed program needs no compiler and no system library.
 //  3. Installing a package starts nothing, because memcached may still be using port 11211.
-//     Upgrading the package leaves the running node alone, which would otherwise lose its cache;
-//     `panda upgrade` hands it over.
-//  4. Purging removes everything that the package and the node created: settings, data and user.
+//     Upgrading the package does not restart the node, because a restart would empty its cache. `panda upgrade`
+//     switches the node to the new binary.
+//  4. Purging removes the settings. It keeps the data and the user who owns it.
 //
 // The tests install from a copy of the working tree, and install the .deb in a Debian 12 made by
 // debootstrap, where it must serve a memcached client.

@@ -80,8 +80,8 @@ func TestBeganToWait(t *testing.T) {
 	want("barrier already passed", false)
 }
 
-// TestBarrierWithoutOutput checks that a session that consumes nothing until the barrier is passed is fed the same
-// bytes again.
+// TestBarrierWithoutOutput uses a session that consumes nothing until the barrier is passed. It checks that the session is
+// then fed the same bytes again.
 func TestBarrierWithoutOutput(t *testing.T) {
 	l, _ := newBarred(t, 0, netiotest.Options{})
 	c := l.Dial()
@@ -121,8 +121,8 @@ func TestNoBarrier(t *testing.T) {
 	wantInt(t, "barred", int(l.Core.Counts.Barred.Load()), 0)
 }
 
-// TestBarredYielderLeavesNothingBehind checks that a session that yields with a barrier but no output does not bar the
-// next connection.
+// TestBarredYielderLeavesNothingBehind makes a session yield with a barrier but no output. The next connection must not wait
+// for that barrier.
 func TestBarredYielderLeavesNothingBehind(t *testing.T) {
 	l, _ := newBarred(t, 1, netiotest.Options{Manual: true})
 	c, other := l.Dial(), l.Dial()

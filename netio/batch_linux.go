@@ -21,8 +21,8 @@ import (
 //  3. Bytes are written in order. A socket has at most one queued send. If the kernel accepts only
 //     part of it, the rest is kept as unsent, and writes return Again until it has been sent.
 //     So if a client stops reading, the batcher buffers at most sendCopyMax extra bytes for it.
-//  4. A Core calls Flush before it closes a connection gracefully, and waits for the batcher's
-//     unsent output as it does for its own.
+//  4. A Core calls Flush before it closes a connection gracefully, and keeps the connection open until the batcher has
+//     sent all its output.
 //  5. No send stays queued while the loop waits, or while a long turn calls Breathe.
 const (
 	windowMax   = uring.Entries // number of events whose reads and writes are batched together; a larger window would delay the first reply for little gain

@@ -463,8 +463,8 @@ func (l *Core) handleNext(c *Conn, next wire.Next, out *wire.Out) bool {
 	}
 }
 
-// hold delays a yielding session's small output, so that all turns for one read share one write. It returns false when
-// the output should be written.
+// hold delays the output of a session that has yielded, if the output is small. The replies to one read can then be
+// sent in one write, even if they take several turns. It returns false when the output should be written.
 func (l *Core) hold(c *Conn, out *wire.Out) bool {
 	if c.heldTurns >= heldTurnsMax || out.Len() > heldBytesMax || len(c.rest) == 0 || out.Barrier > 0 {
 		return false

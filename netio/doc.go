@@ -15,8 +15,8 @@
 //     kernel allows io_uring. Mode selects it.
 //   - Core and Conn hold all logic between a socket event and a session. They make no system calls
 //     and read no clock, so netiotest can drive the same Core over simulated sockets.
-//   - TLS hosts a loop's second Core, for encrypted connections, and sits between it and the
-//     sockets. TLSConn is one such connection.
+//   - Each loop has a second Core for encrypted connections. TLS sits between that Core and the sockets. TLSConn is one
+//     such connection.
 //   - datagramCore is the Core for UDP, and sources decides which senders it serves.
 //   - Watched is another file descriptor that a loop polls.
 //   - Latency measures how long connections wait for their turn and its replies.
@@ -27,8 +27,8 @@
 // read buffer and its wire.Out to the connection whose turn it is. Unconsumed input and unwritten
 // output move to a buffer from the loop's pool, so an idle connection owns no buffer.
 //
-// The Server owns the loop goroutines, the ticker, and one goroutine per TLS handshake, during
-// which no loop reads the socket. Stop ends them all. All loops share the listeners.
+// The Server owns the loop goroutines, the ticker, and one goroutine per TLS handshake. Stop ends them all. No loop
+// reads a socket during its handshake. All loops share the listeners.
 //
 // # Invariants
 //

@@ -20,8 +20,8 @@ const (
 	leaveBatches = 4096 / acceptBatch
 )
 
-// Leave is like Stop, but leaves the listeners and Unix socket paths to another process that accepts on them now or
-// soon. No connection is refused meanwhile, and datagrams stay queued for that process. Connections already accepted
+// Leave is like Stop, but keeps the listeners open and the Unix socket paths in place, for another process to take
+// over. No connection is refused meanwhile, and datagrams stay queued for that process. Connections already accepted
 // are served until their next reply is written or they become quiet, so that a request in progress is answered.
 func (s *Server) Leave(ctx context.Context) error {
 	if !s.started || !s.leaving.CompareAndSwap(false, true) {

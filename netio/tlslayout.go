@@ -9,8 +9,8 @@ import (
 
 // This file accesses private fields of tls.Conn for two purposes. First, records are copied straight into its input
 // buffer, so that crypto/tls neither allocates a reader per record nor reads from an empty socket. Second, the buffers
-// of idle connections are freed. crypto/tls would keep them, up to 40 KB per connection, at the size of the largest
-// record until the connection closes.
+// of idle connections are freed. crypto/tls would otherwise keep them until the connection closes. They grow to the
+// size of the largest record, and take up to 40 KB per connection.
 //
 // If a Go release changes these fields, both optimizations are turned off and TestTLSLayout fails.
 

@@ -244,8 +244,8 @@ func TestUnlistedSourcesAreDropped(t *testing.T) {
 	r.wantWent("a")
 }
 
-// TestSourceIsCapped checks that a source over its rate limit gets no replies and has no requests run until time
-// passes, while others are served.
+// TestSourceIsCapped checks that a source over its rate limit is ignored until its token bucket refills, and that other
+// sources are still served.
 func TestSourceIsCapped(t *testing.T) {
 	r := newDatagramRig(t, "10.0.0.0/8")
 	const flooder, other = "10.0.0.1:5", "10.0.0.2:5"

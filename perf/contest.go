@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// warmShare sizes the warm-up before a row is measured, as a fraction of the requests of one cell (one server in one
-// round). The warm-up ensures that no round runs with cold caches and buffers.
+// warmShare sets the length of the warm-up that precedes each row. It is relative to the number of requests that one
+// server gets in one round. The warm-up ensures that no round runs with cold caches and buffers.
 const warmShare = 0.05
 
 // A side is one of the two servers in a contest.

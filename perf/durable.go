@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// A kept value describes a server and its persistence setting.
+// The type `kept` describes a server and its persistence setting.
 type kept struct {
 	kind        peer.Kind
 	mode, fsync string
@@ -55,7 +55,7 @@ func durableRows() []durableRow {
 	}
 }
 
-// durableTime is the duration of one of a server's two runs in a round, at scale 1. Every such run includes an everysec
+// durableTime is the duration of one run at scale 1. Each server has two runs per round. Every run includes an everysec
 // sync, and most include a rewrite or a snapshot.
 const durableTime = 1500 * time.Millisecond
 

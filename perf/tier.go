@@ -30,8 +30,8 @@ const (
 	// tierFlags selects small pages and buffers, to suit a small file, and moves values to flash when they have been
 	// idle for a second.
 	tierFlags = "ext_page_size=8,ext_wbuf_size=2,ext_item_age=1,ext_path="
-	// tierTime is the duration of one of a server's two runs in a round, at scale 1. The warm-up before each run has
-	// the same duration. It is needed because ext_item_age empties memory while the other server is measured.
+	// tierTime is the duration of one run at scale 1. Each server has two runs per round. The warm-up before each run has
+	// the same duration. The warm-up is needed because ext_item_age empties memory while the other server is measured.
 	tierTime = 1500 * time.Millisecond
 )
 

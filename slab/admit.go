@@ -6,8 +6,8 @@ import (
 )
 
 // A Redis command, transaction or script cannot be undone, so it must not run out of memory halfway. The caller
-// therefore calls Admit before it takes any lock, and Admit evicts. The command then allocates without evicting, and
-// any memory above the limit is an overdraft. The next Admit or tick repays the overdraft by evicting.
+// therefore calls Admit before it takes any lock, and Admit evicts keys if necessary. The command then allocates without
+// evicting, and any memory above the limit is an overdraft. The next Admit or tick repays the overdraft by evicting.
 //
 //   1. Eviction for a command runs while the command holds no shard, so it reaches every key.
 //   2. Admit refuses while there is an overdraft that it cannot repay.
@@ -78,9 +78,9 @@ func (x *Held) AllowOverdraft(h *Handle) { h.admitted = x }
 
 func (h *Handle) runsAdmitted() bool { return h.admitted != nil && h.admitted.h != nil }
 
-// largestValueRuns returns the maximum size of one value, in runs. The maximum depends on the caller. A transaction or
-// script must not fail halfway because a value outgrows the limit. A single-key command such as SETRANGE does fail,
-// because it would otherwise evict all keys for a value that is too large to keep.
+// largestValueRuns returns the maximum size of one value, in runs. The maximum depends on the kind of request. A
+// transaction or script must not fail halfway because a value outgrows the limit. A single-key command such as SETRANGE
+// does fail, because it would otherwise evict all keys for a value that is too large to keep.
 func (h *Handle) largestValueRuns() int {
 	a := &h.s.arena
 	a.mu.Lock()

@@ -69,7 +69,7 @@ type arena struct {
 	limit  int    // runs that may be in use
 	locked int    // runs below this index are locked in RAM
 	// ceiling normally equals the limit. After the limit has been lowered, it is the number of runs that were in use at
-	// that time. Until ticks have evicted the excess or clients have deleted it, memory can be reused but not added.
+	// that time. The store may reuse memory, but may not grow, until eviction or deletions have removed the excess.
 	ceiling int
 	// shrunkFrom is the ceiling at the time of the last SetLimit. It applies until usage is within the limit. See
 	// borrowRun.

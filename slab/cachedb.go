@@ -2,9 +2,9 @@ package slab
 
 import "sync/atomic"
 
-// Memcache clients normally share database 0 with Redis clients. While the two are separated, memcache clients use
-// CacheDB, which no other client can select. Cache items that were stored before a change of mode move to the current
-// database when they are next used. In database 0, the cache items are the evictable strings.
+// Memcache clients normally share database 0 with Redis clients. While their keys are separated (redis.share_keys),
+// memcache clients use CacheDB, which no other client can select. Cache items that were stored before a change of mode
+// move to the current database when they are next used. In database 0, the cache items are the evictable strings.
 
 // CacheDB holds the cache's items while memcache and Redis clients are separated.
 const CacheDB = freshDBs - 1
@@ -46,9 +46,9 @@ func (s *Store) CacheSees(db uint16, evictable bool) bool {
 	return db == CacheDB || db == 0 && (evictable || !s.cache.separate.Load())
 }
 
-// AdoptItem moves the cache item with k's name from the other database to k's database, unless k's database already
-// holds a newer item or another protocol's key. If the item's value is in the tier, or there is no memory for the move,
-// the item is evicted instead.
+// AdoptItem moves the cache item with k's name from the other database to k's database. The item is not moved if k's
+// database already holds a newer item or another protocol's key. If the item's value is in the tier, or there is no
+// memory for the move, the item is evicted instead.
 func (h *Handle) AdoptItem(k *Key, nowMS int64) {
 	other := *k
 	other.DB = CacheDB - k.DB

@@ -2,8 +2,9 @@ package slab
 
 import "time"
 
-// A script can hold its shard locks for a long time. A script that may access undeclared keys takes Store.widening and
-// runs exclusively. A confined script accesses only its declared keys, and runs in parallel with other confined scripts.
+// A script can hold its shard locks for a long time. A widening script is one that may access undeclared keys. It takes
+// Store.widening and runs exclusively. A confined script accesses only its declared keys, and runs in parallel with
+// other confined scripts.
 // The two kinds exclude each other like the writer and the readers of a read-write lock, except that each reader has its
 // own flag, so readers share no cache line. A widening script can therefore wait for any shard without deadlock, because
 // no other script is running.

@@ -22,7 +22,7 @@
 //   - Effect describes a change, and EffectLog receives every Effect (see slab/effects).
 //
 // admit.go makes room before a Redis command, and sample.go, weights.go and frequency.go evict by Redis's policies.
-// sparse.go finds a few keys among many others.
+// sparse.go speeds up searches for rare kinds of keys.
 // cachedb.go separates cache items from other keys, and shield.go keeps them from evicting each other.
 // compact.go frees sparsely used runs, and census.go
 // counts the keys of each database.
@@ -59,10 +59,9 @@
 // # Memory layout
 //
 // The arena is address space divided into runs of 64 KiB. A run holds chunks of one size class, or
-// index segments, or one piece of a large value. Small size classes are 8 bytes apart; larger ones
-// grow by about an eighth, and the largest by a sixteenth, each widened to divide a run evenly. The
-// tail of a large value, which remains after its whole runs, takes one or two chunks. An item is
-// laid out as follows:
+// index segments, or one piece of a large value. Small size classes are 8 bytes apart; larger ones grow by about an
+// eighth, and the largest by a sixteenth. These sizes are rounded up so that they divide a run evenly. A large value
+// fills whole runs, and the remainder (its tail) takes one or two chunks. An item is laid out as follows:
 //
 //	 0  stamp      8   slot sequence << 14 | slot
 //	 8  lengths    4   value length (16 bits), group (6), heat (2), key length (8)

@@ -8,8 +8,8 @@ import (
 
 // domain is a set of runs with free chunks, one list per size class. With a limit below sharedBelow, all loops share
 // one domain, so that half-filled runs waste little. Otherwise each loop has its own domain, or shares one with a few
-// other loops as idleShare requires. A loop then accesses other domains only to return chunks to them, or when its own
-// domain has no free chunk.
+// other loops to keep the waste within idleShare. A loop then accesses other domains only to return chunks to them, or
+// when its own domain has no free chunk.
 type domain struct {
 	id      uint8
 	queue   queue

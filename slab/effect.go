@@ -98,9 +98,9 @@ func (s *Store) NowMS() int64 { return s.nowMS.Load() }
 // Flushes returns the number of FlushAll calls. A flush produces no per-key effects.
 func (s *Store) Flushes() uint32 { return s.flushes.Load() }
 
-// FlushAll invalidates every existing item of database 0 by recording each slot's sequence, so later items are
-// unaffected. It is atomic across shards. Each shard records its marks when it is next locked, or at once if a log
-// needs them. The memory is reclaimed on demand.
+// FlushAll invalidates every existing item of database 0. It records each slot's current sequence as a flush mark, and
+// items that are stored later are unaffected. The flush is atomic across shards. Each shard records its marks when it
+// is next locked, or at once if a log needs them. The memory is reclaimed on demand.
 func (s *Store) FlushAll() {
 	s.flushes.Add(1)
 	s.noteFlush()

@@ -15,9 +15,9 @@ const (
 	// only hot items. That takes about a millisecond.
 	reclaimPatience = 16
 	patienceChunks  = 4096
-	// reservePatience is the same kind of limit, in chunks, for all searches of one reservation together, since a large
-	// value needs many searches. It corresponds to two milliseconds. Each run counts as at least runChunks chunks,
-	// because copying large items also takes time.
+	// reservePatience is like patienceChunks, but applies to the total of all searches for one reservation. A large value
+	// needs many searches. The limit corresponds to two milliseconds. Each run counts as at least runChunks chunks, because
+	// copying large items also takes time.
 	reservePatience = 16 << 10
 	runChunks       = 256
 	// The small queue gets 1/smallShare of the runs, plus one run per class, so that new items stay long enough even
@@ -80,7 +80,7 @@ func (s *Store) attempts() int {
 // reclaim is the event loop's version of Store.reclaim. It frees nothing if the caller holds all shards.
 //
 // Loops evict in parallel, each with its own victim, and hold Store.reclaiming in shared mode. Compaction, the tier
-// and the last search before a refusal hold it exclusively.
+// and the last search before a refusal hold that lock exclusively.
 func (h *Handle) reclaim(fixed bool) bool {
 	if h.every {
 		return false

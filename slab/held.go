@@ -3,11 +3,11 @@ package slab
 import "math/bits"
 
 // Held is the set of shard locks for all keys of one command, which accesses the keys through Handle.Under. The
-// command's changes are atomic for other clients and in a crash, because its effects form one group in the log. Reuse a
-// Held to avoid allocations.
+// command's changes are atomic for other clients. They are also atomic in a crash, because its effects form one group
+// in the log. Reuse a Held to avoid allocations.
 //
-// Only the holder of Store.widening may wait for a shard while it holds another. So one command at a time may lock
-// undeclared keys, in any order.
+// Only the holder of Store.widening may wait for a shard while it holds another. Only one command at a time may
+// therefore lock undeclared keys, in any order.
 type Held struct {
 	h         *Handle  // nil if nothing is locked
 	one       *shard   // set by LockOne; if nil, shards lists the locked shards

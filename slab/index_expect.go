@@ -1,8 +1,8 @@
 package slab
 
 // During recovery no client waits for a single change, and the final number of items can be estimated. An index that
-// must grow then takes its expected size, or at most twice its current size, and migrates all items at once in memory
-// order. Each item moves about once instead of nine times, which saves a third of recovery's CPU time.
+// must grow therefore goes straight to its expected size, up to twice its current size. It migrates all items at once
+// in memory order. Each item moves about once instead of nine times, which saves a third of recovery's CPU time.
 
 // Expect announces how many items the store will hold after recovery. It may be called again with a better estimate,
 // and Fit ends its effect. Empty indexes are sized at once, using at most 1/expectShare of memory. Other indexes at

@@ -28,8 +28,8 @@ func (s *Store) SetPolicy(which Scope, first Order) {
 
 func (s *Store) evictionOrder() Order { return Order(s.policy.Load() >> 8) }
 
-// covers reports whether the policy allows evicting a kind of item: one with an expiry if `expires` is true, and
-// otherwise one without.
+// covers reports whether the policy allows evicting an item. The parameter `expires` says whether the item has an
+// expiry time.
 func (s *Store) covers(expires bool) bool {
 	scope := Scope(s.policy.Load())
 	return scope == EveryOther || scope == OtherExpiring && expires

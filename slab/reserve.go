@@ -159,7 +159,7 @@ func (s *Store) dropLarge(it Item) {
 	}
 }
 
-// MakeRoom evicts something, so that a small allocation is likely to succeed.
+// MakeRoom evicts some items, so that a small allocation is likely to succeed.
 func (h *Handle) MakeRoom() error {
 	h.spent = 0
 	if h.findRun() {

@@ -9,8 +9,8 @@ const (
 	// Size classes up to fineMax are 8 bytes apart. Above it, such fine steps would waste more in half-filled runs than
 	// they save.
 	fineMax = 160
-	// Above closeMin, every possible number of chunks per run is a class, because steps of an eighth would waste too
-	// much.
+	// Above closeMin, there is one class for every possible number of chunks per run, because steps of an eighth would
+	// waste too much.
 	closeMin = 3000
 )
 
@@ -18,7 +18,8 @@ const (
 const maxClasses = 120
 
 // sizeClasses are the chunk sizes. They are 8 bytes apart up to fineMax. Above that each is about an eighth larger
-// than the previous one, or a sixteenth from closeMin on, widened so that it divides a run evenly.
+// than the previous one, or a sixteenth from closeMin on. Each of these sizes is rounded up so that it divides a run
+// evenly.
 type sizeClasses struct {
 	Count int
 	Size  [maxClasses]uint32 // bytes of a chunk

@@ -1,6 +1,7 @@
 package slab
 
-// The tail of a large item is what remains after its whole runs. It is stored in one or two chunks.
+// A large value fills as many whole runs as it can, and the remainder is its tail. The tail is stored in one or two
+// chunks.
 const (
 	markSize = 8                   // bytes of the owner's mark, with which each tail chunk begins
 	maxTail  = maxChunk - markSize // maximum bytes of a tail in one chunk

@@ -6,7 +6,8 @@ import (
 )
 
 // A Snapshot shows every item as it was at one moment, while the store goes on changing. It scans the shards in order.
-// A writer that is about to change a key ahead of the scan first hands the key's old item to the snapshot's owner.
+// A writer that is about to change a key that the scan has not reached first hands the key's old item to the snapshot's
+// owner.
 //
 //  1. Every change of a key's value, expiry or presence is preceded by shard.preserve, under the same lock.
 //  2. The first such call for a key ahead of the scan records the key in snapshotPart.changed. The scan skips those

@@ -5,9 +5,9 @@ import (
 	"slices"
 )
 
-// All databases share one index, as do keys with and without an expiry. A search for the few keys of a small database,
-// or for the few that volatile-* may evict, would have to read all other keys too. The first such search of a shard
-// therefore builds a sparseMap. Later searches use it to skip the parts of the index that hold no such key.
+// One index holds the keys of all databases, whether or not they have an expiry. A search for the few keys of a small
+// database, or for the few that volatile-* may evict, would have to read all other keys too. The first such search of a
+// shard therefore builds a sparseMap. Later searches use it to skip the parts of the index that hold no such key.
 //
 //  1. If a counted key belongs to a map's class, the key's cell is set. shard.countKey sets the cell, and only a scan
 //     of the whole cell clears it.

@@ -9,10 +9,11 @@ import (
 	"github.com/pandabeardb/panda/slab/pages"
 )
 
-// A tick does sweepWork units of sweeping, of about half a microsecond each. A bucket is one unit, and so is a dead
-// item. At that rate, two loops visit 10 million items about every two minutes, at a cost of a few milliseconds per
-// second. The work rises to sweepWorkMost during a crawl, or if one in every sweepRich items is dead. At that rate, two
-// loops remove a million expired items in half a minute, and every tick takes less than a millisecond.
+// A tick does sweepWork units of sweeping, of about half a microsecond each. Visiting a bucket and removing a dead item
+// each count as one unit. At that rate, two loops visit 10 million items about every two minutes, at a cost of a few
+// milliseconds per second. The work rises to sweepWorkMost during a crawl, or if one in every sweepRich items is dead.
+// At that rate, two loops remove a million expired items in half a minute, and every tick takes less than a
+// millisecond.
 const (
 	sweepWork     = 512
 	sweepWorkMost = 2048

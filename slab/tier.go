@@ -467,8 +467,9 @@ func refOf(slot *uint64) ref { return ref(*slot & refMask) }
 // Lose removes the item that Find returned, after the tier has failed to read its value.
 func (l *Locked) Lose(it Item) { l.remove(it, KindEvict) }
 
-// Recalls reports whether a read should bring the item that Find returned back from the tier into memory. It should if
-// the item has been read repeatedly, and recently enough that it would have stayed in memory. Call it before Accessed.
+// Recalls reports whether a read should bring the item that Find returned back from the tier into memory. That is the
+// case if the item has been read repeatedly, and its idle time is short enough for it to stay in memory. Call Recalls
+// before Accessed.
 func (l *Locked) Recalls(it Item, nowMS int64) bool {
 	t, now := &l.h.s.tiering, l.h.s.seconds(nowMS)
 	if age := t.rules.Load().AgeS; age > 0 && isIdle(it, now, age) {

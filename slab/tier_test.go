@@ -279,8 +279,7 @@ func TestAging(t *testing.T) {
 	}
 }
 
-// A value returns to memory if it was read twice before, the last time recently enough that it would have stayed in
-// memory.
+// A value returns to memory on its third read, provided that its idle time is short enough for it to stay in memory.
 func TestRecalls(t *testing.T) {
 	for _, c := range []struct {
 		age    int64 // TierRules.AgeS

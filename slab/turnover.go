@@ -6,9 +6,9 @@ const (
 	// The access clock is recorded each time new items have taken 1/turnoverParts of the limit.
 	turnoverParts = 8
 	// An item in a main run counts as unused if it stayed idle while new items took turnoverIdle parts of the limit. A
-	// single queue would evict it after turnoverParts parts, so any lower value of turnoverIdle adapts to a changing
-	// load at least as fast. If turnoverIdle is more than half of turnoverParts, a stable load loses less than 1 % of
-	// its hits (measured with perf/hits: zipf-0.8 and the per-minute workload).
+	// plain LRU queue would evict the item after turnoverParts parts, so any lower value of turnoverIdle adapts to a
+	// changing load at least as fast. If turnoverIdle is more than half of turnoverParts, a stable load loses less than 1
+	// % of its hits (measured with perf/hits: zipf-0.8 and the per-minute workload).
 	turnoverIdle = 6
 	// An item that was used within idleMin seconds counts as active, however fast new items arrive.
 	idleMin = 8

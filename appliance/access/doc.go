@@ -13,9 +13,9 @@
 // # Invariants
 //
 //  1. While no port has a login, everything is allowed.
-//  2. A port is judged as a whole, not by the client that asks: a client that administers an open port can create an
-//     account there, and log in to it. For the same reason a port that strangers could administer counts as open
-//     until the next start.
+//  2. The check applies to a port as a whole, not to the individual client. The reason is that a client of an open port
+//     could create an account there, and then log in. Likewise, a port that was ever open counts as open until the next
+//     start.
 //  3. A new route or command is refused until it is declared harmless. That holds for the routes of appliance/admin and
 //     for the
 //     administrative commands of wire/memcache and wire/redis.

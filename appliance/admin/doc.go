@@ -14,7 +14,7 @@
 //
 // # Concurrency
 //
-// The Server owns the accepting goroutine, which Close stops; net/http runs the handlers on others.
+// The Server owns the accepting goroutine, which Close stops; net/http runs the handlers on other goroutines.
 // Detach cuts the handlers off from the node and waits for those still using it. After that the
 // node's memory may be released.
 //
@@ -25,10 +25,10 @@
 //     cannot send.
 //  2. A scrape takes the same short locks as the stats command, on its own thread, so no event loop
 //     waits for it. At most two scrapes run at once.
-//  3. /healthz returns 200 only while the node accepts clients. A node that can only serve reads also passes, so that
-//     no probe restarts or removes that node unless the operator has chosen /healthz/writes.
-//  4. Every route names its check (routes.go). Once any port of the node has a login, only figures are public, and
-//     the rest needs root, the node's user or the port's password (caller.go).
+//  3. /healthz returns 200 only while the node accepts clients. A node that can only serve reads also passes, so that a
+//     health probe does not restart or remove it. /healthz/writes is the stricter check.
+//  4. Every route names its check (routes.go). Once any port of the node has a login, only metrics and status are
+//     public. The other routes need root, the node's user or the port's password (caller.go).
 //
 // # Limits
 //

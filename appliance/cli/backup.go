@@ -22,8 +22,8 @@ import (
 
 const backupLong = `Copy a running node into the directory TARGET, which must be new or empty. The backup holds
 the keys and MySQL's tables, accounts and binlog position, all from the same moment. Clients
-can continue to write. In a cluster, the backup holds the keys of all nodes, and either all
-MySQL shards or this node's own tables.
+can continue to write. In a cluster, the backup holds the keys of all nodes and all MySQL
+shards. If this node does not serve the cluster's tables, its own tables are copied instead.
 
 Run it on the node's host, as root or as the node's user. It works for panda serve, and for
 panda running as memcached, redis-server or mysqld. Configuration files are not copied.

@@ -25,7 +25,7 @@ For InnoDB, it checks the checksum of every page in use, every B-tree and long v
 lists of free and used pages, and that each index matches the rows. For MyISAM, it checks the
 rows, their checksum, each index, and the lists of deleted rows and free pages. For CSV and
 ARCHIVE, it checks every row. It reports data whose .frm file is missing, and missing or damaged
-files of triggers. It also lists tables that 5.5 cannot open because they use a feature of
+trigger files. It also lists tables that MySQL 5.5 cannot open because they use a feature of
 MySQL 5.6 or 5.7.
 
 Nothing is changed, except that --repair rebuilds damaged MyISAM tables from the rows that
@@ -171,7 +171,7 @@ func (r *checkRun) checkDirectory(path string, args []string) (err error) {
 	})
 	switch {
 	case r.damaged > 0:
-		return fmt.Errorf("%d of %d tables are damaged; --repair rebuilds MyISAM's, and `panda export --force` saves the readable rows of any table", r.damaged, r.tables)
+		return fmt.Errorf("%d of %d tables are damaged; --repair rebuilds MyISAM tables, and `panda export --force` saves the readable rows of any table", r.damaged, r.tables)
 	case system:
 		return errors.New("InnoDB's system tablespace is damaged; `panda export --force` saves the readable rows")
 	}

@@ -28,7 +28,8 @@ const enableTimeout = 24 * time.Hour
 
 const enableLong = `Make this node serve the cluster's MySQL tables. Run it on each node, as root or as the
 node's user. Start with the node that has the tables: a copy of its data
-directory becomes the home shard. No node's own directory is changed.
+directory becomes the home shard, which holds the accounts and, by default, all
+databases. The nodes' own data directories are not changed.
 A node that joins later serves the cluster's tables automatically, unless it has tables
 of its own.`
 
@@ -59,7 +60,7 @@ func (o *clusterCommand) mysqlCommands() []*cobra.Command {
 			Run:     func(c *cobra.Command, _ []string) { o.orderMySQL(c, order); o.waitIfAsked(c) },
 		}
 	}
-	enable := command(sqlcluster.OrderEnable, "enable-mysql", "Make this node serve the cluster's MySQL tables; the first node to do so supplies them", enableLong, cobra.NoArgs,
+	enable := command(sqlcluster.OrderEnable, "enable-mysql", "Make this node serve the cluster's MySQL tables, which start as a copy of the first node's", enableLong, cobra.NoArgs,
 		func([]string) (err error) {
 			order.Trust, err = parseNodes(trusted)
 			return errors.Join(err, checkReplicas(order.Replicas))
@@ -227,7 +228,7 @@ func printShards(p *console.Page, m *sqlcluster.Status) {
 		case n.Error != "":
 			p.Line("Node %d cannot serve the cluster's tables: %s", n.ID, n.Error)
 		case n.Serves == sqlcluster.ServesOwn:
-			p.Line("Node %d serves its own MySQL tables; `panda cluster enable-mysql` there makes it serve the cluster's.", n.ID)
+			p.Line("Node %d serves its own MySQL tables; run `panda cluster enable-mysql` on it to serve the cluster's tables.", n.ID)
 		case n.Serves == sqlcluster.ServesNothing:
 			p.Line("Node %d refuses MySQL's clients until `panda cluster enable-mysql` is run there.", n.ID)
 		case n.Serves == sqlcluster.ServesCluster && len(m.Shards) > 1:
@@ -247,7 +248,7 @@ func printShards(p *console.Page, m *sqlcluster.Status) {
 func printDelayedLeaders(p *console.Page, shards []sqlcluster.ShardStatus) {
 	for _, s := range shards {
 		if r := s.LeaderReplica(); r != nil && r.HoldsMemoryRows && slices.Index(s.Target, r.Node) > 0 {
-			p.Line("Shard %d: node %d does not hand over to node %d, which would empty its MEMORY tables.", s.Shard, r.Node, s.Target[0])
+			p.Line("Shard %d: node %d does not hand over to node %d, because a change of leader would empty its MEMORY tables.", s.Shard, r.Node, s.Target[0])
 		}
 	}
 }

@@ -83,5 +83,5 @@ func (t *tuning) show(out io.Writer, host *tune.Host, list []tune.Setting) {
 		fmt.Fprintln(out, "all settings have their recommended values")
 		return
 	}
-	fmt.Fprintf(out, "\n%d to set: run sudo panda tune --apply; --undo restores the old values. A benefit was measured only where its reason gives figures.\n", changes)
+	fmt.Fprintf(out, "\n%d to set: run sudo panda tune --apply; --undo restores the old values. Only the settings whose reason includes figures have been measured.\n", changes)
 }

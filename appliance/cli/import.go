@@ -57,8 +57,10 @@ From redis://HOST, it copies all keys of a live Redis and then replicates its ch
 Ctrl-C. --to must then be a URL (default redis://127.0.0.1:6379). With --pause, Ctrl-C blocks
 writes on the source for the given time, so that no change is missed. Until the import ends, only
 the source expires keys; expiry times on the target are postponed. If the import is killed,
---restore-expiry restores them. From a file, such as dump.rdb, it loads the keys and functions of
-that dump. An import from Redis or from a dump refuses a target that has keys, unless you pass
+run it with --restore-expiry to restore the original times.
+
+From a file, such as dump.rdb, it loads the keys and functions of that dump. An import from
+Redis or from a dump refuses a target that already has keys, unless you pass
 --overwrite.
 
 From mysql://USER@HOST, it copies the databases and accounts of MySQL 5.5, 5.7 or MariaDB from

@@ -37,8 +37,8 @@ decoded if the table's .frm file is in the same folder.`, inspectSpace},
 index. Its other files, such as ibdata2, must be in the same folder as ibdata1. With a page
 number, show that page's bytes and their meaning.`, inspectSpace},
 	{"frm FILE", "Show the definition of a table or view", `Show what a .frm file defines, as SHOW CREATE TABLE would, and how its rows are stored.`, inspectDefinition},
-	{"myi FILE [OFFSET]", "Show a MyISAM table's index file", `Show a MyISAM table's state and keys: their number, how full their pages are, and whether
-they are in order. With an offset, show the bytes of the page at that offset.`, inspectMyISAM},
+	{"myi FILE [OFFSET]", "Show a MyISAM table's index file", `Show a MyISAM table's state. For each index, show the number of keys, the page fill, and whether
+the keys are in order. With an offset, show the bytes of the page at that offset.`, inspectMyISAM},
 	{"myd FILE [OFFSET]", "Show a MyISAM table's rows", `Show the number of rows, deleted blocks and split rows in a MyISAM table's data file. With an
 offset, show the bytes at that offset.`, inspectMyISAM},
 	{"redo FILE [BLOCK]", "Show an InnoDB redo log file", `Show an ib_logfile: its checkpoints and the range of blocks in use. With a block number, show

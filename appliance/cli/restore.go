@@ -125,7 +125,7 @@ func (o *restoreOptions) check(source string) error {
 	case o.live && !parts.Keys:
 		return errors.New("--live restores keys; tables are restored into a directory")
 	case archive && (o.until == "" || logPosition.MatchString(o.until) || o.binlogDir != ""):
-		return errors.New("an archive needs --until with a time or with end, and has its own logs")
+		return errors.New("an archive needs --until with a time or with end, and does not take --binlog-dir")
 	case o.live && o.until != "" && !archive:
 		return errors.New("--until replays the binary log, which has no keys")
 	case o.until == "" && o.binlogDir != "":

@@ -29,7 +29,7 @@ upgrade is refused unless you pass --without-items. A node of version 0.2.5 cann
 its items, so the cache starts empty.
 
 An upgrade that would lose settings or MEMORY rows is refused unless you pass --allow-loss.
-Such a loss can occur with a cluster's MEMORY tables, and in an upgrade from or to 1.0.0-rc1
+This can happen if a cluster has MEMORY tables, or if the old or new program is 1.0.0-rc1
 or earlier. Those releases show their settings only to a client that has logged in, so if
 MySQL's root has a password, pass --mysql-password-file.
 

@@ -11,7 +11,8 @@
 //   - Config is the node's configuration. Its Memcache field is wire/memcache's own type, so no
 //     value is copied by hand between structs.
 //   - Exit means that the program ends instead of starting. It carries requested output such as
-//     help, or an error with memcached's exit code and, where there is one, its message.
+//     help, or an error with memcached's exit code. The message is memcached's too, if memcached has one for that
+//     error.
 //   - option is a row of the table of flags or of -o suboptions, and setting is a row of the table
 //     of `panda serve` settings. Every row ends in a set function on the same parser.
 //

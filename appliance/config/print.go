@@ -98,7 +98,7 @@ func AppendSettings(dst []byte) []byte {
 			if group != "" {
 				dst = fmt.Appendf(dst, "%s\n\n", sections[group])
 			}
-			dst = append(dst, "| setting | flag | default | allowed | description, and reason for the default |\n|---|---|---|---|---|\n"...)
+			dst = append(dst, "| setting | flag | default | allowed | description | reason for the default |\n|---|---|---|---|---|---|\n"...)
 		}
 		flag := ""
 		if s.flag != "" {
@@ -107,7 +107,7 @@ func AppendSettings(dst []byte) []byte {
 		if s.short != "" {
 			flag += " `-" + s.short + "`"
 		}
-		dst = fmt.Appendf(dst, "| `%s` | %s | `%s` | %s | %s Default: %s. |\n", name, flag, s.show(s.initialValue()), cell(manualTerms.Replace(s.allowed())), cell(s.help), cell(s.reason))
+		dst = fmt.Appendf(dst, "| `%s` | %s | `%s` | %s | %s | %s |\n", name, flag, s.show(s.initialValue()), cell(manualTerms.Replace(s.allowed())), cell(s.help), cell(s.reason))
 	}
 	return dst
 }

@@ -19,7 +19,8 @@
 //  1. Without a session, the API reveals nothing that /status does not.
 //  2. A session's token travels in a header, never in a cookie, so no other page can use it.
 //  3. Fingerprints and lock waits need the PROCESS privilege, which is checked for each request. Once the node has
-//     logins, these and the names of hot keys are shown only after a login, or to the operator (gate.go).
+//     logins, fingerprints, lock waits and the names of hot keys are shown only after a login, or to the operator
+//     (gate.go).
 //  4. The pages build their content from text nodes. The content security policy forbids inline
 //     code, other origins, and the assignment of markup.
 //

@@ -5,7 +5,7 @@
 //
 // # Invariants
 //
-//  1. Data and load go only to addresses that a child's own status names, so a server that already
-//     has one of the usual ports is never written to.
+//  1. The demo sends requests only to the addresses that a child reports in its status. It therefore never writes to
+//     another server that is using one of the usual ports.
 //  2. When Run returns, the children have ended and their directory is removed.
 package demo

@@ -2,7 +2,7 @@
 // Prometheus's text format.
 //
 // The appliance calls it for each scrape, and appliance/admin appends the text to the metrics of
-// memcache and the process. Series that redis_exporter and mysqld_exporter have keep their names,
+// memcache and the process. Series that also exist in redis_exporter or mysqld_exporter have the same names,
 // labels and values, so that existing dashboards work. All other names begin with panda_.
 //
 // The text is appended directly, because a scrape has about a thousand series and the Prometheus

@@ -42,9 +42,9 @@ func (t *Text) MySQL(s *mysqld.State, variables mysqld.Fields) {
 	t.one("panda_mysql_history_length", gauge, "Old row versions that open snapshots may still need.", float64(e.HistoryLength))
 	t.one("panda_mysql_deadlocks_total", counter, "Transactions that were rolled back to end a deadlock.", float64(e.Locks.Deadlocks))
 	t.one("panda_mysql_rows_read_total", counter, "Rows that clients' statements examined.", float64(s.Statements.RowsRead))
-	t.one("panda_mysql_disk_free_bytes", gauge, "Free space on the disk of MySQL's data directory, or of its binary log if that is low.", float64(s.DiskFree))
-	t.one("panda_mysql_disk_low", gauge, "1 if less than 5 % and less than 10 GB of that disk are free.", truth(s.DiskLow()))
-	t.one("panda_mysql_disk_full", gauge, "1 if that disk has no room for a table to grow.", truth(s.DiskFull()))
+	t.one("panda_mysql_disk_free_bytes", gauge, "Free space on the disk of MySQL's data directory, or on the binary log's disk if that disk is low on space.", float64(s.DiskFree))
+	t.one("panda_mysql_disk_low", gauge, "1 if the free space on MySQL's disk is below both 5 % and 10 GB.", truth(s.DiskLow()))
+	t.one("panda_mysql_disk_full", gauge, "1 if MySQL's disk has no room for a table to grow.", truth(s.DiskFull()))
 	t.one("panda_mysql_unwritable", gauge, "1 if InnoDB is read-only, because MySQL has left entries in the change buffer.", truth(e.Unwritable))
 	t.one("panda_mysql_redo_lsn", gauge, "The log sequence number of the last commit since the start.", float64(e.LSN))
 }

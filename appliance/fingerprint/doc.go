@@ -16,7 +16,8 @@
 // # Invariants
 //
 //  1. Recording a known fingerprint allocates nothing, and writes only to the processor's own stripe.
-//  2. An Entry contains no literal and no comment. Table.Example does, and is only for EXPLAIN.
+//  2. An Entry contains no literal and no comment. Table.Example returns a statement with its literals, and is used
+//     only for EXPLAIN.
 //
 // # Limits
 //

@@ -28,9 +28,9 @@
 //     source resumes after the last byte received, or Run returns ErrLost.
 //  2. Whatever the target rejects is counted and reported, never skipped silently. A replica
 //     (Config.Replace) stops with ErrNotHeld when a rejection loses data.
-//  3. Nothing expires on the target while an import runs, however far it falls behind: the source's
-//     DEL removes a key. For that the import postpones expiry times. Run restores them on every exit path, or returns
-//     ErrPostponed; RestoreExpiry does so after a kill.
-//  4. An import that returns nil and counts no loss in Progress has left the target with all of the
-//     source's data. switchover.go checks the source for that, and targetwatch.go the target.
+//  3. Nothing expires on the target while an import runs, however far the import lags. An expired key is removed only
+//     when the source sends its DEL. To achieve this, the import postpones expiry times. Run restores them on every
+//     exit path, or returns ErrPostponed; RestoreExpiry does so after a kill.
+//  4. If Run returns nil and Progress counts no losses, the target has all of the source's data. switchover.go has the
+//     necessary checks of the source, and targetwatch.go has those of the target.
 package migration

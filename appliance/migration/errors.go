@@ -22,9 +22,9 @@ var (
 	// ErrLastChanges means that the import cannot confirm that it had all changes when it ended.
 	ErrLastChanges = errors.New("the target may lack the source's last changes")
 	// ErrTargetLost means that the target has lost data during the import.
-	ErrTargetLost = errors.New("the target may have lost what it was sent")
+	ErrTargetLost = errors.New("the target may have lost some of the imported data")
 	// ErrUncounted means that neither the target's INFO nor its key count shows whether it has evicted keys.
-	ErrUncounted = errors.New("cannot confirm that the target has evicted no keys: it does not report all evictions, and the numbers of keys can be compared only with a source that answers INFO and takes no writes; use --pause, or import a dump file")
+	ErrUncounted = errors.New("cannot confirm that the target has evicted no keys: it does not report all evictions. Comparing key counts instead requires a source that answers INFO and receives no writes; use --pause, or import a dump file")
 	// ErrSecondImport means that another import already sends the source's changes to the target.
 	ErrSecondImport = errors.New("another import from this source is connected to the target, which would get every change twice")
 	// ErrSameServer means that both addresses lead to the same server.

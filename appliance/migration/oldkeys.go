@@ -24,7 +24,7 @@ func (m *migration) listOldKeys(ctx context.Context) error {
 			return nil
 		})
 		if errors.Is(err, errRefused) {
-			m.config.Note(fmt.Sprintf("the target does not list its keys (%v): a key that the source creates from now on is merged with one of the same name", err))
+			m.config.Note(fmt.Sprintf("the target does not list its keys (%v): if the source creates a key that already exists on the target, the two values are merged", err))
 		} else if err != nil {
 			return fmt.Errorf("%w: %w", ErrTarget, err)
 		}

@@ -116,7 +116,7 @@ func (m *Server) openBinaryLog(c *Config, log *slog.Logger) (err error) {
 		return dio.WatchSyncs(folder, exitOnFailure(log)), err
 	}
 	if c.binlog.name == "" && c.PIDFile == "" {
-		c.warn("--log-bin has no value, so the log is named after the host, and slaves lose their place when that changes; use --log-bin=%s", path.Base(files.Base))
+		c.warn("--log-bin has no value, so the log is named after the host, and slaves lose their position if the host name changes; use --log-bin=%s", path.Base(files.Base))
 	}
 	filter := c.binlog.filter
 	if tables.Variables().Number("lower_case_table_names") == 1 {

@@ -103,7 +103,7 @@ func (c *Config) directoryOptions() datadir.Options {
 func (c *Config) warnOfRemovedLog() {
 	_, noSystem := os.Stat(filepath.Join(c.DataDir, "ibdata1"))
 	if _, err := os.Stat(filepath.Join(c.DataDir, "ib_logfile0")); noSystem == nil && errors.Is(err, os.ErrNotExist) {
-		c.warn("the redo log was missing, and a new one was created; that loses no commit if the last server shut down cleanly")
+		c.warn("the redo log was missing, and a new one was created; no commit was lost if the previous server shut down cleanly")
 	}
 }
 

@@ -52,7 +52,7 @@ func (c *Config) checkForCluster() (err error) {
 	}
 	for _, name := range []string{"log_bin", "log_bin_index", "relay_log", "relay_log_index", "relay_log_info_file", "master_info_file"} {
 		if file := c.given[name].Value; strings.Contains(file, "/") && !(name == "log_bin" && c.isDataDir(filepath.Dir(file))) {
-			refuse(name, "each replica keeps this in its own data directory, so give a name without a folder")
+			refuse(name, "each replica keeps this file in its own data directory, so give a name without a folder")
 		}
 	}
 	return err

@@ -93,7 +93,7 @@ func (s *Service) ServeOwn() error {
 	s.accounts.Store(own.engine)
 	own.logStartup(c, s.log)
 	if c.Socket == "" {
-		s.log.Info("[mysql] no Unix socket: clients connect to 127.0.0.1, not to localhost; mysql.socket names one")
+		s.log.Info("[mysql] no Unix socket: clients must connect to 127.0.0.1, not to localhost; set mysql.socket to open a socket")
 	}
 	if len(c.ReadAddresses) > 0 {
 		s.log.Info("[mysql] mysql.read_listen takes effect only when this node serves a cluster's tables")

@@ -8,7 +8,7 @@
 //	└──────── the target is not changed ─────┘
 //
 // The rehearsal creates every definition and account in a temporary server inside this process.
-// What fails there, or comes out differently, is refused by name.
+// If an object cannot be created there, or its definition changes, the import fails and names the object.
 //
 // # Types
 //
@@ -18,7 +18,7 @@
 //
 // # Invariants
 //
-//  1. Rows, accounts and the binlog position are of one moment, taken under the source's global
+//  1. Rows, accounts and the binlog position are from the same point in time, taken under the source's global
 //     read lock. Metadata locks keep each table's definition until its rows are read.
 //  2. Every table is read back from the target, and its checksum must equal that of the source's rows.
 //  3. The database panda_import on the target lists what an unfinished import has created. Nothing

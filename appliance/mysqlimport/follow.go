@@ -82,7 +82,7 @@ func (im *importer) checkReplication() error {
 		return err
 	}
 	if do, ignore := master["binlog_do_db"], master["binlog_ignore_db"]; do+ignore != "" {
-		im.config.Note(fmt.Sprintf("the source does not log every change (binlog-do-db=%s, binlog-ignore-db=%s); the target will miss the others", do, ignore))
+		im.config.Note(fmt.Sprintf("the source does not log every change (binlog-do-db=%s, binlog-ignore-db=%s); the target will miss the unlogged changes", do, ignore))
 	}
 	if format := v["binlog_format"]; format != "ROW" {
 		im.config.Note("the source's binlog_format is " + format + ", so a statement that depends on the order of rows can give another result on the target; " +
@@ -269,7 +269,7 @@ func (im *importer) switchWithoutSource(ctx context.Context, cause error) error 
 		return err
 	}
 	im.result.Unconfirmed = true
-	im.config.Note(fmt.Sprintf("%v. The target has all that it received; its events stay SLAVESIDE_DISABLED until ALTER EVENT enables them", cause))
+	im.config.Note(fmt.Sprintf("%v. The target has applied all changes that it received; its events stay SLAVESIDE_DISABLED until ALTER EVENT enables them", cause))
 	return im.endReplication(at, nil)
 }
 

@@ -360,7 +360,7 @@ func (im *importer) clearTarget(job *copyJob, earlier *state, isSlave bool) (*st
 	}
 	for _, a := range written {
 		if a.locked {
-			im.config.Note("account " + a.String() + " is locked or has no usable password; SET PASSWORD on the target opens it")
+			im.config.Note("account " + a.String() + " is locked or has no usable password; SET PASSWORD on the target enables the account")
 		}
 	}
 	s := &state{source: im.sourceName(), phase: phaseCopying, position: job.position, databases: job.schema.databaseNames(), accounts: added}

@@ -8,8 +8,8 @@
 //	MySQL      the global variables, the slave's counters and the row counts of MEMORY tables
 //
 // It logs in with the passwords of the configuration, and with the one for MySQL that panda upgrade was given. If that
-// fails, it reads what it can from the admin port's metrics, and assumes that MEMORY tables have rows. What it cannot read
-// counts as a loss, such as MySQL's variables with a text value.
+// fails, it reads what it can from the admin port's metrics, and assumes that MEMORY tables have rows. Anything that it
+// cannot read is assumed to be lost. An example is MySQL's variables with a text value.
 //
 // The package changes nothing, and connects to no other address.
 package predecessor

@@ -18,7 +18,7 @@ type Archive struct {
 func (p *Report) archiveProblems() {
 	for _, a := range p.Archive {
 		if a.Failure != "" {
-			p.problem("archive_"+a.Part, critical, "Changes since then cannot be restored. Archiving resumes automatically once the cause is removed.",
+			p.problem("archive_"+a.Part, critical, "Changes since the failure cannot be restored. Archiving resumes automatically once the cause is removed.",
 				"The archive of the %s fails: %s", a.Part, a.Failure)
 		}
 	}

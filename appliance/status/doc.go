@@ -9,8 +9,8 @@
 // # Types
 //
 //   - Reading holds counters and gauges. It is the JSON of /status, whose version is Format.
-//     FromTables derives the part that memcached's statistics provide, so that panda's and
-//     memcached's are interpreted by the same code.
+//     FromTables derives the part that memcached's statistics provide, so the same code interprets the statistics of
+//     both panda and memcached.
 //   - Report holds the rates, percentiles and ratios of an interval. It is the JSON of `panda
 //     status --json`.
 //   - Source is a server: panda's admin port, or anything that speaks memcached's text protocol,

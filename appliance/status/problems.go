@@ -175,7 +175,7 @@ func (p *Report) clusterProblems() {
 	}
 	p.shardProblems(c.MySQL)
 	if moving := c.Missing - c.Waiting; moving > 0 {
-		p.problem("cluster_moves", warning, "This ends by itself. Avoid stopping a node meanwhile.", "%s replicas of slots are being copied", console.Count(float64(moving)))
+		p.problem("cluster_moves", warning, "No action is needed. Avoid stopping a node until the copies are complete.", "%s replicas of slots are being copied", console.Count(float64(moving)))
 	}
 	if c.LagSeconds > replicaLagHigh {
 		p.problem("cluster_lag", warning, "Check the network and the load of the other nodes.", "A replica is %.0f s behind this node", c.LagSeconds)

@@ -62,7 +62,7 @@ func (p *Report) shardProblems(s *Shards) {
 			"MySQL shards without a leader: %s", strings.Trim(fmt.Sprint(s.Leaderless), "[]"))
 	}
 	if s.DiskStalled {
-		p.problem("cluster_shard_disk", critical, "Check the disk of cluster.mysql_dir. Other nodes lead its shards meanwhile.", "The disk of this node's MySQL replicas does not answer")
+		p.problem("cluster_shard_disk", critical, "Check the disk of cluster.mysql_dir. Other nodes lead this node's shards meanwhile.", "The disk of this node's MySQL replicas does not answer")
 	}
 	if len(s.Incomplete) > 0 {
 		p.problem("cluster_shard_voters", warning, "This ends when the copies are complete; panda cluster status shows what they wait for.",

@@ -16,9 +16,8 @@
 //
 // # Concurrency
 //
-// Run starts all goroutines and waits for them. One reads the key dump. Each worker has three,
-// which request values, forward them and read the confirmations, so that the two servers can never
-// wait on each other.
+// Run starts all goroutines and waits for them. One reads the key dump. Each worker has three goroutines, which request
+// values, forward them and read the confirmations, so that the two servers can never wait on each other.
 //
 // # Invariants
 //
@@ -30,9 +29,9 @@
 //     keys through the spool.
 //  3. An item that the target already has is assumed to be newer, and is kept unless Overwrite is
 //     set.
-//  4. An item outlives its expiry by at most the time between reading and storing it, and one that
-//     expires in the second it is read is skipped. A TTL over a month is sent as an absolute time,
-//     relative to each server's clock, which in memcached may lag by a second.
+//  4. An item outlives its expiry by at most the time between reading and storing it. An item is skipped if it expires
+//     in the same second in which it is read. A TTL over a month is sent as an absolute time, relative to each server's
+//     clock, which in memcached may lag by a second.
 //  5. The source's eviction order is unchanged, because the u flag keeps an item from being bumped
 //     or marked as fetched. Its get counters do increase, and a stale item gives its win token to
 //     the import, which does not use it.

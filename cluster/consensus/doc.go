@@ -7,8 +7,9 @@
 // # Structure
 //
 // A core holds a replica's logic and takes its clock, disk, network and random numbers from outside. It produces writes
-// for the log and tasks for the state machine, and receives their results later. A Group runs these on two goroutines,
-// so that neither a sync nor a long ALTER delays a heartbeat. The simulation runs the same core in virtual time.
+// for the log and tasks for the state machine, and receives their results later. A Group runs the writes and the tasks
+// on two goroutines, so that neither a sync nor a long ALTER delays a heartbeat. The simulation runs the same core in
+// virtual time.
 //
 //	election.go    timeouts, and the promise not to vote while a leader may hold a lease
 //	leader.go      followers' progress, transfers
@@ -28,13 +29,13 @@
 //
 // # Invariants
 //
-//  1. A proposal enters the log only in the term that it names, and is refused only if it certainly did not enter the
-//     log.
+//  1. A proposal enters the log only in the term that it names. If a proposal is reported as refused, it is certainly
+//     not in the log.
 //  2. No replica that has confirmed a lease votes before that lease ends, even after a restart. A leader that starts a
 //     transfer gives up its lease for the rest of its term. Clocks may differ in rate by a quarter, but must not stop.
 //  3. Followers learn of a commit only after the leader's readers can see it.
 //  4. A replica's id is created with its log. A replica that loses its log is a new member, and its data is replaced.
-//  5. The log is trimmed only behind the index that the state machine has synced.
+//  5. The log is trimmed only up to the index that the state machine has synced.
 //  6. A replica is Removed only by a committed configuration, or by a forced recovery elsewhere.
 //  7. A failure of the log or the state machine halts one replica, which retries. It never ends the process.
 //  8. If a leader contradicts a replica's committed entries, the replica halts until it is closed, and keeps its log

@@ -10,7 +10,7 @@ var (
 	// ErrUnusable means that the replica has no usable data, and waits for a copy.
 	ErrUnusable = errors.New("this replica has no usable copy of the data")
 	// ErrForked means that the leader contradicts entries that the replica knows to be committed.
-	ErrForked = errors.New("it has commits that the leader lacks, as after a node was started from an old copy; save its rows, and delete its folder")
+	ErrForked = errors.New("it has commits that the leader lacks, for example because a node was started from an old copy; save its rows, and delete its folder")
 	// ErrClosed means that the group was closed.
 	ErrClosed = errors.New("this replica is closed")
 

@@ -33,7 +33,8 @@
 // # Ownership
 //
 // A Call belongs to the Client from Send until its Batch wakes the session, and otherwise to the session.
-// Reply is the Call's memory. A Client with a Poller belongs to its loop; other goroutines may only close it.
+// The memory of Reply belongs to the Call. A Client with a Poller belongs to its loop; other goroutines may only close
+// it.
 //
 // # Invariants
 //

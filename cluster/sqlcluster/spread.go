@@ -122,7 +122,7 @@ func (t *membership) checkMovable(ctx context.Context, names []string, despiteSl
 
 func slavesError(slaves int, names []string) error {
 	return fmt.Errorf("the home shard's binary log has slaves or other consumers (%d). They would keep their copies of %s, "+
-		"but get no further changes to them; --force accepts that", slaves, listNames(names))
+		"but get no further changes to them; pass --force to proceed anyway", slaves, listNames(names))
 }
 
 // keepLatecomers handles databases that were created in the home shard while their pattern was being added, so that

@@ -28,9 +28,9 @@
 //	pinned by locks or temporary tables      a closed connection
 //	without a leader for 10 s                error 1297
 //
-// The front parses no SQL, yet must know whether a statement may have committed. So the leader announces a write and
-// waits for the front's consent before it does anything that must not be repeated. To save that round trip, the front
-// consents in advance to a COMMIT or a change of rows that closely follows the previous command.
+// The front does not parse SQL, but it must know whether a statement may have committed. The leader therefore announces
+// a write and waits for the front's consent before it does anything that must not be repeated. To save that round trip,
+// the front consents in advance to a COMMIT or a change of rows that closely follows the previous command.
 //
 // # Accounts and SET GLOBAL
 //

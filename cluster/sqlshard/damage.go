@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 )
 
-var errBadTable = errors.New("this replica cannot read a table; run `panda cluster slots --check`, after dropping the table if no replica has it")
+var errBadTable = errors.New("this replica cannot read a table; run `panda cluster slots --check`. If no replica can read the table, drop it first")
 
 // damage is what is known to be wrong with an open directory. The replica continues, since it may have the only good
 // copy of other tables, but it gives up leadership. A comparison then decides whether a copy replaces it.

@@ -25,7 +25,8 @@
 //     second is computed again.
 //  2. A change is on the disks of a majority before any node acts on it.
 //  3. Without a majority nothing changes, and Log.State keeps returning the last committed state.
-//  4. A snapshot is always of the current state, because a new voter ignores one that does not list it.
+//  4. A snapshot is always of the current state, because a new voter ignores a snapshot that does not list it as a
+//     member.
 //
 // # Layout
 //

@@ -75,7 +75,7 @@ const spreadShardsDefault = 32
 
 // Errors of a MySQLChange.
 var (
-	ErrNoMySQL       = errors.New("MySQL is not enabled in this cluster; `panda cluster enable-mysql` on the node that has the tables enables it")
+	ErrNoMySQL       = errors.New("MySQL is not enabled in this cluster; run `panda cluster enable-mysql` on the node that has the tables")
 	errReplicas      = errors.New("a shard has 1, 3 or 5 replicas")
 	errLastMySQLNode = errors.New("this is the last node that holds MySQL's tables, so no other node can take them")
 )
@@ -135,7 +135,7 @@ func (s *State) enableMySQL(e *Enabling) error {
 		if node := s.MySQL.Node(e.Node.ID); node != nil && node.Disk == e.Node.Disk {
 			return nil
 		}
-		return errors.New("another node has just enabled MySQL, with its own tables; repeat the command to serve those")
+		return errors.New("another node has just enabled MySQL, with its own tables; repeat the command to serve that node's tables")
 	}
 	if err := errors.Join(checkReplicas(e.Replicas), s.checkTrusted(e)); err != nil {
 		return err

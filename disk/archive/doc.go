@@ -11,14 +11,14 @@
 // rows before it returns them. The content is rows: a length of 4 bytes, the NULL bitmap of the server's row buffer,
 // and the values that are not NULL, strings with a length prefix. Integers are little-endian.
 //
-// Eight unused bytes of the header have a checksum: of the header while the file is clean, and of the rows that were added
-// while it is dirty (checksum.go).
+// Eight unused bytes of the header hold a checksum. In a clean file it covers the header, and in a dirty file it covers
+// the added rows (checksum.go).
 //
 // # Invariants
 //
-//  1. The header says "dirty" on disk before a stream begins, and "clean" only after it has ended and is on disk.
+//  1. The header says "dirty" on disk before a stream begins, and "clean" only after the stream has ended and is on disk.
 //  2. The rows of a statement are written to the file before the statement ends, so they survive the process.
 //  3. A dirty file is replaced by one with all its complete rows when it is next opened for writing. MySQL would
-//     demand REPAIR TABLE. Panda does so only if the file has lost rows that a power failure cannot explain.
-//  4. A scan reads the rows that there were when it began.
+//     demand REPAIR TABLE. Panda demands REPAIR TABLE only if the file has lost rows that a power failure cannot explain.
+//  4. A scan reads the rows that existed when it began.
 package archive

@@ -88,7 +88,7 @@ func (l *Log) seal(name string, written time.Time) {
 		err = l.appendTo(name, AppendRotate(nil, h, next, logfiles.FirstOffset))
 	}
 	if err != nil {
-		l.options.Warn(fmt.Sprintf("the end of the binary log %s could not be marked, so no restore gets past it; take a new backup: %v", name, err))
+		l.options.Warn(fmt.Sprintf("the end of the binary log %s could not be marked, so a restore cannot replay beyond it; take a new backup: %v", name, err))
 	}
 }
 

@@ -17,18 +17,19 @@
 //
 // # Checksums
 //
-// MySQL writes zeros into 24 bytes of the .CSM file whenever it closes the table or begins to append. Panda puts a mark
-// there, and the checksums after the 35 bytes, so they apply only while no other program has written the table.
+// MySQL writes zeros into 24 bytes of the .CSM file whenever it closes the table or begins to append. Panda stores a mark in
+// those bytes, and appends its checksums after the first 35 bytes. The checksums are valid only while the mark is intact, that
+// is, until another program writes the table.
 //
-// They say how the .CSV file must begin. A user may therefore append lines, or fill an empty table by replacing its
+// The checksums cover a prefix of the .CSV file. A user may therefore append lines, or fill an empty table by replacing its
 // file; any other edit needs Engine.Repair. The whole file is verified before the first scan, and each scan that reaches the end
 // verifies it again. Each statement saves the checksum of the rows that it has added, without a sync. After the host has
-// restarted, only the checksum of the synced rows counts, since a power failure may have taken the others.
+// restarted, only the checksum of the synced rows counts, since a power failure may have lost the other rows.
 //
 // # Invariants
 //
 //  1. A scan reads the file that it opened to its end, whatever happens to the table meanwhile.
 //  2. Inserts append to the file. Updates and deletes are held in memory until the statement ends.
 //     Then a new file, which begins with the updated rows, atomically replaces the old one.
-//  3. At any moment of a crash, the file begins as its saved checksums say.
+//  3. Whenever a crash occurs, the file's prefix matches the saved checksums.
 package csv

@@ -5,8 +5,8 @@
 // statement will change.
 //
 // A Sorter collects tuples in memory. Whenever the memory is full, it sorts them and appends them to a temporary file
-// as a run. Next then merges the runs. Runs that continue each other are joined, so sorted input is written once and
-// each tuple is compared only with its predecessor.
+// as a run. Next then merges the runs. If a run continues the order of the previous run, the two are joined, so sorted
+// input is written once and each tuple is compared only with its predecessor.
 //
 // # Layout
 //

@@ -72,7 +72,7 @@ func checkColumns(t *disk.Table, stored []storedColumn) error {
 	if difference == "" {
 		return nil
 	}
-	return fmt.Errorf("%w: %s; put back the latest version of %s.frm, or copy that of an empty table with the latest definition",
+	return fmt.Errorf("%w: %s; put back the latest version of %s.frm, or copy the .frm file of an empty table with the latest definition",
 		ErrOtherColumns, difference, strings.SplitN(t.Path, "#", 2)[0])
 }
 

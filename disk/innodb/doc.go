@@ -53,8 +53,8 @@
 // position, in the transaction system page.
 //
 // The page cleaner writes the oldest dirty pages in the background and then advances the checkpoint. Long work runs in
-// short mini-transactions, and waits for the cleaner between them (slice.go), so that a commit waits for one slice at
-// most.
+// short mini-transactions, and waits for the cleaner between them (slice.go), so that a commit waits for at most one of
+// these mini-transactions.
 //
 // # Undo logs
 //
@@ -96,7 +96,8 @@
 //  3. A page pointer leads to a page of the same index and the expected level, or to an error that names
 //     the file and the page. No list is followed beyond its maximum length.
 //  4. Pages in the buffer pool are immutable. A mini-transaction replaces a page, and current readers keep
-//     the old one. Either versions in memory show them the change, or a new epoch makes them read again.
+//     the old one. These readers see the change through the row versions in memory. If it is not there, a new epoch
+//     makes them read the page again.
 //  5. The lock order is store.writing (page changes), store.Latch (versions and locks), Engine.mu (the
 //     set of tables). The page cleaner takes none of them.
 //

@@ -23,7 +23,7 @@ var (
 	ErrUnclean = tablespace.ErrUnclean
 
 	// errRowIDTaken means that the dictionary's counter is behind the rows of a table without a primary key.
-	errRowIDTaken = errors.New("the table already has the next row ID, so ibdata1 is older than its rows; put back the latest version of ibdata1, or dump the tables and load them into a new data directory")
+	errRowIDTaken = errors.New("the next row ID is already in use, so ibdata1 is older than the table's rows; put back the latest version of ibdata1, or dump the tables and load them into a new data directory")
 
 	// errCopied prevents writes to a copied file: recovery would apply its redo to the table with the same space
 	// ID.

@@ -17,7 +17,8 @@
 //	string     length in groups of 7 bits, bytes in utf8mb4
 //	opaque     column type, length in groups of 7 bits, bytes
 //
-// A literal or an integer that fits takes the place of its offset. Keys are sorted by length and then by their bytes.
+// A literal or a small integer is stored inline, in the offset field. Keys are sorted by length and then by their
+// bytes.
 // Dates, times, DECIMAL and binary strings are opaque.
 //
 // # Invariants

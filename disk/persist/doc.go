@@ -21,8 +21,8 @@
 //
 // # Invariants
 //
-//  1. Groups are atomic, and they preserve causality: if a client makes a change after seeing a reply, that change is
-//     never in an earlier group than the change that the reply revealed. A crash leaves a prefix of complete groups.
+//  1. Groups are atomic, and they preserve causality. If a client sees change A in a reply and then makes change B, B
+//     is never in an earlier group than A. A crash leaves a prefix of complete groups.
 //  2. With FsyncAlways, no reply reveals an effect that is not yet durable, whichever client caused
 //     it. A read is delayed only if it saw such an effect.
 //  3. No code waits for the log while it holds a lock. A loop whose buffer is full runs no write

@@ -29,7 +29,7 @@
 //     the new snapshot. Once Publish has returned nil, the log up to Begin may be deleted.
 //  3. A Writer that fails removes its own file immediately and touches no other.
 //  4. Read succeeds only on exactly the bytes that Finish wrote. If the newest snapshot was
-//     deleted, this package cannot detect it. effectlog.Read does, if the log has been trimmed: the
+//     deleted, this package cannot detect it. effectlog.Read detects it if the log has been trimmed: the
 //     log then begins too late for the older snapshot.
 //
 // # File format
@@ -56,9 +56,9 @@
 //
 // # Limits
 //
-// One Append takes up to 8 MiB, or one larger record. A Writer uses 3 MiB of memory. A reader uses
-// 5 MiB for each of up to 8 verifying goroutines and three more (25 MiB with 2 processors), plus 1
-// MiB, plus the largest frame if it exceeds 1 MiB. A frame is as large as the Append that wrote it.
+// One Append takes up to 8 MiB, or one larger record. A Writer uses 3 MiB of memory. A reader with n verifying
+// goroutines (at most 8) uses 5 × (n + 3) + 1 MiB, which is 26 MiB with 2 processors. It also needs memory for the
+// largest frame, if that exceeds 1 MiB. A frame is as large as the Append that wrote it.
 //
 // # Tests
 //

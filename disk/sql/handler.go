@@ -45,7 +45,7 @@ func (r adminHost) Rebuild(schema, name string) (rows int64, err error) {
 // noteRepair tells a restore that a repair may drop or accept rows. The replayed statement would find no damage.
 func (r adminHost) noteRepair(schema, name string) {
 	if !r.isTemporary(schema, name) && !recorder.IsLogTable(schema, name) {
-		r.server.NoteUnloggedChange("REPAIR TABLE has rebuilt " + schema + "." + name + " from what its files held")
+		r.server.NoteUnloggedChange("REPAIR TABLE has rebuilt " + schema + "." + name + " from the readable contents of its files")
 	}
 }
 

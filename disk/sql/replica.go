@@ -133,7 +133,7 @@ func (s *Server) OpenReplica(o ReplicaOptions) (*Replica, error) {
 		return nil, err
 	}
 	if state.FoldNames != s.options.FoldNames {
-		return nil, errors.New("lower_case_table_names must have the value that it has on the cluster's other nodes")
+		return nil, errors.New("lower_case_table_names must have the same value as on the cluster's other nodes")
 	}
 	for name, value := range replicaDefaults {
 		if !g.IsSet(name) {

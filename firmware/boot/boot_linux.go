@@ -185,7 +185,7 @@ func (s *system) readLine() {
 }
 
 // lineSettings parses the kernel's command line. In a network boot, the firmware replaces the image's own command line,
-// often with an empty one. The settings in the image's line still apply in that case.
+// often with an empty one. The settings in the image's command line still apply in that case.
 func lineSettings(line, own string) (machine.Settings, error) {
 	settings, err := machine.Line(line)
 	if strings.Contains(line, strings.TrimSpace(own)) {
@@ -223,8 +223,8 @@ func readFile(name string) string {
 	return string(b)
 }
 
-// prepareData mounts the partitions that the first boot creates. Versions are always stored on the image's disk, even
-// if the data is on another.
+// prepareData mounts the partitions that the first boot creates. Updates are always installed on the image's disk, even
+// if the data is on another disk.
 func (s *system) prepareData() {
 	name, err := s.dataDisk()
 	if !s.journal.must("data disk", err) {
@@ -362,8 +362,8 @@ func (s *system) served() {
 	}
 }
 
-// failed is called each time the node exits unexpectedly. If the version is on trial, the whole machine is restarted
-// instead of only the node.
+// failed is called each time the node exits unexpectedly. If the running version has never served clients (it is on
+// trial), the whole machine is restarted instead of only the node.
 func (s *system) failed(why string) {
 	s.journal.say("%s", why)
 	if s.slots.Trial() {

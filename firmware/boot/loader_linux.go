@@ -45,9 +45,9 @@ func (s *system) beforeKernel() string {
 func (s *system) onTrial() bool { return s.loader("LoaderBootCountPath") != "" }
 
 // restartOnHang sets whether the kernel restarts the machine when a processor or a task is stuck in the kernel for two
-// minutes. If the running version is on trial, the restart leads to a fallback to the previous version. Other versions
-// keep running, because a failing disk may delay their start for more than two minutes. A kernel panic always restarts
-// the machine.
+// minutes. If the running version is on trial, the restart leads to a fallback to the previous version. The restart is
+// off for a version that is marked good, because a failing disk may delay its start for more than two minutes. A kernel
+// panic always restarts the machine.
 func (s *system) restartOnHang(restart bool) {
 	panics := map[bool]string{true: "1", false: "0"}[restart]
 	for _, setting := range [][2]string{{"panic", "-1"}, {"watchdog_thresh", "60"}, {"softlockup_panic", panics}, {"hung_task_panic", panics}} {

@@ -23,8 +23,8 @@ const (
 	sqlFile     = "init.sql" // my.cnf may refer to it
 )
 
-// arguments returns the arguments of `panda serve`. The machine's choices are only defaults, which the files and the
-// kernel's command line override.
+// arguments returns the arguments of `panda serve`. The values chosen here are only defaults, which the configuration
+// files and the kernel's command line override.
 func (s *system) arguments() (list []string) {
 	file := filepath.Join(bootFolder, serveFile)
 	if _, err := os.Stat(file); err != nil {

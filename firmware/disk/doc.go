@@ -17,8 +17,8 @@
 //
 //  1. A partition is formatted only while its name marks it as new (panda-data-new). The steps are
 //     repeated after a power failure, and a damaged partition is never mistaken for an empty one.
-//  2. Data survives writing a new image over the start of the disk: an ext4 file system with the
-//     right label at the data partition's offset is adopted.
+//  2. Writing a new image over the start of the disk keeps the data. If the next boot finds an ext4 file system with
+//     the right label at the data partition's offset, it reuses that file system.
 //  3. A disk with foreign data is refused.
 //  4. Device names are not trusted to be stable between boots. The data is looked for on the disk
 //     that held it.

@@ -58,9 +58,9 @@ func findBoot(disks []known) string {
 	return best
 }
 
-// FindData returns the disk that holds the data when the settings name a disk other than the image's. Names can change
-// between boots and when disks are added or removed. If the named disk has no data and exactly one other disk does,
-// FindData returns that other disk.
+// FindData locates the data disk. It is used when the settings name a disk other than the boot disk. Disk names can
+// change between boots and when disks are added or removed. If the named disk has no data and exactly one other disk
+// does, FindData returns that other disk.
 func FindData(named, boot string) (string, error) {
 	return findData(knownDisks(blocksFolder), named, boot)
 }

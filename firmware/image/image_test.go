@@ -116,8 +116,8 @@ func TestKilled(t *testing.T) {
 	t.Logf("%d items survived %d power failures", last, ends)
 }
 
-// A version that serves is kept, one that does not falls back automatically, and one with a foreign signature is
-// refused.
+// An update is kept if it starts serving, and is rolled back automatically if it does not. An update that was signed
+// with an unknown key is refused.
 func TestUpdates(t *testing.T) {
 	long(t)
 	t.Parallel()

@@ -57,7 +57,8 @@ type cloudRoute struct {
 	Destination, Network, Netmask, Prefix, Gateway string
 }
 
-// harmlessKeys change nothing on a machine that has one card and accepts router advertisements.
+// harmlessKeys lists the configuration keys that have no effect on a machine that has one card and accepts router
+// advertisements.
 var harmlessKeys = []string{"renderer", "set-name", "optional", "wakeonlan", "accept-ra", "dhcp-identifier"}
 
 // A networkReader applies a network-config to settings, and collects the errors.

@@ -12,8 +12,8 @@
 //
 //  1. An invalid line is reported and skipped, and the others still apply. The machine has no
 //     login, so it must boot with whatever is valid.
-//  2. The kernel command line overrides the file, which overrides cloud-init. A list is replaced as
-//     a whole, except that keys and `panda serve` settings accumulate.
+//  2. The kernel command line overrides the file, which overrides cloud-init. A list is replaced as a whole, except
+//     that SSH keys and `panda serve` settings accumulate.
 //
 // # Limits
 //

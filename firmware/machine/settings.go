@@ -119,7 +119,7 @@ func (s *Settings) addSetting(value string) error {
 	return nil
 }
 
-// apply sets one setting. Except for key and set, the value may be a comma-separated list.
+// apply sets one setting. Except for the settings "key" and "set", the value may be a comma-separated list.
 func (s *Settings) apply(name, value string) error {
 	set := names[name]
 	if set == nil {
@@ -168,8 +168,8 @@ func Line(line string) (s Settings, err error) {
 // comment matches a comment at the end of a line.
 var comment = regexp.MustCompile(`\s+#.*`)
 
-// File reads lines of NAME = VALUE. A # begins a comment at the start of a line and after white space, except in
-// an SSH key, whose options and comment may contain one.
+// File reads lines of NAME = VALUE. A # begins a comment at the start of a line and after white space. SSH keys are
+// exempt, because their options and comments may contain a #.
 func File(text string) (s Settings, err error) {
 	plain, err := textfile.Decode([]byte(text))
 	number := 0

@@ -18,7 +18,7 @@
 //
 // The image's original version stays on the boot partition. Later versions go to a separate
 // partition, each as a program and a systemd-boot entry. The entry's name holds a boot counter:
-// `NAME+2.conf` has two attempts left and each boot uses one, while `NAME.conf` has booted
+// `NAME+2.conf` has two attempts left, and each boot uses one. An entry without a counter, `NAME.conf`, has booted
 // successfully. systemd-boot starts the newest entry that has not run out of attempts.
 //
 // # Invariants

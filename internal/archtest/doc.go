@@ -9,7 +9,8 @@
 //
 //  1. A package imports only what its line in imports/ lists. The lines are in layer order, which
 //     rules out cycles.
-//  2. A third-party module has exactly one importing package, unless imports/ declares it light.
+//  2. A third-party module has exactly one importing package, unless imports/ marks the module as "light", which lets
+//     several packages import it.
 //  3. Every package has its comment in doc.go, beginning "Package x" or "Command x". In a package
 //     of more than 200 lines, the comment has 5 to 120 lines.
 //  4. A file has at most 1,500 lines. This includes tests but not generated files.

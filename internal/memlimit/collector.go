@@ -67,8 +67,8 @@ func (c *collector) adjust() {
 func differs(wanted, current int64) bool { return max(wanted-current, current-wanted) > current/32 }
 
 // gcPercent returns the GC percentage that lets garbage grow to the size of the live heap, excluding the cache. The
-// allowance is at least an eighth of the whole live heap; the cache needs no more, because the collector does not scan
-// its pages.
+// allowance is at least an eighth of the whole live heap. That is enough for the cache, because the collector does not
+// scan its pages.
 func gcPercent(live, cache int64) int {
 	least := int64(garbageMin)
 	if cache > 0 {

@@ -20,10 +20,11 @@
 //
 // Tests use fake clocks, simulated sockets (netio/netiotest) and a simulated disk that loses unsynced writes
 // (disk/dio/diotest). cluster/consensus runs whole Raft groups in a deterministic simulation, and
-// wire/compat/mysqlcluster runs real nodes in network namespaces. mysqlfaults checks the transactions of five MySQL
-// drivers there, through faults, moves and upgrades. wire/compat/redissentinel runs job queues and Sentinel's clients
-// there, through faults. Process tests poll with a deadline instead of sleeping. internal/alloctest keeps hot paths
-// free of allocations. Race builds put the arena in Go memory and enable internal/invariant.
+// wire/compat/mysqlcluster runs real nodes in network namespaces. On such nodes, mysqlfaults checks the transactions of
+// five MySQL drivers during faults, moves and upgrades. wire/compat/redissentinel runs job queues and Sentinel's
+// clients against such nodes while it injects faults. Process tests poll with a deadline instead of sleeping.
+// internal/alloctest keeps hot paths free of allocations. Race builds put the arena in Go memory and enable
+// internal/invariant.
 //
 // redishistory checks that the replies, messages and dumps that concurrent Redis clients receive are consistent with
 // single-threaded execution.

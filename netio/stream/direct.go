@@ -18,7 +18,8 @@ import (
 // directly until the client is quiet for directWait.
 //
 // While there are few such connections, each waits in a system call, and the kernel wakes exactly the thread that serves
-// it. Many of them would contend for the runtime's processors, so they then park in the runtime's poller instead.
+// it. With many such connections, the threads would contend for the runtime's processors, so the goroutines park in the
+// runtime's poller instead.
 
 // directMax is how many connections at a time are read directly. Each holds a thread or a second descriptor.
 const directMax = 256

@@ -8,7 +8,7 @@
 //	socket readable -> Server.request -> Session.Serve -> Conn.Next … Conn.Send
 //
 // While a client sends requests in quick succession, the session's goroutine waits on the socket
-// directly and bypasses netpoll (direct.go): in a system call while such connections are few, and
+// directly and bypasses netpoll (direct.go). It waits in a system call if there are few such connections, and
 // otherwise in the Go runtime's poller (parker_linux.go).
 //
 // # Types

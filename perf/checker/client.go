@@ -19,7 +19,7 @@ type request struct {
 	answer func(at span) (string, error) // reads and checks the reply, and returns its text
 }
 
-// A spoken is one line of the transcript: a request and its reply.
+// A `spoken` value is one line of the transcript: a request and its reply.
 type spoken struct {
 	key  string
 	text string

@@ -43,7 +43,7 @@ const (
 	depthMax   = 256
 	// valueMax keeps an item, including its overhead, below memcached's 1 MiB.
 	valueMax = 1_000_000
-	// largeValue is the size of a large value in the acceptance criteria.
+	// largeValue is the size of the large values that the checks store.
 	largeValue = 500_000
 	// partsMax limits the number of segments in a value that append and prepend build.
 	partsMax = 6

@@ -24,8 +24,8 @@
 // time, which is known only within bounds; during a flush_all, when both orders are allowed; and under eviction. A key
 // that was once missing must stay missing until it is stored again.
 //
-// For a shared key, the versions of one writer never go backwards, and a CAS token identifies one value and allows only
-// one cas to succeed.
+// For a shared key, the versions of one writer never go backwards. A CAS token identifies one value, and at most one
+// cas with that token may succeed.
 //
 // # Accepted behavior of memcached
 //

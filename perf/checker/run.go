@@ -84,8 +84,8 @@ func Run(ctx context.Context, config Config) (*Report, error) {
 	return r.do(ctx)
 }
 
-// do runs the clients' script together with the probe and the operator. The script runs once or, if the server is
-// restarted, once in each interval between restarts. The report is never nil.
+// do runs the clients' script together with the probe and the operator. The script runs once. If the server is
+// restarted, the script runs once in each interval between restarts. The report is never nil.
 func (r *run) do(ctx context.Context) (*Report, error) {
 	report := &Report{}
 	defer context.AfterFunc(ctx, func() { r.stopped.Store(true) })()

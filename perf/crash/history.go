@@ -74,7 +74,7 @@ type answer struct {
 	at     time.Duration
 }
 
-// allowed tracks the possible numbers of the last recovered request.
+// The type `allowed` tracks which requests could be the last one that the server recovered.
 type allowed struct {
 	from   int
 	misses []int // for each number, how many keys rule it out

@@ -43,7 +43,7 @@ func (s *state) String() string {
 	return fmt.Sprintf("%v flags %d expires %v", s.parts, s.flags, s.expiresBy)
 }
 
-// A found holds the result of reading a key.
+// A `found` value holds the result of reading a key.
 type found struct {
 	present bool
 	value   []byte

@@ -135,7 +135,7 @@ func (k *check) read() error {
 	return nil
 }
 
-// judge finds the possible numbers of the last recovered request. They must not be below the given minimum.
+// judge finds the requests that could be the last one recovered. Their numbers must not be below the given minimum.
 func (k *check) judge(least int) error {
 	l := k.client
 	k.allowed = newAllowed(&l.history)

@@ -20,7 +20,7 @@ const (
 // fitThreads are the thread counts that are compared.
 var fitThreads = []int{2, 8}
 
-// A kept value counts the items and bytes that a server has retained.
+// The type `kept` counts the items and bytes that a server has retained.
 type kept struct{ items, bytes int64 }
 
 // Fit measures how many small items fit in -m 64, and how many bytes of mixed-size items.

@@ -13,11 +13,10 @@
 // connection at pipeline depth 16, so that the load and the server alternate on one core and leave
 // another for the probes.
 //
-// A reply slower than 5 ms is attributed to the machine if the idle server was at least half as
-// late at that moment, or if a probe woke up late. All others are unexplained. A scenario runs on
-// panda and memcached in turn. It passes if unexplained replies during the event exceed the
-// baseline by no more than two standard deviations plus one reply; a quiet machine should show
-// none. A snapshot must also not increase RSS by more than 5 %.
+// A reply slower than 5 ms is attributed to the machine if the idle server's latency at that moment was at least half
+// as high, or if a probe woke up late. All other slow replies count as unexplained. A scenario runs on panda and
+// memcached in turn. It passes if unexplained replies during the event exceed the baseline by no more than two standard
+// deviations plus one reply; a quiet machine should show none. A snapshot must also not increase RSS by more than 5 %.
 //
 // Recover starts servers on a data directory with a snapshot, or with only the log. It measures the
 // CPU time used until they serve, and reads back all items.

@@ -12,8 +12,8 @@ import (
 const (
 	// The constant `late` is the highest acceptable latency.
 	late = 5 * time.Millisecond
-	// The machine counts as busy if the idle server's reply, or a probe's wake-up, is delayed by at least the duration
-	// `excuse`.
+	// The constant `excuse` is the delay that shows that the machine is busy. It applies to the idle server's replies and
+	// to the probes' wake-ups.
 	excuse = late / 2
 )
 

@@ -1,6 +1,6 @@
 // Package floor builds a minimal C server that answers get and set without parsing or storing, on
-// one thread with epoll. Its cost is that of the kernel, so whatever a real server costs above this
-// floor is the server's own.
+// one thread with epoll. Nearly all its CPU time is spent in the kernel. It therefore gives a lower bound: any cost
+// above this floor comes from a real server's own code.
 //
 // perf/peer starts the program. The machine's C compiler builds it on demand with -O2. It is never
 // linked into Go code; a build constraint hides floor.c from cgo.

@@ -5,8 +5,8 @@ import (
 	"strings"
 )
 
-// A row is a kind of request. In its texts, # is replaced by a number that differs between any two requests, so that
-// they use different keys, and @ by a value of 100 bytes.
+// A row is a kind of request. In its texts, # is replaced by a unique number, so that each request uses a different
+// key. @ is replaced by a value of 100 bytes.
 type row struct {
 	name     string
 	protocol *protocol

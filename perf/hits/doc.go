@@ -6,7 +6,7 @@
 // # Method
 //
 // The client acts as a read-through cache: it requests keys and stores those that missed. It sends
-// one batch at a time on one connection, made of the sets for the previous batch's misses and one
+// one batch at a time on one connection. A batch consists of the sets for the previous batch's misses and one
 // get for the next keys. Both servers therefore see the same keys in the same order, and each is
 // refilled according to its own misses. A key that occurs twice in a batch is requested and counted
 // twice. Every value is verified, and the counts are compared with the server's `stats`.
@@ -15,9 +15,9 @@
 // is the total size of keys and values, without overhead. The warm-up, which is not counted, fills
 // memory with many keys visited once and then runs the trace.
 //
-// The calcification test stores values of 100 bytes, then of 4 KB, then of 100 bytes again. It runs
-// at a fixed rate in real time, because memcached moves pages on a timer, and reports each minute
-// separately.
+// The calcification test checks that memory moves between size classes. It stores values of 100 bytes, then of 4 KB,
+// then of 100 bytes again. It runs at a fixed rate in real time, because memcached moves pages on a timer, and reports
+// each minute separately.
 //
 // # Types
 //

@@ -27,8 +27,8 @@ func (r Row) keys() uint32 {
 	return uint32(r.Footprint * (MemoryMB << 20) / (float64(keySize) + sizes.Mean()))
 }
 
-// Rows returns the table's rows: five traces at three footprints each. Loops have smaller footprints, because a loop
-// far larger than memory never hits.
+// Rows returns the table's rows: five traces at three footprints each. The cyclic traces have smaller footprints,
+// because a cycle that is far larger than memory has no hits.
 func Rows() (rows []Row) {
 	add := func(t trace.Trace, footprints ...float64) {
 		for _, f := range footprints {

@@ -23,10 +23,10 @@
 // In a closed loop each connection sends Depth requests in one write, and waits for all their
 // replies before it sends more.
 //
-// In an open loop (Rate > 0) request i is due at start + i/Rate, on the connections in turn,
-// whether or not earlier replies have arrived. Latency is measured from the due time, so a server
-// stall counts against every request that it delays; this avoids coordinated omission. Burst
-// requests may be due together and share one write.
+// In an open loop (Rate > 0) request i is due at start + i/Rate, whether or not earlier replies have arrived. Requests
+// are assigned to the connections in round-robin order. Latency is measured from the due time, so a server stall counts
+// against every request that it delays; this avoids coordinated omission. With Config.Burst, several requests are due
+// together and share one write.
 //
 // A binary batch of more than one request uses quiet commands, so only the hits and the final noop
 // are answered. Over UDP each request is one datagram and waits for its reply.

@@ -15,7 +15,8 @@
 //   - Source is one event loop's side of the stream, which can keep the changes of a turn in one
 //     group.
 //   - Batch collects records, from the stream or from a scan of the store.
-//   - Players applies records to another store, or during recovery. Keep makes that store log them.
+//   - Players applies records to another store, or during recovery. Stream.Keep writes the applied records to that
+//     store's log.
 //
 // # Copying a store
 //
@@ -36,14 +37,14 @@
 // # Closing groups
 //
 // The log's writer closes a group with Cut and Done, every 20 ms or when replies are waiting.
-// Without a log, the event loops' ticks call Flush, as does a reader that cannot wait. With a log,
+// Without a log, the event loops' ticks call Flush. A reader that cannot wait for a tick also calls Flush. With a log,
 // Flush wakes the writer.
 //
 // # Invariants
 //
 //  1. An effect's group number is read under its buffer's lock. A loop may hold that lock for a whole turn, and Cut
-//     takes it after closing the group. A collected group is therefore complete. If a client makes a change in
-//     response to a reply, the change is never in an earlier group than the changes that the reply reflects.
+//     takes it after closing the group. A collected group is therefore complete. If a client sees change A in a reply
+//     and then makes change B, B is never in an earlier group than A.
 //  2. All changes of one command are in one group.
 //  3. No code waits for a reader under a shard lock. The lock order is shard, buffer, blocks.
 //  4. Within a group the effects of one slot may be in any order. Players sorts them by sequence.

@@ -11,10 +11,10 @@ import (
 // takeEvery is how often Cut polls for the end of a loop's turn, in case it is not notified.
 const takeEvery = time.Millisecond
 
-// Source buffers the effects of one producer until Cut takes them. Each loop has its own Source, and one more serves
-// all other goroutines. Effects are appended under the shard lock. A loop that calls BeginTurn and EndTurn holds the
-// source's lock from its first effect to the end of the turn, which saves 13 of the 60 ns that an effect takes. The
-// holder of a shard lock must never wait for another loop's source.
+// Source buffers the effects of one producer until Cut takes them. Each loop has its own Source, and one additional
+// Source serves all other goroutines. Effects are appended under the shard lock. A loop that calls BeginTurn and
+// EndTurn holds the source's lock from its first effect to the end of the turn, which saves 13 of the 60 ns that an
+// effect takes. The holder of a shard lock must never wait for another loop's source.
 type Source struct {
 	mu     sync.Mutex
 	turn   bool          // used only by the loop: keep mu locked until the turn ends

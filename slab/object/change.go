@@ -21,7 +21,7 @@ import (
 // Numbers are varints, and each string is preceded by its length. All steps except stepSplice and stepWrite are
 // idempotent, so a snapshot can copy a container in parts while it changes.
 //
-// A stepSplice that neither removes nor adds is read as the insertion of an empty element: release 0.3.0 wrote
+// A stepSplice with no removed and no added elements is read as the insertion of an empty element: release 0.3.0 wrote
 // it that way for some moves between lists.
 const (
 	stepPut = iota + 1

@@ -1,5 +1,6 @@
 // Package object stores Redis's data types in the slab keyspace: strings, hashes, sets, sorted sets, lists and streams.
-// A small container is a run of packed entries inside its item; a large one is a counted B-tree of such runs.
+// A small container is a sequence of packed entries inside its item. A large one is a counted B-tree whose leaves hold
+// packed entries.
 //
 // The command dispatcher locks and unlocks a command's keys. The handler in between refers to keys
 // by name and never locks:
@@ -42,14 +43,15 @@
 // # Hash fields that expire
 //
 // A hash's second tree holds the expiry times of its fields (fieldexpiry.go). Reading never changes a hash: an expired
-// field is hidden until RemoveExpired removes it. Only the key's owner may call RemoveExpired.
+// field is hidden until RemoveExpired removes it. Only the node that owns the key may call RemoveExpired.
 //
 // # Ownership
 //
 // A Space is for one goroutine. Key names must not change until Unlock. Bytes that a container or a String returns are
 // borrowed. Most point into the key's memory and are valid until the key changes. The results of Take and Pop point
-// into the Space instead, as do strings that are too long for one piece of memory. They are valid until the next call
-// that returns such a result. A container is open until End or Unlock, or until its key is removed or renamed.
+// into the Space instead. Strings that are too long for one piece of memory are also copied there. These bytes are
+// valid until the next call that returns such a result. A container is open until End or Unlock, or until its key is
+// removed or renamed.
 //
 // # Invariants
 //

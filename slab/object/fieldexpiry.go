@@ -12,7 +12,7 @@ import (
 //	0, time 8, field                   in the order of expiry
 //	1, field                time 8
 //
-// Times are milliseconds since the epoch, with the highest byte first. The item has a copy of the earliest one, so a
+// Times are milliseconds since the epoch, with the highest byte first. The item has a copy of the earliest time, so a
 // hash without expired fields is read as fast as any other. The fields themselves stay in the item as long as there
 // are few of them.
 const (

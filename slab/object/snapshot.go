@@ -17,8 +17,8 @@ type Snapshot struct {
 	handed  View
 }
 
-// BeginSnapshot starts a Snapshot. The caller has locked all keys and called End. Writers call handOver, one at a time,
-// with each key that they are about to change. For goOn see slab.Store.BeginSnapshot.
+// BeginSnapshot starts a Snapshot. The caller has locked all keys and called End. A writer calls handOver with each key
+// that it is about to change. These calls never overlap. For goOn see slab.Store.BeginSnapshot.
 func BeginSnapshot(store *slab.Store, shared *Shared, nowMS int64, handOver func(*View), goOn func() bool) *Snapshot {
 	x := &Snapshot{databases: shared.Databases()}
 	for _, v := range [...]*View{&x.scanned, &x.handed} {

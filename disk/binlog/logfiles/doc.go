@@ -17,7 +17,8 @@
 // # Invariants
 //
 //  1. A file is durable, with its first events, before the index names it. The index is replaced atomically.
-//  2. A file leaves the index before it is removed. Open removes the files that a crash left in between.
+//  2. A file leaves the index before it is removed. Open removes the files that were left by a crash between these two
+//     steps.
 //  3. A Reader sees nothing of the active file beyond its published end.
 //  4. Purge removes neither the newest file, nor one that a Reader still has to read.
 package logfiles

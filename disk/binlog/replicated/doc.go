@@ -24,7 +24,8 @@
 // A commit syncs neither the files nor the redo log, because the consensus log is already synced. A checkpoint syncs
 // both and then writes the State: an index, and the end of the binary log at that index. After a crash the files are
 // cut back to that end, and the entries after the index are applied again. InnoDB stores the index of its last commit
-// with the rows, so for the entries up to that one only the files are written (Replay).
+// with the rows. Entries up to that index are only written to the binary log's files, and are not applied to the tables
+// again (Replay).
 //
 // # Marks
 //

@@ -100,7 +100,7 @@ func ReadRepair(folder dio.FS) (r Repair, err error) {
 	case errors.Is(err, fs.ErrNotExist):
 		return r, nil
 	case err == nil && json.Unmarshal(text, &r) != nil:
-		return Repair{}, fmt.Errorf("%w: %s is damaged; run `panda cluster repair-mysql` on a node that is right", ErrDiverged, RepairFile)
+		return Repair{}, fmt.Errorf("%w: %s is damaged; run `panda cluster repair-mysql` on a node with an intact replica", ErrDiverged, RepairFile)
 	}
 	return r, err
 }

@@ -13,6 +13,6 @@
 //
 //  1. No rows are changed. ANALYZE and OPTIMIZE refresh index statistics. OPTIMIZE and
 //     REPAIR TABLE … USE_FRM have the session rebuild the files of a MyISAM table.
-//  2. A Handler keeps a copy of the rows that it is positioned in, and does not see later changes
+//  2. A Handler keeps a copy of the rows at its current position, and does not see later changes
 //     to them.
 package admin

@@ -15,8 +15,8 @@
 //  1. The stored position is the end of a group, and InnoDB holds the changes of exactly the groups
 //     before it. Several complete groups may share one commit.
 //  2. Before a group makes a durable change that cannot be rolled back (DDL, MyISAM), a mark is stored
-//     with the position. After a crash the marked group is in doubt: it is repeated where that is
-//     harmless, and otherwise the applier stops and names it.
+//     with the position. After a crash the marked group may or may not have been applied. The applier repeats the group
+//     if that is harmless. Otherwise it stops and reports the group.
 //  3. A row is found by a unique key, else by another index, else by one scan for all rows of its
 //     statement.
 //

@@ -2,7 +2,7 @@
 //
 // The caller passes a plan from package planner and an eval.Context, whose Reader is the current
 // transaction. Execution is push-based: each operator calls the next through a function, which
-// returns false to end the query early. A plan is compiled on its first run and keeps the result, so
+// returns false to end the query early. A plan is compiled on its first run and keeps the compiled form, so
 // running it again allocates nothing outside sorts and groups.
 //
 // # Operators
@@ -30,8 +30,8 @@
 // DELETE.
 //
 // A sort under a LIMIT keeps only the top rows. An aggregator streams groups when the rows arrive in
-// group order, and otherwise finds them in a groupTable (grouptable.go). That hashes keys which are
-// columns, by their collation, and sorts the groups once at the end; it keeps other keys in a B-tree.
+// group order, and otherwise finds them in a groupTable (grouptable.go). If the keys are columns, the groupTable hashes
+// them by their collation, and sorts the groups once at the end. It keeps other keys in a B-tree.
 // Sorts, groups, DISTINCT and hash tables spill to disk when their memory is full.
 //
 // # Batches

@@ -8,7 +8,8 @@
 // wait timeout. The variable `conflicts` defines which Modes exclude each other. LockedTables (lockedtables.go)
 // restricts a session under LOCK TABLES to the tables that it named.
 //
-// The locks of ordinary statements are recorded in the Owner alone while no stronger lock is wanted (fastpath.go).
+// As long as no session requests a stronger lock, the locks of ordinary statements are recorded only in their Owner
+// (fastpath.go).
 //
 // # Invariants
 //

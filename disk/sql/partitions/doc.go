@@ -10,6 +10,6 @@
 // partitions that can hold matching rows.
 //
 // Every row is stored in the partition in which MySQL would look for it, except in the cases that canPrune and
-// mayMisplace describe. That includes KEY partitioning on strings: a collation whose hash function is not known is
-// rejected.
+// mayMisplace describe. To keep this guarantee for KEY partitioning on strings, a collation whose hash function is not
+// known is rejected.
 package partitions

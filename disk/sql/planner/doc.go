@@ -48,7 +48,8 @@
 // are numbered across the whole statement, and a table's number is its index in eval.Context.Rows.
 // That is how a correlated subquery reads the current rows of an outer query. A view is merged into
 // the query that uses it where possible, and is otherwise planned as a derived table. having.go
-// decides between aliases and columns, and nullable.go which values outer joins and grouping make NULL.
+// decides between aliases and columns, and nullable.go determines which values can become NULL through outer joins and
+// grouping.
 //
 // # Access paths and join order
 //
@@ -56,7 +57,7 @@
 // Rows are estimated by index dives, and otherwise on the sample of package statistics. A
 // joinSearch puts const tables first and searches the other orders by branch and bound. An
 // orderSearch then tries the plans that begin with a table in a useful order, since a LIMIT may need
-// only their first rows. A plan that other parameters could make much worse is not cached.
+// only their first rows. A plan is not cached if it could be much slower with other parameter values.
 //
 // pruning.go turns the conditions on partitioning columns into ranges in the same way. The executor evaluates them for
 // each run of a scan, which then reads and locks only the partitions that can match.
@@ -68,9 +69,9 @@
 // # Subqueries
 //
 // scope.Subquery plans a subquery as a Query of its own and records the outer tables that it reads.
-// IN and NOT IN become semi-joins and anti-joins in three ways. A Probe looks each value up in an
-// index; after enough probes the subquery is hashed; or its values become the ranges of the outer
-// table. A correlated subquery without an index hashes its table.
+// IN and NOT IN become semi-joins and anti-joins in three ways. First, a Probe can look up each value in an index.
+// Second, after enough probes, the subquery's rows go into a hash table. Third, the subquery's values can become index
+// ranges of the outer table. A correlated subquery without an index hashes its table.
 //
 // # Invariants
 //

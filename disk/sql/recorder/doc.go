@@ -15,8 +15,8 @@
 //     Parameters and a procedure's variables become literals (text.go).
 //  4. Run appends the events before the statement commits.
 //
-// Statements of functions and triggers belong to the calling statement. A function that writes, and that a SELECT, DO or
-// SET calls, is logged as a statement of its own.
+// Statements of functions and triggers belong to the calling statement. If a SELECT, DO or SET calls a function that
+// writes, the call is logged as a statement of its own.
 //
 // # The two caches
 //
@@ -35,8 +35,8 @@
 //  4. binlog.Log.Publish shows the batch to the slaves, which master.Master.Dump serves from the files. A
 //     semi-synchronous client then waits in master.SemiSync.Wait.
 //
-// DDL is logged after its work. A binlog.Intent, saved beforehand, lets the next start log a statement that a crash
-// interrupted.
+// DDL is logged after it has been executed. A binlog.Intent, saved beforehand, lets the next start log a statement that a
+// crash interrupted.
 //
 // # Invariants
 //

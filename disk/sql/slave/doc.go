@@ -3,8 +3,8 @@
 //
 //	master ── receiver (I/O thread) ── relay log ── SQL thread ── disk/sql/applier ── tables
 //
-// Package sql executes the replication statements through a Slave and provides its sessions. The
-// assembly provides the connection to the master.
+// Package sql executes the replication statements through a Slave and provides its sessions. appliance/mysqld provides
+// the connection to the master.
 //
 // # Files
 //

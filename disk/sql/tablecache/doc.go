@@ -9,7 +9,7 @@
 // # Invariants
 //
 //  1. A table is opened once and shared by all sessions.
-//  2. Cache.Version changes with every definition, which invalidates cached plans.
+//  2. Cache.Version changes whenever a definition changes, which invalidates cached plans.
 //  3. The rows of a MEMORY table survive eviction and renaming, and last until the table is
 //     dropped or the server stops.
 package tablecache

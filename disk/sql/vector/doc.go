@@ -24,10 +24,11 @@
 //
 // # Invariants
 //
-//  1. Results, warnings and errors equal those of evaluating row by row. A kernel never warns. If it meets a value that
-//     might, or one that exceeds 64 bits, the whole batch goes to the executor unfiltered.
+//  1. Results, warnings and errors equal those of evaluating row by row. A kernel never warns. If a value might cause a
+//     warning or exceeds 64 bits, the whole batch goes to the executor unfiltered.
 //  2. Only a prefix of the conditions is evaluated here, so that no row is withheld from a condition with side effects.
-//  3. Rows, and groups by their first rows, are returned in the cursor's order, however many goroutines read them.
+//  3. Rows are returned in the cursor's order, however many goroutines read them. Groups are returned in the order of
+//     their first rows.
 //
 // # Limits
 //

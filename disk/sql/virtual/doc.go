@@ -8,5 +8,5 @@
 // # Invariants
 //
 //  1. SQL cannot change the tables.
-//  2. Rows are generated while they are read. They are collected first only for a full scan in index order.
+//  2. Rows are generated while they are read. Only a full scan in index order collects all rows in advance.
 package virtual

@@ -44,7 +44,7 @@ func TestBalanceWaitsForMemoryTables(t *testing.T) {
 	if got := inAll("SELECT COUNT(*) FROM %s.m"); got != "11111" {
 		t.Errorf("the numbers of rows are %s", got)
 	}
-	if text := absent.Order("status"); !strings.Contains(text, "which would empty its MEMORY tables") {
+	if text := absent.Order("status"); !strings.Contains(text, "a change of leader would empty its MEMORY tables") {
 		t.Error(text)
 	}
 	inAll("DELETE FROM %s.m")

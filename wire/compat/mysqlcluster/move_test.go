@@ -177,7 +177,7 @@ func TestMoveLeavesSlavesTheirCopy(t *testing.T) {
 	}
 	n.Must("CREATE DATABASE shop; CREATE TABLE shop.t (id INT); INSERT shop.t VALUES (1); CREATE FUNCTION shop.f() RETURNS INT DETERMINISTIC RETURN 2")
 	catchUp()
-	refuses(t, n, "--force accepts that", "spread", "shop")
+	refuses(t, n, "pass --force to proceed anyway", "spread", "shop")
 	holder, ended := n.Connect(), make(chan error, 1)
 	mustRun(t, holder, "BEGIN; SELECT * FROM shop.t")
 	go func() {
@@ -189,7 +189,7 @@ func TestMoveLeavesSlavesTheirCopy(t *testing.T) {
 		t.Fatal("it has moved")
 	}
 	mustRun(t, holder, "COMMIT")
-	refuses(t, n, "--force accepts that", "spread", "shop") // although the pattern exists now
+	refuses(t, n, "pass --force to proceed anyway", "spread", "shop") // although the pattern exists now
 	n.Order("spread", "shop", "--force")
 	n.Must("CREATE DATABASE later")
 	if catchUp(); serverText(t, slave, "SELECT id, shop.f() FROM shop.t") != "1 2" {

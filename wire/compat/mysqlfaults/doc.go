@@ -7,8 +7,8 @@
 //   - A driver is Connector/J, PDO, mysqlclient, mysql2 or go-sql-driver, with one set of options. All but the last are
 //     small programs in testdata that execute the test's calls and report the error codes (drivers_test.go).
 //   - A form is one way to write, such as an upsert, a cascade or an ALTER TABLE, with its effect (forms_test.go).
-//   - A shop is a database with the history of its transactions. Each was acknowledged, was refused, or has an unknown
-//     outcome because the connection broke during its commit (shop_test.go).
+//   - A shop is a database with the history of its transactions. Each transaction was acknowledged, was refused, or has
+//     an unknown outcome because the connection broke during its commit (shop_test.go).
 //   - A fault is a kill, a pause, a partition, a hung disk or a power failure (faults_test.go).
 //
 // # The check

@@ -13,8 +13,9 @@
 //
 // A job queue enqueues numbered jobs until the number of acknowledged jobs equals the size of the file
 // $JOBS_DIR/wanted in bytes. It appends the acknowledged numbers to the file "sent" there, and its workers append the
-// numbers of completed jobs to "done". A job that a worker has received, but that its library has
-// then dropped, is listed in "dropped" and does not count as lost by the server. With $SERVER it connects to that address instead of asking Sentinel.
+// numbers of completed jobs to "done". If a worker receives a job and the client library then drops it, the job is listed
+// in "dropped" and does not count as lost by the server. If $SERVER is set, the job queue connects to that address
+// instead of asking Sentinel.
 //
 // PANDA_TEST_SCALE scales the jobs and faults of TestNoJobIsLost, and the flag -jobs sets the number of jobs for
 // individual libraries.

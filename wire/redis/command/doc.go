@@ -45,8 +45,8 @@
 //	}
 //	if !c.Wait(timeoutMS) { c.NullArray() }
 //
-// When one of its keys changes, the handler runs again from the start, in the order in which the
-// clients arrived. Wait returns false when the timeout has passed or the command may not block.
+// When one of its keys changes, the handler runs again from the start. Blocked clients are served in the order in which they
+// arrived. Wait returns false when the timeout has passed or the command may not block.
 //
 // # Testing a command
 //

@@ -4,6 +4,6 @@
 // wire/compat/redis-later-peers.sh installs for the long tier. Each server listens on its own unix socket and stops when
 // the test ends. If the server is not installed, the test is skipped with a message that names it.
 //
-// Client sends requests and returns the bytes of the replies. BlankProse removes the sentences from a reply that
-// describes commands, since panda has its own.
+// Client sends requests and returns the bytes of the replies. BlankProse removes the descriptions of commands from a
+// reply, since panda words them differently.
 package redistest

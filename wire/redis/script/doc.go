@@ -27,5 +27,5 @@
 // # Parallel scripts
 //
 // Scripts run in parallel if their code can name only declared keys (KeyUse). Any other script runs alone and locks
-// keys as it uses them, because two such scripts could deadlock and a script cannot be undone.
+// keys as it uses them, because two such scripts could deadlock, and neither could be rolled back.
 package script

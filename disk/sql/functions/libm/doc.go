@@ -2,7 +2,7 @@
 // of the C library. It imports no other package of this project.
 //
 // The functions of Go's math package are off by one unit in the last place for about a quarter of all
-// arguments. Those of the C library that MySQL uses are not, and clients receive every digit, so the
+// arguments. The C library that MySQL uses does not have these errors. Clients receive every digit, so the
 // difference would be visible.
 //
 // The computation uses double-double arithmetic (doubledouble.go), which represents a number as the
