@@ -17,6 +17,7 @@ type lockRequest struct {
 	eachBlocker     func(each func(*Trx) bool) (more bool) // visits the transactions that it waits for
 	grant           func()                                 // called once when no blocker is left; may be nil
 	ready           chan struct{}
+	woken           bool // the wait is over, although the transaction may not have run yet
 
 	shown shownLock // for monitors; used if index does not identify the lock
 	since time.Time
@@ -54,6 +55,7 @@ func (s *Store) wakeWaiters() {
 }
 
 func (r *lockRequest) signal() {
+	r.woken = true
 	select {
 	case r.ready <- struct{}{}:
 	default: // already signalled

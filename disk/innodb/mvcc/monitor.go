@@ -15,7 +15,11 @@ func (s *Store) AddStats(stats *disk.EngineStats) {
 	s.Latch.RLock()
 	defer s.Latch.RUnlock()
 	stats.UncommittedBytes, stats.HistoryLength, stats.Locks = s.activeBytes, len(s.history), s.lockStats
-	stats.Locks.Waiting = len(s.waiting)
+	for _, r := range s.waiting {
+		if !r.woken {
+			stats.Locks.Waiting++
+		}
+	}
 }
 
 // LockWaits returns the wait-for graph, the longest waits first.

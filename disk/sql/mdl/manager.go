@@ -314,7 +314,7 @@ func (l *Manager) WaitState(h *Owner) string {
 	defer l.mu.Unlock()
 	want, ok := l.requests[h]
 	switch {
-	case !ok:
+	case !ok, want.sequence > 0 && l.canGrant(h, want.table, want.mode): // the owner has been woken, but has not run yet
 		return ""
 	case want.table == GlobalKey:
 		return "Waiting for global read lock"

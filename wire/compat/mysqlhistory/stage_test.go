@@ -137,9 +137,9 @@ func (g *stage) await(session int) (got outcome) {
 	return g.settle(got)
 }
 
-// settle collects the results of statements as they end, until the server reports that all other statements wait. A
-// waiter that has been woken is still reported until it runs, so the server must also have no runnable thread. No
-// result depends on timing; the pauses only save processor time.
+// settle collects the results of statements as they end, until the server reports that all other statements wait. MySQL
+// still reports a woken waiter until that waiter runs, so the server must also have no runnable thread. No result
+// depends on timing; the pauses only save processor time.
 func (g *stage) settle(got outcome) outcome {
 	deadline, pause, confirmed := time.Now().Add(hangLimit), 200*time.Microsecond, 0
 	for g.busyCount() > 0 && confirmed < 2 {
