@@ -1,8 +1,10 @@
 package innodb
 
 import (
+	"bytes"
 	"errors"
 	"fmt"
+	"io"
 	"os"
 	"path"
 	"path/filepath"
@@ -82,6 +84,38 @@ func TestCrashWhileRecovering(t *testing.T) {
 			}
 		}
 		x.commit()
+	}
+}
+
+// The doublewrite buffer keeps pages of earlier batches. Recovery must not replace a damaged page with such a copy.
+func TestOutdatedDoublewriteCopy(t *testing.T) {
+	const count = 60
+	g := newRig(t)
+	g.e.store.stopBackground()
+	table, long := g.widen(), strings.Repeat("x", 5000)
+	x := g.begin(disk.RepeatableRead)
+	for id := range count {
+		x.insert(id, 0, long)
+	}
+	x.commit()
+	for _, id := range []int{count - 1, 0, 1} { // the third batch overwrites the second, and the last change stays in the log
+		x = g.begin(disk.RepeatableRead)
+		x.must(g.e.store.checkpoint())
+		x.must(x.change(id, 0, fmt.Sprintf("<%2d>", id)+long[4:]))
+		x.commit()
+	}
+	killed := g.onDisk().Crash(diotest.Tear{Sector: 512, Keep: func(int, int, int) bool { return true }, Sizes: true, Names: 1})
+	f, err := killed.Open(table.Path+".ibd", 0)
+	x.must(err)
+	data, err := io.ReadAll(io.NewSectionReader(f, 0, 1<<30))
+	x.must(err)
+	_, err = f.WriteAt([]byte("?"), int64(bytes.Index(data, fmt.Appendf(nil, "<%2d>", count-1))))
+	x.must(errors.Join(err, f.Close()))
+
+	g, err = reopen(t, killed, table)
+	x.must(err)
+	if have, err := g.begin(disk.RepeatableRead).read(0, count-1, count-1, disk.LockNone); !errors.Is(err, buffer.ErrDamaged) {
+		t.Errorf("the damaged row is %.20q (%v)", have, err)
 	}
 }
 

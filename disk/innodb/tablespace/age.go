@@ -15,6 +15,9 @@ func checkAges(system *Files, flushed, checkpoint, end uint64) error {
 		_, err := system.ReadVec([][]byte{p}, int64(no)*page.Size)
 		return page.LSN(p), err
 	}
+	if _, err := lsnOf(0); err == nil && flushed > end && !system.isIntact(0, p) {
+		return fmt.Errorf("ibdata1: page 0: %w", errTorn)
+	}
 	// The first transaction after a start changes this page, and no page is written before its redo is durable.
 	newest, err := lsnOf(TrxSystemPage)
 	if err != nil {

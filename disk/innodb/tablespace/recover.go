@@ -23,6 +23,7 @@ type recovery struct {
 	names       map[uint32]string // .ibd file names, by space ID
 	scanned     bool              // spaces has all .ibd files, of which there may be none
 	doublewrite uint32
+	checkpoint  uint64 // the log has all changes after this LSN
 	pages       map[filePlace]*recoveredPage
 	skipped     []uint32 // the spaces that have records and no file
 }
@@ -38,7 +39,7 @@ type recoveredPage struct {
 	diskLSN uint64
 }
 
-var errTorn = errors.New("the page is damaged, and the doublewrite buffer has no copy; restore a backup")
+var errTorn = errors.New("the page is damaged, and the doublewrite buffer has no recent copy; restore a backup")
 
 // RecoverLog performs crash recovery: it replays the redo log and repairs torn pages. The directory is then in the
 // state of a clean shutdown. crashed reports whether recovery was needed. If the log has changes for spaces without a
@@ -63,9 +64,10 @@ func RecoverLog(folder dio.FS, names []string, writes *LastWrites, confirm func(
 	if _, err = r.system.files[0].ReadAt(p, 0); err != nil {
 		return false, err
 	}
-	flushed, checkpoint := page.FlushLSN(p), log.LSN()
+	flushed := page.FlushLSN(p)
+	r.checkpoint = log.LSN()
 	if err = log.Replay(r.apply); err == nil {
-		err = checkAges(r.system, flushed, checkpoint, log.LSN())
+		err = checkAges(r.system, flushed, r.checkpoint, log.LSN())
 	}
 	if err != nil {
 		return false, err
@@ -147,6 +149,12 @@ func (j *Files) isIntact(no uint32, p []byte) bool {
 	return CheckPage(no, p, page.NewChecksum(p)) == nil
 }
 
+// isUsableCopy reports whether the log can bring a page of the doublewrite buffer up to date. That holds for every write
+// that a crash can tear. The buffer also has pages of earlier batches, which may lack changes from before the checkpoint.
+func (r *recovery) isUsableCopy(files *Files, no uint32, p []byte) bool {
+	return page.LSN(p) >= r.checkpoint && files.isIntact(no, p)
+}
+
 // repairTornPages restores torn pages that have no redo records from the doublewrite buffer, before recovery reuses
 // that buffer.
 func (r *recovery) repairTornPages() error {
@@ -163,7 +171,7 @@ func (r *recovery) repairTornPages() error {
 		if files == nil || !files.has(no) { // the table was dropped or truncated
 			continue
 		}
-		if at := (filePlace{files, no}); r.pages[at] == nil && !page.IsZero(p) && files.isIntact(no, p) {
+		if at := (filePlace{files, no}); r.pages[at] == nil && r.isUsableCopy(files, no, p) {
 			if _, err = r.readOrRepair(files, space, no, false); err != nil {
 				return err
 			}
@@ -188,7 +196,7 @@ func (r *recovery) readOrRepair(files *Files, space, no uint32, fresh bool) (dat
 		if _, err := r.system.ReadVec([][]byte{found}, int64(r.doublewrite+i)*page.Size); err != nil {
 			return nil, err
 		}
-		if page.Space(found) == space && page.Number(found) == no && files.isIntact(no, found) && !page.IsZero(found) {
+		if page.Space(found) == space && page.Number(found) == no && r.isUsableCopy(files, no, found) {
 			found = found[:len(p)]
 			if err = files.Write(no, found); err == nil {
 				err = files.Sync()
