@@ -45,7 +45,7 @@ func (s *store) writeDigest() {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	state := &s.header.State
-	if s.closed || state.digest != 0 {
+	if s.closed || !s.marked || state.digest != 0 {
 		return
 	}
 	if s.updateDigest(); state.digest != 0 {

@@ -22,7 +22,7 @@
 //
 // # Crash recovery
 //
-// The first change marks the table as open in its .MYI file, and closing the table clears the mark.
+// The first change marks the table as open in its .MYI file, and closing the table or Engine.Sync clears the mark.
 // If the mark is found later, the files are checked before they are changed. If they are
 // inconsistent, they are rebuilt from the readable rows (repair.go), unless more than one row would be lost.
 //

@@ -179,6 +179,11 @@ func TestNoMismatchAfterCrash(t *testing.T) {
 				if r.IntN(3) == 0 {
 					e.Protect(definition)
 				}
+				if r.IntN(2) == 0 && e.Sync() == nil {
+					if again, _ := work(e, definition, r, r.IntN(8), 300); again != nil {
+						again.Close()
+					}
+				}
 				rows.Close()
 			}
 			switch r.IntN(12) {
@@ -291,6 +296,23 @@ func TestDamageBeforeCrash(t *testing.T) {
 	for range 2 { // a refusal changes nothing
 		if _, err := answers(m, definition); !errors.Is(err, ErrMismatch) {
 			t.Fatalf("the damaged table returned %v", err)
+		}
+	}
+}
+
+// A replica has no digests, and its recovery drops unreadable rows. Synced rows must have checksums nevertheless.
+func TestDamageAfterSync(t *testing.T) {
+	running, definition := newMemoryTable(t)
+	options, r := Options{Write: true, ForceRepair: true}, rand.New(rand.NewPCG(1, 13))
+	e := Open(running, options)
+	for range 3 {
+		_, err := work(e, definition, r, 20, 30)
+		must(t, errors.Join(err, e.Sync()))
+		m := kill(running)
+		must(t, Open(m, options).Mismatch(definition))
+		flip(t, m, "t.MYD", len(contentOf(t, m, "t.MYD"))-1, 1)
+		if err := Open(m, options).Mismatch(definition); !isInData(err) {
+			t.Fatalf("the changed file gives %v", err)
 		}
 	}
 }

@@ -106,7 +106,8 @@ func (e *Engine) Close() (err error) {
 	return err
 }
 
-// Sync makes the changes of all open tables durable. They stay marked as open.
+// Sync makes the changes of all open tables durable. It also saves their checksums, so that damage is found
+// after any kind of crash.
 func (e *Engine) Sync() error { return e.SyncFolder("") }
 
 // SyncFolder is Sync for the tables whose paths have a prefix.
@@ -116,7 +117,7 @@ func (e *Engine) SyncFolder(prefix string) (err error) {
 	for _, s := range e.stores {
 		s.mu.Lock()
 		if s.synced != s.changes && strings.HasPrefix(s.path, prefix) {
-			failed := errors.Join(s.flush(), s.data.Sync(), s.index.Sync())
+			failed := s.checkpoint()
 			if err = errors.Join(err, failed); failed == nil {
 				s.synced = s.changes
 			}
@@ -141,16 +142,22 @@ func (s *store) close() error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
 	s.closed = true
-	err := s.flush()
-	if err == nil && s.marked {
-		if s.failed == nil { // a failed table stays marked as open; it still gets checksums, so that its repair accepts no damaged rows
-			s.header.State.OpenCount--
-		}
-		if err = errors.Join(s.data.Sync(), s.index.Sync()); err == nil {
-			err = s.seal()
-		}
+	return errors.Join(s.checkpoint(), s.data.Close(), s.index.Close())
+}
+
+// checkpoint syncs the files of a changed table, and marks them as closed until the next change.
+func (s *store) checkpoint() error {
+	if err := s.flush(); err != nil || !s.marked {
+		return err
 	}
-	return errors.Join(err, s.data.Close(), s.index.Close())
+	if err := errors.Join(s.data.Sync(), s.index.Sync()); err != nil {
+		return err
+	}
+	if s.failed == nil { // a failed table stays marked as open; it still gets checksums, so that its repair accepts no damaged rows
+		s.header.State.OpenCount--
+		s.marked = false
+	}
+	return s.seal()
 }
 
 // Offsets in the header.
