@@ -239,19 +239,37 @@ func (e *Engine) Repair(definition *disk.Table) (warnings []string, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if isCut, err := endsInsideLine(t.file, size); err != nil {
-		return nil, err
-	} else if isCut {
-		return nil, t.refuse(ErrTruncated)
-	}
-	if t.count, _, err = countLines(t.file, size); err != nil {
+	if warnings, err = t.keepWholeLines(size); err != nil {
 		return nil, err
 	}
 	if err = t.file.Sync(); err == nil {
 		err = writeMeta(e.disk, definition.Path, meta{t.count, true, &checksums{Synced: t.content, Written: t.content}}, true)
 	}
-	return []string{fmt.Sprintf("%s%s did not match its checksum, and is now used as it is; it has %d rows, and the table had %d",
-		definition.Path, dataEnd, t.count, before)}, err
+	return append(warnings, fmt.Sprintf("%s%s did not match its checksum, and is now used as it is; it has %d rows, and the table had %d",
+		definition.Path, dataEnd, t.count, before)), err
+}
+
+// quotedBytesMax is how much of a removed line a warning shows.
+const quotedBytesMax = 200
+
+// keepWholeLines counts the rows, and removes an unterminated last line, as MySQL's repair does.
+func (t *table) keepWholeLines(size int64) (warnings []string, err error) {
+	var end int64
+	if t.count, end, err = countLines(t.file, size); err != nil {
+		return nil, err
+	}
+	if isCut, err := endsInsideLine(t.file, size); !isCut {
+		return nil, err
+	}
+	line := make([]byte, min(size-end, quotedBytesMax))
+	if _, err = t.file.ReadAt(line, end); err != nil {
+		return nil, err
+	}
+	t.content = prefix{}
+	if err = t.content.extendTo(t.file, end); err != nil {
+		return nil, err
+	}
+	return []string{fmt.Sprintf("%s%s ended inside a line, which was removed: %#q", t.definition.Path, dataEnd, line)}, t.file.Truncate(end)
 }
 
 // Verify reads a table's file, and returns the damage that its checksums show.

@@ -288,10 +288,12 @@ func TestDamagedTexts(t *testing.T) {
 
 	s.want("select * from text", "REPAIR TABLE")
 	s.want("insert into text values (4, '')", "REPAIR TABLE")
-	s.want("repair table text", "ends inside a line")
-	s.edit("text.CSV", "3,\"nee", "")
 	s.want("repair table text", "it has 2 rows, and the table had 3")
 	s.want("select count(*) from text", "2;")
+	s.Must("flush tables")
+	s.edit("text.CSV", "2,\"needle\"\n", "2,\"nee")
+	s.want("repair table text", "which was removed: `2,\"nee`")
+	s.want("insert into text values (4, ''); flush tables; select sum(id) from text", "5;")
 
 	if err := os.Mkdir(filepath.Join(s.Dir, "made"), 0o770); err != nil {
 		t.Fatal(err)
