@@ -25,14 +25,17 @@ func TestEventStatesLeaveOutWhatHappenedAfterTheLimit(t *testing.T) {
 		return sql.EventState{Modified: modified, Executed: executed, Status: status}
 	}
 	old := state(10, 20, "ENABLED")
+	hidden := old
+	hidden.LastSeen = 99
 	for read, want := range map[sql.EventState]sql.EventState{
 		state(10, 99, "DISABLED"):  state(10, 99, "DISABLED"),
 		state(10, 100, "DISABLED"): old,
-		state(100, 0, "DISABLED"):  old,
+		state(100, 0, "DISABLED"):  hidden,
+		state(0, 0, statusDropped): hidden,
 		state(99, 100, "DISABLED"): state(99, sql.ExecutedUnknown, "ENABLED"),
 	} {
 		m := eventStates{old.EventName: old}
-		if m.add([]sql.EventState{read}, time.Unix(100, 1), time.Unix(100, 0)); m[old.EventName] != want {
+		if m.add([]sql.EventState{read}, time.Unix(99, 1), time.Unix(100, 1), time.Unix(100, 0)); m[old.EventName] != want {
 			t.Errorf("after %v: got %v, want %v", read, m[old.EventName], want)
 		}
 	}

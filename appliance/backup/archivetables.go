@@ -182,10 +182,10 @@ func (s *tableSeries) shard(number int) *shardCopy {
 
 // advance applies a journal entry to the series.
 func (s *tableSeries) advance(e *entry) {
-	s.through = e.Through
 	for shard, states := range e.Events {
-		s.shard(shard).recorded.add(states, e.At, time.Time{})
+		s.shard(shard).recorded.add(states, s.through, e.At, time.Time{})
 	}
+	s.through = e.Through
 	for _, f := range e.Files {
 		if f.Cursor != nil {
 			s.shard(f.Shard).cursor, s.shard(f.Shard).last = *f.Cursor, f

@@ -1,6 +1,8 @@
 package backup_test
 
 import (
+	"os"
+	"path/filepath"
 	"testing"
 	"time"
 
@@ -36,6 +38,37 @@ func TestArchiveRestoresTheStatesOfEvents(t *testing.T) {
 		if got := query(t, mysqld.StartPanda(t, dir).Conn, events); got != want {
 			t.Errorf("at %s: got %s, want %s", until, got, want)
 		}
+	}
+}
+
+// While the archive cannot be written, it sees only the last of several changes to an event.
+func TestArchiveRefusesAnEventWhoseStateItMissed(t *testing.T) {
+	testenv.LongOnly(t)
+	for name, c := range map[string]struct{ before, after, refusal string }{
+		"altered twice":   {"ALTER EVENT d.hourly DISABLE", "ALTER EVENT d.hourly ENABLE", "event d.hourly was altered"},
+		"run and dropped": {"SET GLOBAL event_scheduler = ON", "DROP EVENT d.fee", "event d.fee was altered or dropped"},
+		"only dropped":    {"DO 0", "DROP EVENT d.hourly", ""},
+	} {
+		t.Run(name, func(t *testing.T) {
+			t.Parallel()
+			root := t.TempDir()
+			n := startNode(t, "--data", root+"/data", "--mysql", "--archive", root+"/archive")
+			sql := n.dialSQL()
+			n.awaitArchived(time.Now())
+			must(t, sql.Each(feeEvent+"; CREATE EVENT d.hourly ON SCHEDULE EVERY 1 HOUR DO DO 1", nil))
+			n.nextSecond()
+			logs, _ := filepath.Glob(root + "/archive/tables/*/binlog/shard-0")
+			obstacle := logs[0] + "/mysql-bin.000002"
+			must(t, os.Mkdir(obstacle, 0o700), sql.Each("FLUSH LOGS; "+c.before+"; DO SLEEP(1.1)", nil))
+			restore := []string{"restore", root + "/archive", "--mysql-datadir", root + "/restored", "--until", time.Now().Format(time.RFC3339)}
+			must(t, sql.Each(c.after, nil), os.Remove(obstacle))
+			n.nextSecond()
+			if n.stop(); c.refusal != "" {
+				wantRefusal(t, c.refusal, restore...)
+				restore = append(restore, "--allow-inexact")
+			}
+			panda(t, 0, restore...)
+		})
 	}
 }
 

@@ -1,6 +1,7 @@
 package backup
 
 import (
+	"maps"
 	"time"
 
 	"github.com/pandabeardb/panda/disk/sql"
@@ -14,9 +15,14 @@ type eventStates map[sql.EventName]sql.EventState
 // scheduler does not need the others, and they would make the journal grow with each execution.
 const executionSecondsMin = 60
 
-// changes returns the given states that the journal must record.
+// statusDropped is the status with which the journal records that an event no longer exists.
+const statusDropped = "DROPPED"
+
+// changes returns what the journal must record, given the states of all events.
 func (m eventStates) changes(states []sql.EventState) (changed []sql.EventState) {
+	dropped := maps.Clone(m)
 	for _, s := range states {
+		delete(dropped, s.EventName)
 		old := m[s.EventName]
 		if s.Status == "ENABLED" && old.Executed < s.Executed && s.Executed < old.Executed+executionSecondsMin {
 			old.Executed = s.Executed
@@ -25,17 +31,34 @@ func (m eventStates) changes(states []sql.EventState) (changed []sql.EventState)
 			changed = append(changed, s)
 		}
 	}
+	for name := range dropped {
+		changed = append(changed, sql.EventState{EventName: name, Status: statusDropped})
+	}
 	return changed
 }
 
-// add applies states that were read at time `read`. It leaves out what happened at or after `until`, unless that is zero.
-func (m eventStates) add(states []sql.EventState, read, until time.Time) {
+// add applies states that were read after the time `previous`, and before the time `read`. It leaves out what happened at
+// or after `until`, unless that is zero.
+func (m eventStates) add(states []sql.EventState, previous, read, until time.Time) {
+	isEarly := until.IsZero() || read.Before(until)
 	for _, s := range states {
+		old, isKnown := m[s.EventName]
 		switch {
-		case until.IsZero() || read.Before(until) || max(s.Modified, s.Executed) < until.Unix():
+		case isEarly && s.Status == statusDropped:
+			delete(m, s.EventName)
+		case isEarly:
 			m[s.EventName] = s
-		case s.Modified < until.Unix() && m[s.EventName].Modified != s.Modified: // the first state of this definition is from after the limit
-			s.Executed, s.Status = sql.ExecutedUnknown, "ENABLED"
+		case s.Status == statusDropped || s.Modified >= until.Unix(): // this hides what happened just before the limit
+			if isKnown && old.LastSeen == 0 {
+				old.LastSeen = previous.Unix()
+				m[s.EventName] = old
+			}
+		case s.Executed < until.Unix():
+			m[s.EventName] = s
+		default: // it has run after the limit, so it was enabled
+			if s.Status, s.Executed = "ENABLED", old.Executed; old.Modified != s.Modified {
+				s.Executed = sql.ExecutedUnknown
+			}
 			m[s.EventName] = s
 		}
 	}

@@ -50,7 +50,7 @@ func (r *restorer) restoreSeries(s *series) error {
 	}
 	t, logs, seen := r.TablesTime, map[int]*shardLog{}, time.Time{}
 	known := s.From // the last entry before t
-	events := map[int]eventStates{}
+	events, through := map[int]eventStates{}, s.From
 	_, err = r.readUpTo(s, t, func(e *entry) {
 		if seen = e.At; !seen.After(t) {
 			known = seen
@@ -59,8 +59,9 @@ func (r *restorer) restoreSeries(s *series) error {
 			if events[shard] == nil {
 				events[shard] = eventStates{}
 			}
-			events[shard].add(states, e.At, r.to.Replay.Time)
+			events[shard].add(states, through, e.At, r.to.Replay.Time)
 		}
+		through = later(through, e.Through)
 		for _, f := range e.Files {
 			name := path.Base(f.Name)
 			if logs[f.Shard] == nil {

@@ -27,7 +27,7 @@ func (s *Server) EventStates() (states []EventState) {
 
 // RestoreEventStates gives the scheduled events the states that they had on the server. It must be the last call before
 // Close. A one-time event that has no known state and was due before `end` may have run. That makes the replay inexact,
-// and the event is disabled.
+// and the event is disabled. The same holds for an event whose known state may be wrong.
 func (r *Replayer) RestoreEventStates(end time.Time) error {
 	if err := r.applier.Abort(nil); err != nil {
 		return err
@@ -45,11 +45,17 @@ func (r *Replayer) RestoreEventStates(end time.Time) error {
 			}
 			state = replayed
 			state.Status = "DISABLED"
+		} else if state.MayBeWrong(*d, end) {
+			reason := fmt.Sprintf("the event %s.%s was altered or dropped so close to that time that the archive lacks its status; a restore leaves it disabled", d.Schema, d.Name)
+			if err := r.host.options.Inexact(reason); err != nil {
+				return err
+			}
+			state.Status = "DISABLED"
 		}
 		if state.Executed == ExecutedUnknown {
 			state.Executed = replayed.Executed
 		}
-		if state.Modified = replayed.Modified; state != replayed {
+		if state.Modified, state.LastSeen = replayed.Modified, 0; state != replayed {
 			if err := s.StoreEvent(state.UpdateSQL()); err != nil {
 				return err
 			}

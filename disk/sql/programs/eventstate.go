@@ -19,6 +19,9 @@ type EventState struct {
 	Executed   int64  `json:"executed,omitempty"` // 0: never
 	Status     string `json:"status"`
 	Originator uint32 `json:"originator"`
+	// LastSeen, unless 0, is the last time at which the state is known to have held. A restore sets it for an event that
+	// was altered or dropped before the archive looked again.
+	LastSeen int64 `json:"-"`
 }
 
 // State returns the event's state.
@@ -33,6 +36,16 @@ func (d *EventDefinition) State() EventState {
 // IsOverdue reports whether a one-time event was due before t, and has yet to run.
 func (d *EventDefinition) IsOverdue(t time.Time) bool {
 	return !d.At.IsZero() && d.At.Before(t) && !d.nextDue(t).IsZero()
+}
+
+// MayBeWrong reports whether the event d, as a replay up to `end` has defined it, may have had another state by then.
+func (s EventState) MayBeWrong(d EventDefinition, end time.Time) bool {
+	if s.LastSeen == 0 {
+		return s.Modified > d.Modified.Unix() && s.Modified >= end.Unix()-1 // it was read before ALTER EVENT reached the log
+	}
+	d.Status = s.Status
+	_, runsAgain := d.Next(end.Add(-1))
+	return d.Modified.Unix() >= s.LastSeen || s.Status == "ENABLED" && !runsAgain
 }
 
 // UpdateSQL returns the statement that stores the state in mysql.event.
