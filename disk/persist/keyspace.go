@@ -117,6 +117,7 @@ type Keyspace struct {
 	flushing sync.Mutex // serializes FlushAll; taken with no shard locked
 	stateMu  sync.Mutex // guards states; may be taken under shard locks, but not the reverse
 	states   map[string][]byte
+	journal  atomic.Pointer[journalWriter] // nil until SetJournal
 
 	// These fields belong to the writer goroutine.
 	log        *effectlog.Writer

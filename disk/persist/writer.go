@@ -104,7 +104,7 @@ func (k *Keyspace) step(asked bool) error {
 	if k.full.waits() {
 		return nil
 	}
-	if !asked && k.stream.Idle() {
+	if !asked && k.stream.Idle() && !k.hasJournalEntries() {
 		if k.unsynced {
 			return k.syncDue()
 		}
@@ -161,6 +161,7 @@ func (k *Keyspace) writeAll() error {
 // closeOpen closes the open group and takes its chunks.
 func (k *Keyspace) closeOpen() {
 	k.writing, k.chunks = k.stream.Cut()
+	k.addJournalEntries()
 	k.given = false
 	k.log.SetTime(time.Now().UnixNano())
 	if len(k.chunks) > 0 {

@@ -111,7 +111,11 @@ func (p *Players) Play(records []byte, sorted bool) error {
 			p.flush(records[at : at+n])
 		case record.KindState:
 			r, _ := record.ParseChecked(records[at:])
-			p.States[string(r.Key)] = slices.Clone(r.Value)
+			if string(r.Key) == record.JournalMore {
+				p.States[record.Journal] = append(p.States[record.Journal], r.Value...)
+			} else {
+				p.States[string(r.Key)] = slices.Clone(r.Value)
+			}
 		default:
 			slot := stamp & slotMask
 			q := &p.players[slot&uint64(len(p.players)-1)]

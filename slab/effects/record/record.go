@@ -236,3 +236,9 @@ var fieldsLen = func() (lengths [fieldEnd]int64) {
 	}
 	return lengths
 }()
+
+// The keys of the KindState records of persist.Journal.
+const (
+	Journal     = "journal"  // the value replaces the state
+	JournalMore = "journal+" // the value is appended to the state
+)
