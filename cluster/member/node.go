@@ -214,6 +214,15 @@ func (n *Node) start(self *identity, first, known *topology.State) error {
 	return nil
 }
 
+// whyNoLog returns the error for a request that needs the Raft log while that is not open. A member that is still
+// starting cannot vote yet, so the sender asks the next voter.
+func (n *Node) whyNoLog() error {
+	if n.Self() == 0 {
+		return ErrAlone
+	}
+	return topology.ErrNotVoter
+}
+
 // Close stops this process's participation in the cluster. The node remains a member.
 func (n *Node) Close() error {
 	close(n.stop)

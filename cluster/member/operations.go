@@ -481,7 +481,7 @@ func (n *Node) execute(ctx context.Context, o voterRPC) ([]byte, error) {
 func (n *Node) update(ctx context.Context, f func(*topology.State) error) (*topology.State, error) {
 	l := n.log.Load()
 	if l == nil {
-		return nil, ErrAlone
+		return nil, n.whyNoLog()
 	}
 	return l.Update(ctx, f)
 }
@@ -852,7 +852,7 @@ func (n *Node) Resign(ctx context.Context) error {
 func handleConfirm(n *Node, ctx context.Context, _ json.RawMessage) (any, error) {
 	l := n.log.Load()
 	if l == nil {
-		return nil, ErrAlone
+		return nil, n.whyNoLog()
 	}
 	err := l.ReadBarrier(ctx)
 	return l.State().Epoch, err
