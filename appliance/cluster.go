@@ -198,7 +198,9 @@ func (n *Node) openReplica(m *member.Node) func(*topology.State) func() {
 			env.Hints, env.HintsMaxBytes, env.HintsMaxAge = disk, c.HintLimit, c.HintWindow
 		}
 	}
-	p.replica = replica.New(env)
+	if p.replica = replica.New(env); env.HasLog {
+		n.keyspace.SetJournal(p.replica)
+	}
 	if env.Confirmed != nil { // the replicator releases the replies
 		server := passer(p.replica)
 		n.passing.Store(&server)

@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net"
+	"os/exec"
 	"slices"
 	"strings"
 	"sync"
@@ -14,6 +15,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/pandabeardb/panda/internal/ports"
 	"github.com/pandabeardb/panda/internal/testenv"
 	"github.com/pandabeardb/panda/wire/redis/redistest"
 )
@@ -225,5 +227,34 @@ func TestStopOfTheOwnerLosesNoUnreadPop(t *testing.T) {
 		missing := jobs - bytes.Count(replies, []byte("j"))/size
 		request := fmt.Sprintf(`eval "return redis.call('llen', KEYS[1]) >= %d" 1 %s`, missing, redis[i])
 		testenv.Await(t, fmt.Sprint(missing, " jobs in their list"), func() bool { return isAnswered(redis[2], request, ":1") })
+	}
+}
+
+// All nodes die while a pop's reply waits for a paused replica. Only the logs have the job.
+func TestPoppedJobReturnsFromTheLog(t *testing.T) {
+	testenv.LongOnly(t)
+	redis := ports.Address(t)
+	launch := func(host string, args ...string) *clusterProcess {
+		return launchNode(t, host, append(args, "--set", "cluster.level=quorum", "--data", t.TempDir(), "--set", "persist.fsync=always")...)
+	}
+	owner, replica := launch("a", "--redis-listen", redis), launch("b", "--redis-listen", ports.Address(t))
+	owner.order(t, "init", "--one-owner", "--copies", "2")
+	replica.order(t, "join", owner.nodes, owner.order(t, "token"))
+	untilWhole(t, owner, 2)
+	c := redistest.Connect(t, "tcp", redis)
+	c.Call("rpush", "q", "received", "unanswered", "queued")
+	c.Call("lpop", "q")
+	popped := changedSince(c)
+	replica.pause(t)
+	sendRequests(t, redis, "lpop q")
+	testenv.Await(t, "the pop", popped)
+	<-time.After(300 * time.Millisecond) // for the log; a reply that showed it would wait for the replica
+	for _, p := range []*clusterProcess{owner, replica} {
+		p.Process.Kill()
+		p.exit(t)
+	}
+	launchProgram(t, exec.Command(owner.Path, owner.Args[1:]...)).said(t, "put back popped elements")
+	if got := string(redistest.Connect(t, "tcp", redis).Call("lrange", "q", "0", "-1")); got != "*2\r\n$10\r\nunanswered\r\n$6\r\nqueued\r\n" {
+		t.Errorf("the queue is %q", got)
 	}
 }

@@ -58,7 +58,9 @@ func (snd *sender) adopt(s *topology.State, between ...*topology.State) {
 	snd.sendDeliveries()
 	snd.sendEarly()
 	snd.env.WaitTurns()
-	snd.flushAll()
+	if all := snd.flushAll(); *snd.leaving != [route.Slots]uint64{} {
+		snd.noteLostSlots(all)
+	}
 	snd.settleForHandover(append(slices.Clone(between), s))
 	snd.sendDeliveries()
 	snd.handOverHeld(s)

@@ -113,6 +113,9 @@ func (r *Replicator) check(ctx context.Context, only *slotSet) (Comparison, erro
 	case <-time.After(checkAgain):
 	}
 	second, err := r.compare(ctx, first.differ)
+	if err == nil && r.env.Leased != nil && !r.env.Leased() {
+		err = errNoLease
+	}
 	if err != nil {
 		return first.Comparison, err
 	}
@@ -212,6 +215,8 @@ type doneSignal chan struct{}
 
 // Wake implements link.Waker.
 func (a doneSignal) Wake(int) { close(a) }
+
+var errNoLease = errors.New("this node does not reach the voters, so its slots may have another owner")
 
 var errDied = errors.New("a node has died meanwhile; repeat the comparison for the remaining replicas")
 

@@ -63,7 +63,8 @@ type Delivery struct {
 }
 
 type deliveries struct {
-	mu sync.Mutex
+	mu      sync.Mutex
+	journal deliveryJournal
 
 	// On the owner:
 	owning     bool // deliveries.unsettled includes the deliveries that earlier owners left
@@ -166,7 +167,9 @@ func (x *deliveries) open(d *openDelivery) (id uint64) {
 		x.unsettled = map[uint64]*openDelivery{}
 	}
 	x.last++
+	start := len(x.unsent)
 	x.unsettled[x.last], x.unsent = d, appendDelivery(x.unsent, x.last, d.Delivery)
+	x.journal.add(x.unsent[start:])
 	return x.last
 }
 
@@ -237,7 +240,9 @@ func (x *deliveries) settle(id uint64) {
 		return
 	}
 	delete(x.unsettled, id)
+	start := len(x.unsent)
 	x.unsent = appendSettled(x.unsent, id)
+	x.journal.add(x.unsent[start:])
 	if !d.returned && len(x.spare) < spareMax && cap(d.Key) <= spareBytesMax { // putBack reads returned deliveries without the mutex
 		x.spare = append(x.spare, d)
 	}

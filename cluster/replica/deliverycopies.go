@@ -118,13 +118,14 @@ func (x *deliveries) inherit() {
 		x.open(&openDelivery{Delivery: x.kept[id], returned: true})
 	}
 	x.kept = nil
+	x.journal.replace()
 }
 
 // resign converts this node's list from an owner's list into a replica's copy, unless the next owner has already sent
 // its own list. mu is held.
 func (x *deliveries) resign() {
 	for id, d := range x.unsettled {
-		if !x.superseded {
+		if x.journal.replace(); !x.superseded {
 			x.add(id, d.Delivery)
 		}
 	}
@@ -144,11 +145,22 @@ func (x *deliveries) add(id uint64, d Delivery) {
 	}
 }
 
+// ignoresDeliveries reports whether a frameDeliveries belongs to pops that this node would not apply. applyMu is held.
+func (r *Replicator) ignoresDeliveries(epoch uint64) bool {
+	return r.ownership.executes(0) || epoch < r.minEpoch[0] || r.isForPredecessor(0, epoch)
+}
+
 // keep applies a frameDeliveries, and reports whether it is well-formed.
 func (x *deliveries) keep(epoch uint64, b []byte) bool {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	return epoch < x.keptEpoch || parseDeliveries(b, func(id uint64, d *Delivery) {
+	if epoch < x.keptEpoch || len(b) == 0 {
+		return true
+	}
+	if x.journal.add(b); len(x.unsettled) > 0 {
+		x.journal.replace()
+	}
+	return parseDeliveries(b, func(id uint64, d *Delivery) {
 		switch {
 		case d != nil:
 			x.add(id, *d)
@@ -186,6 +198,7 @@ func (r *Replicator) collectDeliveries(ctx context.Context, epoch uint64, replic
 			parseDeliveries(entries, func(id uint64, d *Delivery) {
 				if d != nil {
 					x.add(id, *d)
+					x.journal.replace()
 				}
 			})
 			x.mu.Unlock()
@@ -198,5 +211,8 @@ func (r *Replicator) collectDeliveries(ctx context.Context, epoch uint64, replic
 func (x *deliveries) forget() {
 	x.mu.Lock()
 	defer x.mu.Unlock()
+	if len(x.unsettled)+len(x.kept) > 0 {
+		x.journal.replace()
+	}
 	x.owning, x.unsettled, x.unsent, x.kept, x.keptEpoch = false, nil, nil, nil, 0
 }

@@ -60,8 +60,8 @@
 // the changes that they lack (failover.go).
 //
 // Where one node owns all slots, a failover keeps each command whole (oneowner.go), and puts back the
-// jobs that clients have just popped (deliveries.go, deliverycopies.go, receipts.go). It prefers a replica
-// that has evicted no keys on its own (evictions.go).
+// jobs that clients have just popped (deliveries.go, deliverycopies.go, deliverylog.go, receipts.go).
+// It prefers a replica that has evicted no keys on its own (evictions.go).
 //
 // # Anti-entropy
 //
@@ -88,6 +88,12 @@
 //  11. A node's sequence for a slot covers only changes that the node has applied as a replica, or has queued for every
 //     follower and hint set as the owner. A node that lacks other changes up to that sequence gets a full copy, or is
 //     compared after a failover. sequences.go lists the events that advance a sequence.
+//  12. A restarted process neither applies nor acknowledges changes that were meant for its predecessor.
+//  13. A former owner confirms its last changes only if every follower has acknowledged them.
+//  14. A release opens a slot only on a node that has all of the slot's changes. A node that was declared dead releases
+//     none of the slots that it has lost.
+//
+// TestRandomFaults runs whole clusters through overlapping faults, and checks what their clients see.
 //
 // # What can be lost
 //

@@ -38,6 +38,34 @@ func (o *ownership) failOver(slots []uint16) {
 	}
 }
 
+// noteMoves records when slots were taken from a live owner. After a crash, that may have just happened to any slot. mu
+// is held.
+func (o *ownership) noteMoves(old, s *topology.State, now time.Time) {
+	first := old == nil || old.Table == nil
+	if o.env.Leased == nil || first && (!o.restarted || s.Member(o.env.Self()).Resigned) {
+		return
+	}
+	for slot := range uint16(route.Slots) {
+		if first {
+			o.movedAt[slot] = now
+		} else if id := old.Table.Owner(slot); id != s.Table.Owner(slot) && o.mayRun(s.Member(id)) && s.Member(id).Returned <= old.Epoch {
+			o.movedAt[slot] = now
+		}
+	}
+}
+
+// mayRun reports whether m is another node that the voters do not count as dead.
+func (o *ownership) mayRun(m *topology.Member) bool {
+	return m != nil && m.ID != o.env.Self() && (!m.Down || m.Resigned)
+}
+
+// mayBeLeased reports whether a slot's dead owner got the slot so recently that the owner before it may still answer
+// reads under its lease. A replica cannot, because reconcile waits until it knows the table. mu is held.
+func (o *ownership) mayBeLeased(s *topology.State, slot uint16, now time.Time) bool {
+	return now.Sub(o.movedAt[slot]) < silentMax &&
+		slices.ContainsFunc(s.Members, func(m topology.Member) bool { return o.mayRun(&m) && !s.Table.Has(slot, m.ID) })
+}
+
 // reconcileAll reconciles the replicas of failed-over slots and then opens the slots. It repeats until no such slot is
 // left.
 func (r *Replicator) reconcileAll() {
@@ -97,7 +125,7 @@ func (o *ownership) openReconciled(s *topology.State, slots *slotSet) bool {
 func (r *Replicator) reconcile(ctx context.Context, s *topology.State, slots *slotSet) error {
 	ctx, cancel := context.WithTimeout(ctx, reconcileTimeout)
 	defer cancel()
-	number := r.newRound(s.Table.Epoch)
+	number := r.newRound(s)
 	ask := r.appendRound(binary.LittleEndian.AppendUint64(newFrame(frameQuery), s.Table.Epoch), number, slots)
 	r.applyMu.Lock() // this node, too, rejects the dead owner's changes from now on
 	began := r.beginRound(parseRound(ask[frameHead+8:]))

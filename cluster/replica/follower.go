@@ -145,6 +145,9 @@ func (f *follower) enqueueAs(epoch uint64, frame []byte) {
 
 // fail stops replicating to the node until it has been synced again.
 func (f *follower) fail() {
+	if f.acked < f.lastChange {
+		f.sender.abandon()
+	}
 	if !f.failed {
 		f.recordStaleSlots()
 		f.keepReleases()
@@ -174,9 +177,17 @@ func (f *follower) mayCountAsInSync() bool {
 	return f.inTables
 }
 
-// recordStaleSlots records the slots whose changes the node will miss from now on.
+// recordStaleSlots records the slots whose changes the node will miss from now on. That includes the slots that
+// this node is handing over, although they have no routes any more.
 func (f *follower) recordStaleSlots() {
 	f.failures++
+	for _, h := range f.sender.handovers {
+		if f.acked < h.after[f] {
+			for slot := range h.slots.all {
+				f.staleSlots.add(slot)
+			}
+		}
+	}
 	for slot := range uint16(route.Slots) {
 		if g := f.sender.routes[slot]; g != nil && slices.Contains(g.followers, f) && !f.sender.isSyncing(f, slot) {
 			f.staleSlots.add(slot)

@@ -160,7 +160,7 @@ func (snd *sender) resetReplica(c *syncJob) (done bool) {
 		return false
 	case c.reset == nil:
 		reset, epoch := make(chan error, 1), snd.epoch
-		c.reset, c.round = reset, snd.r.newRound(epoch)
+		c.reset, c.round = reset, snd.r.newRound(snd.state)
 		frame := snd.r.appendRound(newFrame(frameReset), c.round, &c.slots)
 		go func() {
 			ctx, end := snd.r.stopContext()
@@ -180,7 +180,7 @@ func (snd *sender) resetReplica(c *syncJob) (done bool) {
 	case err := <-c.reset:
 		c.reset, c.resetAt = nil, time.Now().Add(resendWait)
 		if done = err == nil; done {
-			c.stage = stageScan
+			c.stage, c.to.hasDeliveries = stageScan, false // a restarted node has ignored the deliveries so far
 			snd.buildRoutes(snd.state)
 			break
 		}

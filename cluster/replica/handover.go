@@ -12,6 +12,7 @@ import (
 // A handover is a pending release of slots to their new owner.
 type handover struct {
 	to    route.NodeID
+	slots *slotSet
 	frame []byte
 	after map[*follower]uint64 // frames that must be confirmed first
 }
@@ -27,7 +28,7 @@ func (snd *sender) handOverHeld(s *topology.State) {
 // otherwise a follower could receive an old change after a new one. The new owner itself receives the changes before
 // the release. Syncs of other slots do not delay the release.
 func (snd *sender) handOver(to route.NodeID, slots *slotSet, epoch uint64) {
-	h := &handover{to: to, frame: snd.ownership.releaseFrame(slots, epoch), after: map[*follower]uint64{}}
+	h := &handover{to: to, slots: slots, frame: snd.ownership.releaseFrame(slots, epoch), after: map[*follower]uint64{}}
 	for _, f := range snd.followers {
 		f.seal()
 		switch c := snd.syncs[f.id]; {

@@ -280,7 +280,7 @@ func (snd *sender) queryPositions(c *syncJob) bool {
 		return false
 	case h.call == nil:
 		h.call = &link.Call{Batch: &link.Batch{Waker: snd.r}}
-		c.round = snd.r.newRound(snd.epoch)
+		c.round = snd.r.newRound(snd.state)
 		frame := snd.r.appendRound(binary.LittleEndian.AppendUint64(newFrame(frameQuery), snd.state.Epoch), c.round, &c.slots)
 		finishFrame(frame, 0)
 		c.to.client.Send(h.call, link.Target{Protocol: Protocol, Stream: 2, Anywhere: true}, frame)

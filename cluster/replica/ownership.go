@@ -24,6 +24,13 @@ type ownership struct {
 	mine        atomicSlotSet // owned in the adopted state or in a later one
 	pause       atomic.Int64  // the longest time that a slot was closed during a handover, in ns
 
+	// ownAfter is the store's sequence when a slot joined ownership.mine. The queue may still have earlier changes,
+	// such as the deletions of a reset, and those are not for the replicas.
+	ownAfter sequences
+	// registeredIn is the epoch of the table with which a restarted process learned that the voters know it. It is
+	// math.MaxUint64 until then, and 0 if this process has joined the cluster itself.
+	registeredIn atomic.Uint64
+
 	mu            sync.Mutex // guards the following fields
 	latest        *topology.State
 	published     *topology.State   // set to the latest state once the loops use its table
@@ -32,17 +39,20 @@ type ownership struct {
 	restarted     bool              // the voters do not know yet that this process has restarted and lost its memory
 
 	closedAt           [route.Slots]time.Time
+	movedAt            [route.Slots]time.Time    // see noteMoves
 	previousOwner      [route.Slots]route.NodeID // the node that must release the slot; after a restart, this node itself
 	previousGeneration [route.Slots]int64        // generation of that owner's process; a newer process has nothing to release
 	lastForeignEpoch   [route.Slots]uint64       // the last epoch in which another node owned the slot
-	released           [route.Slots]uint64       // the epoch in which the slot was released to this node
+	released           [route.Slots]uint64       // the epoch in which this node last began or ceased to hold the slot
 	silent             slotSet                   // slots whose previous owner has since been declared dead; that node may have returned without their data
 	ownedSince         [route.Slots]uint64       // epoch of the first known table in which this node owns the slot
 	opened             slotSet                   // slots opened since the last recheckHints
 	openedAt           [route.Slots]uint64       // the slot's sequence when it opened; this node's own changes follow
 
 	// holds is the set of slots for which this node has all changes, and for which no other node executes requests. If
-	// this node holds a slot but does not own it, it hands the slot over to the owner.
+	// this node holds a slot but does not own it, it hands the slot over to the owner. Each handover has a later epoch
+	// than the one before, so a late or repeated release is recognized. A node that was declared dead ceases to hold
+	// the slots that it has lost, because their next owner does not wait for it.
 	holds        slotSet
 	mustHandOver bool // a release included slots that this node does not own
 
@@ -81,15 +91,27 @@ func (o *ownership) latestState() *topology.State {
 func (o *ownership) acquireSlots(old, s *topology.State) {
 	self, now := o.env.Self(), time.Now()
 	m := s.Member(self)
-	o.restarted = m != nil && m.Generation != o.env.Generation
+	if o.restarted = m != nil && m.Generation != o.env.Generation; o.restarted {
+		o.registeredIn.Store(math.MaxUint64)
+	} else {
+		o.registeredIn.CompareAndSwap(math.MaxUint64, s.Table.Epoch)
+	}
+	deposed := m != nil && old != nil && m.HasFailedSince(old.Epoch)
+	o.noteMoves(old, s, now)
 	var dead []uint16
-	var kept []uint64 // sequences restored from the data directory
+	stored := sync.OnceValue(o.env.Store.Sequences)
 	for slot := range uint16(route.Slots) {
 		if s.Table.Owner(slot) != self {
-			o.inherited.remove(slot)
+			if o.inherited.remove(slot); deposed {
+				o.holds.remove(slot)
+				o.released[slot] = max(o.released[slot], s.Epoch)
+			}
 			continue
 		}
-		o.mine.add(slot)
+		if !o.mine.has(slot) {
+			o.ownAfter.advance(slot, stored()[slot])
+			o.mine.add(slot)
+		}
 		if old == nil || old.Table == nil || old.Table.Owner(slot) != self {
 			o.ownedSince[slot] = s.Table.Epoch
 		}
@@ -97,18 +119,19 @@ func (o *ownership) acquireSlots(old, s *topology.State) {
 			o.holds.add(slot)
 			continue
 		}
-		switch who := s.Member(o.previousOwner[slot]); {
+		who := s.Member(o.previousOwner[slot])
+		isGone := who == nil || who.Generation != o.previousGeneration[slot] || who.Down && !who.Resigned && (who.Refuses || o.env.Leased == nil)
+		switch {
 		case o.restarted:
+		case (isGone || who.ID == self) && o.mayBeLeased(s, slot, now):
+			o.silent.add(slot)
 		case o.previousOwner[slot] == self:
-			if kept == nil {
-				kept = o.env.Store.Sequences()
-			}
-			o.last.advance(slot, kept[slot])
+			o.last.advance(slot, stored()[slot])
 			o.openSlot(slot)
 			o.holds.add(slot)
-		case who == nil || who.Generation != o.previousGeneration[slot] || who.Down && !who.Resigned && (who.Refuses || o.env.Leased == nil):
+		case isGone:
 			dead = append(dead, slot)
-		case who.Down && !who.Resigned: // the previous owner may be alive and still hold a lease; see failOverOverdue
+		case who.HasFailedSince(o.lastForeignEpoch[slot]): // the previous owner may be alive and still hold a lease; see failOverOverdue
 			o.silent.add(slot)
 		}
 	}
@@ -168,6 +191,7 @@ func (o *ownership) inherit(slots []uint16) {
 		o.openSlot(slot)
 		o.holds.add(slot)
 		o.inherited.add(slot)
+		o.released[slot] = max(o.released[slot], o.ownedSince[slot])
 	}
 	o.env.Log.Info("this node has taken over slots of a dead node", "slots", len(slots))
 }
@@ -214,31 +238,37 @@ func (o *ownership) openSlot(slot uint16) {
 
 // acceptRelease handles the previous owner's notice that it has sent all changes of the slots, up to the given
 // sequences. epoch is the epoch in which the previous owner learned of the new owner. applyMu is held.
-func (o *ownership) acceptRelease(slots *slotSet, upTo []uint64, epoch uint64, changes *backlog) {
+//
+// If this node lacks some of those changes, other replicas may have them, so the slot fails over instead.
+func (o *ownership) acceptRelease(slots *slotSet, upTo []uint64, epoch uint64, minEpoch *[route.Slots]uint64) {
 	o.env.Store.RestoreSequences(upTo, 0) // this node's changes continue from there
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	self := o.env.Self()
-	for slot := range uint16(route.Slots) {
-		if !slots.has(slot) || o.reconcileSlots.has(slot) || o.restarted { // the release came too late, or was meant for this node's previous process
+	var incomplete []uint16
+	for slot := range slots.all {
+		if epoch <= o.released[slot] || epoch < minEpoch[slot] || o.reconcileSlots.has(slot) || o.restarted { // the release came too late, or was meant for this node's previous process
 			continue
 		}
 		if o.last[slot].Load() > upTo[slot]+sequencesAhead/2 { // another node has inherited the slot from the sender, and may still execute it
 			continue
 		}
-		if o.acceptSequence(slot, upTo[slot]) {
-			changes.skip(slot, upTo[slot], true)
-		}
-		o.released[slot] = max(o.released[slot], epoch)
-		o.holds.add(slot)
-		if epoch > o.lastForeignEpoch[slot] && o.previousOwner[slot] != self {
-			if !o.isOpen(slot) {
-				o.pause.Store(max(o.pause.Load(), int64(time.Since(o.closedAt[slot]))))
+		awaited := !o.isOpen(slot) && epoch > o.lastForeignEpoch[slot] && o.previousOwner[slot] != self
+		if o.last[slot].Load() < upTo[slot] {
+			if awaited && !o.isLost(slot) {
+				incomplete = append(incomplete, slot)
 			}
+			continue
+		}
+		o.released[slot] = epoch
+		o.holds.add(slot)
+		if awaited {
+			o.pause.Store(max(o.pause.Load(), int64(time.Since(o.closedAt[slot]))))
 			o.openSlot(slot)
 		}
 		o.mustHandOver = o.mustHandOver || o.latest == nil || o.latest.Table == nil || o.latest.Table.Owner(slot) != self
 	}
+	o.failOver(incomplete)
 }
 
 // failOverOverdue takes over slots that their previous owner has not released in time.
@@ -299,8 +329,9 @@ func (o *ownership) takeHandovers(s *topology.State) map[route.NodeID]*slotSet {
 	defer o.mu.Unlock()
 	o.mustHandOver = false
 	for slot := range uint16(route.Slots) {
-		if to := s.Table.Owner(slot); to != self && to != 0 && o.holds.has(slot) {
+		if to := s.Table.Owner(slot); to != self && to != 0 && o.holds.has(slot) && s.Epoch > o.released[slot] {
 			addSlotFor(lost, to, slot)
+			o.released[slot] = s.Epoch
 			o.holds.remove(slot)
 		}
 	}
@@ -313,4 +344,5 @@ func (o *ownership) resetReleases() {
 	defer o.mu.Unlock()
 	o.lastForeignEpoch, o.released, o.holds, o.mustHandOver = [route.Slots]uint64{}, [route.Slots]uint64{}, slotSet{}, false
 	o.inherited, o.inheritedAt = slotSet{}, [route.Slots]uint64{}
+	o.registeredIn.Store(0)
 }

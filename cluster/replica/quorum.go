@@ -84,6 +84,11 @@ func (snd *sender) advanceCommitPoint(group record.Group) {
 		}
 		snd.commitPoints = append(snd.commitPoints, m)
 	}
+	if snd.mustCut {
+		snd.mustCut = false
+		snd.cut()
+		snd.env.WaitWoken() // until the connections are closed
+	}
 	before := snd.confirmedGroup
 	for len(snd.commitPoints) > 0 && snd.isConfirmed(&snd.commitPoints[0]) {
 		snd.confirmedGroup = snd.commitPoints[0].group
@@ -107,4 +112,21 @@ func (snd *sender) isConfirmed(m *commitPoint) bool {
 		}
 	}
 	return true
+}
+
+// abandon is called when a follower will never acknowledge some changes. An owner may confirm them once the voters have
+// dropped the follower. A former owner may not, because the slot may continue from that follower's data.
+func (snd *sender) abandon() {
+	snd.mustCut = snd.mustCut || snd.confirmedGroup < snd.lostUpTo
+}
+
+// noteLostSlots is called when this node has made its last changes to some slots. If they were not all sent, the rest
+// will have no recipients.
+func (snd *sender) noteLostSlots(allSent bool) {
+	snd.lostUpTo, snd.mustCut = snd.env.Stream.Given(), snd.mustCut || !allSent
+	for _, f := range snd.followers {
+		if f.failed && f.mayCountAsInSync() {
+			snd.abandon()
+		}
+	}
 }

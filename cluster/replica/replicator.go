@@ -122,6 +122,7 @@ type Replicator struct {
 
 	last         sequences
 	stale        atomicSlotSet // see stale.go
+	partial      atomicSlotSet // slots that were purged or reset, and have not been in sync since; hints cannot complete them
 	startedEmpty bool          // the store had no keys when the process started
 	rounds       atomic.Uint32 // number of rounds begun by this node
 	attached     atomic.Bool   // changes are being replicated
@@ -166,6 +167,7 @@ func newReplicator(env Env) *Replicator {
 func (r *Replicator) Close() {
 	close(r.stop)
 	r.running.Wait()
+	r.settleAtClose()
 	r.env.Stream.Detach(r.queue)
 	for _, f := range r.sender.followers {
 		f.client.Close()
@@ -245,7 +247,9 @@ func (r *Replicator) Follow(s *topology.State) (published func()) {
 	if n := len(o.pendingStates); n == 0 || o.pendingStates[n-1].Table != s.Table {
 		o.pendingStates = append(o.pendingStates, s)
 	}
-	o.acquireSlots(old, s)
+	if o.acquireSlots(old, s); old == nil && !o.restarted { // the log's deliveries are from another cluster
+		r.deliveries.forget()
+	}
 	o.advanceToStore(r.unrecordedSlots(old, attaches))
 	return published
 }

@@ -7,6 +7,7 @@ import (
 	"sync/atomic"
 
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
@@ -40,9 +41,10 @@ type round struct {
 // errStaleRound means that another owner, or a later attempt, is syncing this node.
 var errStaleRound = errors.New("a copy that was given up")
 
-// newRound returns a round number that exceeds all earlier round numbers of this node and of previous owners.
-func (r *Replicator) newRound(epoch uint64) uint64 {
-	return epoch<<32 | uint64(uint32(r.rounds.Add(1)))
+// newRound returns a round number that exceeds all earlier round numbers of this node and of previous owners. It uses
+// the state's epoch, because a restart of the owner may leave the table as it is.
+func (r *Replicator) newRound(s *topology.State) uint64 {
+	return s.Epoch<<32 | uint64(uint32(r.rounds.Add(1)))
 }
 
 // appendRound appends the description of a round for some of this node's slots.
@@ -102,14 +104,13 @@ func (r *Replicator) resetRounds() {
 	r.ownership.resetReleases()
 }
 
-// beginCopy is like beginRound, but for a full copy: it invalidates this node's data for the round's slots. It skips
-// slots that this node executes, because the requester then has an older table. It also skips slots for which this node
-// is an in-sync replica.
+// beginCopy is like beginRound, but for a full copy: it invalidates this node's data for the round's slots. It also
+// returns false if this node is in sync for one of them, because the requester then has an older table.
 func (r *Replicator) beginCopy(n *round) bool {
 	table, self := r.env.Router.Load(), r.env.Self()
-	for slot := range uint16(route.Slots) {
-		if r.ownership.executes(slot) || table != nil && table.Has(slot, self) {
-			n.slots.remove(slot)
+	for slot := range n.slots.all {
+		if table != nil && table.Has(slot, self) {
+			return false
 		}
 	}
 	if !r.beginRound(n) {
@@ -118,6 +119,7 @@ func (r *Replicator) beginCopy(n *round) bool {
 	r.forgetEvictions(&n.slots)
 	for slot := range n.slots.all {
 		r.copiedUpTo[slot] = n.from[slot]
+		r.partial.add(slot)
 		r.last[slot].Store(0)
 		r.env.Store.RestoreFlush(uint64(slot)) // the old data uses the sequences of another owner, or of a standalone node
 	}
@@ -154,6 +156,15 @@ func (r *Replicator) shouldApply(kind byte, epoch, round, number uint64, what re
 		return false, true
 	}
 	return seq > max(r.last[slot].Load(), r.copiedUpTo[slot]), false
+}
+
+var errRestarted = errors.New("this node has restarted, and needs a full copy")
+
+// isForPredecessor reports whether a frame continues what this node's previous process received for a slot. This
+// process may lack the earlier changes, so it must neither apply the frame's changes nor acknowledge them.
+func (r *Replicator) isForPredecessor(slot uint16, epoch uint64) bool {
+	registered := r.ownership.registeredIn.Load()
+	return registered != 0 && r.round[slot].Load() == 0 && (epoch < registered || r.stale.has(slot))
 }
 
 // rejects reports whether a change is too late, because this node executes its slot. applyMu is held.
@@ -194,6 +205,8 @@ func (r *Replicator) filterRecords(kind byte, epoch uint64, b []byte) (f applica
 		}
 		if what, stamp, _ := record.Peek(b); what == record.KindFlushAll {
 			f.flushes = r.appendFlush(f.flushes, b, epoch)
+		} else if r.isForPredecessor(uint16(stamp&slotMask), epoch) {
+			return f, errRestarted
 		} else if plays, lost := r.shouldApply(kind, epoch, round, number, what, stamp); plays {
 			f.records = append(f.records, b[:n]...)
 		} else if lost {
@@ -216,7 +229,7 @@ func (r *Replicator) appendFlush(dst, b []byte, epoch uint64) []byte {
 	all, _ := record.ParseChecked(b)
 	var marks []byte
 	for mark := range record.Marks(all.Value) {
-		if slot := uint16(mark & slotMask); epoch >= r.minEpoch[slot] && !r.rejects(slot) {
+		if slot := uint16(mark & slotMask); epoch >= r.minEpoch[slot] && !r.rejects(slot) && !r.isForPredecessor(slot, epoch) {
 			marks = record.AppendMark(marks, mark)
 		}
 	}

@@ -39,7 +39,9 @@ type sender struct {
 	replan         bool  // syncs must be planned again
 	unplanned      int64 // closedCount when planSyncs last skipped a closed slot
 
-	cutAt time.Time // see endStalls
+	cutAt    time.Time    // see endStalls
+	lostUpTo record.Group // the last group that may have changes of slots that this node no longer owns
+	mustCut  bool         // the waiting replies must not be released; see abandon
 
 	stalled    atomic.Int64  // see Replicator.Stalled
 	adopted    atomic.Uint64 // epoch of sender.state
@@ -176,7 +178,7 @@ func (snd *sender) send(records []byte) {
 		switch {
 		case kind == record.KindFlushAll:
 			snd.sendFlush(records[at : at+n])
-		case kind == record.KindState, snd.isLocalChange(kind, uint16(stamp&slotMask)):
+		case kind == record.KindState, snd.isLocalChange(kind, stamp):
 		case snd.routes[stamp&slotMask] != nil:
 			snd.changes = append(snd.changes, change{stamp<<(64-slotBits) | stamp>>slotBits, at, at + n})
 			fallthrough
@@ -219,7 +221,11 @@ func (snd *sender) send(records []byte) {
 // isLocalChange reports whether a change is local to this replica, such as an eviction, and is in a slot that another
 // node may execute. Such a change must not be sent. The other node assigns the same sequence to its own change, and a
 // replica would then discard that change as a duplicate.
-func (snd *sender) isLocalChange(kind record.Kind, slot uint16) bool {
+func (snd *sender) isLocalChange(kind record.Kind, stamp uint64) bool {
+	slot := uint16(stamp & slotMask)
+	if stamp>>slotBits <= snd.ownership.ownAfter[slot].Load() {
+		return true
+	}
 	return (kind == record.KindEvict || kind == record.KindExpire || kind == record.KindFlush) && !snd.ownership.executes(slot)
 }
 
@@ -266,12 +272,13 @@ func (snd *sender) sendFlush(b []byte) {
 	}
 }
 
-// flushAll sends all changes made so far.
-func (snd *sender) flushAll() {
-	if !snd.env.Stream.Settle(flushTimeout) {
+// flushAll sends all changes made so far, and reports whether the log has let it.
+func (snd *sender) flushAll() (all bool) {
+	if all = snd.env.Stream.Settle(flushTimeout); !all {
 		snd.env.Log.Warn("timed out waiting for the log to finish its current batch of changes; they will be replicated when it does")
 	}
 	snd.drain()
+	return all
 }
 
 // abortUnconfirmed closes the connections that wait for changes rejected by the new owner, so that no client sees those

@@ -104,7 +104,7 @@ func (r *Replicator) applyPositions(epoch uint64, b []byte) {
 	slots, list := parsePositions(b)
 	table, self := r.env.Router.Load(), r.env.Self()
 	for slot := range uint16(route.Slots) {
-		if !slots.has(slot) || epoch < r.minEpoch[slot] {
+		if !slots.has(slot) || epoch < r.minEpoch[slot] || r.isForPredecessor(slot, epoch) {
 			list[slot] = 0
 		}
 	}
@@ -115,6 +115,9 @@ func (r *Replicator) applyPositions(epoch uint64, b []byte) {
 		}
 	}
 }
+
+// seqUnknown is reported for a slot that lacks some keys. It is beyond any owner's sequence, so the node gets a full copy.
+const seqUnknown = 1<<64 - 1
 
 // notYet answers a frameQuery whose epoch this node does not know yet.
 const notYet = "not yet"
@@ -137,6 +140,10 @@ func (r *Replicator) answerQuery(b, ask []byte) []byte {
 	}
 	ahead, gaps := false, false
 	for slot := range r.last {
+		if r.partial.has(uint16(slot)) {
+			b = binary.LittleEndian.AppendUint64(b, seqUnknown)
+			continue
+		}
 		last := r.last[slot].Load()
 		b = binary.LittleEndian.AppendUint64(b, last)
 		ahead = ahead || n.slots.has(uint16(slot)) && last > n.from[slot]

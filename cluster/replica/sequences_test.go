@@ -123,6 +123,7 @@ func TestNoSequenceIsAnnouncedAheadOfItsChange(t *testing.T) {
 	check("failover", []route.NodeID{2, 1, 3}, func(n *stepped) { n.dies(2) })
 	check("release", []route.NodeID{2, 1, 3}, func(n *stepped) {
 		n.give(1, 2, 3)
+		n.receive(frame(frameRecords, set(n.store, 5, "a", "last")))
 		n.receive(releaseOfA(n.state.Epoch, 5))
 	})
 	check("no previous owner", nil, func(n *stepped) { n.give(1, 2, 3) })
@@ -241,6 +242,7 @@ func TestSlotOpensWhileSyncsArePlanned(t *testing.T) {
 	self := n.env.Self
 	n.env.Self = func() route.NodeID { // planSyncs calls Self before it scans the slots
 		n.env.Self = self
+		n.receive(frame(frameRecords, set(n.store, 5, "a", "last")))
 		n.receive(releaseOfA(s.Epoch, 5))
 		return self()
 	}

@@ -238,11 +238,11 @@ func (s *session) apply(in []byte, out *wire.Out) (n int, next wire.Next) {
 	switch {
 	case kind == frameRelease && len(b) > 8 && isPositions(b[8:]):
 		slots, list := parsePositions(b[8:])
-		s.r.ownership.acceptRelease(&slots, list, binary.LittleEndian.Uint64(b), &s.r.backlog)
+		s.r.ownership.acceptRelease(&slots, list, binary.LittleEndian.Uint64(b), &s.r.minEpoch)
 		s.r.wakeAll()
 	case kind == framePositions && isPositions(b):
 		s.r.applyPositions(frameEpoch(s.frame), b)
-	case kind == frameDeliveries && (s.r.ownership.executes(0) || s.r.deliveries.keep(frameEpoch(s.frame), b)):
+	case kind == frameDeliveries && (s.r.ignoresDeliveries(frameEpoch(s.frame)) || s.r.deliveries.keep(frameEpoch(s.frame), b)):
 	case kind == frameKeptQuery:
 		out.Buf, answer = s.r.deliveries.appendKept(out.Buf), ""
 	case kind == frameQuery:

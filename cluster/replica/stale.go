@@ -32,6 +32,9 @@ func (r *Replicator) markStale(old, s *topology.State) {
 	unsynced, lost := &topology.Copy{To: self}, 0
 	for slot := range uint16(route.Slots) {
 		had, has, owns := first || old.Table.Has(slot, self), s.Table.Has(slot, self), s.Table.Owner(slot) == self
+		if has {
+			r.partial.remove(slot)
+		}
 		switch {
 		case has && m != nil && m.Survivor && !joined:
 			r.stale.remove(slot)
@@ -175,7 +178,7 @@ func (r *Replicator) startPurge(b []byte, loop int) func(*wire.Out) (done bool) 
 	slots := parseSet(b)
 	for slot := range uint16(route.Slots) {
 		if slots.has(slot) && r.stale.has(slot) {
-			r.last[slot].Store(0) // hints can no longer bring the slot up to date
+			r.partial.add(slot)
 		}
 	}
 	return r.newPurge(loop, func(slot uint16) bool { return slots.has(slot) && r.stale.has(slot) })

@@ -158,7 +158,8 @@ func (s *State) MarkUp(id route.NodeID, generation int64, has bool, vanished ...
 	if m.Generation != generation {
 		s.MarkDown(append(slices.Clone(vanished), id)...)
 	}
-	m.Down, m.Resigned, m.Refuses, m.Generation, m.Missed = false, false, false, generation, s.Epoch+1
+	m.Down, m.Resigned, m.Refuses, m.Generation = false, false, false, generation
+	m.Missed, m.Returned = s.Epoch+1, s.Epoch+1
 	counts := func(r route.NodeID) bool {
 		m := s.Member(r)
 		return !slices.Contains(vanished, r) || m != nil && m.Keeps
@@ -169,10 +170,14 @@ func (s *State) MarkUp(id route.NodeID, generation int64, has bool, vanished ...
 		case has && !slices.ContainsFunc(row[:at], counts), at == 0 && !slices.ContainsFunc(row[1:], counts):
 			return row[at : at+1]
 		case !has:
-			if left := slices.DeleteFunc(without(row, id), func(r route.NodeID) bool { return !counts(r) }); len(left) > 0 {
-				return left
+			left := slices.DeleteFunc(without(row, id), func(r route.NodeID) bool { return !counts(r) })
+			switch {
+			case len(left) == 0:
+				return without(row, id)
+			case !s.Member(left[0]).Down: // the logs of the others may end elsewhere
+				return left[:1]
 			}
-			return without(row, id)
+			return left
 		}
 		return row
 	})

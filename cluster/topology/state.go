@@ -45,6 +45,10 @@ type Member struct {
 	// sync that ended in an earlier epoch no longer counts.
 	Missed uint64 `json:"missed,omitempty"`
 
+	// Returned is the last epoch in which the member came back after it was down or had restarted. A node that skips
+	// states learns from it that the member's slots may have failed over.
+	Returned uint64 `json:"returned,omitempty"`
+
 	// MayLackKeys is set, with one owner, for a replica that has evicted keys on its own or whose release cannot tell.
 	// It only orders the owner's successors, so no harm is done if a voter of an older release drops it.
 	MayLackKeys bool `json:"may_lack_keys,omitempty"`
@@ -57,8 +61,13 @@ type Member struct {
 // WithStatusOf returns m's description, with the ID and status of the given member.
 func (m Member) WithStatusOf(now Member) Member {
 	m.ID, m.Phase, m.Generation, m.Down, m.Resigned, m.Refuses, m.Had = now.ID, now.Phase, now.Generation, now.Down, now.Resigned, now.Refuses, now.Had
-	m.Missed, m.HadAllUntil, m.Survivor, m.MayLackKeys = now.Missed, now.HadAllUntil, now.Survivor, now.MayLackKeys
+	m.Missed, m.Returned, m.HadAllUntil, m.Survivor, m.MayLackKeys = now.Missed, now.Returned, now.HadAllUntil, now.Survivor, now.MayLackKeys
 	return m
+}
+
+// HasFailedSince reports whether the member counts as dead, or has done so at any time since an epoch.
+func (m *Member) HasFailedSince(epoch uint64) bool {
+	return m.Down && !m.Resigned || m.Returned > epoch
 }
 
 // Token lets one node join, once.

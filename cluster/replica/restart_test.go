@@ -1,0 +1,170 @@
+package replica
+
+import (
+	"encoding/binary"
+	"slices"
+	"sync/atomic"
+	"testing"
+	"testing/synctest"
+	"time"
+
+	"github.com/pandabeardb/panda/cluster/link"
+	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/topology"
+)
+
+// These tests fix the order of events for faults around restarts and changes of owner. TestRandomFaults meets such
+// orders only by chance.
+
+func onlyA() *slotSet {
+	slots := new(slotSet)
+	slots.add(slotOfA)
+	return slots
+}
+
+// hasQueued reports whether a frame of some kind waits for a node.
+func (n *stepped) hasQueued(id route.NodeID, kind byte) bool {
+	return slices.ContainsFunc(n.sender.follower(id).unacked(), func(b []byte) bool { return b[4] == kind })
+}
+
+// Either node's log must have the job that it needs to put back.
+func TestPoppedJobSurvivesTheLossOfAllProcesses(t *testing.T) {
+	for last := range 2 {
+		simulate(t, withOneOwner|withLogs, func(sim *simulation) {
+			row := sim.inSync(simQueue)
+			sim.replies = append(sim.replies, sim.pushJob(row[0], -1))
+			if sim.popJob(row[0], link.ClientID(uint16(row[0].host.id), 0)) == nil { // the reply never arrives
+				sim.fail("no job was popped")
+			}
+			sim.run(200 * time.Millisecond)
+			row[last].host.lagging.begin(3 * time.Second) // so that the node puts nothing back before it dies
+			sim.kill(row[1-last].host, 4*time.Second)
+			sim.runUntil(3*time.Second, func() bool { return sim.state().Member(row[1-last].host.id).Down })
+			sim.kill(row[last].host, 0)
+		})
+	}
+}
+
+func TestRestartedProcessRefusesItsPredecessorsChanges(t *testing.T) {
+	n := newStepped(t, 2, 1)
+	n.env.Generation = 7
+	for _, change := range []func(*topology.State){func(*topology.State) {}, func(s *topology.State) { s.MarkUp(1, 7, true) }} {
+		n.next(change)
+		reply := play(n.Replicator, frameOf(frameRecords, 1, set(n.store, 5, "a", "late")), 1<<20)
+		if got, _ := value(n.store, "a"); reply != errRestarted.Error() || got != "" {
+			t.Errorf("in epoch %d, the reply is %q and the value %q", n.state.Epoch, reply, got)
+		}
+	}
+}
+
+func TestRestartedOwnerBeginsLaterRounds(t *testing.T) {
+	n := newStepped(t, 1)
+	before := n.newRound(n.state)
+	n.rounds.Store(0)
+	if n.next(func(s *topology.State) { s.MarkUp(1, 7, true) }); n.newRound(n.state) <= before {
+		t.Error("a late reset from the previous process would end the new sync")
+	}
+}
+
+func TestDeletionsOfAResetAreNotReplicated(t *testing.T) {
+	n := newStepped(t, 1, 2)
+	n.change(t, "a", "old")
+	n.give(3)
+	n.sender.adoptLatest()
+	n.receive(frame(frameReset, n.appendRound(nil, 1, onlyA())))
+	n.give(1, 3) // before the sender has read the queue
+	if n.sender.adoptLatest(); n.hasQueued(3, frameRecords) {
+		t.Error("the replica gets the deletions")
+	}
+}
+
+func TestHintsDoNotCompleteAnEmptiedSlot(t *testing.T) {
+	for _, kind := range []byte{framePurge, frameReset} {
+		n := newStepped(t, 2, 1)
+		n.give(2)
+		n.receive(frame(kind, map[byte][]byte{framePurge: appendSet(nil, onlyA()), frameReset: n.appendRound(nil, 1, onlyA())}[kind]))
+		n.receive(frameOf(frameRecords, 1, set(n.store, 5, "a", "late")))
+		reply := n.answerQuery(nil, n.appendRound(make([]byte, 8), 2, onlyA()))
+		if seq := binary.LittleEndian.Uint64(reply[8*int(slotOfA):]); seq != seqUnknown {
+			t.Errorf("after frame %c, the node claims to have all changes up to %d", kind, seq)
+		}
+	}
+}
+
+func TestFormerOwnerConfirmsNothingThatItsSuccessorLacks(t *testing.T) {
+	n, cut := newStepped(t, 1, 2), false
+	n.env.Confirmed, n.env.OnConfirmed, n.env.WaitWoken, n.env.Cut = new(atomic.Uint64), func() {}, func() {}, func() { cut = true }
+	n.change(t, "a", "written")
+	n.give(2)
+	if n.sender.adoptLatest(); cut {
+		t.Fatal("an orderly handover disconnects clients")
+	}
+	n.dies(2)
+	n.sender.adoptLatest()
+	if n.sender.flush(); !cut {
+		t.Error("the write is acknowledged")
+	}
+}
+
+func TestReplicaThatFailsDuringAHandoverIsStale(t *testing.T) {
+	n := newStepped(t, 1, 2, 3)
+	n.change(t, "a", "written")
+	n.give(2, 3)
+	n.sender.adoptLatest()
+	n.sender.follower(3).fail()
+	if n.sender.endHandovers(); n.hasQueued(2, frameRelease) {
+		t.Error("the slot is released while a replica that lacks a change counts as in sync")
+	}
+}
+
+func TestDeposedOwnerReleasesNothing(t *testing.T) {
+	for _, hasReturned := range []bool{false, true} {
+		n := newStepped(t, 1, 2, 3)
+		n.next(func(s *topology.State) {
+			if s.MarkDown(1); hasReturned {
+				s.MarkUp(1, 0, true)
+			}
+		})
+		if n.sender.adoptLatest(); n.hasQueued(2, frameRelease) {
+			t.Errorf("returned: %v; the node releases a slot that has failed over", hasReturned)
+		}
+	}
+}
+
+func TestLateReleaseIsNotPassedOn(t *testing.T) {
+	n := newStepped(t, 2, 1, 3)
+	n.give(1, 3)
+	epoch := n.state.Epoch
+	n.receive(releaseOfA(epoch, 0))
+	n.give(3, 2)
+	n.sender.adoptLatest()
+	n.give(2, 3)
+	n.receive(releaseOfA(epoch, 0))
+	if n.sender.adoptLatest(); n.hasQueued(2, frameRelease) {
+		t.Error("the node releases a slot that another node holds")
+	}
+}
+
+func TestReleaseWithoutItsChangesFailsOver(t *testing.T) {
+	n := newStepped(t, 2, 1, 3)
+	n.env.Leased, n.ownership.startReconcile = func() bool { return true }, func() {}
+	n.give(1, 3)
+	if n.receive(releaseOfA(n.state.Epoch, 5)); n.Ready(slotOfA) || !n.ownership.reconcileSlots.has(slotOfA) {
+		t.Error("the replicas are not reconciled before the slot opens")
+	}
+}
+
+func TestFailoverOutlastsTheLeaseOfAnEarlierOwner(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		n := newStepped(t, 3, 2, 1)
+		n.env.Leased, n.ownership.startReconcile = func() bool { return true }, func() {}
+		n.give(2, 1)
+		n.next(func(s *topology.State) { s.MarkUp(2, 7, false) })
+		for _, want := range []bool{false, true} {
+			if n.ownership.failOverOverdue(); n.ownership.reconcileSlots.has(slotOfA) != want {
+				t.Errorf("the slot fails over: %v", !want)
+			}
+			<-time.After(silentMax + 1) // virtual time
+		}
+	})
+}
