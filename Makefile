@@ -1,34 +1,35 @@
-# Thin on purpose: every body is plain commands that can be typed.
+# This Makefile is deliberately thin: each recipe consists of plain commands that you can also type.
 
 GO      ?= go
-# What `make lint` has vetted is not vetted again, and nobody debugs these programs.
+# Tests skip vet, which `make lint` runs, and are linked without debug information.
 GOTEST   = $(GO) run ./internal/gotest -vet=off -ldflags=-w
 PANDAPERF = $(GO) run ./perf/cmd/pandaperf
-SECONDS ?= 600# of fuzzing, for each fuzz target
-DURATION ?= 10m# of soak and churn
+SECONDS ?= 600# fuzzing time for each fuzz target
+DURATION ?= 10m# running time of the soak targets
 COUNT   ?= 6# runs of each benchmark
 # The profile for PGO, which `make release`, `package` and `image` use. It adds minutes to a cold build.
 PROFILE  = appliance/cmd/panda/panda.pgo
-DIR     ?=# of data folders that are measured, default: that of temporary files
+DIR     ?=# where measurements put their data; default: the temporary directory
 NEW     ?= .cache/bench-new.txt
 OLD     ?= .cache/bench-old.txt
 
 PREFIX  ?= /usr/local
-DESTDIR ?=# what stands before PREFIX while a package is made
-ARCHITECTURES ?= amd64 arm64# of packages
+DESTDIR ?=# prepended to PREFIX when a package is built
+ARCHITECTURES ?= amd64 arm64# the architectures that `make package` builds
 
-PACKAGES ?= ./...# of make test-long
+PACKAGES ?= ./...# the packages that `make test-long` tests
 
 .PHONY: run cluster build release install package image image-test check test test-long peers gofmt vet lint race race-build cross sql
 .PHONY: fuzz golden gen counts bench bench-peers bench-diff compare profile durable tier soak soak-durable crash recovery density events hits
 
-# Builds, and serves memcache, Redis, MySQL and the console on loopback, with keys and tables in DATA.
+# Builds panda, and serves memcache, Redis, MySQL and the console on loopback. Keys and tables are stored in DATA.
 DATA ?= panda-data
 run: build
 	./bin/panda serve --data "$(DATA)" --mysql
 
-# Three nodes on this machine, until Ctrl-C: memcache's ports begin at PORT, their own at NODEPORT, and
-# Redis's at REDISPORT, if that is set, and MySQL's at MYSQLPORT, unless that is empty.
+# Runs three nodes on this machine until Ctrl-C. Each variable is the first port of a range: PORT for memcache, NODEPORT
+# for traffic between nodes, REDISPORT for Redis and MYSQLPORT for MySQL. An empty REDISPORT or MYSQLPORT turns that
+# protocol off.
 PORT      ?= 11211
 NODEPORT  ?= 21211
 REDISPORT ?=
@@ -39,12 +40,12 @@ cluster: build
 build:
 	CGO_ENABLED=0 $(GO) build -trimpath -o bin/panda ./appliance/cmd/panda
 
-# The same with profile-guided optimization, as in the packages.
+# Like `make build`, but with profile-guided optimization, as in the packages.
 release:
 	CGO_ENABLED=0 $(GO) build -trimpath -pgo=$(PROFILE) -o bin/panda ./appliance/cmd/panda
 
-# What was built, with man pages, completion and systemd's units. It builds only when
-# something is newer than bin/panda, so that after `make build` root needs no Go.
+# Installs panda with its man pages, shell completions and systemd units. It rebuilds bin/panda only if a source file is
+# newer, so root does not need Go after `make build`.
 install: bin/panda
 	sh firmware/install.sh bin/panda "$(DESTDIR)" "$(PREFIX)"
 
@@ -52,17 +53,17 @@ bin/panda: go.mod $(shell find appliance cluster disk firmware netio slab wire -
 	@$(MAKE) --no-print-directory build
 	@touch $@
 
-# A .deb and a .tar.gz for each architecture, and their checksums, in bin/packages.
+# Builds a .deb and a .tar.gz for each architecture, and their checksums, in bin/packages.
 package:
 	GO="$(GO)" PROFILE="$(PROFILE)" sh firmware/package.sh bin/packages $(ARCHITECTURES)
 
-# A disk image that boots into panda: docs/appliance.md.
+# Builds a disk image that boots into panda; see docs/appliance.md.
 image:
 	CGO_ENABLED=0 $(GO) build -trimpath -pgo=$(PROFILE) -ldflags=-s -o bin/image/panda ./appliance/cmd/panda
 	GO="$(GO)" sh firmware/image/image.sh bin/image/panda bin/image
 
-# The image in QEMU: clients of all protocols, power failures, updates, a full disk. What it is updated to is packed
-# quickly.
+# Tests the image in QEMU with clients of all protocols, power failures, updates and a full disk. The update images use
+# a low compression level to save time.
 image-test: image
 	ZSTD_CLEVEL=5 CMDLINE=test=good GO="$(GO)" sh firmware/image/image.sh bin/image/panda bin/image/good
 	ZSTD_CLEVEL=5 CMDLINE="panda.set=no.such=setting" GO="$(GO)" sh firmware/image/image.sh bin/image/panda bin/image/bad
@@ -76,8 +77,8 @@ check test test-long bench vet lint race race-build: export GOFLAGS := $(GOFLAGS
 check: gofmt vet
 	$(GOTEST) -short ./...
 
-# The gate. It installs the originals, and names each test that cannot run with its reason. The packages that
-# take longest start first.
+# The gate. It installs the original servers. If a test cannot run, it prints the test's name and the reason. The
+# packages that take longest start first.
 LONGEST = ./appliance ./wire/compat/...
 test: peers
 	@status=0; \
@@ -85,7 +86,8 @@ test: peers
 	$(MAKE) --no-print-directory race || status=1; \
 	exit $$status
 
-# Hours for all packages: whole suites and all clients, crash loops, new seeds, all race tests, cross builds.
+# The long tier: whole suites, all clients, crash loops, new seeds, all race tests and cross builds. For all packages,
+# it takes hours.
 test-long: export PANDA_TEST = long
 test-long: peers cross
 	@status=0; \
@@ -101,8 +103,8 @@ peers:
 # test-long, because their race build alone takes minutes.
 SHARED = ./netio/... ./slab/effects ./wire/worker ./wire/redis ./disk/buffer ./cluster/link ./cluster/forward
 
-# Tests that are slow under the race detector and could show it nothing: they have one goroutine, or a shorter test
-# covers the same code.
+# The race detector skips these tests. They are slow under it and would reveal nothing, because they have only one
+# goroutine or because a shorter test covers the same code.
 ALONE = ^Test(CacheBesideFixed|LargeValueAmongHotItems|ShiftingSizes|FewEvictableItemsAreFound|TierStubsStayWithinTheirShare|$\
 	Policies|LimitDownAndUp|$\
 	Crashes|RecoverSmallBeforeLarge|RecoveredIndexFits|Workloads|ServerRecovers|PlansLoseNothing|GrowthMovesTheLeast|$\
@@ -129,13 +131,13 @@ gofmt:
 vet:
 	$(GO) vet ./...
 
-# macOS and FreeBSD must build; Linux is the product.
+# Linux is the supported platform, but the code must also compile for macOS and FreeBSD.
 cross:
 	GOOS=linux GOARCH=arm64 $(GO) build ./...
 	GOOS=darwin GOARCH=arm64 $(GO) vet ./...
 	GOOS=freebsd GOARCH=amd64 $(GO) vet ./...
 
-# MySQL 5.5's own tests, whose folder mysql-test comes with its source: make sql MYSQL_TESTS=…
+# Runs MySQL 5.5's own tests. Set MYSQL_TESTS to the folder mysql-test of MySQL's source.
 sql:
 	@if [ -n "$(MYSQL_TESTS)" ]; then sh wire/compat/mysql-suite.sh "$(MYSQL_TESTS)"; else echo "SKIPPED: MySQL's own tests: MYSQL_TESTS names no folder"; fi
 
@@ -147,14 +149,14 @@ fuzz:
 		done; \
 	done
 
-# Rewrites the expected texts of tests; look at the difference before you commit.
+# Rewrites the expected output of tests; review the diff before you commit.
 golden:
 	$(GO) test ./appliance/config -run 'TestHelp|TestConfigErrors|TestPrintConfig' -rewrite
 	$(GO) test ./appliance/status -run 'TestReading|TestReport|TestPages' -rewrite
 	$(GO) test ./appliance/cli -run TestBenchResult -rewrite
 	$(GO) test ./perf -run 'TestTable|TestBench' -rewrite
 	$(GO) test ./perf/hits -run TestTable -rewrite
-	$(GO) test ./wire/compat -run Transcript -rewrite # from the originals; asks for memcached itself
+	$(GO) test ./wire/compat -run Transcript -rewrite # records from the original, so memcached must be installed
 
 gen:
 	$(GO) generate ./...
@@ -163,13 +165,14 @@ gen:
 counts:
 	$(GO) test -count 1 -v -run TestCounts ./perf/gate -rewrite
 
-# For a quiet machine: panda beside current releases of its peers. It rewrites perf/results/peers.*, which include the
-# README's chart, and saves CPU profiles. PEERS names binaries that are not in PATH: -memcached, -valkey, -redis.
+# Compares panda with current releases of its peers; run it on an idle machine. It saves CPU profiles and rewrites
+# perf/results/peers.*, including the README's chart. For binaries that are not in PATH, put the flags -memcached,
+# -valkey or -redis in PEERS.
 PEERS ?=
 bench-peers:
 	$(PANDAPERF) peers -results perf/results -profile .cache/profiles $(PEERS)
 
-# The same, then the tests that assert durations or ratios, then the microbenchmarks.
+# Runs bench-peers, then the tests that assert durations or ratios, then the microbenchmarks.
 bench: peers bench-peers
 	@status=0; for file in $$(grep -rlE 'testenv\.(Bench|Within)' --include='*_test.go' --exclude-dir=.cache .); do \
 		tests=$$(sed -n 's/^func \(Test[A-Za-z0-9_]*\)(t .*/\1/p' $$file | paste -s -d '|' -); \
@@ -178,53 +181,53 @@ bench: peers bench-peers
 	@mkdir -p .cache
 	$(GO) test -run '^$$' -bench . -benchmem -count $(COUNT) ./slab ./netio/... ./wire/... | tee $(NEW)
 
-# What perf/cmd/pandaperf measures, each for minutes; its package comment explains them.
-# panda beside memcached and the floor.
+# The following targets run perf/cmd/pandaperf, whose package comment explains them. Each takes minutes.
+# Compares panda with memcached and with the floor, a minimal server (perf/floor).
 compare:
 	$(PANDAPERF) compare
 
-# Takes the profile anew: 80 s on a machine that does nothing else.
+# Records a new profile for PGO. It takes 80 s, and needs an idle machine.
 profile:
 	$(PANDAPERF) profile -profile $(PROFILE)
 
-# What durability costs, beside none and beside redis, on the disk below DIR.
+# Measures the cost of durability on the disk that holds DIR, compared with no durability and with Redis.
 durable:
 	$(PANDAPERF) durable -dir "$(DIR)"
 
-# Values on flash beside memcached's extstore, in files below DIR. 4 GB.
+# Compares the flash tier with memcached's extstore, using files in DIR. It needs 4 GB.
 tier:
 	$(PANDAPERF) tier -dir "$(DIR)"
 
-# Hit ratios beside memcached's, and what becomes of them when values change their size.
+# Compares hit ratios with memcached's, including after the size of the values changes.
 hits:
 	$(PANDAPERF) hits
 
-# Every answer checked, under memory pressure.
+# Checks every reply while the server is under memory pressure.
 soak:
 	$(PANDAPERF) soak -duration $(DURATION)
 	$(PANDAPERF) exhaust
 
-# The same of a server that keeps a log, with snapshots all the time and five restarts.
+# Like `make soak`, for a server with a log, with continuous snapshots and five restarts.
 soak-durable:
 	$(PANDAPERF) soak -fsync always,everysec -duration $(DURATION) -dir "$(DIR)"
 
-# 100 kills under load, and as many recoveries that are killed: nothing promised is missing. 30 with all of
-# Redis's types.
+# Kills the server 100 times under load and 100 times during recovery, and checks that no durable write is lost. A
+# second test kills it 30 times while all of Redis's data types are in use.
 crash:
 	$(PANDAPERF) crash -dir "$(DIR)"
 	PANDA_TEST=long $(GO) test -timeout 20m -count 1 -run TestRedisAfterKill ./appliance
 
-# Late replies and memory while snapshots are taken; what it costs to recover. 5 GB.
+# Measures slow replies and memory use during snapshots, and the cost of recovery. It needs 5 GB.
 recovery:
 	$(PANDAPERF) snapshot -dir "$(DIR)"
 	$(PANDAPERF) recovery -dir "$(DIR)"
 
-# What memory holds, beside memcached.
+# Measures how many items fit in memory, compared with memcached.
 density:
 	$(PANDAPERF) items
 	$(PANDAPERF) fit
 
-# Late replies while memory moves, an index grows, items expire.
+# Measures slow replies while memory is redistributed, an index grows or items expire.
 events:
 	$(PANDAPERF) events
 

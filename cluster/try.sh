@@ -39,7 +39,7 @@ for i in 1 2; do
 done
 set -- $pids
 cat <<TEXT
-Three nodes serve memcache on 127.0.0.1, ports $port, $((port + 1)) and $((port + 2)). Any of them answers for all:
+Three nodes serve memcache on 127.0.0.1, ports $port, $((port + 1)) and $((port + 2)). Each node serves all keys:
 
   printf 'set key 0 0 5\r\nhello\r\nquit\r\n' | nc 127.0.0.1 $port
   printf 'get key\r\nquit\r\n' | nc 127.0.0.1 $((port + 2))
@@ -47,18 +47,18 @@ Three nodes serve memcache on 127.0.0.1, ports $port, $((port + 1)) and $((port 
 
 ${redis:+  redis-cli -c -p $redis set key hello
 
-}${mysql:+They serve MySQL on ports $mysql, $((mysql + 1)) and $((mysql + 2)), and read-only on $((mysql + 10)) to $((mysql + 12)). A commit survives its leader:
+}${mysql:+They serve MySQL on ports $mysql, $((mysql + 1)) and $((mysql + 2)), and read-only on $((mysql + 10)) to $((mysql + 12)). A commit survives the loss of the leader:
 
   mysql -h 127.0.0.1 -P $mysql -u root -e 'CREATE DATABASE shop; CREATE TABLE shop.t (n INT); INSERT shop.t VALUES (1)'
   kill -9 $1    # node 1, which leads at first; nodes 2 and 3 are $2 and $3
   mysql -h 127.0.0.1 -P $((mysql + 1)) -u root -e 'SELECT * FROM shop.t'
 
-}A fourth one:
+}To add a fourth node:
 
   $panda serve --port $((port + 3)) --redis-listen '' --admin $(admin 3) --cluster-listen 127.0.0.1:$((nodes + 30)) \\
     --cluster-dir $folder/node4 --set cluster.host=host4 &
   $panda cluster join --at $(admin 3) 127.0.0.1:$nodes \$($panda cluster token --at $(admin 0))
 
-Logs are in $folder. Ctrl-C ends the three and removes the folder.
+Logs are in $folder. Ctrl-C stops the three nodes and removes the folder.
 TEXT
 wait

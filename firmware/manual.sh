@@ -17,7 +17,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 trap 'exit 1' INT TERM
 
-# commands prints the commands listed in a help text, except help itself, each with
+# The function `commands` prints the commands listed in a help text, except help itself, each with
 # its description.
 commands() {
 	awk '/^[^ ]/ { listed = /^Available Commands:/ } listed && /^  [a-z]/ && $1 != "help"' "$1"

@@ -27,7 +27,7 @@ build() { # architecture, file
 	GOARCH=$1 CGO_ENABLED=0 $GO build -trimpath -pgo="${PROFILE:-off}" -ldflags='-s -w' -o "$2" ./appliance/cmd/panda
 }
 
-# dated sets the time of all files under a folder to SOURCE_DATE_EPOCH.
+# The function `dated` sets the time of all files under a folder to SOURCE_DATE_EPOCH.
 dated() {
 	find "$1" -exec touch -h -d "@$SOURCE_DATE_EPOCH" {} +
 }

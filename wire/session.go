@@ -138,8 +138,8 @@ type Buffering interface {
 	// OutputBudget returns the budget that buffered output is charged to. If it returns nil, the session is not fed
 	// while its output is blocked, like an ordinary Session.
 	OutputBudget() *Budget
-	// OutputWaits is called with the number of unwritten bytes whenever that number grows, on ticks, and with 0 once
-	// all bytes are written. If it returns false, the connection is closed at once.
+	// OutputWaits receives the number of unwritten bytes. It is called whenever that number grows, and on each tick. It is
+	// also called with 0 once all bytes are written. If it returns false, the connection is closed at once.
 	OutputWaits(bytes, nowMS int64) bool
 	// OutputDropped reports that the connection is being closed because the budget is used up and the
 	// client does not read.

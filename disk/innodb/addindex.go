@@ -28,7 +28,7 @@ type IndexBuild struct {
 	indexes []*newIndex
 	columns []bool // the columns that the new indexes contain
 
-	mu     sync.Mutex // guards the logs, and failed
+	mu     sync.Mutex // guards the logs and the field `failed`
 	failed error      // an error in writing a log; it fails the build, not the writer
 }
 
@@ -258,8 +258,8 @@ func (b *IndexBuild) applyLog(x *newIndex, log *extsort.Sorter) error {
 	}
 }
 
-// committedEntry waits until the row of a logged entry has no uncommitted change, and returns the row's entry if that
-// equals the logged one.
+// committedEntry waits until the row of a logged entry has no uncommitted change, and returns the row's current entry
+// if it equals the logged entry.
 func (b *IndexBuild) committedEntry(x *newIndex, logged [][]byte) ([][]byte, error) {
 	t, err := b.begin(disk.ReadCommitted)
 	if err != nil {

@@ -121,7 +121,8 @@ func (e *Engine) copyCompleteFrom(path string, original *tableEntry) uint64 {
 	return original.completeFrom
 }
 
-// inheritState creates the state of r from an evicted one, so that open snapshots stay valid. The latch and mu are held.
+// inheritState creates the state of r from the table's evicted state, so that open snapshots stay valid. The latch and
+// mu are held.
 func (e *Engine) inheritState(old *tableState, r *openTable) {
 	ts := e.stateOfLocked(r)
 	ts.counter = old.counter

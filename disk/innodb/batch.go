@@ -124,8 +124,8 @@ func (c *cursor) sibling() *cursor {
 	return made
 }
 
-// keyAhead returns a key the given number of leaves after the cursor's, or nil if the index ends first. The latch is
-// held.
+// keyAhead skips the given number of leaves after the cursor's leaf, and returns a key from there. It returns nil if
+// the index ends first. The latch is held.
 func (c *cursor) keyAhead(leaves int) ([][]byte, error) {
 	last, key := page.Slot(c.page.Data, page.Slots(c.page.Data)-2), make([][]byte, c.keyFieldCount)
 	compact := page.Compact(c.page.Data)
@@ -145,7 +145,7 @@ func (c *cursor) keyAhead(leaves int) ([][]byte, error) {
 	return c.btree.keyAfter(key, leaves)
 }
 
-// keyAfter returns the key of the nth node pointer to a leaf that is greater than key, or nil.
+// keyAfter examines the node pointers to leaves, and returns the nth of their keys that is greater than `key`, or nil.
 func (t *btree) keyAfter(key [][]byte, n int) ([][]byte, error) {
 	scratch := make([][]byte, t.keyFieldCount)
 	p, err := t.descend(key, scratch, 1)

@@ -39,7 +39,7 @@ func (m tableModel) scramble(p *player, random *rand.Rand, ids, changes int) {
 	}
 }
 
-// between returns the rows within bounds of an index, as id and k.
+// The method `between` returns the rows within bounds of an index, as id and k.
 func (m tableModel) between(index, low, high int) (rows [][2]int) {
 	for id, k := range m {
 		if row := [2]int{id, k}; low <= row[index] && row[index] <= high {

@@ -45,13 +45,13 @@ func (t *btree) checkPage(p []byte, level int) (err error) {
 	page.PrefetchDirectory(p)
 	switch {
 	case page.TypeOf(p) != page.TypeIndex:
-		err = fmt.Errorf("%w: the page is of the kind %q", ErrCorruptIndex, page.TypeOf(p))
+		err = fmt.Errorf("%w: the page has the type %q", ErrCorruptIndex, page.TypeOf(p))
 	case t.id != 0 && page.IndexID(p) != t.id:
 		err = fmt.Errorf("%w: the page belongs to index %d", ErrCorruptIndex, page.IndexID(p))
 	case level >= 0 && page.Level(p) != level:
-		err = fmt.Errorf("%w: the page is of level %d, not %d", ErrCorruptIndex, page.Level(p), level)
+		err = fmt.Errorf("%w: the page is at level %d, not %d", ErrCorruptIndex, page.Level(p), level)
 	case level < 0 && page.Level(p) > levelMax:
-		err = fmt.Errorf("%w: the page is of level %d", ErrCorruptIndex, page.Level(p))
+		err = fmt.Errorf("%w: the page is at level %d", ErrCorruptIndex, page.Level(p))
 	}
 	return err
 }

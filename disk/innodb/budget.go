@@ -11,7 +11,8 @@ import (
 // engines.
 const idleAfter = time.Second
 
-// A Budget lets the engines that share a buffer pool also share its room for dirty pages, and Options.ChangesBytes.
+// A Budget divides two limits among the engines of one buffer pool: the pool's limit on dirty pages, and
+// Options.ChangesBytes.
 type Budget struct {
 	changes atomic.Int64 // memory of the active transactions of all engines
 
@@ -56,7 +57,7 @@ func (b *Budget) share(s *store, most int) int {
 }
 
 // reclaim is called when a store nears its limit of dirty pages. It makes idle stores flush all their dirty pages, and
-// the other stores flush those above their shares.
+// the other stores flush the pages that exceed their shares.
 func (b *Budget) reclaim() {
 	b.mu.Lock()
 	defer b.mu.Unlock()

@@ -59,8 +59,8 @@ func (e *Engine) newSorter(t *disk.Table, x *index, memory int) *extsort.Sorter 
 	return extsort.New(o)
 }
 
-// A treeBuilder fills an empty B-tree bottom up from records in key order. It writes everything but the root, so the tree
-// stays empty for its readers, and after a crash, until writeRoot.
+// A treeBuilder fills an empty B-tree bottom up from records in key order. It writes everything but the root, so until
+// writeRoot is called, both readers and crash recovery see an empty tree.
 type treeBuilder struct {
 	store  *store
 	table  *openTable

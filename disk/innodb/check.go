@@ -287,7 +287,7 @@ func (w *treeCheck) checkLive(no uint32, values [][]byte, extern []int) {
 	}
 	for _, i := range extern {
 		if len(values[i]) < page.ReferenceLen {
-			w.fail(no, "the reference to a long value is short")
+			w.fail(no, "the reference to an off-page value is truncated")
 			continue
 		}
 		r := page.ParseReference(values[i][len(values[i])-page.ReferenceLen:])

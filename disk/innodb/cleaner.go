@@ -46,7 +46,7 @@ type dirtyPage struct {
 	image []byte // what is written for a compressed table
 }
 
-// add takes over a pinned page that has been changed by the group that begins at an LSN.
+// add takes over a pinned, changed page. The LSN is the start of the redo group that changed the page.
 func (c *cleaner) add(at tablespace.PageID, p dirtyPage, lsn uint64) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
@@ -59,7 +59,7 @@ func (c *cleaner) add(at tablespace.PageID, p dirtyPage, lsn uint64) {
 	c.pages[at] = p
 }
 
-// take moves the oldest pages to taken. A page that changes again rejoins the queue.
+// take moves the oldest pages to the list `taken`. A page that changes again rejoins the queue.
 func (c *cleaner) take(most int) {
 	c.mu.Lock()
 	n := min(len(c.queue), most)

@@ -48,7 +48,7 @@ const (
 	typeVirtual = 0x2000 // a generated column of MySQL 5.7 or MariaDB
 )
 
-// checkColumns returns ErrOtherColumns if a definition cannot be that of a table with the stored columns.
+// checkColumns returns ErrOtherColumns if a table definition does not match the columns stored in the dictionary.
 func checkColumns(t *disk.Table, stored []storedColumn) error {
 	if len(stored) == 0 || slices.ContainsFunc(stored, func(c storedColumn) bool { return c.precise&typeVirtual != 0 }) {
 		return nil
@@ -61,11 +61,11 @@ func checkColumns(t *disk.Table, stored []storedColumn) error {
 	if len(stored) != len(defined) {
 		difference = fmt.Sprintf("it has %d columns, and InnoDB's dictionary has %d", len(defined), len(stored))
 	} else if isReordered(defined, stored) {
-		difference = "InnoDB's dictionary has the columns in another order"
+		difference = "InnoDB's dictionary has the columns in a different order"
 	} else {
 		for i := 0; i < len(defined) && difference == ""; i++ {
 			if !defined[i].canRead(stored[i]) {
-				difference = "InnoDB's dictionary has another type for the column " + defined[i].name
+				difference = "InnoDB's dictionary has a different type for the column " + defined[i].name
 			}
 		}
 	}
@@ -92,8 +92,8 @@ func isReordered(a, b []storedColumn) bool {
 	return slices.Equal(sortedNames(a), sortedNames(b))
 }
 
-// canRead reports whether a definition's column can read the values of a stored one. It ignores whatever the versions
-// of MySQL record differently, or change in the .frm file alone.
+// canRead reports whether a definition's column can read the values of a stored one. It ignores attributes that MySQL's
+// versions record differently, and attributes that MySQL can change in the .frm file alone.
 func (c storedColumn) canRead(stored storedColumn) bool {
 	differing, mysqlType := c.precise^stored.precise, disk.Type(c.precise&typeMask)
 	switch {
@@ -113,7 +113,8 @@ func (c storedColumn) canRead(stored storedColumn) bool {
 	return c.length == stored.length
 }
 
-// format returns one main type for all that store their values alike, and 0 for a type of a later version.
+// format returns the same main type for all types that have the same storage format. It returns 0 for a type of a later
+// version.
 func (c storedColumn) format() uint8 {
 	switch c.kind {
 	case KindVarChar, kindBinary, kindVarText:

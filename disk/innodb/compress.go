@@ -218,7 +218,7 @@ func (m *mtr) storeDeflated(t *btree, a *tablespace.Allocator, leaves page.Segme
 
 var deflaters = sync.Pool{New: func() any { return zlib.NewWriter(nil) }}
 
-// freeDeflated frees the chain of pages that begins with no.
+// freeDeflated frees the chain of pages that begins at the given page number.
 func (m *mtr) freeDeflated(a *tablespace.Allocator, leaves page.Segment, no uint32) error {
 	for left := a.Space.Pages(); no != page.None; left-- {
 		data, p, err := m.Read(a.Space, no)

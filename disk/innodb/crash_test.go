@@ -22,7 +22,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// changing lists the calls that modify the disk.
+// The constant `changing` lists the calls that modify the disk.
 const changing = " write sync allocate truncate rename remove syncfolder makefolder "
 
 const workSteps = 120 // of a workload
@@ -75,7 +75,7 @@ func atCalls(t *testing.T, seed uint64, count int, do func(w *workload, call int
 }
 
 // TestCrash simulates a power failure at any point of a workload or of its recovery. Every acknowledged change must
-// survive, and no other except possibly the one in progress.
+// survive. No other change may survive, except the one that was in progress.
 func TestCrash(t *testing.T) {
 	const seed = 1
 	tears := diotest.Tears(seed)
@@ -264,8 +264,8 @@ func TestServerRollsBack(t *testing.T) {
 	}
 }
 
-// tornForServers reports whether the page that MySQL reads before its doublewrite recovery is torn. MySQL then
-// exits, regardless of which server wrote the page.
+// tornForServers checks the page that MySQL reads before its doublewrite recovery, and reports whether that page is
+// torn. If it is, MySQL exits, regardless of which server wrote the page.
 func tornForServers(folder dio.FS) (bool, error) {
 	f, err := folder.Open("ibdata1", dio.ReadOnly)
 	if err != nil {

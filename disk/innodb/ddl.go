@@ -17,8 +17,8 @@ import (
 
 var (
 	errInUse          = errors.New("the table is in use")
-	errTableExists    = errors.New("InnoDB's dictionary has a table of this name")
-	errUnsupportedKey = errors.New("InnoDB of 5.5 has no FULLTEXT and no SPATIAL keys")
+	errTableExists    = errors.New("InnoDB's dictionary already has a table with this name")
+	errUnsupportedKey = errors.New("InnoDB in MySQL 5.5 does not support FULLTEXT or SPATIAL keys")
 )
 
 // Index types and table flags in the dictionary.
@@ -412,7 +412,7 @@ const ddlLockWait = 50 * time.Second // the same as for a row lock
 
 // LockForDDL waits until no transaction has uncommitted changes in the tables, and blocks new changes until release is
 // called. Rename and Replace need it, because foreign keys let a transaction change tables that it has not opened. Drop
-// does not, because it discards such changes.
+// needs no such lock, because it discards such changes.
 func (e *Engine) LockForDDL(tables ...*disk.Table) (release func(), err error) {
 	tx, err := e.Begin(disk.TransactionOptions{LockWait: ddlLockWait})
 	for kept := map[*tableState]bool{}; err == nil; {
@@ -493,7 +493,7 @@ func (e *Engine) Replace(old, by *disk.Table) error {
 	return e.rename(by, old, entry)
 }
 
-// rename implements Rename and Replace. gone is the entry of the replaced table.
+// rename implements Rename and Replace. The parameter `gone` is the entry of the replaced table.
 func (e *Engine) rename(t, to *disk.Table, gone *tableEntry) error {
 	entry, err := e.unusedEntry(t)
 	if err != nil {

@@ -70,7 +70,7 @@ type pathSlot struct {
 	prev            uint32
 }
 
-// locate finds a key's position on a page. With after, the position follows the records equal to the key.
+// locate finds a key's position on a page. If `after` is set, the position follows the records equal to the key.
 func (t *btree) locate(at *pathSlot, level int, key, record [][]byte, after bool) error {
 	p, err := t.page(at.no, level, false)
 	if err != nil {

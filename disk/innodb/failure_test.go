@@ -23,7 +23,7 @@ import (
 // onDisk returns the rig's simulated file system.
 func (g *rig) onDisk() *diotest.FS { return g.e.disk.(*diotest.FS) }
 
-// fails makes writes to the named file fail. Call it with "" to stop the failures.
+// The method `fails` makes writes to the named file fail. Call it with "" to stop the failures.
 func (g *rig) fails(name string) {
 	g.onDisk().Before(func(e diotest.Event) error {
 		if name != "" && e.Name == name && e.Call == "write" {

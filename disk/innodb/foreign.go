@@ -357,7 +357,7 @@ func (t *Transaction) changeChild(child *openTable, row *disk.Row, now [][]byte)
 	if err != nil {
 		t.cascades.dropFrom(at)
 	}
-	if duplicate, ok := errors.AsType[*disk.DuplicateError](err); ok { // otherwise the caller would take the index for one of the parent table
+	if duplicate, ok := errors.AsType[*disk.DuplicateError](err); ok { // otherwise the caller would mistake the index for an index of the parent table
 		return &CascadeDuplicateError{Table: child.table.Name, Key: child.table.Indexes[duplicate.Index].Name}
 	}
 	return err

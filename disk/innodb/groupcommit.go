@@ -82,8 +82,8 @@ const batchPagesMax = 512
 
 var errBatchTooLarge = errors.New("too many pages for one mini-transaction")
 
-// commit commits a transaction. One that has spilled, or that changes too many pages, first writes all its changes with
-// undo records, so that the commit itself is short.
+// commit commits a transaction. If the transaction has spilled or changes too many pages, it first writes all its
+// changes with undo records, so that the commit itself is short.
 func (t *Transaction) commit(record disk.CommitRecord, source *disk.SourcePosition) (err error) {
 	if t.ID == 0 {
 		err = t.store.groupCommit(&commitRequest{t: t, record: record, source: source})
@@ -152,8 +152,8 @@ func (s *store) writeBatch(batch []*commitRequest) {
 //  3. The log's end is stored in the same pages, and the redo group is written. That is the commit point.
 //  4. The pages are published, and then the records.
 //
-// With records, the redo is synced before step 4. Otherwise the caller syncs it, and as in MySQL others can see a commit
-// a moment before it is durable.
+// If the batch has commit log records, the redo is synced before step 4. Otherwise the caller syncs it, and as in MySQL
+// others can see a commit a moment before it is durable.
 func (s *store) commitBatch(batch []*commitRequest) error {
 	if s.replicatedLog != nil {
 		return s.commitReplicated(batch)

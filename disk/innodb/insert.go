@@ -35,8 +35,8 @@ func (x *index) chooseOffPage(r *openTable, values [][]byte) (apart []bool, err 
 	return x.chooseMoreOffPage(r, values, nil)
 }
 
-// chooseMoreOffPage is like chooseOffPage, but some values may already be off-page references. apart marks those, and
-// may be nil.
+// chooseMoreOffPage is like chooseOffPage, but some values may already be off-page references. The slice `apart` marks
+// those values, and may be nil.
 func (x *index) chooseMoreOffPage(r *openTable, values [][]byte, apart []bool) (_ []bool, err error) {
 	total := x.recordSize(values)
 	for i := range apart {
@@ -248,8 +248,8 @@ func (m *mtr) noteLeafChange(t *btree, no uint32, d *tablespace.PageCopy) error 
 	return err
 }
 
-// rebuildGainMin is the least free space for which a full page is rebuilt instead of split. With less, the next insert
-// would have to rebuild it again.
+// rebuildGainMin is the least free space for which a full page is rebuilt instead of split. With less free space, the
+// next insert would have to rebuild the page again.
 const rebuildGainMin = page.Size / 16
 
 // insert adds a record to a page, replacing the one with the same key. If the page must be split, insert returns all its
@@ -301,8 +301,9 @@ func (t *btree) previous(p []byte, key, scratch [][]byte) (int, error) {
 	return page.Infimum(p), nil
 }
 
-// containsPrefix reports whether a leaf has a record that begins with key; more means that the next leaf may have one.
-// Each matching record is decoded into scratch, and is skipped if pass returns true.
+// containsPrefix reports whether a leaf has a record that begins with key. The result `more` means that the next leaf
+// may have one.
+// Each matching record is decoded into scratch, and is skipped if the callback `pass` returns true.
 func (t *btree) containsPrefix(p []byte, key, scratch [][]byte, pass func(deleted bool) bool) (found, more bool, err error) {
 	origin, err := t.previous(p, key, scratch)
 	if err != nil {

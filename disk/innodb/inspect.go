@@ -164,7 +164,7 @@ func (in *Inspector) Notes(p []byte) []page.Note {
 			}
 			text := in.fieldText(&f, values[i])
 			if slices.Contains(extern, i) {
-				text = "begins here, and goes on in page " + fmt.Sprint(page.ParseReference(values[i][max(len(values[i])-page.ReferenceLen, 0):]).Page)
+				text = "begins here, and continues in page " + fmt.Sprint(page.ParseReference(values[i][max(len(values[i])-page.ReferenceLen, 0):]).Page)
 			}
 			notes = append(notes, page.Note{At: origin, Size: len(values[i]), Text: in.fieldName(&f) + " = " + text})
 			origin += len(values[i])
@@ -219,7 +219,7 @@ func (in *Inspector) fieldText(f *field, value []byte) string {
 	return string(text)
 }
 
-// Tables calls each for every table in the dictionary, with its tablespace ID and its indexes' roots.
+// Tables calls the callback for every table in the dictionary, with its tablespace ID and its indexes' roots.
 func (in *Inspector) Tables(each func(name string, space uint32, indexes []string)) error {
 	if in.space.ID != 0 {
 		return errors.New("only the system tablespace has a dictionary")

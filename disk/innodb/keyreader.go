@@ -39,9 +39,9 @@ func NewKeyReader(opened disk.OpenTable, columns []bool, number uint64) *KeyRead
 // newOwnLines returns n values that fill whole cache lines, to prevent false sharing with other readers.
 func newOwnLines(n int) [][]byte { return make([][]byte, n, (n+7)&^7) }
 
-// Read returns the row with a complete key as a consistent read of t sees it, or nil. Without a transaction it returns
-// the latest committed row. The row is valid until the next call. If ok is false, the caller must use a cursor, which also
-// reports any error.
+// Read looks up a row by its complete key. It returns the version that a consistent read of t would see, or nil. Without a
+// transaction it returns the latest committed row. The row is valid until the next call. If ok is false, the caller must
+// use a cursor, which also reports any error.
 func (k *KeyReader) Read(t *Transaction, key [][]byte) (row *disk.Row, ok bool) {
 	before := k.store.publishing.Load()
 	seq := uint64(mvcc.Latest)

@@ -30,7 +30,7 @@ type Load struct {
 	built          bool           // the trees lack only their roots
 }
 
-// builds is the part of a tableState that loads and index builds use.
+// The type `builds` is the part of a tableState that loads and index builds use.
 type builds struct {
 	build     atomic.Pointer[IndexBuild]
 	loading   atomic.Bool   // a Load may have locked the table
@@ -199,7 +199,8 @@ func (d *Load) insertSingly() (skipped uint64, err error) {
 	return skipped + taken, err
 }
 
-// buildTrees builds the clustered index while it sorts the entries of the secondary indexes, and then builds those.
+// buildTrees builds the clustered index while it sorts the entries of the secondary indexes, and then builds the secondary
+// indexes.
 func (d *Load) buildTrees() (skipped uint64, err error) {
 	ts, rows := d.state, newTreeBuilder(d.state.openTable, d.state.clustered)
 	trx, err := d.beginBuild()

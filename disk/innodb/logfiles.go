@@ -15,8 +15,8 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/undo"
 )
 
-// InUseFile exists from startup until a clean shutdown. MySQL records a clean shutdown only in the redo log. Without
-// this file, a log that was removed after a crash would therefore look like one that was removed safely.
+// InUseFile exists from startup until a clean shutdown. MySQL records a clean shutdown only in the redo log. Once the
+// log has been removed, only this file shows whether the server had crashed.
 const InUseFile = "panda-in-use"
 
 // markInUse creates the InUseFile. A full disk must not stop the start.

@@ -203,7 +203,8 @@ func (m *model) write(x *modelTrx, key modelKey, row *modelRow) {
 	x.changes = append(x.changes, modelChange{key, row})
 }
 
-// blocked reports whether err is a lock wait. Such a wait is valid only if another transaction can have caused it.
+// The method `blocked` reports whether err is a lock wait. Such a wait is valid only if another transaction can have
+// caused it.
 func (m *model) blocked(err error) bool {
 	if errors.Is(err, disk.ErrLockWaitTimeout) && len(m.active) > 1 {
 		return true
@@ -233,7 +234,7 @@ func (m *model) open(x *modelTrx, q modelRange, lock disk.LockMode, reverse bool
 	return c, want
 }
 
-// next reads a row, which must be one of unread. It returns nil at the end and after a lock wait.
+// next reads a row, which must be in the list `unread`. It returns nil at the end and after a lock wait.
 func (m *model) next(c disk.Cursor, unread map[int]modelRow) (row *disk.Row, waited bool) {
 	row, err := c.Next()
 	if m.blocked(err) {
@@ -300,7 +301,7 @@ func (m *model) mutate(row modelRow, oneIn int) modelRow {
 	return row
 }
 
-// store checks the outcome of an insert, or of the update of the row old, and records it.
+// store checks the outcome of an insert, or of the update of the row `old`, and records it.
 func (m *model) store(x *modelTrx, table int, old *modelRow, row modelRow, err error) {
 	rows, duplicate := m.visible(x, disk.LockExclusive), false
 	for key, other := range rows {

@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
-// fuzzed returns tables written by MySQL, one in each row format.
+// The function `fuzzed` returns tables written by MySQL, one in each row format.
 func fuzzed(f *testing.F) (tables []*openTable) {
 	folder := disktest.Files().With("f/db.opt", nil)
 	delete(folder, "ibdata1") // .ibd files can be read without the dictionary
@@ -34,7 +34,8 @@ func fuzzed(f *testing.F) (tables []*openTable) {
 }
 
 // FuzzPage corrupts a page, seeks a key in it and reads the following rows. Any result is allowed except a panic or
-// an endless loop. how selects the index. Each change is an offset (2 bytes), a length (1 byte) and the new bytes.
+// an endless loop. The parameter `how` selects the index. Each change is an offset (2 bytes), a length (1 byte) and the
+// new bytes.
 func FuzzPage(f *testing.F) {
 	tables := fuzzed(f)
 	for i, r := range tables {

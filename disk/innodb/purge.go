@@ -114,7 +114,7 @@ type purge struct {
 	done   bool
 }
 
-// purge runs until nothing more can be purged, or until stops returns true.
+// purge runs until nothing more can be purged, or until the callback `stops` returns true.
 func (s *store) purge(stops func() bool) error {
 	p := purge{store: s, tables: map[uint64]*tableState{}}
 	for !p.done && !stops() {

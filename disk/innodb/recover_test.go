@@ -30,7 +30,7 @@ func reopen(t *testing.T, folder dio.FS, table *disk.Table) (*rig, error) {
 	return g, err
 }
 
-// TestCrashWhileRecovering checks that the doublewrite copies of torn pages survive until those are repaired, even
+// TestCrashWhileRecovering checks that the doublewrite copies of torn pages survive until the pages are repaired, even
 // if recovery writes more pages than the doublewrite buffer holds.
 func TestCrashWhileRecovering(t *testing.T) {
 	const count = 250

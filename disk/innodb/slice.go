@@ -14,9 +14,9 @@ const (
 	sliceSteps = 1000
 )
 
-// runSlice runs one slice of a spill, a rollback, a purge or a build. It does not sync the redo log. do may be retried,
-// so it must defer all other side effects to the publish function that it returns. That function, which may be nil,
-// runs under the latch when the pages are published.
+// runSlice runs one slice of a spill, a rollback, a purge or a build. It does not sync the redo log. The callback `do`
+// may be retried, so it must defer all other side effects to the publish function that it returns. That function, which
+// may be nil, runs under the latch when the pages are published.
 func (s *store) runSlice(do func(m *mtr) (publish func(), err error)) error {
 	if err := s.throttle(); err != nil {
 		return err

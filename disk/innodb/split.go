@@ -6,7 +6,7 @@ import (
 )
 
 // splitPage moves some of a page's records to a new right sibling and inserts a node pointer into the parent.
-// records is the page's full contents, with the new record at position at.
+// records is the page's full contents, with the new record at the index `at`.
 func (m *mtr) splitPage(t *btree, path []uint32, records []page.Record, at int) error {
 	return m.splitPageAt(t, path, records, at, splitPoint(records, at))
 }

@@ -161,7 +161,7 @@ func (s *store) commitPages(m *mtr, shown func()) (err error) {
 }
 
 // encode fills store.group with the changes of the pages, with or without the unlinked ones, and lists those pages.
-// fits is false if the group would be too large.
+// The result `fits` is false if the group would be too large.
 func (m *mtr) encode(unlinked bool) (places []tablespace.PageID, fits bool) {
 	g := &m.store.group
 	g.Reset()

@@ -116,7 +116,7 @@ func (v *storedVersion) readAhead(leaf uint32) {
 	v.lastLeaf = leaf
 }
 
-// toPrevious turns the version into the one before it. exists is false if the row was inserted.
+// toPrevious turns the version into the one before it. The result `exists` is false if the row was inserted.
 func (v *storedVersion) toPrevious() (exists bool, err error) {
 	if v.pointer().IsInsert() {
 		return false, nil

@@ -195,7 +195,7 @@ func (o *indexState) findStored(of *mvcc.Trx, prefix [][]byte) ([][]byte, error)
 	return nil, err
 }
 
-// gapStart returns the key of the last row before key, or at key if open, which is where a gap lock begins. It
+// gapStart returns the key of the last row before key, or at key if `open` is set. A gap lock begins there. It
 // returns nil if there is none.
 func (o *indexState) gapStart(key [][]byte, open bool) (last [][]byte, err error) {
 	if len(key) == 0 {

@@ -133,8 +133,8 @@ func (t *Transaction) insert(ts *tableState, row *rowImage) error {
 	return t.addVersion(ts, row, nil)
 }
 
-// finishChange completes the change of a row. began is the savepoint before the change, and err is its result. The
-// change is rolled back if it failed, or if the spill after it fails.
+// finishChange completes the change of a row. The parameter `began` is the savepoint before the change, and err is the
+// change's result. The change is rolled back if it failed, or if the spill after it fails.
 func (t *Transaction) finishChange(ts *tableState, began disk.Savepoint, err error) error {
 	if err == nil {
 		err = t.spillIfLarge(ts)

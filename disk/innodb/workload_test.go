@@ -190,7 +190,7 @@ func (w *workload) define() error {
 	return err
 }
 
-// may reports whether a state is valid after a crash.
+// The method `may` reports whether a state is valid after a crash.
 func (w *workload) may(have world) bool {
 	return slices.ContainsFunc(append(w.past, w.after, w.next), func(world world) bool { return maps.Equal(have, world) })
 }
@@ -305,8 +305,8 @@ func (w *workload) tag(tx *Transaction) error {
 	return nil
 }
 
-// only finds and locks the row with a given key in an index. If `first` is not nil, the row's first column must match
-// it.
+// The function `only` finds and locks the row with a given key in an index. If `first` is not nil, the row's first
+// column must match it.
 func only(tx *Transaction, rows disk.OpenTable, index, number int, first []byte) (*disk.Row, error) {
 	key := [][]byte{integer(number)}
 	c, err := tx.Scan(rows, &disk.Scan{Index: index, Low: key, High: key}, disk.LockExclusive)
@@ -338,7 +338,7 @@ func textOf(values [][]byte) string {
 	return text
 }
 
-// found returns a directory's content, read through each index of each table.
+// The function `found` returns a directory's content, read through each index of each table.
 func found(folder dio.FS, tables []*disk.Table) (have world, err error) {
 	e, err := Open(folder, buffer.New(0), Options{Write: true})
 	if err != nil {
@@ -364,7 +364,7 @@ func checkFiles(e *Engine, tables ...*disk.Table) (err error) {
 	return err
 }
 
-// seen returns an engine's content.
+// The function `seen` returns an engine's content.
 func seen(e *Engine, tables []*disk.Table) (have world, err error) {
 	have = world{}
 	for _, table := range tables {
@@ -418,7 +418,7 @@ func seenIn(e *Engine, table *disk.Table, have world) error {
 	return nil
 }
 
-// differ returns some keys at which two worlds differ.
+// The function `differ` returns some keys at which two worlds differ.
 func differ(want, have world) (keys []string) {
 	for key, text := range want {
 		if other, there := have[key]; !there || other != text {

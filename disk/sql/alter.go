@@ -84,7 +84,7 @@ func (p *alterPlan) sortSpecs() error {
 	return nil
 }
 
-// moves reports whether the table gets another name or database.
+// The method `moves` reports whether the table gets another name or database.
 func (p *alterPlan) moves() bool {
 	old, s := p.statement.Table, p.session
 	return p.newName.Name != old.Name || s.resolveSchema(p.newName.Schema) != s.resolveSchema(old.Schema)

@@ -146,7 +146,7 @@ func (s schemaChange) dropUnfinishedTable(made *planner.Source, temporary bool) 
 	return s.dropTable(made.Schema, made.Name)
 }
 
-// replaceTable replaces an old table with a new one. noted may be nil.
+// replaceTable replaces an old table with a new one. The parameter `noted` may be nil.
 func (s schemaChange) replaceTable(old, made *planner.Source, name string, temporary bool, noted *notedCopy) error {
 	if temporary {
 		return s.moveTable(&ast.TableName{Schema: made.Schema, Name: made.Name}, &ast.TableName{Schema: made.Schema, Name: name}, true)

@@ -142,7 +142,7 @@ func (s schemaChange) waitForHolders(source *planner.Source, mode mdl.Mode) erro
 	return s.locks.manager.WaitForHolders(&s.locks.owner, s.locks.keyOf(source.Schema, source.Name), mode)
 }
 
-// finishInPlace replaces a table's definition, and records the step. build and step may be nil.
+// finishInPlace replaces a table's definition, and records the step. The parameters `build` and `step` may be nil.
 func (s schemaChange) finishInPlace(dir inPlaceAlterer, source *planner.Source, now *disk.Table, build *datadir.IndexBuild, step *definitionStep) error {
 	if err := s.acquireMDL(source.Schema, source.Name, source.Name, mdl.Exclusive); err != nil {
 		return err

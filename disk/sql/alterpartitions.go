@@ -77,8 +77,8 @@ func (p *alterPlan) areEmpty(parts []int) (bool, error) {
 	return row == nil, err
 }
 
-// build and discard have nothing to do, because the directory creates a partition in one step and cleans up after a
-// failure.
+// The methods `build` and `discard` have nothing to do, because the directory creates a partition in one step and cleans up
+// after a failure.
 func (m *partitionAlter) build() error   { return nil }
 func (m *partitionAlter) discard() error { return nil }
 

@@ -36,7 +36,7 @@ type alterMethod interface {
 	build() error
 	// swap takes the exclusive lock, and installs the new definition.
 	swap() error
-	// discard frees whatever build created and swap did not use.
+	// discard frees whatever `build` created and `swap` did not use.
 	discard() error
 }
 
@@ -124,8 +124,8 @@ func (p *alterPlan) chooseMethod() (alterMethod, error) {
 	return &copyAlter{alterPlan: p}, nil
 }
 
-// validateAlteredKeys checks the foreign keys from and to a table that is being altered. The parameter copy is the name
-// of the intermediate table.
+// validateAlteredKeys checks the foreign keys from and to a table that is being altered. The parameter `copy` is the
+// name of the intermediate table.
 func (s schemaChange) validateAlteredKeys(d *ddl.Builder, old *disk.Table, copy string) (err error) {
 	was, becomes := s.foreignKeyCatalog(old), s.foreignKeyCatalog(&d.Table)
 	if was != nil {

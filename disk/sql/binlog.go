@@ -271,8 +271,8 @@ func (s *Session) setLogOrigin(serverID uint32) {
 	}
 }
 
-// runRowStatement is inTransaction for the row events of one statement of a master. They are logged as rows in every
-// format.
+// runRowStatement is like inTransaction, for the row events of one statement of a master. They are logged as rows in
+// every format.
 func (s *Session) runRowStatement(do func() error) error {
 	if s.binlog == nil {
 		return s.inTransaction(do)

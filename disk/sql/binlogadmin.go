@@ -91,8 +91,8 @@ func (s masterCommands) execPurge(q *ast.Purge, parameters []values.Value) error
 	return nil
 }
 
-// showMaster executes the SHOW statements of a master. handled is false for other statements. It is also false for the
-// statements that are answered elsewhere when there is no binary log.
+// showMaster executes the SHOW statements of a master. The result `handled` is false for other statements. It is also
+// false for the statements that are answered elsewhere when there is no binary log.
 func (s masterCommands) showMaster(q *ast.Show, parameters []values.Value, out Output) (handled bool, err error) {
 	shared := s.server.master.shared
 	switch {

@@ -269,8 +269,8 @@ func (l *sessionLog) describeCatalog(d *loggedDDL, catalog, first string, object
 	}
 }
 
-// describeProgram is describe for routines and events. Their statements name the definer, because the slave would
-// otherwise use its own account.
+// describeProgram is like `describe`, for routines and events. Their statements name the definer, because the slave
+// would otherwise use its own account.
 func (l *sessionLog) describeProgram(d *loggedDDL, statement ast.Statement) (_ *loggedDDL, err error) {
 	s := l.session
 	routine := func(schema, name string, function bool) {

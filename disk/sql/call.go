@@ -28,7 +28,7 @@ func (s *Session) newProgramHost(out Output) *programHost {
 
 func (h *programHost) Session() *eval.Session { return &h.evalSession }
 
-// withLocals runs do with the variables of a program in scope.
+// withLocals runs the callback with the variables of a program in scope.
 func (h *programHost) withLocals(l *programs.Locals, do func() error) error {
 	locals, usedTable := h.calls.locals, h.stmt.usedTable
 	defer func() { h.calls.locals, h.stmt.usedTable = locals, usedTable }()
@@ -204,7 +204,7 @@ func (i *programOutput) File(string, func([]byte) error) error {
 	return errno.New(errno.SpBadstatement, "LOAD DATA")
 }
 
-// withSchema runs do with another database as the current one.
+// withSchema runs the callback with another database as the current one.
 func (s *Session) withSchema(schema string, do func() error) error {
 	before := s.schema
 	defer func() {

@@ -22,7 +22,7 @@ type Cluster interface {
 	Placement() Placement
 	// Shards returns the shard of a database, unless that shard does not exist. For "" it returns all shards.
 	Shards(database string) []int
-	// Ask passes a question to a shard. Closing killed ends the wait.
+	// Ask passes a question to a shard. Closing the channel `killed` ends the wait.
 	Ask(shard int, q *Question, killed <-chan struct{}) (*Answer, error)
 	// Describe looks an object up in its shard.
 	Describe(shard int, o Object, killed <-chan struct{}) (columns []string, exists bool)

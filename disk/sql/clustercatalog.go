@@ -50,7 +50,7 @@ func (s *Server) Answer(q *Question) (a Answer, err error) {
 	return a, err
 }
 
-// assume limits an internal session to the privileges of an identity, unless that is nil.
+// The method `assume` limits an internal session to the privileges of an identity, unless the identity is nil.
 func (s *Session) assume(id *accounts.Identity) {
 	if id == nil {
 		return

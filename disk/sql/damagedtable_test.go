@@ -118,7 +118,7 @@ func TestLostDefinition(t *testing.T) {
 	openHouse(t, root).guest("test").run("DROP DATABASE test", "")
 }
 
-// DROP TABLE removes a table whichever of its files is missing or empty.
+// DROP TABLE removes a table even if any one of its files is missing or empty.
 func TestDropWithoutAFile(t *testing.T) {
 	root := t.TempDir()
 	files := map[string][]string{"inno": {".frm"}, "isam": {".frm", ".MYD", ".MYI"}, "arch": {".frm", ".ARZ"}, "text": {".frm", ".CSV", ".CSM"}, "merged": {".frm", ".MRG"},

@@ -26,7 +26,7 @@ func (s *Server) LogDamage(log func(cause string)) {
 	s.damage.log = log
 }
 
-// note logs a statement's error if it indicates damage. sent is the error that the client receives.
+// note logs a statement's error if it indicates damage. The parameter `sent` is the error that the client receives.
 func (d *damageLog) note(err error, sent *errno.Error) {
 	if !tablecache.IsDamage(err) {
 		return

@@ -411,7 +411,8 @@ func (s *Session) findPermanentTable(schema, name string) (*planner.Source, erro
 	return s.Find(schema, name)
 }
 
-// ignoreTemporary hides a temporary table until reveal is called, so that its name refers to the permanent table.
+// ignoreTemporary hides a temporary table until the returned function is called, so that its name refers to the
+// permanent table.
 func (s schemaChange) ignoreTemporary(schema, name string) (reveal func()) {
 	key := schema + "." + name
 	hidden := s.tempTables[key]

@@ -64,7 +64,8 @@ func (h *house) guest(schema string) *guest {
 	return &guest{s, h.t}
 }
 
-// run runs a statement and checks that its result contains want. If want is empty, it checks that there is no error.
+// run runs a statement and checks that its result contains the text `want`. If that text is empty, it checks that there is no
+// error.
 func (g *guest) run(statement, want string) {
 	g.t.Helper()
 	have := sqltest.Run(g.Session, statement)
@@ -128,7 +129,7 @@ func TestDDLWaitsForTransactions(t *testing.T) {
 	}
 }
 
-// TestTableLockDeadlock checks that the session that closes a cycle of table locks gets an error, and that none waits
+// TestTableLockDeadlock checks that the session that closes a cycle of table locks gets an error, and that no session waits
 // forever.
 func TestTableLockDeadlock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

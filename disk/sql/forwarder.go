@@ -277,7 +277,8 @@ func (f *forwarder) accept(r *Receipt) error {
 	return nil
 }
 
-// lose records that a shard has lost its uncommitted work. It sets an error that makes the slave thread retry.
+// The method `lose` records that a shard has lost its uncommitted work. It sets an error that makes the slave thread
+// retry.
 func (f *forwarder) lose(number int) {
 	f.lost = clusterError(errno.LockDeadlock, fmt.Sprintf("The leader of shard %d has changed or cannot be reached", number))
 }
@@ -331,7 +332,8 @@ func (f *forwarder) commit() error {
 	})
 }
 
-// noteUnconfirmed records, for moves, the commits whose link was lost. A shard may still receive those commits.
+// noteUnconfirmed records the commits whose link was lost. A database move needs this, because a shard may still
+// receive those commits.
 func (f *forwarder) noteUnconfirmed() {
 	if f.lost == nil {
 		return

@@ -49,7 +49,7 @@ func (r adminHost) noteRepair(schema, name string) {
 	}
 }
 
-// Mend repairs a damaged MyISAM, CSV or ARCHIVE table. It holds an exclusive lock only meanwhile.
+// Mend repairs a damaged MyISAM, CSV or ARCHIVE table. It holds an exclusive lock only during the repair.
 func (r adminHost) Mend(schema, name string) (warnings []string, err error) {
 	dir, ok := r.server.tables.Dir.(*datadir.Dir)
 	source, err := r.Find(schema, name)

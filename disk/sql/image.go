@@ -17,9 +17,9 @@ import (
 
 // An Image is the state of a session that can follow it to another server: the current database, system and user
 // variables, the results of LAST_INSERT_ID(), FOUND_ROWS() and ROW_COUNT(), warnings, global privileges, and the
-// statements of PREPARE. It is a set of records, so that a statement sends only those that it has changed.
+// statements of PREPARE. It is a set of records, so that a statement sends only the records that it has changed.
 //
-// An encoded image, or a change of one, is a sequence of keys and values. An empty value removes its record.
+// An encoded image, or a change to an image, is a sequence of keys and values. An empty value removes its record.
 type Image map[string]*[]byte
 
 // The first byte of a record's key.

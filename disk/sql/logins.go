@@ -1,8 +1,8 @@
 package sql
 
-// Logins summarizes how the accounts are protected. login is true if some account requires a login. open is true if an
-// account that requires none can administer the server or read the attached database. If `guarded` is not empty, the
-// accounts with that user name count as requiring a login.
+// Logins summarizes how the accounts are protected. The result `login` is true if some account requires a login. The
+// result `open` is true if an account that needs no login can administer the server or read the attached database. If
+// `guarded` is not empty, the accounts with that user name count as requiring a login.
 func (s *Server) Logins(guarded string) (login, open bool) {
 	a := s.accounts.Load()
 	if a == nil {

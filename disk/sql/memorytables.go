@@ -18,8 +18,8 @@ func (s *Server) MemoryImages() map[string][]byte {
 	return images
 }
 
-// LoadMemoryImages fills the MEMORY tables before any client connects, and empties images. If relog is set, it writes
-// the rows to the binary log, because startup has logged the tables as empty.
+// LoadMemoryImages fills the MEMORY tables before any client connects, and empties the map `images`. If relog is set,
+// it writes the rows to the binary log, because startup has logged the tables as empty.
 func (s *Server) LoadMemoryImages(images map[string][]byte, relog bool) (err error) {
 	if len(images) == 0 {
 		return nil

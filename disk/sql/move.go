@@ -24,10 +24,11 @@ import (
 //	switched   the target                    the leader updates the topology, and the home shard drops its copy
 //	moved      the target                    nothing remains to be done
 //
-// Only the entry that stores "switched" commits a move. It is proposed while the mover holds exclusive locks on the
-// whole database, after the target has committed every change, and in the term in which both happened. The target shows
-// the database only after the topology has been updated, which happens after that entry. The record is permanent, so
-// that a replica with an outdated topology never assumes that it owns the database.
+// Only the entry that stores "switched" commits a move. That entry is proposed only when the mover holds exclusive locks
+// on the whole database and the target has committed every change. The locking, the target's commits and the proposal must
+// all happen in one leader term. The target shows the database only after the topology has been updated, which happens
+// after that entry. The record is permanent, so that a replica with an outdated topology never assumes that it owns the
+// database.
 //
 // The target's own record says "arriving" until its copy is complete. Only a forced recovery can assign the database to
 // the target in that state, and the target then refuses to serve it.
@@ -149,9 +150,9 @@ func (s *Session) setArriving(database string, arriving bool) error {
 	})
 }
 
-// gateKey names the gate, a lock that a session holds from its first use of a moving database until it is free to leave
-// the shard. The mover takes the gate before any other lock, so it waits for whole transactions and cannot deadlock
-// with them.
+// gateKey names the lock called the gate. A session takes the gate when it first uses a moving database, and holds it
+// until the session is free to leave the shard. The mover takes the gate before any other lock, so it waits for whole
+// transactions and cannot deadlock with them.
 func gateKey(database string) string { return "move of " + database }
 
 // passGate waits while the mover switches the session's current database, or a database that the statement names.

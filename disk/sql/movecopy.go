@@ -198,7 +198,7 @@ func (d *departure) sendRows(source *planner.Source) error {
 	})
 }
 
-// encodeRows passes the rows of a table to emit, as events that insert them.
+// encodeRows passes the rows of a table to the callback `emit`, as events that insert them.
 func (d *departure) encodeRows(source *planner.Source, emit func(Change) error) error {
 	if source.View != nil {
 		return errRedefined

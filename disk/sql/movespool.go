@@ -38,7 +38,7 @@ func newSpool(folder string) (*spool, error) {
 	return &spool{file: file}, nil
 }
 
-// add appends a change. After a failure, take fails.
+// add appends a change. If that fails, the method `take` returns the error.
 func (s *spool) add(c Change) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -46,7 +46,8 @@ func (s *Session) noteDefining() {
 	u.defining = time.Now()
 }
 
-// endUse is called after each of a client's statements. free means that the session could continue in another shard.
+// endUse is called after each of a client's statements. The parameter `free` means that the session could continue in
+// another shard.
 func (s *Session) endUse(free bool) {
 	if !free && s.schema != "" { // the session's named locks and savepoints belong to its current database's shard
 		s.noteUse(s.schema)

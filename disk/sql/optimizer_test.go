@@ -53,7 +53,7 @@ func (g queryGenerator) constant(c *oracleColumn) string {
 	return g.pick(strings.Split(g.pick(c.stored, c.stored, c.sought), "|")...)
 }
 
-// comparable returns a column whose comparison with c gives the same result under every plan.
+// The method `comparable` returns a column whose comparison with c gives the same result under every plan.
 func (g queryGenerator) comparable(c *oracleColumn) *oracleColumn {
 	for {
 		if other := g.column(); other.family == c.family {

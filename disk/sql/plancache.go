@@ -41,7 +41,7 @@ func (c *planCache) add(tree any, k *cachedPlan, parameters []values.Value) {
 type cachedPlan struct {
 	planDependencies
 	plan           *planner.Query
-	point          *pointPlan          // set beside plan for a point select
+	point          *pointPlan          // set in addition to the field `plan` for a point select
 	insertion      *dml.Insert         // set instead of plan for INSERT
 	change         *planner.ModifyPlan // set instead of plan for UPDATE and DELETE
 	planner        *planner.Planner
@@ -147,7 +147,7 @@ func (s *Session) startPlan(tree any) planStart {
 	return planStart{s.planDependencies(), s.canCachePlan(tree), s.planObstacles()}
 }
 
-// mayCache reports whether the plan that was built since start may be cached.
+// mayCache reports whether the plan that was built since the snapshot `start` may be cached.
 func (s *Session) mayCache(start planStart) bool {
 	return start.cacheable && start.obstacles == s.planObstacles()
 }

@@ -60,7 +60,7 @@ func TestRights(t *testing.T) {
 	}
 }
 
-// connected begins a session. A suffix after # distinguishes the sessions of one user.
+// The function `connected` begins a session. A suffix after # distinguishes the sessions of one user.
 func connected(server *sql.Server, user string, id uint64) (*sql.Session, error) {
 	user, _, _ = strings.Cut(user, "#")
 	login := server.Login(user, "localhost", "")
@@ -97,7 +97,7 @@ func (a *answer) Row(row []values.Value) error {
 	return nil
 }
 
-// answered returns a statement's error or its rows.
+// The function `answered` returns a statement's error or its rows.
 func answered(s *sql.Session, statement string) string {
 	out := &answer{}
 	if err := s.Run([]byte(statement), out); err != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
-// This file chooses the row locks for reads that have no locking clause, of tables that are not in the FROM clause of
-// an UPDATE or DELETE. As in MySQL, the locks depend on the kind of statement, not on where the read appears in it:
+// This file chooses the row locks for reads without a locking clause. It does not cover the tables in the FROM clause
+// of an UPDATE or DELETE. As in MySQL, the locks depend on the kind of statement, not on where the read appears in it:
 // subqueries, derived tables and views are treated alike. SERIALIZABLE adds its own locks in the storage engine.
 
 // A readKind is a class of statements whose reads take the same locks.

@@ -191,8 +191,8 @@ func (r *Receiver) Send(d *Delivery) (receipt *Receipt, err error) {
 	return receipt, toMySQLError(err)
 }
 
-// interruptWhenDone interrupts a session repeatedly, from when ctx is done until stop is called. A single interrupt
-// could fall between two statements and be lost.
+// interruptWhenDone interrupts a session repeatedly, from when ctx is done until the returned function is called. A
+// single interrupt could fall between two statements and be lost.
 func interruptWhenDone(ctx context.Context, s *Session) (stop func()) {
 	stopped := make(chan struct{})
 	unbind := context.AfterFunc(ctx, func() {
@@ -330,8 +330,8 @@ func (r *replicator) replaceEvents(d *Delivery) error {
 	})
 }
 
-// applyMoved commits the changes of a delivery that concern its database. inMemory selects those of MEMORY tables, or
-// those of all other tables.
+// applyMoved commits the changes of a delivery that concern its database. If inMemory is set, it applies only the
+// changes of MEMORY tables; otherwise only those of the other tables.
 func (r *replicator) applyMoved(d *Delivery, inMemory bool) error {
 	rows := applier.NewRowApplier(movedRowHost{r.rowHost, d.Database, inMemory}, applier.RowOptions{Variables: defaultSettings()})
 	return r.runAsStatement(rowEventText, func() (err error) {

@@ -108,8 +108,8 @@ type replayHost struct {
 	options    ReplayOptions
 	systemZone *time.Location
 	settings   map[string]string // of the last statement
-	// unknown holds the paths of the MEMORY tables whose rows are missing from the replay. Those tables stay empty, as
-	// after any restart.
+	// The field `unknown` holds the paths of the MEMORY tables whose rows are missing from the replay. Those tables stay
+	// empty, as after any restart.
 	unknown    map[string]bool
 	lacking    []TemporaryTable // the tables of ReplayOptions.Temporary that still exist at this point
 	statements int64

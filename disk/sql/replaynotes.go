@@ -72,7 +72,7 @@ func MayBeInexact(h binlog.Header, event []byte) bool {
 	return err != nil || h.Flags&binlog.FlagThreadSpecific != 0
 }
 
-// NoteNextUnloggedChange makes the next change that the log lacks leave a note in the log. It is called for each
+// NoteNextUnloggedChange arranges for a note to be logged when the next unlogged change occurs. It is called for each
 // backup, and at each start of a server that has been backed up.
 func (s *Server) NoteNextUnloggedChange() {
 	if log := s.master.shared; log != nil {

@@ -95,9 +95,9 @@ type Replica struct {
 	disputedTable string      // the table whose rows conflict with the entry being applied
 
 	flowing atomic.Pointer[context.Context] // canceled while a slow entry delays the log
-	holdUp  context.CancelFunc              // cancels the context in the flowing field
+	holdUp  context.CancelFunc              // cancels the context in the field `flowing`
 
-	// captured collects the statements with which the holder of programsLock changes the system tables.
+	// The field `captured` collects the statements with which the holder of programsLock changes the system tables.
 	captured  atomic.Pointer[[][]byte]
 	sums      tableSums
 	receivers receivers

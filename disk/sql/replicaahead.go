@@ -128,7 +128,8 @@ func (s *Session) sendsSteps() bool {
 	return s.schemaChange().notedSteps() != nil && s.replica.log.SendsResults()
 }
 
-// shareWork asks the followers to begin the work of a step, and stores the work's ID in the step. create may be nil.
+// shareWork asks the followers to begin the work of a step, and stores the work's ID in the step. The parameter `create` may
+// be nil.
 // The returned function blocks until the followers have finished.
 func (s schemaChange) shareWork(source *planner.Source, create, step *definitionStep) (await func() error) {
 	rs := s.replica
@@ -146,8 +147,8 @@ func (s schemaChange) shareWork(source *planner.Source, create, step *definition
 	}
 }
 
-// withFence waits until the followers have fenced a table, and then calls lock to lock it exclusively. With this order,
-// readers on the followers do not block readers on the leader.
+// withFence waits until the followers have fenced a table, and then calls the callback `lock` to lock the table exclusively.
+// With this order, readers on the followers do not block readers on the leader.
 func (s *Session) withFence(schema, name string, lock func() error) error {
 	rs, q := s.replica, &aheadRequest{Fence: schema + "." + name}
 	if !s.sendsSteps() || disk.IsAlterCopy(name) || rs.fenced[q.Fence] {

@@ -414,7 +414,8 @@ func (r *Replica) reloadCatalogs() (err error) {
 	return err
 }
 
-// watchBlockers disconnects sessions whose locks block the log for too long. It runs until stop is called.
+// watchBlockers disconnects sessions whose locks block the log for too long. It runs until the returned function is
+// called.
 func (r *Replica) watchBlockers() (stop func()) {
 	done := make(chan struct{})
 	timer := time.AfterFunc(blockedCheckInterval, func() {

@@ -116,7 +116,7 @@ func (rs *replicaSession) lockMissing(tables []*ast.TableName) error {
 	return nil
 }
 
-// prepareDefinition takes the additional locks that a leader needs for DDL, and adds them to held.
+// prepareDefinition takes the additional locks that a leader needs for DDL, and adds them to the list `held`.
 func (rs *replicaSession) prepareDefinition(statement ast.Statement, held *[]string) error {
 	switch q := statement.(type) {
 	case *ast.DropTable:

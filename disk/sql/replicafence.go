@@ -29,8 +29,8 @@ type leaderStatement struct {
 	fences   []string
 }
 
-// ServeLeader executes the requests that one statement passes to Followers.Send, and calls answer after each. ctx is
-// canceled when the statement ends or the connection to the leader is lost.
+// ServeLeader executes the requests that one statement passes to Followers.Send, and calls the callback `answer` after
+// each request. ctx is canceled when the statement ends or the connection to the leader is lost.
 func (r *Replica) ServeLeader(ctx context.Context, requests <-chan []byte, answer func(blocked bool)) {
 	l := &leaderStatement{replica: r}
 	defer l.end()

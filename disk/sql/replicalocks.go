@@ -57,8 +57,9 @@ func (l *leaderLocks) confirm() error {
 	return l.failure
 }
 
-// call sends a lock request, and returns an empty Receipt after a failure. If the session holds no lock, call retries
-// across a change of leader. While there is no leader, it waits until the deadline, or indefinitely if that is zero.
+// call sends a lock request, and returns an empty Receipt after a failure. If the session holds no lock, the request is
+// retried across a change of leader. While there is no leader, it waits until the deadline, or indefinitely if that is
+// zero.
 // Reaching the deadline is a timeout of GET_LOCK, not a failure.
 func (l *leaderLocks) call(action deliveryAction, name string, deadline time.Time) *Receipt {
 	const attemptsMax = 2

@@ -28,7 +28,7 @@ type pendingChanges struct {
 // A rowChange has nil for the missing side of an insert or a delete.
 type rowChange struct{ before, after *disk.Row }
 
-// add appends a change. After a failure, take fails.
+// add appends a change. If that fails, the method `take` returns the error.
 func (c *pendingChanges) add(before, after [][]byte) error {
 	c.mu.Lock()
 	defer c.mu.Unlock()

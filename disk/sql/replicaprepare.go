@@ -55,7 +55,7 @@ func (s *Session) reportAltered() {
 	}
 }
 
-// concerns reports whether a step changes the work's table or drops its database.
+// The method `concerns` reports whether a step changes the work's table or drops its database.
 func (w *alterWork) concerns(s definitionStep) bool {
 	schema, name := w.Step.Schema, w.Step.Name
 	return s.Schema == schema && (s.Name == name || s.Action == stepDropSchema) || s.ToSchema == schema && s.ToName == name
@@ -81,16 +81,16 @@ func (ps *preparations) discard(match func(*alterWork) bool) {
 	}
 }
 
-// refuse prevents matching work from starting, until the next call of refuse. A nil argument allows all work. This is
-// needed because a request may arrive long after its statement has ended. Only the goroutine that applies the log calls
-// refuse.
+// The method `refuse` prevents matching work from starting, until it is called again. A nil argument allows all work.
+// This is needed because a request may arrive long after its statement has ended. Only the goroutine that applies the
+// log calls this method.
 func (ps *preparations) refuse(match func(*alterWork) bool) {
 	ps.mu.Lock()
 	defer ps.mu.Unlock()
 	ps.refused = match
 }
 
-// stop refuses and discards all work.
+// The method `stop` refuses and discards all work.
 func (ps *preparations) stop() {
 	ps.refuse(anyWork)
 	ps.discard(anyWork)
@@ -126,7 +126,7 @@ func (r *Replica) prepare(w *alterWork) *preparation {
 }
 
 // await waits until the preparation is almost complete, and returns true. It returns false if the preparation ends or
-// stop is closed first.
+// the channel `stop` is closed first.
 func (p *preparation) await(stop <-chan struct{}) bool {
 	done := make(chan struct{})
 	for refresh := p.refresh; ; refresh = nil {

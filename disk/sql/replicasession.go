@@ -185,8 +185,8 @@ func (rs *replicaSession) catchUp(statement ast.Statement) error {
 	return nil
 }
 
-// cancelWhen calls cancel when condition becomes true, unless stop is called first. It starts no goroutine if the wait
-// is short.
+// cancelWhen calls `cancel` when `condition` becomes true, unless the returned function is called first. It starts no
+// goroutine if the wait is short.
 func cancelWhen(condition func() bool, cancel func()) (stop func()) {
 	const interval = 100 * time.Millisecond
 	stopped := make(chan struct{})
@@ -208,9 +208,9 @@ func cancelWhen(condition func() bool, cancel func()) (stop func()) {
 	}
 }
 
-// waitInOnePlacement calls wait, and calls it again if the topology changed in the meantime. A database may have moved
-// to this shard during the wait. In that case the home shard acknowledged the database's last rows before this shard
-// committed them.
+// waitInOnePlacement calls the callback `wait`, and calls it again if the topology changed in the meantime. A database may
+// have moved to this shard during the wait. In that case the home shard acknowledged the database's last rows before this
+// shard committed them.
 func (rs *replicaSession) waitInOnePlacement(ctx context.Context, wait func(context.Context) error) error {
 	for {
 		before := rs.server.placement()

@@ -358,7 +358,7 @@ func (r *Route) moveTo(m Move, commits bool) error {
 	return errno.New(errno.NotSupportedYet, "a statement for another shard")
 }
 
-// use is called before a database becomes the current one.
+// The method `use` is called before a database becomes the current one.
 func (r *Route) use(database string) error {
 	return r.place(&ast.Use{Schema: database}, nil, true)
 }
@@ -454,8 +454,8 @@ func (s *Server) Databases() (all []infoschema.Database, err error) {
 	return all, nil
 }
 
-// owns reports whether a database in the directory is visible to clients. Some databases are not. Every shard has a
-// mysql database, but only the home shard's is visible; and a moving database exists in two shards.
+// The method `owns` reports whether a database in the directory is visible to clients. Some databases are not. Every
+// shard has a mysql database, but only the home shard's is visible; and a moving database exists in two shards.
 func (r *Route) owns(database string) bool {
 	return r.router.Locate(database, false).Shard == r.shard
 }

@@ -125,7 +125,7 @@ func (c *nameCollector) node(node any) bool {
 	return true
 }
 
-// definition is like the method node, for statements that name a database but no table.
+// definition is like the method `node`, for statements that name a database but no table.
 func (c *nameCollector) definition(node any) bool {
 	switch n := node.(type) {
 	case *ast.CallProcedure:

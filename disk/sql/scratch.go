@@ -55,7 +55,7 @@ func (t *tempStorage) open(tempDir string) *datadir.Scratch {
 	return t.scratch
 }
 
-// opened returns the Scratch of an existing table.
+// The method `opened` returns the Scratch of an existing table.
 func (t *tempStorage) opened() *datadir.Scratch {
 	t.mu.Lock()
 	defer t.mu.Unlock()

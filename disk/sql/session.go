@@ -277,7 +277,7 @@ func (s *Session) releaseStatementLocks() {
 }
 
 // beginStatement prepares the logging and replication of a statement, and returns the Output that the statement must
-// use. For internal work, which no client sent, statement and out are nil.
+// use. For internal work, which no client sent, the parameters `statement` and `out` are nil.
 func (s *Session) beginStatement(statement ast.Statement, text []byte, out Output) (Output, error) {
 	if s.binlog != nil && statement != nil {
 		out = s.binlog.beginCommand(text, out)

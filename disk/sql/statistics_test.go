@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql"
 )
 
-// runServer starts a server on a directory, calls use, and shuts the server down.
+// runServer starts a server on a directory, calls the callback, and shuts the server down.
 func runServer(t *testing.T, path string, use func(g *guest, dir *datadir.Dir)) {
 	t.Helper()
 	dir, err := datadir.Open(path, datadir.Options{Write: true})

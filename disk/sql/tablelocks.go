@@ -77,7 +77,7 @@ func (l *tableLocks) releaseGlobalRead()        { l.manager.Release(&l.owner, &l
 func (l *tableLocks) releaseGates()             { l.manager.Release(&l.owner, &l.gates) }
 func (l *tableLocks) holdsGlobalReadLock() bool { return len(l.globalRead) > 0 }
 
-// releaseSince releases all but the first count locks of the transaction. It does not undo upgrades.
+// releaseSince releases all but the first `count` locks of the transaction. It does not undo upgrades.
 func (l *tableLocks) releaseSince(count int) {
 	all := l.owner.TransactionLocks
 	if len(all) <= count {
@@ -97,7 +97,7 @@ func (l *tableLocks) releaseSince(count int) {
 }
 
 // acquireGlobalRead waits until other sessions have unlocked their tables and finished their writes, and blocks
-// further writes. It records the lock in held.
+// further writes. It records the lock in the list `held`.
 func (l *tableLocks) acquireGlobalRead(held *[]string) error {
 	if err := l.manager.WaitForLockedTables(&l.owner); err != nil {
 		return err

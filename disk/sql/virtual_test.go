@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/virtual"
 )
 
-// endless returns rows without end.
+// The type `endless` returns rows without end.
 type endless struct{ rows int }
 
 func (e *endless) Next(add func(cells ...values.Value)) (more bool, err error) {

@@ -22,7 +22,7 @@ func TestWarningsPersist(t *testing.T) {
 }
 
 // TestStrictWarnings checks that in strict mode an expression's warning becomes the error of a write statement, even if
-// no row matches. Warnings raised by triggers do not.
+// no row matches. Warnings raised by triggers do not become errors.
 func TestStrictWarnings(t *testing.T) {
 	g := newHouse(t).guest("test")
 	g.run("CREATE TABLE t (n INT, s VARCHAR(5)) ENGINE=InnoDB", "")

@@ -75,7 +75,7 @@ done
 objcopy --preserve-dates "$@" "$stub" "$work/panda.efi"
 
 # One EFI system partition, with 4 MB free for settings. All firmware reads FAT16, which can be smaller than FAT32
-# and has larger clusters, so the version loads faster.
+# and has larger clusters, so the system loads faster.
 printf 'timeout 0\neditor no\n' >"$work/loader.conf"
 printf 'title Panda Bear Database\nsort-key panda\nversion 0\nefi /panda/%s.efi\n' "$version" >"$work/entry"
 cp firmware/image/machine.conf "$work/machine.conf"

@@ -21,7 +21,7 @@ type Exhausted struct {
 
 // String formats the report.
 func (e *Exhausted) String() string {
-	return e.Report.String() + fmt.Sprintf("in the end: %d acknowledged values read back, %d stored where others were deleted\n", e.Kept, e.Replaced)
+	return e.Report.String() + fmt.Sprintf("final check: %d acknowledged values read back, %d new values stored in place of deleted ones\n", e.Kept, e.Replaced)
 }
 
 // refusalsMin is the number of refused stores after which a client considers the server's memory exhausted.
@@ -105,7 +105,7 @@ func (c *client) makeRoom(replaced *atomic.Int64) error {
 	})
 	refused := c.counts.Refused - before
 	if err == nil && refused > tried/2 {
-		err = fmt.Errorf("checker: of %d values that each replaced a deleted value of the same size, %d were refused", tried, refused)
+		err = fmt.Errorf("checker: tried to replace %d deleted values with values of the same size, but %d were refused", tried, refused)
 	}
 	replaced.Add(tried - refused)
 	return err

@@ -199,7 +199,7 @@ func (c *client) sharedReceive(s *shared, f *found, withToken bool, before []uin
 	case g.Writer < 0 || g.Writer >= len(before) || g.Version > s.issued[g.Writer].Load():
 		return fmt.Errorf("no client wrote %v", g)
 	case g.Version < before[g.Writer]:
-		return fmt.Errorf("%v is older than version %d of that writer, which was stored before", g, before[g.Writer])
+		return fmt.Errorf("%v is older than version %d of the same writer, although that version was already stored", g, before[g.Writer])
 	case strconv.FormatUint(f.flags, 10) != strconv.FormatUint(g.Version&0xffffffff, 10):
 		return fmt.Errorf("flags %d with %v", f.flags, g)
 	}

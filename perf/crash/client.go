@@ -195,9 +195,9 @@ func (e *entry) seeToken(s *state, token uint64) error {
 	case token == 0:
 		return nil
 	case s.token != 0 && token != s.token:
-		return fmt.Errorf("%w: CAS token %d, was %d, and nothing changed", ErrReply, token, s.token)
+		return fmt.Errorf("%w: the CAS token is %d but was %d, although nothing changed", ErrReply, token, s.token)
 	case s.token == 0 && token <= s.tokenAbove:
-		return fmt.Errorf("%w: CAS token %d of a new state, had been %d", ErrReply, token, s.tokenAbove)
+		return fmt.Errorf("%w: the CAS token %d of a new state is not above the earlier token %d", ErrReply, token, s.tokenAbove)
 	}
 	s.token = token
 	e.tokenMax = max(e.tokenMax, token)

@@ -161,7 +161,7 @@ func (k *check) judge(least int) error {
 		return k.wrong(k.unlike(least), "request %d was acknowledged, but the recovered data ends with request %d (of %d..%d)", least, last, l.history.from+1, l.history.last)
 	}
 	best, misses := k.allowed.best()
-	return k.wrong(k.unlike(best), "the recovered data is not a prefix of requests %d..%d: at least %d was acknowledged, and %d fits best, except for %d keys",
+	return k.wrong(k.unlike(best), "the recovered data is not a prefix of requests %d..%d: requests up to %d were acknowledged; the closest prefix ends at request %d, but %d keys differ from it",
 		l.history.from+1, l.history.last, least, best, misses)
 }
 

@@ -150,13 +150,13 @@ func (c Config) check() error {
 	}
 	switch {
 	case c.Requests <= 0 && c.Duration <= 0:
-		return fmt.Errorf("%w: neither requests nor duration bound the run", ErrConfig)
+		return fmt.Errorf("%w: the run needs a request count or a duration", ErrConfig)
 	case c.SetShare < 0 || c.SetShare > 1:
 		return fmt.Errorf("%w: the share of sets is %g", ErrConfig, c.SetShare)
 	case c.Zipf < 0 || c.Rate < 0:
 		return fmt.Errorf("%w: negative zipf or rate", ErrConfig)
 	case c.RESP && (c.Meta || c.Binary || c.KeysPerGet > 1 || c.Network == "udp"):
-		return fmt.Errorf("%w: RESP excludes memcached's protocols, and GET takes one key", ErrConfig)
+		return fmt.Errorf("%w: RESP cannot be combined with memcached's protocols or with several keys per GET", ErrConfig)
 	case c.Meta && c.KeysPerGet > 1:
 		return fmt.Errorf("%w: mg takes one key", ErrConfig)
 	case c.Binary && (c.Meta || c.KeysPerGet > 1 || c.Rate > 0 && c.Depth > 1 || c.AnyKey):
@@ -164,7 +164,7 @@ func (c Config) check() error {
 	case c.Network == "udp" && (c.Depth > 1 || c.Rate > 0 || c.TLS != nil || c.ValueSize > DatagramValueMax):
 		return fmt.Errorf("%w: a datagram holds one small request, and the next one waits for its reply", ErrConfig)
 	case c.Sequential && c.KeysPerGet > 1:
-		return fmt.Errorf("%w: sequential keys are for loading", ErrConfig)
+		return fmt.Errorf("%w: sequential keys cannot be combined with several keys per get", ErrConfig)
 	}
 	return nil
 }

@@ -11,8 +11,8 @@ type allowance struct {
 	name, reason string
 	holds        func(b burst, original, ours answer) bool
 
-	// parting means that later bursts are not compared, because the two servers no longer hold the same data. Such a
-	// difference occurs by chance, and must be as rare as other chance differences.
+	// The field `parting` means that later bursts are not compared, because the two servers no longer hold the same data.
+	// Such a difference occurs by chance, and must be as rare as other chance differences.
 	parting bool
 }
 
@@ -175,7 +175,8 @@ func (d *duel) agreeOn(b burst, left, right answer) (allowed *allowance, ok bool
 	return allowed, ok
 }
 
-// TestAllowances checks that each allowance applies to its intended case, and that none applies to similar cases.
+// TestAllowances checks that each allowance applies to its intended case, and that no allowance applies to cases that
+// only resemble it.
 func TestAllowances(t *testing.T) {
 	check := func(want string, b burst, original, ours answer) {
 		t.Helper()

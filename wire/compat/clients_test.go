@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-const clientLimit = 2 * time.Minute // time limit for a client's tests; each takes a few seconds, as does building gomemcache's
+const clientLimit = 2 * time.Minute // time limit for a client's tests; each takes a few seconds, as does building gomemcache's tests
 
 // TestPymemcache runs pymemcache's integration tests. Three of them require TLS, and skip themselves.
 func TestPymemcache(t *testing.T) {

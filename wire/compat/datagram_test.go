@@ -18,8 +18,9 @@ import (
 )
 
 // This test sends random UDP datagrams to memcached and to panda, and compares the replies one by one. A datagram has
-// one to six requests of the text or the binary protocol. The test omits requests for which memcached's reply depends
-// on more than its input, or that cut off other replies. wire/memcache/testdata/datagrams-*.txt covers those.
+// one to six requests of the text or the binary protocol. The test omits a request if memcached's reply depends on more
+// than the input, or if the request cuts off other replies. wire/memcache/testdata/datagrams-*.txt covers the omitted
+// requests.
 
 const (
 	datagramsFresh = 200 // the stores are emptied after this many datagrams
@@ -59,7 +60,7 @@ func datagramDifferential(t *testing.T, v version) {
 }
 
 // startDatagrams starts a program with one thread, and returns a socket that is
-// connected to it. Without its background threads, incr takes the same path every time.
+// connected to it. With memcached's background threads off, incr takes the same path every time.
 func startDatagrams(t *testing.T, p program) net.Conn {
 	t.Helper()
 	port := ports.Free(t)

@@ -217,8 +217,8 @@ func converse(t *testing.T, s *server, mark endMark, text []byte, cuts uint64) (
 }
 
 // readUntil appends input to reply until the connection ends or has been silent for the given limit. If the channel
-// `written` is not nil, it also stops at the reply to the end mark, and measures silence only after that channel is
-// closed.
+// `written` is not nil, readUntil also stops at the reply to the end mark, and measures silence only after that channel
+// is closed.
 func readUntil(c net.Conn, reply []byte, mark endMark, limit time.Duration, written chan struct{}) (all []byte, ended bool) {
 	buffer := make([]byte, 64<<10)
 	for {
@@ -315,7 +315,7 @@ func (d *duel) report(s script, left, right []answer) string {
 	return out.String()
 }
 
-// apart removes the leading lines that two texts have in common, except the last of them.
+// The function `apart` removes the leading lines that two texts have in common, except the last of them.
 func apart(a, b string) (string, string) {
 	for {
 		i, j := strings.IndexByte(a, '\n')+1, strings.IndexByte(b, '\n')+1

@@ -85,7 +85,7 @@ var (
 )
 
 func (g generator) textBurst() burst {
-	switch g.IntN(50) { // send these alone and in one write, because their result depends on the other input of the same read, or makes memcached drop replies
+	switch g.IntN(50) { // send these alone and in one write: with other input in the same read, their result may change, or memcached may drop replies
 	case 0, 1:
 		return texts(g.longLine())
 	case 2:
@@ -141,8 +141,8 @@ func (g generator) of(texts ...string) string { return texts[g.IntN(len(texts))]
 // often returns true with a probability of n percent.
 func (g generator) often(n int) bool { return g.IntN(100) < n }
 
-// undamaged matches the requests that are never corrupted. The result could be a stats command, whose replies always
-// differ, a slow walk over all items, or a reassignment of pages that only one server has.
+// undamaged matches the requests that are never corrupted. Corruption could turn them into a slow walk over all items,
+// or into a command whose replies differ between the servers: stats, or a reassignment of pages.
 var undamaged = regexp.MustCompile(`^(stats|lru_crawler|slabs)`)
 
 func (g generator) command() string {

@@ -13,14 +13,14 @@ root=$(cd "$(dirname "$0")/../.." && pwd)
 cache=$root/.cache/peers
 mkdir -p "$cache"
 
-memcached_version=1.6.18 # whose t/ the pass lists are for
+memcached_version=1.6.18 # the lists of passing tests are for this version's suite
 pymemcache_version=4.0.0
 pytest_version=9.2.0
 bmemcached_version=0.33.0
-uhashring_version=2.5 # which python-binary-memcached wants
+uhashring_version=2.5 # required by python-binary-memcached
 gomemcache_version=v0.0.0-20260422231931-4d751bb6e37c
 memjs_version=1.3.2
-java_clients=$root/wire/compat/testdata/clients/java/pom.xml # with the versions
+java_clients=$root/wire/compat/testdata/clients/java/pom.xml # lists the clients' versions
 
 work=$(mktemp -d)
 policy=/usr/sbin/policy-rc.d
@@ -32,7 +32,7 @@ clean() {
 trap clean EXIT
 trap 'exit 1' INT TERM
 
-missing() { # what, why
+missing() { # arguments: the missing item, and the reason
 	echo "install-peers: could not install $1 ($2)"
 }
 
@@ -54,7 +54,7 @@ has_apt() { command -v apt-get >/dev/null; }
 
 installed() { [ "$(dpkg-query -W -f '${db:Status-Status}' "$1" 2>/dev/null)" = installed ]; }
 
-# install_packages installs those of its arguments that are not installed. While
+# install_packages installs the named packages, unless they are already installed. While
 # it works, policy-rc.d forbids the packages' scripts to start services; if the administrator already has a file of that
 # name, it is left unchanged.
 install_packages() {

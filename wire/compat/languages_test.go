@@ -20,8 +20,8 @@ import (
 
 // These tests cover clients in other languages. For each client, a program in testdata/clients exercises its typical
 // uses and checks each answer. The program runs against memcached, which validates the program, and against panda. The
-// test uses the other protocol to read the items that the program writes, and to write the items that the program
-// reads.
+// test reads the items that the program writes, and writes the items that the program reads. For this it uses the
+// protocol (text or binary) that the program does not use.
 
 // A dialect is a client program and the way it is run.
 type dialect struct {

@@ -55,7 +55,7 @@ func (p program) command(args ...string) *exec.Cmd {
 	return exec.Command(p.path, append(p.prefix[:len(p.prefix):len(p.prefix)], args...)...)
 }
 
-// with returns the program with additional environment variables, each given as NAME=value.
+// The method `with` returns the program with additional environment variables, each given as NAME=value.
 func (p program) with(variables ...string) program {
 	p.prefix = append(append(variables, p.path), p.prefix...)
 	p.path = "env"

@@ -10,7 +10,7 @@ cache=$(cd "$(dirname "$0")/../.." && pwd)/.cache/peers
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-install() { # folder, what, function
+install() { # arguments: the folder, a description, and the install function
 	home=$cache/$1
 	[ -e "$home/complete" ] && return 0
 	rm -rf "$home"

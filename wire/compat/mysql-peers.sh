@@ -1,8 +1,8 @@
 #!/bin/sh
-# Puts a real MySQL 5.5.9 into .cache/peers/mysql-5.5.9 (from Maven Central: the server that was bundled with MySQL's
-# Java connector), and Debian's MariaDB with MyISAM's tools
-# into .cache/peers/mariadb, unpacked and not installed, so that no service runs. The
-# files of old servers that MariaDB's own tests read go to .cache/peers/mariadb-test-data.
+# Puts a real MySQL 5.5.9 into .cache/peers/mysql-5.5.9. It comes from Maven Central, where it was bundled with MySQL's
+# Java connector. Debian's MariaDB and the MyISAM tools go to .cache/peers/mariadb. They are unpacked and not installed,
+# so that no service runs. MariaDB's own tests include data files of old servers, which go to
+# .cache/peers/mariadb-test-data.
 #
 # install-peers.sh calls it. It may be run again at any time, and never fails: anything that could not be installed is
 # listed on standard output, and the tests that need it are skipped with a message.
@@ -17,7 +17,7 @@ artifact=mysql:mysql-connector-mxj-db-files:5.0.12
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 
-missing() { # what, why
+missing() { # arguments: the missing item, and the reason
 	echo "mysql-peers: could not install $1 ($2)"
 }
 
@@ -60,7 +60,7 @@ install_tools() {
 install_data() {
 	data=$cache/mariadb-test-data
 	[ -e "$data/complete" ] && return 0
-	command -v apt-get >/dev/null || return 0 # said above
+	command -v apt-get >/dev/null || return 0 # a missing tool has already been reported
 	rm -rf "$data"
 	mkdir -p "$data"
 	(cd "$work" && apt-get -q download mariadb-test-data) >"$work/log" 2>&1 &&
@@ -73,7 +73,7 @@ install_data() {
 install_client_test() {
 	tests=$cache/mariadb-client-test
 	[ -e "$tests/complete" ] && return 0
-	command -v apt-get >/dev/null || return 0 # said above
+	command -v apt-get >/dev/null || return 0 # a missing tool has already been reported
 	rm -rf "$tests"
 	mkdir -p "$tests"
 	(cd "$work" && apt-get -q download mariadb-test) >"$work/log" 2>&1 &&
@@ -111,7 +111,7 @@ install_clients() {
 install_node() { # name, version
 	framework=$cache/mysql-$1
 	[ -e "$framework/complete" ] && return 0
-	command -v npm >/dev/null || return 0 # said above
+	command -v npm >/dev/null || return 0 # a missing tool has already been reported
 	rm -rf "$framework"
 	mkdir -p "$framework/node"
 	(cd "$framework/node" && npm install --silent --no-audit --no-fund --ignore-scripts --prefix . "$1@$2" mysql2@3.27.0) >"$work/log" 2>&1 &&
@@ -155,7 +155,7 @@ install_mysql57() {
 install_galera() {
 	galera=$cache/galera
 	[ -e "$galera/complete" ] && return 0
-	command -v apt-get >/dev/null || return 0 # said above
+	command -v apt-get >/dev/null || return 0 # a missing tool has already been reported
 	rm -rf "$galera"
 	mkdir -p "$galera"
 	(cd "$work" && apt-get -q download galera-4) >"$work/log" 2>&1 && dpkg -x "$work"/galera-4_*.deb "$galera" && touch "$galera/complete" && return 0

@@ -20,13 +20,14 @@ host=$1 port=${2:-}
 wanted=${*:-python celery node redlock bullmq limiter go c php ruby java redisson}
 mkdir -p "$cache"
 
-python_packages='redis==5.2.1 rq==2.1.0 celery==5.4.0 kombu==5.4.2 packaging' # later ones of redis may wait a minute for RQ's end, whatever the server
+python_packages='redis==5.2.1 rq==2.1.0 celery==5.4.0 kombu==5.4.2 packaging' # with later versions of the redis package, RQ may take a minute to exit, on any server
 node_packages='ioredis@6.2.0 redis@6.4.0 bullmq@6.7.12 redlock@5.0.0-beta.2 rate-limiter-flexible@11.7.1'
 go_redis=v9.24.1
 debian_packages='php-cli php-redis php-laravel-framework php-nrk-predis ruby-sidekiq ruby-redis libhiredis-dev'
 debian_whole='^(php|ruby)'
 
-# have reports whether a folder holds the contents that the last argument describes, and empties the folder if not.
+# The function `have` reports whether a folder holds the contents that the last argument describes, and empties the
+# folder if not.
 have() {
 	[ "$(cat "$cache/$1/complete" 2>/dev/null)" = "$2" ] && return
 	rm -rf "${cache:?}/$1" && mkdir -p "$cache/$1" && return 1
@@ -67,7 +68,7 @@ debian() {
 		apt-get -q download $(cat names) && for package in *.deb; do dpkg -x "$package" root || exit 1; done && rm -f ./*.deb) && complete debian "$debian_packages $debian_whole"
 }
 
-# needed names the packages that apt-get, with these options, would install.
+# The function `needed` lists the packages that apt-get, with these options, would install.
 needed() { apt-get -s "$@" install --no-install-recommends $debian_packages >plan && sed -n 's/^Inst \([^ ]*\) .*/\1/p' plan; }
 
 c_program() { debian && gcc -I"$root/usr/include" -o "$cache/check" "$programs/c/check.c" "$root"/usr/lib/*/libhiredis.a; }
@@ -80,10 +81,10 @@ java_classes() {
 	javac -nowarn -cp "$cache/java/jars/*" -d "$cache/java/classes" "$programs"/java/*.java
 }
 
-# within runs a program so that it finds the libraries of the unpacked Debian packages.
+# The function `within` runs a program so that it finds the libraries of the unpacked Debian packages.
 within() { LD_LIBRARY_PATH=$(echo "$root"/usr/lib/*-linux-gnu) "$@"; }
 
-# had prints the path of a file from a Debian package: the unpacked copy, or else the system's.
+# The function `had` prints the path of a file from a Debian package: the unpacked copy, or else the system's.
 had() {
 	for file in $root$1 $1; do [ -e "$file" ] && echo "$file" && return; done
 }
@@ -102,7 +103,7 @@ ruby() {
 }
 
 root=$cache/debian/root
-if [ "$host" = install ]; then # what cannot be had is named when it is wanted
+if [ "$host" = install ]; then # an unavailable client is reported later, when a test needs it
 	clients=python
 	[ "${PANDA_TEST:-}" != long ] || clients='debian python node_modules go_cluster go_sentinel c_program java_classes'
 	for get in $clients; do
@@ -147,7 +148,7 @@ run() {
 		tail -n 15 "$work/errors"
 		bad=1
 	elif [ -n "$original" ] && "$@" 127.0.0.1 "$redis_port" >"$work/want" 2>/dev/null && ! diff "$work/want" "$work/have"; then
-		echo "FAILED: $name says something else than with Redis"
+		echo "FAILED: $name: the output differs from the output with Redis"
 		bad=1
 	else
 		echo "ok: $name: $(tail -n 1 "$work/have" | cut -c 1-60)"

@@ -16,7 +16,8 @@ install_server() { # folder, package
 	missing "$2"
 }
 
-# install_suite asks the system's Debian archive for the source package of unstable, with a private list of sources.
+# install_suite asks the system's Debian archive for the source package from Debian unstable, with a private list of
+# sources.
 install_suite() {
 	suite=$cache/valkey-tests
 	[ -e "$suite/complete" ] && return 0

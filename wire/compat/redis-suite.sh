@@ -2,7 +2,7 @@
 # Runs Redis 7.0.15's own tests against panda, unit by unit, each with a fresh server that answers as 7.0:
 #
 #	redis-suite.sh                     # all units of redis-units.txt
-#	redis-suite.sh unit/type/list …    # these
+#	redis-suite.sh unit/type/list …    # only the named units
 #
 # It prints one line per unit. It fails if a test that is not in redis-skips.txt fails, if a test listed there passes,
 # or if fewer tests ran than redis-units.txt says.
@@ -74,7 +74,7 @@ run() {
 	return $code
 }
 
-# listed prints a unit's tests in redis-skips.txt that have one of these marks.
+# The function `listed` prints a unit's tests in redis-skips.txt that have one of these marks.
 listed() { sed -n "s|^$2$1 ||p" "$here/redis-skips.txt" | sed 's/ *## .*//' | sort -u; }
 
 # judge compares the results of a unit's tests with redis-skips.txt.

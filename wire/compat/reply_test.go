@@ -40,8 +40,8 @@ func (m *masker) clone() *masker {
 	return &masker{maps.Clone(m.names), slices.Clone(m.tokens)}
 }
 
-// longPast is greater than any expiry. A larger value is a negative number of seconds, printed as unsigned, which
-// reflects the time since the server's start.
+// longPast is greater than any expiry. A larger value is really a negative number of seconds, printed as unsigned. It
+// depends on the time since the server's start.
 const longPast = 1<<32 - 1<<24
 
 // approximate marks a number of seconds as inexact.

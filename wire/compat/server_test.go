@@ -223,7 +223,7 @@ func run(t testing.TB, command *exec.Cmd, limit time.Duration) (string, error) {
 	return string(text), err
 }
 
-// confession searches a program's output for messages that indicate a failure.
+// The function `confession` searches a program's output for messages that indicate a failure.
 func confession(text string) string {
 	for _, word := range []string{"DATA RACE", "panic:", "BUG:", "FATAL:", "fatal error:"} {
 		if strings.Contains(text, word) {

@@ -89,8 +89,8 @@ func (i invocation) run(t *testing.T, s *server) string {
 }
 
 // compare runs a tool against both servers, and returns its output for panda. The masked outputs must be equal, and
-// memcached's output must satisfy the function `says`. If it does not, the tool is run against memcached again, because
-// memcached's dumps omit the items that its background threads are working on. It runs against panda only once.
+// memcached's output must satisfy the function `says`. Otherwise the tool is run against memcached again, because
+// memcached's dumps omit the items that its background threads are working on. The tool runs against panda only once.
 func (p pair) compare(t *testing.T, i invocation, says func(string) bool, mask func(string) string) string {
 	t.Helper()
 	const attempts = 30
@@ -147,7 +147,7 @@ func difference(original, ours string) string {
 	return out.String()
 }
 
-// exact masks nothing.
+// The function `exact` masks nothing.
 func exact(text string) string { return text }
 
 // sorted sorts the lines of a text, for output whose order is undefined.
@@ -167,7 +167,7 @@ func perlTool(t *testing.T, name string) invocation {
 	return invocation{tool(t, "perl"), path}
 }
 
-// with returns the invocation with additional arguments.
+// The method `with` returns the invocation with additional arguments.
 func (i invocation) with(args ...string) invocation { return append(slices.Clone(i), args...) }
 
 func TestMemcachedTool(t *testing.T) {
@@ -235,7 +235,7 @@ func maskDump(text string) string {
 	return sorted(text)
 }
 
-// varying are the numbers of a metadump that differ from server to server.
+// The pattern `varying` matches the numbers of a metadump that differ from server to server.
 var varying = regexp.MustCompile(`( exp=)\d+|( la=)\d+|( cas=)\d+`)
 
 func maskKeys(text string) string { return sorted(varying.ReplaceAllString(text, "$1$2${3}_")) }
@@ -336,7 +336,7 @@ func terminal(command *exec.Cmd) (io.Writer, io.Reader, error) {
 	return keys, shows, command.Start()
 }
 
-// took matches a time, a rate, or a number that is derived from them.
+// The pattern `took` matches a time, a rate, or a number that is derived from them.
 var took = regexp.MustCompile(`\d+\.\d+ seconds|Run time: .*|\(\d+s\)|\(\d+ bytes[^)]*\)`)
 
 func maskTimes(text string) string { return took.ReplaceAllString(text, "N") }

@@ -134,8 +134,8 @@ func record(t *testing.T, p program, exchanges []*exchange) {
 	}
 }
 
-// quiet is how long a server that is recorded must be silent before it counts
-// as waiting for more. Tests do not wait for silence, only -rewrite does.
+// The constant `quiet` applies during recording: a server that is silent for this long is assumed to be waiting for
+// more input. Tests do not wait for silence, only -rewrite does.
 const quiet = 2 * time.Second
 
 // state sends an input, and determines the connection's state afterwards.

@@ -2,7 +2,7 @@
 # Runs Valkey 9.1's own tests against panda in their external mode, unit by unit, each with a fresh server:
 #
 #	valkey-suite.sh                   # all units of valkey-units.txt
-#	valkey-suite.sh type/list …       # these
+#	valkey-suite.sh type/list …       # only the named units
 #
 # It prints one line per unit, and a total. It fails if a test that is not in valkey-skips.txt fails, or if fewer tests
 # ran than valkey-units.txt says. PANDA names the binary, ORIGINAL=1 tests Valkey itself, and LOGS is a folder for what
@@ -17,11 +17,11 @@ trap 'rm -rf "$work"' EXIT
 trap 'exit 1' INT TERM
 
 server="${PANDA:-$here/../../bin/panda} redis-server"
-tags=-ipv6 # their CONFIG SET bind is refused, which would end the unit; valkey-skips.txt lists them
+tags=-ipv6 # panda refuses the CONFIG SET bind of the IPv6 tests, which would end the unit; see valkey-skips.txt
 [ -z "${ORIGINAL:-}" ] || server=$peers/valkey-9.1/bin/valkey-server tags=
 unshare -n true 2>/dev/null && seal="unshare -n" || seal="unshare -rn"
 
-# listed prints a unit's tests in valkey-skips.txt that have one of these marks.
+# The function `listed` prints a unit's tests in valkey-skips.txt that have one of these marks.
 listed() { sed -n "s|^$2$1 ||p" "$here/valkey-skips.txt" | sed 's/ *## .*//' | sort -u; }
 
 # run runs one unit, without its fuzz and stress tests. What it prints is in $work/log.

@@ -18,9 +18,9 @@ import (
 // with -t 1, gave a watcher for them:
 //
 //	= fetchers mutations   what is watched
-//	> set a 0 0 1\r\n1\r\n sent on the one connection that lasts
+//	> set a 0 0 1\r\n1\r\n sent on the persistent connection
 //	+ quit\r\n             sent on a connection of its own, which then ends
-//	< ts=T gid=N type=…    a line, masked: time, number, descriptor, port; an expiry that is over
+//	< ts=T gid=N type=…    a line, masked: time, number, descriptor, port; an expiry in the past
 //
 // Where memcached prints uninitialized stack memory (class and descriptor of an item
 // that is too large), that is masked too.
@@ -101,7 +101,7 @@ func (w *watch) exchange(e *watched) []string {
 	}
 }
 
-// alone sends text on a connection of its own.
+// The method `alone` sends text on a connection of its own.
 func (w *watch) alone(text string) {
 	w.t.Helper()
 	c := w.server.dial(w.t)

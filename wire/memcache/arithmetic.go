@@ -293,7 +293,7 @@ func (w *worker) addMoved(hk *slab.Key, d *delta, l *slab.Locked, it slab.Item) 
 	return done
 }
 
-// pad fills a value with spaces from off on.
+// pad fills a value with spaces, starting at the offset `off`.
 func pad(it slab.Item, off int) {
 	for n := it.ValueLen(); off < n; {
 		piece := it.Segment(off)

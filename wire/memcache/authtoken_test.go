@@ -40,8 +40,8 @@ func testTokens(t *testing.T, name string, compat Compat) {
 	}
 }
 
-// TestTokensSplit checks that input in two pieces gets the same replies as in one, except that the first piece's last
-// reply has already been sent.
+// TestTokensSplit checks that input in two pieces gets the same replies as input in one piece. The exception is the
+// first piece's last reply, which has already been sent when the second piece arrives.
 func TestTokensSplit(t *testing.T) {
 	for name, compat := range map[string]Compat{"tokens-1.6.18.txt": Compat1618, "tokens-1.6.45.txt": Compat1645} {
 		r := newTokenRig(t, Config{Compat: compat})

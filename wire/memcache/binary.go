@@ -36,7 +36,7 @@ func (s *session) setProtocol(p Protocol) {
 	}
 }
 
-// first selects the protocol from a connection's first byte.
+// The method `first` selects the protocol from a connection's first byte.
 func (s *session) first(in []byte) (n int, p wire.Next) {
 	if in[0] == binary.RequestMagic {
 		s.setProtocol(ProtocolBinary)

@@ -47,7 +47,7 @@ func BenchmarkBinaryTouch(b *testing.B) {
 	benchmarkBinary(b, func(key string) string { return packetOf(binary.Touch, touchExtras, key, "") })
 }
 
-// benchmarkBinary is benchmark, on a binary connection.
+// benchmarkBinary is like benchmark, but uses a binary connection.
 func benchmarkBinary(b *testing.B, request func(key string) string) {
 	r := newRig(b, Config{})
 	benchFill(b, r.server.Open(0, wire.Peer{FD: 1}))

@@ -6,10 +6,10 @@ import (
 	"github.com/pandabeardb/panda/slab"
 )
 
-// The store has no slab classes, so their statistics are emulated. It groups items by the size that they would have in
-// memcached (slab.Groups), and the figures for chunks and pages are what memcached would need for the same items. Of
-// memcached's four LRU lists, temp corresponds to the items exempt from eviction. Hot, warm and cold are not lists
-// here, but an item's usage state (slab.Heat).
+// The store has no slab classes, so their statistics are emulated. The store groups items by the size that they would
+// have in memcached (slab.Groups), and the figures for chunks and pages are what memcached would need for the same
+// items. Of memcached's four LRU lists, temp corresponds to the items exempt from eviction. Hot, warm and cold are not
+// lists here, but an item's usage state (slab.Heat).
 
 // classStats appends STAT lines of one class.
 type classStats struct {

@@ -5,7 +5,7 @@ import "sync"
 // relativeMaxSeconds is the largest relative exptime (REALTIME_MAXDELTA). A larger one is a Unix time.
 const relativeMaxSeconds = 60 * 60 * 24 * 30
 
-// startSlackMS is how long before the process memcached's clock starts (ITEM_UPDATE_INTERVAL + 2 seconds). It
+// startSlackMS is the value of memcached's clock when its process starts (ITEM_UPDATE_INTERVAL + 2 seconds). It
 // determines which absolute times count as past.
 const startSlackMS = 62_000
 

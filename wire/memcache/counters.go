@@ -54,8 +54,8 @@ const (
 	classCounterCount
 )
 
-// counters holds the totals of one loop. Commands add to pending without atomic instructions. Once per turn, publish
-// adds pending to totals, which other loops can read.
+// counters holds the totals of one loop. Commands increment the field `pending` without atomic instructions. Once per
+// turn, publish adds those counts to the field `totals`, which other loops can read.
 type counters struct {
 	pending      [counterCount]uint64
 	dirty        uint64 // a bit for each nonzero element of pending
@@ -112,7 +112,7 @@ func (c *counters) publishClasses() {
 	}
 }
 
-// classTotals are the counters of one slab class, or their sums over all.
+// classTotals are the counters of one slab class, or their sums over all classes.
 type classTotals [classCounterCount]uint64
 
 func (t *classTotals) hits() uint64 { return t[hotHits] + t[warmHits] + t[coldHits] + t[tempHits] }

@@ -25,8 +25,8 @@ import (
 //   - A datagram without a payload, or with a total other than 1, is dropped.
 //   - Each request gets its own reply, with its own sequence numbers. So does each key of a get; the
 //     reply for the last key includes the END.
-//   - An empty reply (a miss, a quiet request, quit) is a bare header with total 0 if it is the first of a batch of
-//     replies that are sent together. Later in the batch it is omitted.
+//   - An empty reply (a miss, a quiet request, quit) depends on its position among the replies that are sent together.
+//     If it comes first, it is a bare header with total 0. Otherwise it is omitted.
 //   - An incomplete request at the end of a datagram gets no reply.
 //
 // These differences are deliberate: an incomplete value is not continued from later datagrams, and

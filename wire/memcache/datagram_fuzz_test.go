@@ -43,12 +43,12 @@ func (c *correspondent) ask(datagram []byte) (frames [][]byte) {
 	}
 }
 
-// framed prepends a frame header to a request.
+// The function `framed` prepends a frame header to a request.
 func framed(id uint16, request string) []byte {
 	return append(binary.BigEndian.AppendUint16(nil, id), "\x00\x00\x00\x01\x00\x00"+request...)
 }
 
-// unframed checks the frames of replies, and returns the replies.
+// The function `unframed` checks the frames of replies, and returns the replies.
 func unframed(t testing.TB, id uint16, frames [][]byte) (replies []string) {
 	t.Helper()
 	for len(frames) > 0 {
@@ -83,9 +83,9 @@ const (
 	fuzzFramesMax   = 1 << 14 // reply datagrams per request: 4,000 keys with values of 4 KB
 )
 
-// FuzzDatagram sends three datagrams to one socket, and the same requests over one connection each. Every frame must be
-// valid. Each datagram must get the same replies as its connection, which shows that no state carries over, and an
-// incomplete last request must get no reply.
+// FuzzDatagram sends three datagrams to one socket, and repeats each datagram's requests on a connection of their own.
+// Every frame must be valid. Each datagram must get the same replies as its connection, which shows that no state
+// carries over. An incomplete last request must get no reply.
 func FuzzDatagram(f *testing.F) {
 	seeds := append(append([]string(nil), fuzzSeeds...), binarySeeds...)
 	for i, seed := range seeds {
@@ -154,7 +154,7 @@ func (r *rig) playDatagrams(t *testing.T, requests [][]byte) (replies []string) 
 	return replies
 }
 
-// answered holds a connection's replies, and whether it consumed all its input.
+// The type `answered` holds a connection's replies, and whether it consumed all its input.
 type answered struct {
 	reply string
 	whole bool

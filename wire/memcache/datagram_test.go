@@ -56,8 +56,7 @@ func TestTextStoreAfterBinaryStore(t *testing.T) {
 	}
 }
 
-// TestReplyIsCutOff checks that a reply that is dropped halfway, or interrupted by the next datagram, does not affect
-// that datagram.
+// TestReplyIsCutOff drops a reply halfway, or interrupts it with the next datagram. The next datagram must not be affected.
 func TestReplyIsCutOff(t *testing.T) {
 	r := newRig(t, Config{})
 	c := r.correspond()

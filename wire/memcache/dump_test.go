@@ -52,7 +52,7 @@ func TestMetadump(t *testing.T) {
 	}
 }
 
-// TestDumpEncoded checks that only mgdump shows a key in base64 if it was stored that way.
+// TestDumpEncoded stores a key in base64. Only mgdump may show the key in that form.
 func TestDumpEncoded(t *testing.T) {
 	p := newRig(t, Config{}).dial()
 	p.want("ms AWL/fiB+ 3 b E5\r\nabc\r\n", "HD\r\n")

@@ -42,7 +42,7 @@ func TestExpiry(t *testing.T) {
 	}
 }
 
-// TestTTLShown checks that t matches a clock that ticks once per second.
+// TestTTLShown checks that the flag t matches a clock that ticks once per second.
 func TestTTLShown(t *testing.T) {
 	r := newRig(t, Config{})
 	p := r.dial()
@@ -74,7 +74,8 @@ func TestTouchAndGat(t *testing.T) {
 	p.want("touch k -1\r\nget k\r\n", "TOUCHED\r\nEND\r\n")
 }
 
-// TestIdleTime checks that the flag l returns the time since the last access, and h whether there was an access.
+// TestIdleTime checks that the flag l returns the time since the last access, and that the flag h reports whether there
+// was an access.
 func TestIdleTime(t *testing.T) {
 	r := newRig(t, Config{})
 	p := r.dial()
@@ -87,7 +88,8 @@ func TestIdleTime(t *testing.T) {
 	p.want("me k\r\n", "ME k exp=-1 la=0 cas="+tokenOf(t, p, "k")+" fetch=yes cls=1 size=61\r\n")
 }
 
-// TestFarExpiry checks that me prints seconds as a signed 32-bit number, although the binary protocol can set more.
+// TestFarExpiry checks that the command `me` prints seconds as a signed 32-bit number, although the binary protocol can
+// set more.
 func TestFarExpiry(t *testing.T) {
 	for _, compat := range []Compat{Compat1618, Compat1645} {
 		r := newRig(t, Config{Compat: compat})

@@ -7,8 +7,8 @@ import (
 
 // knobs holds the settings that commands can change at run time. They are validated, stored and shown as in memcached.
 // Items whose TTL is at most temporary_ttl are never evicted, and without the crawler expired items are not reclaimed
-// in the background. The extstore settings apply to the tier. The others control mechanisms that this server does not
-// have, and have no effect.
+// in the background. The extstore settings apply to the tier. The other settings control mechanisms that this server
+// does not have, and have no effect.
 type knobs struct {
 	mu       sync.Mutex
 	settings Settings // as `stats settings` shows them

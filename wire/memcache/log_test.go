@@ -101,7 +101,7 @@ func (p *peer) wantBarrier(in, reply string, barrier uint64) {
 	}
 }
 
-// TestRepliesWait checks that exactly the replies that reveal non-durable data wait.
+// TestRepliesWait checks that a reply waits if and only if it reveals non-durable data.
 func TestRepliesWait(t *testing.T) {
 	r, log := newLogRig(t, Compat1645)
 	writer, reader := r.dial(), r.dial()

@@ -10,7 +10,7 @@ import (
 // for both.
 var marksSizes = []int{8, 20_000}
 
-// marked stores a number of n bytes with all marks set: fetched, stale, token sent and key encoded.
+// The function `marked` stores a number of n bytes with all marks set: fetched, stale, token sent and key encoded.
 func marked(t *testing.T, n int) *peer {
 	t.Helper()
 	p := newRig(t, Config{}).dial()

@@ -230,8 +230,8 @@ func (w *worker) vivifyNumber(hk *slab.Key, d *delta, end int) (o outcome, creat
 }
 
 // storeInitialNumber creates a missing key with an initial value. It returns the outcome `exists` if another client has
-// created the key meanwhile. Otherwise the result `created` is true, even for the outcome noMemory, which then means
-// that the new item could not be stored.
+// created the key meanwhile. Otherwise the result `created` is true. If the outcome is then noMemory, the new item
+// could not be stored.
 func (w *worker) storeInitialNumber(hk *slab.Key, d *delta, initial uint64, spec slab.Spec) (o outcome, created bool) {
 	digits := ascii.AppendUint(w.scratch[:0], initial)
 	w.scratch = digits

@@ -75,9 +75,9 @@ func (s *Server) restore(state []slab.Field) error {
 // hashPowerFirst is the initial hash power of memcached's table (HASHPOWER_DEFAULT).
 const hashPowerFirst = 16
 
-// hashPower emulates hash_power_level: the binary logarithm of the buckets that memcached would have for this many
-// items. memcached's table doubles when it has more than 1.5 items per bucket, and never shrinks. The store's own index
-// grows in small steps, at points that depend on its random hash seed; hash_bytes reports its real size.
+// hashPower emulates hash_power_level: the binary logarithm of the number of buckets that memcached would have for this
+// many items. memcached's table doubles when it has more than 1.5 items per bucket, and never shrinks. The store's own
+// index grows in small steps, at points that depend on its random hash seed; hash_bytes reports its real size.
 func (s *Server) hashPower(items int64) int64 {
 	now := int64(max(hashPowerFirst, s.config.Settings.HashpowerInit))
 	for items > 3<<(now-1) {

@@ -17,10 +17,10 @@ const (
 	stateCacheDB    = "cache_db"    // present if slab.CacheDB may have items
 )
 
-// separate reports whether the current client is isolated from Redis's keys.
+// The method `separate` reports whether the current client is isolated from Redis's keys.
 func (w *worker) separate() bool { return w.DB == slab.CacheDB }
 
-// sees reports whether an item may appear in this protocol's listings.
+// The method `sees` reports whether an item may appear in this protocol's listings.
 func (w *worker) sees(it slab.Item) bool {
 	return w.server.env.Store.CacheSees(it.DB(), it.Evictable())
 }

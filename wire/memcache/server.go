@@ -127,7 +127,7 @@ type worker struct {
 
 	// State of the current turn; see turn.go.
 	requests int
-	sentAt   int  // the value of requests when mn last flushed the replies
+	sentAt   int  // the value of the field `requests` when mn last flushed the replies
 	flushing bool // a flush_all covers this second, so all items are absent
 	trace    tracer
 

@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// mixed is a conversation that covers every way of reading a request: a single line, a line with data, skipped data,
-// key lists, errors and quiet commands.
+// The script `mixed` is a conversation that covers every way of reading a request: a single line, a line with data,
+// skipped data, key lists, errors and quiet commands.
 var mixed = strings.Join([]string{
 	"set a 5 0 5\r\nhello\r\n",
 	"set b 0 0 0\r\n\r\n",
@@ -39,7 +39,7 @@ var mixed = strings.Join([]string{
 	"set large 0 0 1048576\r\n", // too large: the rest of the script is skipped as its data
 }, "")
 
-// large stores and reads a value that is kept in several pieces.
+// The script `large` stores and reads a value that is kept in several pieces.
 var large = "set big 0 0 20000\r\n" + strings.Repeat("0123456789abcdef", 1250) + "\r\nget big\r\n"
 
 // TestEverySplit feeds the conversation in two pieces, split at every byte, and expects the same replies as for one

@@ -264,7 +264,7 @@ func (w *worker) put(st *store, hk *slab.Key) (o outcome, cas uint64, size int) 
 	return o, cas, size
 }
 
-// place is put without tracing.
+// place is like the method `put`, but writes no trace line.
 func (w *worker) place(st *store, hk *slab.Key) (o outcome, cas uint64, size int) {
 	if hk.DB != w.DB { // the keyspaces were separated or joined while the data was arriving
 		w.Handle.Discard(st.item)
@@ -307,7 +307,7 @@ func (w *worker) putMade(l *slab.Locked, it slab.Item, m mode) (o outcome, cas u
 	return placed(cas), cas
 }
 
-// placed converts the result of a Put to an outcome. Put returns 0 if the index is full.
+// The function `placed` converts the result of a Put to an outcome. Put returns 0 if the index is full.
 func placed(cas uint64) outcome {
 	if cas == 0 {
 		return noMemory
@@ -489,7 +489,8 @@ func (w *worker) extendPut(st *store, hk *slab.Key, x *extension) (o outcome, ca
 	return placed(cas), cas
 }
 
-// around returns the offsets of the old value, which has n bytes, and of the added one in the combined value.
+// The method `around` returns where the old value and the added value begin in the combined value. n is the old value's
+// length.
 func (st *store) around(n int) (old, added int) {
 	if st.mode == modeAppend {
 		return 0, n

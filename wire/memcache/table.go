@@ -145,7 +145,7 @@ func newShortcuts() (list []shortcut) {
 	return list
 }
 
-// named finds the command that a line begins with, up to a space.
+// The method `named` finds the command that a line begins with, up to a space.
 func (w *worker) named(line []byte) *row {
 	if len(line) >= 4 {
 		v := binary.LittleEndian.Uint32(line)
@@ -158,7 +158,7 @@ func (w *worker) named(line []byte) *row {
 	return w.known(ascii.Word(line))
 }
 
-// known is like lookup, but omits the commands that the dialect or the configuration disables.
+// The method `known` is like lookup, but omits the commands that the dialect or the configuration disables.
 func (w *worker) known(name []byte) *row {
 	r := lookup(name)
 	if r == nil || r.flags&(old|debug) == 0 {

@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// TestLookup checks that lookup finds every command, and no name that only resembles one.
+// TestLookup checks that lookup finds every command, and rejects names that only resemble a command.
 func TestLookup(t *testing.T) {
 	for i := range table {
 		name := table[i].name

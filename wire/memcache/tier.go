@@ -10,7 +10,8 @@ import (
 
 // This file handles values on flash for get, gat and mg. wire/worker does the reading.
 
-// fetched returns the value of a locked item that is in the tier. The caller must finish the returned fetch.
+// The method `fetched` returns the value of a locked item that is in the tier. The caller must finish the returned
+// fetch.
 func (w *worker) fetched(l *slab.Locked, it slab.Item) (*base.Fetch, outcome) {
 	f, err := w.Value(l, it)
 	switch err {

@@ -601,7 +601,8 @@ func TestFlashAheadBytes(t *testing.T) {
 	}
 }
 
-// A value on flash gets its new expiry though no memory is free for it, and is read once.
+// A value on flash gets its new expiry even if there is no free memory to store the expiry. The value is read only
+// once.
 func TestFlashTouchesInFullMemory(t *testing.T) {
 	for _, c := range [][2]string{{"gat 100 key15000\r\n", "VALUE key15000 0 1011\r\n"}, {"mg key15000 T100 t v\r\n", "VA 1011 t100\r\n"}} {
 		r := newTierRig(t, nil)

@@ -20,8 +20,8 @@ import (
 //
 //	find, put, … -> tracer.lines -> deliver -> watcher.lines -> Session.Resume -> Out
 //
-// Usually there are no watchers. The cost is then one atomic load per turn, of a word that only watch
-// writes, and one bit test at each trace point.
+// Usually there are no watchers. The cost is then one atomic load per turn and one bit test at each trace point. Only
+// the watch command writes the word that is loaded.
 
 // stream is a set of the kinds of lines that watch shows.
 type stream uint16
@@ -43,12 +43,12 @@ const (
 	traceHead = 2 + 2 + 8
 	// traceLineMax has room for the longest URI-encoded key and 256 other bytes.
 	traceLineMax = traceHead + 3*ascii.MaxKey + 256
-	// traceDeliver is the number of buffered bytes at which the lines are delivered at the end of a turn. That is over
+	// Once traceDeliver bytes are buffered, the lines are delivered at the end of the turn. That is over
 	// a hundred lines, so the lock and the wake-up cost a few ns per line.
 	traceDeliver = 16 << 10
 	// traceBufferMin is the minimum for worker_logbuf_size. The buffer must hold more than traceDeliver.
 	traceBufferMin = 2 * traceDeliver
-	// traceWake is the number of buffered bytes at which a watcher's loop is woken before its next tick. The write is
+	// Once a watcher has buffered traceWake bytes, its loop is woken without waiting for the next tick. The write is
 	// most of a line's cost, and one write of 64 KiB is cheaper than four of 16 KiB.
 	traceWake = 4 * traceDeliver
 	// watcherBufferMin is the minimum for watcher_logbuf_size. The buffer must hold what arrives until the watcher's

@@ -189,8 +189,8 @@ func TestUnboundedGet(t *testing.T) {
 	}
 }
 
-// TestReusedInput checks that a key is not confused with one that another connection prefetched at the same address in
-// the loop's shared input buffer.
+// TestReusedInput places the keys of two connections at the same address in the loop's shared input buffer. The second
+// key must not be mistaken for the first, which was prefetched.
 func TestReusedInput(t *testing.T) {
 	r := newRig(t, Config{})
 	p, q := r.dial(), r.dial()

@@ -180,8 +180,8 @@ func TestLongTurn(t *testing.T) {
 	}
 }
 
-// TestWake checks that a watcher's loop is woken when many lines are pending, or on a tick if any are, and only once
-// until it has drained them.
+// TestWake checks that a watcher's loop is woken when many lines are pending, or on a tick if at least one line is
+// pending. The loop is not woken again until it has drained the lines.
 func TestWake(t *testing.T) {
 	r := newRig(t, Config{})
 	var woken []int
@@ -303,7 +303,7 @@ func TestTraceAllocatesNothing(t *testing.T) {
 	})
 }
 
-// TestEvictionsFromAnywhere checks that eviction lines that no loop delivers are dropped and counted.
+// TestEvictionsFromAnywhere checks that eviction lines are dropped and counted if no loop delivers them.
 func TestEvictionsFromAnywhere(t *testing.T) {
 	r := newRig(t, Config{})
 	r.watcherOf(" evictions")

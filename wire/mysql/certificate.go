@@ -12,7 +12,7 @@ var attributes = map[string]string{
 	"1.2.840.113549.1.9.1": "emailAddress", "0.9.2342.19200300.100.1.25": "DC",
 }
 
-// slashed formats a distinguished name as in GRANT … REQUIRE SUBJECT: /C=SE/O=MySQL AB.
+// The function `slashed` formats a distinguished name as in GRANT … REQUIRE SUBJECT: /C=SE/O=MySQL AB.
 func slashed(name pkix.Name) string {
 	var b strings.Builder
 	for _, part := range name.Names {

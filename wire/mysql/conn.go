@@ -83,8 +83,8 @@ func (c *conn) Serve() (err error) {
 	}
 }
 
-// survive closes the connection after a panic. The method Closed then rolls back the transaction and releases the
-// session's locks.
+// The method `survive` closes the connection after a panic. The method Closed then rolls back the transaction and
+// releases the session's locks.
 func (c *conn) survive(err *error) {
 	if c.server.Recovered == nil {
 		return
@@ -195,7 +195,7 @@ func (c *conn) ok(s *results.Status) error {
 	return c.end(start)
 }
 
-// done sends an OK packet with only the status flags.
+// The method `done` sends an OK packet with only the status flags.
 func (c *conn) done() error { return c.ok(&results.Status{Flags: c.session.Settings().Status}) }
 
 // eof sends the EOF packet that follows the columns or the rows.

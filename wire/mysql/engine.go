@@ -21,8 +21,8 @@ type Engine interface {
 	Connect(c *sql.Client, hangUp func()) (Session, error)
 }
 
-// A ShardedEngine is an Engine whose accounts may be stored on other nodes. The protocol calls LoginTo instead of
-// Login. Before it calls Connect, it sets Client.Schema to the database that it is about to select.
+// A ShardedEngine is an Engine whose accounts may be stored on other nodes. The protocol layer calls LoginTo instead of
+// Login. Before calling Connect, that layer sets Client.Schema to the database that it is about to select.
 type ShardedEngine interface {
 	// LoginTo is Login for a client that asks for a database, which may be empty.
 	LoginTo(user, host, ip, schema string) (*accounts.Login, error)
@@ -44,8 +44,8 @@ type Greeting struct {
 // the same one. Errors are *errno.Error; any other error closes the connection.
 //
 // The protocol turns COM_PROCESS_INFO, COM_PROCESS_KILL and COM_REFRESH into statements, and
-// changes Client.Statements (COM_SET_OPTION) between calls. COM_CHANGE_USER closes the
-// session and connects again, as the same user if the new login fails.
+// changes Client.Statements (COM_SET_OPTION) between calls. COM_CHANGE_USER closes the session and opens a new one. If
+// the new login fails, the new session belongs to the previous user.
 type Session interface {
 	// Run executes the statements in text. The final flags of each result say whether another follows
 	// (StatusMoreResults). text is valid until Run returns.

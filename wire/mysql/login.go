@@ -100,7 +100,7 @@ func (c *conn) login() error {
 	return nil
 }
 
-// deadly marks an error as fatal: the connection closes after it is sent.
+// The function `deadly` marks an error as fatal: the connection closes after it is sent.
 func deadly(err error) error {
 	if e, ok := err.(*errno.Error); ok {
 		return fatal{e}
@@ -138,7 +138,7 @@ func (c *conn) parseLogin(p []byte) (who credentials, ok bool) {
 	return who, true
 }
 
-// terminated reads a string that ends with a NUL byte or at the end of the packet.
+// The function `terminated` reads a string that ends with a NUL byte or at the end of the packet.
 func terminated(p []byte) (text string, rest []byte, ok bool) {
 	end := bytes.IndexByte(p, 0)
 	if end < 0 {

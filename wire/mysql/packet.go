@@ -188,7 +188,7 @@ func length(p []byte) (n uint64, rest []byte, ok bool) {
 	return n, p[size+1:], true
 }
 
-// counted reads a length-encoded string.
+// The function `counted` reads a length-encoded string.
 func counted(p []byte) (text, rest []byte, ok bool) {
 	n, rest, ok := length(p)
 	if !ok || n > uint64(len(rest)) {

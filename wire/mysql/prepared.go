@@ -162,7 +162,7 @@ func (s *statement) bind(p []byte) bool {
 	return true
 }
 
-// fixed returns the size in bytes of a numeric type.
+// The method `fixed` returns the size in bytes of a numeric type.
 func (t parameterType) fixed() int {
 	switch t.column {
 	case disk.TypeTiny:

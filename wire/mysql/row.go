@@ -122,7 +122,7 @@ func (r *result) appendBinary(dst []byte, row []values.Value) []byte {
 	return dst
 }
 
-// whole returns the bits of a signed or unsigned integer value.
+// The function `whole` returns the bits of a signed or unsigned integer value.
 func whole(v *values.Value) uint64 {
 	n, _, _ := v.ToInteger()
 	return n

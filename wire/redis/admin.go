@@ -80,7 +80,8 @@ func moduleLoad(c *command.Call) {
 	c.Error("ERR Error loading the extension. Please check the server logs.")
 }
 
-// allowed reports whether a parameter whose value is no, yes or local enables a command for s.
+// The method `allowed` reports whether a parameter enables a command for s. The parameter's value is "no", "yes" or
+// "local".
 func (srv *Server) allowed(name string, s *session) bool {
 	value := srv.conf.Text(name)
 	return value == "yes" || value == "local" && s.local()

@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// shown is the part of a session's state that other clients may read from any goroutine.
+// The type `shown` is the part of a session's state that other clients may read from any goroutine.
 type shown struct {
 	name       atomic.Pointer[string]
 	user       atomic.Pointer[string]
@@ -391,7 +391,7 @@ type pause struct {
 
 func (p *pause) active(nowMS int64) bool { return p.untilMS.Load() > nowMS }
 
-// holds reports whether a request has to wait until the end of a pause.
+// The method `holds` reports whether a request has to wait until the end of a pause.
 func (srv *Server) holds(row *command.Spec, args [][]byte, tx *transaction, nowMS int64) bool {
 	p := &srv.pause
 	if p.untilMS.Load() == 0 || !p.active(nowMS) || row.Name == "client|unpause" || row.Name == "client|pause" {
@@ -406,8 +406,8 @@ func (srv *Server) holds(row *command.Spec, args [][]byte, tx *transaction, nowM
 	return tx == nil && srv.writes(row, args)
 }
 
-// writes reports whether a request may change data, and so be sent to replicas. Some commands do so without the Write
-// flag, and a script may declare that it does not write.
+// The method `writes` reports whether a request may change data, and so be sent to replicas. Some commands do so
+// without the Write flag, and a script may declare that it does not write.
 func (srv *Server) writes(r *command.Spec, args [][]byte) bool {
 	switch r.Name {
 	case "publish", "spublish", "pfcount":

@@ -179,8 +179,8 @@ func (x *deliveries) settle() {
 	}
 }
 
-// pruneMin is the number of deliveries that a session collects in a long pipeline before it drops those that have been
-// settled by a timeout.
+// In a long pipeline, a session collects at least pruneMin deliveries. It then drops the deliveries that a timeout has
+// settled.
 const pruneMin = 1024
 
 // noteReplies is called at the end of a turn. The replies of all pops are then in the output, unless a command is still

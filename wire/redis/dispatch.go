@@ -96,8 +96,8 @@ func (s *session) refuse(row *command.Spec, text string) {
 	s.worker.call.Error(s.refused(row, text))
 }
 
-// refused counts a rejected request and returns the error for the client. If the request was meant for a transaction,
-// that transaction fails.
+// The method `refused` counts a rejected request and returns the error for the client. If the request was meant for a
+// transaction, that transaction fails.
 func (s *session) refused(row *command.Spec, text string) string {
 	w := s.worker
 	if s.tx != nil {
@@ -168,7 +168,7 @@ func (s *session) refusalFor(row *command.Spec, args [][]byte) string {
 	return ""
 }
 
-// forbidden returns the error if the user's ACL rules forbid a request, or else "".
+// The method `forbidden` returns the error if the user's ACL rules forbid a request, or else "".
 func (s *session) forbidden(row *command.Spec, args [][]byte, context string) string {
 	w := s.worker
 	w.keys, _ = row.AppendKeys(w.keys[:0], args)
@@ -270,7 +270,7 @@ func (w *worker) run(row *command.Spec, args [][]byte) {
 	}
 }
 
-// runWithin is run for a command inside EXEC or a script, whose keys are already locked.
+// runWithin is like the method `run`, for a command inside EXEC or a script, whose keys are already locked.
 func (w *worker) runWithin(row *command.Spec, args [][]byte) {
 	c, session := &w.call, w.current
 	failed := c.Errors
@@ -403,7 +403,7 @@ func (w *worker) unlock(events []command.Event) {
 	w.space.Unlock()
 }
 
-// done counts a command that has run.
+// The method `done` counts a command that has run.
 func (w *worker) done(row *command.Spec, args [][]byte, failed bool) {
 	now := sinceStart()
 	took := now - w.clock

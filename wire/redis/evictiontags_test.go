@@ -8,13 +8,14 @@ import (
 )
 
 // TestEvictionIgnoresHashTags fills the memory with keys of few hash tags, and so of few shards. Newer keys in the other
-// shards must displace them. Sampling is random and may cost a new key now and then; the margin is far beyond that.
+// shards must displace them. Sampling is random and may occasionally evict a new key; the test's margin allows for far
+// more such evictions.
 func TestEvictionIgnoresHashTags(t *testing.T) {
 	skipUnderRaceDetector(t)
 	const oldKeys, newKeys, keptMin = 5000, 200, 190
 	value := strings.Repeat("v", 2000)
 	for _, policy := range []string{"allkeys-lru", "allkeys-lfu", "volatile-ttl"} {
-		for _, limit := range []string{"0", "7mb"} { // the first tests the store's eviction, and the second the server's own below SmallestLimit
+		for _, limit := range []string{"0", "7mb"} { // the first limit tests the store's eviction; the second tests the server's own eviction below SmallestLimit
 			for _, tags := range []int{1, 5} {
 				r := newRigOf(t, 9<<20)
 				c := r.dial()

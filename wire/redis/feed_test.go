@@ -94,7 +94,7 @@ func TestFeedOfDatabases(t *testing.T) {
 	}
 }
 
-// differing lists the keys that differ between two servers.
+// The function `differing` lists the keys that differ between two servers.
 func differing(c *rigClient, reader *redistest.Client) (text string) {
 	list, _, _ := resp.ParseValue([]byte(c.call("keys", "*")))
 	for _, name := range append(reader.Value("keys", "*").Values, list.Values...) {
@@ -108,7 +108,7 @@ func differing(c *rigClient, reader *redistest.Client) (text string) {
 	return text
 }
 
-// settled removes the fields that are not replicated or that depend on the implementation.
+// The function `settled` removes the fields that are not replicated or that depend on the implementation.
 func settled(reply string) string {
 	v, _, _ := resp.ParseValue([]byte(reply))
 	text := showValue(v)
@@ -151,7 +151,7 @@ func commandsText(all [][]string) (text string) {
 	return text
 }
 
-// A change that replaces the only element of a value must not empty it on the replica.
+// A change that replaces the only element of a value must not empty the value on the replica.
 func TestFeedKeepsExpiryOfSingleElements(t *testing.T) {
 	original, r := redistest.Start(t).Dial(), newRigWith(t, 64<<20, true)
 	r.nowMS = time.Now().UnixMilli()

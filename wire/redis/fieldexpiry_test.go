@@ -210,7 +210,7 @@ func TestExpiredFieldsAreRemovedInTheBackground(t *testing.T) {
 	}
 }
 
-// A hash that always has one field with an expiry time, or none, must not appear to grow.
+// Repeatedly setting and removing a field's expiry time must not increase the reported size of its hash.
 func TestFieldExpiryDoesNotLeak(t *testing.T) {
 	c, usage := newRig(t).dial(), ""
 	c.call("hset", "h", "a", "1")

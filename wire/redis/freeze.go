@@ -7,8 +7,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// configuring lists the commands that change the configuration. At the start of an upgrade, that configuration is
-// passed to the next process.
+// The variable `configuring` lists the commands that change the configuration. At the start of an upgrade, that
+// configuration is passed to the next process.
 var configuring = []string{"acl|deluser", "acl|load", "acl|setuser", "config|set", "failover", "replicaof", "slaveof"}
 
 // freeze is locked for reading while a configuring command runs.
@@ -17,8 +17,8 @@ type freeze struct {
 	frozen bool
 }
 
-// FreezeConfiguration waits for running changes of parameters, users and the replication role, and refuses further
-// changes, which would not reach the next process.
+// FreezeConfiguration waits until the current changes of parameters, users and the replication role are complete.
+// Further changes are refused, because they would not reach the next process.
 func (srv *Server) FreezeConfiguration(frozen bool) {
 	srv.freeze.Lock()
 	defer srv.freeze.Unlock()

@@ -199,7 +199,7 @@ func (g bulkyRequests) write() []string {
 var scriptFlags = []string{"none", "", "no-writes", "allow-oom", "allow-stale", "no-writes,allow-oom", "no-writes,allow-stale",
 	"allow-oom,allow-stale", "no-writes,allow-oom,allow-stale"}
 
-// bulkyBody returns a script that stores much, or only reads if its flags say so.
+// bulkyBody returns a script that stores a lot of data, or only reads if its flags say so.
 func bulkyBody(flags string) string {
 	if strings.Contains(flags, "no-writes") {
 		return "return redis.call('llen', ARGV[2] .. 1) + redis.call('dbsize')"
@@ -287,7 +287,7 @@ func TestLoopsEvictFromOneShard(t *testing.T) {
 	}
 }
 
-// TestPoliciesKeepValuableKeys stores 400 valuable keys, and then five times the memory in others.
+// TestPoliciesKeepValuableKeys stores 400 valuable keys, and then enough other keys to fill the memory five times.
 func TestPoliciesKeepValuableKeys(t *testing.T) {
 	skipUnderRaceDetector(t)
 	for _, c := range []struct {

@@ -116,7 +116,7 @@ func (srv *Server) LibraryVersions() (list []LibraryVersion) {
 	return list
 }
 
-// MergeLibraries copies each of another node's libraries that is newer than this node's version. If `senior` is set,
+// MergeLibraries copies another node's libraries if they are newer than this node's versions. If `senior` is set,
 // the other node also wins when versions are equal. The result `again` is true if a library was changed too recently to
 // be copied. The caller should then retry.
 func (srv *Server) MergeLibraries(theirs []LibraryVersion, senior bool) (again bool, err error) {

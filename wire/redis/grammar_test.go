@@ -230,7 +230,7 @@ func (g *grammar) request() []string {
 	return hurry(args)
 }
 
-// sampled lists the commands with random results.
+// The variable `sampled` lists the commands with random results.
 var sampled = strings.Fields("spop srandmember hrandfield zrandmember")
 
 func (g *grammar) spoil(args []string) []string {

@@ -97,8 +97,8 @@ func (srv *Server) storeKnobs() error {
 	return srv.applyMemory()
 }
 
-// scopes and orders map the two words of maxmemory-policy. A missing scope means noeviction, and a missing order means
-// LRU.
+// The maps `scopes` and `orders` translate the two parts of a maxmemory-policy name. A missing scope means noeviction,
+// and a missing order means LRU.
 var (
 	scopes = map[string]slab.Scope{"allkeys": slab.EveryOther, "volatile": slab.OtherExpiring}
 	orders = map[string]slab.Order{"lfu": slab.SeldomFirst, "random": slab.AnyFirst, "ttl": slab.EndingFirst}

@@ -13,8 +13,9 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/replication"
 )
 
-// A template is a request whose words may be choices: a|b, with _ for no word and + between two. A word that begins
-// with $ names one of templateWords. LIST:word:… is a count followed by that many groups of words.
+// A template is a request whose words may be choices, such as a|b. In a choice, _ stands for no word, and + joins two
+// words. A word that begins with $ names one of templateWords. LIST:word:… is a count followed by that many groups of
+// words.
 var templateWords = map[string]string{
 	"$h": "h1|h1|h1|h2|s1", "$s": "s1|s1|s2|s3|h1", "$x": "x1|x1|x1|x1|x2|s1", "$f": "a|b|c|d|7", "$v": "a|b|1|22|\xff\x0f\x01", "$g": "g1|g1|g2",
 	"$id": "1|2|3|4|5|6|7|8", "$at": "4102444800|4102444900|4102445000|1", "$ms": "4102444800000|4102444900000|4102445000000|1",

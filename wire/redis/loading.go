@@ -55,7 +55,7 @@ func (h *LoadingServer) Serve(ln net.Listener) {
 	})
 }
 
-// own registers c to be closed by Close. If Close has already been called, it closes c and returns false.
+// The method `own` registers c to be closed by Close. If Close has already been called, it closes c and returns false.
 func (h *LoadingServer) own(c interface{ Close() error }) bool {
 	h.mu.Lock()
 	defer h.mu.Unlock()

@@ -13,7 +13,7 @@ import (
 
 // Memory is checked once, before a command, transaction or script, which then runs to its end. The store enforces
 // maxmemory in steps of whole runs (slab.Handle.Admit). A limit that is small compared with such a step is enforced
-// here instead. Before each command, it is compared with the bytes that the keys occupy.
+// here instead. Before each command, the small limit is compared with the bytes that the keys occupy.
 
 const (
 	// SmallestLimit is the smallest limit that the store is given. This package enforces a smaller maxmemory.
@@ -25,14 +25,14 @@ const (
 	victimsPerPlace = 2
 )
 
-// smallLimit is a maxmemory below SmallestLimit. A change of settings replaces it, so a loop that is still enforcing
-// the old limit cannot declare the new one full.
+// smallLimit is a maxmemory below SmallestLimit. A change of settings replaces the whole struct, so a loop that is
+// still enforcing the old limit cannot mark the new limit as exceeded.
 type smallLimit struct {
 	bytes  int64
 	policy string
 	full   atomic.Bool // the limit is exceeded, and nothing may be evicted
-	// searchedAt is 1 + the server's number of changes when a search last found nothing to evict; 0: search again. Such
-	// a search reads the whole index, so only a change or a tick repeats it.
+	// searchedAt records the last search that found nothing to evict. It holds the server's change count at that time plus
+	// 1, or 0 to force a new search. A search reads the whole index, so it is repeated only after a change or a tick.
 	searchedAt atomic.Int64
 }
 
@@ -60,8 +60,8 @@ func (s *session) admit(row *command.Spec, flags command.Flags, args [][]byte) {
 // allowance is used up, they are refused before their first change.
 const overdraftMin = 16 << 20
 
-// isNearLimit reports whether the memory in use exceeds the limit by less than an eighth of the limit or by less than
-// overdraftMin, and the machine has room for more.
+// isNearLimit reports whether the excess over the memory limit is still small, and the machine has room for more. Small
+// means less than an eighth of the limit, or less than overdraftMin.
 func (srv *Server) isNearLimit() bool {
 	used, limit := srv.env.Store.MemoryBytes()
 	if small := srv.knobs.smallLimit.Load(); small != nil {
@@ -70,8 +70,8 @@ func (srv *Server) isNearLimit() bool {
 	return used < limit+max(limit/8, overdraftMin) && !srv.env.Store.IsNearCapacity()
 }
 
-// exceedsLimit reports whether one argument is larger than the store's limit. The store would refuse it, so nothing is
-// evicted for it.
+// exceedsLimit reports whether one argument is larger than the store's limit. The store would refuse that argument
+// anyway, so nothing is evicted.
 func (srv *Server) exceedsLimit(args [][]byte) bool {
 	const belowAnyLimit = 1 << 20
 	return slices.ContainsFunc(args, func(a []byte) bool {

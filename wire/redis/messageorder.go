@@ -15,8 +15,8 @@ import (
 //  1. A command sends all its messages under that lock, while its keys are still locked. So every subscriber gets the
 //     same order, and the messages of a transaction or script stay together.
 //  2. A subscribed client's own command takes the lock too, and puts the pending messages before its reply.
-//  3. Subscriptions change under that lock. They do not change from the moment a script or transaction first counts
-//     subscribers until it ends (subscriptionGate). A transaction that changes them locks all keys and holds
+//  3. Subscriptions change under that lock. Once a script or transaction has counted subscribers, the subscriptions are
+//     frozen until it ends (subscriptionGate). A transaction that changes subscriptions locks all keys and holds
 //     messageOrder throughout. A connection that closes waits for neither the lock nor the gate.
 //
 // A command that has no messages or no recipients does not take the lock.

@@ -203,14 +203,14 @@ func showValue(v resp.Value) string {
 	return text[:min(len(text), 600)] + "."
 }
 
-// unordered lists the commands whose replies are unordered or in an implementation-specific order.
+// The variable `unordered` lists the commands whose replies are unordered or in an implementation-specific order.
 var unordered = strings.Fields("keys smembers sinter sunion sdiff hgetall hkeys hvals scan sscan hscan zscan spop srandmember hrandfield zrandmember config acl")
 
-// timed lists the commands that report elapsed or remaining time.
+// The variable `timed` lists the commands that report elapsed or remaining time.
 var timed = strings.Fields("ttl pttl httl hpttl hexpiretime hpexpiretime expiretime pexpiretime xpending xinfo object")
 
-// looser maps an encoding to the less compact encodings that Redis may keep using for a value that would fit the
-// compact one.
+// The variable `looser` maps an encoding to its less compact alternatives. Redis may keep such an alternative even when
+// the value would fit the compact encoding.
 var looser = map[string]string{"int": "embstr raw", "embstr": "raw", "listpack": "skiplist hashtable", "intset": "hashtable"}
 
 func makeAlike(args []string, a, b *resp.Value) {
@@ -282,7 +282,7 @@ func makeClose(a, b *resp.Value) {
 	}
 }
 
-// about returns the earlier requests that concern a request's keys.
+// The function `about` returns the earlier requests that concern a request's keys.
 func about(history, args []string) (out string) {
 	for _, line := range history {
 		if slices.ContainsFunc(args, func(a string) bool {

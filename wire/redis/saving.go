@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/replication"
 )
 
-// saving holds the options of a pending shutdown, and whether dumps are failing.
+// The type `saving` holds the options of a pending shutdown, and whether dumps are failing.
 type saving struct {
 	requester atomic.Pointer[session] // the client that sent the last SHUTDOWN
 	force     atomic.Bool             // SHUTDOWN FORCE
@@ -33,7 +33,7 @@ func (srv *Server) openSaver() {
 	}
 }
 
-// dumped returns the keyspace from which dumps are written.
+// The method `dumped` returns the keyspace from which dumps are written.
 func (srv *Server) dumped() rdb.Keyspace {
 	return rdb.Keyspace{
 		Store: srv.env.Store, Objects: srv.env.Objects,
@@ -71,7 +71,7 @@ func (w *worker) closeStalledDumpReaders() {
 	w.dumpReaders = slices.DeleteFunc(w.dumpReaders, func(s *session) bool { return !s.syncing.Dumps() })
 	for _, s := range slices.Clone(w.dumpReaders) {
 		if s.syncing.IsStalled(w.SeenMS, 1000*s.Number("repl-timeout")) && !s.killed.Load() {
-			w.server.env.Logger.Warn("Client closed: it has not read its dump for repl-timeout", "id", s.id, "addr", s.address())
+			w.server.env.Logger.Warn("Client closed: it stopped reading its dump for longer than repl-timeout", "id", s.id, "addr", s.address())
 			s.kill(nil)
 		}
 	}

@@ -86,7 +86,8 @@ func (r *scriptRun) Run(c *command.Call, args [][]byte) (text string) {
 	return ""
 }
 
-// maxComparedKeys is how many of a script's keys are compared with a name. Beyond that, hashing the name is faster.
+// maxComparedKeys limits the linear search for a name among a script's keys. With more keys, hashing the name is
+// faster.
 const maxComparedKeys = 8
 
 // hasLocked reports whether a key is known to be locked because the script has declared it.

@@ -154,7 +154,7 @@ func (srv *Server) requestFlags(row *command.Spec, args [][]byte) (flags command
 	return flags | command.Write | command.DenyOOM
 }
 
-// refuses returns the error if a script's flags do not allow it to run now, or else "".
+// The method `refuses` returns the error if a script's flags do not allow it to run now, or else "".
 func (w *worker) refuses(flags script.Flags, readOnly bool) string {
 	switch {
 	case !flags.Given:
@@ -245,7 +245,7 @@ func scriptExists(c *command.Call) {
 	}
 }
 
-// flushes checks the option of FLUSH. It writes the error and returns false if that is invalid.
+// The function `flushes` checks the option of FLUSH. It writes the error and returns false if that is invalid.
 func flushes(c *command.Call) bool {
 	switch {
 	case len(c.Args) > 3:

@@ -68,7 +68,7 @@ type session struct {
 	noEvict atomic.Bool
 }
 
-// replies is the mode set by CLIENT REPLY.
+// The type `replies` is the mode set by CLIENT REPLY.
 type replies uint8
 
 const (
@@ -181,10 +181,11 @@ func (s *session) skipReply(before int) {
 	c.Buf = append(c.Buf[:before], s.pushed...)
 }
 
-// waits reports whether a command is blocked or postponed, so that the next request must wait.
+// The method `waits` reports whether a command is blocked or postponed, so that the next request must wait.
 func (s *session) waits() bool { return s.waiter != nil || s.postponed != nil }
 
-// rest returns the wire.Next value for a session that has no more work. Other clients may still send it output.
+// The method `rest` returns the wire.Next value for a session that has no more work. Other clients may still send it
+// output.
 func (s *session) rest(out *wire.Out) wire.Next {
 	if s.waits() {
 		return s.sleep(out)
@@ -199,7 +200,7 @@ func (s *session) rest(out *wire.Out) wire.Next {
 	return wire.More
 }
 
-// listens reports whether others may write to this client at any time.
+// The method `listens` reports whether others may write to this client at any time.
 func (s *session) listens() bool {
 	return s.monitors || s.subs.any() || s.track.on || s.syncing.Follows()
 }

@@ -104,8 +104,8 @@ func (w *worker) countCalls(t *timedCalls) {
 	t.count = 0
 }
 
-// runShort is the short path's version of run. It returns false, without any effect, if the command needs the general
-// path.
+// runShort is the short path's version of worker.run. It returns false, without any effect, if the command needs the
+// general path.
 func (w *worker) runShort(row *command.Spec, args [][]byte, key int) bool {
 	c := &w.call
 	if row.Flags&command.Write != 0 && w.Full() || row.Flags&command.DenyOOM != 0 && !w.Handle.HasRoom() ||

@@ -10,7 +10,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// others lists requests that TestRandom lacks: blocking commands, and commands that concern other clients.
+// The variable `others` lists requests that TestRandom lacks: blocking commands, and commands that concern other
+// clients.
 var others = strings.Split(strings.TrimSpace(`
 blpop l1 l2 0.01
 brpop l1 0.01

@@ -10,7 +10,8 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// trackState holds a client's CLIENT TRACKING options. The client's loop owns it; other loops read the copy in shown.
+// trackState holds a client's CLIENT TRACKING options. The client's loop owns it; other loops read the copy in
+// session.shown.
 type trackState struct {
 	on, broadcast, optIn, optOut, noLoop bool
 	caching                              int8 // CLIENT CACHING for the next command: 1 yes, -1 no, 0 not given
@@ -241,8 +242,8 @@ func (w *worker) limitTracking() {
 	}
 }
 
-// stale is a pending invalidation message: for one key that a client has read, or for all changed keys with a prefix
-// that it tracks.
+// The type `stale` is a pending invalidation message: for one key that a client has read, or for all changed keys with a
+// prefix that it tracks.
 type stale struct {
 	watch  trackedPrefix[int64]
 	prefix bool

@@ -198,7 +198,7 @@ func (w *worker) lockTransaction(t *transaction, watched []watchedKey) {
 	}
 }
 
-// unchanged reports whether no watched key has changed.
+// The method `unchanged` reports whether no watched key has changed.
 func (w *worker) unchanged(watched []watchedKey) bool {
 	defer w.space.Select(w.current.db)
 	for _, k := range watched {

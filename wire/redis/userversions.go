@@ -79,7 +79,7 @@ func (srv *Server) UserVersions() (list []UserVersion) {
 	return list
 }
 
-// MergeUsers copies each of another node's users that is newer than this node's version. A user whose rules this node
+// MergeUsers copies another node's users if they are newer than this node's versions. A user whose rules this node
 // cannot parse is switched off.
 func (srv *Server) MergeUsers(theirs []UserVersion) (err error) {
 	v, changed := &srv.userVersions, false

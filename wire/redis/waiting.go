@@ -33,7 +33,7 @@ type waiter struct {
 	mayBeLost atomic.Bool // a failover may have lost changes made before WAIT
 
 	silent  bool          // the client wants no reply
-	took    time.Duration // the time spent serving it; written before done
+	took    time.Duration // the time spent serving it; written before the field `done` is set
 	claimed atomic.Bool   // a loop is serving it, or it has timed out
 	gone    atomic.Bool   // the client has disconnected
 	over    atomic.Bool   // CLIENT UNBLOCK has ended it as if it had timed out
@@ -102,7 +102,7 @@ func (t *waiter) leave() {
 }
 
 // serveWaiters serves the clients that are blocked on the keys that the command has changed. Serving them may change
-// further keys, whose blocked clients it serves too.
+// further keys. The clients that are blocked on those keys are then served too.
 func (w *worker) serveWaiters() {
 	w.space.End()
 	for i := 0; i < len(w.space.Changes()); i++ {
@@ -182,8 +182,8 @@ func (w *worker) replyToServed() {
 // lateKept limits the buffer of worker.late that is kept for reuse.
 const lateKept = 64 << 10
 
-// wants reports whether a key has the type that a blocked command needs. A key of another type leaves the command
-// blocked, except for XREADGROUP, which then fails.
+// The method `wants` reports whether a key has the type that a blocked command needs. A key of another type leaves the
+// command blocked, except for XREADGROUP, which then fails.
 func (w *worker) wants(t *waiter, ready []byte) bool {
 	if t.row.Name == "xreadgroup" {
 		return true

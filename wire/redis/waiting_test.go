@@ -24,7 +24,8 @@ func TestServedByTheKeyThatChanged(t *testing.T) {
 	}
 }
 
-// A transaction fills a blocked command's second key first. Redis 7.0 serves it from that key, and 7.2 from its first one.
+// A transaction fills a blocked command's second key first. Redis 7.0 serves the command from its second key, and 7.2 from its
+// first key.
 func TestServedFromWhichKey(t *testing.T) {
 	for _, c := range [][2]string{{"blmpop 0 2 a b left", "rpush K x"}, {"blpop a b 0", "rpush K x"}, {"bzpopmin a b 0", "zadd K 1 x"}} {
 		for want, r := range map[string]*rig{"b": newRig(t), "a": newRig(t).as72()} {
@@ -54,7 +55,7 @@ func TestServedInAnotherDatabase(t *testing.T) {
 	}
 }
 
-// TestDisconnectWhileBeingServed checks that a client that disconnects while a loop tries to serve it leaves no waiter behind.
+// TestDisconnectWhileBeingServed disconnects a blocked client while a loop tries to serve it. No waiter may be left behind.
 func TestDisconnectWhileBeingServed(t *testing.T) {
 	r := newRig(t)
 	c := r.dial()
@@ -99,7 +100,8 @@ func (p *pace) call(in []byte) (reply string) {
 	return reply
 }
 
-// together runs f on two goroutines, each for a client of its own loop, in rounds that begin at the same moment.
+// The function `together` runs f on two goroutines, each for a client of its own loop, in rounds that begin at the same
+// moment.
 func together(r *rig, rounds int, f func(who int, p *pace), check func(clients [2]*pace)) {
 	var clients [2]*pace
 	for i := range clients {
@@ -152,8 +154,8 @@ func TestReadWhileItChanges(t *testing.T) {
 	}
 }
 
-// TestWaitWhileItChanges checks that a client that blocks on a list while another client fills it is served with all
-// its keys locked. Race builds verify the locks.
+// TestWaitWhileItChanges makes one client block on a list while another client fills the list. The blocked client must be
+// served with all its keys locked. Race builds verify the locks.
 func TestWaitWhileItChanges(t *testing.T) {
 	r := newRig(t)
 	wait, push := resp.AppendRequest(nil, "blmove", "source", "target", "left", "left", "0"), resp.AppendRequest(nil, "rpush", "source", "a")

@@ -53,7 +53,8 @@ func (w *worker) resolveChanges() {
 	}
 }
 
-// noteSwap fails the transactions that watch a key which SWAPDB has moved, even if it is moved back. All keys are locked.
+// noteSwap fails a transaction if SWAPDB has moved one of its watched keys, even if the key is later moved back. All keys
+// are locked.
 func (w *worker) noteSwap(a, b uint16) {
 	srv := w.server
 	srv.swaps[a]++

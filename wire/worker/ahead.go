@@ -6,7 +6,7 @@ import "github.com/pandabeardb/panda/slab"
 // Most of the cost of a pipelined request is waiting for two cache lines, those of its bucket and its item.
 //
 // Ahead is only a hint. A wrong guess, such as a line of a value mistaken for a command, wastes a
-// prefetch. A key that is missing from it is hashed when its request runs.
+// prefetch. A key that is missing from Ahead is hashed when its request runs.
 type Ahead struct {
 	Keys  [AheadMax]slab.Key
 	Count int

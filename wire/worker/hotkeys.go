@@ -12,9 +12,9 @@ import (
 // that no pattern in a pipeline can bias the sample.
 //
 // Samples go into a space-saving sketch (Metwally et al. 2005) made of sets of eight counters. A key
-// without a counter takes over the smallest one in its set and inherits its count, which is then the
-// bound on its overestimate. Counters identify keys by hash, and only the hotNames highest store the
-// key itself. Counts are halved every ten seconds, so that old activity fades.
+// without a counter takes over the smallest one in its set and inherits that counter's count. The inherited count is
+// the most by which the key can be overestimated. Counters identify keys by hash, and only the highest counters
+// (hotNames of them) store the key itself. Counts are halved every ten seconds, so that old activity fades.
 //
 // Sampling costs a request one instruction and a branch. A loop's sketch takes 34 KB, and exists only
 // if Env.SampleKeys is set.

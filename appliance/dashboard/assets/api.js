@@ -50,7 +50,7 @@ export const integer = reply => reply?.integer === undefined ? null : Number(rep
 
 const protocols = {
   redis: { title: "Redis", user: "", hint: "Leave the user empty for the default user.", flag: "--redis-listen" },
-  mysql: { title: "MySQL", user: "root", hint: "The server sees a client on its own host.", flag: "--mysql" },
+  mysql: { title: "MySQL", user: "root", hint: "The console connects from the server's own host.", flag: "--mysql" },
 };
 
 // withLogin makes a page that shows the result of `render` to a logged-in account. The first time, it tries the

@@ -53,8 +53,8 @@ export function select(label, options, value, onchange) {
   return element;
 }
 
-// table shows rows. A column has a name, a function cell, and optionally kind (CSS classes), sort ("ascending" or
-// "descending") and onsort.
+// table shows rows. A column has a `name` and a function `cell`. It may also have `kind` (CSS classes), `sort`
+// ("ascending" or "descending") and `onsort`.
 export function table(columns, rows) {
   const heading = c => h("th." + (c.kind ?? ""), { scope: "col", "aria-sort": c.sort }, c.onsort ? button(c.name, c.onsort, "plain") : c.name);
   return h("div.scroll", { tabIndex: 0, "data-key": "table " + columns[0]?.name },

@@ -84,7 +84,7 @@ export const keys = withLogin("redis", async (root, page) => {
   fill(root, form("toolbar", restart, await databaseSelect(db, value => { db = value; restart(); }),
     select("Type", [["", "All types"], ...Object.keys(types).map(t => [t, t])], "", value => { type = value; restart(); }),
     pattern, h("button.primary", "Find"), page.account), h("div.split", h("div.card.flush", list, footer), detail));
-  fill(detail, empty("No key is chosen", "Choose one from the list. The arrow keys move through it."));
+  fill(detail, empty("No key is selected", "Choose one from the list. The arrow keys move through it."));
   if (page.parameters.has("key")) showKey(detail, db, atob(page.parameters.get("key")), restart);
   await restart();
 });
@@ -106,7 +106,7 @@ async function showKey(root, db, name, deleted) {
     });
     const expire = () => {
       const input = h("input", { type: "number", min: 1, step: 1, value: ttl > 0 ? ttl : "" });
-      ask("Time to live", h("label.field", "Seconds, or nothing to keep the key", input), "Save", () => (input.value ? run("EXPIRE", input.value) : run("PERSIST")).then(reload));
+      ask("Time to live", h("label.field", "Seconds (leave empty for no expiry)", input), "Save", () => (input.value ? run("EXPIRE", input.value) : run("PERSIST")).then(reload));
     };
     content = [h("div.toolbar", typeBadge(type), title, h("div.toolbar", button("Refresh", reload), button("Set TTL", expire), button("Delete", remove, "danger"))),
       facts([["Length", type === "string" ? bytes(length) : exact(length)], ["Memory", bytes(size)], ["Expires", ttl === null ? "–" : ttl >= 0 ? "in " + span(ttl) : "never"]]),

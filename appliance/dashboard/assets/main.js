@@ -51,7 +51,7 @@ async function route() {
   };
   const page = {
     signal, report: node.report, parameters: new URLSearchParams(query), onReport: listen("report"), onTheme: listen("theme"), reload: route,
-    // every refreshes an element periodically, and shows an error in its place.
+    // The function `every` refreshes an element periodically. If that fails, it shows the error instead.
     every: (element, work) => repeat(pollMS, signal, () => work().catch(error => fill(element, errorNotice(error)))),
   };
   const root = h("div.stack");

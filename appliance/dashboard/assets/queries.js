@@ -36,9 +36,9 @@ export const statements = withLogin("mysql", (root, page) => {
       number("Errors", "errors", s => s.errors ? h("span.toned.critical", count(s.errors)) : "0", "optional"),
     ], rows.slice(0, statementsShown)), rows.length > statementsShown && h("p.empty", `${exact(rows.length - statementsShown)} more; use the filter.`));
   };
-  const reset = () => ask("Reset the statistics", h("p", "This forgets all fingerprints, for every user of the console."), "Reset", () => load(true));
+  const reset = () => ask("Reset the statistics", h("p", "This clears the statistics of all statements, for every user of the console."), "Reset", () => load(true));
   fill(root, h("div.toolbar", filter, note, button("Reset", reset), page.account), h("div.card.flush", list),
-    h("p.muted", "Statements that differ only in their literals count as one. Rows read is the mean for one execution. Choose a statement to see its plan."));
+    h("p.muted", "Statements that differ only in their literals count as one. The number of rows read is the mean per execution. Choose a statement to see its plan."));
   page.every(list, load);
 });
 
@@ -64,7 +64,7 @@ export const locks = withLogin("mysql", (root, page) => {
       { name: "Waiting", cell: w => [who(find(w.waiter)), h("div.toned.warning", `${span(find(w.waiter).time)} for a ${w.kind} lock`)] },
       { name: "Its statement", kind: "value", cell: w => h("span", doing(find(w.waiter))) },
       { name: "Blocked by", cell: w => who(find(w.blocker)) },
-      { name: "Which is doing", kind: "value", cell: w => h("span", doing(find(w.blocker))) },
+      { name: "Blocker's activity", kind: "value", cell: w => h("span", doing(find(w.blocker))) },
       { name: "Action", cell: w => killButton(find(w.blocker)) },
     ], reply.waits));
     refresh(running, processes.length === 0 ? empty("No other connections") : table([

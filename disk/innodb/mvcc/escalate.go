@@ -150,8 +150,8 @@ func (t *Trx) mergeClass(class lockClass, locks []heldLock) {
 	}
 }
 
-// endsLater reports whether a range that ends at a covers more than one that ends at b. A shorter key covers all keys
-// that begin with it.
+// endsLater compares two upper bounds, and reports whether `a` extends a range further than `b` does. A shorter key
+// covers all keys that begin with it.
 func (x *Index) endsLater(a [][]byte, aOpen bool, b [][]byte, bOpen bool) bool {
 	if order := x.compare(a, b); order != 0 {
 		return order > 0

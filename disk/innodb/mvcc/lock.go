@@ -67,8 +67,8 @@ func (x *Index) LockCount() int { return x.recordLocks.Len() + len(x.rangeLocks)
 const recentRangeLocks = 64
 
 // holdsLock reports whether a transaction holds a row lock of at least the given strength. While no transaction
-// waits, it searches only the newest range locks, because a transaction that changes many rows has many of them and
-// a duplicate lock is harmless.
+// waits, it searches only the newest range locks, because a transaction that changes many rows has many range locks,
+// and a duplicate lock is harmless.
 func (x *Index) holdsLock(of *Trx, key [][]byte, exclusive bool) bool {
 	if p, ok := x.findRecordLock(key); ok && (p.exclusive == of || !exclusive && slices.Contains(p.shared, of)) {
 		return true
@@ -82,8 +82,8 @@ func (x *Index) holdsLock(of *Trx, key [][]byte, exclusive bool) bool {
 	})
 }
 
-// eachConflict visits every other transaction that holds a conflicting lock on a row, or is queued for one earlier. It
-// stops when the callback returns false.
+// eachConflict visits every other transaction that holds a conflicting lock on a row, or is ahead in the queue for such
+// a lock. It stops when the callback returns false.
 func (x *Index) eachConflict(of *Trx, key [][]byte, exclusive bool, each func(*Trx) bool) (more bool) {
 	if p, ok := x.findRecordLock(key); ok {
 		if p.exclusive != nil && p.exclusive != of && !each(p.exclusive) {

@@ -15,11 +15,12 @@ type Store struct {
 	MaxBytes int64
 	// SharedBytes counts that memory for all stores that share MaxBytes. It may be nil.
 	SharedBytes *atomic.Int64
-	// SpillBytes is the memory of changes above which a transaction should move them to the pages.
+	// SpillBytes limits the memory of a transaction's changes. Above it, the transaction should spill, that is, move its
+	// changes to the pages.
 	SpillBytes int64
-	// HistoryBytes is the memory of old versions above which commits should write undo records instead.
+	// HistoryBytes limits the memory of old versions. Above it, commits should write undo records instead.
 	HistoryBytes int64
-	// LockBytes is the memory of a transaction's locks above which neighbouring ones are merged.
+	// LockBytes limits the memory of a transaction's locks. Above it, neighbouring locks are merged.
 	LockBytes int64
 	// WakePurge is called when all read views see the commit that was given to PurgeAfter. The latch is held.
 	WakePurge func()

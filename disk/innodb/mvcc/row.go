@@ -2,8 +2,8 @@ package mvcc
 
 import "math"
 
-// A VersionChain holds a row's versions, from the newest back to the one that the pages hold or held when the chain
-// was created.
+// A VersionChain holds a row's versions, newest first. The oldest is the version that is in the pages, or that was
+// there when the chain was created.
 type VersionChain struct {
 	Key    [][]byte // the clustered key
 	table  *TableVersions
@@ -42,7 +42,7 @@ func (v *Version) InPages() bool { return v.inPages }
 // Older returns the version that an uncommitted one replaces.
 func (v *Version) Older() *Version { return v.older }
 
-// has reports whether the row exists in this version and has an index entry.
+// The method `has` reports whether the row exists in this version and has an index entry.
 func (v *Version) has(x *Index, s *indexEntry) bool { return v.Values != nil && v.entries[x.at] == s }
 
 // An indexEntry is a key that a changed row has or had in an index.
@@ -76,8 +76,8 @@ func (r *VersionChain) Committed() *Version {
 	return v
 }
 
-// visible returns the version that a read view sees. blocked reports that another transaction has an uncommitted
-// newer one.
+// visible returns the version that a read view sees. The result `blocked` reports that another transaction has a newer,
+// uncommitted version.
 func (r *VersionChain) visible(view *ReadView) (v *Version, blocked bool) {
 	for v = r.newest; v != nil; v = v.older {
 		switch {
@@ -167,8 +167,8 @@ func (r *VersionChain) setStored(values [][]byte) {
 	r.addEntries(r.newest, len(r.table.versionIndexes), nil)
 }
 
-// entryUse reports whether some, and whether all, versions have an index entry. It examines the versions from the
-// newest back to the committed one, because a rollback to a savepoint can restore any of them.
+// entryUse reports whether any version has an index entry, and whether all versions have it. It examines the versions
+// from the newest back to the committed one, because a rollback to a savepoint can restore any of them.
 func (r *VersionChain) entryUse(x *Index, s *indexEntry) (some, all bool) {
 	all = true
 	for v := r.newest; ; v = v.older {

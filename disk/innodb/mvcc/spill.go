@@ -52,8 +52,9 @@ func (s *Store) canPurgeUndo() bool { return s.purgeSeq != 0 && s.purgeSeq-1 <= 
 
 // A storedState says whether a table's pages hold records that some readers must not see.
 type storedState struct {
-	// StoredWriter returns the ID of the active transaction whose change in the pages locks a row, or adds or removes
-	// the entry of a secondary index. It returns 0 if there is none. The latch is held exclusively.
+	// StoredWriter returns the ID of the active transaction that implicitly locks a row by having changed it in the pages.
+	// For a secondary index, the change must have added or removed the entry. It returns 0 if there is none. The latch is
+	// held exclusively.
 	StoredWriter func(order int, key [][]byte) uint64
 
 	writers       []*Trx        // the active transactions with changes in the pages

@@ -21,8 +21,8 @@ func (r *TableVersions) eachTableConflict(wanted tableLock, each func(*Trx) bool
 	return true
 }
 
-// AcquireTable takes an intention lock or, with whole, a table lock. If it waited, the table may have been replaced
-// meanwhile. The latch is held, except while waiting.
+// AcquireTable takes an intention lock or, if `whole` is set, a table lock. If it waited, the table may have been
+// replaced meanwhile. The latch is held, except while waiting.
 func (t *Trx) AcquireTable(r *TableVersions, whole, exclusive bool) (waited bool, err error) {
 	wanted := tableLock{t, whole, exclusive}
 	if slices.Contains(r.tableLocks, wanted) {

@@ -40,9 +40,9 @@ type Index struct {
 	soleHolder  *Trx // the holder of all range locks; nil: there are several
 }
 
-// AddIndex adds an index, the clustered one first. distinct is the number of leading key fields that are unique, or
-// 0. compare orders keys by the fields that both have. key builds the index key from a row's values and its
-// clustered key.
+// AddIndex adds an index, the clustered one first. The parameter `distinct` is the number of leading key fields that
+// are unique, or 0. The function `compare` orders two keys by their common fields. The function `key` builds the index
+// key from a row's values and its clustered key.
 func (r *TableVersions) AddIndex(distinct int, compare func(a, b [][]byte) int, key func(values, row [][]byte) [][]byte) *Index {
 	o := &Index{versions: r, at: len(r.versionIndexes), UniqueFields: distinct, compare: compare, key: key}
 	o.changed = memory.NewTree(o.less)
@@ -106,8 +106,8 @@ func (r *TableVersions) NewChain(key, values [][]byte) *VersionChain {
 	return &both.VersionChain
 }
 
-// Track prepares a row for a change. row is its chain, or nil. stored holds its values in the pages, which are used
-// unless the chain has newer ones.
+// Track prepares a row for a change. row is its chain, or nil. The parameter `stored` holds its values in the pages,
+// which are used unless the chain has newer ones.
 func (r *TableVersions) Track(row *VersionChain, key, stored [][]byte) *VersionChain {
 	if row == nil {
 		return r.NewChain(key, stored)
@@ -197,7 +197,8 @@ func (x *Index) FirstChanged(from [][]byte, open bool, p *Probe) (key [][]byte) 
 	return key
 }
 
-// Preceding returns the key of the last changed row before key, or at key if open. It returns nil if there is none.
+// Preceding returns the key of the last changed row before key, or at key if `open` is set. It returns nil if there is
+// none.
 func (x *Index) Preceding(key [][]byte, open bool) (last [][]byte) {
 	edge := edgeBefore
 	if open {

@@ -71,5 +71,6 @@ func PutBlob(p, part []byte) {
 // SetNextBlob links a BLOB page to the next one.
 func SetNextBlob(p []byte, no uint32) { PutUint32(p[DataOffset+4:], no) }
 
-// OwnsBlob reports whether a reference owns its pages. In MySQL, a delete-marked record can have passed them to another.
+// OwnsBlob reports whether a reference owns its pages. In MySQL, a delete-marked record can have passed its pages to
+// another record.
 func OwnsBlob(reference []byte) bool { return reference[12]&0x80 == 0 }

@@ -75,7 +75,7 @@ func FirstNode(list []byte) Address { return address(list[listFirst:]) }
 func Uint32(b []byte) uint32       { return u32(b, 0) }
 func PutUint32(b []byte, n uint32) { binary.BigEndian.PutUint32(b, n) }
 
-// Link appends a node to a list. at returns the bytes at an address.
+// Link appends a node to a list. The callback `at` returns the bytes at an address.
 func Link(list []byte, node Address, at func(Address) []byte) {
 	last := address(list[listLast:])
 	putAddress(at(node), last)

@@ -48,8 +48,8 @@ func (s *Locator) Collect(p []byte, after int) error {
 	return ErrList
 }
 
-// Locate calls found with the FieldLocation of each field that has a target. ok is false if such a field is stored off-page
-// in some record, or if a record is damaged.
+// Locate calls the callback `found` with the FieldLocation of each field that has a target. ok is false if such a field is
+// stored off-page in some record, or if a record is damaged.
 func (s *Locator) Locate(l *Layout, p []byte, found func(target int, at FieldLocation)) (ok bool) {
 	s.used = 0
 	starts, offset, nullBit := &s.Origins, int32(0), 0

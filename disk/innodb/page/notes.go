@@ -47,7 +47,7 @@ var (
 	spaceParts = []part{
 		{4, "space"}, {4, "unused"}, {4, "pages"}, {4, "pages from here on were never used:"}, {4, "flags"}, {4, "single pages in use"},
 		{16, "list of free extents"}, {16, "list of fragment extents with free pages"}, {16, "list of full fragment extents"}, {8, "next segment"},
-		{16, "list of full pages of inodes"}, {16, "list of pages of inodes with room"},
+		{16, "list of full inode pages"}, {16, "list of inode pages with free slots"},
 	}
 	trxParts        = []part{{8, "upper bound of transaction IDs"}, {4, "segment: space"}, {4, "page"}, {2, "offset"}}
 	dictionaryParts = []part{
@@ -56,7 +56,7 @@ var (
 	}
 	undoParts  = []part{{2, "kind of undo log"}, {2, "newest record at"}, {2, "free from"}, {12, "neighbours"}, {2, "state"}, {2, "last log at"}}
 	blobParts  = []part{{4, "bytes here"}, {4, "next page"}}
-	inodeParts = []part{{8, "segment"}, {4, "pages in use of extents that are not full"}, {16, "list of free extents"}, {16, "list of extents with room"}, {16, "list of full extents"}, {4, "magic"}}
+	inodeParts = []part{{8, "segment"}, {4, "used pages in partly filled extents"}, {16, "list of free extents"}, {16, "list of extents with room"}, {16, "list of full extents"}, {4, "magic"}}
 )
 
 const (

@@ -176,8 +176,8 @@ func (k *Packer) deflate(fields int) []byte {
 	return binary.BigEndian.AppendUint32(k.out.Bytes(), adler32.Checksum(k.in))
 }
 
-// PackedRecordMax returns the size of the longest record with the given number of fields that fits a compressed page
-// even if it does not compress.
+// PackedRecordMax returns the maximum size of a record with the given number of fields. A record of that size fits a
+// compressed page even if its data is incompressible.
 func PackedRecordMax(size, fields int) int {
 	const streamOverhead = 32
 	return size - indexData - streamOverhead - 2*(fields+1) - zipSpare

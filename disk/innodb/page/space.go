@@ -99,8 +99,8 @@ func NewSpace(p []byte, space, pages, flags uint32) {
 	}
 }
 
-// AllocInode assigns a page's first free inode to a segment. used is how many were in use before; offset is 0 if the
-// page is full. len(p) must be the page size on disk.
+// AllocInode assigns a page's first free inode to a segment. The result `used` is how many were in use before; offset
+// is 0 if the page is full. len(p) must be the page size on disk.
 func AllocInode(p []byte, segment uint64) (offset, used int) {
 	for i := range InodesPerPage(len(p)) {
 		at := inodesOffset + i*inodeSize

@@ -74,8 +74,8 @@ func (f *recordFormat) setOwned(p []byte, origin, owned int) {
 	p[origin-f.head] = p[origin-f.head]&0xf0 | byte(owned)
 }
 
-// AppendCompact appends a COMPACT leaf record: extra header bytes and then the values; nil is NULL. apart marks the
-// values that end in a Reference and may be nil.
+// AppendCompact appends a COMPACT leaf record: extra header bytes and then the values; nil is NULL. The slice `apart`
+// marks the values that end in a Reference and may be nil.
 func (l *Layout) AppendCompact(dst []byte, values [][]byte, apart []bool) (_ []byte, extra int) {
 	var few [8]byte // enough for most records
 	var some [32]byte
@@ -175,7 +175,7 @@ const DoublewritePages = doublewritePages
 // Infimum returns the origin of the infimum record.
 func Infimum(p []byte) int { return formatOf(p).infimum }
 
-// Insert inserts a record after the one at previous. It returns false if the page is full.
+// Insert inserts a record after the record at the offset `previous`. It returns false if the page is full.
 func Insert(p []byte, previous int, record []byte, extra int) bool {
 	h, f := ParseIndex(p), formatOf(p)
 	if !f.fits(h.HeapTop-f.heap+len(record), h.Heap-2+1) {
@@ -188,8 +188,8 @@ func Insert(p []byte, previous int, record []byte, extra int) bool {
 	return true
 }
 
-// InsertInFreed inserts a leaf record after the one at previous, in the space of the record that was deleted last. It
-// returns false if that space is too small. l has all fields of the index.
+// InsertInFreed inserts a leaf record after the record at the offset `previous`, in the space of the record that was
+// deleted last. It returns false if that space is too small. l has all fields of the index.
 func (l *Layout) InsertInFreed(p []byte, previous int, record []byte, extra int) bool {
 	f, free := formatOf(p), u16(p, freeOffset)
 	if free < f.heap+f.head || free > Size-TrailerSize {
@@ -222,7 +222,7 @@ func (f *recordFormat) link(p []byte, previous, origin, heapNumber int) {
 	f.own(p, origin)
 }
 
-// own counts a new record in its directory slot, and splits the slot if it has too many.
+// The method `own` counts a new record in its directory slot, and splits the slot if it has too many.
 func (f *recordFormat) own(p []byte, origin int) {
 	owner := origin
 	for f.owned(p, owner) == 0 {
@@ -264,7 +264,7 @@ func (r Record) MarkDeleted(compact bool) {
 	r.Bytes[r.Extra-head] |= infoDeleted
 }
 
-// redundantExtent is extent for a REDUNDANT record, which stores its own offsets.
+// redundantExtent is like `extent`, for a REDUNDANT record, which stores its own offsets.
 func redundantExtent(p []byte, origin int) (start, end int, err error) {
 	count := u16(p, origin-4) >> 1 & 0x3ff
 	if p[origin-3]&1 != 0 {

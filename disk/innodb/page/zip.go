@@ -249,7 +249,7 @@ func (u *Unpacker) measure(origin int, extra []byte) bool {
 	return at <= Size-TrailerSize && (u.trx < 0 || u.trxAt+trxBytes <= at)
 }
 
-// measurePlaced is measure for a record that is already in the page.
+// measurePlaced is like `measure`, for a record that is already in the page.
 func (u *Unpacker) measurePlaced(origin int) bool {
 	n := min(len(u.extra), origin-extraSize-indexData)
 	for i := range n {
@@ -258,7 +258,7 @@ func (u *Unpacker) measurePlaced(origin int) bool {
 	return u.measure(origin, u.extra[:n])
 }
 
-// gaps calls part with each piece of the measured record that is in the stream or the log.
+// The method `gaps` calls the callback with each piece of the measured record that is in the stream or the log.
 func (u *Unpacker) gaps(origin int, part func(from, to int) bool) bool {
 	at, trx := origin, u.trx >= 0
 	for _, end := range u.extern {

@@ -281,8 +281,8 @@ func (l *Log) Checkpoint() error {
 	return err
 }
 
-// CheckpointAt records that the changes before an LSN, where a group ends, are in the data files, so that recovery
-// starts there. Appending continues meanwhile.
+// CheckpointAt records that all changes before an LSN are in the data files, so that recovery starts at that LSN. The
+// LSN must be the end of a group. Appending continues meanwhile.
 func (l *Log) CheckpointAt(lsn uint64) error {
 	if err := l.SyncTo(lsn); err != nil {
 		return err

@@ -7,8 +7,8 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/page"
 )
 
-// checkAges fails if the system tablespace and the redo log cannot be of the same moment, because one is an older copy.
-// flushed is the tablespace's flush LSN, and the log has the changes from checkpoint to end.
+// checkAges fails if the system tablespace and the redo log do not belong together, because one is an older copy. The
+// parameter `flushed` is the tablespace's flush LSN, and the log has the changes from checkpoint to end.
 func checkAges(system *Files, flushed, checkpoint, end uint64) error {
 	p := dio.Aligned(page.Size)
 	lsnOf := func(no uint32) (uint64, error) {

@@ -20,7 +20,7 @@ var errExtents = errors.New("the space's lists of free pages are broken")
 // Err is the first error.
 func (a *Allocator) Err() error { return a.err }
 
-// at returns the bytes at an address in the mini-transaction's copy of the page.
+// The method `at` returns the bytes at an address in the mini-transaction's copy of the page.
 func (a *Allocator) at(place page.Address) []byte {
 	d, err := a.W.Modify(a.Space, place.Page)
 	if err != nil || place.Offset < page.DataOffset || place.Offset > page.Size-page.TrailerSize {
@@ -84,7 +84,7 @@ func segmentID(inode []byte) uint64 {
 	return uint64(page.Uint32(inode))<<32 | uint64(page.Uint32(inode[4:]))
 }
 
-// take allocates an extent's first free page. full reports whether it was the last.
+// take allocates an extent's first free page. The result `full` reports whether it was the last free page.
 func (a *Allocator) take(extent page.Address) (no uint32, full bool) {
 	i, taken := page.AllocPage(a.at(extent))
 	if i < 0 {

@@ -126,7 +126,7 @@ func (a *Allocation) walkList(name string, base []byte, visit func(node page.Add
 		previous, node = node, parseAddress(links[nodeNextAt:])
 	}
 	if n != length || previous != parseAddress(base[listLastAt:]) {
-		a.fail(0, "the list of %s has %d nodes, but its header says %d or names another last node", name, n, length)
+		a.fail(0, "the list of %s does not match its header in its length (%d nodes; the header says %d) or in its last node", name, n, length)
 	}
 }
 

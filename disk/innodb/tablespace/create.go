@@ -58,8 +58,8 @@ func (j *Files) openMode() dio.Mode {
 	return dio.Direct
 }
 
-// bytesFor returns the size of a file with the given number of pages. MySQL ignores what follows the last whole
-// megabyte of a larger file, and extents of compressed pages may not fill that megabyte.
+// bytesFor returns the size of a file with the given number of pages. MySQL rounds the size of a larger file down to
+// whole megabytes, and extents of compressed pages may end within a megabyte.
 func (j *Files) bytesFor(pages uint32) int64 {
 	const megabyte = 1 << 20
 	size := max(int64(pages)*int64(j.PageSize()), fileBytesMin)

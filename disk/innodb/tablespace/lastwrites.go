@@ -114,8 +114,8 @@ func (w *LastWrites) Close() error {
 }
 
 // FindOutdated returns the name of a table's file that lacks its last recorded write, or "". It must run before
-// recovery, which would give old pages new LSNs. absent lists, in order, the IDs of the recorded tablespaces that have
-// no file.
+// recovery, which would give old pages new LSNs. The result `absent` lists, in order, the IDs of the recorded tablespaces that
+// have no file.
 func FindOutdated(folder dio.FS) (name string, absent []uint32, err error) {
 	w, err := openLastWrites(folder, dio.ReadOnly)
 	if errors.Is(err, fs.ErrNotExist) {

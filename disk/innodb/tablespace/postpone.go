@@ -16,8 +16,8 @@ func (p Postponed) Run(w *Writer) error {
 	return a.err
 }
 
-// postpones frees the full extents of a segment, as far as Writer.ExtentsMax allows. If some remain, it postpones finish
-// and returns true.
+// The method `postpones` frees the full extents of a segment, as far as Writer.ExtentsMax allows. If some remain, it
+// postpones the callback `finish` and returns true.
 func (a *Allocator) postpones(s page.Segment, finish func(a *Allocator)) bool {
 	full := a.at(page.Address{Page: s.Page, Offset: s.Offset})[page.InodeFull:]
 	for w := a.W; a.err == nil && page.FirstNode(full).Page != page.None; w.extentsFreed++ {

@@ -43,7 +43,7 @@ var errTorn = errors.New("the page is damaged, and the doublewrite buffer has no
 
 // RecoverLog performs crash recovery: it replays the redo log and repairs torn pages. The directory is then in the
 // state of a clean shutdown. crashed reports whether recovery was needed. If the log has changes for spaces without a
-// file, confirm is called with their IDs before the log is emptied. writes may be nil.
+// file, confirm is called with their IDs before the log is emptied. The parameter `writes` may be nil.
 func RecoverLog(folder dio.FS, names []string, writes *LastWrites, confirm func(skipped []uint32) error) (crashed bool, err error) {
 	log, err := redo.Open(folder)
 	if err != nil {
@@ -155,8 +155,8 @@ func (r *recovery) isUsableCopy(files *Files, no uint32, p []byte) bool {
 	return page.LSN(p) >= r.checkpoint && files.isIntact(no, p)
 }
 
-// repairTornPages restores torn pages that have no redo records from the doublewrite buffer, before recovery reuses
-// that buffer.
+// repairTornPages repairs the torn pages that have no redo records. It copies them from the doublewrite buffer, before
+// recovery reuses that buffer.
 func (r *recovery) repairTornPages() error {
 	p := dio.Aligned(page.Size)
 	for i := range uint32(page.DoublewritePages) {

@@ -77,7 +77,7 @@ func (j *Files) ReadVec(buffers [][]byte, offset int64) (n int, err error) {
 	return n, io.EOF
 }
 
-// splitBuffers splits buffers after at bytes.
+// splitBuffers splits buffers at the given byte offset.
 func splitBuffers(buffers [][]byte, at int64) (here, rest [][]byte) {
 	for i, b := range buffers {
 		if int64(len(b)) > at {
@@ -90,7 +90,7 @@ func splitBuffers(buffers [][]byte, at int64) (here, rest [][]byte) {
 	return buffers, nil
 }
 
-// has reports whether a page is within the files, which TRUNCATE can shorten.
+// The method `has` reports whether a page is within the files, which TRUNCATE can shorten.
 func (j *Files) has(no uint32) bool {
 	size, err := j.Size()
 	return err == nil && (int64(no)+1)*int64(j.PageSize()) <= size
@@ -207,7 +207,7 @@ func CheckPage(no uint32, p []byte, sum uint32) error {
 
 func checkNumber(no uint32, p []byte) error {
 	if page.Number(p) != no && !page.IsZero(p) {
-		return fmt.Errorf("%w: it says that it is page %d", buffer.ErrMisplaced, page.Number(p))
+		return fmt.Errorf("%w: its header has the page number %d", buffer.ErrMisplaced, page.Number(p))
 	}
 	return nil
 }

@@ -62,7 +62,7 @@ func (d *deflated) Read(b []byte) (int, error) {
 		d.page = p
 		data := p.Data[:d.space.Compressed]
 		if t := page.TypeOf(data); t != page.TypeZBlob && t != page.TypeZBlobNext {
-			return 0, fmt.Errorf("%s: page %d: %w: the page is of the kind %q", d.space.Name(), d.no, ErrCorruptBlob, t)
+			return 0, fmt.Errorf("%s: page %d: %w: the page has the type %q", d.space.Name(), d.no, ErrCorruptBlob, t)
 		}
 		if d.part, d.no, err = page.DeflatedBlob(data, d.offset); err != nil {
 			return 0, fmt.Errorf("%s: page %d: %w", d.space.Name(), p.No, err)

@@ -161,7 +161,7 @@ func appendID(dst []byte, n uint64) []byte {
 	return binary.BigEndian.AppendUint32(appendNumber(dst, uint32(n>>32)), uint32(n))
 }
 
-// A decoder reads a record. After the end of its bytes it returns zeros and sets short.
+// A decoder reads a record. After the end of its bytes it returns zeros and sets its field `short`.
 type decoder struct {
 	rest  []byte
 	short bool

@@ -107,8 +107,8 @@ func eachRecord(s Source, table string, each func(r record)) error {
 	})
 }
 
-// Load reads the grant tables. before is the snapshot that preceded an account management statement, or nil for a
-// full reload as by FLUSH PRIVILEGES.
+// Load reads the grant tables. The parameter `before` is the snapshot that preceded an account management statement, or
+// nil for a full reload as by FLUSH PRIVILEGES.
 func Load(s Source, before *Accounts) (*Accounts, error) {
 	a := &Accounts{loadOrder: map[string]int{}}
 	routines := map[string][]objectGrant{}

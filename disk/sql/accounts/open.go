@@ -2,7 +2,8 @@ package accounts
 
 import "slices"
 
-// administrative holds the global privileges that let an account stop the server, or read or change the grant tables.
+// The constant `administrative` holds the global privileges that let an account stop the server, or read or change the
+// grant tables.
 // That includes indirect access through files and through other definers' programs.
 const administrative = Select | Insert | Update | Delete | Drop | Alter | Trigger | Shutdown | File | GrantOption | Super | CreateUser | ReplicationSlave
 
@@ -12,7 +13,8 @@ func (l *Login) NeedsCredentials() bool {
 	return l.Password != "" || !byPassword || l.TLS.Type == "X509" || l.TLS.Type == "SPECIFIED"
 }
 
-// Logins reports whether some account needs credentials (login), and whether a privileged account needs none (open).
+// Logins has two results: `login` is true if some account needs credentials, and `open` is true if a privileged account
+// needs none.
 // Privileged means having an administrative privilege, or any privilege within one of the schemas. The parameter
 // `guarded` may name a user whose clients the caller authenticates itself.
 func (a *Accounts) Logins(schemas []string, guarded string) (login, open bool) {

@@ -35,8 +35,8 @@ func newIndexWalk(s Session, source *planner.Source, index, step int, zone *time
 	return w
 }
 
-// after calls the callback for each row that follows last, or for every row if last is nil. The callback may keep the
-// rows.
+// The method `after` calls the callback for each row that follows the row `last`, or for every row if `last` is nil.
+// The callback may keep the rows.
 func (w *indexWalk) after(last *disk.Row, each func(*disk.Row) error) error {
 	if w.index < 0 {
 		return w.inStorageOrder(last, each)

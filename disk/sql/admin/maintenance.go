@@ -145,8 +145,8 @@ func maintainTable(s Session, action ast.AdminAction, source *planner.Source, re
 	return []string{"status: OK"}
 }
 
-// scanAllIndexes reads every row through every index. zero reports whether an AUTO_INCREMENT column contains 0,
-// which is never generated.
+// scanAllIndexes reads every row through every index. The result `zero` reports whether an AUTO_INCREMENT column
+// contains 0, which is never generated.
 func scanAllIndexes(s Session, source *planner.Source) (zero bool, err error) {
 	for i := -1; i < len(source.Table.Indexes); i++ {
 		if i >= 0 && (!source.Table.Indexes[i].Ordered() || source.IsDisabled(&source.Table.Indexes[i])) {

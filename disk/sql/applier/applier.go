@@ -17,7 +17,8 @@ const StartOfLog = "/"
 // Options configure an Applier.
 type Options struct {
 	RowOptions
-	// Start is the position of the first event. If its Mark is set, the group there is in doubt.
+	// Start is the position of the first event. If its Mark is set, the group at that position is in doubt: it may have
+	// been partly applied.
 	Start disk.SourcePosition
 	// StoresPosition makes each commit store the position, so that the applier can resume after a crash.
 	StoresPosition bool
@@ -391,8 +392,8 @@ func (a *Applier) Abort(cause error) (err error) {
 	return err
 }
 
-// skips reports whether slave_skip_errors covers an error. An error that may have rolled back other groups is not
-// skipped; the caller retries those groups without merging.
+// The method `skips` reports whether slave_skip_errors covers an error. An error that may have rolled back other groups
+// is not skipped; the caller retries those groups without merging.
 func (a *Applier) skips(c errno.Code) bool {
 	return a.options.SkipErrors.Has(c) && !a.interrupted() && c != errno.SlaveFatalError && !(a.merged > 0 && mayEndTransaction(c))
 }

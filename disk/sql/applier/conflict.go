@@ -62,8 +62,8 @@ func (w *rowWriter) applyChecked(events []rowEvent, images []byte) error {
 
 func isSameValue(a, b []byte) bool { return (a == nil) == (b == nil) && slices.Equal(a, b) }
 
-// displacing calls write to store a row. While that fails with a duplicate key, it reports the conflict, deletes the
-// other row and retries.
+// The method `displacing` calls the callback `write` to store a row. While that fails with a duplicate key, it reports
+// the conflict, deletes the other row and retries.
 func (w *rowWriter) displacing(c Conflict, row [][]byte, write func() error) error {
 	for {
 		err := write()

@@ -60,7 +60,7 @@ func (f *Filter) passesTables(defaultSchema string, tables ...*ast.TableName) bo
 	return len(tables) == 0 || len(f.DoTables)+len(f.WildDoTables) == 0
 }
 
-// passesSchemaDDL decides about CREATE, ALTER and DROP DATABASE, to which the patterns for whole databases apply.
+// passesSchemaDDL filters CREATE, ALTER and DROP DATABASE. The patterns for whole databases apply to these statements.
 func (f *Filter) passesSchemaDDL(schema string) bool {
 	return f.passesSchema(schema) &&
 		(matchesAny(f.WildDoTables, schema+".") || !matchesAny(f.WildIgnoreTables, schema+".") && len(f.WildDoTables) == 0)

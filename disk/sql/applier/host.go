@@ -18,11 +18,11 @@ var ErrSkipTable = errors.New("the table is not replicated")
 // A RowHost is the session in which row events are applied.
 type RowHost interface {
 	Txn() *txn.Txn
-	// RunRows runs do as one statement. h and flags are those of its first row event.
+	// RunRows runs the callback as one statement. h and flags are those of its first row event.
 	RunRows(h binlog.Header, flags uint16, do func() error) error
 	// OpenForRows locks and opens a permanent base table for writing.
 	OpenForRows(schema, name string) (*planner.Source, error)
-	// RowChanged counts and logs a change. before or after is nil for an insert or a delete.
+	// RowChanged counts and logs a change. The row `before` is nil for an insert, and the row `after` is nil for a delete.
 	RowChanged(table *planner.Source, before, after [][]byte) error
 	// MySQLError maps an error of a storage engine.
 	MySQLError(err error) *errno.Error

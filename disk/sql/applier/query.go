@@ -96,7 +96,7 @@ func (a *Applier) runQuery() error {
 	return failure(actual, "Error '%s' on query. Default database: '%s'. Query: '%s'", actual.Text, q.Schema, q.Text)
 }
 
-// An outcome is what admit decided about the current statement.
+// An outcome is what the method `admit` decided about the current statement.
 type outcome struct {
 	filtered  bool
 	refusal   error
@@ -158,8 +158,8 @@ func (a *Applier) admit(statement ast.Statement) (bool, error) {
 	return a.outcome.refusal == nil, nil
 }
 
-// dependsOnRowOrder reports whether a statement limits or numbers rows without ORDER BY. generates is set if it has
-// generated AUTO_INCREMENT values on the master.
+// dependsOnRowOrder reports whether a statement limits or numbers rows without ORDER BY. The parameter `generates` is
+// set if the statement has generated AUTO_INCREMENT values on the master.
 func dependsOnRowOrder(statement ast.Statement, generates bool) bool {
 	var query *ast.Query
 	switch q := statement.(type) {
@@ -188,7 +188,8 @@ func (a *Applier) beforeTemporaryDDL() error {
 	return a.BeforeWrite(false)
 }
 
-// beforeDDL commits the earlier groups, which the statement would commit implicitly, together with its mark.
+// beforeDDL commits the earlier groups together with the DDL statement's mark. The statement would commit those groups
+// implicitly anyway.
 func (a *Applier) beforeDDL(statement ast.Statement) error {
 	if a.inDoubt() {
 		if !isRepeatable(statement) {

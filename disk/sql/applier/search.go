@@ -10,13 +10,13 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog"
 )
 
-// wastedReadsMin is the number of non-matching rows that a statement may read through a non-unique index of a small
-// table before it switches to one scan.
+// wastedReadsMin limits the non-matching rows that a statement reads through a non-unique index of a small table.
+// Beyond the limit, the statement switches to a single table scan.
 const wastedReadsMin = 1000
 
 var keySeed = maphash.MakeSeed()
 
-// A search holds what one statement has learned about the rows of a table that no unique key identifies.
+// A search holds what one statement has learned about a table's rows, if no unique key identifies them.
 type search struct {
 	wastedReads int64
 	lookups     map[uint64]int64    // by the hash of a non-unique key
@@ -24,15 +24,15 @@ type search struct {
 	wanted      map[string]*matches // by encoded before image; nil until the table is scanned
 }
 
-// matches holds the rows that equal a before image. They are interchangeable.
+// The type `matches` holds the rows that equal a before image. They are interchangeable.
 type matches struct {
 	needed  int
 	rows    []*disk.Row
 	written bool // the statement has written such a row since the scan
 }
 
-// findRow finds and locks the row of the current before image, which was read from the beginning of images. It returns
-// nil if there is none.
+// findRow finds and locks the row of the current before image, which was read from the beginning of the slice `images`.
+// It returns nil if there is none.
 func (w *rowWriter) findRow(events []rowEvent, images []byte) (*disk.Row, error) {
 	present := events[0].Before
 	index, unique := w.chooseIndex(present)

@@ -69,7 +69,7 @@ func (w *rowWriter) open(m *mappedTable) error {
 	return nil
 }
 
-// applyEvent applies the first of events. The others are the rest of its statement.
+// applyEvent applies the first of the given events. The other events are the rest of the same statement.
 func (w *rowWriter) applyEvent(events []rowEvent) error {
 	e := &events[0]
 	if w.repeats && w.table.KeyIndex() < 0 {
@@ -88,7 +88,7 @@ func (w *rowWriter) applyEvent(events []rowEvent) error {
 	return nil
 }
 
-// ignores reports whether a row that failed is skipped.
+// The method `ignores` reports whether a row that failed is skipped.
 func (w *rowWriter) ignores(err error) bool {
 	switch w.host.MySQLError(err).Code {
 	case errno.KeyNotFound, errno.DupEntry, errno.NoReferencedRow2, errno.RowIsReferenced2:
@@ -99,7 +99,7 @@ func (w *rowWriter) ignores(err error) bool {
 	return w.skips(err)
 }
 
-// readChange decodes the images of one row into before and after.
+// readChange decodes the images of one row into w.before and w.after.
 func (w *rowWriter) readChange(e *rowEvent, images []byte) (rest []byte, err error) {
 	w.memory, rest = w.memory[:0], images
 	if e.Type != binlog.WriteRowsEvent {
@@ -158,12 +158,12 @@ func (w *rowWriter) appendDefault(dst []byte, c *disk.Column) []byte {
 	return binlog.AppendStored(dst, c, w.form, c.FromRow(w.table.Defaults, scratch[:0]))
 }
 
-// has reports whether a local column is included in images with the column bitmap `present`.
+// The method `has` reports whether a local column is included in images with the column bitmap `present`.
 func (w *rowWriter) has(present binlog.Bitmap, column int) bool {
 	return column < w.shared && present.Has(column)
 }
 
-// applyChange applies the row that readChange has decoded from the beginning of images.
+// applyChange applies the row that readChange has decoded from the beginning of the slice `images`.
 func (w *rowWriter) applyChange(events []rowEvent, images []byte) error {
 	e := &events[0]
 	if w.checked {

@@ -73,7 +73,7 @@ type ColumnDefinition struct {
 	QualifiedName                     *Column // the name as written, possibly with its table; or nil
 	Type                              DataType
 	NotNull, Null                     bool // both false: not specified
-	Default                           Expr // nil: none; a Call of now for CURRENT_TIMESTAMP
+	Default                           Expr // nil: none; a call of NOW() stands for CURRENT_TIMESTAMP
 	OnUpdateNow                       bool
 	DefaultFraction, OnUpdateFraction int // the n of CURRENT_TIMESTAMP(n)
 	AutoIncrement                     bool
@@ -110,8 +110,8 @@ type ForeignKey struct {
 	KeysBefore         int    // number of index definitions that precede it in CREATE TABLE
 }
 
-// TableOptions holds the options after the column list. Given holds the lower-case names of specified options whose
-// value may be empty.
+// TableOptions holds the options after the column list. For options whose value may be empty, the field Given records
+// by lower-case name that they were specified.
 type TableOptions struct {
 	Engine             string
 	Charset, Collation string

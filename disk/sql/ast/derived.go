@@ -47,8 +47,8 @@ func AsQuery(tree Statement) *Query {
 	return &Query{Selects: []*Select{parts}}
 }
 
-// CollectDerivedTables appends all derived tables of a query, including nested ones. If named is not nil, it also
-// collects the named tables.
+// CollectDerivedTables appends all derived tables of a query, including nested ones. If the parameter `named` is not
+// nil, it also collects the named tables.
 func CollectDerivedTables(all []DerivedTableUse, q *Query, named *[]*TableName) []DerivedTableUse {
 	if q == nil {
 		return all

@@ -3,7 +3,7 @@ package ast
 // The types in this file stand for keywords. The zero value of each means that none was written, and String returns
 // the keywords.
 
-// Named returns the constant of type T whose String is words.
+// Named returns the constant of type T whose String method returns the given keywords.
 func Named[T interface {
 	~uint8
 	String() string

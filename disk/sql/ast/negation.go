@@ -8,8 +8,8 @@ var negatedComparisons = map[Op]Op{
 }
 
 // PushDownNot moves the outermost NOT of an expression inwards as far as MySQL does, so that NOT a < b becomes a >=
-// b. The caller handles the operands. If where is set, the expression is in WHERE or HAVING, where NOT NOT x becomes
-// x; elsewhere it becomes x <> 0.
+// b. The caller handles the operands. The parameter `where` means that the expression is in WHERE or HAVING. There, NOT
+// NOT x becomes x; elsewhere it becomes x <> 0.
 func PushDownNot(x Expr, where bool) Expr {
 	u, ok := x.(*Unary)
 	if !ok || u.Op != OpNot {

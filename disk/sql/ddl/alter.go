@@ -74,8 +74,8 @@ func applyPasses(changes []ast.AlterSpec, passes ...func(*ast.AlterSpec) error) 
 	return nil
 }
 
-// restoreKeyParts puts a column that was dropped and added again back into its keys. keys refers to the columns of
-// the old table.
+// restoreKeyParts puts a column that was dropped and added again back into its keys. The parameter `keys` refers to the
+// columns of the old table.
 func (d *Builder) restoreKeyParts(old *disk.Table, keys []disk.Index) {
 	restored := false
 	for i := range keys {
@@ -102,8 +102,8 @@ func (d *Builder) restoreKeyParts(old *disk.Table, keys []disk.Index) {
 	}
 }
 
-// checkAlterNames rejects changes to missing columns, and then drops of missing columns or keys. MySQL 5.5 reports
-// these errors before any other.
+// checkAlterNames first rejects clauses that change a missing column, and then clauses that drop a missing column or
+// key. MySQL 5.5 reports these errors before any other.
 func (d *Builder) checkAlterNames(changes []ast.AlterSpec) error {
 	has := func(name string) bool {
 		return d.Table.Column(name) >= 0 || slices.ContainsFunc(changes, func(c ast.AlterSpec) bool { return strings.EqualFold(c.Column.Name, name) })

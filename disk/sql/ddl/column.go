@@ -72,7 +72,7 @@ const (
 	decimalsShift   = 8
 )
 
-// AddColumn inserts a column at position at.
+// AddColumn inserts a column at the given position.
 func (d *Builder) AddColumn(def *ast.ColumnDefinition, at int) error {
 	c, value, err := d.buildColumn(def)
 	if err != nil {

@@ -91,7 +91,7 @@ func (r *ForeignKeyValidator) parent(t *disk.Table, key *disk.ForeignKey) (*disk
 }
 
 // ValidateExisting checks that an altered table still supports its existing foreign keys and those that refer to it.
-// copied is the name of its temporary copy.
+// The parameter `copied` is the name of its temporary copy.
 func (r *ForeignKeyValidator) ValidateExisting(d *Builder, old *disk.Table, copied string) error {
 	innodb := d.Table.Kind() == disk.InnoDB
 	if !innodb && len(d.Details.ForeignKeys) > 0 {
@@ -178,8 +178,8 @@ func brokenForeignKeyError(d *Builder, old *disk.Table, columns []string, copied
 	return errno.New(errno.ErrorOnRename, fmt.Sprintf("./%s/%s", d.Table.Schema, copied), "./"+old.Path, CannotAddConstraint)
 }
 
-// MarkUnchangedForeignKeys marks the old table's foreign keys whose values ALTER TABLE cannot change, so that existing
-// orphan rows do not make the statement fail.
+// MarkUnchangedForeignKeys marks a foreign key of the old table if ALTER TABLE cannot change its values. Existing
+// orphan rows then do not make the statement fail.
 func (d *Builder) MarkUnchangedForeignKeys(old *disk.Table) {
 	changes := func(name string) bool {
 		now, before := d.Table.Column(name), old.Column(name)

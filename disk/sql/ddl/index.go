@@ -287,8 +287,9 @@ func (d *Builder) setKeyPacking(x *disk.Index, at int, c *disk.Column) {
 // foreignKeysMax is far above the 64 indexes that a table's foreign keys share.
 const foreignKeysMax = 1024
 
-// foreignKeyNameBytesMax keeps the names of a foreign key and of the columns it references within a record of InnoDB's
-// dictionary. It is above the limit for identifiers, because generated names add a suffix to the table's name.
+// foreignKeyNameBytesMax limits the names of a foreign key and of its referenced columns, so that they fit in a record
+// of InnoDB's dictionary. It is above the limit for identifiers, because generated names add a suffix to the table's
+// name.
 const foreignKeyNameBytesMax = 255
 
 // AddForeignKey records a foreign key and creates the index that it needs.

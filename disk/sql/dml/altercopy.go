@@ -195,7 +195,7 @@ func copiesAsText(from, to disk.Type) bool {
 // A foundCursor is a disk.Cursor over rows of one table that were collected earlier.
 type foundCursor struct{ *executor.FoundRows }
 
-// NewFoundCursor returns a cursor over found. Closing the cursor closes found.
+// NewFoundCursor returns a cursor over the given rows. Closing the cursor also closes the rows.
 func NewFoundCursor(found *executor.FoundRows) disk.Cursor { return foundCursor{found} }
 
 func (foundCursor) Bytes() int64 { return 0 }

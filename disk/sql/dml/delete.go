@@ -197,8 +197,8 @@ func (d *Delete) deleteRow(w *Writer, row *disk.Row) error {
 	return err
 }
 
-// deleteRow deletes a row and fires its triggers. deleted is false if the statement has removed the row already,
-// through a cascade or under another alias.
+// deleteRow deletes a row and fires its triggers. The result `deleted` is false if the statement has removed the row
+// already, through a cascade or under another alias.
 func (w *Writer) deleteRow(row *disk.Row) (deleted bool, err error) {
 	if row, err = w.reread(row); row == nil {
 		return false, err

@@ -45,7 +45,7 @@ type assignment struct {
 	value  eval.Expression // nil means DEFAULT
 }
 
-// NewInsert plans an INSERT. checks are the conditions of the views that it inserts through.
+// NewInsert plans an INSERT. The parameter `checks` holds the conditions of the views that it inserts through.
 func NewInsert(p *planner.Planner, target *planner.InsertTarget, q *ast.Insert, checks []ViewCondition) (i *Insert, err error) {
 	i = &Insert{statement: q, target: target}
 	if len(checks) > 0 {

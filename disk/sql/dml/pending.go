@@ -24,7 +24,7 @@ type updateQueue struct {
 	single   [1]pendingUpdate
 }
 
-// add appends an update. sets lists the assignments that produced it.
+// add appends an update. The parameter `sets` lists the assignments that produced it.
 func (q *updateQueue) add(ctx *eval.Context, one pendingUpdate, sets []assignment) error {
 	const rowBytes, valueBytes = 256, 48
 	if q.bytes < executor.FoundRowsInMemory(ctx) {

@@ -7,8 +7,8 @@ import (
 )
 
 // A transaction sees the rows that it has written, even if they are newer than its snapshot. InnoDB also writes a row whose
-// values stay the same, unless the server has compared them first. Applications notice that when two sessions make the same
-// change, and the second one reads the row again.
+// values stay the same, unless the server has compared them first. Applications notice the difference when two sessions make
+// the same change, and the second one reads the row again.
 
 // rewrite gives an unchanged row a version of this transaction, if a snapshot could hide the row. Nothing is logged or counted.
 func (w *Writer) rewrite(row *disk.Row) error {

@@ -274,7 +274,7 @@ func (u *Update) checkViewOptions(t *planner.Table) *errno.Error {
 }
 
 // beforeUpdate fires the BEFORE UPDATE triggers, and then sets the automatic timestamp, overriding any value that they
-// assigned. done reports that the row is unchanged.
+// assigned. The result `done` reports that the row is unchanged.
 func (w *Writer) beforeUpdate(old, changed [][]byte, sets []assignment) (done bool, err error) {
 	if w.HasTriggers {
 		if err := w.fireBefore("UPDATE", old, changed); err != nil {

@@ -18,7 +18,7 @@ type ViewCondition struct {
 	levels []planner.ViewLevel // from the view that has the condition down to the one on the base table
 }
 
-// shows reports whether the view exposes the given column of its base table.
+// The method `shows` reports whether the view exposes the given column of its base table.
 func (c *ViewCondition) shows(column string) bool {
 	for _, name := range c.levels[0].Names {
 		for _, below := range c.levels[1:] {
@@ -31,7 +31,8 @@ func (c *ViewCondition) shows(column string) bool {
 	return false
 }
 
-// ResolveViewInsert rewrites an INSERT into a view as one into its base table, which it looks up with find.
+// ResolveViewInsert rewrites an INSERT into a view as an INSERT into the view's base table. The callback `find` looks
+// that table up.
 // Afterwards the planner checks the privileges of the view's definer.
 func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), p *planner.Planner, source *planner.Source, q *ast.Insert) (*planner.Source, *ast.Insert, []ViewCondition, error) {
 	top := source // only this view's CHECK OPTION applies

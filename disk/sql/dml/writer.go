@@ -317,7 +317,7 @@ func (w *Writer) hasSpatialIndex(c *disk.Column) bool {
 	})
 }
 
-// newDefaultRow returns a row of defaults. given marks the columns that the statement assigns.
+// newDefaultRow returns a row of defaults. The slice `given` marks the columns that the statement assigns.
 func (w *Writer) newDefaultRow(given []bool) [][]byte { return w.appendDefaultRow(nil, given) }
 
 // appendDefaultRow is like newDefaultRow, but reuses the memory of row, which must be empty.
@@ -366,8 +366,8 @@ func (w *Writer) reread(row *disk.Row) (*disk.Row, error) {
 	return w.Transaction.Reread(w.Source.Rows, row)
 }
 
-// rereadAfterProgram is reread for an update whose BEFORE trigger or stored function may have caused a cascade. In the
-// row `changed`, the columns that the update does not modify receive their current values.
+// rereadAfterProgram is like `reread`, for an update whose BEFORE trigger or stored function may have caused a cascade.
+// In the row `changed`, the columns that the update does not modify receive their current values.
 func (w *Writer) rereadAfterProgram(row *disk.Row, changed [][]byte) (*disk.Row, error) {
 	now, err := w.reread(row)
 	if now == nil {
@@ -395,8 +395,8 @@ func (w *Writer) rowsEqual(a, b [][]byte) bool {
 	return true
 }
 
-// insert, update and remove are the only functions that change rows; they also update the status counters. The
-// parameter `over` means that the caller will modify a conflicting row, if there is one.
+// The methods `insert`, `update` and `remove` are the only functions that change rows; they also update the status
+// counters. The parameter `over` means that the caller will modify a conflicting row, if there is one.
 func (w *Writer) insert(values [][]byte, over bool) error {
 	var err error
 	switch {

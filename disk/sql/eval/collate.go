@@ -91,8 +91,8 @@ func (c Derivation) aggregate(d Derivation) (_ Derivation, ok bool) {
 }
 
 // AggregateCollations finds the common collation of a function's string arguments and converts those in other
-// character sets. If compare is set, one collation must win; otherwise the result may have none. name appears in the
-// error.
+// character sets. If `compare` is set, one collation must win; otherwise the result may have no collation. The
+// parameter `name` appears in the error.
 func AggregateCollations(s *Session, name string, compare bool, args ...*Expression) (Derivation, error) {
 	won := DerivationOf((*args[0]).Type())
 	unknown := false

@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// cacheConverted arranges for a constant whose class differs from that of the comparison to be evaluated once per
-// statement.
+// cacheConverted caches a constant if its class differs from the comparison's class. The constant is then evaluated
+// once per statement.
 func cacheConverted(e *Expression, in values.Class) {
 	switch (*e).(type) {
 	case *Literal, *Parameter, *Cached, *numericString, *Row, MultiColumn:
@@ -107,7 +107,7 @@ func convertStringLiteral(e *Expression) {
 	}
 }
 
-// foldForColumn evaluates a constant that is compared with a column, or returns nil. rounds is as for
+// foldForColumn evaluates a constant that is compared with a column, or returns nil. For the parameter `rounds`, see
 // convertConstant.
 func foldForColumn(s *Session, e Expression, column *Column, rounds bool) *Literal {
 	l, literal := e.(*Literal)
@@ -144,7 +144,7 @@ func convertBetweenBound(s *Session, column, constant *Expression) {
 }
 
 // convertConstant converts a constant to the type of the integer or temporal column that it is compared with, if no
-// information is lost. The comparison is then numeric and can use an index. If rounds is set, a BIGINT takes any
+// information is lost. The comparison is then numeric and can use an index. If `rounds` is set, a BIGINT takes any
 // string that equals an integer, and a YEAR may round the constant.
 func convertConstant(s *Session, column, constant *Expression, rounds bool) {
 	c, ok := (*column).(*Column)

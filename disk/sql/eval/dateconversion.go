@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// comparesDateAsString reports whether a merged date is compared as a string, because it is converted to the
-// character set of the other operand.
+// comparesDateAsString reports whether a merged date, such as the result of IF or COALESCE, is compared as a string.
+// That happens when it is converted to the character set of the other operand.
 func comparesDateAsString(date, text *values.Type) bool {
 	if !date.Merged || !date.HasDate() || text.Class() != values.ClassString || text.IsTemporal() || text.Coercibility >= date.Coercibility {
 		return false

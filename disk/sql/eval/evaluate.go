@@ -512,8 +512,8 @@ func ConstantNonNull(s *Session, e Expression) (v values.Value, ok bool) {
 	return v, ok && !v.IsNull()
 }
 
-// ConstantIsNull reports whether a constant is NULL; known is false for other expressions. MySQL 5.5 evaluates it
-// three times in a condition and once elsewhere.
+// ConstantIsNull reports whether a constant is NULL. The result `known` is false for other expressions. MySQL 5.5
+// evaluates the constant three times in a condition and once elsewhere.
 func ConstantIsNull(s *Session, e Expression) (null, known bool) {
 	if _, literal := e.(*Literal); literal || !e.Type().Nullable || !IsFoldable(e) {
 		return false, false

@@ -50,7 +50,7 @@ type ByteClasses struct {
 // seekBytes is the size of the blocks in which Seek searches for one byte of a class and then the other.
 const seekBytes = 64
 
-// Seek returns the next offset of a byte in the class identified by first, or len(text).
+// Seek returns the next offset of a byte in the class whose first byte is `first`, or len(text).
 func (c *ByteClasses) Seek(text []byte, from int, first byte) int {
 	if c.more[first] {
 		for from < len(text) && c.First[text[from]] != first {

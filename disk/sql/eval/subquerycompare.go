@@ -179,7 +179,7 @@ func newStringFallback(s *Session, name string, x, y *Expression) *stringFallbac
 	return u
 }
 
-// applies reports whether the string is not a date.
+// The method `applies` reports whether the string is not a date.
 func (u *stringFallback) applies(ctx *Context) bool {
 	if is, ok := ctx.State(u).(bool); ok {
 		return is

@@ -49,7 +49,7 @@ func (l *UserLocks) release(connection uint64) {
 // Failure implements NamedLocks.
 func (l *UserLocks) Failure() error { return nil }
 
-// TryAcquire implements NamedLocks. wait is closed when any lock is released.
+// TryAcquire implements NamedLocks. The channel `wait` is closed when any lock is released.
 func (l *UserLocks) TryAcquire(name string, connection uint64, _ time.Time) (ok bool, wait <-chan struct{}) {
 	return l.TryAcquireFor(name, connection, connection)
 }

@@ -34,8 +34,8 @@ const (
 
 const killCheckRows = 256 // rows between checks for KILL
 
-// compile returns a function that runs an operator and calls next for each of its rows. Both return false when no more
-// rows are needed, or after an error.
+// compile returns a function that runs an operator and calls the consumer `next` for each of its rows. Both functions
+// return false when no more rows are needed, or after an error.
 func (p *pipeline) compile(op planner.Operator, next func() bool) func() bool {
 	if c := counterOf(p.ctx, op); c != nil {
 		return c.measureRuns(p.compileOperator(op, c.measureRows(next)))
@@ -85,7 +85,7 @@ func (p *pipeline) compileFilter(op *planner.Filter, next func() bool) func() bo
 	}
 }
 
-// filtered returns a function that calls next if the current rows satisfy conditions.
+// The method `filtered` returns a function that calls `next` if the current rows satisfy the conditions.
 func (p *pipeline) filtered(conditions []eval.Expression, next func() bool) func() bool {
 	if len(conditions) == 0 {
 		return next
@@ -98,7 +98,7 @@ func (p *pipeline) filtered(conditions []eval.Expression, next func() bool) func
 	}
 }
 
-// matches evaluates conditions and frees the memory that they used.
+// The method `matches` evaluates conditions and frees the memory that they used.
 func (p *pipeline) matches(conditions []eval.Expression) bool {
 	mark := p.ctx.Mark()
 	is := allTrue(p.ctx, conditions)

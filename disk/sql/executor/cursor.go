@@ -17,7 +17,7 @@ type Cursor struct {
 	rounded map[int]*disk.Column // by column: what a computed DECIMAL is rounded to
 }
 
-// OpenCursor executes a query and stores its rows in a Cursor. assign may be nil; see RunAssigning.
+// OpenCursor executes a query and stores its rows in a Cursor. The parameter `assign` may be nil; see RunAssigning.
 func OpenCursor(ctx *eval.Context, q *planner.Query, assign Assigner) *Cursor {
 	c := &Cursor{rows: bufferRows(ctx, q, assign), query: q}
 	for i := range q.Columns {

@@ -27,7 +27,8 @@ type explainRow struct {
 }
 
 // Explain returns the rows of EXPLAIN for a plan. ctx is used to read const tables; if it is nil, nothing is evaluated.
-// extended adds the column "filtered". parts returns the names of the partitions that a scan reads; if it is nil, that column is omitted.
+// The flag `extended` adds the column "filtered". The callback `parts` returns the names of the partitions that a scan reads; if it is
+// nil, that column is omitted.
 func Explain(ctx *eval.Context, plan *planner.Query, extended bool, parts func(*planner.Scan) string) (rows [][]values.Value) {
 	e := &explainer{frame: ctx, partitionNames: parts, explained: map[*planner.Query]bool{}}
 	e.explainQuery(plan, "SIMPLE", "PRIMARY")

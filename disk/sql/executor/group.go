@@ -194,7 +194,7 @@ func (g *aggregator) newGroup(level int) *group {
 	return made
 }
 
-// emitAll loads each group into the context and calls result. Without GROUP BY there is always one group.
+// emitAll loads each group into the context and calls the callback. Without GROUP BY there is always one group.
 func (g *aggregator) emitAll(result func() bool) {
 	switch {
 	case g.ctx.Err != nil:
@@ -226,7 +226,7 @@ func (g *aggregator) emitTable(each func(*group) bool) {
 	}
 }
 
-// emit loads a group into the context and calls result.
+// emit loads a group into the context and calls the callback.
 func (g *aggregator) emit(one *group, result func() bool) bool {
 	if !g.inSubquery {
 		mark := g.ctx.Mark()
@@ -267,7 +267,7 @@ func (g *aggregator) firstRowNumber(one *group) int {
 	return first
 }
 
-// addStreaming is add for rows that arrive in group order. It emits each group when the next one begins.
+// addStreaming is like `add`, for rows that arrive in group order. It emits each group when the next one begins.
 func (g *aggregator) addStreaming(result func() bool) bool {
 	mark := g.ctx.Mark()
 	g.evalKeys()

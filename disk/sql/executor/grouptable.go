@@ -109,7 +109,7 @@ func (t *groupTable) indexRawKey(g *group) {
 	}
 }
 
-// insert adds the group that the last call of find did not find.
+// insert adds a group after the method `find` has failed to find it.
 func (t *groupTable) insert(g *group) {
 	if t.all = append(t.all, g); t.hashers != nil {
 		g.sameHash, t.byHash[t.hash] = t.byHash[t.hash], g

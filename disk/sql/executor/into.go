@@ -12,8 +12,8 @@ import (
 // An Assigner receives the values of SELECT … INTO one by one, so that a later item can read an earlier target.
 type Assigner func(item int, v values.Value, t *values.Type)
 
-// RunAssigning is Run for SELECT … INTO. It passes each value of the first row to assign before it evaluates the next
-// value. If the rows are grouped or buffered, most items have already been evaluated; see lateItems.
+// RunAssigning is Run for SELECT … INTO. It passes each value of the first row to the callback `assign` before it evaluates
+// the next value. If the rows are grouped or buffered, most items have already been evaluated; see lateItems.
 func RunAssigning(ctx *eval.Context, q *planner.Query, assign Assigner, each func([]values.Value) bool) {
 	if q.Union != nil {
 		Run(ctx, q, each)

@@ -146,7 +146,7 @@ func (r *selectRun) finish() {
 	r.end()
 }
 
-// compileOutput records the operators above the joined rows, and compiles the remaining ones with next as their
+// compileOutput records the operators above the joined rows, and compiles the remaining operators with `next` as their
 // consumer.
 func (r *selectRun) compileOutput(op planner.Operator, next func() bool) {
 	switch op := op.(type) {
@@ -294,8 +294,9 @@ func (r *selectRun) runGrouped() {
 	r.groups.emitAll(r.emitRow)
 }
 
-// reassigning wraps the row callback so that it repeats the select list's assignments when a row is sent, if the groups
-// were computed earlier. So after GROUP BY … ORDER BY … LIMIT 1, a variable has the value of the returned row.
+// The function `reassigning` wraps the row callback so that it repeats the select list's assignments when a row is
+// sent, if the groups were computed earlier. So after GROUP BY … ORDER BY … LIMIT 1, a variable has the value of the
+// returned row.
 func reassigning(ctx *eval.Context, s *planner.Select, each func([]values.Value) bool) func([]values.Value) bool {
 	if s.Reassigns == nil || s.ExistsOnly {
 		return each

@@ -136,7 +136,7 @@ func (sc *scanner) scanOf(r *keyrange.Range) *disk.Scan {
 	return &sc.scan
 }
 
-// readRange reads one range, and calls next for each row that satisfies the filter.
+// readRange reads one range, and calls `next` for each row that satisfies the filter.
 func (sc *scanner) readRange(s *disk.Scan) bool {
 	unique := sc.op.Access.UniqueLookup && len(s.Low) == len(sc.op.Access.Equal)
 	if sc.opened++; unique && sc.opened > lookupCacheMinLookups && sc.op.Table.Lock == disk.LockNone {
@@ -175,7 +175,7 @@ func (sc *scanner) readRange(s *disk.Scan) bool {
 	}
 }
 
-// deliver makes a row current, and calls next if it satisfies the filter. unlocker may be nil.
+// deliver makes a row current, and calls `next` if the row satisfies the filter. unlocker may be nil.
 func (sc *scanner) deliver(row *disk.Row, unlocker disk.RowUnlocker) (more bool) {
 	return sc.deliverFiltered(row, sc.op.Filter, unlocker)
 }

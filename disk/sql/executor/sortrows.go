@@ -45,8 +45,8 @@ func (p *pipeline) compileSortRows(op *planner.SortRows, next func() bool) func(
 	}
 }
 
-// sort runs fill, which calls add for each row, and then returns the rows in order. If `top` is not 0, only that many
-// leading rows are needed.
+// The method `sort` runs the callback `fill`, which must call `add` for each row. It then returns the rows in order. If
+// `top` is not 0, only that many leading rows are needed.
 func (s *rowSorter) sort(fill func() bool, top int) (more bool) {
 	s.rows = newSortBuffer(s.ctx, s.keys).KeepTop(top)
 	defer func() {

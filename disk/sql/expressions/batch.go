@@ -27,7 +27,7 @@ func (in *In) CommonComparator() *eval.Comparator {
 }
 
 // Matcher returns a function that tests strings against a pattern, regardless of Not. Several goroutines may call it.
-// decided is false if a match takes too many steps.
+// The result `decided` is false if a match takes too many steps.
 func (l *Like) Matcher(pattern []byte) func(text []byte) (matches, decided bool) {
 	m := l.matcher
 	m.Classes() // computed on first use

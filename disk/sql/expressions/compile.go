@@ -395,7 +395,8 @@ func (c *compiler) keepFraction(call eval.Expression, err error) (eval.Expressio
 	return call, err
 }
 
-// isLaterBuiltin reports whether a call is to a function that MySQL 5.5 lacks, and no stored function has its name.
+// isLaterBuiltin reports whether a call names a built-in function that MySQL 5.5 lacks. It returns false if a stored
+// function has the same name.
 func (c *compiler) isLaterBuiltin(e *ast.Call) bool {
 	s, ok := c.scope.(QueryScope)
 	return functions.IsLater(e.Name) && !(ok && s.HasFunction(e.Name))
@@ -702,7 +703,7 @@ func (c *compiler) compileCase(e *ast.Case) (eval.Expression, error) {
 	return functions.NewCase(c.session, args, whens.selector())
 }
 
-// inserting is a scope that provides the rejected row for ON DUPLICATE KEY UPDATE.
+// The type `inserting` is a scope that provides the rejected row for ON DUPLICATE KEY UPDATE.
 type inserting interface {
 	Values(c *ast.Column) (eval.Expression, error)
 }

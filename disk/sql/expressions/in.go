@@ -380,7 +380,7 @@ func expandToOr(s *eval.Session, x eval.Expression, list []eval.Expression, not 
 	return all, nil
 }
 
-// RowInList returns the operands of "(x, y) IN ((a, b), …)". left is nil for any other condition.
+// RowInList returns the operands of "(x, y) IN ((a, b), …)". The result `left` is nil for any other condition.
 func RowInList(e eval.Expression) (left *eval.Row, list []*eval.Row) {
 	if in, ok := e.(*rowIn); ok && !in.not {
 		return in.x, in.list

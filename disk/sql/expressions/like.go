@@ -125,7 +125,8 @@ func (l *Like) Eval(ctx *eval.Context) values.Value {
 // the text. Only a long pattern on a repetitive text comes near it.
 const retriedMax = 50_000_000
 
-// matchLike reports whether a string matches a LIKE pattern. decided is false if the step limit was reached.
+// matchLike reports whether a string matches a LIKE pattern. The result `decided` is false if the step limit was
+// reached.
 func matchLike(m *eval.Matcher, text, pattern, escape []byte) (matches, decided bool) {
 	if len(escape) > 1 || !m.IsSingleByte(pattern) || !m.IsSingleByte(text) {
 		return matchCharacters(m, text, pattern, escape)

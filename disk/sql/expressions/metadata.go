@@ -35,8 +35,8 @@ const (
 	FlagNumber    = 32768
 )
 
-// Describe returns the result metadata of an expression. results is the collation in which strings are sent, or 0
-// for no conversion.
+// Describe returns the result metadata of an expression. The parameter `results` is the collation in which strings are
+// sent, or 0 for no conversion.
 func Describe(e eval.Expression, results uint16) ColumnMetadata {
 	d := DescribeType(e.Type(), results)
 	if c, ok := e.(*eval.Column); ok {

@@ -28,8 +28,8 @@ type variableScope interface {
 	VariableValue(v *eval.Variable) (*values.Value, error)
 }
 
-// bindVariable replaces a program's variable that holds a string by a literal, and returns other expressions
-// unchanged. The plan is then valid for one execution only.
+// bindVariable replaces a program's variable with a literal if the variable holds a string. It returns other
+// expressions unchanged. The plan is then valid for one execution only.
 func (c *compiler) bindVariable(e eval.Expression) (eval.Expression, error) {
 	v, isVariable := e.(*eval.Variable)
 	scope, ok := c.scope.(variableScope)

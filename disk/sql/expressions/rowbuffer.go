@@ -99,7 +99,7 @@ func (k *rowBuffer) add(ctx *eval.Context, row []values.Value) {
 	}
 }
 
-// searchedRowsMax is the largest number of distinct rows for which a new row is looked up before it is added. With few
+// While there are at most searchedRowsMax distinct rows, a new row is looked up before it is added. With few
 // distinct rows, most new rows are duplicates.
 const searchedRowsMax = 4096
 
@@ -205,8 +205,8 @@ func (k *rowBuffer) compact(ctx *eval.Context) {
 	k.unique = len(k.rows)
 }
 
-// each calls the callback for every row, skipping duplicates, until the callback returns false. The rows are in key
-// order, unless another order is given. A row is valid only during the callback, which may modify it.
+// The method `each` calls the callback for every row, skipping duplicates, until the callback returns false. The rows
+// are in key order, unless another order is given. A row is valid only during the callback, which may modify it.
 func (k *rowBuffer) each(ctx *eval.Context, order rowOrder, do func(row []values.Value) bool) {
 	if k.uncount(); k.spilled != (spill.Chunk{}) {
 		if err := k.eachSpilled(ctx, order, do); err != nil {

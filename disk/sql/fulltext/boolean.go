@@ -64,8 +64,8 @@ type booleanParser struct {
 // DefaultBooleanSyntax is the default value of ft_boolean_syntax, which lists the operators.
 const DefaultBooleanSyntax = "+ -><()~*:\"\"&|"
 
-// ParseBooleanQuery parses a boolean search string. Each character of signs takes the role of the character at the
-// same position in DefaultBooleanSyntax.
+// ParseBooleanQuery parses a boolean search string. Each character of the parameter `signs` takes the role of the
+// character at the same position in DefaultBooleanSyntax.
 func ParseBooleanQuery(s *Tokenizer, question []byte, signs string) *BooleanQuery {
 	b := &BooleanQuery{Tokenizer: s, root: &group{weight: 1, presence: required}}
 	r := &booleanParser{BooleanQuery: b, current: b.root, previous: ' ', operators: signs}

@@ -148,7 +148,7 @@ func (b *BooleanQuery) Candidates(x *Index) (rows []int64, ok bool) {
 	return sortedSet(rows), true
 }
 
-// requires reports whether every matching row must contain a term.
+// The method `requires` reports whether every matching row must contain a term.
 func (b *BooleanQuery) requires(t *term) bool {
 	g := t.parent
 	return t.presence == required && (g == b.root || g.parent == b.root && g.presence == required && g.isPhrase)

@@ -13,9 +13,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// builtin is one row in the table of a function family. min and max bound the number of arguments. prepare runs at
-// compile time, sets the result type and converts the arguments. run computes a value. flags combines flagVolatile
-// and flagPassesArgument.
+// builtin is one row in the table of a function family. The fields `min` and `max` bound the number of arguments. The
+// function `prepare` runs at compile time, sets the result type and converts the arguments. The function `run` computes
+// a value. The field `flags` combines flagVolatile and flagPassesArgument.
 type builtin struct {
 	name     string
 	min, max int
@@ -37,7 +37,7 @@ type Call struct {
 	Args  []eval.Expression
 	Unit  ast.Unit
 	typ   values.Type
-	state any // set by prepare for run, and immutable afterwards
+	state any // set by `prepare` for use by `run`, and immutable afterwards
 }
 
 // IntegerColumnType returns the type that a table column gets for an integer IFNULL, even if the arguments differ in

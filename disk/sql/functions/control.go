@@ -321,7 +321,7 @@ func prepareGreatestOrLeast(c *Call, s *eval.Session) error {
 }
 
 // greatestOrLeastDate returns the latest or earliest date and the index of its argument, or -1 if an argument is
-// NULL. span is the argument's value if it is a TIME.
+// NULL. The result `span` is the argument's value if it is a TIME.
 func greatestOrLeastDate(c *Call, ctx *eval.Context, sign int) (at int, best, span values.Value) {
 	how := c.state.(*greatestState)
 	for i, arg := range c.Args {

@@ -43,7 +43,7 @@ func (p *dateParser) parseNumber(width int) (n, digits int, ok bool) {
 }
 
 // parseWord reads a word that is the beginning of exactly one of the names, and returns that name's 1-based index.
-// If letters is not 0, the names are abbreviated to that length.
+// If `letters` is not 0, the names are abbreviated to that length.
 func (p *dateParser) parseWord(names []string, letters int) (n int, ok bool) {
 	length := 0
 	for length < len(p.text) && isClass('@', p.text[length]) {

@@ -13,8 +13,8 @@ import (
 )
 
 // A function with an argument of type DATETIME(n), TIMESTAMP(n) or TIME(n) follows MySQL 5.7, which derives the
-// result's fractional digits from those of the arguments. So does a function of the text of a JSON value. Call.Eval
-// converts the result to that type.
+// result's fractional digits from those of the arguments. The same applies if an argument is the text of a JSON value.
+// Call.Eval converts the result to that type.
 
 // requestedFraction returns the argument of NOW(n). MySQL 5.5 accepts and ignores any expression there, so anything
 // but a literal from 1 to 6 gives 0.

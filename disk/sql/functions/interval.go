@@ -94,7 +94,7 @@ func evalInterval(ctx *eval.Context, e eval.Expression, unit ast.Unit) (s interv
 	return s, true
 }
 
-// parseIntervalParts parses count numbers. If there are fewer, the leading ones are zero; if there are more, ok is
+// parseIntervalParts parses `count` numbers. If there are fewer, the leading ones are zero; if there are more, ok is
 // false.
 func parseIntervalParts(text []byte, count int, micros bool) (numbers []int64, negative, ok bool) {
 	at := 0

@@ -24,7 +24,7 @@ const (
 	searchStepsMax = 100_000_000
 )
 
-// reserveResult checks the size of a result before it is built. One that exceeds max_allowed_packet is NULL,
+// reserveResult checks the size of a result before it is built. A result that exceeds max_allowed_packet becomes NULL,
 // with a warning.
 func (c *Call) reserveResult(ctx *eval.Context, size int) bool {
 	return c.fitsPacket(ctx, size) && (size <= largeResult || ctx.Reserve(size, "the result of a function"))

@@ -14,9 +14,9 @@ type shardServer interface {
 	OtherDatabases() ([]Database, error)
 	// Placement returns a value that changes when a database moves to another shard.
 	Placement() any
-	// Gather calls add for each shard that a lookup concerns. It passes the shard's rows, and a predicate that selects
-	// the databases that the shard serves. The callback `own` generates this shard's rows. Gather returns false, and
-	// does nothing, if there are no other shards.
+	// Gather calls the callback `add` for each shard that a lookup concerns. It passes the shard's rows, and a predicate
+	// that selects the databases that the shard serves. The callback `own` generates this shard's rows. Gather returns
+	// false, and does nothing, if there are no other shards.
 	Gather(q Lookup, own func() (Rows, error), add func(rows Rows, serves func(schema string) bool)) (bool, error)
 }
 

@@ -105,7 +105,7 @@ type ticket struct {
 	awaitedBy *Owner
 }
 
-// blocks reports whether the ticket conflicts with a request of another owner.
+// The method `blocks` reports whether the ticket conflicts with a request of another owner.
 func (u ticket) blocks(h *Owner, mode Mode) bool {
 	return u.owner != h && conflicts[mode]>>u.mode&1 != 0 && (!u.owner.Fence || h.Fenced) && (!h.Fence || u.owner.Fenced)
 }

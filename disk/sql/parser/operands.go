@@ -142,7 +142,7 @@ func (p *parser) parseSystemVariable() ast.Expr {
 	return v
 }
 
-// parseVariableScope parses a qualifier such as GLOBAL. after @@.
+// parseVariableScope parses a qualifier such as "GLOBAL." after @@.
 func (p *parser) parseVariableScope() ast.Scope {
 	scope := scopes[p.Tok.Kind]
 	if scope != ast.ScopeDefault {

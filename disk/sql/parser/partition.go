@@ -84,8 +84,8 @@ func (p *parser) parsePartitionKind(by *ast.Partitioning) {
 	p.Expect(')')
 }
 
-// parsePartitions parses partition definitions. by is nil in ALTER TABLE ADD PARTITION, which does not state the
-// partitioning type.
+// parsePartitions parses partition definitions. The parameter `by` is nil in ALTER TABLE ADD PARTITION, which does not
+// state the partitioning type.
 func (p *parser) parsePartitions(by *ast.Partitioning) (list []ast.Partition) {
 	p.Expect('(')
 	p.ParseList(func() {

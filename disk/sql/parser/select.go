@@ -271,8 +271,8 @@ func (p *parser) parseSelectList(s *ast.Select) {
 	}
 }
 
-// parseSelectItem parses one element of the select list. start is the offset of its source, including leading
-// whitespace.
+// parseSelectItem parses one element of the select list. The parameter `start` is the offset of its source, including
+// leading whitespace.
 func (p *parser) parseSelectItem(start int) ast.SelectItem {
 	if lexer.IsIdentifier(p.Tok.Kind) && p.Peek() == '.' {
 		if star := p.parseStarOrColumn(); star != nil {
@@ -410,7 +410,8 @@ func (p *parser) parseOrderItems() (list []ast.OrderItem) {
 	return list
 }
 
-// parseLimit reads LIMIT count, LIMIT offset, count or LIMIT count OFFSET offset; nil: none.
+// parseLimit reads "LIMIT count", "LIMIT offset, count" or "LIMIT count OFFSET offset". It returns nil if there is no
+// LIMIT.
 func (p *parser) parseLimit() *ast.Limit {
 	if !p.Accept(lexer.Limit) {
 		return nil

@@ -46,7 +46,7 @@ func (p *parser) parseSourcedStatement() ast.Statement {
 	return statement
 }
 
-// noteName records that the last token, which starts at from, is an unqualified name.
+// noteName records that the last token, which starts at the offset `from`, is an unqualified name.
 func (p *parser) noteName(c *ast.Column, from int) {
 	if p.sources != nil {
 		p.sources.names = append(p.sources.names, NameUse{c, from, p.PrevEnd})

@@ -9,8 +9,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// Alter returns a table's partitioning after an ALTER TABLE, or nil if it has none. lost lists the old partitions
-// whose rows are deleted.
+// Alter returns a table's partitioning after an ALTER TABLE, or nil if it has none. The result `lost` lists the old
+// partitions whose rows are deleted.
 func Alter(d *Definition, c *ast.AlterSpec) (made *Definition, lost []int, err error) {
 	switch {
 	case c.Operation == ast.PartitionBy:

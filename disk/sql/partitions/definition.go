@@ -65,7 +65,7 @@ func FromTable(t *disk.Table) (*Definition, error) {
 	return d, nil
 }
 
-// parenthesized returns the contents of the parentheses that open at position at, and the position after them.
+// parenthesized returns the contents of the parentheses that open at the given position, and the position after them.
 func parenthesized(text string, at int) (string, int) {
 	depth, quote := 0, byte(0)
 	for i := at; i < len(text); i++ {

@@ -135,7 +135,7 @@ func (p *pruner) MarkPartitions(marked []bool, key int, r *keyrange.Range, mode 
 	}
 }
 
-// matching returns which partitions of one level can hold a row of a box.
+// The method `matching` returns which partitions of one level can hold a row of a box.
 func (p *pruner) matching(ctx *eval.Context, s *scheme, b *box, mode eval.Mode) []bool {
 	found := make([]bool, s.parts)
 	free := slices.DeleteFunc(slices.Clone(s.columns), func(c int) bool { return slices.Contains(b.fixed, c) })
@@ -219,8 +219,8 @@ func (p *pruner) valueOf(column int, stored []byte) values.Value {
 	return values.FromColumn(&p.table.Columns[column], p.form, stored, p.session.Zone)
 }
 
-// An end is one bound of an interval of the leading values that RANGE or LIST compares. An end without values means
-// unbounded.
+// An end is one bound of an interval. It holds the leading values that RANGE or LIST compares. An end without values
+// means unbounded.
 type end struct {
 	values []values.Value
 	open   bool

@@ -148,7 +148,7 @@ func (p *Router) checkColumnTypes(r *scheme) error {
 		case c.Type.IsBlob():
 			return errno.New(errno.BlobFieldInPartFuncError)
 		case r.Kind == ast.ByKey && c.IsText() && !hash.Text(c.Collation, nil):
-			return errno.New(errno.NotSupportedYet, "PARTITION BY KEY of texts of this collation")
+			return errno.New(errno.NotSupportedYet, "PARTITION BY KEY on strings with this collation")
 		}
 	}
 	return nil

@@ -164,7 +164,7 @@ func IsInPlaceAlter(c *ast.AlterSpec) bool {
 	return c.Operation == ast.PartitionDrop || c.Operation == ast.PartitionTruncate || c.Operation == ast.PartitionAdd && c.Partition != nil && slices.ContainsFunc(c.Partition.Partitions, func(p ast.Partition) bool { return p.LessThan != nil || p.In != nil })
 }
 
-// SkipPartitions returns a cursor that omits the rows of the partitions in lost.
+// SkipPartitions returns a cursor that omits the rows of the partitions that are listed in `lost`.
 func SkipPartitions(c disk.Cursor, lost []int, t *disk.Table, form disk.Form) disk.Cursor {
 	return &skippingCursor{c, lost, RouterFor(t, form)}
 }

@@ -267,8 +267,8 @@ func fixesParts(c *keyrange.Condition, parts []keyrange.Part) bool {
 	return fixes
 }
 
-// guarantees reports whether every row that the path returns satisfies e. That is the case if e is an integer equality
-// that the path looks up.
+// The method `guarantees` reports whether every row that the path returns satisfies e. That is the case if e is an
+// integer equality that the path looks up.
 func (a *AccessPath) guarantees(t *Table, e eval.Expression) bool {
 	c, ok := e.(*expressions.Comparison)
 	if !ok || c.Op != ast.OpEqual || a.Points > 0 {

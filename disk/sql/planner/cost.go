@@ -45,7 +45,7 @@ const (
 	subqueryRuns = 100
 )
 
-// sortCost returns the cost of sorting rows. If top is not 0, only the first top rows are needed.
+// sortCost returns the cost of sorting rows. If `top` is not 0, only that many leading rows are needed.
 func sortCost(rows, top float64) float64 {
 	if top > 0 && top < rows {
 		return rows*2*compareCost + sortCost(top, 0)

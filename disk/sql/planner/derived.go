@@ -75,9 +75,10 @@ func (p *Planner) materializeAll(q *ast.Query) error {
 	return nil
 }
 
-// declaredVariables takes a snapshot of the user variables. The returned function, declare, makes the snapshot visible
-// until restore is called. MySQL 5.5 resolves all derived tables before it fills the first one, so within them a
-// variable has the type that it had before the statement. That type decides whether a running sum is 4.5 or 4.50.
+// declaredVariables takes a snapshot of the user variables. It returns the function `declare`, which makes the snapshot
+// visible until `restore` is called. MySQL 5.5 resolves all derived tables before it fills the first one, so within
+// them a variable has the type that it had before the statement. That type decides whether a running sum is 4.5 or
+// 4.50.
 func (p *Planner) declaredVariables() (declare func() (restore func())) {
 	s := p.Session
 	variables, types := maps.Clone(s.Variables), maps.Clone(s.VariableTypes)

@@ -11,7 +11,7 @@ import (
 // isStored reports whether an engine holds the table's rows, which is not so for a derived table or a view.
 func (t *Table) isStored() bool { return t.Derived == nil && t.Source != nil && t.Source.Rows != nil }
 
-// isVirtual reports whether the rows are generated when they are read. Its indexes have no order.
+// isVirtual reports whether the rows are generated when they are read. The indexes of such a table have no order.
 func (t *Table) isVirtual() bool {
 	_, virtual := t.Source.Rows.(disk.VirtualTable)
 	return virtual
@@ -67,8 +67,8 @@ func (t *Table) PrimaryKeyColumns() []int {
 	return nil
 }
 
-// extendedParts returns the parts by which an index orders its entries. In InnoDB they end with the primary key. unique
-// reports that no two rows have the same values in them.
+// extendedParts returns the parts by which an index orders its entries. In InnoDB they end with the primary key. The
+// result `unique` reports that no two rows have the same values in them.
 func (t *Table) extendedParts(x *disk.Index) (parts []disk.KeyPart, unique bool) {
 	primary := t.primaryKey()
 	if !t.isClustered() || primary == nil || primary == x || slices.ContainsFunc(primary.Parts, func(p disk.KeyPart) bool { return p.Prefix }) {

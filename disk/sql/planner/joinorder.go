@@ -108,7 +108,8 @@ func (n *joinNest) dependenciesMet(e *joinElement, available TableSet) bool {
 	return e.dependsOn.Empty() || !e.dependsOn.Intersects(n.tables().Without(available))
 }
 
-// run returns the cheapest plan. If first is not nil, the plan begins with it, after the const tables.
+// run returns the cheapest plan. If the element `first` is not nil, the plan begins with that element, after the const
+// tables.
 func (s *joinSearch) run(first *joinStep) *joinPlan {
 	start, available := s.current, s.fixed
 	s.best, s.tries, s.cheapest = joinPlan{}, 0, nil
@@ -164,7 +165,7 @@ func (s *joinSearch) extend(available TableSet) {
 	}
 }
 
-// improves reports whether the current order is the cheapest so far for its set of tables.
+// The method `improves` reports whether the current order is the cheapest so far for its set of tables.
 func (s *joinSearch) improves(reached TableSet) bool {
 	if s.cheapest == nil {
 		return true

@@ -22,7 +22,7 @@ const (
 	expandedMax = 2_000_000
 )
 
-// checkListLengths rejects a SELECT whose lists are too long. columns is its number of columns so far.
+// checkListLengths rejects a SELECT whose lists are too long. The parameter `columns` is its number of columns so far.
 func checkListLengths(q *ast.Select, columns int) error {
 	switch {
 	case columns > columnsMax, columns > sortedColumnsMax && (q.Distinct || len(q.Group) > 0):

@@ -43,7 +43,7 @@ func (s *Select) looseColumns() (columns []*eval.Column) {
 }
 
 // looseScan returns how a path can skip from group to group, or nil if it cannot. The groups must be the leading parts
-// of a covering index, and the argument of MIN and MAX the part after them.
+// of a covering index, and the argument of MIN and MAX must be the next part.
 func (s *Select) looseScan(r *relation, a *AccessPath) *LooseScan {
 	x := &r.Table.Table.Indexes[a.Index]
 	if !s.Grouped && !s.Distinct || !r.IsCoveringIndex(x) {

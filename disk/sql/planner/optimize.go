@@ -108,7 +108,7 @@ func (s *Select) limitRows() (rows float64) {
 	return max(rows, 1)
 }
 
-// anyCondition reports whether test holds for a condition of the nest or of a nest inside it.
+// anyCondition reports whether the callback returns true for a condition of the nest or of a nest inside it.
 func (n *joinNest) anyCondition(test func(eval.Expression) bool) bool {
 	return slices.ContainsFunc(n.conditions, func(c conjunct) bool { return test(c.expr) }) ||
 		slices.ContainsFunc(n.elements, func(e joinElement) bool { return e.outerJoined != nil && e.outerJoined.anyCondition(test) })

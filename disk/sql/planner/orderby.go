@@ -62,7 +62,7 @@ func (s *Select) planOrder(search *joinSearch) {
 	s.join.stopsEarly = o.top > 0 && o.ordered && o.sorts
 }
 
-// wantedOrder returns the order in which rows are best read. usable is false if no order helps.
+// wantedOrder returns the order in which rows are best read. The result `usable` is false if no order helps.
 func (o *orderSearch) wantedOrder() (keys []SortKey, usable bool) {
 	s := o.sel
 	if len(s.Group) == 0 {
@@ -270,7 +270,7 @@ func (o *orderSearch) tryLoose(step joinStep, a *AccessPath, loose *LooseScan, o
 	}
 }
 
-// consider completes the plan that begins with a step, and keeps it if it is the cheapest so far.
+// The method `consider` completes the plan that begins with a step, and keeps it if it is the cheapest so far.
 func (o *orderSearch) consider(first *joinStep, ordered bool, extra float64) {
 	if first.cost+extra > o.chosenCost {
 		return

@@ -45,8 +45,8 @@ type View struct {
 
 // A Catalog finds tables and views. An empty schema is the current one.
 type Catalog interface {
-	// OpenTable finds a table or view that a statement refers to as alias. alias is empty if the reference is inside a
-	// view.
+	// OpenTable finds a table or view that a statement refers to by the given alias. The alias is empty if the reference
+	// is inside a view.
 	OpenTable(schema, name, alias string) (*Source, error)
 }
 

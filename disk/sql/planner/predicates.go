@@ -14,7 +14,7 @@ import (
 type predicate struct {
 	conjunct
 	volatile bool    // it is evaluated once for each joined row, after all other conditions
-	stable   bool    // its value depends only on the rows of the tables in reads, throughout the statement
+	stable   bool    // its value depends only on the rows of the tables in the field `reads`, throughout the statement
 	keyOnly  bool    // it only selects an index range, and is not evaluated
 	cost     float64 // of its subqueries, per row
 }
@@ -253,8 +253,8 @@ func constantOf(class []*eval.Column, predicates []*predicate) (column *eval.Col
 	return nil, nil
 }
 
-// equatedValue returns the value that a condition equates a column with. It returns nil unless at most one position in
-// the column's sort order can equal that value.
+// equatedValue returns the value that a condition equates a column with. It returns nil if the value could equal
+// several positions in the column's sort order.
 func equatedValue(e eval.Expression, column *eval.Column) eval.Expression {
 	c, ok := e.(*expressions.Comparison)
 	if !ok || c.Op != ast.OpEqual {

@@ -63,8 +63,8 @@ type visibleColumn struct {
 
 func (s *scope) Session() *eval.Session { return s.planner.Session }
 
-// Default returns the value of DEFAULT(column). As in MySQL, that of a NOT NULL column is NULL where an outer join finds
-// no row, but only in SET and in a select list without DISTINCT or GROUP BY.
+// Default returns the value of DEFAULT(column). As in MySQL, the default of a NOT NULL column is NULL where an outer
+// join finds no row. This applies only in SET and in a select list without DISTINCT or GROUP BY.
 func (s *scope) Default(c *eval.Column) (eval.Expression, error) {
 	from := s.planner.byNumber[c.Row]
 	t, column, plain := from.originColumn(c.Column)
@@ -119,7 +119,8 @@ func (s *scope) Column(c *ast.Column) (eval.Expression, error) {
 	return nil, errno.New(errno.BadFieldError, qualifiedName(c), string(s.clause))
 }
 
-// noteOuterReference makes the subqueries from s up to owner correlated, since they read one of owner's values.
+// noteOuterReference marks the subqueries from s up to the scope `owner` as correlated, since they read a value of that
+// scope.
 func (s *scope) noteOuterReference(owner *scope, e eval.Expression) {
 	if s == owner {
 		return
@@ -283,8 +284,8 @@ func (s *scope) VariableValue(v *eval.Variable) (*values.Value, error) {
 	return &s.planner.VariableValues[v.Number], nil
 }
 
-// Sought is Subquery for the subquery of an IN predicate. MySQL 5.5 turns its select list into conditions, whose
-// constants are evaluated once.
+// The method Sought is like Subquery, for the subquery of an IN predicate. MySQL 5.5 turns its select list into
+// conditions, whose constants are evaluated once.
 func (s *scope) Sought(q *ast.Query) (eval.Subquery, error) {
 	defer func(before *ast.Query) { s.planner.inSubquery = before }(s.planner.inSubquery)
 	s.planner.inSubquery = q
@@ -336,7 +337,7 @@ func (s *scope) Aggregate(a *ast.Aggregate, args []eval.Expression) (eval.Expres
 		return nil, errno.New(errno.InvalidGroupFuncUse)
 	}
 	if len(owner.sel.Aggregates) == aggregatesMax || len(args) > sortedColumnsMax {
-		return nil, errno.TooComplex("a SELECT may have %d aggregates, each of %d arguments", aggregatesMax, sortedColumnsMax)
+		return nil, errno.TooComplex("a SELECT may have at most %d aggregates, each with at most %d arguments", aggregatesMax, sortedColumnsMax)
 	}
 	nested = owner != s && owner.inAggregate
 	for _, arg := range args {

@@ -232,8 +232,8 @@ func (s *Select) minMaxStorageType(item int) (*values.Type, bool) {
 }
 
 // OriginColumn returns the table column that result column i comes from, directly or through MIN or MAX. t is nil if
-// there is none. For a column that a derived table computes, t is that table, which has no Defaults. plain reports
-// whether the column's default is inherited too.
+// there is none. For a column that a derived table computes, t is that table, which has no Defaults. The result `plain`
+// reports whether the column's default is inherited too.
 func (q *Query) OriginColumn(i int) (t *disk.Table, column int, plain bool) {
 	if q.Union != nil {
 		return nil, 0, false

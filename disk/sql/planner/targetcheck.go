@@ -34,7 +34,7 @@ func (p *Planner) planBuffered(q *ast.Query) (*Query, error) {
 }
 
 // CheckTargetNotInSubquery rejects a target table that a subquery also reads, directly or through a merged view.
-// operation is INSERT, UPDATE or DELETE. For INSERT only a reference with the same alias counts.
+// The parameter `operation` is INSERT, UPDATE or DELETE. For INSERT only a reference with the same alias counts.
 func (p *Planner) CheckTargetNotInSubquery(t *Table, operation string) error {
 	for _, read := range p.subqueryTables {
 		if read.source != t.Source || read.buffered || operation == "INSERT" && read.alias != t.Alias {

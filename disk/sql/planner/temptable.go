@@ -148,8 +148,8 @@ func (s *Select) distinctAsGroupBy() bool {
 	return s.Distinct && !s.Grouped && s.varyingTableCount() == 1 && (s.Limit == nil || len(s.Order) > 0)
 }
 
-// keysHaveIndexOrder reports whether an index of the first table orders the rows by keys. whole reports whether that
-// order also satisfies ORDER BY.
+// keysHaveIndexOrder reports whether an index of the first table orders the rows by keys. The result `whole` reports
+// whether that order also satisfies ORDER BY.
 func (s *Select) keysHaveIndexOrder(keys []SortKey) (found, whole bool) {
 	if len(keys) == 0 {
 		return false, false

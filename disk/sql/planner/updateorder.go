@@ -157,8 +157,8 @@ func (t *Table) bestLookup(equal, null []*eval.Column) joinStart {
 	return best
 }
 
-// UpdatedDuringJoin returns the table that a multi-table UPDATE writes before the others, or nil. visible reports that
-// later assignments see its new values.
+// UpdatedDuringJoin returns the table that a multi-table UPDATE writes before the others, or nil. The result `visible`
+// reports that later assignments see its new values.
 func (c *ModifyPlan) UpdatedDuringJoin() (t *Table, visible bool) {
 	if len(c.starts) == 0 {
 		return nil, false

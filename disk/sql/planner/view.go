@@ -26,7 +26,7 @@ type mergedView struct {
 	first   int      // the number of the leftmost base table, which contributes to every row of the view
 }
 
-// insideView runs do with the default database, the character sets and the privileges of a view.
+// insideView runs the callback with the default database, the character sets and the privileges of a view.
 func (p *Planner) insideView(source *Source, do func() error) error {
 	if p.viewDepth == viewDepthMax {
 		return errno.New(errno.ViewRecursive, source.Schema, source.Name)
@@ -48,8 +48,8 @@ func (p *Planner) insideView(source *Source, do func() error) error {
 	return p.DeniedOr(p.WrapViewError(source, do()))
 }
 
-// enterViewContext makes literals and CURRENT_USER() mean what they meant to the view's creator, until leave is
-// called.
+// enterViewContext makes literals and CURRENT_USER() mean what they meant to the view's creator, until the returned
+// function is called.
 func (p *Planner) enterViewContext(v *View) (leave func()) {
 	s := p.Session
 	charset, connection, definer := s.Charset, s.Collation, p.viewDefiner

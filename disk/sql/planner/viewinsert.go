@@ -44,7 +44,7 @@ type ViewLevel struct {
 	Joins     bool              // it also reads other tables
 }
 
-// SetView makes the expressions of an INSERT see the columns of the view that it names, which is the first of levels.
+// SetView makes the expressions of an INSERT see the columns of the view that it names, which is levels[0].
 func (t *InsertTarget) SetView(levels []ViewLevel) {
 	view := levels[0].View
 	t.Table.view = &viewReference{view, view.Name}
@@ -97,7 +97,8 @@ func (t *InsertTarget) CompileViewCondition(where ast.Expr, levels []ViewLevel) 
 	return made, err
 }
 
-// insideLevel calls do in the scope of the view levels[0]. There, the view's source consists of the new row only.
+// insideLevel runs the callback in the scope of the view levels[0]. There, the view's source consists of the new row
+// only.
 func (t *InsertTarget) insideLevel(levels []ViewLevel, do func(*scope) error) error {
 	p, below := t.scope.planner, levels[1:]
 	return p.insideView(levels[0].View, func() error {

@@ -42,7 +42,7 @@ func (a *assignments) collect(e ast.Expr) {
 // MayAssign reports whether the statement can change a user variable while it runs.
 func (s *scope) MayAssign(name string) bool { return s.planner.assigned.has(name) }
 
-// anyExpression reports whether test holds for an expression in any clause of a SELECT.
+// anyExpression reports whether the callback returns true for an expression in any clause of a SELECT.
 func (s *Select) anyExpression(test func(eval.Expression) bool) bool {
 	key := func(o SortKey) bool { return test(o.Expr) }
 	return slices.ContainsFunc(s.Items, func(i Item) bool { return test(i.Expr) }) ||

@@ -117,8 +117,8 @@ func (g *Checker) CheckSchemaAccess(schema string) error {
 	return g.DeniedSchema(schema)
 }
 
-// UseSchema makes a database the current one. It calls stale if the grant tables have changed since the previous
-// call, because cached plans were authorized with other privileges.
+// UseSchema makes a database the current one. It calls the callback `stale` if the grant tables have changed since the
+// previous call, because cached plans were authorized with other privileges.
 func (g *Checker) UseSchema(schema string, stale func()) error {
 	err := g.CheckSchemaAccess(schema)
 	if err == nil && g.SecurityContext.SetSchema(schema) {

@@ -133,7 +133,7 @@ func (e *EventQueue) Begin(schema string) (end func()) {
 }
 
 // IsRunning reports whether an event of a database is starting or running. Once it returns false, it keeps returning
-// false as long as Holds returns true for the database.
+// false as long as the callback Holds returns true for the database.
 func (e *EventQueue) IsRunning(schema string) bool {
 	e.mu.Lock()
 	defer e.mu.Unlock()
@@ -146,8 +146,9 @@ const heldSleep = 100 * time.Millisecond
 // idleSleep is how long the scheduler sleeps when no event is scheduled.
 const idleSleep = 24 * time.Hour
 
-// Serve calls the callback `turn` for each event that becomes due, until stop is closed. The callback receives the
-// updated definition to store, and must return quickly. last means that the event must be dropped after this execution.
+// Serve calls the callback `turn` for each event that becomes due, until the channel `stop` is closed. The callback
+// receives the updated definition to store, and must return quickly. Its argument `last` means that the event must be
+// dropped after this execution.
 func (e *EventQueue) Serve(stop <-chan struct{}, turn func(d *EventDefinition, last bool)) {
 	e.mu.Lock()
 	e.changed = make(chan struct{}, 1)

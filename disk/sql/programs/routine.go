@@ -27,8 +27,8 @@ type Routine struct {
 	err     error
 }
 
-// DefineRoutine builds the Routine for CREATE PROCEDURE or CREATE FUNCTION. returns is a function's return type in
-// SQL.
+// DefineRoutine builds the Routine for CREATE PROCEDURE or CREATE FUNCTION. The parameter `returns` is a function's
+// return type in SQL.
 func DefineRoutine(q *ast.CreateRoutine, schema, returns string, c Attributes) *Routine {
 	if q.Definer != nil && !q.Definer.Current {
 		c.Definer = q.Definer.User + "@" + q.Definer.Host

@@ -53,8 +53,8 @@ func TestPowerFailureInLargeTransactions(t *testing.T) {
 	}, 0, 37)
 }
 
-// failPower runs the steps with simulated power failures. The gate tier tests `failures` of the disk calls, and the
-// long tier tests every longStride-th call.
+// failPower runs the steps with simulated power failures. The parameter `failures` is the number of disk calls that the
+// gate tier tests. The long tier tests one call in every longStride.
 func failPower(t *testing.T, steps []string, failures, longStride int) {
 	base := diotest.New()
 	if err := start(t, base).close(); err != nil {

@@ -33,7 +33,7 @@ func NewTableFinder(c Catalog) *TableFinder {
 }
 
 // EachTable takes the metadata locks of all tables that a statement can reach, and then calls the callback for every
-// permanent one. reusable means that the same AST may be passed again.
+// permanent one. The parameter `reusable` means that the same AST may be passed again.
 func (f *TableFinder) EachTable(tree ast.Statement, reusable bool, schema string, each func(*planner.Source, Use)) error {
 	defer f.footprint.reset()
 	defer f.summary.reset()

@@ -205,7 +205,8 @@ func (r *Recorder) userVariable(name string) *binlog.UserVar {
 	return e
 }
 
-// Opened is called when the statement, or one of its functions or triggers (nested), opens a table for writing.
+// Opened is called when the statement, or one of its functions or triggers, opens a table for writing. The parameter
+// `nested` is set within a function or trigger.
 func (r *Recorder) Opened(source *planner.Source, nested bool) error {
 	if !r.Enabled() {
 		r.noteUnlogged(source)
@@ -249,7 +250,8 @@ func (r *Recorder) Generated(id uint64) {
 	}
 }
 
-// RowChanged records an inserted, updated or deleted row. before is nil for an insert, and after is nil for a delete.
+// RowChanged records an inserted, updated or deleted row. The row `before` is nil for an insert, and the row `after` is
+// nil for a delete.
 func (r *Recorder) RowChanged(source *planner.Source, before, after [][]byte) (err error) {
 	var caused []disk.CascadedChange
 	if r.server.Replicated && before != nil {
@@ -288,7 +290,7 @@ func IsLogTable(schema, name string) bool {
 }
 
 // Run calls the callback, which performs the part of a statement that is undone after an error. Run then logs the
-// statement before the commit. nested is set within a function or trigger.
+// statement before the commit. The parameter `nested` is set within a function or trigger.
 func (r *Recorder) Run(nested bool, do func() error) error {
 	mark := r.transaction.mark()
 	err := do()

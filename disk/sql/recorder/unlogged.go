@@ -21,7 +21,7 @@ type Unlogged struct {
 	lastNS atomic.Int64
 }
 
-// ReportNext arranges for report to be called before the next unlogged change takes effect.
+// ReportNext arranges for the callback to be called before the next unlogged change takes effect.
 func (u *Unlogged) ReportNext(report func(reason string)) {
 	u.mu.Lock()
 	defer u.mu.Unlock()

@@ -46,8 +46,8 @@ func (u Until) valid() bool {
 	return u == Until{} || numbered && u.target().Offset != 0 && (u.master == disk.LogPosition{} || u.relay == disk.LogPosition{})
 }
 
-// reached reports whether the SQL thread has to stop at p. The result `comparable` is false if the condition names
-// another log.
+// The method `reached` reports whether the SQL thread has to stop at p. The result `comparable` is false if the
+// condition names another log.
 func (u Until) reached(p progress) (reached, comparable bool) {
 	at := p.relay
 	if u.master.File != "" {

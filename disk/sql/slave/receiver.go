@@ -84,7 +84,8 @@ func (s *Slave) receive(ctx context.Context, _ Session) *errno.Error {
 	}
 }
 
-// connectAndReceive serves one connection until it fails. streamed reports whether the master sent any event.
+// connectAndReceive serves one connection until it fails. The result `streamed` reports whether the master sent any
+// event.
 func (s *Slave) connectAndReceive(ctx context.Context, m Master) (streamed bool, err error) {
 	c, err := s.options.Dial(ctx, m)
 	if err != nil {

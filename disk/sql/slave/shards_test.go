@@ -50,7 +50,7 @@ type twoShards struct {
 	home, target *shard
 	moved        atomic.Bool
 
-	// around intercepts the calls from the home shard to a Receiver.
+	// The field `around` intercepts the calls from the home shard to a Receiver.
 	around func(p sql.Purpose, d *sql.Delivery, r *sql.Receiver) (*sql.Receipt, error)
 	// beforeOpen may delay a link.
 	beforeOpen func(context.Context, sql.Purpose)

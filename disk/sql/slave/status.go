@@ -15,7 +15,8 @@ type Field struct {
 	Value any
 }
 
-// Status returns the row of SHOW SLAVE STATUS. configured is false if the statement returns only its columns.
+// Status returns the row of SHOW SLAVE STATUS. The result `configured` is false if the statement returns only its
+// columns.
 func (s *Slave) Status() (row []Field, configured bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/parser"
 )
 
-// A slowDirectory has a table "crashed", whose recovery lasts until finish is closed.
+// A slowDirectory has a table "crashed", whose recovery lasts until the channel `finish` is closed.
 type slowDirectory struct {
 	*datadir.Dir
 	started, finish chan struct{}

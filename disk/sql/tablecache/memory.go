@@ -9,8 +9,8 @@ func (t *Cache) EmptyMemoryTables() {
 	}
 }
 
-// HasMemoryRows reports whether any MEMORY table has rows. It does not block: known is false while a table is being
-// opened.
+// HasMemoryRows reports whether any MEMORY table has rows. It does not block: the result `known` is false while a table
+// is being opened.
 func (t *Cache) HasMemoryRows() (has, known bool) {
 	if !t.mu.TryLock() {
 		return false, false

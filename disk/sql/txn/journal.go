@@ -10,7 +10,8 @@ type Journal interface {
 	Committed()
 	// RollBack is called before a rollback releases the locks.
 	RollBack()
-	// Savepoint returns the value that RollBackTo will receive. nested is set within a function or trigger.
+	// Savepoint returns the value that RollBackTo will receive. The parameter `nested` is set within a function or
+	// trigger.
 	Savepoint(name string, nested bool) (any, error)
 	RollBackTo(name string, at any) error
 }

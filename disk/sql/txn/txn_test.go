@@ -99,7 +99,7 @@ func TestDeadlockKeepsTheTransactionOpen(t *testing.T) {
 func TestSavepoints(t *testing.T) {
 	f := newFixture(nil)
 	f.Begin(false)
-	for _, name := range []string{"a", "b", "A", "c"} { // the savepoint A replaces a
+	for _, name := range []string{"a", "b", "A", "c"} { // the savepoint "A" replaces the savepoint "a"
 		f.insert(nil)
 		f.SetSavepoint(name, false)
 	}

@@ -9,7 +9,7 @@ import (
 )
 
 // ConvertCharset appends a string converted between the character sets of two collations. Missing characters become
-// '?', and exact is then false.
+// '?', and the result `exact` is then false.
 func ConvertCharset(dst, text []byte, from, to uint16) (_ []byte, exact bool) {
 	if isASCIICompatible(from) && isASCIICompatible(to) && isASCII(text) { // the common case, which needs no conversion tables
 		return append(dst, text...), true

@@ -42,7 +42,7 @@ func countDigits(word uint32) int {
 }
 
 // set builds the number from words, most significant first. The parameter `whole` is the number of words in the integer
-// part. Excess fraction digits are dropped. On overflow the number becomes the maximum and lost is true.
+// part. Excess fraction digits are dropped. On overflow the number becomes the maximum and the result `lost` is true.
 func (d *Decimal) set(negative bool, words []uint32, whole, scale int) (lost bool) {
 	for whole > 0 && words[0] == 0 {
 		words, whole = words[1:], whole-1
@@ -151,7 +151,7 @@ func (d *Decimal) compareMagnitude(e *Decimal) int {
 	return 0
 }
 
-// Add returns the sum. On overflow it returns the maximum, and lost is true.
+// Add returns the sum. On overflow it returns the maximum, and the result `lost` is true.
 func (d *Decimal) Add(e *Decimal) (sum Decimal, lost bool) {
 	var buffer [2*decimalWords + 2]uint32
 	whole := max(d.intWords(), e.intWords()) + 1

@@ -45,14 +45,14 @@ func appendDigits(dst []byte, n, width int) []byte {
 	return append(dst, buffer[at:]...)
 }
 
-// Pad extends the fraction with zeros to at least scale digits.
+// Pad extends the fraction with zeros to at least `scale` digits.
 func (d *Decimal) Pad(scale int) {
 	if room := (decimalWords - d.intWords()) * wordDigits; scale > int(d.Scale) {
 		d.Scale = uint8(min(scale, room))
 	}
 }
 
-// Round rounds to scale fraction digits, with halves going away from zero. A negative scale rounds the integer part.
+// Round rounds to `scale` fraction digits, with halves going away from zero. A negative scale rounds the integer part.
 func (d *Decimal) Round(scale int) Decimal { return d.rescale(scale, true) }
 
 // Truncate is like Round, but drops the excess digits.
@@ -98,7 +98,7 @@ func (d *Decimal) rescale(scale int, round bool) Decimal {
 }
 
 // ParseDecimal parses the longest numeric prefix, including an exponent, and returns its length, which is 0 if there
-// is none. lost reports overflow.
+// is none. The result `lost` reports overflow.
 func ParseDecimal(text []byte) (d Decimal, n int, lost bool) {
 	s := scanNumber(text)
 	if s.end == 0 {
@@ -169,7 +169,8 @@ func DecimalOfDouble(x float64) (d Decimal, lost bool) {
 	return d, lost
 }
 
-// Fit rounds to a column's precision and scale. On overflow it returns the column's maximum, and lost is true.
+// Fit rounds to a column's precision and scale. On overflow it returns the column's maximum, and the result `lost` is
+// true.
 func (d *Decimal) Fit(precision, scale int) (e Decimal, lost bool) {
 	e = d.Round(scale)
 	if int(e.IntDigits) > precision-scale {

@@ -12,7 +12,7 @@ func (d *Decimal) Divide(e *Decimal, more int) (quotient Decimal, ok bool) {
 	f, g := d.fractionWords(), e.fractionWords()
 	more = max(0, more-(f*wordDigits-int(d.Scale))-(g*wordDigits-int(e.Scale)))
 	scale := wordsFor((f+g)*wordDigits + more)
-	// d has f fractional words and e has g. Treated as integers, d × base^shift / e has scale fractional words.
+	// d has f fractional words and e has g. Treated as integers, d × base^shift / e has `scale` fractional words.
 	shift := scale + g - f
 	var numerator [4*decimalWords + 2]uint32
 	n := copy(numerator[1:], d.words[:d.intWords()+f]) + shift
@@ -56,8 +56,8 @@ func (d *Decimal) Modulo(e *Decimal) (rest Decimal, ok bool) {
 	return rest, true
 }
 
-// divideWords performs long division. The first word of a must be zero and that of b must not. It returns the
-// quotient in new memory and leaves the remainder in a.
+// divideWords performs long division. The first word of the dividend `a` must be zero, and the first word of the
+// divisor `b` must not be. It returns the quotient in new memory and leaves the remainder in `a`.
 func divideWords(a, b []uint32) []uint32 {
 	if len(b) == 1 {
 		q, rest := make([]uint32, len(a)), uint64(0)

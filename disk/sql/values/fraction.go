@@ -238,7 +238,7 @@ func decodeFractional(c *disk.Column, value []byte, zone *time.Location) Value {
 	return OfTemporal(kind, &m).WithFraction(uint8(digits))
 }
 
-// storedMicros returns the microseconds in the last size bytes of a stored value.
+// storedMicros returns the microseconds in the last `size` bytes of a stored value.
 func storedMicros(n int64, size int) int {
 	return int(n&(1<<(8*size)-1)) * microsPerDigit[2*size] % microsPerSecond
 }
@@ -314,7 +314,8 @@ func appendPacked(dst []byte, c *disk.Column, m Temporal) []byte {
 	return appendStoredFraction(dst, c, m.PackedSeconds(), m.Micros)
 }
 
-// AppendNow appends CURRENT_TIMESTAMP as a TIMESTAMP or DATETIME column stores it. now is in the session's time zone.
+// AppendNow appends CURRENT_TIMESTAMP as a TIMESTAMP or DATETIME column stores it. The time `now` is in the session's
+// time zone.
 func AppendNow(dst []byte, c *disk.Column, form disk.Form, now time.Time) []byte {
 	if c.Type == disk.TypeTimestamp {
 		return form.AppendInt(dst, now.Unix(), c.ValueBytes(), false)

@@ -76,7 +76,8 @@ func isAllSpace(text []byte) bool {
 // IsNumeric reports whether a string holds nothing but a number and whitespace.
 func IsNumeric(text []byte) bool { return isAllSpace(text[scanNumber(text).end:]) }
 
-// ParseDouble parses the longest numeric prefix. lost reports trailing characters, a missing number or overflow.
+// ParseDouble parses the longest numeric prefix. The result `lost` reports trailing characters, a missing number or
+// overflow.
 func ParseDouble(text []byte) (x float64, lost bool) {
 	if n := 0; len(text) > 0 && len(text) <= exactDigits { // the common case: a short integer
 		for _, c := range text {
@@ -105,8 +106,8 @@ func parseDouble(text []byte) (x float64, lost bool) {
 	return x, !isAllSpace(text[s.end:])
 }
 
-// ParseInt parses the longest integer prefix. unsigned reports a value above the signed range, and lost is as for
-// ParseDouble.
+// ParseInt parses the longest integer prefix. The result `unsigned` reports a value above the signed range, and `lost`
+// means the same as in ParseDouble.
 func ParseInt(text []byte) (n uint64, unsigned, lost bool) {
 	i := 0
 	for i < len(text) && isSpace(text[i]) {

@@ -20,8 +20,8 @@ type Global struct {
 	keyCaches keyCaches
 }
 
-// NewGlobal returns the default values. changed, which may be nil, is called with a variable's name after its global
-// value is set, possibly by several goroutines at once.
+// NewGlobal returns the default values. The callback `changed`, which may be nil, is called with a variable's name
+// after its global value is set, possibly by several goroutines at once.
 func NewGlobal(changed func(name string)) *Global {
 	g := &Global{onChange: changed, isSet: make([]atomic.Bool, len(sysVars)), maxima: map[index]uint64{}}
 	g.keyCaches.byName = map[string]map[index]setting{}

@@ -65,7 +65,8 @@ func (s *Session) ImportStatementFields(r *varbin.Reader) {
 	r.Flags(&s.OneShot)
 }
 
-// replacing returns a setting that, passed to mergeSetting, yields the given value regardless of the old one.
+// The function `replacing` returns a setting that, passed to mergeSetting, yields the given value regardless of the old
+// one.
 func replacing(i index, value setting) setting {
 	if _, merges := sysVars[i].kind.(flagSetKind); merges {
 		value.number |= ^value.number << offFlagsShift

@@ -85,7 +85,7 @@ func (collationKind) format(s setting) string {
 }
 func (k collationKind) value(s setting) values.Value { return values.OfString([]byte(k.format(s))) }
 
-// checkByLookup checks a value that must be a string which lookup accepts.
+// checkByLookup checks that a value is a string, and that the callback `lookup` accepts it.
 func checkByLookup(r *sysVar, v *values.Value, unknown errno.Code, lookup func(string) (string, bool)) (setting, bool, error) {
 	if v.IsNull() {
 		return setting{}, false, wrongValue(r, "NULL")

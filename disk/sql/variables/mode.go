@@ -58,7 +58,7 @@ func (k sqlModeKind) value(s setting) values.Value { return values.OfString([]by
 func FormatMode(m eval.Mode) string { return formatSet(uint64(m), modeNames) }
 
 // offFlagsShift is the position, in a setting, of the flags that an assignment to optimizer_switch turns off. Flags
-// that it does not name keep their value, so merge applies it to the old setting.
+// that the assignment does not name keep their value, so the method `merge` applies the assignment to the old setting.
 const offFlagsShift = 32
 
 func (flagSetKind) merge(old, s setting) setting {

@@ -98,7 +98,7 @@ var Support = support.Lists{
 	},
 }
 
-// descriptive lists the purely informational variables.
+// The constant `descriptive` lists the purely informational variables.
 const descriptive = `character_set_system error_count external_user gtid_mode have_compress have_crypt have_csv have_dynamic_loading have_geometry have_innodb
 	have_ndbcluster have_openssl have_partitioning have_profiling have_query_cache have_rtree_keys have_ssl have_symlink hostname innodb_version
 	large_files_support large_page_size license locked_in_memory lower_case_file_system protocol_version proxy_user system_time_zone version

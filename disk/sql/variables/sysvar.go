@@ -40,7 +40,7 @@ type setting struct {
 
 // A kind is the type of a variable: it validates and formats values.
 type kind interface {
-	// check converts an assigned value to a setting. cut reports that the value was adjusted to fit.
+	// check converts an assigned value to a setting. The result `cut` reports that the value was adjusted to fit.
 	check(r *sysVar, v *values.Value) (s setting, cut bool, err error)
 	// format returns the value as SHOW VARIABLES prints it.
 	format(s setting) string

@@ -17,8 +17,8 @@ type selection []uint8
 // A frame is the state that the kernels of one worker share.
 type frame struct {
 	batch *disk.Batch
-	// declined is set by a kernel that cannot compute a value exactly as the row path would. All results for the batch
-	// are then meaningless.
+	// The field `declined` is set by a kernel that cannot compute a value exactly as the row path would. All results for
+	// the batch are then meaningless.
 	declined bool
 }
 
@@ -277,7 +277,7 @@ type substring struct {
 	collation    uint16
 }
 
-// at returns the string in a row, or nil for NULL.
+// The method `at` returns the string in a row, or nil for NULL.
 func (t *text) at(b *disk.Batch, row uint8) []byte {
 	if t.column == nil {
 		return t.constant

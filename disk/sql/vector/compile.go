@@ -67,7 +67,7 @@ func (c *compiler) column(e eval.Expression) *eval.Column {
 	return column
 }
 
-// An exact is a kernel for an integer or a decimal.
+// The type `exact` is a kernel for an integer or a decimal.
 type exact struct {
 	numberKernel
 	scale int

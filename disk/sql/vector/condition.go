@@ -105,7 +105,7 @@ func (c *compiler) comparison(how *eval.Comparator, left, right eval.Expression,
 	return nil
 }
 
-// between compiles BETWEEN with constant bounds that are not NULL; MySQL has rules of its own for NULL.
+// The method `between` compiles BETWEEN with constant bounds that are not NULL; MySQL has rules of its own for NULL.
 func (c *compiler) between(e *expressions.Between) predicate {
 	for _, bound := range []eval.Expression{e.Low, e.High} {
 		if !c.isConstant(bound) {
@@ -123,7 +123,7 @@ func (c *compiler) between(e *expressions.Between) predicate {
 	return &junction{items: []predicate{above, below}, deciding: isFalse}
 }
 
-// in compiles IN with a list of constants that are not NULL.
+// The method `in` compiles IN with a list of constants that are not NULL.
 func (c *compiler) in(e *expressions.In) predicate {
 	how := e.CommonComparator()
 	if how == nil {

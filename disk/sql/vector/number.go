@@ -70,7 +70,7 @@ func newConstantNumber(n int64, null bool) *constantNumber {
 
 func (c *constantNumber) eval(*frame, selection) *numbers { return &c.out }
 
-// multiply returns a product. lost is 0 only if it is exact.
+// multiply returns a product. The result `lost` is 0 only if the product is exact.
 func multiply(x, y int64) (product, lost int64) {
 	high, low := bits.Mul64(uint64(x), uint64(y))
 	return int64(low), (int64(high) - x>>63&y - y>>63&x) ^ int64(low)>>63

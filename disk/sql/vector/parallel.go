@@ -69,7 +69,8 @@ func (w *worker) help() {
 	}
 }
 
-// wait waits for a helper. If the helper panicked, wait panics in the statement's goroutine, which ends the connection.
+// The method `wait` waits for a helper. If the helper panicked, it panics again in the statement's goroutine, which
+// ends the connection.
 func (w *worker) wait() {
 	<-w.finished
 	if w.finished = nil; w.panicked != nil {

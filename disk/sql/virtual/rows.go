@@ -12,7 +12,7 @@ import (
 
 // A Reader produces the rows of a virtual table in batches.
 type Reader interface {
-	// Next calls add for each row of the next batch, and reports whether more may follow.
+	// Next calls the callback `add` for each row of the next batch, and reports whether more may follow.
 	Next(add func(cells ...values.Value)) (more bool, err error)
 }
 

@@ -21,7 +21,7 @@ var clientTestFailures = map[string]string{
 	"test_ps_query_cache": "there is no query cache",
 }
 
-// clientTestFailuresInCluster are those that fail only in a cluster.
+// clientTestFailuresInCluster are the tests that fail only in a cluster.
 var clientTestFailuresInCluster = map[string]string{"test_bug1500": "it creates a FULLTEXT key"}
 
 // TestClientTest runs MariaDB's mysql_client_test, each test by name, on MySQL 5.5.9 and on panda.

@@ -11,8 +11,8 @@ import (
 
 func TestMain(m *testing.M) { mysqlcluster.Main(m) }
 
-// follower is the node that the clients use during TestThroughFollower, with a port that connects to it. It is nil
-// outside that test.
+// follower is the node that the clients use during TestThroughFollower, together with a port that connects to that
+// node. The variable is nil outside that test.
 var follower *clusterNode
 
 type clusterNode struct {

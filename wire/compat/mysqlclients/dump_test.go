@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// TestDump checks that mydumper's dump of panda recreates the same tables in a real server, and that a dump of that
-// server recreates them in a new panda.
+// TestDump dumps panda with mydumper, and loads the dump into a real server. It then dumps that server, and loads the
+// result into a new panda. The tables must stay the same.
 func TestDump(t *testing.T) {
 	testenv.LongOnly(t)
 	if _, err := exec.LookPath("mydumper"); err != nil {

@@ -20,7 +20,7 @@ func TestAlertForAHaltedJoin(t *testing.T) {
 	c := Start(t, Options{Nodes: 1})
 	n := c.Add()
 	n.Start()
-	n.Must(createOwn, "InnoDB", 1) // a node with tables of its own stops before it serves the cluster's
+	n.Must(createOwn, "InnoDB", 1) // a node with tables of its own stops before it serves the cluster's tables
 	c.Join(n)
 	wantAlert := func(raised bool, gauge, health string) {
 		testenv.Await(t, "the alert to be "+gauge, func() bool {
@@ -34,7 +34,7 @@ func TestAlertForAHaltedJoin(t *testing.T) {
 	wantAlert(false, "0", " 200 ")
 }
 
-// The follower has a disk of its own for one database, which is too small for a table.
+// The follower stores one database on a separate disk, and that disk is too small for one of the tables.
 func TestAlertForAFollowerThatKeepsRetrying(t *testing.T) {
 	c := Start(t, Options{})
 	leader := c.Leader(0)

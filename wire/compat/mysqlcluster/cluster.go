@@ -160,7 +160,7 @@ func (c *Cluster) Leader(shard int) (leader *Node) {
 	return leader
 }
 
-// AwaitSettled waits until every shard has a leader, its intended voters, and data on each of them.
+// AwaitSettled waits until every shard has a leader, its intended voters, and data on each voter.
 func (c *Cluster) AwaitSettled() (s Status) {
 	c.t.Helper()
 	testenv.Await(c.t, "the cluster to settle", func() bool {

@@ -204,8 +204,8 @@ func (r *registers) check(t *testing.T) {
 		},
 	}
 	for key, history := range r.history {
-		// Drop writes that have an unknown outcome and that no client has read. They can be treated as not having
-		// happened, and each would double the search.
+		// Drop each write whose outcome is unknown, unless a client has read its value. A dropped write counts as not having
+		// happened. Keeping it would double the search.
 		seen := map[any]bool{}
 		for _, o := range history {
 			seen[o.Output] = true

@@ -55,7 +55,7 @@ func startGaleraNode(t *testing.T, network *Network, host int, dir string, more 
 	return galeraNode{cmd, conn}
 }
 
-// copiedTransfer is a state transfer script for Galera that assumes that the files have already been copied. Galera
+// copiedTransfer is a state transfer script for Galera. It assumes that the files have already been copied. Galera
 // sends the remaining changes.
 const copiedTransfer = `#!/bin/sh
 case "$*" in
@@ -132,7 +132,7 @@ type contender struct {
 	name    string
 	ip      string // the address that the clients connect to
 	pids    []int
-	readers []*mysqld.Conn // one for each node, whose reads wait until it has applied every commit
+	readers []*mysqld.Conn // one per node; a read waits until its node has applied every commit
 }
 
 // measure returns the processor time of a transaction, summed over the nodes.

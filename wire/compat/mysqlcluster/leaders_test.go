@@ -21,7 +21,8 @@ func TestStatusWarnsOfDifferentTimeZones(t *testing.T) {
 	testenv.Await(t, "the warning to end", func() bool { return !strings.Contains(n.Order("status"), "time zones") })
 }
 
-// Each node leads one shard. A node that rejoins gets its shard back only when the change of leader would lose no rows.
+// Each node leads one shard. A node that rejoins leads its shard again only when the change of leader would lose no
+// rows.
 func TestBalanceWaitsForMemoryTables(t *testing.T) {
 	c := Start(t, Options{})
 	c.Nodes[0].Order("spread", "t%", "--shards", "2")

@@ -311,7 +311,8 @@ func (b *tenant) renumber(conn *mysqld.Conn) error {
 	return err
 }
 
-// checkMoved waits for more transfers, and then checks the balances, and that only the target has the database.
+// checkMoved waits for more transfers, and then checks the balances. It also checks that only the target has the
+// database.
 func (b *tenant) checkMoved(t *testing.T, c *Cluster, doublings int) BankReport {
 	before := b.Transfers()
 	testenv.Await(t, "transfers after the move", func() bool { return b.Transfers() > before+10 })
@@ -354,8 +355,8 @@ func TestMovesUnderLoad(t *testing.T) {
 	c.Nodes[0].Order("slots", "--check")
 }
 
-// Each round causes a fault at a different moment of a move: when the target has its first file, or a random time after
-// that, or as soon as the home shard has stored the switch.
+// Each round causes a fault at a different moment of a move: when the target has its first file, at a random later
+// time, or as soon as the home shard has recorded the switch to the target.
 func TestMovesSurviveFaults(t *testing.T) {
 	c := Start(t, Options{})
 	random := rand.New(rand.NewPCG(testenv.Seed(t), 0))

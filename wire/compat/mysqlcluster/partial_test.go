@@ -10,7 +10,7 @@ import (
 )
 
 // recoverMidMove kills a node while it receives a database, and lets the other nodes complete the move. Those nodes
-// then lose their replicas of some shards. It returns the killed node, and the output of recover-mysql.
+// then lose their replicas of some shards. The function returns the killed node, and the output of recover-mysql.
 func recoverMidMove(t *testing.T, lost ...string) (n *Node, note string) {
 	testenv.LongOnly(t)
 	c := startWithTarget(t, Options{})

@@ -42,8 +42,8 @@ func (s Status) Copies() (n int) {
 
 var overwrittenRow = regexp.MustCompile(`a row of .* differed from the leader's`)
 
-// CheckReplicas returns an error unless all replicas have equal definitions and rows, and none has halted or been copied
-// since an earlier status.
+// CheckReplicas returns an error if the replicas differ in their definitions or rows. It also returns an error if a
+// replica has halted or been replaced by a copy since an earlier status.
 func (c *Cluster) CheckReplicas(earlier Status) error {
 	c.t.Helper()
 	if _, err := c.Running()[0].TryOrder("slots", "--check"); err != nil {

@@ -14,7 +14,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// inRacks gives node i the rack that letter i names.
+// inRacks assigns the nodes to racks: the ith letter of its argument names the rack of node i.
 func inRacks(nodes int, racks string) Options {
 	return Options{Nodes: nodes, Args: func(number int) []string { return []string{"--set", "cluster.rack=" + racks[number-1:number]} }}
 }

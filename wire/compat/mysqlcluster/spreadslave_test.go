@@ -289,7 +289,8 @@ func TestImportFillsSpreadDatabases(t *testing.T) {
 	runPanda(t, n, append(arguments, "--verify")...)
 }
 
-// A cluster would roll back a logged statement whose rows the source keeps in MyISAM.
+// The import converts MyISAM tables to InnoDB. The cluster could then roll back a logged statement, although the source
+// keeps that statement's rows.
 func TestImportNamesChangedEngines(t *testing.T) {
 	c := Start(t, Options{})
 	master, n := startMaster(t, c), c.Nodes[0]

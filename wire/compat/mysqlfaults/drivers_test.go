@@ -22,7 +22,7 @@ import (
 
 // A call is a verb and its arguments. A program reads it as a line with tabs, and prints "ok" or an error's code and text.
 //
-//	take HOST              return the connection to its pool, and take one to HOST with autocommit on
+//	take HOST              return the connection to its pool, and take a connection to HOST with autocommit on
 //	use DATABASE           select a database
 //	begin, commit, rollback, ping
 //	text STATEMENT         run a statement
@@ -41,7 +41,8 @@ type failure struct {
 	text string
 }
 
-// startDrivers starts each driver with prepared statements on the server and in the client, if it has both.
+// startDrivers starts each driver. A driver that supports both server-side and client-side prepared statements is started
+// once for each kind.
 func startDrivers(t *testing.T) []driver {
 	home, classes := mysqld.Home(t, "mysql-clients"), t.TempDir()
 	for _, probe := range [][]string{

@@ -6,10 +6,10 @@ import (
 	"strings"
 )
 
-// A form is one way to write. Its statements and its effect have these variables:
+// A form is one way to write to the database. Its statements and its effect have these variables:
 //
 //	{s}       the step: a number that is unique to this use of the form
-//	{o}       the step that made the object which the form takes
+//	{o}       the step that created the object that this form consumes
 //	{m}       an amount
 //	{a}, {b}  two accounts
 //
@@ -19,8 +19,8 @@ type form struct {
 	statements []string
 	effect     func(v variables) []change
 
-	// The field `commits` is the number of the statement, counted from 1, that commits the form under autocommit. 0
-	// means that the form needs a transaction.
+	// The field `commits` says which statement commits the form under autocommit, counting from 1. The value 0 means that
+	// the form needs a transaction.
 	commits int
 	// The field `alone` means that the form cannot be part of a transaction.
 	alone bool

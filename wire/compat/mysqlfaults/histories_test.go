@@ -25,7 +25,7 @@ func TestMain(m *testing.M) {
 
 const (
 	faultsPerRound = 4
-	// roundsMax stays below a cluster's 100 patterns, since each move adds one.
+	// roundsMax stays below a cluster's limit of 100 patterns, since each move adds a pattern.
 	roundsMax = 95
 	// calmDuration is how long the load runs undisturbed before each fault.
 	calmDuration = 4 * time.Second
@@ -60,7 +60,8 @@ func TestHistories(t *testing.T) {
 	r.check()
 }
 
-// TestUpgrade replaces 1.0.0-rc1 node by node under the same load, and then runs rounds on the files that it wrote.
+// TestUpgrade replaces 1.0.0-rc1 node by node under the same load, and then runs rounds on the files that the old
+// release wrote.
 func TestUpgrade(t *testing.T) {
 	testenv.LongOnly(t)
 	r := startTrial(t, mysqlcluster.BuildRelease(t, "1.0.0-rc1"))
@@ -244,7 +245,7 @@ func moveState(n *node, s *shop) string {
 }
 
 // move repeats the command as an operator does, since faults can make it fail. DDL restarts a copy, so after a
-// failure the clients send none.
+// failure the clients stop sending DDL.
 func (r *trial) move(s *shop) {
 	defer r.withoutDDL.Store(false)
 	testenv.Await(r.t, "the move of "+s.name, func() bool {

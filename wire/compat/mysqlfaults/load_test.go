@@ -24,8 +24,8 @@ const (
 	rareInterval = 3 * time.Second
 )
 
-// expectedErrors lists the errors that the manual documents for faults and moves, lock errors, and the errors of a
-// stopping server. 0 is a broken connection.
+// expectedErrors lists lock errors, the errors of a stopping server, and the errors that the manual documents for
+// faults and moves. The code 0 means a broken connection.
 var expectedErrors = []int{0, 1053, 1205, 1213, 1297, 1317, 1412}
 
 // A load is one client for each driver, and a reader at each port. They use all nodes, and the shops that are open.

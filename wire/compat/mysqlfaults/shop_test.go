@@ -22,7 +22,7 @@ import (
 //go:embed testdata/shop.sql
 var shopSchema string
 
-// commitDelayMax is how long after its connection has broken a transaction may still commit.
+// commitDelayMax is the longest time that a transaction may take to commit after its connection has broken.
 const commitDelayMax = time.Minute
 
 // A shop is a database and the history of its transactions.
@@ -87,7 +87,7 @@ func (s *shop) record(x *transaction) {
 	}
 }
 
-// facts are the contents of a shop, or a difference between two. They have no zero amounts.
+// The type `facts` holds the contents of a shop, or the difference between two such contents. Zero amounts are omitted.
 type facts map[fact]amount
 
 func (f facts) add(sign int, changes ...change) {

@@ -17,7 +17,7 @@ const (
 	refused      outcome = "refused" // by the server, or abandoned by the application before its commit
 	unknown      outcome = "unknown"
 	found        outcome = "unknown and found"  // a check has seen its effects, so they must remain
-	absent       outcome = "unknown and absent" // a check long after it ended did not find its effects, so they must never appear
+	absent       outcome = "unknown and absent" // its effects were still missing long after it ended, so they must never appear
 )
 
 // A step is one use of a form.
@@ -100,7 +100,7 @@ func (s *shop) add(x *transaction, st step) (actions []action) {
 	return actions
 }
 
-// alone returns a transaction of one step under autocommit.
+// The method `alone` returns a transaction of one step under autocommit.
 func (s *shop) alone(st step) *transaction {
 	x := &transaction{decisive: st.commits - 1}
 	x.actions = s.add(x, st)
@@ -116,7 +116,7 @@ const (
 	twoPhase
 )
 
-// together returns a transaction that has some steps within a transfer.
+// The method `together` returns a transaction that has some steps within a transfer.
 func (s *shop) together(random *rand.Rand, b bracket, steps ...step) *transaction {
 	x, outer := &transaction{}, s.newStep(random, transfer)
 	around := s.add(x, outer)

@@ -154,7 +154,7 @@ func changeRow(t *testing.T, tx disk.Transaction, rows disk.OpenTable, r *rand.R
 	}
 }
 
-// locked reads and locks a row, so that it can be changed.
+// The function `locked` reads and locks a row, so that it can be changed.
 func locked(t *testing.T, tx disk.Transaction, rows disk.OpenTable, id int) *disk.Row {
 	t.Helper()
 	key := [][]byte{disk.FormIndex.AppendInt(nil, int64(id), 4, true)}

@@ -189,7 +189,7 @@ func TestMyISAMAfterKill(t *testing.T) {
 	}
 }
 
-// Queries do not use the keys that MySQL has disabled, and change no file, until ENABLE KEYS builds those keys.
+// A key that MySQL has disabled stays unused until ENABLE KEYS builds it. Queries in the meantime change no file.
 func TestDisabledKeys(t *testing.T) {
 	s := newCheckedDir(t).restart(mysqld.Start)
 	s.Must("alter table parts add key (v); alter table parts disable keys; alter table dynamic disable keys; insert into dynamic values (4, 0, 'more')")
@@ -349,7 +349,8 @@ func TestEditedCSV(t *testing.T) {
 	s.want("flush tables; select count(*) from text", "3;")
 }
 
-// MySQL uses the files that have checksums, and nothing that it does to them looks like damage, even if it is killed.
+// MySQL uses the files that have checksums, and panda mistakes none of MySQL's changes for damage, even if MySQL is
+// killed.
 func TestSmallChecksumsBesideMySQL(t *testing.T) {
 	s := newCheckedDir(t)
 	changes := []string{"insert into %s values (4, '')", "update %s set v = 'x'", "delete from %s where id = 1", "delete from %s", "truncate %s", "repair table %s", "do 0 /* %s */"}

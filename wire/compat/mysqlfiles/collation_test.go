@@ -19,7 +19,7 @@ const (
 )
 
 // TestCollations asks MySQL how it orders pairs of texts. It pairs each character of a character set with the next one
-// in panda's order, and adds some random texts. For the collations that collation.Proved names, all results must equal
+// in panda's order, and adds some random texts. For the collations listed by collation.Proved, all results must equal
 // panda's.
 func TestCollations(t *testing.T) {
 	limit := pairsShort

@@ -136,8 +136,8 @@ func readKey(s *mysqld.Server, g *generator, t *tableText, key string) (answers 
 		if a.parts = len(literals); a.parts == 0 {
 			continue
 		}
-		// 5.5.9 misses some of its own rows when it searches a packed prefix of multi-byte characters. It is therefore
-		// no reference for those rows.
+		// 5.5.9 misses some of its own rows when it searches a packed prefix of multi-byte characters. Its answers therefore
+		// cannot serve as the reference for those rows.
 		same := read("= (" + strings.Join(literals, ",") + ")")
 		if slices.ContainsFunc(same, func(row [][]byte) bool { return slices.EqualFunc(row, all[a.from], bytes.Equal) }) {
 			a.rows = read(a.how + " (" + strings.Join(literals, ",") + ")")

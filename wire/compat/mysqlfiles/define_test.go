@@ -18,7 +18,7 @@ import (
 var autoIncrement = regexp.MustCompile(` AUTO_INCREMENT=\d+`)
 
 // TestDefine makes panda create the same tables that MySQL has created. MySQL must show the same definitions for them,
-// write to them, and find no damage. The same holds for tables that were renamed or truncated, and dropped tables must
+// write to them, and find no damage. The same holds for tables that were renamed or truncated. Dropped tables must
 // be gone.
 func TestDefine(t *testing.T) {
 	dir := mysqld.NewDir(t)

@@ -177,7 +177,7 @@ func (g *generator) list(c *column) {
 		values[i] = fmt.Sprintf("%sé%d", pick(g, "a", "B", "x y"), i)
 	}
 	collation := pick(g, "latin1_swedish_ci", "utf8_general_ci", "ucs2_general_ci")
-	if n == 1 { // 5.5.9 itself truncates the value if the list has only one and uses a two-byte character set
+	if n == 1 { // 5.5.9 itself truncates the value if the list has only one member and uses a two-byte character set
 		collation = "utf8_general_ci"
 	}
 	c.kind = kind + "('" + strings.Join(values, "','") + "') collate " + collation

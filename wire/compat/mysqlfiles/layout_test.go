@@ -10,7 +10,7 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 )
 
-// given returns the parts of a definition that SQL specifies and that frm.Layout uses.
+// The function `given` returns the parts of a definition that SQL specifies and that frm.Layout uses.
 func given(t *disk.Table) *disk.Table {
 	g := *t
 	g.Options &^= disk.OptionPackRecord

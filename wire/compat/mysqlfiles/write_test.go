@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// written lists the tables into which the tests insert rows.
+// The variable `written` lists the tables into which the tests insert rows.
 var written = []string{
 	"a (id int primary key, k int, v varchar(30) character set utf8, c char(5), d datetime, key k (k), unique v (v)) engine=innodb",
 	"b (k smallint, v text, key k (k)) engine=innodb row_format=dynamic",
@@ -150,8 +150,8 @@ func checkWritten(t *testing.T, s *mysqld.Server, rows int) {
 	}
 }
 
-// TestWidePrefix covers a column that is too long to have a fixed length in records, but whose prefix has a fixed
-// length in keys. It checks the keys that MySQL wrote and those that panda wrote.
+// TestWidePrefix covers a long column with a prefix key. The column has a variable length in records, but its prefix
+// has a fixed length in keys. It checks the keys that MySQL wrote and those that panda wrote.
 func TestWidePrefix(t *testing.T) {
 	dir := mysqld.NewDir(t)
 	s := mysqld.Start(t, dir, "--innodb-file-per-table")

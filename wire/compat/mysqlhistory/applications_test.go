@@ -208,7 +208,8 @@ func (c *client) checkSnapshot(rows int) {
 }
 
 // TestSnapshotsAndDefinitions changes a table, and then its definition, after a transaction has taken its snapshot. The
-// transaction gets the old rows or an error. Only after TRUNCATE does it find no rows, as in MySQL.
+// transaction gets the old rows or an error. TRUNCATE is the exception: as in MySQL, the transaction then finds no
+// rows.
 func TestSnapshotsAndDefinitions(t *testing.T) {
 	t.Parallel()
 	if *onMySQL {

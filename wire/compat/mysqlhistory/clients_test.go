@@ -45,7 +45,7 @@ func eachSite(t *testing.T, test func(t *testing.T, s site)) {
 	})
 }
 
-// must runs statements in the server's own connection.
+// The method `must` runs statements in the server's own connection.
 func (s site) must(t *testing.T, statements string) {
 	t.Helper()
 	if err := s.Each(statements, nil); err != nil {

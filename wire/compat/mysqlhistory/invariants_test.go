@@ -44,8 +44,8 @@ func TestRandomHistories(t *testing.T) {
 	})
 }
 
-// runRandomStatements uses transactions only where all tables have them. Otherwise sessions could wait for each other
-// through a row lock and a table lock, which only a timeout ends.
+// runRandomStatements uses transactions only if all tables are transactional. Otherwise sessions could wait for each
+// other through a row lock and a table lock, and only a timeout would end that deadlock.
 func (c *client) runRandomStatements(transactions bool) {
 	for range 60 {
 		text := c.statement(c.tables)

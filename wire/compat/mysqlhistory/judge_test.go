@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// A verdict is the result of comparing panda's play of a schedule with MySQL's. A play ends at the first step at which
-// only one server waits, and the remaining steps become a new schedule.
+// A verdict is the result of comparing panda's play of a schedule with MySQL's. A play is one execution of a schedule.
+// It ends as soon as a step waits on only one of the servers. The remaining steps become a new schedule.
 type verdict string
 
 const (
@@ -246,9 +246,9 @@ func (c *comparison) judgeDifference(p *play, want, have outcome) verdict {
 	return c.judgeMissingWait(p, session, have[session])
 }
 
-// judgeOwnOrder judges a play in which only panda has waited or deadlocked. Its tables must equal MySQL's, or the
-// tables that result from running the statements in their order of completion, without waits. playSchedule compares
-// that order with MySQL.
+// judgeOwnOrder judges a play in which only panda has waited or deadlocked. Panda's tables must equal MySQL's.
+// Alternatively, they may equal the result of running the statements without waits, in the order in which they
+// completed. playSchedule compares that order with MySQL.
 func (c *comparison) judgeOwnOrder(p *play, harmless verdict) verdict {
 	raced := c.stages[1].busyCount() > 1
 	if c.finish(p); p.killed {
@@ -301,7 +301,7 @@ func (c *comparison) withoutGeneratedIDs(tables []string) (hidden []string) {
 	return hidden
 }
 
-// leavesPartialWork reports whether a statement that has waited on panda, or has deadlocked, is not atomic. A procedure
+// leavesPartialWork reports whether a non-atomic statement has waited on panda or has deadlocked. A procedure
 // commits each statement under autocommit, and the victim of a deadlock leaves its rows in a table without
 // transactions.
 func (c *comparison) leavesPartialWork(p *play) bool {
@@ -318,9 +318,9 @@ func (c *comparison) leavesPartialWork(p *play) bool {
 	return false
 }
 
-// judgeMissingWait judges a statement that waits only on MySQL. The wait was unnecessary if all results are the same as
-// when the statement runs before the open transactions. It was also unnecessary if the statement has the same result
-// after the wait, and is not the reason why the order of the transactions matters.
+// judgeMissingWait judges a statement that waits only on MySQL. The wait was unnecessary in two cases. In the first,
+// running the statement before the open transactions changes no result. In the second, the wait does not change the
+// statement's own result, and the statement is not the reason why the order of the transactions matters.
 func (c *comparison) judgeMissingWait(p *play, session int, have string) verdict {
 	completed := p.completionOrder()
 	want := waits
@@ -363,9 +363,9 @@ func (c *comparison) judgeMissingWait(p *play, session int, have string) verdict
 	return missingLock
 }
 
-// orderMattersAnyway reports whether no row lock could make open transactions independent of their order. This is the
-// case if some tables have no transactions, or if a session below REPEATABLE READ reads without locks. Such a session
-// protects only the rows of its locking SELECTs, and not the gaps between them.
+// orderMattersAnyway reports whether the order of the open transactions can affect the results, whatever row locks they
+// take. This is the case if some tables have no transactions, or if a session below REPEATABLE READ reads without locks.
+// Such a session protects only the rows of its locking SELECTs, and not the gaps between them.
 func (c *comparison) orderMattersAnyway(steps schedule, p *play, session int) bool {
 	weak := slices.DeleteFunc(slices.Clone(steps), func(s step) bool { return !p.isWeak(s.session) })
 	locksRows := slices.ContainsFunc(weak, func(s step) bool { return strings.HasPrefix(s.text, "select") && locksItsReads(s.text) })
@@ -397,8 +397,8 @@ func (p *play) completionOrder() (steps schedule) {
 	return steps
 }
 
-// replayBothOrders replays a schedule twice: with a session's last transaction after the other sessions' open
-// transactions, and before them.
+// replayBothOrders replays a schedule twice. A session's last transaction runs once after the other sessions' open
+// transactions, and once before them.
 func (c *comparison) replayBothOrders(steps schedule, session int) (late, early *effects) {
 	var before, open, own schedule
 	begins := transactionStarts(steps)

@@ -26,8 +26,8 @@ var storages = []storage{
 }
 
 // eachCase runs a history for each storage, and for each isolation level if the storage is transactional. The gate
-// takes only one of the levels for some storages. The settings choose the level and a format of the binary log that
-// permits it.
+// takes only one of the levels for some storages. The settings choose the level and a binary log format that permits
+// that level.
 func eachCase(t *testing.T, all []storage, history func(t *testing.T, s site, st storage, settings string)) {
 	eachSite(t, func(t *testing.T, s site) {
 		for i, st := range all {

@@ -95,7 +95,8 @@ var scenes = []struct{ name, steps string }{
 	{"a handler, and a deadlock", "A create procedure g() begin declare continue handler for 1213 select 'caught';update t set v=1 where id=20;end; A begin; B update t set v=2 where id=20; B insert into t values (50,5,5), (60,6,6), (70,7,7), (80,8,8); A update t set v=1 where id=10; A call g(); B update t set v=2 where id=10; A commit; B commit; C select * from t"},
 }
 
-// related makes two tables with a foreign key, whose rows a transaction changes without naming their table.
+// The text `related` creates two tables with a foreign key. Through that key, a transaction changes rows of a table that
+// it does not name.
 const related = "A create table p (id int primary key) engine=innodb; A create table c (id int primary key, p int, constraint f foreign key (p) references p (id) on delete cascade) engine=innodb; A insert into p values (1), (2); A insert into c values (1, 1), (2, 2); A begin; "
 
 // In the "report" scenes, B holds its lock on a MyISAM table while it waits for a row that A has locked.
@@ -105,7 +106,7 @@ const (
 	report        = myISAM + blockedReader
 )
 
-// alone lists the scenes that affect the whole server.
+// The variable `alone` lists the scenes that affect the whole server.
 var alone = []struct{ name, steps string }{
 	{"a read lock while a transaction is open", "A update t set v=0 where id=10; B flush tables with read lock; C select * from t; A update t set v=1 where id=10; B unlock tables; A commit; C commit; C select * from t"},
 	{"a read lock before a commit", "A update t set v=0 where id=10; B flush tables with read lock; A commit; B select * from t; B unlock tables; C commit; C select * from t"},

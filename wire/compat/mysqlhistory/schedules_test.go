@@ -100,8 +100,9 @@ func (c *comparison) playSchedule(steps schedule, reorder bool) (failure string)
 	return failure
 }
 
-// onlyMySQLVaries reports whether a failed play passes in a replay in which panda behaves as before. MySQL's locks
-// depend on when it purges deleted rows. An intermittent failure still counts if panda's answers vary with it.
+// onlyMySQLVaries replays a failed play, and reports whether it now passes although panda's answers are unchanged.
+// MySQL's locks depend on when it purges deleted rows. An intermittent failure still counts if panda's answers vary
+// too.
 func (c *comparison) onlyMySQLVaries(steps schedule, failed *play) bool {
 	for range replays - 1 {
 		v, again := c.judge(steps)
@@ -113,7 +114,8 @@ func (c *comparison) onlyMySQLVaries(steps schedule, failed *play) bool {
 	return false
 }
 
-// overwrites matches the statements that may store the values that a row already has, and captures their table.
+// The pattern `overwrites` matches the statements that may overwrite a row with its current values, and captures their
+// table.
 var overwrites = regexp.MustCompile(`^(?:update|replace into|insert into) v?(t\d)`)
 
 func (g *generator) newSchedule() (steps schedule) {

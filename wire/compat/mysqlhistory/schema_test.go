@@ -194,7 +194,7 @@ func (s *schema) create() string {
 // load returns the statements that give each table its first rows, without running triggers.
 func (s *schema) load() string { return s.loadOf(s.definitions) }
 
-// loadOf is load for the tables among some definitions.
+// loadOf is like load, but covers only the tables in the given definitions.
 func (s *schema) loadOf(definitions []string) string {
 	text := "set foreign_key_checks = 0, @loading = 1"
 	for _, t := range s.tables {

@@ -39,8 +39,8 @@ type step struct {
 
 func (s step) String() string { return fmt.Sprintf("%c> %s", 'A'+s.session, s.text) }
 
-// An outcome has, for each session, the result of the statement that ended in a step. The entry is the constant `waits`
-// for a blocked session, and is otherwise empty.
+// An outcome describes each session after a step. A session's entry is the result of its statement if that ended in the
+// step, the constant `waits` if the session is blocked, and empty otherwise.
 type outcome [sessionCount]string
 
 const waits = "waits"

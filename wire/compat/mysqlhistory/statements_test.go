@@ -26,7 +26,7 @@ func (in scope) with(values ...string) scope {
 	return in
 }
 
-// without returns the scope for the subqueries of a statement that changes a table.
+// The method `without` returns the scope for the subqueries of a statement that changes a table.
 func (in scope) without(t *table) scope {
 	in.readable = slices.DeleteFunc(slices.Clone(in.readable), func(other *table) bool { return other == t })
 	return in

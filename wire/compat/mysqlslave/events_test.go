@@ -12,11 +12,11 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// incidental matches what differs between two servers that log the same events: the numbers that they assign, and their
-// version.
+// The pattern `incidental` matches the fields that differ between two servers that log the same events: the numbers
+// that they assign, and their version.
 var incidental = regexp.MustCompile(`xid=\d+|table_id: \d+|file_id=\d+|Server ver: [^,]+`)
 
-// logged runs a statement, and describes its outcome and the events that it has added to the log.
+// The method `logged` runs a statement, and describes its outcome and the events that it has added to the log.
 func (n *node) logged(statement string) string {
 	n.t.Helper()
 	var b strings.Builder

@@ -169,7 +169,7 @@ func TestPerconaToolkit(t *testing.T) {
 	slave.compare(master, "w")
 }
 
-// Libraries for change data capture decode panda's rows as they do MySQL's.
+// Libraries for change data capture decode the same rows from panda's log as from MySQL's.
 func TestChangeDataCapture(t *testing.T) {
 	testenv.LongOnly(t)
 	nodes := map[string]*node{}

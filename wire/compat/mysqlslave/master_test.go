@@ -202,7 +202,8 @@ func (n *node) keepWriting(statements ...string) (stop func()) {
 	return stop
 }
 
-// Under FLUSH TABLES WITH READ LOCK, a snapshot has exactly the rows that the log has before SHOW MASTER STATUS.
+// Under FLUSH TABLES WITH READ LOCK, a snapshot has exactly the rows that were logged up to the position in SHOW MASTER
+// STATUS.
 func TestPositionUnderReadLock(t *testing.T) {
 	n := start(t, mysqld.StartPanda, 1, "--log-bin=log")
 	n.Must("CREATE TABLE test.i (a INT) ENGINE=InnoDB; CREATE TABLE test.m (a INT) ENGINE=MyISAM")

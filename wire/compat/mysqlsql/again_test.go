@@ -13,9 +13,10 @@ import (
 
 var (
 	digit = regexp.MustCompile(`'\d'|\b\d\b`)
-	// conditional matches a query that has a digit in its condition.
+	// The pattern `conditional` matches a query that has a digit in its condition.
 	conditional = regexp.MustCompile(`^(select .* where [^<>=]*[<>=])(\d)(\).*)$`)
-	// unrepeatable matches the calls that give different results, or that wait, once their digits are replaced.
+	// The pattern `unrepeatable` matches the calls that give different results, or that wait, once their digits are
+	// replaced.
 	unrepeatable = regexp.MustCompile(`sleep\(|rand\(|uuid`)
 	literal      = strings.NewReplacer("'", "''", `\`, `\\`)
 )

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// convertible are the column types of TestConversions, each with typical and boundary values.
+// The variable `convertible` lists the column types of TestConversions, each with typical and boundary values.
 var convertible = []struct{ column, values string }{
 	{"tinyint", `0; 1; -128; 127; 70`},
 	{"int", `0; 2; -1; 2147483647; 20100304; 123456; 1999`},

@@ -64,7 +64,7 @@ func selectOf(expression string) string {
 	return "select " + expression
 }
 
-// asked returns MySQL's reply.
+// The function `asked` returns MySQL's reply.
 func asked(t testing.TB, s *mysqld.Server, expression string) *reply {
 	t.Helper()
 	a, err := s.Ask(selectOf(expression))
@@ -153,7 +153,7 @@ func (s *scope) Library(_ []*eval.Column, boolean bool) (func(*eval.Context, fun
 
 func (*scope) WordIndex([]*eval.Column) func() *fulltext.Index { return nil }
 
-// computed returns panda's reply.
+// The function `computed` returns panda's reply.
 func computed(s *eval.Session, expression string, from *table) (r *reply) {
 	r = new(reply)
 	fail := func(err error) *reply {
@@ -228,7 +228,7 @@ func (s *scope) group(ctx *eval.Context, rows []*disk.Row) {
 	}
 }
 
-// sent returns a value as the client receives it, in utf8.
+// The function `sent` returns a value as the client receives it, in utf8.
 func sent(v *values.Value, t *values.Type) string {
 	if v.IsNull() {
 		return "NULL"

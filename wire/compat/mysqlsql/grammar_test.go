@@ -36,7 +36,7 @@ func (n *node) String() string {
 	return b.String()
 }
 
-// each calls visit for a node and all its descendants, parents first.
+// The method `each` calls `visit` for a node and all its descendants, parents first.
 func (n *node) each(visit func(*node)) {
 	visit(n)
 	for _, p := range n.pieces {
@@ -46,7 +46,7 @@ func (n *node) each(visit func(*node)) {
 	}
 }
 
-// Classes of nodes, which are also the letters of holes in productions.
+// Classes of nodes, which are also the letters of the holes (placeholders) in productions.
 const (
 	anyValue   = 'X'
 	numeric    = 'N'
@@ -161,7 +161,7 @@ func (g *generator) value(class byte, levels int) *node {
 	return g.made(class, productions[class], levels)
 }
 
-// made fills the holes of a production.
+// The method `made` fills the holes of a production.
 func (g *generator) made(class byte, from []string, levels int) *node {
 	n := &node{class: class, pieces: []any{"("}}
 	quoted := false

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// handed lists tables in all the formats that both servers write.
+// The variable `handed` lists tables in all the formats that both servers write.
 var handed = []string{
 	"(id int primary key, k int, v varchar(80) character set utf8, t text, key (k), unique (v)) engine=innodb row_format=compact",
 	"(id int primary key, k int, v varchar(80), t text, key (k, v), unique (v)) engine=innodb row_format=redundant",

@@ -196,7 +196,7 @@ func (g *generator) query(classes []byte, named bool) *node {
 	return n
 }
 
-// within returns a subquery for use in an expression.
+// The method `within` returns a subquery for use in an expression.
 func (g *generator) within(class byte) (n *node) {
 	g.depth++
 	defer func() { g.depth-- }()

@@ -18,7 +18,7 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// stored lists literals that a column may be unable to store exactly.
+// The variable `stored` lists literals that a column may be unable to store exactly.
 var stored = append([]string{
 	"'12abc'", "'abc'", "'1e2'", "'1.5'", "'2.5'", "-1.5", "2.5", "300", "70000", "-40000", "1e10", "1e40", "-1e40", "'99999999999'", "'  7 '", "1e0/3", "'12345678901234567890123'",
 	"'2010-02-30'", "'2010-13-01'", "'2010-1-2 3:4:5'", "'10-11-12'", "'2010-11-12 25:00:00'", "'2010-00-00'", "0", "'0000-00-00'", "'12:60:00'", "'900:00:00'", "'1 2:3:4'", "1234567",
@@ -27,7 +27,7 @@ var stored = append([]string{
 	"'1960-01-01'", "'2040-01-01'", "now()", "curdate()", "curtime()", "1.7976931348623157e308", "'1e400'", "'żółw'", "_latin1 x'e9'", "'日本'",
 }, literals...)
 
-// kept returns the value of panda's column after an INSERT, with the warnings.
+// The function `kept` returns the value of panda's column after an INSERT, with the warnings.
 func kept(local *eval.Session, literal string, c *disk.Column, strict bool) (r *reply) {
 	r = new(reply)
 	defer func() {
@@ -69,7 +69,7 @@ func kept(local *eval.Session, literal string, c *disk.Column, strict bool) (r *
 	return r
 }
 
-// inserted returns the value of MySQL's column after the same INSERT.
+// The function `inserted` returns the value of MySQL's column after the same INSERT.
 func inserted(t *testing.T, s *mysqld.Server, literal string, c *disk.Column) *reply {
 	t.Helper()
 	a, err := s.Ask("insert into t.row (" + c.Name + ") values (" + literal + ")")

@@ -19,16 +19,16 @@ var volatileSetup = []string{
 }
 
 // sessionValues are the leaves that read a user variable or call a volatile or stored function. 5.5.9 folds
-// UUID() as if it were a constant, which panda must not do, so RAND() accompanies it.
+// UUID() as if it were a constant, which panda must not do, so UUID() is always combined with RAND().
 var sessionValues = map[byte][]string{
 	numeric:    lines("@n1|@n1|@n2|@n3|@n4|floor(rand())|(rand()<1)|length(concat(uuid(),floor(rand())))|(uuid_short()>rand())|sleep(0)|is_free_lock('l')|twice(2)"),
 	characters: lines("@s1|@s1|@s2|@s3|substring(uuid(),15+floor(rand()),1)"),
 	moment:     lines("@d1|@d1|@d2|if(sysdate()>'2000-01-01','2010-11-12','1999-12-31')"),
 }
 
-// idioms are statements that assign variables or draw numbers row by row. They use the same placeholders as the
-// variable productions, and also these: T, a table; K, a column of T; C, a numeric column outside T's key;
-// O, a total order; W, an optional WHERE; L, an optional LIMIT.
+// idioms are statements that assign variables or draw numbers row by row. They use the same placeholders as
+// `productions`, and also these: T, a table; K, a column of T; C, a numeric column outside T's key; O, a total order;
+// W, an optional WHERE; L, an optional LIMIT.
 var idioms = lines(`
 select id, @r:=@r+1 from T a0, (select @r:=0) i WOL
 select id, @r:=@r+1 from (select @r:=0) i join T a0 WOL
@@ -59,7 +59,7 @@ delete from T where id in (select id from (select id, @r:=@r+1 r from T a0, (sel
 insert into T (id,n1) select id+100, @r:=@r+1 from kT a0, (select @r:=0) i WO
 create table made select id, @r:=@r+1 r from T a0, (select @r:=0) i WO`)
 
-// idiom fills the holes of one of idioms.
+// idiom picks an entry of `idioms`, and fills its placeholders.
 func (g *generator) idiom() *statement {
 	r := &relations[g.IntN(len(relations))]
 	fields := r.fields("a0.")

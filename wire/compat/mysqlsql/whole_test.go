@@ -166,9 +166,9 @@ var wrongResults = []string{"errors", "rows", "table", "definition", "variables"
 // character set than latin1. Panda compares them.
 var refusesTimeAsText = regexp.MustCompile(`^error (1267: .*NUMERIC|1271: )`)
 
-// apart returns the most serious kind of difference between two outcomes. In a sorted result, rows that tie may come in
-// any order, and so may their warnings. If there are more warnings than the server shows, only their number is
-// compared.
+// The method `apart` returns the most serious kind of difference between two outcomes. In a sorted result, rows that tie
+// may come in any order, and so may their warnings. If there are more warnings than the server shows, only their number
+// is compared.
 func (o *outcome) apart(p *outcome, ordered bool) (kind, want, have string) {
 	if p.failed != o.failed && refusesTimeAsText.MatchString(o.failed+": "+o.message) {
 		return "lenient", "", ""
@@ -217,8 +217,8 @@ func (o *outcome) apart(p *outcome, ordered bool) (kind, want, have string) {
 	return "", "", ""
 }
 
-// tied reports whether two results differ only in which of several strings that compare equal, such as 'abc' and 'ABC',
-// represents a group. SQL leaves that open.
+// tied reports whether two results differ only in the string that represents a group. A group may hold several strings
+// that compare equal, such as 'abc' and 'ABC', and SQL does not define which of them is returned.
 func (o *outcome) tied(p *outcome, s *statement) bool {
 	ours, theirs := keysOf(o.rows), keysOf(p.rows)
 	if !s.ordered() {
@@ -322,7 +322,7 @@ func TestWritten(t *testing.T) {
 	}
 }
 
-// changed matches a statement that changes a table, and captures the table.
+// The pattern `changed` matches a statement that changes a table, and captures the table.
 var changed = regexp.MustCompile(`^(?:insert|update|replace|delete|create table)\b.*?\b(t[1-4]|made)\b`)
 
 // TestStatements compares whole random statements. With the gate's seed, exactly those listed in
@@ -381,8 +381,8 @@ func TestStatements(t *testing.T) {
 	wrong.check(t, "statements", count, 15)
 }
 
-// spoilt stops a server that has overwritten its shared empty string, as 5.5.9 can. In such a server, functions with an
-// empty result return the overwritten content.
+// The method `spoilt` stops a server that has overwritten its shared empty string, which is a bug of 5.5.9. In such a
+// server, functions with an empty result return the overwritten content.
 func (s *side) spoilt() bool {
 	rows, err := s.Rows("select left('a',0)")
 	if err == nil && len(rows) == 1 && len(rows[0][0]) == 0 {

@@ -20,7 +20,7 @@ var (
 	describesServer = regexp.MustCompile(`(?is)^[\s(]*(explain|help|desc(ribe)?\s+(extended|select)|show\s+(\w+\s+)?` +
 		`(status|variables|processlist|engines?|plugins|privileges|warnings|errors|profiles?|logs|open|binlog|count))\b|` +
 		`information_schema\W+(\w+_(status|variables)|processlist|engines|plugins|profiling|innodb_\w+)|@@(\w+\.)?(warning|error)_count`)
-	// unrepeatable matches the statements on which two servers can agree only by chance.
+	// The pattern `unrepeatable` matches the statements on which two servers can agree only by chance.
 	unrepeatable = regexp.MustCompile(`(?i)\b(sysdate|rand|uuid|uuid_short|connection_id|utc_time\w*)\s*\(\s*\)`)
 	countsRows   = regexp.MustCompile(`(?is)^\s*(insert|replace|update|delete|load|call|execute|create\s.*\bselect)\b`)
 )
@@ -41,7 +41,7 @@ func (a *answer) hideStatistics(st step) *answer {
 	return a
 }
 
-// differ names the first respect in which two answers to a step differ, or returns "".
+// The function `differ` describes the first difference between two answers to a step, or returns "".
 func differ(st step, a, b *answer) string {
 	switch {
 	case a.Code == noAnswer || b.Code == noAnswer:
@@ -109,7 +109,8 @@ func sameOrder(statement string, a, b *answer) bool {
 }
 
 // A lineage tracks which tables, views, routines, prepared statements and user variables are no longer the same in
-// panda as in the originals. A difference in a statement that uses one of them is a consequence of an earlier one.
+// panda as in the originals. If a statement uses such an object, a difference in its answer is only a consequence of an
+// earlier difference.
 type lineage struct {
 	diverged map[string]bool
 	uses     map[string][]string // the words in the definition of a view, routine or prepared statement, or in a table's triggers
@@ -186,7 +187,7 @@ func (l *lineage) follow(st step, difference string, failed bool) (consequence b
 
 var constantAssignment = regexp.MustCompile(`^\s*set\s+(@\w+)\s*:?=[^@(]*$`)
 
-// A finding is a step at which panda answered as neither original did.
+// A finding is a step at which panda's answer matches neither original.
 type finding struct {
 	step       step
 	statement  string // for a table, the write before it

@@ -16,8 +16,8 @@ const (
 )
 
 // An interpreter executes the language of mysqltest as far as is needed to determine which statements are sent. It runs
-// no programs, never sleeps, and ignores the commands that only shape the output. A statement of "send" runs at its
-// "reap", so that a file is a serial history.
+// no programs, never sleeps, and ignores the commands that only shape the output. A statement that is started with
+// "send" runs at the matching "reap", so that a file is a serial history.
 type interpreter struct {
 	dir       string             // mysql-test
 	do        func(step) *answer // runs a step; a nil result ends the file
@@ -44,7 +44,7 @@ type source struct {
 
 type block struct {
 	active     bool
-	loop       *source // the position of its while
+	loop       *source // the position of its `while` command
 	iterations int
 }
 
@@ -60,7 +60,7 @@ func (s *source) restOfLine() string {
 	return s.advance(len(line))
 }
 
-// until skips a here document and returns it.
+// The method `until` skips a here document and returns it.
 func (s *source) until(end string) string {
 	s.restOfLine()
 	document, _, found := strings.Cut(s.text[s.at:], "\n"+end)
@@ -307,7 +307,7 @@ func (in *interpreter) expand(text string) string {
 
 var getValue = regexp.MustCompile(`(?s)^query_get_value\s*\((.*),\s*([^,]*?)\s*,\s*(\d+)\s*\)$`)
 
-// value evaluates the right side of let, which may be a query.
+// value evaluates the right side of a `let` command, which may be a query.
 func (in *interpreter) value(s *source, text string) string {
 	ask := func(query string) *answer {
 		return in.emit(s, step{Action: "query", Conn: in.current, Text: in.expand(query)})
@@ -333,7 +333,7 @@ func (in *interpreter) value(s *source, text string) string {
 
 var comparison = regexp.MustCompile(`^(\$\w+)\s*(==|!=|<=|>=|<|>)\s*(.*)$`)
 
-// holds evaluates the condition of if or while.
+// The method `holds` evaluates the condition of an `if` or `while` command.
 func (in *interpreter) holds(s *source, condition string) bool {
 	condition = strings.TrimSpace(condition[1:max(1, strings.LastIndexByte(condition, ')'))])
 	if rest, negated := strings.CutPrefix(condition, "!"); negated {

@@ -38,8 +38,8 @@ func (g optionGroups) read(t *testing.T, s *suite, file string) {
 
 var (
 	word = regexp.MustCompile(`(?:"[^"]*"|'[^']*'|[^\s"'])+`)
-	// runnerOption matches the options that are meant for MySQL's test runner, and the performance schema's, which
-	// only makes a server start slowly.
+	// runnerOption matches the options that are meant for MySQL's test runner, and the options of the performance schema,
+	// which would only slow down a server's start.
 	runnerOption = regexp.MustCompile(`^--(force-restart|testcase-timeout|timezone|loose-.*performance-schema)`)
 )
 
@@ -54,7 +54,7 @@ func splitWords(text string) []string {
 
 var sourceLine = regexp.MustCompile(`(?mi)^\s*(?:--\s*)?source\s+([\w./-]+)`)
 
-// included adds the base names of all files that a test includes, directly or not.
+// The method `included` adds the base names of all files that a test includes, directly or not.
 func (s *suite) included(file string, names map[string]bool) {
 	text, _ := os.ReadFile(file)
 	for _, m := range sourceLine.FindAllSubmatch(text, -1) {

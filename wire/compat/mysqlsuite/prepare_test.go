@@ -40,8 +40,8 @@ var (
 	syncLine  = regexp.MustCompile(`(?m)^[ \t]*(?:--[ \t]*)?(sync_slave_with_master|sync_with_master|save_master_pos)\b[ \t]*([^;#\n]*).*$`)
 )
 
-// copyFrom copies the tests. It replaces the names of errors, which MariaDB numbers differently, and the commands that
-// wait for a slave, which MariaDB's mysqltest sends in a form that 5.5 refuses.
+// copyFrom copies the tests. It replaces the names of errors, because MariaDB numbers them differently. It also
+// replaces the commands that wait for a slave, because MariaDB's mysqltest sends them in a form that 5.5 refuses.
 func (s *suite) copyFrom(t *testing.T, from string) {
 	numbers := map[string]string{ // names that were spelled otherwise
 		"ER_CANT_CHANGE_TX_ISOLATION": "1568", "ER_KEY_COLUMN_DOES_NOT_EXITS": "1072", "ER_FOREIGN_DUPLICATE_KEY": "1557",
@@ -70,7 +70,7 @@ func (s *suite) copyFrom(t *testing.T, from string) {
 	}))
 }
 
-// spellOutSync rewrites a line that syncLine matches as plain queries.
+// spellOutSync takes a line that matches syncLine, and rewrites it as plain queries.
 func spellOutSync(line string) string {
 	const save = "--let $_saved_file= query_get_value(SHOW MASTER STATUS, File, 1)\n" +
 		"--let $_saved_position= query_get_value(SHOW MASTER STATUS, Position, 1)\n"
@@ -99,7 +99,7 @@ func readSkips(t *testing.T, file string) map[string]string {
 	return skips
 }
 
-// judge fails the test if it has a difference that is not known, and reports whether it has none.
+// judge fails the test if it has a difference that is not known, and reports whether there is no difference at all.
 func judge(t *testing.T, name, difference string, skips map[string]string) bool {
 	switch _, known := skips[name]; {
 	case difference != "" && !known:

@@ -173,7 +173,7 @@ func (r *recorder) add(st step) *answer {
 	return a
 }
 
-// readTables reads the tables that a statement may have changed. A table of n rows is read after every n/20th write.
+// readTables reads the tables that a statement may have changed. A table of n rows is read once every n/20 writes.
 func (r *recorder) readTables(st step) {
 	r.indirect = r.indirect || addsIndirection.MatchString(st.Text)
 	r.locking = r.locking || locksTables.MatchString(st.Text)
@@ -208,7 +208,7 @@ func (r *recorder) callsFunction(words []string) bool {
 
 func wordsOf(text string) []string { return identifier.FindAllString(strings.ToLower(text), -1) }
 
-// tableWord returns t of `db`.`T`.
+// tableWord returns the bare table name in lower case, such as t for `db`.`T`.
 func tableWord(table string) string {
 	return strings.ToLower(strings.Trim(table[strings.LastIndexByte(table, '.')+1:], "`"))
 }

@@ -28,8 +28,9 @@ var (
 	nextID         = regexp.MustCompile(` AUTO_INCREMENT=\d+`)
 )
 
-// TestStatementsKeepReplicasEqual sends the recorded statements that can change something through a follower of a cluster
-// whose nodes have different time zones and options. Replicas must be equal before each table is dropped, and after each file.
+// TestStatementsKeepReplicasEqual takes the recorded statements that can change something, and sends them through a follower.
+// The cluster's nodes have different time zones and options. Replicas must be equal before each table is dropped, and after
+// each file.
 func TestStatementsKeepReplicasEqual(t *testing.T) {
 	s := &suite{dir: os.Getenv("MYSQL_TESTS"), panda: os.Getenv("PANDA"), only: regexp.MustCompile(os.Getenv("MYSQL_ONLY"))}
 	if s.dir == "" || s.panda == "" {

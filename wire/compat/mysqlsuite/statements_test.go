@@ -70,7 +70,8 @@ func recordMissing(t *testing.T, s *suite, names []string) {
 	}
 }
 
-// judgeFindings fails the test for each new difference that is not listed, and for each listed one that is gone.
+// judgeFindings fails the test for each new difference that is not listed, and for each listed difference that no
+// longer occurs.
 func judgeFindings(t *testing.T, name string, findings []*finding, listed map[string]bool, totals map[string]int) {
 	var report strings.Builder
 	var unlisted []string
@@ -165,7 +166,7 @@ func (s *suite) statementFiles(t *testing.T) (names []string) {
 var sharedOption = regexp.MustCompile(`(?i)^--(default.storage.engine|character.set.server|collation.server|lower.case.table.names=[01]|sql.mode|` +
 	`innodb.file.per.table|innodb.autoinc.lock.mode|sysdate.is.now|tmp.table.size|max.heap.table.size)`)
 
-// serverOptions returns those of a test's options that change answers, and that all three servers have.
+// serverOptions returns a test's options, but only if they affect answers and all three servers support them.
 func (s *suite) serverOptions(name string) (options []string) {
 	name, variant := strings.CutSuffix(name, onInnoDB)
 	test, _ := s.files(name)

@@ -1,7 +1,7 @@
 package overload
 
 // The stress test's tables and operations. In an operation, {a|b} is replaced by one of the choices, %k by one of a few
-// names (the same within the operation), %r and %s by two row numbers, and %x by a new random one.
+// names (the same within the operation), %r and %s by two row numbers, and %x by a new random row number.
 
 const stressSchema = `CREATE DATABASE d; USE d;
 	SET GLOBAL innodb_flush_log_at_trx_commit = 2, GLOBAL innodb_lock_wait_timeout = 1, GLOBAL lock_wait_timeout = 1;

@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/wire/compat/mysqld"
 )
 
-// TestMemoryRunsOut checks that structures that grow with the data spill to disk or cause an error before the process
-// exceeds its cap, and that the server keeps running.
+// TestMemoryRunsOut tests the structures that grow with the data. Each must spill to disk or cause an error before the
+// process exceeds its memory cap, and the server must keep running.
 func TestMemoryRunsOut(t *testing.T) {
 	capMB := testenv.Scale(128, 256)
 	capMemory(t, capMB)

@@ -87,7 +87,7 @@ func codeOf(err error) int {
 	return -1
 }
 
-// numbered joins n copies of a text, each with its number in place of #.
+// The function `numbered` joins n copies of a text, each with its number in place of #.
 func numbered(n int, text, separator string) string {
 	var b strings.Builder
 	for i := range n {

@@ -217,8 +217,8 @@ var shapes = []shape{
 	{"group_concat", "SET group_concat_max_len = 4000000000; SELECT LENGTH(GROUP_CONCAT(REPEAT('a', {N}))) FROM large", 1000},
 }
 
-// costly lists the shapes that reach a limit only after half a second or more, whatever their size. The gate skips
-// them.
+// The variable `costly` lists the shapes that reach a limit only after half a second or more, whatever their size. The
+// gate skips them.
 var costly = []string{"quote of quote", "convert", "collections", "xml depth", "xml pairs", "regexp optional", "like of letters",
 	"large arguments", "large variables", "declarations"}
 

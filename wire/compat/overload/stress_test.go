@@ -92,8 +92,8 @@ func runStress(t *testing.T, seconds int) {
 	s.checkLog()
 }
 
-// breakStalls kills a statement whenever none has been answered for a moment. As in MySQL, neither lock manager detects
-// a cycle of table locks and row locks as a deadlock. Such a cycle would stall all workers for a second.
+// breakStalls kills a statement whenever no statement has been answered for a moment. As in MySQL, neither lock manager
+// detects a cycle of table locks and row locks as a deadlock. Such a cycle would stall all workers for a second.
 func (s *stress) breakStalls(done <-chan struct{}, random *rand.Rand) {
 	ticker := time.NewTicker(20 * time.Millisecond)
 	defer ticker.Stop()
@@ -267,8 +267,8 @@ func (w *worker) run(statement string) (rows [][][]byte, code int) {
 	return rows, code
 }
 
-// visitAsGuest checks that an account keeps the privilege that is never revoked, and never has one that is never
-// granted.
+// visitAsGuest checks two privileges of an account. One is never revoked, and must always work. The other is never
+// granted, and must never work.
 func (w *worker) visitAsGuest() {
 	conn, err := w.server.As("guest")
 	if err != nil {

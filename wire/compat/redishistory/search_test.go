@@ -109,8 +109,8 @@ func (s *state) progress() (n int32) {
 
 func (s *state) isBlocked(client int) bool { return strings.ContainsRune(s.blocked, rune(client)) }
 
-// candidates returns the clients that may act next, the most urgent first. A request cannot take effect before the
-// frames that had been received when it was sent. The result `done` reports that all frames are explained.
+// candidates returns the clients that may act next, the most urgent first. A request must take effect after every frame
+// that was received before the request was sent. The result `done` reports that all frames are explained.
 func (x *search) candidates(s *state) (clients []int, done bool) {
 	nextFrameAt := func(client int) int64 {
 		if frames, i := x.history.clients[client].frames, s.clients[client].frames; int(i) < len(frames) {
@@ -144,7 +144,7 @@ func (x *search) advance(from *state, client int) *step {
 	return s
 }
 
-// onlyRead reports whether the step's request is read-only in every state in which it gets this reply.
+// onlyRead reports whether the step's request is certain to change nothing, given the reply that it received.
 func (s *step) onlyRead(from *state, client int) bool {
 	r := &s.history.clients[client].requests[s.clients[client].requests-1]
 	return from.isBlocked(client) || r.reply != "" || r.isRead() || r.args[0] == "select"

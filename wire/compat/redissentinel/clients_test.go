@@ -15,8 +15,8 @@ var counters = [][2]string{
 	{"java", "jedis"}, {"java", "lettuce"}, {"java", "redisson"},
 }
 
-// Each client must find the master, then the new master after a kill, and then the new master after the old one has
-// gone silent.
+// Each client must find the current master three times: at the start, after the master is killed, and after the master
+// goes silent.
 func TestClientsFollowTheMaster(t *testing.T) {
 	for _, passwords := range []bool{false, true} {
 		t.Run(fmt.Sprint("passwords=", passwords), func(t *testing.T) {

@@ -40,7 +40,7 @@ func (c *cluster) startQueues(jobs int) (queues []*queue) {
 	return queues
 }
 
-// want raises the number of jobs that the application is to enqueue.
+// The method `want` raises the number of jobs that the application is to enqueue.
 func (q *queue) want(t *testing.T, jobs int) {
 	q.wanted = max(q.wanted, jobs)
 	if err := os.Truncate(filepath.Join(q.dir, "wanted"), int64(q.wanted)); err != nil {
@@ -55,7 +55,7 @@ func (q *queue) read(name string) []byte {
 
 func (q *queue) count(name string) int { return bytes.Count(q.read(name), []byte("\n")) }
 
-// missing returns the acknowledged jobs that have not run, and how many runs were repetitions.
+// The method `missing` returns the acknowledged jobs that have not run, and how many runs were repetitions.
 func (q *queue) missing() (jobs []string, repeated int) {
 	sent, done := strings.Fields(string(q.read("sent"))), map[string]bool{}
 	for _, job := range strings.Fields(string(q.read("done"))) {
@@ -219,7 +219,7 @@ func TestPopThatOneReplicaMissed(t *testing.T) {
 	}
 }
 
-// A job is put back although its reply has been sent, if the worker's host acknowledges no data.
+// If the worker's host acknowledges no data, the job returns to its queue, even though the reply has been sent.
 func TestJobOfSilentWorker(t *testing.T) {
 	for node, name := range []string{"on the owner", "on another node"} {
 		t.Run(name, func(t *testing.T) { silenceWorker(t, node, false) })

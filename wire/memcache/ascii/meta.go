@@ -58,8 +58,8 @@ func (f *Flags) Has(letter byte) bool {
 	return letter < 128 && f.seen[letter>>6]&(1<<(letter&63)) != 0
 }
 
-// Parse parses the flags of r, starting at token first; token 1 is the key. It returns the error reply, or "". As in
-// memcached, a duplicate or unknown flag stops parsing, and otherwise the last error wins.
+// Parse parses the flags of r, starting at the token with the index `first`; token 1 is the key. It returns the error
+// reply, or "". As in memcached, a duplicate or unknown flag stops parsing, and otherwise the last error wins.
 func (f *Flags) Parse(r *Request, first int, d Dialect) (errText string) {
 	f.reset()
 	f.Key = r.Token(1)
@@ -195,8 +195,8 @@ func (d Dialect) argInt32(arg []byte) (int32, bool) {
 	return d.Int32(arg)
 }
 
-// MetaShape reports whether the new dialect's tokenizer accepts the line as a meta command. Each token from first on
-// must begin with a letter, a digit or one of [\]^_`.
+// MetaShape reports whether the new dialect's tokenizer accepts the line as a meta command. Starting at the index
+// `first`, each token must begin with a letter, a digit or one of [\]^_`.
 func (r *Request) MetaShape(first int) bool {
 	for i := first; i < r.n; i++ {
 		c := r.line[r.tokens[i].start]

@@ -139,8 +139,8 @@ func TestNothingAllocates(t *testing.T) {
 	})
 }
 
-// FuzzRequest checks that a parse gives the same result for any longer input, that it matches the header's bytes, and
-// that a request that fits has the extras that handlers read.
+// FuzzRequest checks three properties. Appending input does not change the result of a parse. The result matches the
+// header's bytes. A request that passes Fits has the extras that the handlers read.
 func FuzzRequest(f *testing.F) {
 	f.Add(request(Set, 8, 3, 5), uint16(30))
 	f.Add(request(Increment, 20, 1, 0), uint16(24))

@@ -10,7 +10,7 @@ import (
 
 var (
 	// ErrDamaged reports that the file contains something other than commands.
-	ErrDamaged = errors.New("aof: not a file of commands")
+	ErrDamaged = errors.New("aof: the file contains something other than commands")
 	// ErrEnd reports that the file ends within a command.
 	ErrEnd = errors.New("aof: the file ends within a command")
 )

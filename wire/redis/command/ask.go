@@ -170,7 +170,7 @@ const wordMax = 128
 
 func short(b []byte) string { return shorter(b, wordMax) }
 
-// shorter truncates b to the given number of bytes. Like a C string, the result ends at the first NUL.
+// The function `shorter` truncates b to the given number of bytes. Like a C string, the result ends at the first NUL.
 func shorter(b []byte, most int) string {
 	return string(resp.CText(b[:min(len(b), most)]))
 }

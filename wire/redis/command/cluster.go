@@ -45,6 +45,6 @@ func (r *Spec) ChecksACLWhileRunning() bool {
 // request never runs without the rules.
 const AsUser = "PANDA.AS"
 
-// EveryNode, as the first section of INFO, makes a node that forwards requests reply with an array of the INFO of all
-// live nodes. Any other server ignores it, like every unknown section.
+// EveryNode is a section name for INFO. If it is the first section, a forwarding node replies with an array that holds
+// the INFO of each live node. Any other server ignores it as an unknown section.
 const EveryNode = "every-node"

@@ -16,8 +16,8 @@ type Deliveries interface {
 	// Replied records that the replies containing the elements will be written once the barrier has been passed. The
 	// replies end within the first endBytes bytes of the session's output.
 	Replied(ids []uint64, barrier, endBytes uint64)
-	// Settle records that the client is now responsible for the elements, provided that their replies have reached it
-	// or will reach it. It returns n, such that ids[:n] need not be passed to Settle again.
+	// Settle records that the client is now responsible for the elements, provided that their replies have reached the client
+	// or will reach it. Settle returns a count n: the IDs in ids[:n] need not be passed to Settle again.
 	Settle(ids []uint64) (n int)
 	// IsOpen reports whether the element is neither settled nor being put back.
 	IsOpen(id uint64) bool

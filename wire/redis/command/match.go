@@ -58,7 +58,7 @@ func (m *matcher) one(p string, b byte) (rest string, ok bool) {
 
 func (m *matcher) same(a, b byte) bool { return a == b || m.anyCase && lower(a) == lower(b) }
 
-// set matches a byte against a class in brackets, and returns the rest of the pattern.
+// The method `set` matches a byte against a class in brackets, and returns the rest of the pattern.
 func (m *matcher) set(p string, b byte) (rest string, ok bool) {
 	not := len(p) > 0 && p[0] == '^'
 	if not {

@@ -21,7 +21,7 @@ func (s *Set) noteArgument(name string) {
 // ArgumentsSetUsers reports whether the command line overrides users of the file.
 func (s *Set) ArgumentsSetUsers() bool { return s.arguments["requirepass"] || s.arguments["user"] }
 
-// noteRewritten removes from RuntimeChanges the parameters that the next start will read from the file.
+// noteRewritten removes a parameter from RuntimeChanges if the next start will read it from the file.
 func (s *Set) noteRewritten() {
 	s.mu.Lock()
 	defer s.mu.Unlock()

@@ -6,8 +6,8 @@ import (
 	"testing"
 )
 
-// A password that was saved and is later rotated in the file must not survive an upgrade. A promotion to master must
-// survive it, because the command line still names the master.
+// If a password is saved to the file and later changed there, an upgrade must not keep the old password. An upgrade
+// must keep a promotion to master, because the command line still names the master.
 func TestRewriteEndsRuntimeChanges(t *testing.T) {
 	s := New()
 	s.File = filepath.Join(t.TempDir(), "redis.conf")

@@ -59,7 +59,7 @@ func (s *Set) read(name string, data []byte, seen map[string]bool, depth int) er
 	return nil
 }
 
-// plain converts a file's text to UTF-8 without a byte order mark.
+// The function `plain` converts a file's text to UTF-8 without a byte order mark.
 func plain(data []byte) string {
 	switch {
 	case bytes.HasPrefix(data, []byte("\xef\xbb\xbf")):

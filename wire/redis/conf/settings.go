@@ -39,7 +39,7 @@ type row struct {
 	guarded  bool                                // it can change only if enable-protected-configs allows that
 }
 
-// hidden lists the parameters that CONFIG GET shows only when given their full name.
+// The variable `hidden` lists the parameters that CONFIG GET shows only when given their full name.
 var hidden = []row{
 	{name: "key-load-delay", kind: integer, initial: "0", min: math.MinInt32, max: math.MaxInt32},
 	{name: "rdb-key-save-delay", kind: integer, initial: "0", min: math.MinInt32, max: math.MaxInt32},

@@ -72,7 +72,7 @@ func pointOf(score float64) point {
 	}
 }
 
-// beside returns the cell at the given offsets to the east and north, wrapping around the map's edges.
+// The method `beside` returns the cell at the given offsets to the east and north, wrapping around the map's edges.
 func (c cell) beside(east, north int) cell {
 	return cell{spread(move(gather(c.bits), north, c.step)) | spread(move(gather(c.bits>>1), east, c.step))<<1, c.step}
 }

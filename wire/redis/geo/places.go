@@ -136,7 +136,7 @@ func scoreOf(z *object.SortedSet, member []byte) (score float64, ok bool) {
 	return z.Score(member)
 }
 
-// names is GEOHASH. It replies with the standard geohash strings that geohash.org uses.
+// The function `names` implements GEOHASH. It replies with the standard geohash strings that geohash.org uses.
 func names(c *command.Call) {
 	z, ok := open(c, c.Args[1])
 	if !ok {

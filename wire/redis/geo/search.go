@@ -79,7 +79,7 @@ func (a *area) step() uint {
 	return uint(max(1, min(n, steps)))
 }
 
-// around holds the east and north offsets of the center cell and its neighbors, in Redis's order.
+// The variable `around` holds the east and north offsets of the center cell and its neighbors, in Redis's order.
 var around = [9][2]int{{0, 0}, {0, 1}, {0, -1}, {1, 0}, {-1, 0}, {1, 1}, {-1, 1}, {1, -1}, {-1, -1}}
 
 // cells returns the cells that the area touches.

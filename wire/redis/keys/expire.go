@@ -45,8 +45,8 @@ func parseConditions(c *command.Call) (all condition, ok bool) {
 	return 0, false
 }
 
-// holds reports whether a key that expires at haveMS may get the expiry atMS. A haveMS of 0 means no expiry, which
-// counts as later than any time.
+// The method `holds` reports whether a key that expires at haveMS may get the expiry atMS. A haveMS of 0 means no
+// expiry, which counts as later than any time.
 func (x condition) holds(haveMS, atMS int64) bool {
 	switch {
 	case x&ifNone != 0 && haveMS != 0,

@@ -63,7 +63,7 @@ func renameNew(c *command.Call) {
 	}
 }
 
-// renamed renames the key. It returns false after writing an error.
+// The function `renamed` renames the key. It returns false after writing an error.
 func renamed(c *command.Call) bool {
 	source, target := c.Args[1], c.Args[2]
 	found, err := c.Space.Rename(source, target)

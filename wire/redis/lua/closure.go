@@ -13,7 +13,7 @@ type closure struct {
 	iterator iteratorKind
 }
 
-// iteratorKind marks the generators that a generic for runs without calling them.
+// iteratorKind marks the generators that a generic `for` loop runs inline, without a call.
 type iteratorKind uint8
 
 const (
@@ -23,7 +23,7 @@ const (
 
 // upvalue is a local variable that a closure uses. It is open while the variable is on a stack.
 type upvalue struct {
-	value  *Value // points into the stack, or to the field closed
+	value  *Value // points into the stack, or to the field `closed`
 	closed Value
 	slot   int // in the stack, while open
 	handle uint32
@@ -49,7 +49,7 @@ func (s *State) newNative(native Native) *closure {
 	return c
 }
 
-// bound returns the private state of the running Native.
+// The method `bound` returns the private state of the running Native.
 func (s *State) bound() *[3]Value { return &s.frame().closure.bound }
 
 func (s *State) releaseClosure(c *closure) {

@@ -124,7 +124,8 @@ const (
 
 var variableKinds = [...]string{"", "local", "global", "upvalue", "field", "method"}
 
-// operandName records which variable a register holds when an instruction that can fail reads it.
+// operandName records the variable in a register at one instruction. It is kept for the operands of instructions that
+// can fail.
 type operandName struct {
 	pc       int32
 	register uint8

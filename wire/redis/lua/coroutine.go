@@ -1,7 +1,7 @@
 package lua
 
 // coroutine is a value of type thread. Lua 5.1 cannot yield across a Native, so a suspended coroutine has nothing
-// on Go's stack: resume calls execute, and yield makes it return.
+// on Go's stack: `resume` calls `execute`, and a yield makes `execute` return.
 type coroutine struct {
 	thread             // while it runs, State.thread is the valid copy
 	resumer *coroutine // nil unless it is running or normal

@@ -425,7 +425,7 @@ func (f *emitter) beforeRight(operator tokenKind, left *operand) {
 	}
 }
 
-// binary turns left into the result of a binary operator.
+// The method `binary` replaces the operand `left` with the result of a binary operator.
 func (f *emitter) binary(operator tokenKind, left, right *operand) {
 	switch operator {
 	case tokenAnd, tokenOr:

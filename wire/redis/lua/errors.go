@@ -33,7 +33,7 @@ func (s *State) frameAt(level int) (f *frame, exists bool) {
 
 func (f *frame) line() int { return int(f.closure.function.lines[max(f.pc-1, 0)]) }
 
-// where returns "chunk:line: " for the Lua function at a level, and otherwise "".
+// The method `where` returns "chunk:line: " for the Lua function at a level, and otherwise "".
 func (s *State) where(level int) string {
 	f, _ := s.frameAt(level)
 	if f == nil || f.closure.function == nil {

@@ -5,7 +5,7 @@ import "math"
 // Go's Pow, Exp, Log and Log10 may be off in the last digits, which programs notice: Log10(1000) is below 3. These
 // versions calculate with some 70 bits and round once, so they are correctly rounded for all but very few arguments.
 
-// wide is the unevaluated sum of two floats. The field low is smaller than the last digit of high.
+// wide is the unevaluated sum of two floats. The type `low` is smaller than the last digit of `high`.
 type wide struct{ high, low float64 }
 
 var (
@@ -36,7 +36,7 @@ func (a wide) div(b wide) wide {
 	return normalize(quotient, rest.high/b.high)
 }
 
-// steps is the resolution of the tables roots and logarithms. With these tables, only a short series remains to be
+// steps is the resolution of the tables `roots` and `logarithms`. With these tables, only a short series remains to be
 // computed.
 const steps = 128
 
@@ -90,8 +90,8 @@ func wideLog(x float64) wide {
 	return ln2.mul(wide{high: float64(twos)}).add(logarithms[i]).add(wide{high: z}.add(square))
 }
 
-// invalid returns the NaN that the processor produces for an invalid operation. Its sign matters, because tostring
-// shows it.
+// The function `invalid` returns the NaN that the processor produces for an invalid operation. Its sign matters,
+// because tostring shows it.
 //
 //go:noinline
 func invalid(zero float64) float64 { return zero * math.Inf(1) }

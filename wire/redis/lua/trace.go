@@ -2,10 +2,10 @@ package lua
 
 import "slices"
 
-// Tracing describes a static analysis: it finds all calls of some library functions, and which of their arguments are
-// certain to be elements of one list. It is a forward data-flow analysis of the compiled code. The analysis fails as
-// soon as the list, the library or one of the functions could be used in a way that it cannot track, for example by
-// being stored in a table or passed to another function.
+// Tracing describes a static analysis: it finds all calls of some library functions, and determines which of their
+// arguments are certain to be elements of one list. It is a forward data-flow analysis of the compiled code. The
+// analysis fails as soon as the list, the library or one of the functions could be used in a way that it cannot track,
+// for example by being stored in a table or passed to another function.
 type Tracing struct {
 	List      string   // the global that holds the list, which has no metatable
 	Libraries []string // the globals that hold the library; they and the library are read-only
@@ -98,7 +98,7 @@ type flow struct {
 	final     bool // the states are stable: calls and closures are recorded
 }
 
-// iteratorRegisters is how far a generic for writes beyond its first register.
+// iteratorRegisters is how far a generic `for` loop writes beyond its first register.
 const iteratorRegisters = 7
 
 func (t *tracer) traceFunction(p *prototype, upvalues []tracedValue, firstParameter kind) {
@@ -139,7 +139,7 @@ func (t *tracer) traceFunction(p *prototype, upvalues []tracedValue, firstParame
 
 func (t *tracer) require(condition bool) { t.failed = t.failed || !condition }
 
-// use records that the values of some registers escape from the analysis.
+// The method `use` records that the values of some registers escape from the analysis.
 func (f *flow) use(registers ...uint8) {
 	for _, r := range registers {
 		f.require(f.registers[r].kind < kindList)
@@ -221,7 +221,7 @@ func (f *flow) step(pc int, reach func(pc int)) {
 	reach(pc + 1)
 }
 
-// apply is step for an instruction that does not jump.
+// apply is like the method `step`, for an instruction that does not jump.
 func (f *flow) apply(pc int, i *instruction) {
 	a := int(i.a)
 	switch i.op {

@@ -54,7 +54,7 @@ type key struct {
 	name string
 }
 
-// placed holds a record's offset and its sort key, which consists of its slot and sequence number.
+// The type `placed` holds a record's offset and its sort key, which consists of its slot and sequence number.
 type placed struct {
 	rank uint64
 	at   int
@@ -280,7 +280,7 @@ const (
 	slotMask = 1<<slotBits - 1
 )
 
-// marksOf decodes the marks of a flush into flushed. Each mark is sequence << 14 | slot.
+// marksOf decodes the marks of a flush into the map `flushed`. Each mark is sequence << 14 | slot.
 func marksOf(flushed map[uint64]uint64, marks []byte) map[uint64]uint64 {
 	if flushed == nil {
 		flushed = map[uint64]uint64{}

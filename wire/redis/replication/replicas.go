@@ -284,7 +284,8 @@ func (x *Replicas) shown(nowMS int64) (list []shownReplica) {
 	return list
 }
 
-// shown returns the replica's offset for display: the master's offset, which is the argument, minus the replica's lag.
+// The method `shown` returns the replica's offset for display: the master's offset, which is the argument, minus the
+// replica's lag.
 // Each replica has its own stream, so the raw offsets are not comparable.
 func (c *Replica) shown(most int64) int64 {
 	if c.ackedMS.Load() == 0 {

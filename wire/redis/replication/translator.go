@@ -50,7 +50,7 @@ func (t *translator) clientDB(stored uint16) (db int, ok bool) {
 	return int(stored), int(stored) >= len(t.databases) && stored < object.DatabasesMax
 }
 
-// hold returns the replica's state of a key that is sent whole.
+// The function `hold` returns the replica's state of a key that is sent whole.
 func hold(v *object.View, group record.Group) *held {
 	h := &held{stamp: v.Stamp(), group: group}
 	switch v.Type {

@@ -15,8 +15,8 @@ type KeyUse struct {
 	confined bool
 }
 
-// tracing follows the values of KEYS to redis.call. The Harmless globals give access to neither KEYS nor redis.call. _G
-// and loadstring would give access, so they are not listed.
+// The analysis `tracing` follows the values of KEYS to redis.call. The Harmless globals give access to neither KEYS nor
+// redis.call. _G and loadstring would give access, so they are not listed.
 var tracing = &lua.Tracing{
 	List: "KEYS", Libraries: []string{"redis", "server"}, Functions: []string{"call", "pcall"},
 	Harmless: []string{

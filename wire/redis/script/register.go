@@ -6,7 +6,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/lua"
 )
 
-// loading is a library whose text is running.
+// The type `loading` describes a library whose text is running.
 type loading struct {
 	library   *Library
 	first     bool // no Machine has run it yet, so its Functions must be filled in

@@ -11,7 +11,7 @@ func isMember(c *command.Call) {
 	}
 }
 
-// has returns 1 if s contains member, or else 0. A nil set is empty.
+// The function `has` returns 1 if s contains member, or else 0. A nil set is empty.
 func has(s *object.Set, member []byte) int64 {
 	if s != nil && s.Has(member) {
 		return 1

@@ -61,7 +61,7 @@ type CommandStats struct {
 	sharedHits, sharedMisses int64         // guarded by mu
 }
 
-// noted is a buffered record of one or more calls.
+// The type `noted` is a buffered record of one or more calls.
 type noted struct {
 	ns    int64
 	row   int32

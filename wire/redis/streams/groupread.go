@@ -115,7 +115,7 @@ func (r *reading) repeat(c *command.Call, s *object.Stream, g *object.Group, to 
 	return nil
 }
 
-// unknown means that the number of entries that a group has read is not known.
+// The constant `unknown` means that the number of entries that a group has read is not known.
 const unknown = -1
 
 // hasGaps reports whether an entry at or after an ID has been deleted.

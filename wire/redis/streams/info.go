@@ -5,7 +5,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/command"
 )
 
-// existing opens a stream that must exist. It returns nil after writing an error.
+// The function `existing` opens a stream that must exist. It returns nil after writing an error.
 func existing(c *command.Call) *object.Stream {
 	s, ok := open(c, c.Args[2])
 	if ok && s == nil {

@@ -88,7 +88,7 @@ func writeEntry(c *command.Call, id object.ID, fields object.Fields) {
 	}
 }
 
-// reading holds the arguments of XREAD or XREADGROUP.
+// The type `reading` holds the arguments of XREAD or XREADGROUP.
 type reading struct {
 	group, consumer []byte
 	count           int // 0: all
@@ -298,7 +298,7 @@ func begin(c *command.Call, key []byte) {
 	c.Bulk(key)
 }
 
-// most limits n to the COUNT option.
+// The method `most` limits n to the COUNT option.
 func (r *reading) most(n int) int {
 	if r.count == 0 {
 		return n

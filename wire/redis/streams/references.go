@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// references says how a deletion treats the consumer groups that still need an entry.
+// The type `references` says how a deletion treats the consumer groups that still need an entry.
 type references uint8
 
 const (

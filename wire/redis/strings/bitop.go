@@ -55,7 +55,7 @@ func combineBits(c *command.Call) {
 			if combine == nil {
 				combineSources(op, piece, at, sources)
 			} else {
-				combine(piece, at, slices.Clone(sources)) // so that sources stays on the stack
+				combine(piece, at, slices.Clone(sources)) // so that the slice `sources` stays on the stack
 			}
 		})
 		if err != nil {

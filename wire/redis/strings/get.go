@@ -115,8 +115,8 @@ func getRange(c *command.Call) {
 	c.Bulk(v.Range(from, end))
 }
 
-// between is like command.Between, but follows the rules for strings: a last index before the first byte selects the
-// first byte, unless both indexes are negative and reversed.
+// The function `between` is like command.Between, but follows the rules for strings: a last index before the first byte
+// selects the first byte, unless both indexes are negative and reversed.
 func between(first, last int64, n int) (from, end int) {
 	if first < 0 && last < 0 && first > last {
 		return 0, 0

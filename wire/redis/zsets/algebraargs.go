@@ -47,7 +47,7 @@ func (s *source) score(member []byte) (v float64, ok bool) {
 	return 0, false
 }
 
-// each calls the callback with each member and its score, until the callback returns false.
+// The method `each` calls the callback with each member and its score, until the callback returns false.
 func (s *source) each(show func(member []byte, score float64) bool) {
 	if s.sorted != nil {
 		for e := s.sorted.All(); e.Next() && show(e.Key(), e.Score()); {
@@ -80,7 +80,7 @@ func sum(a, b float64) float64 {
 	return 0
 }
 
-// lower and higher compare as C does: unlike Go's min and max, they treat -0 and 0 as equal.
+// The functions `lower` and `higher` compare as C does: unlike Go's min and max, they treat -0 and 0 as equal.
 func lower(a, b float64) float64 {
 	if a < b {
 		return a

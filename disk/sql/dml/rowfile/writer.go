@@ -16,7 +16,7 @@ type Writer struct {
 	raw bool // INTO DUMPFILE: no separators or escapes
 }
 
-// NewWriter returns a Writer. With plain it writes values without separators or escapes, as for INTO DUMPFILE.
+// NewWriter returns a Writer. If `plain` is set, it writes values without separators or escapes, as for INTO DUMPFILE.
 func NewWriter(w io.Writer, f *Format, plain bool) *Writer {
 	return &Writer{Format: f, w: bufio.NewWriter(w), raw: plain}
 }
@@ -53,7 +53,7 @@ func (w *Writer) WriteRow(row []values.Value, types []*values.Type) {
 	}
 }
 
-// padded writes a field of fixed width, in which NULL is blank.
+// The method `padded` writes a field of fixed width, in which NULL is blank.
 func (w *Writer) padded(text []byte, null bool, t *values.Type) {
 	if null {
 		text = nil

@@ -68,7 +68,7 @@ var entities = strings.NewReplacer("&lt;", "<", "&gt;", ">", "&amp;", "&", "&quo
 
 const xmlSpace = " \t\r\n"
 
-// before reads up to the first byte that is in stops.
+// The method `before` reads up to the first byte that occurs in `stops`.
 func (r *XMLReader) before(stops string) string {
 	r.text = r.text[:0]
 	for !r.atEnd() && strings.IndexByte(stops, r.ahead[0]) < 0 {
@@ -77,7 +77,7 @@ func (r *XMLReader) before(stops string) string {
 	return string(r.text)
 }
 
-// until returns the input up to the delimiter `end`, and consumes the delimiter too.
+// The method `until` returns the input up to the delimiter `end`, and consumes the delimiter too.
 func (r *XMLReader) until(end string) string {
 	r.text = r.text[:0]
 	for !r.atEnd() && !r.accept([]byte(end)) {

@@ -79,7 +79,7 @@ func (s *Set) addToFile(p fingerprint) (added bool, err error) {
 	return false, err
 }
 
-// double splits every bucket by the next bit, in one sequential pass.
+// The method `double` splits every bucket by the next bit, in one sequential pass.
 func (s *Set) double() error {
 	larger, err := s.space.createFile()
 	if err != nil {

@@ -109,7 +109,7 @@ func (r *wktParser) parseNumber() (float64, bool) {
 	return x, err == nil
 }
 
-// AppendWKT appends the geometry as WKT. number formats a coordinate.
+// AppendWKT appends the geometry as WKT. The callback `number` formats a coordinate.
 func (g *Geometry) AppendWKT(dst []byte, number func(dst []byte, x float64) []byte) []byte {
 	return g.appendBody(append(dst, names[g.Kind]...), number)
 }

@@ -81,7 +81,7 @@ func ancestors(d *Document, from int) (found []int) {
 	return found
 }
 
-// between returns the nodes of a kind with an index in [first, end). It never includes the root.
+// The method `between` returns the nodes of a kind with an index in [first, end). It never includes the root.
 func (d *Document) between(k nodeKind, first, end int) (found []int) {
 	for n := max(first, 1); n < end && d.spend(1); n++ {
 		if d.nodes[n].kind == k {
@@ -175,7 +175,7 @@ func filter(c *context, from []int, p expression) (kept []int) {
 	return kept
 }
 
-// path returns an expression that applies steps to the nodes selected by start.
+// path returns an expression that applies steps to the nodes selected by the expression `start`.
 func path(start expression, steps []step) expression {
 	if len(steps) == 0 {
 		return start

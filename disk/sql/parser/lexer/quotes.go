@@ -2,7 +2,7 @@ package lexer
 
 import "bytes"
 
-// scanString scans a string literal. skip is the length of the prefix before the opening quote.
+// scanString scans a string literal. The parameter `skip` is the length of the prefix before the opening quote.
 func (l *lexer) scanString(t *Token, skip int, k Kind) {
 	quote := l.text[l.at+skip]
 	start := l.at + skip + 1
@@ -101,8 +101,8 @@ func (l *lexer) scanQuotedIdentifier(t *Token) {
 	}
 }
 
-// skipWhitespace skips whitespace and comments. It returns the offset of the next token, or that of an unterminated
-// comment with ok false.
+// skipWhitespace skips whitespace and comments. It returns the offset of the next token. For an unterminated comment,
+// it returns the comment's offset, and ok is false.
 func (l *lexer) skipWhitespace() (start int, ok bool) {
 	for l.at < len(l.text) {
 		c := l.text[l.at]

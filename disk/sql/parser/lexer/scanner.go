@@ -209,7 +209,7 @@ func (r *Scanner) ExpectPhrase(phrases string) string {
 	return phrase
 }
 
-// ParseList calls item for each element of a comma-separated list.
+// ParseList calls the callback for each element of a comma-separated list.
 func (r *Scanner) ParseList(item func()) {
 	item()
 	for n := 1; r.Accept(','); n++ {

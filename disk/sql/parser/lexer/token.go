@@ -111,7 +111,8 @@ func hashKeyword(letters []byte) uint32 {
 	return (h ^ h>>15) % keywordSlots
 }
 
-// lookupKeyword returns the kind of a keyword in any letter case, or 0. Function names match only if call is set.
+// lookupKeyword returns the kind of a keyword in any letter case, or 0. Function names match only if the parameter
+// `call` is set.
 func lookupKeyword(letters []byte, call bool) Kind {
 	if len(letters) > keywordLenMax {
 		return 0

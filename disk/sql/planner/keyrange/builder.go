@@ -250,7 +250,7 @@ func (b *Builder) countRanges(part, depth int, s set) (n int) {
 	return n
 }
 
-// addRanges adds the ranges for s, a set of values of the key part after b.prefix. It uses at most depth key parts.
+// addRanges adds the ranges for s, a set of values of the key part after b.prefix. It uses at most `depth` key parts.
 func (b *Builder) addRanges(depth int, s set) {
 	part := len(b.prefix)
 	if s == nil || part == depth {

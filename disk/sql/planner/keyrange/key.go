@@ -160,7 +160,7 @@ func (p *Part) encode(dst []byte, v *values.Value, t *values.Type, zone *time.Lo
 	return stored, nearest
 }
 
-// represents reports whether a value was stored without rounding.
+// The method `represents` reports whether a value was stored without rounding.
 func (p *Part) represents(stored []byte, v *values.Value, zone *time.Location) bool {
 	switch c := p.Definition; {
 	case c.Type.IsString():

@@ -125,7 +125,7 @@ func (x *index) condition(depth int) Condition {
 	return c
 }
 
-// holds evaluates a condition for a row. It is the oracle, and knows nothing of intervals.
+// The function `holds` evaluates a condition for a row. It is the oracle, and knows nothing of intervals.
 func holds(c *Condition, row []values.Value) bool {
 	v := &row[c.Column]
 	switch c.Op {

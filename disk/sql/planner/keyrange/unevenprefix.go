@@ -30,8 +30,8 @@ func isUneven(id uint16) bool {
 	return hasSharp && collation.Comparer(id)(sharp, slices.Concat(s, s)) == 0
 }
 
-// widen returns a bound for an inequality on an uneven prefix. It keeps only those characters of stored that are in the
-// index for every value. It returns false if that gives no valid bound.
+// widen returns a bound for an inequality on an uneven prefix. It keeps only the leading characters of `stored` that
+// the index is certain to contain for every value. It returns false if that gives no valid bound.
 func (b *Builder) widen(p *Part, stored []byte, isUpper bool) ([]byte, bool) {
 	id := p.Definition.Collation
 	short := collation.CharsetOf(id).Prefix(stored, p.Prefix/lengthRatioMax)
