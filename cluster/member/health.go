@@ -36,7 +36,7 @@ func (n *Node) checkHealth(ctx context.Context) error {
 
 func (n *Node) answerServes() ([]byte, error) {
 	if n.config.Serves != nil && !n.config.Serves() {
-		return nil, errors.New("it does not serve them yet")
+		return nil, errors.New("that node is not ready for requests yet")
 	}
 	if s := n.Status(); s.LacksCopies || s.NoMajority { // a short wait for replicas must not take all nodes out of service
 		return nil, errors.New(s.WriteProblem())

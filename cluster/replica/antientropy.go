@@ -119,6 +119,7 @@ func (r *Replicator) check(ctx context.Context, only *slotSet) (Comparison, erro
 	if err != nil {
 		return first.Comparison, err
 	}
+	second.ignoreMoved(r.env.Router.Load(), r.env.Self())
 	first.Equal, first.Changing, first.Different = first.Equal+second.Equal, first.Changing+second.Changing, second.Different
 	for id, slots := range second.differ {
 		report := &topology.Copy{From: r.env.Self(), To: id, Slots: slices.Collect(slots.all)}
@@ -131,6 +132,21 @@ func (r *Replicator) check(ctx context.Context, only *slotSet) (Comparison, erro
 type compared struct {
 	Comparison
 	differ map[route.NodeID]*slotSet
+}
+
+// ignoreMoved counts a difference as a change if the owner or the replica has lost the slot meanwhile.
+func (c *compared) ignoreMoved(t *route.Table, self route.NodeID) {
+	for id, slots := range c.differ {
+		for slot := range slots.all {
+			if t == nil || t.Owner(slot) != self || !t.Has(slot, id) {
+				slots.remove(slot)
+				c.Different, c.Changing = c.Different-1, c.Changing+1
+			}
+		}
+		if *slots == (slotSet{}) {
+			delete(c.differ, id)
+		}
+	}
 }
 
 // compare compares the checksums of the given slots with each replica's.

@@ -147,7 +147,7 @@ func (x *deliveries) add(id uint64, d Delivery) {
 
 // ignoresDeliveries reports whether a frameDeliveries belongs to pops that this node would not apply. applyMu is held.
 func (r *Replicator) ignoresDeliveries(epoch uint64) bool {
-	return r.ownership.executes(0) || epoch < r.minEpoch[0] || r.isForPredecessor(0, epoch)
+	return r.ownership.executes(0) || epoch < r.minEpoch[0] || r.followsGap(0, epoch)
 }
 
 // keep applies a frameDeliveries, and reports whether it is well-formed.

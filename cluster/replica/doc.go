@@ -88,7 +88,7 @@
 //  11. A node's sequence for a slot covers only changes that the node has applied as a replica, or has queued for every
 //     follower and hint set as the owner. A node that lacks other changes up to that sequence gets a full copy, or is
 //     compared after a failover. sequences.go lists the events that advance a sequence.
-//  12. A restarted process neither applies nor acknowledges changes that were meant for its predecessor.
+//  12. A node neither applies nor acknowledges changes that follow a gap, such as a restart or a refused frame.
 //  13. A former owner confirms its last changes only if every follower has acknowledged them.
 //  14. A release opens a slot only on a node that has all of the slot's changes. A node that was declared dead releases
 //     none of the slots that it has lost.

@@ -167,14 +167,20 @@ func (f *follower) mayCountAsInSync() bool {
 		return true
 	}
 	if tables := [2]*route.Table{f.sender.state.Table, f.sender.env.Router.Load()}; tables != f.checkedTables {
-		f.checkedTables, f.inTables = tables, false
-		for _, t := range tables {
-			for slot := uint16(0); slot < route.Slots && t != nil && !f.inTables; slot++ {
-				f.inTables = t.Owner(slot) == f.sender.env.Self() && t.Has(slot, f.id)
-			}
-		}
+		f.checkedTables, f.inTables = tables, slices.ContainsFunc(tables[:], f.isListedIn)
 	}
 	return f.inTables
+}
+
+// isListedIn reports whether a table, which may be nil, has the follower as a replica of one of this node's slots.
+func (f *follower) isListedIn(t *route.Table) bool {
+	self := f.sender.env.Self()
+	for slot := uint16(0); slot < route.Slots && t != nil; slot++ {
+		if t.Owner(slot) == self && t.Has(slot, f.id) {
+			return true
+		}
+	}
+	return false
 }
 
 // recordStaleSlots records the slots whose changes the node will miss from now on. That includes the slots that
@@ -217,6 +223,7 @@ func (f *follower) resume() {
 	if len(owed) > 0 || slices.ContainsFunc(f.sender.handovers, func(h *handover) bool { return h.to == f.id }) {
 		f.sender.abortUnconfirmed()
 	}
+	f.reconnect() // see session.needsCopy
 	f.failed, f.reportAt, f.unsentReleases, f.sender.replan = false, time.Time{}, nil, true
 	for _, frame := range owed {
 		f.enqueue(frame)
@@ -335,25 +342,18 @@ func (f *follower) reportFailure() {
 // resumeFollowers resumes the failed followers that the topology no longer lists as replicas, so that they can be
 // synced again.
 func (snd *sender) resumeFollowers(s *topology.State) {
-	self := snd.env.Self()
-	for id, f := range snd.followers {
-		if !f.failed {
-			continue
-		}
-		counts := false
-		for slot := uint16(0); slot < route.Slots && !counts; slot++ {
-			counts = s.Table.Owner(slot) == self && s.Table.Has(slot, id)
-		}
-		if !counts && len(f.inFlight) == 0 && f.staleSlots == (slotSet{}) {
+	for _, f := range snd.followers {
+		if f.failed && !f.isListedIn(s.Table) && len(f.inFlight) == 0 && f.staleSlots == (slotSet{}) {
 			f.resume()
 		}
 	}
 }
 
-// dropFollowers closes the connections to nodes that are dead or have left.
+// dropFollowers closes the connections to nodes that are dead or have left. A dead node stays in the table while its
+// owner is down, too, and must then miss nothing.
 func (snd *sender) dropFollowers(old, s *topology.State) {
 	for id, f := range snd.followers {
-		if m := s.Member(id); m == nil || m.Down && !m.Resigned {
+		if m := s.Member(id); m == nil || m.Down && !m.Resigned && !f.isListedIn(s.Table) {
 			if m != nil && !f.failed {
 				snd.startHints(f, m, old, s)
 			}

@@ -70,6 +70,8 @@ func TestNodeOfAnotherVersion(t *testing.T) {
 		r := newReplicator(Env{Self: func() route.NodeID { return 1 }, Log: slog.New(slog.NewTextHandler(&log, nil))})
 		r.sender.state = &topology.State{Table: route.Place(nil, []route.Member{{ID: 1, Host: "a", Capacity: 1}}, 1)}
 		f := &follower{sender: &r.sender, id: 2, sealed: 1}
+		f.connect()
+		defer func() { f.client.Close() }()
 		f.inFlight = []sentFrame{{call: &link.Call{Batch: &link.Batch{}, State: link.Closed, Reply: []byte("another version\r\n")}, frame: newFrame(frameRecords)}}
 		for range 3 {
 			f.pump()

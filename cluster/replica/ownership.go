@@ -30,6 +30,7 @@ type ownership struct {
 	// registeredIn is the epoch of the table with which a restarted process learned that the voters know it. It is
 	// math.MaxUint64 until then, and 0 if this process has joined the cluster itself.
 	registeredIn atomic.Uint64
+	leftOver     atomicSlotSet // slots that a restarted process has not owned since it was registered
 
 	mu            sync.Mutex // guards the following fields
 	latest        *topology.State
@@ -91,11 +92,7 @@ func (o *ownership) latestState() *topology.State {
 func (o *ownership) acquireSlots(old, s *topology.State) {
 	self, now := o.env.Self(), time.Now()
 	m := s.Member(self)
-	if o.restarted = m != nil && m.Generation != o.env.Generation; o.restarted {
-		o.registeredIn.Store(math.MaxUint64)
-	} else {
-		o.registeredIn.CompareAndSwap(math.MaxUint64, s.Table.Epoch)
-	}
+	o.noteRegistration(s)
 	deposed := m != nil && old != nil && m.HasFailedSince(old.Epoch)
 	o.noteMoves(old, s, now)
 	var dead []uint16
@@ -136,6 +133,25 @@ func (o *ownership) acquireSlots(old, s *topology.State) {
 		}
 	}
 	o.failOver(dead)
+}
+
+// noteRegistration records whether the voters know this process, and which data it has from its predecessor. mu is held.
+func (o *ownership) noteRegistration(s *topology.State) {
+	self := o.env.Self()
+	m := s.Member(self)
+	o.restarted = m != nil && m.Generation != o.env.Generation
+	for slot := range uint16(route.Slots) {
+		if o.restarted {
+			o.leftOver.add(slot)
+		} else if o.leftOver.has(slot) && s.Table.Owner(slot) == self {
+			o.leftOver.remove(slot)
+		}
+	}
+	if o.restarted {
+		o.registeredIn.Store(math.MaxUint64)
+	} else {
+		o.registeredIn.CompareAndSwap(math.MaxUint64, s.Table.Epoch)
+	}
 }
 
 // closeSlot closes a slot that this node now owns if another node or process owned it before. It reports whether it
@@ -345,4 +361,7 @@ func (o *ownership) resetReleases() {
 	o.lastForeignEpoch, o.released, o.holds, o.mustHandOver = [route.Slots]uint64{}, [route.Slots]uint64{}, slotSet{}, false
 	o.inherited, o.inheritedAt = slotSet{}, [route.Slots]uint64{}
 	o.registeredIn.Store(0)
+	for i := range o.leftOver {
+		o.leftOver[i].Store(0)
+	}
 }

@@ -11,6 +11,7 @@ import (
 	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/wire"
 )
 
 // These tests fix the order of events for faults around restarts and changes of owner. TestRandomFaults meets such
@@ -51,7 +52,7 @@ func TestRestartedProcessRefusesItsPredecessorsChanges(t *testing.T) {
 	for _, change := range []func(*topology.State){func(*topology.State) {}, func(s *topology.State) { s.MarkUp(1, 7, true) }} {
 		n.next(change)
 		reply := play(n.Replicator, frameOf(frameRecords, 1, set(n.store, 5, "a", "late")), 1<<20)
-		if got, _ := value(n.store, "a"); reply != errRestarted.Error() || got != "" {
+		if got, _ := value(n.store, "a"); reply != errGap.Error() || got != "" {
 			t.Errorf("in epoch %d, the reply is %q and the value %q", n.state.Epoch, reply, got)
 		}
 	}
@@ -167,4 +168,36 @@ func TestFailoverOutlastsTheLeaseOfAnEarlierOwner(t *testing.T) {
 			<-time.After(silentMax + 1) // virtual time
 		}
 	})
+}
+
+func TestNoChangeIsAppliedAfterARefusedFrame(t *testing.T) {
+	n := newStepped(t, 2, 1)
+	s, out := n.Open(0, wire.Peer{}), &wire.Out{NowMS: nowMS}
+	send := func(seq uint64, want string) {
+		t.Helper()
+		in := frameOf(frameRecords, 2, set(n.store, seq, "a", "x"))
+		if used, next := s.Feed(in, out); next == wire.Wait {
+			out.NowMS += tableWaitMS
+			s.(wire.Parked).Resume(out)
+			s.Feed(in[used:], out)
+		}
+		if string(out.Buf) != want {
+			t.Errorf("the reply to change %d is %q", seq, out.Buf)
+		}
+		out.Buf = nil
+	}
+	send(1, replyLagging)
+	n.give(2)
+	send(2, errGap.Error())
+	n.receive(frame(frameReset, n.appendRound(nil, 1, onlyA())))
+	send(3, replyApplied) // earlier releases keep their connection
+}
+
+func TestReplicaThatIsDownWithItsOwnerMissesNothing(t *testing.T) {
+	n := newStepped(t, 1, 2)
+	n.change(t, "a", "written")
+	n.next(func(s *topology.State) { s.MarkDown(1, 2) })
+	if n.sender.adoptLatest(); !n.hasQueued(2, frameRecords) {
+		t.Error("the replica is still listed, but will not get the change")
+	}
 }

@@ -25,9 +25,12 @@ type receiverState struct {
 	items      [route.Slots]uint64        // number of the round's last frameItems that had items of the slot
 	copiedUpTo [route.Slots]uint64        // changes up to this sequence are covered by the running copy, or concern items that were deleted
 	minEpoch   [route.Slots]uint64        // first epoch of the owner that began the round; older changes are rejected
+	copyNumber [route.Slots]uint64        // the value of copies after the slot's last full copy began
+	copies     atomic.Uint64              // full copies begun
 	backlog    backlog
 
-	acceptsFrame bool // in single-owner mode: whether the current frame is applied
+	acceptsFrame bool   // in single-owner mode: whether the current frame is applied
+	needsCopy    uint64 // session.needsCopy for the current frame
 }
 
 // A round is one attempt of an owner to bring a node up to date. Its number fences off earlier attempts.
@@ -117,8 +120,9 @@ func (r *Replicator) beginCopy(n *round) bool {
 		return false
 	}
 	r.forgetEvictions(&n.slots)
+	number := r.copies.Add(1)
 	for slot := range n.slots.all {
-		r.copiedUpTo[slot] = n.from[slot]
+		r.copiedUpTo[slot], r.copyNumber[slot] = n.from[slot], number
 		r.partial.add(slot)
 		r.last[slot].Store(0)
 		r.env.Store.RestoreFlush(uint64(slot)) // the old data uses the sequences of another owner, or of a standalone node
@@ -158,13 +162,14 @@ func (r *Replicator) shouldApply(kind byte, epoch, round, number uint64, what re
 	return seq > max(r.last[slot].Load(), r.copiedUpTo[slot]), false
 }
 
-var errRestarted = errors.New("this node has restarted, and needs a full copy")
+var errGap = errors.New("this node has restarted or missed earlier changes, and needs a full copy")
 
-// isForPredecessor reports whether a frame continues what this node's previous process received for a slot. This
-// process may lack the earlier changes, so it must neither apply the frame's changes nor acknowledge them.
-func (r *Replicator) isForPredecessor(slot uint16, epoch uint64) bool {
-	registered := r.ownership.registeredIn.Load()
-	return registered != 0 && r.round[slot].Load() == 0 && (epoch < registered || r.stale.has(slot))
+// followsGap reports whether the current frame continues changes that this process may lack for a slot: those of a
+// frame that the session has refused, or those that this node's previous process received. The frame's changes must
+// then be neither applied nor acknowledged. applyMu is held.
+func (r *Replicator) followsGap(slot uint16, epoch uint64) bool {
+	o := &r.ownership
+	return r.copyNumber[slot] < r.needsCopy || r.round[slot].Load() == 0 && (epoch < o.registeredIn.Load() || o.leftOver.has(slot))
 }
 
 // rejects reports whether a change is too late, because this node executes its slot. applyMu is held.
@@ -205,8 +210,8 @@ func (r *Replicator) filterRecords(kind byte, epoch uint64, b []byte) (f applica
 		}
 		if what, stamp, _ := record.Peek(b); what == record.KindFlushAll {
 			f.flushes = r.appendFlush(f.flushes, b, epoch)
-		} else if r.isForPredecessor(uint16(stamp&slotMask), epoch) {
-			return f, errRestarted
+		} else if r.followsGap(uint16(stamp&slotMask), epoch) {
+			return f, errGap
 		} else if plays, lost := r.shouldApply(kind, epoch, round, number, what, stamp); plays {
 			f.records = append(f.records, b[:n]...)
 		} else if lost {
@@ -229,7 +234,7 @@ func (r *Replicator) appendFlush(dst, b []byte, epoch uint64) []byte {
 	all, _ := record.ParseChecked(b)
 	var marks []byte
 	for mark := range record.Marks(all.Value) {
-		if slot := uint16(mark & slotMask); epoch >= r.minEpoch[slot] && !r.rejects(slot) && !r.isForPredecessor(slot, epoch) {
+		if slot := uint16(mark & slotMask); epoch >= r.minEpoch[slot] && !r.rejects(slot) && !r.followsGap(slot, epoch) {
 			marks = record.AppendMark(marks, mark)
 		}
 	}

@@ -104,7 +104,7 @@ func (r *Replicator) applyPositions(epoch uint64, b []byte) {
 	slots, list := parsePositions(b)
 	table, self := r.env.Router.Load(), r.env.Self()
 	for slot := range uint16(route.Slots) {
-		if !slots.has(slot) || epoch < r.minEpoch[slot] || r.isForPredecessor(slot, epoch) {
+		if !slots.has(slot) || epoch < r.minEpoch[slot] || r.followsGap(slot, epoch) {
 			list[slot] = 0
 		}
 	}

@@ -16,7 +16,7 @@ import (
 const (
 	replyApplied  = "ok"
 	replyRejected = "ok, but for changes of slots that are this node's by now" // those changes are lost
-	replyLagging  = "this node does not hear of the table that others go by, or its disk is full"
+	replyLagging  = "this node has not received the sender's slot table, or its disk is full"
 )
 
 const (
@@ -47,6 +47,10 @@ type session struct {
 	waitUntilMS int64
 	logged      int64  // bytes of replicated changes that must be logged before the frame is answered
 	answer      string // the reply to an applied frame; empty if no frame was applied
+
+	// The sender may have more frames in flight when one is refused. From then on, the session changes only slots whose
+	// receiverState.copyNumber is at least needsCopy.
+	needsCopy uint64
 }
 
 // Open creates the session for another node's stream.
@@ -141,7 +145,7 @@ func (s *session) dispatch(in []byte, out *wire.Out) (n int, next wire.Next) {
 		s.done()
 		return len(in), wire.More
 	case s.answer != "" || !s.canApply() || !s.isLogged():
-		out.Buf = append(out.Buf, replyLagging...)
+		out.Buf, s.needsCopy = append(out.Buf, replyLagging...), s.r.copies.Load()+1
 		s.done()
 		return len(in), wire.More
 	case s.frame[4] == frameReset:
@@ -235,6 +239,7 @@ func (s *session) stepWork(in []byte, out *wire.Out) (int, wire.Next) {
 func (s *session) apply(in []byte, out *wire.Out) (n int, next wire.Next) {
 	kind, b := s.frame[4], s.frame[frameHead:]
 	answer := replyApplied
+	s.r.needsCopy = s.needsCopy
 	switch {
 	case kind == frameRelease && len(b) > 8 && isPositions(b[8:]):
 		slots, list := parsePositions(b[8:])
@@ -251,7 +256,7 @@ func (s *session) apply(in []byte, out *wire.Out) (n int, next wire.Next) {
 		return len(in), wire.More
 	case kind == frameRecords || kind == frameItems || kind == frameMissed:
 		if lost, err := s.applyRecords(kind, b, out.NowMS); err != nil {
-			answer = err.Error()
+			answer, s.needsCopy = err.Error(), s.r.copies.Load()+1
 		} else if lost > 0 {
 			s.r.lost.Add(int64(lost))
 			answer = replyRejected

@@ -349,8 +349,15 @@ func (sim *simulation) injectFault(h *host) {
 	}
 }
 
-// toggleDrain resumes the drained node, or drains h if there is none.
+// toggleDrain resumes the drained node, or drains h if there is none. Without logs it does nothing while a death is
+// unnoticed, because the keys could move from their last live node to a dead one.
 func (sim *simulation) toggleDrain(h *host) {
+	for _, m := range sim.state().Members {
+		_, listed := sim.state().Table.Count(m.ID)
+		if p := sim.hosts[m.ID-1].process.Load(); !sim.logs && listed > 0 && (!p.isAlive() || p.env.Generation != m.Generation) {
+			return
+		}
+	}
 	sim.update(func(s *topology.State) {
 		if i := slices.IndexFunc(s.Members, func(m topology.Member) bool { return m.Phase == topology.Draining }); i >= 0 {
 			s.Members[i].Phase = topology.Serving
