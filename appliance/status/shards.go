@@ -2,6 +2,7 @@ package status
 
 import (
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -73,6 +74,11 @@ func (p *Report) shardProblems(s *Shards) {
 		if r.Error != "" {
 			p.problem(fmt.Sprint("cluster_shard_", r.Shard), warning, "Remove the cause, such as a full disk; the replica then continues by itself.",
 				"This node's replica of MySQL shard %d has halted: %s", r.Shard, r.Error)
+		}
+		if r.Error == "" && r.Commit == 0 && slices.Contains(s.Leaderless, r.Shard) {
+			p.problem(fmt.Sprint("cluster_shard_log_", r.Shard), warning,
+				"If all nodes are up, put back the lost files of cluster.mysql_dir, or run panda cluster recover-mysql.",
+				"This node's replica of MySQL shard %d has no Raft log, and no leader to copy it from", r.Shard)
 		}
 		if r.Damaged {
 			p.problem(fmt.Sprint("cluster_shard_damaged_", r.Shard), warning, "Run panda cluster slots --check, which repairs it from another replica.",

@@ -9,6 +9,7 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/consensus"
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/sqlshard"
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
@@ -151,6 +152,11 @@ func (k *keeper) open(shard *topology.Shard, folder string) (opened bool, err er
 	}
 	if err := createFolder(folder, k.self); err != nil {
 		return false, err
+	}
+	if slices.Equal(shard.Voters, []route.NodeID{k.self}) {
+		if err := sqlshard.CheckOnlyLog(folder); err != nil {
+			return false, err
+		}
 	}
 	r, err := k.openReplica(k.number, shard.Group, k.host, k.self, func() {
 		signal(k.wake)

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"net"
 	"path/filepath"
@@ -89,6 +90,24 @@ func Identify(folder string, node route.NodeID) (consensus.ID, error) {
 		return 0, err
 	}
 	return consensus.Identify(log, node)
+}
+
+// CheckOnlyLog refuses the damaged log of a shard's only replica. Open would discard it, although no other replica has its
+// entries.
+func CheckOnlyLog(folder string) error {
+	path := filepath.Join(folder, LogFolder)
+	files, err := dio.Folder(path)
+	if err != nil {
+		return err
+	}
+	log, err := raftlog.Open(files, raftlog.Options{})
+	if err == nil {
+		return log.Close()
+	}
+	if errors.Is(err, raftlog.ErrDamaged) {
+		return fmt.Errorf("%w; put back the latest version of %s, or move that folder away and run panda cluster recover-mysql", err, path)
+	}
+	return nil // Open reports other errors
 }
 
 // Open starts a replica. A missing or unusable directory is no error: the replica fetches a copy.
