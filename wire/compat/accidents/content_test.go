@@ -13,9 +13,9 @@ const needle = "needle"
 
 var tables = []string{"shared", "own", "parts", "plain", "text", "packed"}
 
-const schema = `SET GLOBAL log_bin_trust_function_creators = 1; CREATE DATABASE shop CHARSET utf8; USE shop; SET GLOBAL innodb_file_per_table = 0;
+const schema = `SET GLOBAL log_bin_trust_function_creators = 1; CREATE DATABASE shop CHARSET utf8; USE shop;
 	CREATE TABLE shared (id INT PRIMARY KEY, v VARCHAR(200) DEFAULT 'needle'); CREATE TABLE audit (id INT); CREATE TABLE secret (id INT);
-	SET GLOBAL innodb_file_per_table = 1; CREATE TABLE own LIKE shared; CREATE TABLE parts (id INT PRIMARY KEY, v VARCHAR(200) DEFAULT 'needle') PARTITION BY HASH (id) PARTITIONS 2;
+	CREATE TABLE own LIKE shared; CREATE TABLE parts (id INT PRIMARY KEY, v VARCHAR(200) DEFAULT 'needle') PARTITION BY HASH (id) PARTITIONS 2;
 	CREATE TABLE plain (id INT PRIMARY KEY, v VARCHAR(200) DEFAULT 'needle') ENGINE=MyISAM; CREATE TABLE text (id INT NOT NULL, v VARCHAR(200) DEFAULT 'needle' NOT NULL) ENGINE=CSV;
 	CREATE TABLE packed (id INT, v VARCHAR(200) DEFAULT 'needle') ENGINE=ARCHIVE;
 	CREATE VIEW needles AS SELECT COUNT(*) n FROM shared WHERE v LIKE 'needle%';
@@ -23,6 +23,9 @@ const schema = `SET GLOBAL log_bin_trust_function_creators = 1; CREATE DATABASE 
 	CREATE FUNCTION word() RETURNS CHAR(9) RETURN 'needle'; CREATE EVENT nightly ON SCHEDULE EVERY 1 DAY DO SELECT 'needle';
 	GRANT SELECT ON shop.shared TO clerk@localhost IDENTIFIED BY 'pencil'; GRANT SELECT (id) ON shop.own TO clerk@localhost;
 	GRANT EXECUTE ON FUNCTION shop.word TO clerk@localhost; GRANT SHOW VIEW ON shop.* TO clerk@localhost`
+
+// lateDefinitions change the system tables, which are MyISAM tables also in a cluster, in the node's last run.
+const lateDefinitions = `GRANT SELECT ON shop.* TO needle@localhost IDENTIFIED BY 'pencil'; CREATE PROCEDURE shop.late() SELECT 'needle'`
 
 // A cluster has no MERGE tables.
 const mergeTable = "CREATE TABLE shop.merged (id INT PRIMARY KEY, v VARCHAR(200) DEFAULT 'needle') ENGINE=MERGE UNION=(shop.plain)"
@@ -65,7 +68,8 @@ func (n *node) probe() map[string]string {
 		}
 	}
 	questions := []string{"SELECT * FROM shop.needles", "SELECT shop.word()", "SELECT event_definition FROM information_schema.events",
-		"BEGIN; INSERT INTO shop.audited VALUES (1); SELECT * FROM shop.audit; ROLLBACK", "SHOW CREATE DATABASE shop", "SHOW CREATE VIEW shop.needles"}
+		"BEGIN; INSERT INTO shop.audited VALUES (1); SELECT * FROM shop.audit; ROLLBACK", "SHOW CREATE DATABASE shop", "SHOW CREATE VIEW shop.needles",
+		"SELECT * FROM mysql.user ORDER BY user, host", "SELECT * FROM mysql.db ORDER BY user, db", "SELECT name, body FROM mysql.proc ORDER BY name"}
 	for _, table := range append(tables, "merged") {
 		if table != "merged" { // applications do this at every start
 			questions = append(questions, "CREATE TABLE IF NOT EXISTS shop."+table+" (id INT NOT NULL) ENGINE=MyISAM")

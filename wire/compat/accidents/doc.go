@@ -1,16 +1,15 @@
 // Package accidents contains only tests. They damage one file of a node at a time, start panda, and require right
 // data or a clear refusal.
 //
-// The files are those of a stopped node, a killed node, a cluster's node and a backup. Each is removed, emptied,
-// truncated, overwritten at its start or in its content, or made unreadable. A table's files also lose their last
-// line, or single bits. Then
+// The files are those of a single node and of a cluster's only node, each stopped or killed, and those of a backup and
+// an archive. Each file is removed, emptied, truncated, overwritten at its start or in its content, or made unreadable.
+// A table's files also lose their last line, or single bits. Then
 //
 //   - a node that starts must refuse a login without the password, and answer each probe as before or with an error;
-//   - a node that refuses must name a cause, add and remove no file, and serve everything once the file is back.
+//   - a node that refuses must name a cause, leave the damaged file as it is, remove no file, and serve everything once
+//     the file is back. Its intact parts may write only the files that mayWrite lists.
 //
-// A cluster's node may also refuse by running without MySQL, if its status says so.
+// A cluster's node may also refuse by running without MySQL, if its status or its log names the cause.
 //
-// Two kinds of damage to the latest rows of a killed node's MyISAM table are skipped, because panda cannot detect them.
-//
-// The gate tries a fixed sample, and PANDA_TEST=long every combination.
+// The gate tries a fixed sample, and PANDA_TEST=long every combination. That is faster with TMPDIR on a tmpfs.
 package accidents

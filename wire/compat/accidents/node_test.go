@@ -26,8 +26,6 @@ const (
 	password = "pencil"
 	// waitMax bounds each wait for a condition. No result depends on it unless a node hangs.
 	waitMax = time.Minute
-	// electionMax is how long a cluster's only node may take to elect itself. A slower election counts as a refusal.
-	electionMax = 4 * time.Second
 	// nobody is the user that runs the nodes if the test runs as root, because root can read every file.
 	nobody = 65534
 )
@@ -97,7 +95,7 @@ type node struct {
 }
 
 // start runs a node on the folder "data". It returns nil if the node exits, and otherwise waits until MySQL answers.
-func (s *site) start() *node {
+func (s *site) start(flags ...string) *node {
 	args := []string{"serve", "--data", "data", "--fsync", "always", "--memory", "32MB", "--port", "-1", "--redis-listen", s.redis, "--admin", s.admin,
 		"--mysql", "--mysql-binary-log", "--mysql-listen", "", "--mysql-socket", s.path("s"), "--set", "mysql.config=my.cnf"}
 	if s.inCluster {
@@ -106,7 +104,7 @@ func (s *site) start() *node {
 	log, err := os.Create(s.path("log"))
 	must(s.t, err)
 	defer log.Close()
-	c := s.command(args...)
+	c := s.command(append(args, flags...)...)
 	c.Stdout, c.Stderr = log, log
 	must(s.t, c.Start())
 	n := &node{site: s, process: c.Process, ended: make(chan struct{})}
@@ -116,18 +114,18 @@ func (s *site) start() *node {
 		if n.answers() {
 			return n
 		}
-		if n.inCluster && (strings.Contains(s.log(), "ERROR") || time.Since(began) > electionMax) && n.reportsProblem() {
+		if n.inCluster && time.Since(began) > time.Second && n.reportsProblem() {
 			n.unavailable = true
 			return n
 		}
 		select {
 		case <-n.ended:
 			return nil
-		case <-time.After(10 * time.Millisecond):
+		case <-time.After(5*time.Millisecond + time.Since(began)/10):
 		}
 	}
-	s.t.Errorf("the node neither serves nor exits:\n%s", s.log())
-	return n
+	s.t.Fatalf("the node neither serves, nor exits, nor names a problem:\n%s", s.log())
+	return nil
 }
 
 // unavailable is the error of a cluster's node without a usable replica.
@@ -153,9 +151,9 @@ func (n *node) answers() bool {
 	}
 }
 
-var mysqlProblem = regexp.MustCompile(`.*(shards without a leader|has halted|does not serve the cluster's|clients are refused|refuses MySQL's clients).*`)
+var mysqlProblem = regexp.MustCompile(`.*(has halted|has no Raft log|does not serve the cluster's|clients are refused|refuses MySQL's clients).*`)
 
-// reportsProblem reports whether the node's status shows that MySQL is not served.
+// reportsProblem reports whether the node says why it does not serve MySQL. A slow election is no such reason.
 func (n *node) reportsProblem() bool {
 	status, _ := n.command("status", n.admin).CombinedOutput() // the command fails if there is a problem
 	problems := mysqlProblem.FindAllString(n.log()+string(status), -1)
