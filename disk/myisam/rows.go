@@ -111,7 +111,7 @@ func (e *Engine) Open(t *disk.Table) (disk.OpenTable, error) {
 		return nil, fmt.Errorf("%s.MYI: %w", t.Path, ErrOpen)
 	}
 	if err = r.match(); err != nil {
-		return nil, fmt.Errorf("%s.MYI: %w", t.Path, err)
+		return nil, &PlaceError{t.Path + ".MYI", unknownOffset, err}
 	}
 	if e.write && r.header.canChange() {
 		s, err := e.acquire(t.Path, r.header, saved)

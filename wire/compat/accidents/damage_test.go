@@ -150,6 +150,9 @@ func (s *site) tryFiles(state string, isChosen func(trial string) bool) {
 	}
 }
 
+// tableFile matches a file of a single node's table. The operator must be able to replace that table with a dump.
+var tableFile = regexp.MustCompile(`^mysql/shop/(own|parts|plain|text|packed|merged)\b`)
+
 func (s *site) try(state, file, name string, want map[string]string) {
 	t, original := s.t, filepath.Join(s.path("pristine"), file)
 	content, err := os.ReadFile(original)
@@ -182,6 +185,9 @@ func (s *site) try(state, file, name string, want map[string]string) {
 		}
 	}
 	have := n.probe()
+	if table := tableFile.FindStringSubmatch(file); table != nil && name != "unreadable" {
+		n.must("DROP TABLE shop." + table[1] + "; CREATE TABLE shop." + table[1] + " (id INT)")
+	}
 	n.kill()
 	if compareAnswers(t, have, want); repaired && len(have) < len(want) {
 		t.Errorf("with the file back, these fail: %q", without(slices.Collect(maps.Keys(want)), slices.Collect(maps.Keys(have))))
