@@ -181,7 +181,7 @@ func (r *restorer) writeOwnerFile(a *Archive) error {
 	for part, wanted := range map[string]bool{keysPart: r.to.Parts.Keys, tablesPart: r.to.Parts.Tables} {
 		if !wanted && a.has(part) {
 			text += lackingLine(part)
-			r.warn(fmt.Sprintf("the %s were not restored, so a node on this folder does not archive them in %s; panda status explains how to continue", part, a.Dir))
+			r.warn(fmt.Sprintf("the %s were not restored, so the restored node will not archive them in %s; panda status explains how to continue", part, a.Dir))
 		}
 	}
 	return durable.WriteFile(filepath.Join(r.staging, OwnerFile), []byte(text), fileMode)

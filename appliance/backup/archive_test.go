@@ -123,7 +123,7 @@ func TestArchiveReportsFailuresAndDamage(t *testing.T) {
 	restored.kill()
 	must(t, os.Rename(at("archive"), at("unmounted")))
 	restored = startNode(t, "--data", at("restored"), "--archive", at("archive"))
-	awaitFailure(restored, "mount its disk")
+	awaitFailure(restored, "mount the archive's disk")
 	must(t, os.Remove(at("unmounted/WRITER")), os.Rename(at("unmounted"), at("archive")))
 	restored.awaitArchived(time.Now())
 }

@@ -110,7 +110,7 @@ func TestUntilTellsCrashesFromIncompleteCopies(t *testing.T) {
 	wantAll()
 
 	later := time.Now().Add(time.Hour).Format(time.DateTime)
-	wantRefusal(t, "do not show what happened", fromCopy(later)...)
+	wantRefusal(t, "add the later files", fromCopy(later)...)
 	wantRefusal(t, "before bin.000003:9999", fromCopy("bin.000003:9999")...)
 	must(t, os.Remove(s.at("copy/bin.000003")))
 	wantRefusal(t, "bin.000003 is missing", fromCopy(later)...)
@@ -380,5 +380,5 @@ func TestUntilRefusesTimesThatGoBack(t *testing.T) {
 	s.backUp()
 	ahead := time.Now().Add(time.Hour)
 	s.Must("SET timestamp = %d; CREATE DATABASE early; SET timestamp = DEFAULT; FLUSH LOGS; CREATE DATABASE late", ahead.Unix())
-	wantRefusal(t, "as when the clock is set back", s.restoring("--until", ahead.Add(-time.Minute).Format(time.DateTime))...)
+	wantRefusal(t, "the clock may have been set back", s.restoring("--until", ahead.Add(-time.Minute).Format(time.DateTime))...)
 }

@@ -47,7 +47,7 @@ func formatTime(t time.Time) string { return t.Local().Format(time.DateTime + " 
 func (r *restorer) findLogs(b *Backup) (map[int]*shardLog, error) {
 	shards, logs := r.shardsOf(b), map[int]*shardLog{}
 	if len(shards) > 1 && r.to.Replay.Position.File != "" {
-		return nil, errors.New("each shard has a log of its own, so a position cannot identify where to stop; name a time")
+		return nil, errors.New("each shard has its own log, so --until needs a time instead of a position")
 	}
 	for i := range shards {
 		s := &shards[i]
@@ -118,7 +118,7 @@ func (b *Backup) moment(s *ShardTables) time.Time {
 func (r *Replay) find(b *Backup, s *ShardTables) (*shardLog, error) {
 	from := s.Binlog
 	if moment := b.moment(s); !r.Time.IsZero() && r.Time.Before(moment) {
-		return nil, fmt.Errorf("the backup was taken at %s, which is later than the time to stop at; use an earlier backup", formatTime(moment))
+		return nil, fmt.Errorf("the backup was taken at %s, which is later than the --until time; use an earlier backup", formatTime(moment))
 	}
 	base, _, _ := logNumber(from.File)
 	if stopBase, _, _ := logNumber(r.Position.File); r.Position.File != "" && (stopBase != base || isAfter(*from, r.Position)) {

@@ -204,7 +204,7 @@ func TestUntilRefusesAnOlderDataDirectory(t *testing.T) {
 	s.Stop()
 	must(t, os.RemoveAll(s.at("data")), os.Rename(s.at("old"), s.at("data")))
 	s.start()
-	wantRefusal(t, "an older copy of its data directory", s.restoring("--until", "end")...)
+	wantRefusal(t, "replaced by an older copy", s.restoring("--until", "end")...)
 }
 
 func TestUntilRefusesARunOfMySQL(t *testing.T) {

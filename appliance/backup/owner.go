@@ -36,7 +36,7 @@ func (a *Archiver) claim() error {
 		}
 	}
 	if known != nil {
-		return fmt.Errorf("the archive of this data is not in %s; mount its disk, or to begin a new one, remove %s", a.Dir, strings.Join(known, " and "))
+		return fmt.Errorf("this node's archive is missing from %s; mount the archive's disk. To start a new archive instead, remove %s", a.Dir, strings.Join(known, " and "))
 	}
 	text := fmt.Appendf(nil, archiveText, rand.Text())
 	if err := createArchive(a.Dir, text); err != nil {
@@ -46,8 +46,8 @@ func (a *Archiver) claim() error {
 }
 
 func (a *Archiver) refuseOtherData(ownFile string) error {
-	return fmt.Errorf("the archive %s does not belong to the data in %s; if the disk with the archived node's data is not mounted, mount it. Otherwise name a new folder, "+
-		"or to continue the archive with this data, copy its file %s to %s", a.Dir, filepath.Dir(ownFile), archiveName, ownFile)
+	return fmt.Errorf("the archive %s does not belong to the data in %s; check that the data disk is mounted, or choose a new archive folder. "+
+		"To continue the archive with this data instead, copy the archive's file %s to %s", a.Dir, filepath.Dir(ownFile), archiveName, ownFile)
 }
 
 // claimPart refuses keys or tables that do not belong to the archive, because retention would eventually replace the
@@ -77,7 +77,7 @@ func (a *Archiver) claimPart(part string) error {
 	case !strings.HasPrefix(string(own), archive.text):
 		return a.refuseOtherData(name)
 	case strings.Contains(string(own), lackingLine(part)):
-		return fmt.Errorf("the data was restored without its %s, or has lost them; restore them, name a new folder, or to continue %s with those that the node has now, copy its file %s to %s",
+		return fmt.Errorf("the data was restored without its %s, or has lost them; restore them, or choose a new archive folder. To continue %s with the current data instead, copy the archive's file %s to %s",
 			part, a.Dir, archiveName, name)
 	}
 	if err := os.Remove(filepath.Join(a.Dir, part, offName)); !errors.Is(err, fs.ErrNotExist) {

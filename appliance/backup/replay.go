@@ -92,7 +92,7 @@ func (r *restorer) replay(s *ShardTables, log *shardLog, clustered bool) error {
 	ordered := false
 	options := sql.ReplayOptions{Settings: s.Settings, Replica: clustered, HadRows: s.HadRows, Temporary: s.TemporaryTables, Inexact: r.inexact, OrderDependent: func(text []byte) {
 		if !ordered {
-			r.warn(fmt.Sprintf("statements such as %.200q depend on the order in which rows are read; binlog_format=ROW rules out any difference", text))
+			r.warn(fmt.Sprintf("statements such as %.200q depend on the order in which rows are read; binlog_format=ROW avoids this risk", text))
 		}
 		ordered = true
 	}, EventStates: log.events}
@@ -179,13 +179,13 @@ func (l *logPlayer) checkStart(h *binlog.Header) error {
 	case format.Created == 0:
 		return fmt.Errorf("the previous file, %s, is cut short at offset %d", l.reached.File, l.reached.Offset)
 	default:
-		l.warn(l.reached.File + " has no closing event. This happens after a crash of this release, but also if a copy was truncated between two transactions")
+		l.warn(l.reached.File + " has no closing event. This happens after a crash of the release that wrote it, but also if a copy was truncated between two transactions")
 	}
 	if format.Created != 0 && l.sealed { // a restart rereads the options, and may have undone a SET GLOBAL from before the backup
 		l.changed = l.origin.Settings != "" && format.Origin.Settings != "" && format.Origin.Settings != l.digest
 	}
 	if stopped := time.Unix(int64(l.last.Timestamp), 0); format.Origin.Unlogged && (l.last.Type != binlog.StopEvent || l.log.time.IsZero() || stopped.Before(l.log.time)) {
-		return l.inexact("the server has run without its binary log, or an older copy of its data directory was put back, before it began this file")
+		return l.inexact("changes may be missing before this file: the server has run without its binary log, or its data directory was replaced by an older copy")
 	}
 	return nil
 }
@@ -198,7 +198,7 @@ func (l *logPlayer) checkLaterFiles(stop *binlog.Header, name string) error {
 	}
 	for _, next := range l.log.files[slices.Index(l.log.files, name)+1:] {
 		if h, err := readFirstHeader(filepath.Join(l.log.dir, next)); err == nil && int64(h.Timestamp)+1 < int64(stop.Timestamp) {
-			return l.inexact(fmt.Sprintf("the time to stop at is reached at %s, but the log continues with earlier times in %s, as when the clock is set back; --until also takes a position", l.applied, next))
+			return l.inexact(fmt.Sprintf("the log reaches the --until time at %s, but continues with earlier times in %s; the clock may have been set back, so give --until a position instead", l.applied, next))
 		}
 	}
 	return nil
@@ -236,10 +236,10 @@ func (l *logPlayer) checkReach() error {
 	case l.log.stop.File != "":
 		return fmt.Errorf("the log ends at %s, before %s", l.reached, l.log.stop)
 	case !toEnd && !l.log.original:
-		return fmt.Errorf("the files in %s end at %s, and do not show what happened until the time to stop at; add the later ones, or use --until end",
+		return fmt.Errorf("the files in %s end at %s, before the --until time; add the later files, or use --until end",
 			l.log.dir, formatTime(time.Unix(int64(l.last.Timestamp), 0)))
 	case !toEnd:
-		l.warn("the log in " + l.log.dir + " ends before the time to stop at, and was applied whole")
+		l.warn("the log in " + l.log.dir + " ends before the --until time, so all of it was applied")
 	}
 	return nil
 }

@@ -84,7 +84,7 @@ func (l *listing) findLoss(part string) (err error) {
 			continue
 		}
 		if !slices.ContainsFunc(l.all, func(s *series) bool { return !exists(filepath.Join(s.dir, journalName)) }) { // no series has expired during the check
-			last, err = r, errors.Join(err, fmt.Errorf("the archive had the %s as of %s, but a directory before %s was removed, or its %s was cut short",
+			last, err = r, errors.Join(err, fmt.Errorf("the archive has lost the %s as of %s: a directory before %s was removed, or its %s was cut short",
 				part, formatTime(r.Through), s.dir, journalName))
 		}
 	}

@@ -57,7 +57,7 @@ func (a *Archiver) checkWriter(record bool) error {
 	case json.Unmarshal(text, &old) != nil:
 		return fmt.Errorf("%s is damaged; remove it if the archive belongs to %s", name, here.Path)
 	case !here.continues(old):
-		return fmt.Errorf("%s is a copy of %s on the host %s, to which the archive %s belongs; name a new folder, or if the copy replaces the original, "+
+		return fmt.Errorf("%s is a copy of %s on the host %s, and the archive %s belongs to the original; choose a new archive folder. If the copy replaces the original, "+
 			"stop the original and remove %s", here.Path, old.Path, old.Host, a.Dir, name)
 	}
 	if !record || here == old {

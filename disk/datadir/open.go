@@ -117,7 +117,7 @@ func (d *Dir) openParts(t *disk.Table, engines, paths []string) (parts []disk.Op
 
 const partitionSeparator = "#P#" // between the table's and the partition's name in a file name
 
-var errNoPartitionList = fmt.Errorf("%w: it is missing; put back its latest version, or copy that of an empty table with the same partitions", frm.ErrDamaged)
+var errNoPartitionList = fmt.Errorf("%w: it is missing; put back its latest version, or copy the .par file from an empty table with the same partitions", frm.ErrDamaged)
 
 // openPartitions opens the partitions listed in the .par file or, if it is missing from a read-only directory, those that
 // have data files.

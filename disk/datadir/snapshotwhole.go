@@ -114,7 +114,7 @@ func (s *Snapshot) checkTables(alive func() error) error {
 		if view.failure != nil {
 			return view.failure
 		} else if err != nil && !errors.Is(err, ErrIncomplete) {
-			return fmt.Errorf("%w; backups work again once that is mended, or the table's files are moved out of the data directory", err)
+			return fmt.Errorf("%w; backups fail until you repair the table or move its files out of the data directory", err)
 		} else if err != nil {
 			return err
 		}

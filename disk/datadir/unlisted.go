@@ -70,7 +70,7 @@ func (d *Dir) checkListed(table string, parts []string) error {
 		}
 		if !listed[foldPartName(part)] && part != table && partName.MatchString(path.Base(part)) && !strings.HasSuffix(part, "#") && d.hasRows(table, part) {
 			return fmt.Errorf("%s.par: %w: it does not list the partition %s, which has rows; put back the latest version of the .par and .frm files, "+
-				"or copy those of an empty table with the latest partitions. If the partition is a leftover, move its files away", table, frm.ErrDamaged, part)
+				"or copy both files from an empty table with the latest partitions. If the partition is a leftover, move its files away", table, frm.ErrDamaged, part)
 		}
 	}
 	return nil

@@ -29,7 +29,7 @@ const (
 )
 
 // ErrChecksum means that a table's definition has changed since it was written.
-var ErrChecksum = fmt.Errorf("%w: it does not match its checksum; restore the file, or replace it with that of an empty table "+
+var ErrChecksum = fmt.Errorf("%w: it does not match its checksum; restore the file, or copy the .frm file from an empty table "+
 	"with the same definition", ErrDamaged)
 
 // AppendChecked is Append with a checksum, which ReadTable verifies.

@@ -281,10 +281,14 @@ func TestDamagedTexts(t *testing.T) {
 	s.write("merged.MRG", []byte("fixed"))
 	s.want("select count(*) from merged", "3;")
 
-	s.want("select * from dynamic", "that of an empty table")
+	s.want("select * from dynamic", "from an empty table")
 	s.Must("create table spare (id int primary key, n int, v varchar(9), key (v)) engine=myisam")
 	s.write("dynamic.frm", s.read("spare.frm"))
 	s.want("select count(v) from dynamic", "3;")
+	s.Must("alter table spare add x int; flush tables")
+	s.write("spare.frm", s.read("dynamic.frm"))
+	s.want("select * from spare", "row length")
+	s.Must("drop table spare; create table spare (a int)")
 
 	s.want("select * from text", "REPAIR TABLE")
 	s.want("insert into text values (4, '')", "REPAIR TABLE")
