@@ -122,7 +122,7 @@ func packages(t *testing.T) string {
 
 // TestPackages checks that the build is reproducible in any directory, and installs the .deb in a clean Debian 12. The
 // unit's command must serve a memcached client, and admit only the system's root as MySQL's root. A purge must leave
-// only the data and its user.
+// only the data and its user. The manual's commands for backups and restores must work as they are printed.
 func TestPackages(t *testing.T) {
 	if runtime.GOOS != "linux" {
 		t.Skip("skipped: packages are built only on Linux")
