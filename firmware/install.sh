@@ -33,6 +33,8 @@ sh "$here/manual.sh" "$runs" "$to/share/man/man1"
 cp "$here/../LICENSE" "$to/share/doc/panda/LICENSE"
 cp "$here/../appliance/dashboard/assets/uplot/LICENSE" "$to/share/doc/panda/LICENSE.uplot"
 cp "$here/alerts.yml" "$to/share/doc/panda/alerts.yml"
+cp -R "$here/../README.md" "$here/../docs" "$to/share/doc/panda" # the help texts and the settings refer to these pages
+chmod -R u=rwX,go=rX "$to/share/doc/panda"
 
 for unit in panda.service panda.socket panda-tune.service; do
 	sed "s,/usr/local/bin/panda,$prefix/bin/panda,g" "$here/systemd/$unit" >"$to/lib/systemd/system/$unit"

@@ -97,6 +97,7 @@ func TestMakeInstall(t *testing.T) {
 		"share/zsh/site-functions/_panda":            "#compdef panda",
 		"share/fish/vendor_completions.d/panda.fish": "complete -c panda",
 		"share/doc/panda/alerts.yml":                 "alert: PandaDown",
+		"share/doc/panda/docs/backup.md":             "panda restore",
 		"share/doc/panda/panda.toml":                 "\n#limit = ",
 		"lib/systemd/system/panda.service":           "\nExecStart=/opt/panda/bin/panda serve\n",
 		"lib/systemd/system/panda.socket":            "\nListenStream=127.0.0.1:11211\n",
