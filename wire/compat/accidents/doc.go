@@ -12,4 +12,6 @@
 // A cluster's node may also refuse by running without MySQL, if its status or its log names the cause.
 //
 // The gate tries a fixed sample, and PANDA_TEST=long every combination. That is faster with TMPDIR on a tmpfs.
+//
+// Other tests fill the disk, and make syncs fail.
 package accidents
