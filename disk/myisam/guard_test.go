@@ -373,6 +373,20 @@ func TestOlderFileIsRefused(t *testing.T) {
 	}
 }
 
+func TestRecoveryNeedsOnlyTheHeader(t *testing.T) {
+	m, definition := newMemoryTable(t)
+	before, err := work(Open(m, Options{Write: true}), definition, rand.New(rand.NewPCG(1, 14)), 9, 100)
+	must(t, err)
+	m = kill(m)
+	h, err := ReadHeader(m, "t.MYI")
+	must(t, err)
+	replace(t, m, "t.MYI", contentOf(t, m, "t.MYI")[:h.Size])
+	after, err := Open(m, Options{Write: true}).Open(definition)
+	if must(t, err); after.Count() != before.Count() {
+		t.Errorf("%d of %d rows are left", after.Count(), before.Count())
+	}
+}
+
 // A write next to a damaged row must not give that row a valid checksum.
 func TestWriteKeepsMismatch(t *testing.T) {
 	pristine, definition := newMemoryTable(t)
