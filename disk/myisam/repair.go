@@ -239,7 +239,7 @@ func (e *Engine) emptyLike(index string, copied *disk.Table) error {
 	}
 	header := make([]byte, h.Base.KeyStart)
 	n, err := f.ReadAt(header, 0)
-	if errors.Is(err, io.EOF) { // a truncated file may have lost only the padding after the header
+	if errors.Is(err, io.EOF) && len(header) <= headerMax { // a truncated file may have lost only the padding after the header
 		err = nil
 	}
 	if err = errors.Join(err, f.Close()); err != nil || n < h.Size {
