@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"os"
 	"os/exec"
+	"os/user"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -67,5 +68,33 @@ func TestHealthOfMySQLsDisks(t *testing.T) {
 		if err := os.Remove(disk + "/filler"); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+func TestHealthWhileMySQLStarts(t *testing.T) {
+	folder := t.TempDir()
+	for name, text := range map[string]string{"/init.sql": "DO SLEEP(600);\n", "/my.cnf": "[mysqld]\ninit_file=" + folder + "/init.sql\n"} {
+		if err := os.WriteFile(folder+name, []byte(text), 0o600); err != nil {
+			t.Fatal(err)
+		}
+	}
+	me, err := user.Current()
+	if err != nil {
+		t.Fatal(err)
+	}
+	for adminFlag, args := range map[string][]string{
+		"--admin=":       {"serve", "--port", "-1", "--redis-listen", "127.0.0.1:0", "--mysql-datadir", t.TempDir(), "--mysql-listen", ports.Address(t), "--set", "mysql.config=" + folder + "/my.cnf"},
+		"--panda-admin=": {"mysqld", "--defaults-file=" + folder + "/my.cnf", "--user=" + me.Username, "--datadir=" + t.TempDir(), "--socket=" + folder + "/s", "--skip-networking"},
+	} {
+		admin := ports.Address(t)
+		server := launchProgram(t, exec.Command(program(t, "panda"), append(args, adminFlag+admin)...))
+		testenv.Await(t, "/healthz to report MySQL's start", func() bool {
+			status, body, _ := get(admin, "/healthz")
+			return status == http.StatusServiceUnavailable && strings.Contains(body, "MySQL is starting")
+		})
+		if _, metrics, err := get(admin, "/metrics"); !strings.Contains(metrics, "\nmysql_up 0\n") {
+			t.Errorf("the metrics of panda %s lack mysql_up 0 (%v)", args[0], err)
+		}
+		server.Process.Kill()
 	}
 }

@@ -75,6 +75,8 @@ func (n *Node) appendMetrics(dst []byte, r *status.Reading) []byte {
 	}
 	if s.mysql != nil {
 		text.MySQL(s.mysql, n.monitored.Load().GlobalVariables())
+	} else if n.config.MySQL.Enabled {
+		text.MySQLDown()
 	}
 	if s.cluster != nil {
 		text.Cluster(s.cluster)

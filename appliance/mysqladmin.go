@@ -91,6 +91,8 @@ func (a *mysqlAdmin) appendMetrics(dst []byte, _ *status.Reading) []byte {
 		state := s.State()
 		text.Protocols([]status.Protocol{mysqlProtocol(state, addressTexts(s.Addrs()))})
 		text.MySQL(state, s.GlobalVariables())
+	} else {
+		text.MySQLDown()
 	}
 	return text.Bytes
 }

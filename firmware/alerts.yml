@@ -51,6 +51,13 @@ groups:
         annotations:
           summary: "The disk of {{ $labels.instance }} is nearly full"
           description: "Free up space on the data directory's disk, or enlarge the disk."
+      - alert: PandaMySQLDown
+        expr: mysql_up{job="panda"} == 0
+        for: 5m
+        labels: {severity: critical}
+        annotations:
+          summary: "MySQL on {{ $labels.instance }} has not finished starting"
+          description: "Check the node's log. Crash recovery or an init_file may still be running."
       - alert: PandaMySQLDiskFull
         expr: panda_mysql_disk_full == 1
         labels: {severity: critical}

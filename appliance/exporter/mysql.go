@@ -19,9 +19,14 @@ var statusGroups = []struct{ prefix, name, label, help string }{
 // failsLint holds the system variables whose metric names promtool rejects.
 var failsLint = map[string]bool{"expire_logs_days": true, "sql_slave_skip_counter": true, "skip_counter": true}
 
+const mysqlUpHelp = "1 if the MySQL server answers."
+
+// MySQLDown writes the only series of a MySQL server that is still starting.
+func (t *Text) MySQLDown() { t.one("mysql_up", gauge, mysqlUpHelp, 0) }
+
 // MySQL writes mysqld_exporter's series: those of its default collectors, and of binlog_size.
 func (t *Text) MySQL(s *mysqld.State, variables mysqld.Fields) {
-	t.one("mysql_up", gauge, "1 if the MySQL server answers.", 1)
+	t.one("mysql_up", gauge, mysqlUpHelp, 1)
 	t.one("mysql_version_info", gauge, "The MySQL server's version.", 1,
 		"innodb_version", variables.Text("innodb_version"), "version", variables.Text("version"), "version_comment", variables.Text("version_comment"))
 	t.one("mysql_transaction_isolation", gauge, "The default isolation level.", 1, "level", variables.Text("tx_isolation"))
