@@ -101,7 +101,7 @@ func (c *mvccScan) Split(leaves int) (disk.Cursor, error) {
 		return nil, err
 	}
 	boundary, err := pages.keyAhead(leaves)
-	if err != nil || boundary == nil || c.pastEnd(boundary) {
+	if err != nil || boundary == nil || c.pastEnd(boundary) || c.hasPassed(boundary) {
 		return nil, err
 	}
 	rest := &mvccScan{t: c.t, index: c.index, low: boundary, high: c.high, highOpen: c.highOpen, pages: pages.sibling()}
@@ -113,6 +113,15 @@ func (c *mvccScan) Split(leaves int) (disk.Cursor, error) {
 	rest.notePages()
 	c.high, c.highOpen, pages.high, pages.highOpen = boundary, true, boundary, true
 	return rest, nil
+}
+
+// hasPassed reports whether the scan continues after a key. Just after a seek, that can be a key of a later leaf than
+// the page cursor's.
+func (c *mvccScan) hasPassed(key [][]byte) bool {
+	if c.last != nil {
+		return c.index.compareKeys(key, c.last) <= 0
+	}
+	return c.lowOpen && len(c.low) > 0 && c.index.compareKeys(key, c.low) <= 0
 }
 
 // sibling returns a cursor without a position that reads the same columns of the same index.

@@ -1,6 +1,7 @@
 package innodb
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"math/rand/v2"
@@ -136,7 +137,9 @@ func TestBatchesKeepTheSnapshot(t *testing.T) {
 				snapshot.check(t, id, row)
 				keyReads++
 			}
-			row, _ = keys.Read(nil, key)
+			for ok := false; !ok; { // a read gives up while the purge publishes pages
+				row, ok = keys.Read(nil, key)
+			}
 			latest.check(t, id, row)
 		}
 		c.Close()
@@ -145,6 +148,41 @@ func TestBatchesKeepTheSnapshot(t *testing.T) {
 	if batched == 0 || splits == 0 || keyReads == 0 {
 		t.Errorf("%d rows in batches, %d splits, %d key reads", batched, splits, keyReads)
 	}
+}
+
+// A cursor that is to continue after the first row of a leaf may still be in the previous leaf. A split must not begin
+// at that row.
+func TestSplitStaysAheadOfTheScan(t *testing.T) {
+	const first, end = 100, 600
+	g := newRig(t)
+	x := g.begin(disk.RepeatableRead)
+	for id := first; id < end; id++ {
+		x.insert(id, id, paddedValue(id))
+	}
+	x.commit()
+	x = g.begin(disk.RepeatableRead)
+	for id := first; id < end; id++ {
+		for _, isOpen := range []bool{true, false} {
+			c, err := x.Scan(g.r, &disk.Scan{Index: 0, Low: [][]byte{integer(id)}, LowOpen: isOpen}, disk.LockNone)
+			x.must(err)
+			scan := c.(*mvccScan)
+			if !isOpen { // the row is read, and then a purge makes the cursor seek again
+				_, err = c.Next()
+				scan.index.state.NotePagesChanged()
+				x.must(errors.Join(err, scan.refresh()))
+			}
+			rest, err := scan.Split(1)
+			if x.must(err); rest != nil {
+				row, err := rest.Next()
+				if x.must(err); int(disk.FormIndex.Int(row.Values[0])) <= id {
+					t.Errorf("a split after row %d returns that row (open bound: %v)", id, isOpen)
+				}
+				rest.Close()
+			}
+			c.Close()
+		}
+	}
+	x.commit()
 }
 
 func (m tableModel) check(t *testing.T, id int, row *disk.Row) {
