@@ -155,10 +155,17 @@ type recipients struct {
 	hints     []*hintSet // for absent nodes
 }
 
+// executesNothingIn reports whether this process serves no slot under a state. At level quorum that holds until it is
+// registered; the replicas in such a state are its predecessor's.
+func (snd *sender) executesNothingIn(s *topology.State) bool {
+	m := s.Member(snd.env.Self())
+	return s.Table == nil || snd.env.Leased != nil && m != nil && m.Generation != snd.env.Generation
+}
+
 // buildRoutes computes each slot's recipients from the tables of all the given states.
 func (snd *sender) buildRoutes(states ...*topology.State) {
 	self, groups := snd.env.Self(), map[string]*recipients{}
-	states = slices.DeleteFunc(states, func(s *topology.State) bool { return s.Table == nil })
+	states = slices.DeleteFunc(states, snd.executesNothingIn)
 	copies := slices.DeleteFunc(slices.Collect(maps.Values(snd.syncs)), func(c *syncJob) bool { return c.stage == stageReset || c.hints != nil && !c.hints.drained })
 	var ids []route.NodeID
 	var name []byte

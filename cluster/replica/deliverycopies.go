@@ -2,6 +2,7 @@ package replica
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"encoding/binary"
 	"maps"
@@ -172,11 +173,10 @@ func (x *deliveries) keep(epoch uint64, b []byte) bool {
 	})
 }
 
-// appendKept answers a frameKeptQuery.
+// appendKept appends the entries of a replica's list.
 func (x *deliveries) appendKept(b []byte) []byte {
 	x.mu.Lock()
 	defer x.mu.Unlock()
-	b = append(b, replyApplied...)
 	for id, d := range x.kept {
 		b = appendDelivery(b, id, d)
 	}
@@ -202,6 +202,20 @@ func (r *Replicator) collectDeliveries(ctx context.Context, epoch uint64, replic
 				}
 			})
 			x.mu.Unlock()
+		}
+	}
+	return nil
+}
+
+// shareDeliveries adds this node's list to the replicas' lists, before they get the pops that they lack.
+func (r *Replicator) shareDeliveries(ctx context.Context, epoch uint64, replicas []position) error {
+	for _, p := range replicas {
+		frame := r.deliveries.appendKept(newFrame(frameDeliveries))
+		if len(frame) == frameHead {
+			break
+		}
+		if reply, err := r.request(ctx, p.id, epoch, frame); err != nil || string(reply) != replyApplied {
+			return cmp.Or(err, errAnswer)
 		}
 	}
 	return nil

@@ -137,6 +137,9 @@ func (r *Replicator) reconcile(ctx context.Context, s *topology.State, slots *sl
 	if err == nil && s.OneOwner {
 		err = r.collectDeliveries(ctx, s.Table.Epoch, list)
 	}
+	if err == nil && s.OneOwner {
+		err = r.shareDeliveries(ctx, s.Table.Epoch, list)
+	}
 	if err != nil {
 		return err
 	}

@@ -201,3 +201,35 @@ func TestReplicaThatIsDownWithItsOwnerMissesNothing(t *testing.T) {
 		t.Error("the replica is still listed, but will not get the change")
 	}
 }
+
+// The former replica may lack the previous process's last changes, so it could not apply the next ones.
+func TestRestartedOwnerSendsNothingToFormerReplicas(t *testing.T) {
+	n := newStepped(t)
+	n.env.Generation, n.env.Leased = 7, func() bool { return true }
+	n.give(1, 2)
+	n.next(func(s *topology.State) { s.MarkDown(1, 2) })
+	n.next(func(s *topology.State) { s.MarkUp(2, 0, true) })
+	n.sender.adoptLatest()
+	n.next(func(s *topology.State) { s.MarkUp(1, 7, true) })
+	n.change(t, "a", "written")
+	if n.sender.adoptLatest(); n.hasQueued(2, frameRecords) {
+		t.Error("the former replica gets the change before its copy")
+	}
+}
+
+// The next owner may die as soon as it has passed a dead owner's last pops on.
+func TestReconciledReplicaGetsTheDeliveries(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		all := newNodes(t)
+		all.give(2, 3)
+		next, s := all.list[2], all.state.Clone()
+		s.OneOwner = true
+		next.deliveries.keep(1, appendDelivery(nil, 1, Delivery{Source: 1, Key: []byte("a"), Element: []byte("job")}))
+		if err := next.reconcile(t.Context(), s, onlyA()); err != nil {
+			t.Fatal(err)
+		}
+		if got, want := all.list[3].deliveries.appendKept(nil), next.deliveries.appendKept(nil); !slices.Equal(got, want) {
+			t.Errorf("the replica keeps %q; want %q", got, want)
+		}
+	})
+}

@@ -249,7 +249,7 @@ func (s *session) apply(in []byte, out *wire.Out) (n int, next wire.Next) {
 		s.r.applyPositions(frameEpoch(s.frame), b)
 	case kind == frameDeliveries && (s.r.ignoresDeliveries(frameEpoch(s.frame)) || s.r.deliveries.keep(frameEpoch(s.frame), b)):
 	case kind == frameKeptQuery:
-		out.Buf, answer = s.r.deliveries.appendKept(out.Buf), ""
+		out.Buf, answer = s.r.deliveries.appendKept(append(out.Buf, replyApplied...)), ""
 	case kind == frameQuery:
 		out.Buf = s.r.answerQuery(out.Buf, b)
 		s.done()

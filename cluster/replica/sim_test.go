@@ -369,15 +369,12 @@ func (sim *simulation) toggleDrain(h *host) {
 }
 
 // mayDie reports whether the manual promises that no data is lost with a host's process. Without logs, each key needs
-// another replica that is in sync, and another live node among those to which it is moving.
+// another replica that is in sync, and from which the key is not moving away.
 func (sim *simulation) mayDie(h *host) bool {
-	s := sim.state()
-	survives := func(p *process) bool {
-		return p.host != h && !p.stopping && p.isAlive() && p.env.Generation == s.Member(p.host.id).Generation
-	}
 	return sim.logs || !slices.ContainsFunc(append(slices.Clone(simLists), simQueue), func(key string) bool {
-		return !slices.ContainsFunc(sim.inSync(key), survives) ||
-			!slices.ContainsFunc(s.Target.Replicas(slotOf(key)), func(id route.NodeID) bool { return survives(sim.hosts[id-1].process.Load()) })
+		return !slices.ContainsFunc(sim.inSync(key), func(p *process) bool {
+			return p.host != h && !p.stopping && sim.state().Target.Has(slotOf(key), p.host.id)
+		})
 	})
 }
 
