@@ -1,6 +1,7 @@
 package csv
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"hash/crc32"
@@ -260,6 +261,11 @@ func (t *table) keepWholeLines(size int64) (warnings []string, err error) {
 	}
 	if isCut, err := endsInsideLine(t.file, size); !isCut {
 		return nil, err
+	}
+	if end == 0 { // countLines stops at an empty first line
+		if isLine, err := endsInsideLine(t.file, 1); !isLine {
+			return nil, cmp.Or(err, t.refuse(errEmptyFirstLine))
+		}
 	}
 	line := make([]byte, min(size-end, quotedBytesMax))
 	if _, err = t.file.ReadAt(line, end); err != nil {

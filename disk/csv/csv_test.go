@@ -293,3 +293,15 @@ func TestReplaced(t *testing.T) {
 		t.Errorf("%d rows, %v", len(rows), err)
 	}
 }
+
+func TestRepairRemovesOnlyTheLastLine(t *testing.T) {
+	for text, want := range map[string]string{"1,a": "", "1,a,a,1\n\n2,a,a,1\n3": "1,a,a,1\n\n2,a,a,1\n", "\n1,a,a,1\n2": "\n1,a,a,1\n2"} {
+		folder := diotest.New()
+		write(t, folder, "t.CSV", text)
+		writeMeta(folder, "t", meta{rows: 9, closed: true}, false)
+		_, err := New(folder, true, 0, nil).Repair(&disk.Table{Path: "t"})
+		if have := textOf(t, folder, "t.CSV"); have != want || (err != nil) != (want == text) {
+			t.Errorf("%q became %q (%v)", text, have, err)
+		}
+	}
+}

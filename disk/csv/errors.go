@@ -10,3 +10,5 @@ var ErrTruncated = errors.New("the file ends inside a line; restore the file, or
 
 // ErrMismatch means that rows were changed in the file or removed from it.
 var ErrMismatch = errors.New("the file is shorter than it was, or its checksum is wrong; restore it and run FLUSH TABLES, or keep its complete lines with REPAIR TABLE")
+
+var errEmptyFirstLine = errors.New("the file begins with an empty line, which hides all rows; remove that line")
