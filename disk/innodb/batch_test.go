@@ -137,9 +137,9 @@ func TestBatchesKeepTheSnapshot(t *testing.T) {
 				snapshot.check(t, id, row)
 				keyReads++
 			}
-			for ok := false; !ok; { // a read gives up while the purge publishes pages
-				row, ok = keys.Read(nil, key)
-			}
+			g.e.store.writing.Lock() // a read gives up while the purge publishes pages
+			row, _ = keys.Read(nil, key)
+			g.e.store.writing.Unlock()
 			latest.check(t, id, row)
 		}
 		c.Close()

@@ -106,8 +106,8 @@ func (e *Engine) Close() (err error) {
 	return err
 }
 
-// Sync makes the changes of all open tables durable. It also saves their checksums, so that damage is found
-// after any kind of crash.
+// Sync makes the changes of all open tables durable. It also saves their checksums without a sync, as closing
+// a table does.
 func (e *Engine) Sync() error { return e.SyncFolder("") }
 
 // SyncFolder is Sync for the tables whose paths have a prefix.

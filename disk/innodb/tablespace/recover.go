@@ -61,12 +61,12 @@ func RecoverLog(folder dio.FS, names []string, writes *LastWrites, confirm func(
 		return false, err
 	}
 	r.doublewrite, _, _ = page.DoublewriteBlocks(p)
-	if _, err = r.system.files[0].ReadAt(p, 0); err != nil {
-		return false, err
-	}
-	flushed := page.FlushLSN(p)
 	r.checkpoint = log.LSN()
 	if err = log.Replay(r.apply); err == nil {
+		_, err = r.system.files[0].ReadAt(p, 0) // the replay may have repaired this page
+	}
+	flushed := page.FlushLSN(p)
+	if err == nil {
 		err = checkAges(r.system, flushed, r.checkpoint, log.LSN())
 	}
 	if err != nil {
