@@ -47,6 +47,8 @@ func TestArchiveRefusesAnEventWhoseStateItMissed(t *testing.T) {
 	for name, c := range map[string]struct{ before, after, refusal string }{
 		"altered twice":   {"ALTER EVENT d.hourly DISABLE", "ALTER EVENT d.hourly ENABLE", "event d.hourly was altered"},
 		"run and dropped": {"SET GLOBAL event_scheduler = ON", "DROP EVENT d.fee", "event d.fee was altered or dropped"},
+		"new":             {"CREATE EVENT d.new ON SCHEDULE EVERY 1 HOUR DO DO 1", "ALTER EVENT d.new DISABLE", "event d.new was altered"},
+		"long ended":      {"DO 0", "DROP EVENT d.ended", ""},
 		"only dropped":    {"DO 0", "DROP EVENT d.hourly", ""},
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -56,6 +58,7 @@ func TestArchiveRefusesAnEventWhoseStateItMissed(t *testing.T) {
 			sql := n.dialSQL()
 			n.awaitArchived(time.Now())
 			must(t, sql.Each(feeEvent+"; CREATE EVENT d.hourly ON SCHEDULE EVERY 1 HOUR DO DO 1", nil))
+			must(t, sql.Each("SET timestamp = 1000000; CREATE EVENT d.ended ON SCHEDULE EVERY 1 HOUR ENDS NOW() + INTERVAL 1 DAY DO DO 1; SET timestamp = DEFAULT", nil))
 			n.nextSecond()
 			logs, _ := filepath.Glob(root + "/archive/tables/*/binlog/shard-0")
 			obstacle := logs[0] + "/mysql-bin.000002"

@@ -42,14 +42,14 @@ func (m eventStates) changes(states []sql.EventState) (changed []sql.EventState)
 func (m eventStates) add(states []sql.EventState, previous, read, until time.Time) {
 	isEarly := until.IsZero() || read.Before(until)
 	for _, s := range states {
-		old, isKnown := m[s.EventName]
+		old := m[s.EventName]
 		switch {
 		case isEarly && s.Status == statusDropped:
 			delete(m, s.EventName)
 		case isEarly:
 			m[s.EventName] = s
 		case s.Status == statusDropped || s.Modified >= until.Unix(): // this hides what happened just before the limit
-			if isKnown && old.LastSeen == 0 {
+			if old.LastSeen == 0 {
 				old.LastSeen = previous.Unix()
 				m[s.EventName] = old
 			}

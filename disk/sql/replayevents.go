@@ -36,6 +36,10 @@ func (r *Replayer) RestoreEventStates(end time.Time) error {
 	for _, d := range s.events.List() {
 		replayed := d.State()
 		state, ok := r.host.options.EventStates[replayed.EventName]
+		if lastSeen := state.LastSeen; ok && state.Status == "" {
+			state = replayed
+			state.LastSeen = lastSeen
+		}
 		if !ok {
 			if !d.IsOverdue(end) {
 				continue

@@ -20,7 +20,7 @@ type EventState struct {
 	Status     string `json:"status"`
 	Originator uint32 `json:"originator"`
 	// LastSeen, unless 0, is the last time at which the state is known to have held. A restore sets it for an event that
-	// was altered or dropped before the archive looked again.
+	// was altered or dropped before the archive looked again. Status is "" if the archive had not seen the event by then.
 	LastSeen int64 `json:"-"`
 }
 
@@ -45,7 +45,8 @@ func (s EventState) MayBeWrong(d EventDefinition, end time.Time) bool {
 	}
 	d.Status = s.Status
 	_, runsAgain := d.Next(end.Add(-1))
-	return d.Modified.Unix() >= s.LastSeen || s.Status == "ENABLED" && !runsAgain
+	wasPending := !d.nextDue(time.Unix(s.LastSeen-1, 0)).IsZero()
+	return d.Modified.Unix() >= s.LastSeen || wasPending && !runsAgain
 }
 
 // UpdateSQL returns the statement that stores the state in mysql.event.
