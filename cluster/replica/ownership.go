@@ -2,6 +2,7 @@ package replica
 
 import (
 	"math"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -119,7 +120,7 @@ func (o *ownership) acquireSlots(old, s *topology.State) {
 		who := s.Member(o.previousOwner[slot])
 		isGone := who == nil || who.Generation != o.previousGeneration[slot] || who.Down && !who.Resigned && (who.Refuses || o.env.Leased == nil)
 		switch {
-		case o.restarted:
+		case o.restarted, o.reconcileSlots.has(slot):
 		case (isGone || who.ID == self) && o.mayBeLeased(s, slot, now):
 			o.silent.add(slot)
 		case o.previousOwner[slot] == self:
@@ -255,12 +256,15 @@ func (o *ownership) openSlot(slot uint16) {
 // acceptRelease handles the previous owner's notice that it has sent all changes of the slots, up to the given
 // sequences. epoch is the epoch in which the previous owner learned of the new owner. applyMu is held.
 //
-// If this node lacks some of those changes, other replicas may have them, so the slot fails over instead.
+// If this node lacks some of those changes, other replicas may have them, so the slot fails over instead. With one
+// owner, all slots then do.
 func (o *ownership) acceptRelease(slots *slotSet, upTo []uint64, epoch uint64, minEpoch *[route.Slots]uint64) {
 	o.env.Store.RestoreSequences(upTo, 0) // this node's changes continue from there
 	o.mu.Lock()
 	defer o.mu.Unlock()
 	self := o.env.Self()
+	lacks := func(slot uint16) bool { return o.last[slot].Load() < upTo[slot] }
+	allFail := o.whole.Load() && slices.ContainsFunc(slices.Collect(slots.all), lacks)
 	var incomplete []uint16
 	for slot := range slots.all {
 		if epoch <= o.released[slot] || epoch < minEpoch[slot] || o.reconcileSlots.has(slot) || o.restarted { // the release came too late, or was meant for this node's previous process
@@ -270,7 +274,7 @@ func (o *ownership) acceptRelease(slots *slotSet, upTo []uint64, epoch uint64, m
 			continue
 		}
 		awaited := !o.isOpen(slot) && epoch > o.lastForeignEpoch[slot] && o.previousOwner[slot] != self
-		if o.last[slot].Load() < upTo[slot] {
+		if allFail || lacks(slot) {
 			if awaited && !o.isLost(slot) {
 				incomplete = append(incomplete, slot)
 			}
@@ -303,7 +307,9 @@ func (o *ownership) failOverOverdue() {
 	if len(slots) == 0 {
 		return
 	}
-	o.env.Log.Warn("the previous owner did not release its slots in time", "slots", len(slots))
+	if o.restarted || slices.ContainsFunc(slots, func(slot uint16) bool { return o.previousOwner[slot] != o.env.Self() }) {
+		o.env.Log.Warn("the previous owner did not release its slots in time", "slots", len(slots))
+	}
 	o.failOver(slots)
 }
 

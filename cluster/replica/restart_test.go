@@ -8,9 +8,10 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
+	"github.com/pandabeardb/panda/slab/effects"
+	"github.com/pandabeardb/panda/slab/effects/record"
 	"github.com/pandabeardb/panda/wire"
 )
 
@@ -28,29 +29,15 @@ func (n *stepped) hasQueued(id route.NodeID, kind byte) bool {
 	return slices.ContainsFunc(n.sender.follower(id).unacked(), func(b []byte) bool { return b[4] == kind })
 }
 
-// Either node's log must have the job that it needs to put back.
-func TestPoppedJobSurvivesTheLossOfAllProcesses(t *testing.T) {
-	for last := range 2 {
-		simulate(t, withOneOwner|withLogs, func(sim *simulation) {
-			row := sim.inSync(simQueue)
-			sim.replies = append(sim.replies, sim.pushJob(row[0], -1))
-			if sim.popJob(row[0], link.ClientID(uint16(row[0].host.id), 0)) == nil { // the reply never arrives
-				sim.fail("no job was popped")
-			}
-			sim.run(200 * time.Millisecond)
-			row[last].host.lagging.begin(3 * time.Second) // so that the node puts nothing back before it dies
-			sim.kill(row[1-last].host, 4*time.Second)
-			sim.runUntil(3*time.Second, func() bool { return sim.state().Member(row[1-last].host.id).Down })
-			sim.kill(row[last].host, 0)
-		})
-	}
-}
-
 func TestRestartedProcessRefusesItsPredecessorsChanges(t *testing.T) {
 	n := newStepped(t, 2, 1)
 	n.env.Generation = 7
 	for _, change := range []func(*topology.State){func(*topology.State) {}, func(s *topology.State) { s.MarkUp(1, 7, true) }} {
 		n.next(change)
+		flush := record.Append(nil, effects.FlushRecord([]uint64{4<<slotBits | uint64(slotOfA)}))
+		if reply := play(n.Replicator, frameOf(frameRecords, 1, flush), 1<<20); reply != errGap.Error() {
+			t.Errorf("in epoch %d, the reply to a flush is %q", n.state.Epoch, reply)
+		}
 		reply := play(n.Replicator, frameOf(frameRecords, 1, set(n.store, 5, "a", "late")), 1<<20)
 		if got, _ := value(n.store, "a"); reply != errGap.Error() || got != "" {
 			t.Errorf("in epoch %d, the reply is %q and the value %q", n.state.Epoch, reply, got)
@@ -232,4 +219,31 @@ func TestReconciledReplicaGetsTheDeliveries(t *testing.T) {
 			t.Errorf("the replica keeps %q; want %q", got, want)
 		}
 	})
+}
+
+func TestOneOwnerFailsOverAllSlotsOrNone(t *testing.T) {
+	n, slots := newStepped(t, 2, 1), onlyA()
+	n.stale.remove(0)
+	n.env.Leased, n.ownership.startReconcile = func() bool { return true }, func() {}
+	slots.add(0)
+	for _, row := range [][]route.NodeID{{2, 1}, {1, 2}} {
+		n.next(func(s *topology.State) {
+			s.OneOwner, s.Table = true, s.Table.With(s.Epoch+1, slices.Collect(slots.all), func(uint16) []route.NodeID { return row })
+		})
+	}
+	upTo := make([]uint64, route.Slots)
+	upTo[slotOfA] = 5
+	if n.ownership.acceptRelease(slots, upTo, n.state.Epoch, &n.minEpoch); n.ownership.reconcileSlots != *slots {
+		t.Error("a slot opens before the deliveries are collected")
+	}
+}
+
+func TestNewStateOpensNoSlotThatIsBeingReconciled(t *testing.T) {
+	n := newStepped(t)
+	n.env.Generation, n.env.Leased, n.ownership.startReconcile = 7, func() bool { return true }, func() {}
+	n.give(1)
+	n.ownership.failOver([]uint16{slotOfA})
+	if n.next(func(s *topology.State) { s.MarkUp(1, 7, true) }); n.Ready(slotOfA) {
+		t.Error("the slot is open, so its round can never begin")
+	}
 }

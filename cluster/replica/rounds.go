@@ -209,7 +209,9 @@ func (r *Replicator) filterRecords(kind byte, epoch uint64, b []byte) (f applica
 			return f, err
 		}
 		if what, stamp, _ := record.Peek(b); what == record.KindFlushAll {
-			f.flushes = r.appendFlush(f.flushes, b, epoch)
+			if f.flushes, err = r.appendFlush(f.flushes, b, epoch); err != nil {
+				return f, err
+			}
 		} else if r.followsGap(uint16(stamp&slotMask), epoch) {
 			return f, errGap
 		} else if plays, lost := r.shouldApply(kind, epoch, round, number, what, stamp); plays {
@@ -230,15 +232,17 @@ func (r *Replicator) filterRecords(kind byte, epoch uint64, b []byte) (f applica
 }
 
 // appendFlush appends a flush record that covers only the slots owned by the node that issued the flush.
-func (r *Replicator) appendFlush(dst, b []byte, epoch uint64) []byte {
+func (r *Replicator) appendFlush(dst, b []byte, epoch uint64) ([]byte, error) {
 	all, _ := record.ParseChecked(b)
 	var marks []byte
 	for mark := range record.Marks(all.Value) {
-		if slot := uint16(mark & slotMask); epoch >= r.minEpoch[slot] && !r.rejects(slot) && !r.followsGap(slot, epoch) {
+		if slot := uint16(mark & slotMask); r.followsGap(slot, epoch) {
+			return nil, errGap
+		} else if epoch >= r.minEpoch[slot] && !r.rejects(slot) {
 			marks = record.AppendMark(marks, mark)
 		}
 	}
-	return record.Append(dst, &record.Record{Kind: record.KindFlushAll, Value: marks})
+	return record.Append(dst, &record.Record{Kind: record.KindFlushAll, Value: marks}), nil
 }
 
 const (

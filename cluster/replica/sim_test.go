@@ -12,6 +12,7 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
 	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/disk/dio/diotest"
@@ -68,6 +69,25 @@ func TestRandomFaults(t *testing.T) {
 	}
 }
 
+// Either node's log must have the job that it needs to put back.
+func TestPoppedJobSurvivesTheLossOfAllProcesses(t *testing.T) {
+	testenv.LongOnly(t)
+	for last := range 2 {
+		simulate(t, withOneOwner|withLogs, func(sim *simulation) {
+			row := sim.inSync(simQueue)
+			sim.replies = append(sim.replies, sim.pushJob(row[0], -1))
+			if sim.popJob(row[0], link.ClientID(uint16(row[0].host.id), 0)) == nil { // the reply never arrives
+				sim.fail("no job was popped")
+			}
+			sim.run(200 * time.Millisecond)
+			row[last].host.lagging.begin(3 * time.Second) // so that the node puts nothing back before it dies
+			sim.kill(row[1-last].host, 4*time.Second)
+			sim.runUntil(3*time.Second, func() bool { return sim.state().Member(row[1-last].host.id).Down })
+			sim.kill(row[last].host, 0)
+		})
+	}
+}
+
 // The low bits of a seed choose the kind of cluster.
 const (
 	withOneOwner = 1 << iota
@@ -96,10 +116,8 @@ func simulate(t *testing.T, seed uint64, faults func(*simulation)) {
 		faults(sim)
 		sim.recover()
 	})
-	for _, sign := range []string{"damaged", "differs from its owner"} {
-		if bytes.Contains(trace.Bytes(), []byte(sign)) {
-			t.Errorf("a node has logged %q", sign)
-		}
+	if bytes.Contains(trace.Bytes(), []byte("damaged")) {
+		t.Error("a change did not fit a replica's list")
 	}
 }
 
@@ -369,11 +387,18 @@ func (sim *simulation) toggleDrain(h *host) {
 }
 
 // mayDie reports whether the manual promises that no data is lost with a host's process. Without logs, each key needs
-// another replica that is in sync, and from which the key is not moving away.
+// another replica that is in sync. If the key is moving away from that replica, it would not count as an older copy.
+// It must then be reachable, and one of the key's next nodes must live, too.
 func (sim *simulation) mayDie(h *host) bool {
+	s := sim.state()
+	survives := func(id route.NodeID) bool {
+		p := sim.hosts[id-1].process.Load()
+		return id != h.id && !p.stopping && p.isAlive() && p.env.Generation == s.Member(id).Generation
+	}
 	return sim.logs || !slices.ContainsFunc(append(slices.Clone(simLists), simQueue), func(key string) bool {
+		next := s.Target.Replicas(slotOf(key))
 		return !slices.ContainsFunc(sim.inSync(key), func(p *process) bool {
-			return p.host != h && !p.stopping && sim.state().Target.Has(slotOf(key), p.host.id)
+			return survives(p.host.id) && (slices.Contains(next, p.host.id) || !p.host.isolated.lasts() && slices.ContainsFunc(next, survives))
 		})
 	})
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/pandabeardb/panda/cluster/link"
 	"github.com/pandabeardb/panda/cluster/route"
+	"github.com/pandabeardb/panda/cluster/topology"
 	"github.com/pandabeardb/panda/slab/object"
 )
 
@@ -185,6 +186,17 @@ func (p *process) redeliver(batch []Delivery) error {
 		p.sleep(simTick)
 	}
 	return errUnreachable
+}
+
+// checkDifference fails if anti-entropy has to repair a replica that is in sync. An owner with an outdated table may also
+// report one that is not.
+func (sim *simulation) checkDifference(c *topology.Copy) {
+	s := sim.state()
+	for _, slot := range c.Slots {
+		if s.Table.Owner(slot) == c.From && s.Table.Has(slot, c.To) && s.Member(c.To).Generation == sim.hosts[c.To-1].process.Load().env.Generation {
+			sim.fail("node %d differs from its owner in slot %d", c.To, slot)
+		}
+	}
 }
 
 // checkAtRest compares all replicas with their owners, and looks for every acknowledged element and job.

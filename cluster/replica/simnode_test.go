@@ -158,6 +158,9 @@ func (p *process) waitTurns() {
 // when the process uses the resulting table.
 func (p *process) reporter(what string, apply func(*topology.State, *topology.Copy)) func(context.Context, *topology.Copy) error {
 	return func(ctx context.Context, c *topology.Copy) error {
+		if _, ok := ctx.Deadline(); !ok && p.isAlive() { // only the reports of anti-entropy have no deadline
+			p.sim.checkDifference(c)
+		}
 		if !p.isAlive() || p.host.isolated.lasts() {
 			return errUnreachable
 		}

@@ -68,6 +68,29 @@ func (k *Keyspace) addJournalEntries() {
 	k.chunks, w.entries = w.batch.AppendChunks(k.chunks), emptyForReuse(entries)
 }
 
+// repeatJournal logs the whole journal before the log closes, because resume reads no snapshot.
+func (k *Keyspace) repeatJournal() {
+	if entries := k.State(record.Journal); len(entries) > 0 || k.hasJournalEntries() {
+		k.stream.Put(stateRecord(record.Journal, entries))
+	}
+}
+
+// resumeJournal restores the journal from the log's records, for a saved store.
+func (k *Keyspace) resumeJournal(records []byte) {
+	for len(records) > 0 && k.logs() {
+		kind, _, n := record.Peek(records)
+		if kind == record.KindState {
+			r, _ := record.ParseChecked(records)
+			if entries, begun := k.states[record.Journal]; begun && string(r.Key) == record.JournalMore {
+				k.states[record.Journal] = append(entries, r.Value...)
+			} else if string(r.Key) == record.Journal {
+				k.states[record.Journal] = bytes.Clone(r.Value)
+			}
+		}
+		records = records[n:]
+	}
+}
+
 func emptyForReuse(b []byte) []byte {
 	if cap(b) > journalKeptMax {
 		return nil

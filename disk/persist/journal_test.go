@@ -53,8 +53,15 @@ func TestJournalSurvivesCrashesAndSnapshots(t *testing.T) {
 		if want += entries; replaces {
 			want = entries
 		}
-		disk = disk.Crash(diotest.Tears(0)[0])
+		crashed := disk.Crash(diotest.Tears(0)[0])
 		must(k.Close())
+		k, err = Open(Config{Disk: disk, Mode: ModeLog, Loops: 1, SegmentBytes: 1 << 20, Held: k.Mark()}, store)
+		must(err)
+		if k.SetJournal(j); j.restored != want {
+			t.Errorf("a saved store has the journal %.20q; want %.20q", j.restored, want)
+		}
+		must(k.Close())
+		disk = crashed
 	}
 	restart("a", true, false)
 	restart("b", false, true)

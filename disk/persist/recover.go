@@ -64,7 +64,9 @@ func (k *Keyspace) recover() (*effectlog.Tail, error) {
 	if tail.Torn != nil {
 		r.Torn = tail.Torn
 	}
-	k.states = p.States
+	if k.states = p.States; !k.logs() { // the journal would become outdated
+		delete(k.states, record.Journal)
+	}
 	k.logWritten.Store(r.LogBytes)
 	r.Evicted = k.store.Stats().Evictions
 	r.Took = time.Since(begun)
@@ -165,6 +167,7 @@ func (k *Keyspace) resume(base uint64) (*effectlog.Tail, error) {
 		if uint64(b.Group) > group {
 			return ErrHeld
 		}
+		k.resumeJournal(b.Records)
 		return nil
 	})
 	if err != nil {

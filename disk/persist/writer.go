@@ -227,6 +227,7 @@ func (k *Keyspace) sync() error {
 
 // finish writes the remaining changes and closes the log. The loops must have stopped.
 func (k *Keyspace) finish() error {
+	k.repeatJournal()
 	err := k.writeTight()
 	if errors.Is(err, ErrFull) { // deleting older snapshots frees space and loses nothing
 		if err = snapshot.RemoveOlder(k.disk, "."); err == nil {
