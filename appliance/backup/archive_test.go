@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -238,4 +239,29 @@ func TestArchiveRefusesAPartThatWasNotRestored(t *testing.T) {
 	}
 	n = startNode(t, "--data", root+"/data", "--mysql", "--archive", root+"/archive")
 	testenv.Await(t, "a refusal of the empty keys", func() bool { return strings.Contains(n.get("/status"), "or has lost them") })
+}
+
+func TestArchiveReplacesASeriesThatLosesAFile(t *testing.T) {
+	testenv.LongOnly(t)
+	halve := func(name string) error {
+		info, err := os.Stat(name)
+		must(t, err)
+		return os.Truncate(name, info.Size()/2)
+	}
+	root := t.TempDir()
+	n := startNode(t, "--data", root+"/data", "--mysql", "--archive", root+"/archive")
+	n.awaitArchived(time.Now())
+	for _, pattern := range []string{"keys/*/changes", "tables/*/mysql/ibdata1", "tables/*/JOURNAL"} {
+		newest := func() string {
+			files, _ := filepath.Glob(root + "/archive/" + pattern)
+			return slices.Max(append(files, ""))
+		}
+		for _, damage := range []func(string) error{halve, os.Remove} {
+			lost := newest()
+			must(t, damage(lost))
+			testenv.Await(t, "a successor of "+lost, func() bool { return newest() > lost })
+			n.awaitArchived(time.Now())
+			panda(t, 0, "restore", root+"/archive", "--data", t.TempDir(), "--until", n.nextSecond())
+		}
+	}
 }

@@ -89,7 +89,7 @@ func (w *changesWriter) add(kind byte, payload []byte) (err error) {
 		if err := durable.MkdirAll(w.dir, dirMode); err != nil {
 			return err
 		}
-		if w.file, err = os.OpenFile(filepath.Join(w.dir, changesName), os.O_WRONLY|os.O_CREATE|os.O_EXCL, fileMode); err != nil {
+		if w.file, err = os.OpenFile(filepath.Join(w.dir, changesName), os.O_WRONLY|os.O_APPEND|os.O_CREATE|os.O_EXCL, fileMode); err != nil {
 			return err
 		}
 		w.out = bufio.NewWriterSize(io.MultiWriter(w.file, &w.extent), 2*bufferBytes)
@@ -106,6 +106,9 @@ func (w *changesWriter) commit(through time.Time) error {
 	}
 	w.through = through
 	err := cmp.Or(w.job.checkClock(), w.out.Flush())
+	if err == nil {
+		err = checkNotLost(w.file.Name(), w.extent.Size)
+	}
 	e := &entry{At: time.Now(), Through: through}
 	if err == nil && w.extent.Size > w.committed {
 		e.Files, err = []extent{w.extent}, w.file.Sync()

@@ -37,11 +37,12 @@ type tableArchiver struct {
 // A tableSeries is a series of tables that is being written.
 type tableSeries struct {
 	*series
-	archiver *Archiver
-	job      *job
-	backup   *Backup
-	journal  *journal
-	shards   map[int]*shardCopy
+	archiver  *Archiver
+	job       *job
+	backup    *Backup
+	journal   *journal
+	shards    map[int]*shardCopy
+	unchecked []File // the files of the full copy that checkCopy examines next
 }
 
 // A shardCopy is the copy of one shard's binary log.
@@ -222,9 +223,28 @@ func (a *Archiver) locate(ctx context.Context) (*topology.Layout, map[int]route.
 	return nil, map[int]route.NodeID{topology.HomeShard: s.self()}, nil
 }
 
+// checkedFilesMax limits the files that one round looks for, so that a copy of many tables does not delay the log.
+const checkedFilesMax = 100
+
+// checkCopy looks for some files of the full copy, without which the log is useless.
+func (s *tableSeries) checkCopy() (err error) {
+	if len(s.unchecked) == 0 {
+		s.unchecked = s.backup.Files()
+	}
+	n := min(len(s.unchecked), checkedFilesMax)
+	for _, f := range s.unchecked[:n] {
+		err = cmp.Or(err, checkNotLost(filepath.Join(s.dir, f.Name), f.Size))
+	}
+	s.unchecked = s.unchecked[n:]
+	return err
+}
+
 // round copies the new events from the logs of all shards, and adds a journal entry. more reports whether any log has
 // more to copy.
 func (s *tableSeries) round(ctx context.Context) (more bool, err error) {
+	if err := s.checkCopy(); err != nil {
+		return false, err
+	}
 	began := time.Now()
 	layout, nodes, err := s.archiver.locate(ctx)
 	switch {

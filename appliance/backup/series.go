@@ -184,6 +184,9 @@ func exists(name string) bool {
 
 // add appends an entry. It opens the file each time, so that it notices if the archive was removed or unmounted.
 func (j *journal) add(e *entry) error {
+	if err := checkNotLost(j.name, j.size); err != nil {
+		return err
+	}
 	file, err := os.OpenFile(j.name, os.O_WRONLY, 0)
 	if err != nil {
 		return err
@@ -197,6 +200,18 @@ func (j *journal) add(e *entry) error {
 	}
 	j.size += int64(len(line))
 	return file.Close()
+}
+
+// checkNotLost returns a gapError if a file of a series has been removed, or has fewer bytes than were written to it.
+func checkNotLost(name string, size int64) error {
+	info, err := os.Stat(name)
+	if errors.Is(err, os.ErrNotExist) {
+		return gapError{err}
+	}
+	if err == nil && info.Size() < size {
+		return gapError{fmt.Errorf("%s was truncated", name)}
+	}
+	return err
 }
 
 // readJournal returns the JSON of a journal's lines. It leaves out an incomplete last one.
