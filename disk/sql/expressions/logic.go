@@ -244,10 +244,10 @@ func AsCondition(e eval.Expression) eval.Expression {
 
 // SimplifyOr folds the constant operands of an OR, testing each as an integer. A true operand decides the result, and
 // false operands are removed.
-func SimplifyOr(s *eval.Session, e eval.Expression) eval.Expression {
+func SimplifyOr(s *eval.Session, e eval.Expression) (_ eval.Expression, changed bool) {
 	or, ok := e.(*Or)
 	if !ok {
-		return e
+		return e, false
 	}
 	var open []eval.Expression
 	for _, item := range or.Items {
@@ -257,7 +257,7 @@ func SimplifyOr(s *eval.Session, e eval.Expression) eval.Expression {
 		}
 		whole := AsCondition(item)
 		if v, _ := eval.ConstantNonNull(s, whole); eval.IsTrue(&v) {
-			return whole
+			return whole, true
 		}
 		if whole != item { // keep it, because it may raise a warning
 			open = append(open, item)
@@ -265,12 +265,13 @@ func SimplifyOr(s *eval.Session, e eval.Expression) eval.Expression {
 	}
 	switch len(open) {
 	case 0:
-		return e
+		return e, false
 	case 1:
-		return AsCondition(open[0])
+		return AsCondition(open[0]), true
 	}
+	changed = len(open) < len(or.Items)
 	or.Items = open
-	return or
+	return or, changed
 }
 
 func (t *TruthTest) Operands() []eval.Expression { return []eval.Expression{t.X} }

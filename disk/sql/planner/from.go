@@ -39,6 +39,9 @@ type joinElement struct {
 type conjunct struct {
 	expr  eval.Expression
 	reads TableSet
+	// folded means that constant operands were removed from an OR. MySQL does not assume that such an OR rejects the
+	// NULL-complemented rows of an outer join.
+	folded bool
 }
 
 // fromNames holds the tables and columns that a part of FROM exposes to the enclosing join.
@@ -383,7 +386,7 @@ func (s *scope) addUsingCondition(x, y visibleColumn, in *joinNest) error {
 	reads := s.reads
 	s.reads = TableSet{}
 	e, err := expressions.NewComparison(s.Session(), ast.OpEqual, s.columnRef(x.table, x.column), s.columnRef(y.table, y.column))
-	in.conditions = append(in.conditions, conjunct{e, s.reads})
+	in.conditions = append(in.conditions, conjunct{expr: e, reads: s.reads})
 	s.reads = s.reads.Union(reads)
 	return err
 }
@@ -425,8 +428,9 @@ func (s *scope) compileCondition(e ast.Expr, c clause, in *joinNest) error {
 		before := s.reads
 		s.reads = TableSet{}
 		made, err := compile(part, s)
+		folded := false
 		if err == nil {
-			made = expressions.SimplifyOr(s.Session(), made)
+			made, folded = expressions.SimplifyOr(s.Session(), made)
 			if is, alone := e.(*ast.Is); alone && s.clause == clauseWhere {
 				made, err = s.rewriteAutoIsNull(made, is)
 			}
@@ -449,7 +453,7 @@ func (s *scope) compileCondition(e ast.Expr, c clause, in *joinNest) error {
 			if one == made || !ok {
 				reads = s.reads
 			}
-			in.conditions = append(in.conditions, conjunct{one, reads})
+			in.conditions = append(in.conditions, conjunct{one, reads, folded})
 		}
 		s.reads = s.reads.Union(before)
 	}

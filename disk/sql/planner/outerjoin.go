@@ -133,7 +133,12 @@ func (n *joinNest) simplifyOuterJoins() {
 		again = false
 		var assumed, certain TableSet
 		for _, c := range n.conditions {
-			assumed, certain = assumed.Union(nullRejectedTables(c.expr)), certain.Union(certainlyRejectedTables(c.expr))
+			rejected := certainlyRejectedTables(c.expr)
+			certain = certain.Union(rejected)
+			if !c.folded {
+				rejected = nullRejectedTables(c.expr)
+			}
+			assumed = assumed.Union(rejected)
 		}
 		for i := range n.elements {
 			e, refused := n.elements[i], assumed

@@ -21,7 +21,7 @@ type predicate struct {
 
 func newPredicate(e eval.Expression, reads TableSet) *predicate {
 	_, determined := tablesRead(e)
-	c := &predicate{conjunct: conjunct{e, reads}, volatile: eval.IsVolatile(e), stable: determined, cost: subqueryCost(e)}
+	c := &predicate{conjunct: conjunct{expr: e, reads: reads}, volatile: eval.IsVolatile(e), stable: determined, cost: subqueryCost(e)}
 	eval.Walk(e, func(e eval.Expression) bool {
 		switch e.(type) {
 		case *savedValue, *probeValue, *expressions.Assignment:
