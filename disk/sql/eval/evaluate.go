@@ -100,8 +100,7 @@ func IsDynamic(e Expression) bool {
 // IsNull reports whether an operand is NULL. An operand that is not nullable is not evaluated.
 func (ctx *Context) IsNull(e Expression) bool { return e.Type().Nullable && ctx.EvalIsNull(e) }
 
-// EvalIsNull is like IsNull, but always evaluates. For a comparison it evaluates only the operands, and it evaluates
-// IF, CASE and similar functions as integers, as MySQL 5.5 does.
+// EvalIsNull is like IsNull, but always evaluates. For a comparison it evaluates only the operands.
 func (ctx *Context) EvalIsNull(e Expression) bool {
 	if c, ok := e.(NullFromOperands); ok && ColumnCount(c.ComparedOperands()[0]) == 1 {
 		for _, operand := range c.ComparedOperands() {
@@ -110,10 +109,6 @@ func (ctx *Context) EvalIsNull(e Expression) bool {
 			}
 		}
 		return false
-	}
-	if c, ok := e.(Selector); ok && c.TestsNullAsInteger() && !e.Type().IsTemporal() {
-		_, _, ok := ctx.EvalInteger(e)
-		return !ok
 	}
 	v := e.Eval(ctx)
 	return v.IsNull()

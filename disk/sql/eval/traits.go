@@ -71,8 +71,6 @@ type (
 	Selector interface {
 		NumericEvaluator
 		IsGreatestOrLeast() bool
-		// TestsNullAsInteger reports whether a test for NULL evaluates it as an integer.
-		TestsNullAsInteger() bool
 		// ResultBeforeNull returns the intermediate result of an integer GREATEST or LEAST at its first NULL argument.
 		ResultBeforeNull(ctx *Context) (n int64, is bool)
 	}

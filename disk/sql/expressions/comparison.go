@@ -210,18 +210,14 @@ func (b *Between) Eval(ctx *eval.Context) values.Value {
 	if !high.IsNull() {
 		above = b.high.CompareValues(ctx, &x, &high, b.X.Type(), b.High.Type()) > 0
 	}
-	if low.IsNull() || high.IsNull() {
-		inverts := b.low.Mode == eval.AsDates && b.X.Type().Fraction|b.Low.Type().Fraction|b.High.Type().Fraction == 0
-		if inverts == (below || above) { // for dates, MySQL 5.5 and 5.7 swap false and unknown
-			return values.Value{}
-		}
-		return values.OfBool(b.Not)
+	if (low.IsNull() || high.IsNull()) && !below && !above {
+		return values.Value{}
 	}
 	return values.OfBool((below || above) == b.Not)
 }
 
-// evalInt evaluates an integer operand, with a fast path for literals, parameters and columns. large reports that it
-// is unsigned and beyond int64.
+// evalInt evaluates an integer operand, with a fast path for literals, parameters and columns. The result `large`
+// reports that the operand is unsigned and beyond int64.
 func evalInt(ctx *eval.Context, e eval.Expression) (n int64, large, ok bool) {
 	var v *values.Value
 	switch e := e.(type) {

@@ -163,7 +163,7 @@ func prepareNullIf(c *Call, s *eval.Session) error {
 	if x.Class() == values.ClassString {
 		bytes := x.ByteLength()
 		if x.IsTemporal() && !x.Merged { // also for a subquery's result
-			bytes = int(x.Length)
+			bytes = int(x.Length) * won.Info.CharMax
 		}
 		if comparison.Mode == eval.AsStrings && y.Class() == values.ClassString && y.Coercibility < values.CoercibilityNumeric && // the first argument is converted to another character set for the comparison
 			won.Info.ID != collation.Binary && eval.DerivationOf(&x).Info.Charset != won.Info.Charset {
@@ -260,7 +260,7 @@ func prepareGreatestOrLeast(c *Call, s *eval.Session) error {
 	whole := 0
 	var date *values.Type
 	class := c.argType(0).Class()
-	decimals, bytes := uint8(0), 0
+	decimals, bytes, temporalLength := uint8(0), 0, 0
 	merged := c.argType(0).Column
 	for i := range indexes {
 		t := c.argType(i)
@@ -268,7 +268,7 @@ func prepareGreatestOrLeast(c *Call, s *eval.Session) error {
 		length := t.ByteLength()
 		switch {
 		case t.IsTemporal() && !t.Merged: // also for a subquery's result
-			length = int(t.Length)
+			length, temporalLength = int(t.Length), max(temporalLength, int(t.Length))
 		case t.IsTemporal() && t.Coercibility == values.CoercibilityNumeric:
 			length = int(t.Length) * connectionDerivation(s).Info.CharMax
 		}
@@ -295,6 +295,9 @@ func prepareGreatestOrLeast(c *Call, s *eval.Session) error {
 				merged = arg.Type().Column
 			}
 			merged = eval.MergeTypes(merged, arg.Type().Column)
+		}
+		if merged.IsString() {
+			bytes = max(bytes, temporalLength*won.Info.CharMax)
 		}
 		c.setStringTypeBytes(bytes, won)
 		c.typ.Column, c.typ.Decimals = merged, decimals
@@ -706,12 +709,6 @@ func caseWhen(c *Call, ctx *eval.Context) values.Value {
 // IsConditional reports whether the call is IF, CASE or NULLIF, which evaluate the chosen argument in the caller's
 // context.
 func (c *Call) IsConditional() bool { return c.name == "if" || c.name == "case" || c.name == "nullif" }
-
-// TestsNullAsInteger reports whether the result is one of the arguments and MySQL 5.5 evaluates it as an integer to
-// test for NULL.
-func (c *Call) TestsNullAsInteger() bool {
-	return c.IsConditional() && c.name != "nullif" || c.IsGreatestOrLeast() || c.name == "elt" || c.name == "monthname"
-}
 
 // evalInClass evaluates an argument as a number of the given class.
 func evalInClass(ctx *eval.Context, arg eval.Expression, in values.Class) values.Value {

@@ -105,7 +105,7 @@ func (c *compiler) comparison(how *eval.Comparator, left, right eval.Expression,
 	return nil
 }
 
-// The method `between` compiles BETWEEN with constant bounds that are not NULL; MySQL has rules of its own for NULL.
+// The method `between` compiles BETWEEN with constant bounds that are not NULL.
 func (c *compiler) between(e *expressions.Between) predicate {
 	for _, bound := range []eval.Expression{e.Low, e.High} {
 		if !c.isConstant(bound) {

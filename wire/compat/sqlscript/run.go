@@ -24,14 +24,18 @@ func Run(t *testing.T) {
 	socket := StartServer(t)
 	for _, file := range files {
 		t.Run(strings.TrimSuffix(filepath.Base(file), ".txt"), func(t *testing.T) {
-			if *Rewrite && strings.HasPrefix(filepath.Base(file), "later-") {
-				runFile(t, mysqld.StartMySQL57(t, t.TempDir(), "--sql-mode=", "--character-set-server=latin1").Socket(), file)
+			prefix, _, _ := strings.Cut(filepath.Base(file), "-")
+			if start := newerJudges[prefix]; *Rewrite && start != nil {
+				runFile(t, start(t, t.TempDir(), "--sql-mode=", "--character-set-server=latin1", "--collation-server=latin1_swedish_ci").Socket(), file)
 				return
 			}
 			runFile(t, socket, file)
 		})
 	}
 }
+
+// newerJudges maps the prefix of a script's name to the server that records the script.
+var newerJudges = map[string]func(testing.TB, string, ...string) *mysqld.Server{"later": mysqld.StartMySQL57, "corrected": mysqld.StartMySQL80}
 
 // StartServer starts panda in this process, or MySQL for -rewrite, and returns its socket.
 func StartServer(t *testing.T) string {
