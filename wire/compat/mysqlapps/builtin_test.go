@@ -11,7 +11,8 @@ import "strings"
 var signatures = map[class]string{
 	boolean: `{s} REGEXP {'^a'|'b$'|'^[a-n]+$'|'ab?c'|'[0-9]'}; FIND_IN_SET({'new'|'a'|'paid'}, {s}) > 0; {s} LIKE CONCAT({s}, '%'); BINARY {n} = {n}; ISNULL({i}); ({i} < {i}) IS {UNKNOWN|NOT UNKNOWN}; ({i} & {1|2|6}) <> 0;
 		{i} BETWEEN {i} AND {i}; {da} BETWEEN {da} AND {da}; {d} NOT BETWEEN {i} AND {d}; {i} IN ({i}, {i}); !{dt} >= NOW() - INTERVAL {1|30|400} DAY; {da} < CURDATE(); RAND() < 2; {i} < LENGTH(UUID()); !{da} LIKE '2020-01%';
-		~JSON_CONTAINS({js}, {'1'|'[1]'|'"ab"'}, {'$'|'$.a'|'$.c'}); ~JSON_CONTAINS_PATH({js}, {'one'|'all'}, '$.a', '$.b'); ~JSON_EXTRACT({js}, '$.a') {=|>|<>} {i}; ~JSON_EXTRACT({js}, '$.b') = {TRUE|FALSE|'ab'}; ~{js} IS NULL`,
+		~JSON_CONTAINS({js}, {'1'|'[1]'|'"ab"'}, {'$'|'$.a'|'$.c'}); ~JSON_CONTAINS_PATH({js}, {'one'|'all'}, '$.a', '$.b'); ~JSON_EXTRACT({js}, '$.a') {=|>|<>} {i}; ~JSON_EXTRACT({js}, '$.b') = {TRUE|FALSE|'ab'}; ~{js} IS NULL;
+		~JSON_EXTRACT(JSON_ARRAY({DATE '2020-01-31'|DATE '2022-01-01'|TIME '10:00:00'}), '$[0]') {<|=|>} CAST(CAST('2021-06-15' AS DATE) AS JSON)`,
 	integer: `({+} + {+}); ({+} + {1|2|10}); ({+} - {+}); ({+} * {2|3|-1}); ({+} % 100 * ({+} % 100)); ({+} DIV {2|3|-2}); ({+} % {2|3|5}); !({+} DIV {+}); !MOD({+}, {+}); (- {+}); ABS({+}); SIGN({d});
 		({p}); ({p}); FLOOR({d}); CEILING({d}); CAST(ROUND({d}) AS SIGNED); ^({i} & {1|7|12}); ^(({i} & 255) << 2); ^(CRC32({s}) % 10); ^({b} % {10|7}); ROUND({+}, -1);
 		CHAR_LENGTH({s}); LENGTH({n}); LENGTH({x}); LOCATE({'a'|'b'|'n'}, {n}); INSTR({s}, {s}); ASCII({s}); STRCMP({n}, {n}); FIELD({s}, 'a', 'new', 'ab'); FIND_IN_SET({s}, 'a,b,open'); INTERVAL({i}, 1, 3, 8);

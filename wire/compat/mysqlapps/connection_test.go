@@ -248,6 +248,7 @@ func (c *connection) readResult(r request) (more bool) {
 	if c.verbose {
 		r.reply.text = append(r.reply.text, string(c.row))
 	}
+	namesDatabase := string(c.row) == "Table|Checksum|" // each path has its own database
 	var rows uint64
 	for start := len(r.reply.text); ; {
 		if p = c.receive(r.reply); p == nil {
@@ -260,7 +261,11 @@ func (c *connection) readResult(r request) (more bool) {
 			r.reply.digest = before + rows
 			return p[3]&moreResultsFlag != 0
 		}
-		if c.row = appendRow(c.row[:0], p, fields, r.binary); r.ordered {
+		c.row = appendRow(c.row[:0], p, fields, r.binary)
+		if namesDatabase {
+			_, c.row, _ = bytes.Cut(c.row, []byte("."))
+		}
+		if r.ordered {
 			rows *= 31
 		}
 		r.reply.rows++

@@ -257,8 +257,11 @@ func (g *generator) step() {
 		g.useHandler()
 	case p < 977:
 		g.copyQuery()
-	case p < 982 && !g.later:
-		pick(g, g.exhaustIDs, g.convertColumn, g.convertColumn, g.storeLongValues, g.sumQuotients, g.tryVariables, g.lookUpLongKeys, g.carryColumn, g.carryColumn)()
+	case p < 982 && g.later:
+		g.storeComputedTimes()
+	case p < 982:
+		pick(g, g.exhaustIDs, g.convertColumn, g.convertColumn, g.storeLongValues, g.sumQuotients, g.tryVariables, g.lookUpLongKeys, g.carryColumn, g.carryColumn,
+			g.cutConcatenation, g.checksumTable)()
 	case p < 983:
 		g.serveTenants()
 	case p < 991:

@@ -206,15 +206,16 @@ func (t *trial) decide(f *finding) {
 
 // The reasons that MySQL 5.7 gives for a difference.
 const (
-	secondAgrees   = "MySQL 5.7 gives panda's answer"
-	optimizerErrs  = "MySQL 5.7 gives panda's answer once its optimizations are off"
-	laterCorrected = "MySQL 8.0 gives panda's answer"
-	firstWavers    = "MySQL 5.5.9 gives panda's answer on a dump without indexes"
-	forkAgrees     = "the originals disagree, and MariaDB gives panda's answer"
-	eachPartAgrees = "each table, the variables and the reply are those of one original"
-	secondRefuses  = "not judged: 5.7 refuses a REPLACE that deletes a row outside its view"
-	judgeCrashes   = "not judged: the original crashes"
-	undecided      = "not judged: 5.5.9 cannot run the application, and the statement is not about what it lacks"
+	secondAgrees      = "MySQL 5.7 gives panda's answer"
+	optimizerErrs     = "MySQL 5.7 gives panda's answer once its optimizations are off"
+	laterCorrected    = "MySQL 8.0 gives panda's answer"
+	firstWavers       = "MySQL 5.5.9 gives panda's answer on a dump without indexes"
+	routineKeepsState = "MySQL gives panda's answer once it has compiled its routines again"
+	forkAgrees        = "the originals disagree, and MariaDB gives panda's answer"
+	eachPartAgrees    = "each table, the variables and the reply are those of one original"
+	secondRefuses     = "not judged: 5.7 refuses a REPLACE that deletes a row outside its view"
+	judgeCrashes      = "not judged: the original crashes"
+	undecided         = "not judged: 5.5.9 cannot run the application, and the statement is not about what it lacks"
 )
 
 const replacesHiddenRow = 3059 // an error of MySQL 5.7
@@ -232,6 +233,9 @@ func (t *trial) askSecond(f *finding) string {
 		disputed = compare(f.last(), f.want, f.testimony) != ""
 	}
 	judge := t.scratch[f.reference.server]
+	if f.earlier(`^CREATE (PROCEDURE|FUNCTION)`) && f.says(`\b[pf]\d+\(`) && f.isAnswerOf(f.lastOutcome(judge, withFreshRoutines(f.script), false)) {
+		return routineKeepsState
+	}
 	dump := restate(judge, f.script)
 	if dump == nil || !disputed && compare(f.last(), f.want, f.lastOutcome(judge, dump, false)) != "" {
 		return "" // the answer depends on something that a dump lacks, such as an open transaction
@@ -275,6 +279,12 @@ func (t *trial) askOnDump(f *finding) string {
 		return secondRefuses
 	}
 	return ""
+}
+
+// withFreshRoutines returns a script that empties MySQL's cache of routines before the last statement. A cached routine
+// can remember a NULL from its previous call.
+func withFreshRoutines(script []*statement) []*statement {
+	return slices.Insert(slices.Clone(script), len(script)-1, &statement{node: seq("CREATE PROCEDURE unused() DO 1")}, &statement{node: seq("DROP PROCEDURE unused")})
 }
 
 func (f *finding) testify(p *path, script []*statement) *outcome {

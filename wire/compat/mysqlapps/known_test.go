@@ -45,6 +45,15 @@ var rules = []rule{
 	{"in a strict write, MySQL converts the strings of an ANY, ALL or IN subquery to numbers", func(f *finding) bool {
 		return f.refusedWith(1292, `Truncated incorrect INTEGER value`) && f.mentions(`(ANY|ALL|IN) \(SELECT`)
 	}},
+	{"in a strict write, MySQL converts the string of an IF, CASE or similar function to a number to test it for NULL", func(f *finding) bool {
+		return f.refusedWith(1292, `Truncated incorrect INTEGER value`) && f.mentions(`(\b(IF|ELT|GREATEST|LEAST|MONTHNAME)\(.*\)| END) IS (NOT )?NULL`)
+	}},
+	{"MySQL does not find a row that a cascade has deleted, or that a join view's CHECK OPTION reads again", func(f *finding) bool {
+		return f.refusedWith(1032, ``) && (f.says(`^DELETE .*ORDER BY`) && f.earlier(`ON DELETE CASCADE`) || f.says(`^UPDATE v`) && f.earlier(`JOIN .*CHECK OPTION$`))
+	}},
+	{"a row lacks a default and has an invalid value: panda reports the default, like 5.5.9", func(f *finding) bool {
+		return f.reference.name == "5.7" && (f.got.code == 1364 || f.got.code == 1423) && slices.Contains([]int{1048, 1265, 1406}, f.want.code) && sameState(f.got, f.want)
+	}},
 	{"an upsert through a join view reads the other table: panda refuses it with another code", func(f *finding) bool {
 		return f.got.code == 1054 && f.want.code == 1393 && f.says(`^INSERT.* INTO v.* ON DUPLICATE`) && sameState(f.got, f.want)
 	}},
@@ -68,7 +77,7 @@ var rules = []rule{
 		return (f.refusedWith(1267, mix) || f.refusedWith(1270, mix) || f.refusedWith(1271, mix)) && f.mentions(`'-', @i\)|LPAD\(@i,`)
 	}},
 	{"panda refuses an unknown system variable when a stored program runs, and not when it is created", func(f *finding) bool {
-		return f.refusedWith(1193, ``) && f.got.code == 0 && f.says(`^CREATE .*SET (absent|NEW\.id|OLD\.id) =`)
+		return f.refusedWith(1193, ``) && f.got.code == 0 && f.says(`^CREATE .*(SET|,) (NEW\.id|OLD\.id|`+f.refusedName()+`) =`)
 	}},
 	{"if a SELECT supplies all ids to a table with triggers, MySQL reports the insert id 0, and panda the last id", func(f *finding) bool {
 		return f.difference == "insert id" && f.want.insertID == 0 && f.says(`\(id\b[^()]*\) SELECT |INTO v\d+ [^()]*\([^()]*\) SELECT `) && f.mentions(`TRIGGER|\bf\d+\(`)
@@ -96,8 +105,8 @@ var rules = []rule{
 	{"5.7 misses a default only when a SELECT supplies a valid row; panda does so at once, as 5.5.9 does", func(f *finding) bool {
 		return f.reference.name == "5.7" && (f.got.code == 1364 || f.got.code == 1423) && (f.want.code == 1048 || f.want.code == 0 && f.want.affected == 0) && f.says(`\) SELECT `)
 	}},
-	{"under SQL_BUFFER_RESULT, MySQL pads the DECIMAL of a CASE with zeros", func(f *finding) bool {
-		return f.difference == "rows" && f.says(`SQL_BUFFER_RESULT .*CASE `) && differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool {
+	{"depending on its plan, MySQL pads the DECIMAL of a CASE, GREATEST or LEAST with zeros", func(f *finding) bool {
+		return f.difference == "rows" && f.says(`SQL_BUFFER_RESULT .*CASE |GREATEST\(|LEAST\(`) && differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool {
 			return strings.Contains(got, ".") && strings.HasPrefix(want, got) && strings.Trim(want[len(got):], "0") == ""
 		})
 	}},

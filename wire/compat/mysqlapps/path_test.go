@@ -32,13 +32,18 @@ func (s *server) connect() *connection {
 	return c
 }
 
-// discard ends the server, and returns the end of its log.
+// discard ends the server, and returns the end of its log. Panda's log ends with its stacks, which explain a hang.
 func (s *server) discard() string {
+	shown := 3000
+	if s.name == "panda" {
+		s.running.Abort()
+		shown = 100_000
+	}
 	s.running.Kill()
 	log := s.running.Log()
 	os.RemoveAll(s.running.Dir)
 	s.running = nil
-	return log[max(0, len(log)-3000):]
+	return log[max(0, len(log)-shown):]
 }
 
 // A method is a way to send statements.

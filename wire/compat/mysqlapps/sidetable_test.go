@@ -176,3 +176,51 @@ func (g *generator) carryColumn() {
 	g.run(0, "DROP FUNCTION carried")
 	g.run(0, "DROP TABLE side")
 }
+
+// fractionalTypes are the targets of storeComputedTimes.
+var fractionalTypes = []columnType{
+	{class: clock, sql: "TIME(3)"}, {class: clock, sql: "TIME(6)"}, {class: datetime, sql: "DATETIME(1)"}, {class: datetime, sql: "DATETIME(6)"},
+}
+
+// storeComputedTimes stores typed and computed times in a column with fractional seconds, in a DECIMAL and in JSON.
+func (g *generator) storeComputedTimes() {
+	c := &column{columnType: pick(g, fractionalTypes...)}
+	g.run(0, "CREATE TABLE side (fs1 ", c.sql, ", d1 DECIMAL(30,6), js1 JSON)")
+	for range 3 {
+		g.onSide("INSERT IGNORE INTO side (fs1) VALUES (", pick(g, g.valueOf(c), g.valueOf(c), pick(g, sloppyValues[c.class]...)), ")")
+	}
+	for range 3 {
+		computed := pick(g, "fs1", "ADDTIME(fs1, '00:10:00.25')", "SUBTIME(fs1, '1:00')", "fs1 + INTERVAL 1500 MICROSECOND", "TIME(fs1)")
+		g.onSide("UPDATE IGNORE side SET ", pick(g, "d1 = "+computed, "d1 = ROUND("+computed+", 2)", "js1 = JSON_ARRAY("+computed+")"), " WHERE HOUR(fs1) < 24")
+	}
+	g.run(0, "DROP TABLE side")
+}
+
+// cutConcatenation lets group_concat_max_len end a list at any byte of its values and separators.
+func (g *generator) cutConcatenation() {
+	g.run(0, "CREATE TABLE side (n INT, c VARCHAR(30) CHARACTER SET utf8)")
+	for n := range 5 {
+		g.run(0, "INSERT INTO side VALUES (", n, ", ", g.value(phrase), ")")
+	}
+	for range 3 {
+		g.run(0, "SET group_concat_max_len = ", 4+g.IntN(16))
+		g.read("SELECT HEX(GROUP_CONCAT(c ORDER BY n SEPARATOR ", pick(g, "', '", "' · '", "'»'"), ")) AS list FROM side")
+	}
+	g.run(0, "SET group_concat_max_len = DEFAULT")
+	g.run(0, "DROP TABLE side")
+}
+
+// checksumTable compares CHECKSUM TABLE, with which users verify a migration, on a table of any width.
+func (g *generator) checksumTable() {
+	var definitions, values []*node
+	for i := range 1 + g.IntN(18) {
+		c := &column{notNull: g.chance(20)}
+		c.columnType, _ = pickIf(g, columnTypes, func(t columnType) bool { return !t.bits }) // MySQL leaves some bits out of the sum
+		definitions = append(definitions, tagged(i, "c", i, " ", c.sql, map[bool]string{false: " NULL", true: " NOT NULL"}[c.notNull]))
+		values = append(values, tagged(i, g.storedValue(c)))
+	}
+	g.run(0, "CREATE TABLE side (", commas(definitions), ") ENGINE=", pick(g, "InnoDB", "MyISAM"))
+	g.onSide("INSERT IGNORE INTO side VALUES (", commas(values), ")")
+	g.read("CHECKSUM TABLE side")
+	g.run(0, "DROP TABLE side")
+}

@@ -208,6 +208,9 @@ func (s *Server) Stop() {
 // Kill kills the server with SIGKILL.
 func (s *Server) Kill() { s.end(syscall.SIGKILL) }
 
+// Abort ends panda with SIGQUIT, which makes it log the stacks of its goroutines.
+func (s *Server) Abort() { s.end(syscall.SIGQUIT) }
+
 func (s *Server) end(signal os.Signal) error {
 	if s.ended {
 		return nil
