@@ -89,3 +89,10 @@ func TestOwnersFunctionWinsAConflict(t *testing.T) {
 	nodes[0].order(t, "drain", "--wait")
 	testenv.Await(t, "the function on the next owner", func() bool { return isAnswered(redis[1], "fcall f 0", "+a") })
 }
+
+// A join would discard the write.
+func TestNodeOutsideAClusterLacksCopies(t *testing.T) {
+	redis := ports.Address(t)
+	startMember(t, "a", "cluster.level", "quorum", "cluster.min_copies", "2", "redis.listen", redis)
+	wantReply(t, redistest.Connect(t, "tcp", redis), "-NOREPLICAS", "set", "key", "1")
+}

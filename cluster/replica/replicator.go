@@ -139,6 +139,7 @@ type Replicator struct {
 // New returns a Replicator. It is idle until Follow is called.
 func New(env Env) *Replicator {
 	r := newReplicator(env)
+	r.countCopies(&topology.State{})
 	r.startedEmpty = env.Store.Stats().Items == 0
 	env.Stream.Own(func(slot uint16) bool { return env.Router.Load() == nil || r.ownership.executes(slot) })
 	if env.Hints != nil {
