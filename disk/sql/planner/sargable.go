@@ -223,9 +223,6 @@ func (x *keyExtractor) appendBetween(found []keyrange.Condition, e *expressions.
 	if !e.Not {
 		return x.appendComparison(x.appendComparison(found, ast.OpGreaterOrEqual, e.X, e.Low), ast.OpLessOrEqual, e.X, e.High)
 	}
-	if e.X.Type().IsTemporal() && (e.Low.Type().Nullable || e.High.Type().Nullable) { // with a NULL bound, NOT BETWEEN can still be true
-		return found
-	}
 	return appendAnyOf(found, 2, func(branch []keyrange.Condition, i int) []keyrange.Condition {
 		if i == 0 {
 			return x.appendComparison(branch, ast.OpLess, e.X, e.Low)

@@ -233,7 +233,7 @@ func (t *trial) askSecond(f *finding) string {
 		disputed = compare(f.last(), f.want, f.testimony) != ""
 	}
 	judge := t.scratch[f.reference.server]
-	if f.earlier(`^CREATE (PROCEDURE|FUNCTION)`) && f.says(`\b[pf]\d+\(`) && f.isAnswerOf(f.lastOutcome(judge, withFreshRoutines(f.script), false)) {
+	if f.dependsOnCachedRoutine(judge) {
 		return routineKeepsState
 	}
 	dump := restate(judge, f.script)
@@ -281,10 +281,14 @@ func (t *trial) askOnDump(f *finding) string {
 	return ""
 }
 
-// withFreshRoutines returns a script that empties MySQL's cache of routines before the last statement. A cached routine
-// can remember a NULL from its previous call.
-func withFreshRoutines(script []*statement) []*statement {
-	return slices.Insert(slices.Clone(script), len(script)-1, &statement{node: seq("CREATE PROCEDURE unused() DO 1")}, &statement{node: seq("DROP PROCEDURE unused")})
+// dependsOnCachedRoutine reports whether the judge gives panda's answer after its cache of routines is emptied. A cached
+// routine can remember a NULL from its previous call. Emptying the cache also commits, so a COMMIT alone must not change
+// the judge's answer.
+func (f *finding) dependsOnCachedRoutine(judge *path) bool {
+	after := func(text string) *outcome {
+		return f.lastOutcome(judge, slices.Insert(slices.Clone(f.script), len(f.script)-1, &statement{node: seq(text)}), false)
+	}
+	return f.says(`\b[pf]\d+\(`) && f.isAnswerOf(after("CREATE PROCEDURE unused() DO 1")) && compare(f.last(), f.want, after("COMMIT")) == ""
 }
 
 func (f *finding) testify(p *path, script []*statement) *outcome {

@@ -45,11 +45,8 @@ var rules = []rule{
 	{"in a strict write, MySQL converts the strings of an ANY, ALL or IN subquery to numbers", func(f *finding) bool {
 		return f.refusedWith(1292, `Truncated incorrect INTEGER value`) && f.mentions(`(ANY|ALL|IN) \(SELECT`)
 	}},
-	{"in a strict write, MySQL converts the string of an IF, CASE or similar function to a number to test it for NULL", func(f *finding) bool {
-		return f.refusedWith(1292, `Truncated incorrect INTEGER value`) && f.mentions(`(\b(IF|ELT|GREATEST|LEAST|MONTHNAME)\(.*\)| END) IS (NOT )?NULL`)
-	}},
 	{"MySQL does not find a row that a cascade has deleted, or that a join view's CHECK OPTION reads again", func(f *finding) bool {
-		return f.refusedWith(1032, ``) && (f.says(`^DELETE .*ORDER BY`) && f.earlier(`ON DELETE CASCADE`) || f.says(`^UPDATE v`) && f.earlier(`JOIN .*CHECK OPTION$`))
+		return f.refusedWith(1032, ``) && f.got.code == 0 && (f.says(`^DELETE .*ORDER BY`) && f.earlier(`ON DELETE CASCADE`) || f.says(`^UPDATE v`) && f.earlier(`JOIN .*CHECK OPTION$`))
 	}},
 	{"a row lacks a default and has an invalid value: panda reports the default, like 5.5.9", func(f *finding) bool {
 		return f.reference.name == "5.7" && (f.got.code == 1364 || f.got.code == 1423) && slices.Contains([]int{1048, 1265, 1406}, f.want.code) && sameState(f.got, f.want)
@@ -105,8 +102,8 @@ var rules = []rule{
 	{"5.7 misses a default only when a SELECT supplies a valid row; panda does so at once, as 5.5.9 does", func(f *finding) bool {
 		return f.reference.name == "5.7" && (f.got.code == 1364 || f.got.code == 1423) && (f.want.code == 1048 || f.want.code == 0 && f.want.affected == 0) && f.says(`\) SELECT `)
 	}},
-	{"depending on its plan, MySQL pads the DECIMAL of a CASE, GREATEST or LEAST with zeros", func(f *finding) bool {
-		return f.difference == "rows" && f.says(`SQL_BUFFER_RESULT .*CASE |GREATEST\(|LEAST\(`) && differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool {
+	{"under SQL_BUFFER_RESULT, MySQL pads the DECIMAL of a CASE with zeros", func(f *finding) bool {
+		return f.difference == "rows" && f.says(`SQL_BUFFER_RESULT .*CASE `) && differsOnlyIn(f.got.reply, f.want.reply, func(got, want string) bool {
 			return strings.Contains(got, ".") && strings.HasPrefix(want, got) && strings.Trim(want[len(got):], "0") == ""
 		})
 	}},
