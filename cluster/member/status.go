@@ -110,8 +110,6 @@ func (n *Node) Status() Status {
 // WriteProblem returns the reason why this node acknowledges no writes, or "" if writes work.
 func (s *Status) WriteProblem() string {
 	switch {
-	case s.LacksCopies && s.Self == 0:
-		return "this node refuses writes until it joins a cluster, because cluster.min_copies is above 1"
 	case s.LacksCopies:
 		return fmt.Sprintf("node %d refuses writes: its keys have fewer copies than cluster.min_copies", s.Self)
 	case s.StalledS > 0:
