@@ -38,7 +38,7 @@ func Layout(t *disk.Table, defaults [][]byte) error {
 	}
 	for i := range t.Columns {
 		c := &t.Columns[i]
-		layoutColumn(c, t.Kind() == disk.MyISAM || t.Kind() == disk.Archive)
+		layoutColumn(c, t.Kind() == disk.MyISAM || t.Kind() == disk.Merge || t.Kind() == disk.Archive)
 		if c.Type.IsBlob() || c.Type == disk.TypeVarChar && t.RowFormat != disk.RowFormatFixed {
 			t.Options |= disk.OptionPackRecord
 		}
