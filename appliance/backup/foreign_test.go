@@ -251,3 +251,16 @@ func TestArchiveRecoversFromAnEditThatNobodyReads(t *testing.T) {
 	}
 	wantGapsAreRefusals(t, root+"/archive")
 }
+
+func TestUntilRefusesALogThatLostItsEndAfterACrash(t *testing.T) {
+	testenv.LongOnly(t)
+	t.Parallel()
+	s := startLogging(t, "--binlog-format=ROW")
+	s.Must("CREATE DATABASE d; CREATE TABLE d.t (n INT) ENGINE=MyISAM")
+	s.backUp()
+	s.Must("INSERT INTO d.t VALUES (1); DO SLEEP(12)") // the server syncs the log after about six seconds
+	s.Kill()
+	s.shell("truncate -s -10 ../log/bin.000001")
+	s.start()
+	wantRefusal(t, "missing from the binary log", s.restoring("--until", "end")...)
+}

@@ -63,6 +63,7 @@ type Log struct {
 
 	lostEvents atomic.Bool // the next batch must report an incident
 	full       atomic.Bool // the active file has reached its size
+	isClosed   atomic.Bool // the pipeline may be closed too
 	lastXID    atomic.Uint64
 	lastFileID atomic.Uint32
 	lastDigest atomic.Pointer[string]
@@ -90,6 +91,9 @@ func OpenLog(o LogOptions) (*Log, error) {
 			return err
 		}
 		l.origin = Origin{o.Digest, strings.HasPrefix(stored.File, unloggedFolder) || l.isAheadOf(stored)}
+		if name, isLost := strings.CutPrefix(stored.File, lostFolder); isLost && incident == "" && !l.hasEvent(name, stored.Offset, IncidentEvent) {
+			incident = lostEventsMessage
+		}
 		if crashed != "" {
 			l.seal(crashed, before[len(before)-1].Modified)
 		}
@@ -128,10 +132,19 @@ func (l *Log) startFile(first bool, incident string, store func(disk.LogPosition
 	}
 	l.full.Store(false)
 	l.origin.Unlogged, l.appended = false, time.Now()
-	if err := store(l.files.End()); err != nil { // without the stored position, recovery could not tell which groups of this file are committed
+	if err := l.storeEnd(store); err != nil { // without the stored position, recovery could not tell which groups of this file are committed
 		l.failed = err
 	}
 	return l.failed
+}
+
+// storeEnd stores the log's end in the data directory, together with the fact that an incident is due.
+func (l *Log) storeEnd(store func(disk.LogPosition) error) error {
+	end := l.files.End()
+	if l.lostEvents.Load() {
+		end.File = lostFolder + path.Base(end.File)
+	}
+	return store(end)
 }
 
 // MarkClosed clears a file's in-use flag.
@@ -175,7 +188,12 @@ func (l *Log) ReportLostEvents(cause error) {
 	l.options.Warn(fmt.Sprintf("a change could not be written to the binary log, so slaves will stop with an incident: %v", cause))
 	if l.sequencer == nil {
 		l.lostEvents.Store(true)
-		l.Write(&Group{Durable: true}) // if it fails, the next batch tries again
+		if l.Write(&Group{Durable: true}) == nil {
+			return
+		}
+		if err := l.options.Commits.Pause(l.storeEnd); err != nil { // the next batch or the next start writes the incident
+			l.options.Warn(fmt.Sprintf("the incident will be lost if the server stops now; take a new backup: %v", err))
+		}
 	}
 }
 
@@ -259,13 +277,27 @@ func (l *Log) endBatch() {
 	l.batch, l.withIncident = l.batch[:0], false
 }
 
-// SyncPublished makes the published events durable. Commits do not wait for it.
+// SyncPublished makes the published events durable. Commits do not wait for that. It then stores their end, so that
+// recovery notices the loss of events that no commit of InnoDB has followed.
 func (l *Log) SyncPublished() error {
-	f, err := l.files.OpenFile(l.files.End().File, 0) // earlier files were synced when they ended
+	end := l.files.End()
+	f, err := l.files.OpenFile(end.File, 0) // earlier files were synced when they ended
 	if err != nil {
 		return err
 	}
-	return errors.Join(f.Sync(), f.Close())
+	if err = errors.Join(f.Sync(), f.Close()); err != nil || l.sequencer != nil || l.isClosed.Load() {
+		return err
+	}
+	return l.options.Commits.Pause(func(store func(disk.LogPosition) error) error {
+		if l.failed != nil {
+			return nil
+		}
+		stored, _, err := l.options.Commits.StoredPositions()
+		if err != nil || stored.File != end.File || stored.Offset >= end.Offset || l.files.End().Offset < end.Offset { // the last: RESET MASTER
+			return err
+		}
+		return store(end)
+	})
 }
 
 // Rotate ends the active file and starts the next one.
@@ -337,7 +369,7 @@ func (l *Log) Reset() error {
 		}
 		err := l.files.Reset()
 		if l.files.End().File != "" { // the files are still there
-			if failed := store(l.files.End()); failed != nil {
+			if failed := l.storeEnd(store); failed != nil {
 				l.Abandon(failed)
 			}
 			return err
@@ -388,6 +420,7 @@ func (l *Log) Close() error {
 	if l.sequencer != nil {
 		return l.sequencer.Close()
 	}
+	l.isClosed.Store(true)
 	err := l.options.Commits.Pause(func(func(disk.LogPosition) error) error {
 		if l.failed != nil {
 			return l.failed

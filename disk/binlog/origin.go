@@ -16,6 +16,8 @@ const (
 	originUnlogged = "!"
 	// unloggedFolder is prefixed to the file name of the stored position once a server has run without the log.
 	unloggedFolder = "unlogged/"
+	// lostFolder is prefixed to it while an incident is due that the log has no room for.
+	lostFolder = "lost/"
 )
 
 // An Origin records, for a restore, the conditions under which a file was started.

@@ -2,6 +2,7 @@ package accidents
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"os/exec"
 	"strings"
@@ -95,5 +96,41 @@ func TestStartOnAFullDisk(t *testing.T) {
 				t.Errorf("the list has %q, and the tables %q", list, rows)
 			}
 		})
+	}
+}
+
+// A change that a full disk has kept out of the binary log gets one incident, also if the node stops before there is room.
+func TestIncidentOutlivesARestart(t *testing.T) {
+	if testenv.LongOnly(t); !inOwnMounts(t) {
+		return
+	}
+	for _, isWrittenBefore := range []bool{false, true} {
+		s := newSite(t)
+		must(t, os.Mkdir(s.path("data"), 0o750))
+		must(t, syscall.Mount("none", s.path("data"), "tmpfs", 0, "size=96m"))
+		t.Cleanup(func() { syscall.Unmount(s.path("data"), syscall.MNT_DETACH) })
+		n := s.start()
+		n.create()
+		n.must("CREATE TABLE shop.pad (v TEXT); INSERT INTO shop.plain VALUES (1, 'a')")
+		pad := func(bytes int) (logSize int) {
+			n.must(fmt.Sprintf("INSERT INTO shop.pad VALUES (REPEAT('x', %d))", bytes))
+			info, err := os.Stat(s.path("data/mysql/mysql-bin.000001"))
+			must(t, err)
+			return int(info.Size())
+		}
+		first, second := pad(0), pad(0)
+		pad(os.Getpagesize() - (2*second-first)%os.Getpagesize()) // the log's last block is now full
+		s.fillDisk()
+		if _, err := n.ask("root", password, "UPDATE shop.plain SET v = 'b'"); err == nil {
+			t.Fatal("the change was logged")
+		}
+		if must(t, os.Remove(s.path("data/filler"))); isWrittenBefore {
+			n.must("UPDATE shop.plain SET v = 'c'")
+		}
+		n.kill()
+		events, err := s.start().ask("root", password, "SHOW BINLOG EVENTS; SHOW BINLOG EVENTS IN 'mysql-bin.000002'")
+		if must(t, err); strings.Count(events, "Incident") != 1 {
+			t.Errorf("the log has %d incidents", strings.Count(events, "Incident"))
+		}
 	}
 }
