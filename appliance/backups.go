@@ -22,8 +22,8 @@ import (
 // socket admits only root and the server's own user, who can read the server's files and memory anyway.
 const backupPrefix = "@panda/backup/"
 
-// backupSockets returns the names of a process's socket. The second name is needed when containers share a network
-// namespace, and therefore the socket names, and their servers have the same process id.
+// backupSockets returns the names of a process's socket. The second name is needed when servers in different containers
+// have the same process id and share a network namespace, which makes their socket names collide.
 func backupSockets(pid int) []string {
 	name := backupPrefix + strconv.Itoa(pid)
 	return []string{name, name + namespaceSuffix()}

@@ -19,8 +19,8 @@ const controlTimeout = 2 * time.Second
 // Such a socket has no file and disappears with the process.
 const controlPrefix = "@panda/upgrade/"
 
-// control receives upgrade requests. It admits only root and the node's own user, who can read its memory anyway. A nil
-// control receives nothing.
+// control receives upgrade requests. It admits only root and the node's own user, who can read the node's memory
+// anyway. A nil control receives nothing.
 type control struct {
 	requests chan upgradeRequest
 	listener net.Listener // nil if only SIGUSR2 can request an upgrade

@@ -18,8 +18,8 @@ import (
 
 // An upgrade also transfers the items of a plain cache. The old process moves its memory into two memory files that
 // both processes have open, and the new one moves it out again (slab.Handover). New connections wait meanwhile, about a
-// second for several gigabytes. So that clients never wait for a successor that cannot serve, the successor first
-// builds its whole node with an empty store (process.rehearse), and only then asks for the memory.
+// second for several gigabytes. The successor first builds its whole node with an empty store (process.rehearse), and
+// only then asks for the memory. Clients therefore never wait for a successor that cannot serve.
 
 // errItems refuses an upgrade that would lose the items, unless the request allows that.
 var errItems = errors.New("the items would be lost")
@@ -71,7 +71,7 @@ func closeMemory(h *slab.Handover) {
 	}
 }
 
-// takeMemory runs in the successor. It asks the old process for its memory, after checking that it can serve.
+// takeMemory runs in the successor. It checks that the successor can serve, and then asks the old process for its memory.
 func (p *process) takeMemory() error {
 	l := p.launch
 	switch {

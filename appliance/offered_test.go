@@ -81,7 +81,7 @@ func testExitCodes(t *testing.T, v release) {
 }
 
 // TestOperatorOf025 checks the routes, metrics and JSON fields that 0.2.5 offered to monitoring. It needs two nodes,
-// because none can have both UDP and flash.
+// because no single node can have both UDP and flash.
 func TestOperatorOf025(t *testing.T) {
 	t.Parallel()
 	metrics, status, report := map[string]bool{}, map[string]bool{}, map[string]bool{}

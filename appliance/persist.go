@@ -21,7 +21,7 @@ var ErrPersist = errors.New("[persist] the data folder cannot be used")
 // recoveryProgressEvery is how often recovery logs its progress.
 const recoveryProgressEvery = time.Second
 
-// startReserveBytes is room for the files that a start writes to the data folder.
+// startReserveBytes is room for the files that the node writes to the data folder at startup.
 const startReserveBytes = 2 << 20
 
 var persistModes = map[string]persist.Mode{"snapshot": persist.ModeSnapshot, "log": persist.ModeLog}

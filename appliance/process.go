@@ -108,7 +108,8 @@ func raiseCoreLimit() *config.Exit {
 }
 
 // raiseFileLimit raises the limit of open files to cover the connections of -c and the spare descriptors. If the hard
-// limit is too low for that, it omits the spare descriptors, since -c admits somewhat fewer clients than its value.
+// limit is too low for both, raiseFileLimit omits the spare descriptors, since the node admits somewhat fewer clients
+// than the value of -c.
 func raiseFileLimit(connections, spare uint64) *config.Exit {
 	var limit syscall.Rlimit
 	if err := syscall.Getrlimit(syscall.RLIMIT_NOFILE, &limit); err != nil {

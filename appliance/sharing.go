@@ -25,7 +25,7 @@ func (p *redisPart) chooseSharing() {
 		return
 	}
 	shield, share := p.protectedKeys(), c.Redis.ShareKeys
-	// A certificate for memcache does not stand in for Redis's password.
+	// A certificate for memcache does not substitute for Redis's password.
 	bypass := shield != slab.NoShield || p.node.keyDoors()[access.Redis].PrivateKeys && !c.Authenticated()
 	if share == "on" {
 		shield = slab.NoShield

@@ -313,7 +313,7 @@ func (s *succession) passOn() {
 	}
 }
 
-// endsWithin waits for the child to exit, and reports whether it did.
+// endsWithin waits for the child to exit, and reports whether it exited in time.
 func (c *child) endsWithin(timeout time.Duration) bool {
 	select {
 	case <-c.ended:
@@ -323,8 +323,8 @@ func (c *child) endsWithin(timeout time.Duration) bool {
 	}
 }
 
-// giveUp stops a successor that has failed. If this node has already stopped, it restarts itself. Before that, it
-// closes the connection, which makes the successor save any memory that it took over.
+// giveUp stops a successor that has failed. If this node has already stopped, the node restarts itself. Before the
+// restart, giveUp closes the connection, which makes the successor save any memory that it took over.
 func (s *succession) giveUp(why error) error {
 	if s.left {
 		s.child.conn.Close()

@@ -66,7 +66,7 @@ var ErrCommitUnknown = errors.New("the outcome of the commit is unknown")
 type ReplicatedPipeline interface {
 	CommitPipeline
 	// StoredIndex returns the index that was committed last. ok is false if there is none, or if a server that does
-	// not maintain it has used the directory since.
+	// not maintain the index has used the directory since.
 	StoredIndex() (index uint64, ok bool, err error)
 }
 

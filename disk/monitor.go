@@ -27,7 +27,7 @@ type LockStats struct {
 // A LockWait is an edge of the wait-for graph, between two values of TransactionOptions.Connection.
 type LockWait struct{ Waiter, Blocker uint64 }
 
-// A Client is the session of a transaction. The engine calls it under its latch.
+// A Client is the session of a transaction. The engine holds its latch while it calls the Client.
 type Client interface{ DescribeClient() ClientState }
 
 // A ClientState says who runs a transaction, and which statement.
@@ -55,7 +55,7 @@ type AwaitedLock struct {
 	Blockers      []LockOwner
 }
 
-// A LockOwner is a transaction that has a lock, or is ahead in its queue.
+// A LockOwner is a transaction that has a lock, or is ahead in that lock's queue.
 type LockOwner struct {
 	Connection uint64
 	Mode       string

@@ -227,7 +227,7 @@ var digitBytes = [10]int{0, 1, 1, 2, 2, 3, 3, 4, 4, 4}
 func decimalBytes(digits int) int { return digits/9*4 + digitBytes[digits%9] }
 
 // appendDecimal formats a stored DECIMAL. It consists of big-endian groups of nine digits, with the partial groups
-// at the outer ends. The first bit is inverted, and in a negative number all bits are.
+// at the outer ends. The first bit is inverted, and in a negative number all bits are inverted.
 func appendDecimal(dst, value []byte, precision, scale int) []byte {
 	if len(value) < decimalBytes(precision-scale)+decimalBytes(scale) || len(value) == 0 {
 		return dst

@@ -22,7 +22,7 @@ const (
 
 // compactor is guarded by Store.reclaiming, except for its atomic fields.
 type compactor struct {
-	held    *Held    // shards that the caller has locked, without borrowing their memory; may be nil
+	held    *Held    // shards that the caller has locked; it holds no memory borrowed from them; may be nil
 	stuck   []uint32 // runs with an immovable chunk, such as the head of a large item
 	stuckMS int64    // the tick in which stuck was last shortened
 

@@ -29,7 +29,7 @@ func creditSeconds(now, accessed uint32) uint32 {
 // creditedAccess returns an item's access time after one more use under an LFU policy. entry is the item's word in the
 // index.
 func (h *Handle) creditedAccess(it Item, entry uint64, now uint32) uint32 {
-	if entry&freqMask < freqMask-freqOne || it.Evictable() { // the last use that the index counts also earns credit, because Peek skips the update if nothing changes
+	if entry&freqMask < freqMask-freqOne || it.Evictable() { // credit starts with the use that brings the index's count to its maximum, because Peek may skip later updates
 		return now
 	}
 	credit := creditSeconds(now, it.accessed())

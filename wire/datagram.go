@@ -11,7 +11,7 @@ const DatagramMax = 1400
 // not allocate.
 type Datagrams interface {
 	// Datagram starts a new request, and discards what is left of the previous one. The input slice is borrowed until
-	// Reply returns More or Drop is called.
+	// Drop is called, or until Reply returns More.
 	Datagram(in []byte, from netip.AddrPort)
 
 	// Reply builds the next datagram of the reply in dst, which has DatagramMax bytes. It returns the datagram's

@@ -23,7 +23,7 @@ func (p Port) String() string { return [...]string{"memcache", "Redis", "MySQL",
 // are false for a port that is not served.
 type Door struct {
 	Login bool // some of its data or commands need a login
-	Open  bool // a client can administer it without a login, or could have created a login for itself
+	Open  bool // a client can administer the port's server without a login, or could have created a login for itself
 
 	// These fields apply only to memcache and Redis.
 	PrivateKeys bool // some of its keys need a login

@@ -126,7 +126,7 @@ func (w *changesWriter) commit(through time.Time) error {
 	return err
 }
 
-// close closes the files. It removes the series if that has no entry.
+// close closes the files. It removes the series if the series has no journal entry.
 func (w *changesWriter) close() (err error) {
 	if w.file != nil {
 		err = w.file.Close()

@@ -223,10 +223,11 @@ func (a *Archiver) locate(ctx context.Context) (*topology.Layout, map[int]route.
 	return nil, map[int]route.NodeID{topology.HomeShard: s.self()}, nil
 }
 
-// checkedFilesMax limits the files that one round looks for, so that a copy of many tables does not delay the log.
+// checkedFilesMax limits the files whose existence one round checks, so that a copy of many tables does not delay the
+// log.
 const checkedFilesMax = 100
 
-// checkCopy looks for some files of the full copy, without which the log is useless.
+// checkCopy checks that a subset of the full copy's files still exists. The log is useless without the full copy.
 func (s *tableSeries) checkCopy() (err error) {
 	if len(s.unchecked) == 0 {
 		s.unchecked = s.backup.Files()

@@ -8,8 +8,8 @@ import (
 )
 
 // clockStepMin is the smallest backward step of the clock that begins an era. After a smaller step, the journal's
-// entries are still in order, because they are a second apart. A restore then stops at the first occurrence of its
-// time.
+// entries are still in order, because they are a second apart. A restore then stops at the first occurrence of the
+// requested time.
 const clockStepMin = time.Second
 
 var errClockSetBack = errors.New("the clock was set back")
@@ -89,7 +89,7 @@ func (l *listing) eras() (list []*listing) {
 	return list
 }
 
-// occursTwice reports whether the clock has shown a time, and was then set back to before it.
+// occursTwice reports whether the clock passed the given time and was then set back to an earlier time.
 func (l *listing) occursTwice(t time.Time) bool {
 	for _, second := range l.all {
 		if second.Era.Number == 0 || t.Before(second.Era.Began) || t.After(second.through) {

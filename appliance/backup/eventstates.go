@@ -12,7 +12,7 @@ import (
 type eventStates map[sql.EventName]sql.EventState
 
 // executionSecondsMin is the shortest time between two executions of a recurring event that the journal records. The
-// scheduler does not need the others, and they would make the journal grow with each execution.
+// scheduler does not need the executions in between, and they would make the journal grow with each execution.
 const executionSecondsMin = 60
 
 // statusDropped is the status with which the journal records that an event no longer exists.

@@ -18,7 +18,7 @@ import (
 // A Replay says how far a restore applies the logs that were written after the backup.
 type Replay struct {
 	Dir string // holds the home shard's log files, and a subdirectory for each spread shard; "" means where the server kept them
-	// The replay stops at the first transaction with a statement at or after Time, or that ends after Position.
+	// The replay stops at the first transaction that either has a statement at or after Time or ends after Position.
 	// If both are zero it applies the whole log.
 	Time     time.Time
 	Position mysqld.Position

@@ -24,8 +24,8 @@ const (
 	replayShards  = 16
 )
 
-// clientDatabase returns the number that clients use for a database of a store, if any. The numbers differ after
-// FLUSHDB and SWAPDB.
+// clientDatabase returns the number that clients use for a database of a store, if any. The clients' and the store's
+// numbers differ after FLUSHDB and SWAPDB.
 func clientDatabase(databases []uint16, stored uint16) (db uint16, ok bool) {
 	if i := slices.Index(databases, stored); i >= 0 {
 		return uint16(i), true

@@ -266,7 +266,7 @@ func openSeries(dir string) (*series, error) {
 	return s, nil
 }
 
-// eachEntry calls visit with the journal's entries in order, until it returns false.
+// eachEntry calls visit with the journal's entries in order, until visit returns false.
 func (s *series) eachEntry(visit func(*entry) bool) (*journal, error) {
 	j, lines, err := readJournal(s.dir)
 	for i := 1; i < len(lines); i++ {

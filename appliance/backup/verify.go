@@ -68,8 +68,8 @@ func (l *listing) allPeriods(part string) (list []Period) {
 	return list
 }
 
-// findLoss detects lost series. Each series records a time that its predecessors covered. It is an error if that time
-// is no longer covered while an earlier time is, because retention deletes the oldest series first.
+// findLoss detects lost series. Each series records a time that its predecessors covered. Retention deletes the oldest
+// series first, so it is an error if an earlier time is still covered but the recorded time is not.
 func (l *listing) findLoss(part string) (err error) {
 	var first reach
 	for _, e := range l.eras() {
@@ -84,7 +84,7 @@ func (l *listing) findLoss(part string) (err error) {
 			continue
 		}
 		if !slices.ContainsFunc(l.all, func(s *series) bool { return !exists(filepath.Join(s.dir, journalName)) }) { // no series has expired during the check
-			last, err = r, errors.Join(err, fmt.Errorf("the archive has lost the %s as of %s: a directory before %s was removed, or its %s was cut short",
+			last, err = r, errors.Join(err, fmt.Errorf("the archive can no longer restore the %s to the time %s: a directory older than %s was removed, or its %s was cut short",
 				part, formatTime(r.Through), s.dir, journalName))
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/pandabeardb/panda/internal/durable"
 )
 
-// writerName is the file of an archive that names the data folder that it continues. Copies and restores of that folder
-// have the same OwnerFile, and a trial on one of them must not become the archive's latest state.
+// writerName is the file in an archive that identifies the data folder being archived. Copies and restores of that folder
+// have the same OwnerFile, and a trial run on one of them must not become the archive's latest state.
 const writerName = "WRITER"
 
 // A place identifies a data folder.
@@ -33,16 +33,17 @@ func placeOf(dir string) (p place, err error) {
 	return p, err
 }
 
-// continues reports whether p has taken the place of old, as a restore does, or is the same folder. That may have a new
-// path, and a new host name or machine id, as in a new container; with both new, it is taken for a cloned disk.
+// continues reports whether p has taken the place of old, as a restore does, or is the same folder. The same folder may
+// have a new path. It may also have a new host name or a new machine id, as in a new container. If both the host name
+// and the machine id are new, the folder is assumed to be on a cloned disk.
 func (p place) continues(old place) bool {
 	sameHost, sameMachine := p.Host == old.Host, p.Machine == old.Machine
 	isUnidentified := p.Identity == "" && old.Identity == "" // so that a new container of the same volume goes on
 	return (sameHost || isUnidentified) && sameMachine && p.Path == old.Path || (sameHost || sameMachine) && p.Identity != "" && p.Identity == old.Identity
 }
 
-// checkWriter refuses a data folder other than that which the archive continues. With record, which needs the archive's
-// lock, it then notes the folder's current place.
+// checkWriter refuses any data folder except the one being archived. If record is set, it then stores the folder's
+// current location, and the caller must hold the archive's lock.
 func (a *Archiver) checkWriter(record bool) error {
 	here, err := placeOf(a.DataDir)
 	if err != nil {

@@ -25,8 +25,8 @@ var programs = map[string]func(program string, args []string, stdout, stderr io.
 }
 
 // imageCommands are the panda commands that run instead of memcached when given as memcached's first argument. The
-// container image's entry point is memcached, which would otherwise ignore the argument and open a port without a
-// login.
+// container image's entry point is memcached. Without this list, memcached would ignore the argument and open a port
+// without a login.
 var imageCommands = []string{"redis-server", "mysqld", "serve", "panda"}
 
 // HideArguments removes passwords from the process list, and returns the original command line.

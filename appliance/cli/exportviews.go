@@ -15,7 +15,7 @@ type exportView struct {
 }
 
 // sortViews puts each view after the views that it references. Views that reference objects outside the export come
-// last, because a server that lacks those objects rejects them, and its client then stops.
+// last, because a server that lacks those objects rejects the views, and the loading client then stops.
 func sortViews(views []exportView, written []datadir.Name) []exportView {
 	there := map[string]bool{}
 	for _, n := range written {

@@ -36,7 +36,7 @@ ADDRESS is host:port or the path of a Unix socket. panda's admin port gives the 
 report. (panda serve uses 127.0.0.1:8088; for panda memcached, set the port with
 -o panda_admin=ADDRESS.) Any server that
 speaks memcached's text protocol gives memcached's statistics, without latency, hot keys,
-loops and queues. The default is 127.0.0.1:8088, or 127.0.0.1:11211 if nothing listens there.
+loops and queues. The default is 127.0.0.1:8088; if nothing listens there, 127.0.0.1:11211 is used.
 
 --json prints one object per interval, each on one line; docs/status.md explains the fields.
 

@@ -39,7 +39,7 @@ func gdbmOrder(text []byte) binary.ByteOrder {
 	return nil
 }
 
-// parseGDBM reads the users of a sasldb that is a GDBM file.
+// parseGDBM reads the users from a sasldb in GDBM format.
 func parseGDBM(d *digester, text []byte, order binary.ByteOrder) (*accounts, error) {
 	part := func(at, n uint64) []byte { // returns nil if the range is outside the file
 		if size := uint64(len(text)); at > size || n > size-at {

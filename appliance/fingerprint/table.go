@@ -140,7 +140,8 @@ func (t *Table) Record(id ID, e Execution, statement func() Statement) {
 	t.local.Put(s)
 }
 
-// RecordText counts an execution of a text, which it normalizes only if the stripe has not seen its skeleton lately.
+// RecordText counts an execution of a statement text. It normalizes the text only if the stripe has not seen the text's
+// skeleton recently.
 func (t *Table) RecordText(statement Statement, e Execution) {
 	skeleton := statement.skeleton()
 	s := t.local.Get().(*stripe)
@@ -183,7 +184,8 @@ func (s *stripe) count(c *Counts, e Execution) {
 	s.totals.Durations[min(bits.Len64(uint64(max(e.Took, 1)-1)>>bucketShift), Buckets-1)]++
 }
 
-// admit returns the fingerprint under which a statement is counted, after describing it if it is new.
+// admit returns the fingerprint under which a statement is counted. If the fingerprint is new, admit first stores its
+// description.
 func (t *Table) admit(id ID, statement func() Statement) ID {
 	if full := t.full.Load(); full != nil {
 		if _, ok := (*full)[id]; ok {

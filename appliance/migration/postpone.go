@@ -11,9 +11,10 @@ import (
 	"github.com/pandabeardb/panda/disk/rdb"
 )
 
-// A replica never expires a key or a hash field: it waits for its master's DEL, because a command that extends the time
-// may still be on its way. The target of an import is a master, and does expire them. So for as long as an import runs,
-// it postpones the expiry times in the dump and in the commands by a constant. expiry.go restores them at the end.
+// A replica never expires a key or a hash field: it waits for its master's DEL, because a command that extends the
+// expiry time may still be on its way. The target of an import is a master, and does expire keys and fields. So a
+// running import postpones the expiry times in the dump and in the commands by a constant. expiry.go restores the
+// original times at the end.
 
 const (
 	yearMS = 365 * 24 * 60 * 60 * 1000

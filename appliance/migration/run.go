@@ -27,7 +27,7 @@ type Config struct {
 	Watch          time.Duration // without Pause: how long the source must receive no writes at the end
 	KeysPerSecond  int           // the maximum rate for loading the dump; 0: no limit
 	Spool          string        // folder for the spool files; "": the system's
-	SyncLog        func() error  // returns when the target's log has all its changes on disk; nil: there is none
+	SyncLog        func() error  // returns when the target's log has all its changes on disk; nil: the target has no log
 	Note           func(string)  // receives messages for the user
 }
 
@@ -302,7 +302,8 @@ func (m *migration) checkDump() error {
 	return nil
 }
 
-// checkDatabase makes sure that the target has a database: after a SELECT that fails, keys would land in another.
+// checkDatabase makes sure that the target has the given database. After a failed SELECT, keys would be written to the
+// wrong database.
 func (m *migration) checkDatabase(db int) error {
 	if m.checked[db] {
 		return nil
@@ -479,7 +480,7 @@ func (m *migration) trackDatabase(name string, args [][]byte) error {
 }
 
 // showRefusals reports what the target has refused. It returns an error if the target is a replica and has lost data,
-// because it must not continue.
+// because such a replica must not continue.
 func (m *migration) showRefusals() error {
 	n, first, lost := m.target.refusals()
 	if n == 0 {

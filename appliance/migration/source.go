@@ -167,7 +167,7 @@ func (s *source) receiveDump(ctx context.Context, l *link) error {
 	return err
 }
 
-// receiveTo reads until the data ends with the marker. The source sends nothing after it until it gets an
+// receiveTo reads until the data ends with the marker. The source sends nothing after the marker until it gets an
 // acknowledgement.
 func (s *source) receiveTo(l *link, mark []byte) error {
 	var last []byte

@@ -14,7 +14,7 @@ type splitter struct {
 	held      [][][]byte // its commands so far; an import that ends before the EXEC applies none of them
 }
 
-// applySplit is apply with a transaction as single commands, and MSET as a SET for each key.
+// applySplit is like apply, but sends a transaction as individual commands, and MSET as a SET for each key.
 func (m *migration) applySplit(args [][]byte) error {
 	if !m.splits || len(args) == 0 {
 		return m.apply(args)

@@ -19,7 +19,7 @@ import (
 // often.
 const tailBytesMax = 16 << 20
 
-// unloggedPause is how long further unlogged changes are expected after one, such as a change with sql_log_bin = 0.
+// unloggedPause is how long after an unlogged change (for example, with sql_log_bin = 0) more such changes are expected.
 const unloggedPause = 2 * time.Second
 
 // ErrLogGap means that a copy of a binary log can never be continued from the server's log.
@@ -36,8 +36,8 @@ type LogCursor struct {
 	Inexact bool `json:"inexact,omitempty"`
 }
 
-// A LogTail reads a shard's binary log for an archive. Until it is closed, the server purges no file from the last
-// cursor on.
+// A LogTail reads a shard's binary log for an archive. Until the LogTail is closed, the server keeps the last cursor's
+// file and all later files.
 type LogTail struct {
 	server   *Server
 	settings string
@@ -77,7 +77,7 @@ func (t *LogTail) Read(ctx context.Context, from LogCursor, write func(file stri
 	}
 	defer r.Close()
 	end := Position(files.End())
-	t.EventStates = m.engine.EventStates()                                         // read later than the end, so that an event whose changes are copied counts as executed
+	t.EventStates = m.engine.EventStates()                                         // read after the log's end position, so that a scheduled event whose changes are copied counts as executed
 	if m.sharers.Load() == 0 && m.engine.ReplaySettings().Digest() != t.settings { // a cluster logs only rows
 		return from, false, fmt.Errorf("%w: the server's options have changed", ErrLogGap)
 	}
@@ -92,7 +92,7 @@ func (t *LogTail) Read(ctx context.Context, from LogCursor, write func(file stri
 	return next, next.Next == end, err
 }
 
-// IsUnlogging reports whether tables have changed without the log in the last seconds, so that a new copy would
+// IsUnlogging reports whether tables have changed without being logged in the last few seconds, so that a new copy would
 // probably be outdated at once.
 func (t *LogTail) IsUnlogging() bool {
 	return time.Since(t.server.engine.LastUnloggedChange()) < unloggedPause

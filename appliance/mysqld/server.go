@@ -42,7 +42,7 @@ type Server struct {
 // when a client shuts the server down.
 func Open(c *Config, stop func()) (*Server, error) { return open(c, nil, slog.Default(), stop) }
 
-// open is Open with the tables of other protocols, which may be nil, and a log.
+// open is like Open, but also takes a log and the tables of other protocols. The tables may be nil.
 func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *Server, err error) {
 	if c.DataDir == "" {
 		return nil, errors.New("no data directory was named: --datadir=DIR")

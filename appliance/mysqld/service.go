@@ -79,7 +79,8 @@ func NewService(c *Config, others *virtual.Schema, log *slog.Logger, stop func()
 	}
 }
 
-// ServeOwn serves the node's own data directory, and creates it if it is not there. Nothing may have been served before.
+// ServeOwn serves the node's own data directory, and creates it if it is missing. The Service must not have served
+// anything yet.
 func (s *Service) ServeOwn() error {
 	c := s.config.clone()
 	c.common = s.common

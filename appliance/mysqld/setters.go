@@ -155,7 +155,7 @@ func (c *Config) resolvePath(o optionfile.Option, otherwise string) string {
 }
 
 // configure sets the server's variables. The server's character set comes first, whatever the order of the options:
-// it is the default of the others, and collation_server refines it.
+// it is the default for the other character sets, and collation_server refines it.
 func (c *Config) configure(g *variables.Global) error {
 	for _, name := range []string{"character_set_server", "collation_server"} {
 		if value, given := c.text(name); given {

@@ -88,8 +88,8 @@ func checkSelfContained(dir string) error {
 	})
 }
 
-// lockBinaryLog locks the binary log if its path does not depend on the data directory, because a server on a copy of
-// that directory would write the same log. For any other log it returns nil.
+// lockBinaryLog locks the binary log if the log's path is independent of the data directory. In that case, a server on
+// a copy of the directory would write to the same log. For any other log it returns nil.
 func (c *Config) lockBinaryLog(files logfiles.Options) (io.Closer, error) {
 	dir := path.Dir(files.Index)
 	folder, err := files.Folder(dir)

@@ -81,7 +81,7 @@ func (c *conn) readMariaDBAccounts(byName map[accountName]*account) error {
 			a.locked = true
 		}
 	}
-	// The creator of a role is granted it with the admin option, but does not need its privileges.
+	// The creator of a role is granted that role with the admin option, but does not need the role's privileges.
 	members, err := c.records("SELECT m.User, m.Host, m.Role FROM mysql.roles_mapping m JOIN mysql.user u USING (User, Host) " +
 		"WHERE m.Admin_option = 'N' OR u.Super_priv = 'N'")
 	if err != nil && !hasCode(err, codeNoSuchTable) {

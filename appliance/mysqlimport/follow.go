@@ -88,8 +88,8 @@ func (im *importer) checkReplication() error {
 		im.config.Note("the source's binlog_format is " + format + ", so a statement that depends on the order of rows can give another result on the target; " +
 			"set it to ROW, or use --verify before you switch")
 	}
-	// If the account may not run SHOW SLAVE STATUS, assume that the source is not a slave, or that the operator knows
-	// it is.
+	// If the account may not run SHOW SLAVE STATUS, assume that the source is not a slave, or that the operator is
+	// aware that it is a slave.
 	if slave, err := im.source.slaveStatus(); err == nil && slave != nil && v["log_slave_updates"] != "ON" {
 		return errors.New("the source is a slave without log-slave-updates, so its binary log lacks its master's changes")
 	}

@@ -18,7 +18,7 @@ const (
 	lockCheckInterval = 500 * time.Millisecond
 )
 
-// lockTarget keeps other imports away until close. It waits for the lock, which a killed import may still hold.
+// lockTarget locks out other imports until close is called. It waits for the lock, which a killed import may still hold.
 func (im *importer) lockTarget(ctx context.Context, waitSeconds int) error {
 	holder, err := connect(context.WithoutCancel(ctx), "target", &im.config.Target)
 	if err != nil {

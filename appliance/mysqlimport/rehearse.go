@@ -88,8 +88,8 @@ func (im *importer) rehearse(ctx context.Context, sc *schema, accounts []*accoun
 var functionCall = regexp.MustCompile(`[^\w$.@\x80-\x{10FFFF}]([A-Za-z_]\w*)\(`)
 
 // missingFunction returns the name of a built-in or loadable function that a program calls and panda lacks. CREATE
-// would not report it, but would assume a stored function that does not exist yet. The map `harmless` caches the names
-// that have passed this check.
+// would not report the missing function, but would assume that the call refers to a stored function that does not exist
+// yet. The map `harmless` caches the names that have passed this check.
 func missingFunction(source, scratch *conn, p *program, harmless map[string]bool) (string, error) {
 	for _, match := range functionCall.FindAllStringSubmatch(maskQuoted(p.create), -1) {
 		name := strings.ToUpper(match[1])

@@ -228,7 +228,8 @@ func (s *server) readProgram(sc *schema, n objectName) error {
 	return s.convertHeader(p)
 }
 
-// convertHeader converts a routine's or event's name to the character set of its body. SHOW CREATE leaves it in UTF-8.
+// convertHeader converts a routine's or event's name to the character set of its body. SHOW CREATE leaves the name in
+// UTF-8.
 func (c *conn) convertHeader(p *program) error {
 	isASCII := !strings.ContainsFunc(p.name, func(r rune) bool { return r > 0x7f })
 	if isASCII || p.kind == "VIEW" || p.kind == "TRIGGER" || strings.HasPrefix(p.clientCharset, "utf8") || p.clientCharset == "binary" {

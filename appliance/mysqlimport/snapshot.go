@@ -13,7 +13,7 @@ import (
 // lockWaitSeconds bounds the wait for the source's global read lock, during which its writers wait too.
 const lockWaitSeconds = 10
 
-// A Position is a place in the source's binary log. The zero value is none.
+// A Position is a place in the source's binary log. The zero value means no position.
 type Position struct {
 	File   string
 	Offset uint64

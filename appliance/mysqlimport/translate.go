@@ -85,7 +85,7 @@ func maskQuoted(statement string) string {
 	return string(masked)
 }
 
-// closingQuote returns the index of the quote that ends the one at text[0], or len(text).
+// closingQuote returns the index of the quote that closes the opening quote at text[0], or len(text).
 func closingQuote(text string) int {
 	quote := text[0]
 	for i := 1; i < len(text); i++ {

@@ -23,7 +23,7 @@ type verifier struct {
 }
 
 // Verify compares the columns and rows of every selected table on both servers. If the target follows the source,
-// its applier is held at the position of the source's snapshot meanwhile.
+// the target's applier is held at the position of the source's snapshot during the comparison.
 func Verify(ctx context.Context, c Config, p *Progress) (Comparison, error) {
 	v := &verifier{importer: &importer{config: &c, progress: p, selected: newSelection(&c)}}
 	defer v.close()
@@ -80,7 +80,7 @@ func (v *verifier) targetFollows() (bool, error) {
 	return slave["master_server_id"] == v.source.variables["server_id"] || slave.master() == v.config.Source.Address, nil
 }
 
-// align takes a snapshot of the source, and stops the target's applier at its position.
+// align takes a snapshot of the source, and stops the target's applier at the snapshot's position.
 func (v *verifier) align(ctx context.Context, shares []*share) error {
 	if err := v.source.checkPrivileges(readPrivileges...); err != nil {
 		return err

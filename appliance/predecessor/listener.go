@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// talkTimeout bounds one connection. All of them must fit into the time that the old process waits for its successor.
+// talkTimeout limits the duration of one connection. All connections together must fit into the time that the old
+// process waits for its successor.
 const talkTimeout = 10 * time.Second
 
 // The protocols of listeners.

@@ -30,7 +30,7 @@ type Setting struct {
 // A Login is a user with a password.
 type Login struct{ User, Password string }
 
-// MemcacheAccess is what the configuration says of reaching memcache.
+// MemcacheAccess holds the configured settings for connecting to memcache.
 type MemcacheAccess struct {
 	Listens bool // for the text protocol; the binary one cannot change settings
 	HasTLS  bool
@@ -121,7 +121,7 @@ func (e *examination) examineMemcache() {
 				return e.askMemcache(conn, login)
 			})
 		}
-		// A server that needs no login would store it as an item, so it is sent only after a refusal.
+		// A server that needs no login would store the credentials as an item, so they are sent only after a refusal.
 		if err := ask(Login{}); err == nil || errors.Is(err, errUnauthenticated) && ask(e.Memcache.Login) == nil {
 			return
 		}

@@ -9,7 +9,7 @@ import (
 	"strings"
 )
 
-// metricsBytesMax is a hundred times the metrics of a node with all protocols.
+// metricsBytesMax is a hundred times the size of the metrics of a node with all protocols.
 const metricsBytesMax = 16 << 20
 
 // metrics holds the value of each series by its name with the labels, as the text format writes them.

@@ -32,7 +32,7 @@ func ownNames() []string {
 }
 
 // issue returns, in PEM, a new authority and a server's certificate and key. The authority's key is discarded, so
-// trusting it means trusting this one certificate.
+// trusting the authority means trusting this one certificate.
 func issue(names []string) (authority, certificate, key []byte, err error) {
 	var keys [2]*rsa.PrivateKey
 	for i := range keys {

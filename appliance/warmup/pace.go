@@ -13,7 +13,7 @@ type pace struct {
 	next      time.Time
 }
 
-// reserve reserves time for n items, and returns when they may be sent.
+// reserve reserves time for n items, and returns the time at which they may be sent.
 func (p *pace) reserve(now time.Time, n int) time.Time {
 	p.mu.Lock()
 	defer p.mu.Unlock()

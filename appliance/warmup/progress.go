@@ -91,7 +91,7 @@ func (p *Progress) Refusal() string {
 	return ""
 }
 
-// Spill returns the error that kept keys from being spooled to a file, which makes the source wait, or nil.
+// Spill returns the error that kept keys from being spooled to a file, or nil. Without the file, the source must wait.
 func (p *Progress) Spill() error {
 	if err := p.spill.Load(); err != nil {
 		return *err

@@ -141,8 +141,8 @@ func (c *core) needsRestart() bool {
 		(c.halted == errRecovering || c.awake-c.haltedAt >= retryInterval)
 }
 
-// reopen closes and reopens the log of a halted replica. cause is the reason for the halt. It needs no exclusive access
-// to the core.
+// reopen closes and reopens the log of a halted replica. cause is the reason for the halt. reopen needs no exclusive
+// access to the core.
 func (e *environment) reopen(old *raftlog.Log, cause error, machine StateMachine) (*raftlog.Log, error) {
 	_ = old.Close() // the error is ignored, because the log is read again below
 	var discard error
@@ -312,9 +312,9 @@ func (c *core) contradictsCommitted(r *pb.Message) bool {
 }
 
 // knownCommitted returns the index up to which the log's entries are known to be committed. The stored commit index
-// lags by one write, so after a restart the state machine may know more: it applies only committed entries. If its
-// data was copied from another replica, its index proves nothing about this log, which may still have a former
-// leader's uncommitted entries.
+// lags by one write, so after a restart the state machine may know more: it applies only committed entries. If the
+// state machine's data was copied from another replica, its applied index proves nothing about this log, which may
+// still have a former leader's uncommitted entries.
 func (c *core) knownCommitted() uint64 {
 	if m := &c.machine; c.state.seeded && m.index > m.copied {
 		return max(c.state.applied, m.index)

@@ -32,7 +32,8 @@ type election struct {
 	campaigns     int // since the last contact with a leader
 }
 
-// startElectionTimer is called when the replica starts. It may have made a promise just before it stopped.
+// startElectionTimer is called when the replica starts. Just before it stopped, the replica may have promised not to
+// vote.
 func (c *core) startElectionTimer() {
 	c.promisedUntil = c.now() + promiseDuration
 	c.helloAt = c.awake

@@ -309,7 +309,7 @@ func (g *Group) Published(index uint64) {
 }
 
 // Leased reports whether this replica is certain to be the leader of a term right now. It neither blocks nor
-// allocates, and keeps the lease renewed for as long as it is called.
+// allocates, and keeps the lease renewed for as long as the calls continue.
 func (g *Group) Leased(term uint64) bool {
 	remaining := g.core.lease.Load().remaining(term, g.host.now())
 	if remaining < renewalMargin && !g.leaseUsed.Load() {

@@ -131,7 +131,7 @@ func (l *link) run() {
 	}
 }
 
-// write sends the queue over a connection until that fails.
+// write sends the queue over a connection until the connection fails.
 func (l *link) write(conn net.Conn) {
 	ctx, cancel := context.WithCancel(l.host.ctx)
 	defer cancel()

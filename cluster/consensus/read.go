@@ -97,8 +97,8 @@ func (c *core) answerReads() {
 }
 
 // reads batches a replica's linearizable reads. Each request to the leader has a ticket, and its answer serves all
-// readers that arrived before it was sent. Tickets start at a random number, so that an answer to an earlier process
-// is not accepted.
+// readers that arrived before the request was sent. Tickets start at a random number, so that an answer to an earlier
+// process is not accepted.
 type reads struct {
 	done, answered, asked, wanted uint64 // tickets
 	pending                       []readIndex

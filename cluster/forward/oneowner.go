@@ -20,8 +20,8 @@ import (
 // ownerWaitMS is how long a client waits for an owner. It exceeds the failover time for an unresponsive host.
 const ownerWaitMS = 10_000
 
-// receiptWaitMS limits how long awaitReceipt keeps a connection open after the client was killed or this node lost
-// ownership. A slot handover takes less time than this.
+// receiptWaitMS limits how long awaitReceipt keeps a connection open after the client was killed or after this node
+// lost ownership. A slot handover takes less time than this.
 const receiptWaitMS = 800
 
 const redisNoOwner = "-CLUSTERDOWN The node that owns all keys cannot be reached\r\n"

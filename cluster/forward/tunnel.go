@@ -35,8 +35,8 @@ const (
 //
 // The tunnel forwards the client's EOF after its last request, and the owner then closes the connection as it does for
 // its own clients. A TCP reset tells the owner that its last replies may not have arrived. The tunnel is reset if the
-// client's connection breaks or this process dies. A reset also discards unread requests, so the tunnel delays it until
-// the owner has answered the client's last input.
+// client's connection breaks or this process dies. A reset also discards unread requests, so the tunnel delays the
+// reset until the owner has answered the client's last input.
 type tunnel struct {
 	owner  route.NodeID
 	fd     int // the client's descriptor

@@ -20,7 +20,7 @@ func noteEvictions(s *topology.State, peers map[int]gossip.Peer) {
 }
 
 // isTooSmall reports whether a replica has evicted keys because it has less memory than the one owner, which may be
-// nil. Evictions alone are no fault: the replicas of a full cache evict, too.
+// nil. Evictions alone do not indicate a problem: the replicas of a full cache evict, too.
 func isTooSmall(m, owner *topology.Member, peers map[int]gossip.Peer) bool {
 	p := peers[int(m.ID)]
 	if owner == nil || !p.Alive || !p.State.Evicted {

@@ -34,7 +34,7 @@ func (n *Node) Query(ctx context.Context, id route.NodeID, name string, request 
 	return reply, toQueryError(err)
 }
 
-// toQueryError restores the identity of an error that another member has sent as text.
+// toQueryError converts an error that another member has sent as text back to the original error value.
 func toQueryError(err error) error {
 	_, unreachable := errors.AsType[*url.Error](err)
 	switch {

@@ -57,7 +57,7 @@ type NodeStatus struct {
 	Items      int64        `json:"items"`
 	Bytes      int64        `json:"bytes"`
 	PerS       int64        `json:"requests_per_second"`
-	TooSmall   bool         `json:"too_small,omitempty"` // it has less memory than the one owner, and has evicted keys on its own
+	TooSmall   bool         `json:"too_small,omitempty"` // the node has less memory than the one owner, and has evicted keys on its own
 }
 
 // Status returns the cluster's state as this node sees it.

@@ -155,8 +155,8 @@ type recipients struct {
 	hints     []*hintSet // for absent nodes
 }
 
-// executesNothingIn reports whether this process serves no slot under a state. At level quorum that holds until it is
-// registered; the replicas in such a state are its predecessor's.
+// executesNothingIn reports whether this process serves no slot under a state. At level quorum that is the case until
+// the process is registered. Until then, the replicas that a state lists belong to the node's previous process.
 func (snd *sender) executesNothingIn(s *topology.State) bool {
 	m := s.Member(snd.env.Self())
 	return s.Table == nil || snd.env.Leased != nil && m != nil && m.Generation != snd.env.Generation

@@ -134,7 +134,7 @@ type compared struct {
 	differ map[route.NodeID]*slotSet
 }
 
-// ignoreMoved counts a difference as a change if the owner or the replica has lost the slot meanwhile.
+// ignoreMoved counts a differing slot as changed instead, if the owner or the replica has lost the slot meanwhile.
 func (c *compared) ignoreMoved(t *route.Table, self route.NodeID) {
 	for id, slots := range c.differ {
 		for slot := range slots.all {

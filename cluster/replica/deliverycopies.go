@@ -207,7 +207,7 @@ func (r *Replicator) collectDeliveries(ctx context.Context, epoch uint64, replic
 	return nil
 }
 
-// shareDeliveries adds this node's list to the replicas' lists, before they get the pops that they lack.
+// shareDeliveries adds this node's list to the replicas' lists, before the replicas get the pops that they lack.
 func (r *Replicator) shareDeliveries(ctx context.Context, epoch uint64, replicas []position) error {
 	for _, p := range replicas {
 		frame := r.deliveries.appendKept(newFrame(frameDeliveries))

@@ -1,12 +1,12 @@
 package replica
 
-// A node with a log also logs its list of deliveries, as a persist.Journal. Otherwise a process that continues from the
-// log would have a pop, but not the element to put back. The entries are those of a frameDeliveries.
+// A node with a log also logs its list of deliveries, as a persist.Journal. Otherwise a process that recovers from the
+// log would replay a pop, but would not have the element to put back. The entries are those of a frameDeliveries.
 
 // journalSlack is how many bytes of updates may follow a whole list, in addition to the list's own size.
 const journalSlack = 256 << 10
 
-// deliveryJournal holds what the log lacks of the deliveries. deliveries.mu guards it.
+// deliveryJournal holds the delivery entries that have not been logged yet. deliveries.mu guards it.
 type deliveryJournal struct {
 	changed bool
 	entries []byte

@@ -7,7 +7,7 @@ import "sync"
 type ownEvictions struct {
 	mu    sync.Mutex
 	seen  int64   // the store's count of evictions, which excludes replicated ones
-	slots slotSet // those that have had no full sync since the last eviction
+	slots slotSet // the slots that have had no full sync since the last eviction
 }
 
 // HasEvicted reports whether this node is a replica in a --one-owner cluster, and may lack keys because it has evicted
@@ -40,7 +40,7 @@ func (r *Replicator) forgetEvictions(slots *slotSet) {
 	}
 }
 
-// observe takes the store's count, which falls when a client resets the statistics. mu is held.
+// observe records the store's eviction count, which decreases when a client resets the statistics. mu is held.
 func (e *ownEvictions) observe(count int64) {
 	if count != e.seen && count > 0 {
 		for i := range e.slots {

@@ -15,7 +15,7 @@ import (
 
 // Each replica may have received a different part of a dead owner's last changes. At level quorum the next owner first
 // brings all replicas up to the state of the most advanced one. Any data that it then returns to a client will survive
-// even if it fails, too.
+// even if this owner also fails.
 
 const (
 	reconcileTimeout = time.Second // timeout for a reply; the voters decide whether a silent node is dead
@@ -59,8 +59,9 @@ func (o *ownership) mayRun(m *topology.Member) bool {
 	return m != nil && m.ID != o.env.Self() && (!m.Down || m.Resigned)
 }
 
-// mayBeLeased reports whether a slot's dead owner got the slot so recently that the owner before it may still answer
-// reads under its lease. A replica cannot, because reconcile waits until it knows the table. mu is held.
+// mayBeLeased reports whether a slot's dead owner got the slot so recently that the previous owner may still answer
+// reads under its lease. A previous owner that is still a replica cannot, because reconcile waits until every replica
+// knows the table. mu is held.
 func (o *ownership) mayBeLeased(s *topology.State, slot uint16, now time.Time) bool {
 	return now.Sub(o.movedAt[slot]) < silentMax &&
 		slices.ContainsFunc(s.Members, func(m topology.Member) bool { return o.mayRun(&m) && !s.Table.Has(slot, m.ID) })

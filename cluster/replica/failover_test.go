@@ -388,7 +388,7 @@ func TestReturnedOwnerHasNothingToRelease(t *testing.T) {
 }
 
 // The owner was killed before it had stored the state that lists its replica. The new process is empty, and the replica
-// would discard its changes as duplicates, so it must not serve the slot.
+// would discard its changes as duplicates, so the new process must not serve the slot.
 func TestRestartedOwnerWithOutdatedStateWaits(t *testing.T) {
 	for _, quorum := range []bool{false, true} {
 		r, _ := newReceiver(t, func(env *Env) {

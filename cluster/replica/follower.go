@@ -349,8 +349,8 @@ func (snd *sender) resumeFollowers(s *topology.State) {
 	}
 }
 
-// dropFollowers closes the connections to nodes that are dead or have left. A dead node stays in the table while its
-// owner is down, too, and must then miss nothing.
+// dropFollowers closes the connections to nodes that are dead or have left. A dead follower stays in the table while
+// the slot's owner is also down, and must not miss any change while it is listed.
 func (snd *sender) dropFollowers(old, s *topology.State) {
 	for id, f := range snd.followers {
 		if m := s.Member(id); m == nil || m.Down && !m.Resigned && !f.isListedIn(s.Table) {

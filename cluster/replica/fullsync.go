@@ -40,7 +40,7 @@ type syncJob struct {
 	items      int64
 	bytes      int64
 	reportAt   time.Time
-	validIn    uint64      // the last epoch in which the finished sync was known to hold; 0 before the first report
+	validIn    uint64      // the last epoch in which the finished sync was known to be valid; 0 before the first report
 	reporting  atomic.Bool // a report to the voters is in progress
 	hints      *hintSet    // the hints with which the node can catch up; nil for a full copy
 	throttle   syncThrottle

@@ -279,7 +279,7 @@ func (n *stepped) restart() {
 	n.next(func(s *topology.State) { s.MarkUp(1, n.env.Generation, false) })
 }
 
-// With one owner, two replicas that each lack a slot are no copy, because neither can take over.
+// With one owner, two replicas that each lack a slot do not count as a copy, because neither can take over.
 func TestIncompleteReplicasAreNoCopies(t *testing.T) {
 	n := newStepped(t, 1)
 	n.env.MinCopies, n.env.RefuseWrites = 2, func(bool) {}

@@ -44,7 +44,8 @@ func (snd *sender) handOver(to route.NodeID, slots *slotSet, epoch uint64) {
 }
 
 // releaseFrame returns the frameRelease for slots, with the sequences after which their new owner continues. If an
-// inherited slot moves on before takeInherited has seen it, no replica has its sequence, so the new owner fails it over.
+// inherited slot moves again before takeInherited has processed it, no replica has the slot's sequence, so the new
+// owner performs a failover.
 func (o *ownership) releaseFrame(slots *slotSet, epoch uint64) []byte {
 	b := appendSet(binary.LittleEndian.AppendUint64(newFrame(frameRelease), epoch), slots)
 	o.mu.Lock()

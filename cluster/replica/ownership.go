@@ -26,10 +26,10 @@ type ownership struct {
 	pause       atomic.Int64  // the longest time that a slot was closed during a handover, in ns
 
 	// ownAfter is the store's sequence when a slot joined ownership.mine. The queue may still have earlier changes,
-	// such as the deletions of a reset, and those are not for the replicas.
+	// such as the deletions of a reset, which must not be sent to the replicas.
 	ownAfter sequences
-	// registeredIn is the epoch of the table with which a restarted process learned that the voters know it. It is
-	// math.MaxUint64 until then, and 0 if this process has joined the cluster itself.
+	// registeredIn is the epoch of the table from which a restarted process learned that the voters had registered it.
+	// It is math.MaxUint64 until then, and 0 if this process has joined the cluster itself.
 	registeredIn atomic.Uint64
 	leftOver     atomicSlotSet // slots that a restarted process has not owned since it was registered
 
@@ -54,7 +54,7 @@ type ownership struct {
 	// holds is the set of slots for which this node has all changes, and for which no other node executes requests. If
 	// this node holds a slot but does not own it, it hands the slot over to the owner. Each handover has a later epoch
 	// than the one before, so a late or repeated release is recognized. A node that was declared dead ceases to hold
-	// the slots that it has lost, because their next owner does not wait for it.
+	// the slots that it has lost, because their next owner does not wait for a release.
 	holds        slotSet
 	mustHandOver bool // a release included slots that this node does not own
 
@@ -136,7 +136,8 @@ func (o *ownership) acquireSlots(old, s *topology.State) {
 	o.failOver(dead)
 }
 
-// noteRegistration records whether the voters know this process, and which data it has from its predecessor. mu is held.
+// noteRegistration records whether the voters have registered this process, and which data it has from the node's
+// previous process. mu is held.
 func (o *ownership) noteRegistration(s *topology.State) {
 	self := o.env.Self()
 	m := s.Member(self)
@@ -155,7 +156,7 @@ func (o *ownership) noteRegistration(s *topology.State) {
 	}
 }
 
-// closeSlot closes a slot that this node now owns if another node or process owned it before. It reports whether it
+// closeSlot closes a newly owned slot if its previous owner was another node or process. It reports whether it
 // closed the slot.
 func (o *ownership) closeSlot(old, s *topology.State, slot uint16, now time.Time) bool {
 	before, epoch := route.NodeID(0), uint64(0)
@@ -256,8 +257,8 @@ func (o *ownership) openSlot(slot uint16) {
 // acceptRelease handles the previous owner's notice that it has sent all changes of the slots, up to the given
 // sequences. epoch is the epoch in which the previous owner learned of the new owner. applyMu is held.
 //
-// If this node lacks some of those changes, other replicas may have them, so the slot fails over instead. With one
-// owner, all slots then do.
+// If this node lacks some of those changes, other replicas may have them, so the slot fails over instead. In a cluster
+// with one owner, all slots then fail over.
 func (o *ownership) acceptRelease(slots *slotSet, upTo []uint64, epoch uint64, minEpoch *[route.Slots]uint64) {
 	o.env.Store.RestoreSequences(upTo, 0) // this node's changes continue from there
 	o.mu.Lock()

@@ -12,8 +12,8 @@ type purged struct {
 
 // newPurge returns a function that removes the items of the selected slots, a few buckets per call. The predicate
 // selects the slots. The function collects the keys first, because the walk holds the shard lock. It checks the
-// predicate again under each key's lock, because a newer sync may have stored the item meanwhile. It spares a slot that
-// has become this node's own.
+// predicate again under each key's lock, because a newer sync may have stored the item meanwhile. It skips any slot
+// that this node now owns.
 func (r *Replicator) newPurge(loop int, selects func(slot uint16) bool) func(*wire.Out) (done bool) {
 	goes := func(slot uint16) bool { return selects(slot) && !r.ownership.mine.has(slot) }
 	var cursor slab.Cursor

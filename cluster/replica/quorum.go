@@ -114,14 +114,14 @@ func (snd *sender) isConfirmed(m *commitPoint) bool {
 	return true
 }
 
-// abandon is called when a follower will never acknowledge some changes. An owner may confirm them once the voters have
-// dropped the follower. A former owner may not, because the slot may continue from that follower's data.
+// abandon is called when a follower will never acknowledge some changes. An owner may confirm those changes once the
+// voters have dropped the follower. A former owner may not, because the slot may continue from that follower's data.
 func (snd *sender) abandon() {
 	snd.mustCut = snd.mustCut || snd.confirmedGroup < snd.lostUpTo
 }
 
-// noteLostSlots is called when this node has made its last changes to some slots. If they were not all sent, the rest
-// will have no recipients.
+// noteLostSlots is called when this node has made its last changes to some slots. Any of those changes that have not
+// been sent will have no recipients.
 func (snd *sender) noteLostSlots(allSent bool) {
 	snd.lostUpTo, snd.mustCut = snd.env.Stream.Given(), snd.mustCut || !allSent
 	for _, f := range snd.followers {

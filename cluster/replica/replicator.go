@@ -90,7 +90,7 @@ type Env struct {
 	OnConfirmed func()
 	Cut         func()
 
-	// RefuseWrites is called when one of this node's slots drops below MinCopies copies, and again when all have
+	// RefuseWrites is called when one of this node's slots drops below MinCopies copies, and again when all slots have
 	// recovered.
 	MinCopies    int
 	RefuseWrites func(bool)

@@ -15,8 +15,8 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// These tests fix the order of events for faults around restarts and changes of owner. TestRandomFaults meets such
-// orders only by chance.
+// These tests force a particular order of events for faults around restarts and changes of owner. TestRandomFaults
+// produces such orders only by chance.
 
 func onlyA() *slotSet {
 	slots := new(slotSet)
@@ -204,7 +204,7 @@ func TestRestartedOwnerSendsNothingToFormerReplicas(t *testing.T) {
 	}
 }
 
-// The next owner may die as soon as it has passed a dead owner's last pops on.
+// A new owner may die right after it replicates the dead owner's last pops, so the replica needs their deliveries too.
 func TestReconciledReplicaGetsTheDeliveries(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		all := newNodes(t)

@@ -164,9 +164,9 @@ func (r *Replicator) shouldApply(kind byte, epoch, round, number uint64, what re
 
 var errGap = errors.New("this node has restarted or missed earlier changes, and needs a full copy")
 
-// followsGap reports whether the current frame continues changes that this process may lack for a slot: those of a
-// frame that the session has refused, or those that this node's previous process received. The frame's changes must
-// then be neither applied nor acknowledged. applyMu is held.
+// followsGap reports whether this process may lack changes to a slot that precede the current frame. The missing
+// changes were either in a frame that the session refused, or were received by this node's previous process. The
+// frame's changes must then be neither applied nor acknowledged. applyMu is held.
 func (r *Replicator) followsGap(slot uint16, epoch uint64) bool {
 	o := &r.ownership
 	return r.copyNumber[slot] < r.needsCopy || r.round[slot].Load() == 0 && (epoch < o.registeredIn.Load() || o.leftOver.has(slot))

@@ -146,7 +146,8 @@ func (snd *sender) drain() (any bool) {
 }
 
 // failRecipients handles an overflow of the queue. Every follower and every hint set lacks the discarded changes. If
-// a table has yet to be adopted, so do the recipients of its slots; sendEarly then calls failRecipients again.
+// a table has yet to be adopted, the recipients of its slots lack those changes too; sendEarly then calls
+// failRecipients again.
 func (snd *sender) failRecipients() {
 	snd.env.Log.Warn("changes came faster than they could be sent, so the other nodes get full copies")
 	for _, f := range snd.followers {
@@ -272,7 +273,7 @@ func (snd *sender) sendFlush(b []byte) {
 	}
 }
 
-// flushAll sends all changes made so far, and reports whether the log has let it.
+// flushAll sends all changes made so far. It returns false if it timed out waiting for the log.
 func (snd *sender) flushAll() (all bool) {
 	if all = snd.env.Stream.Settle(flushTimeout); !all {
 		snd.env.Log.Warn("timed out waiting for the log to finish its current batch of changes; they will be replicated when it does")

@@ -8,11 +8,11 @@ import (
 )
 
 // sequences holds, for each slot, the sequence up to which this node has the owner's changes. When the node returns
-// after an absence, this decides whether its hints suffice. The store's sequences cannot decide that, because a
+// after an absence, these sequences decide whether its hints suffice. The store's sequences cannot decide that, because a
 // replica's own evictions advance them, too.
 //
 // A replica discards every change up to the sequence that its owner has announced, so a sequence must never pass a
-// change that is still due (invariant 11). Only these events advance one:
+// change that is still due (invariant 11). Only these events advance a sequence:
 //
 //   - This node applies an owner's change, or queues its own for the slot's recipients.
 //   - Another node announces a sequence, and this node does not execute the slot (acceptSequence).
@@ -30,7 +30,7 @@ func (s *sequences) advance(slot uint16, seq uint64) {
 	}
 }
 
-// advanceToStore records the store's sequences for those of the slots that this node owns and has opened. The store's
+// advanceToStore records the store's sequences for each given slot that this node owns and has opened. The store's
 // sequence may include changes that were never queued, so any node that lacks them must get a full copy. mu is held.
 func (o *ownership) advanceToStore(slots *slotSet) {
 	if *slots == (slotSet{}) || o.latest == nil || o.latest.Table == nil {
@@ -57,7 +57,7 @@ func (o *ownership) acceptSequence(slot uint16, seq uint64) bool {
 
 // FlushTo returns the sequence up to which flush_all empties a slot. seq is the slot's sequence in the store. For
 // another node's slot, the result is the last replicated sequence instead. Local evictions can advance the store's
-// sequence beyond the replicated one, so with seq, later changes would be mistaken for flushed ones.
+// sequence beyond the replicated one, so if FlushTo returned seq, later changes would be mistaken for flushed ones.
 func (r *Replicator) FlushTo(slot uint16, seq uint64) uint64 {
 	if r.env.Router.Load() == nil || r.ownership.mine.has(slot) {
 		return seq

@@ -109,8 +109,8 @@ func (n *stepped) checkReplicaGetsWrite() {
 	}
 }
 
-// TestNoSequenceIsAnnouncedAheadOfItsChange has a client write while the sender adopts a slot. However the node got the
-// slot, the replica must not mistake the write for a duplicate.
+// TestNoSequenceIsAnnouncedAheadOfItsChange has a client write while the sender adopts a slot. No matter how the node
+// got the slot, the replica must not mistake the write for a duplicate.
 func TestNoSequenceIsAnnouncedAheadOfItsChange(t *testing.T) {
 	check := func(name string, first []route.NodeID, acquire func(n *stepped)) {
 		t.Run(name, func(t *testing.T) {

@@ -94,8 +94,9 @@ func (s *session) isComplete() bool {
 }
 
 // canApply reports whether this node uses the frame's table and its log has room. A frameQuery or frameReset also
-// waits until sender.run has adopted that table and flushed this node's own changes. Otherwise the sender of a former
-// owner would take the reset's deletions for its own changes, and their sequences would hide the new owner's.
+// waits until sender.run has adopted that table and flushed this node's own changes. Otherwise, on a former owner,
+// sender.run would mistake the reset's deletions for this node's own changes, and their sequences would hide the new
+// owner's changes.
 func (s *session) canApply() bool {
 	epoch := frameEpoch(s.frame)
 	given, logged := s.r.env.Stream.Kept()
@@ -128,7 +129,7 @@ func (s *session) wait(out *wire.Out) wire.Next {
 	return wire.Yield // the last byte is still unconsumed
 }
 
-// Resume implements wire.Parked. A frame waits until this node knows its table; otherwise the node would discard
+// Resume implements wire.Parked. A frame waits until this node knows the frame's table; otherwise the node would discard
 // changes of slots that it believes it still owns.
 func (s *session) Resume(out *wire.Out) wire.Next {
 	if s.waits = s.waits && !(s.canApply() && s.isLogged()) && out.NowMS < s.waitUntilMS; s.waits {

@@ -386,9 +386,9 @@ func (sim *simulation) toggleDrain(h *host) {
 	})
 }
 
-// mayDie reports whether the manual promises that no data is lost with a host's process. Without logs, each key needs
-// another replica that is in sync. If the key is moving away from that replica, it would not count as an older copy.
-// It must then be reachable, and one of the key's next nodes must live, too.
+// mayDie reports whether the manual promises that no data is lost if a host's process dies. Without logs, each key needs
+// another replica that is in sync. If the key is moving away from that replica, the replica would not count as an older
+// copy. The replica must then be reachable, and one of the key's next nodes must also be alive.
 func (sim *simulation) mayDie(h *host) bool {
 	s := sim.state()
 	survives := func(id route.NodeID) bool {

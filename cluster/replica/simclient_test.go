@@ -189,7 +189,7 @@ func (p *process) redeliver(batch []Delivery) error {
 }
 
 // checkDifference fails if anti-entropy has to repair a replica that is in sync. An owner with an outdated table may also
-// report one that is not.
+// report a replica that is not in sync.
 func (sim *simulation) checkDifference(c *topology.Copy) {
 	s := sim.state()
 	for _, slot := range c.Slots {

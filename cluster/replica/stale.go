@@ -10,8 +10,9 @@ import (
 )
 
 // A slot becomes stale on this node when other nodes continue to serve it without this node. A full sync or hinted
-// handoff makes the slot current again. If no other replica is left, the node may regain the slot without either. The
-// slot then starts empty, unless the voters have chosen this node for its older copy (topology.State.PreferSurvivor).
+// handoff makes the slot current again. If no other replica is left, the node may regain the slot without a sync or a
+// handoff. The slot then starts empty, unless the voters have chosen this node for its older copy
+// (topology.State.PreferSurvivor).
 // If another node owns such a slot, this node asks for a sync, because that owner may have keys. Stale slots that the
 // node will not get again are purged to free their memory.
 

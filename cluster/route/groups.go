@@ -17,10 +17,10 @@ type Candidate struct {
 
 // PlaceGroups assigns the replicas of a few consensus groups to nodes, changing the old placement as little as
 // possible. Each row starts with the group's leader. PlaceGroups is idempotent. The exists callback reports whether a
-// replica in the old placement has been copied yet; a replica that has not is cheaper to move.
+// replica in the old placement has been copied yet; an uncopied replica is cheaper to move.
 //
-// Place is unsuitable here, because it only balances 16,384 slots approximately. Here each replica is a whole data
-// directory, and each group must survive the loss of a rack.
+// Place is unsuitable here, because it is designed for 16,384 slots and balances them only approximately. Here each
+// replica is a whole data directory, and each group must survive the loss of a rack.
 func PlaceGroups(old [][]NodeID, candidates []Candidate, replicas int, exists func(group int, id NodeID) bool) [][]NodeID {
 	p := &groupPlan{exists: exists, nodes: slices.Clone(candidates), loads: make([]int, len(candidates)), rows: make([][]int, len(old))}
 	slices.SortFunc(p.nodes, func(a, b Candidate) int { return cmp.Compare(a.ID, b.ID) })

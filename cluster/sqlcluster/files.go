@@ -137,7 +137,8 @@ func (d *disk) folders() map[uint64]string {
 	return found
 }
 
-// setAside returns the paths of the directories that were set aside, in replicas or by replicas that have left.
+// setAside returns the paths of the directories that were set aside, both those inside replicas' folders and those kept
+// from replicas that have left.
 func (d *disk) setAside() (paths []string) {
 	entries, _ := os.ReadDir(d.path) // as in folders
 	for _, e := range entries {

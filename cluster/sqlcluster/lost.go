@@ -60,7 +60,7 @@ func (n *Node) recoverConsent() error {
 
 // serveOwn serves the node's own data directory when the node has no consent file. If a cluster has superseded that directory,
 // the file may have been lost, and serveOwn refuses MySQL's clients. The exception is a node that has left its cluster and
-// still has its replicas' folder: there the operator has removed the file on purpose.
+// still has its replicas' folder: on that node, the operator has removed the file on purpose.
 func (n *Node) serveOwn() error {
 	state, err := os.ReadFile(n.supersededPath())
 	if errors.Is(err, fs.ErrNotExist) {

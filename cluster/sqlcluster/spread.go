@@ -126,8 +126,9 @@ func slavesError(slaves int, names []string) error {
 }
 
 // keepLatecomers handles databases that were created in the home shard while their pattern was being added, so that
-// they stay reachable. If the target shard also has a complete database of that name, that database is served, because
-// the one in the home shard is left over from a move. keepLatecomers returns the names of these hidden originals.
+// they stay reachable. If the target shard also has a complete database of that name, the target shard's database is
+// served, because the one in the home shard is left over from a move. keepLatecomers returns the names of these hidden
+// originals.
 func (t *membership) keepLatecomers(ctx context.Context, pattern string) (hidden []string, err error) {
 	names, err := t.listDatabases(ctx, topology.HomeShard)
 	if err == nil {

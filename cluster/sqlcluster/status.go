@@ -186,8 +186,8 @@ func (t *membership) localStatus() (list []ReplicaStatus) {
 	return list
 }
 
-// describe returns why a replica has halted. It omits the details of a divergence if reading the status must not reveal
-// data, because they quote statements and rows.
+// describe returns why a replica has halted. The details of a divergence quote statements and rows, so they are omitted
+// if the status must not reveal data.
 func (n *Node) describe(err error) string {
 	if has := n.config.HasLogins; has != nil && has() && errors.Is(err, replicated.ErrDiverged) {
 		return replicated.ErrDiverged.Error() + "; that node's log has the details"

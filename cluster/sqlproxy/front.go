@@ -117,7 +117,8 @@ func (f *Front) InterruptDumps() {
 	}
 }
 
-// Close ends the sessions that other nodes have opened here. The caller must disconnect the node's own clients first.
+// Close ends the sessions that other nodes have opened on this node. The caller must disconnect the node's own clients
+// first.
 func (f *Front) Close() {
 	f.mu.Lock()
 	f.cancel()
@@ -184,8 +185,8 @@ type search struct {
 	stop     *atomic.Bool // ends the search with error 1317; may be nil
 }
 
-// reach calls the callback for each candidate node in turn, until it succeeds, returns a MySQL error, or the deadline
-// passes.
+// reach calls the callback for each candidate node in turn, until the callback succeeds or returns a MySQL error, or
+// until the deadline passes.
 func (f *Front) reach(want search, try func(ctx context.Context, node route.NodeID, shard int, a access) error) error {
 	began, pause := time.Now(), retryMin
 	if want.deadline.IsZero() {

@@ -44,8 +44,9 @@ type hostedKey struct {
 	id    uint64
 }
 
-// A hosted is a client's session on a replica of this node. If the client is also on this node, the hosted serves
-// directly as its link. It is also the results.Output and the sql.Router of the session's statements.
+// A hosted is a client's session on a replica of this node. If the client is also on this node, the hosted session
+// serves directly as the client's link. The type is also the results.Output and the sql.Router of the session's
+// statements.
 type hosted struct {
 	front   *Front
 	replica local

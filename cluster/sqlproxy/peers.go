@@ -44,7 +44,7 @@ func (p *peers) init(connect func(ctx context.Context, to route.NodeID, service 
 	p.accepted, p.dials = map[*stream]struct{}{}, map[*dial]struct{}{}
 }
 
-// acquire returns an idle stream to a node, or a new one. It must be released.
+// acquire returns an idle stream to a node, or a new one. The caller must release the stream.
 func (p *peers) acquire(ctx context.Context, node route.NodeID, w watched) (s *stream, reused bool, err error) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
@@ -88,7 +88,7 @@ func (p *peers) release(s *stream) {
 	p.idle[s.node] = append(p.idle[s.node], s)
 }
 
-// accept registers a stream that another node has opened, and returns the function that closes it.
+// accept registers a stream that another node has opened, and returns the function that closes the stream.
 func (p *peers) accept(s *stream) (done func()) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

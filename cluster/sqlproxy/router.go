@@ -106,7 +106,7 @@ func (f *Front) processes() (all []infoschema.Process) {
 	return all
 }
 
-// Kill forwards the request to the connection's node. If that node is gone, it ends the connection's remaining sessions
+// Kill forwards the request to the connection's node. If that node is gone, Kill ends the connection's remaining sessions
 // on this node.
 func (h *hosted) Kill(k sql.Kill) error {
 	f := h.front

@@ -83,7 +83,7 @@ func (f *Front) pushShared() {
 			want.deadline = want.deadline.Add(min(pushWait, f.config.leaderWait))
 		}
 		if _, err := f.ask(want, call{Op: callFetchShared}); err != nil && leader != 0 {
-			f.config.Log.Warn("[mysql] a shard has not confirmed a change of accounts or global variables; it will fetch it when it can", "shard", shard, "error", err)
+			f.config.Log.Warn("[mysql] a shard has not confirmed a change of accounts or global variables; the shard will fetch the change later", "shard", shard, "error", err)
 		}
 	})
 }

@@ -8,7 +8,7 @@ import (
 )
 
 // A node that hangs or is partitioned does not close its streams. The code in this file ends the sessions that would
-// otherwise wait for it.
+// otherwise wait for that node.
 
 const (
 	watchEvery = time.Second

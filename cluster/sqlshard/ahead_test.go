@@ -178,8 +178,8 @@ func TestAlterOutlastsAFollower(t *testing.T) {
 	})
 }
 
-// The leader waits only a limited time for a follower. When the entry reaches that follower, it waits there until the
-// preparation has finished.
+// The leader waits only a limited time for a follower. When the entry reaches that follower, the entry waits there
+// until the preparation has finished.
 func TestAlterOutrunsAFollower(t *testing.T) {
 	forEachAlter(t, func(c *cluster, alter string) {
 		n := c.followers()[0]

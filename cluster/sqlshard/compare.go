@@ -172,7 +172,7 @@ func (s *Shard) addTablesOf(ctx context.Context, nodes []route.NodeID, tables []
 			silent = append(silent, node)
 		}
 		for _, t := range reply.Tables {
-			if !listed[t] && !strings.HasPrefix(t.Table, disk.AlterCopyPrefix) { // followers drop the copies of a failed ALTER TABLE in their own time
+			if !listed[t] && !strings.HasPrefix(t.Table, disk.AlterCopyPrefix) { // followers drop the copies of a failed ALTER TABLE asynchronously
 				listed[t], tables = true, append(tables, t)
 			}
 		}

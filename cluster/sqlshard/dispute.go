@@ -93,7 +93,7 @@ func (s *Shard) Disputes() bool {
 	return repair.Disputes != 0
 }
 
-// prevail has a replica that disputes an entry begin to merge. It returns the nodes that it could not tell.
+// prevail starts the merge on a replica that disputes an entry. It returns the nodes that it could not notify.
 func (s *Shard) prevail(ctx context.Context) (absent []route.NodeID, err error) {
 	if err := s.checkMergeable(); err != nil {
 		return nil, fmt.Errorf("nothing has been changed: %w", err)

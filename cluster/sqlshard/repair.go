@@ -32,7 +32,8 @@ func (s *Shard) ReplaceOthers(ctx context.Context) error {
 		if err != nil {
 			return err
 		}
-		// A node that returns before this replica leads could be elected. Later it learns of the decision from the log.
+		// A node that returns before this replica leads could be elected. A node that returns later learns of the
+		// decision from the log.
 		return s.keepOutvoting(ctx, absent, s.merges.Load)
 	}
 	waiting, cancel := context.WithTimeout(ctx, sumWaitMin)
@@ -57,7 +58,8 @@ func isVoter(s *consensus.Status) bool {
 	return slices.ContainsFunc(s.Members, func(m consensus.Member) bool { return m.ID == s.ID && m.Voter })
 }
 
-// outvoteNodes has the nodes' replicas halt, and wait for a copy of this one. It returns the nodes that did not confirm that.
+// outvoteNodes tells the given nodes' replicas to halt and wait for a copy of this replica. It returns the nodes that
+// did not confirm the request.
 func (s *Shard) outvoteNodes(ctx context.Context, nodes []route.NodeID) (left []route.NodeID, err error) {
 	q := compareRequest{Outvoted: "state, as the operator has decided", Sources: []route.NodeID{s.options.Self}}
 	failures := make([]error, len(nodes))

@@ -92,8 +92,8 @@ func Identify(folder string, node route.NodeID) (consensus.ID, error) {
 	return consensus.Identify(log, node)
 }
 
-// CheckOnlyLog refuses the damaged log of a shard's only replica. Open would discard it, although no other replica has its
-// entries.
+// CheckOnlyLog refuses the damaged log of a shard's only replica. Open would discard that log, although no other
+// replica has its entries.
 func CheckOnlyLog(folder string) error {
 	path := filepath.Join(folder, LogFolder)
 	files, err := dio.Folder(path)
@@ -110,7 +110,7 @@ func CheckOnlyLog(folder string) error {
 	return nil // Open reports other errors
 }
 
-// Open starts a replica. A missing or unusable directory is no error: the replica fetches a copy.
+// Open starts a replica. A missing or unusable directory is not an error: the replica fetches a copy.
 func Open(o Options) (s *Shard, err error) {
 	o.Log, o.Directory.Write, o.Directory.Replica = cmp.Or(o.Log, slog.Default()), true, true
 	if o.Changed == nil {

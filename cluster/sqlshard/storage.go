@@ -43,8 +43,8 @@ type folderStorage struct {
 	data   dio.FS
 }
 
-// openStorage opens a replica's folder. If a crash interrupted InstallCopy between its two renames, it completes the
-// installation.
+// openStorage opens a replica's folder. If a crash interrupted InstallCopy between its two renames, openStorage
+// completes the installation.
 func openStorage(folder string) (_ *folderStorage, err error) {
 	s := &folderStorage{folder: folder}
 	if !exists(s.path(DataFolder)) && exists(filepath.Join(s.path(copyFolder), datadir.ReplicaFile)) {
@@ -97,9 +97,9 @@ func nextReplaced(folder string) string {
 	return filepath.Join(folder, replacedFolders[1])
 }
 
-// SetAside moves the directories that may have rows of their own from a closed replica to another folder, where
-// Replaced finds them. Those are the ones that repairs have replaced, and the current one unless it follows the log. It
-// reports whether there were any.
+// SetAside moves directories out of a closed replica if they may have rows that exist nowhere else. It puts them in
+// another folder, where Replaced finds them. It moves the directories that repairs have replaced, and also the current
+// directory if that does not follow the log. It reports whether it moved any.
 func (s *Shard) SetAside(folder string) (kept bool, err error) {
 	paths := Replaced(s.options.Folder)
 	if (!s.usable.Load() || s.merges.Load() || s.group.Status().Empty) && hasFiles(s.options.Storage.Data()) {

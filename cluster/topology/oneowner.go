@@ -86,7 +86,7 @@ func (s *State) rebalanceWhole() {
 }
 
 // sortSuccessors puts the best next owner first: a replica that has evicted no keys on its own, and then the one with
-// the most memory. The memory also decides where the voters have not heard of an eviction yet.
+// the most memory. Sorting by memory also covers evictions that the voters have not learned of yet.
 func (s *State) sortSuccessors(row []route.NodeID) {
 	slices.SortStableFunc(row, func(x, y route.NodeID) int {
 		switch a, b := s.Member(x), s.Member(y); {

@@ -286,9 +286,9 @@ type Copy struct {
 // AddReplicas adds replicas whose sync has finished. It ignores slots that have changed owner meanwhile. It also
 // ignores the report if the target node has since restarted or missed changes.
 //
-// An owner stops sending changes when Target no longer wants the replica, or when it loses the slots. Both can be undone
-// while the report is delayed. So a report that predates such an event is ignored, and the owner repeats it if the sync
-// still holds.
+// An owner stops sending changes when Target no longer wants the replica, or when it loses the slots. Either event may have
+// been reversed by the time a delayed report arrives. So a report that predates such an event is ignored, and the owner
+// reports again if the replica is still in sync.
 func (s *State) AddReplicas(c *Copy) {
 	from, to := s.Member(c.From), s.Member(c.To)
 	if from == nil || to == nil || to.Down || to.Generation != c.Generation || c.Epoch != 0 && c.Epoch < max(to.Missed, from.Missed, s.Target.Epoch) {

@@ -166,8 +166,8 @@ func (s *State) enableMySQL(e *Enabling) error {
 	return s.enlist(&e.Enlisting)
 }
 
-// checkTrusted requires the operator to confirm every node that has ever joined. Each has the cluster's keys, which
-// allow it to read all tables, and until now any local user could have obtained a token.
+// checkTrusted requires the operator to confirm every node that has ever joined. Each of those nodes has the cluster's
+// keys, which allow it to read all tables, and until now any local user could have obtained a token.
 func (s *State) checkTrusted(e *Enabling) error {
 	var others, lines []string
 	complete := true

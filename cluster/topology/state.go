@@ -46,11 +46,12 @@ type Member struct {
 	Missed uint64 `json:"missed,omitempty"`
 
 	// Returned is the last epoch in which the member came back after it was down or had restarted. A node that skips
-	// states learns from it that the member's slots may have failed over.
+	// states learns from this field that the member's slots may have failed over.
 	Returned uint64 `json:"returned,omitempty"`
 
-	// MayLackKeys is set, with one owner, for a replica that has evicted keys on its own or whose release cannot tell.
-	// It only orders the owner's successors, so no harm is done if a voter of an older release drops it.
+	// MayLackKeys is used in a cluster with one owner. It is set if a replica has evicted keys on its own, or runs a
+	// release that does not report evictions. The field only affects the order of the owner's successors, so a voter of
+	// an older release can safely drop it.
 	MayLackKeys bool `json:"may_lack_keys,omitempty"`
 
 	// See survivor.go.
@@ -65,7 +66,7 @@ func (m Member) WithStatusOf(now Member) Member {
 	return m
 }
 
-// HasFailedSince reports whether the member counts as dead, or has done so at any time since an epoch.
+// HasFailedSince reports whether the member is considered dead, or has been considered dead at any time since an epoch.
 func (m *Member) HasFailedSince(epoch uint64) bool {
 	return m.Down && !m.Resigned || m.Returned > epoch
 }
@@ -118,7 +119,7 @@ func (s *State) Member(id route.NodeID) *Member {
 	return &s.Members[i]
 }
 
-// Clone returns a copy that may be modified. The tables are shared, and must be replaced instead.
+// Clone returns a copy that may be modified. The tables are shared, and must be replaced rather than modified.
 func (s *State) Clone() *State {
 	n := *s
 	n.Members, n.Voters, n.Tokens = slices.Clone(s.Members), slices.Clone(s.Voters), slices.Clone(s.Tokens)

@@ -48,7 +48,7 @@ func (s *State) noteDropped(slot uint16, before, row []route.NodeID) {
 
 // noteRecovered forgets a member's older copy once its slots are fully replicated again, in a cluster with several
 // owners. It is not enough that the table assigns the slots to a survivor, because only a sync from the survivor proves
-// that it knows of the assignment and has kept the keys.
+// that the survivor knows of the assignment and has kept the keys.
 func (s *State) noteRecovered() {
 	for i := range s.Members {
 		if m := &s.Members[i]; !s.OneOwner && !m.Down && (m.Survivor || m.HadAllUntil != 0) && s.isFullyReplicated(m.ID) {

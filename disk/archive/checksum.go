@@ -36,7 +36,7 @@ func (h *header) seal() {
 }
 
 // hasChanged reports whether a clean header differs from its checksum. Earlier releases keep the checksum when they add
-// rows, so only the rows can show whether that is damage.
+// rows, so only the rows can show whether a difference means damage.
 func (h *header) hasChanged() bool {
 	sealed := *h
 	sealed.seal()
@@ -50,7 +50,7 @@ func (f *file) saveAdded() {
 	}
 }
 
-// addedRows looks for the last row of the last finished statement among the rows after those that a header counts.
+// addedRows examines the rows beyond the header's row count, to find the last row of the last finished statement.
 type addedRows struct {
 	isMissing bool
 	want, sum uint32
@@ -73,7 +73,7 @@ func (e *Engine) IsSuspect(t *disk.Table) bool {
 	return e.files[t.Path+dataEnd] == nil
 }
 
-// Repair gives up the lost rows of a closed table that Open refuses with ErrRowsLost, and returns a warning.
+// Repair accepts the loss of rows in a closed table that Open refuses with ErrRowsLost, and returns a warning.
 func (e *Engine) Repair(t *disk.Table) (warnings []string, err error) {
 	rows, err := e.Open(t)
 	if err == nil {

@@ -86,8 +86,8 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 	return errors.Join(err, f.Sync(), f.Close(), e.disk.SyncFolder(path.Dir(t.Path)))
 }
 
-// IsEmpty reports whether the table at a path was closed without rows, or its file is damaged and has no room for
-// rows after a definition of the given size.
+// IsEmpty reports whether the table at a path was closed without rows. It also returns true if the table's file is
+// damaged and is too short to hold rows after a definition of the given size.
 func (e *Engine) IsEmpty(table string, definitionBytes int) bool {
 	f, err := e.disk.Open(table+dataEnd, dio.ReadOnly)
 	if err != nil {

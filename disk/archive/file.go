@@ -78,8 +78,8 @@ func (f *file) open(t *disk.Table) (err error) {
 	return nil
 }
 
-// recover counts the complete rows of a file that was not closed, or whose header has changed. If it may write, it moves
-// them to a new file.
+// recover counts the complete rows of a file that was not closed, or whose header has changed. If writing is allowed,
+// it moves those rows to a new file.
 func (f *file) recover(t *disk.Table) (err error) {
 	h, start := *f.header, int64(f.header.get(startAt))
 	h.put(rowsAt, 0)

@@ -58,7 +58,7 @@ func readHeader(f io.ReaderAt, size int64) (*header, error) {
 func (h *header) get(at int) uint64    { return binary.LittleEndian.Uint64(h[at:]) }
 func (h *header) put(at int, n uint64) { binary.LittleEndian.PutUint64(h[at:], n) }
 
-// noteRow counts a row of n bytes. MySQL sizes its read buffer by the longest.
+// noteRow counts a row of n bytes. MySQL sizes its read buffer by the longest row.
 func (h *header) noteRow(n int) {
 	h.put(rowsAt, h.get(rowsAt)+1)
 	longest, shortest := binary.LittleEndian.Uint32(h[longestAt:]), binary.LittleEndian.Uint32(h[shortestAt:])

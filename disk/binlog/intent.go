@@ -14,9 +14,9 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// An Intent announces a DDL statement before it changes anything. DDL is logged after its work, so a crash in between
-// would keep it from reaching the slaves. The intent lets the next start find out what happened, and log the statement
-// then. Each intent is a file beside the index.
+// An Intent announces a DDL statement before it changes anything. DDL is logged after it has run, so a crash in between
+// would keep the statement from reaching the slaves. The intent lets the next start find out what happened, and log the
+// statement then. Each intent is a file beside the index.
 type Intent struct {
 	Connection uint64           // names the file
 	Start      disk.LogPosition // the end of the log before the statement

@@ -41,7 +41,7 @@ func parseOrigin(padding []byte) (o Origin) {
 	return o
 }
 
-// isAheadOf reports whether the log has changes after the position that the data directory has stored, so that the
+// isAheadOf reports whether the log has changes after the position that the data directory has stored. If so, the
 // directory is an older copy. The position moves with each new file and each commit of InnoDB.
 func (l *Log) isAheadOf(stored disk.LogPosition) bool {
 	files := l.files.List()
@@ -50,7 +50,8 @@ func (l *Log) isAheadOf(stored disk.LogPosition) bool {
 		slices.ContainsFunc(files[at+1:], func(f logfiles.FileInfo) bool { return l.hasEvent(f.Name, logfiles.FirstOffset, QueryEvent) })
 }
 
-// hasEvent reports whether a file has an event of a type from an offset on. A restore reports what cannot be read.
+// hasEvent reports whether a file has an event of the given type at or after an offset. Read errors are left for a
+// restore to report.
 func (l *Log) hasEvent(name string, offset uint64, kind EventType) bool {
 	r, err := l.files.NewReader(name, offset)
 	if err != nil {

@@ -170,7 +170,7 @@ func (q *Query) parse(event []byte, t EventType) (l Load, err error) {
 }
 
 // parseStatus reads the status variables up to the first unknown one, whose size cannot be known. Newer servers
-// write theirs last.
+// write their additional variables last.
 func (q *Query) parseStatus(d *decoder) {
 	for len(d.rest) > 0 {
 		switch d.uint8() {

@@ -41,7 +41,7 @@ type Rows struct {
 	Flags   uint16
 	Columns int
 	// Before and After are the columns in the images before and after a change. An update has both images for each
-	// row, a write only the second and a delete only the first.
+	// row, a write has only the after image, and a delete has only the before image.
 	Before, After Bitmap
 	Images        []byte
 }

@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// eagerBytes is the size up to which a server verifies a file when it opens it. A larger one is verified before its
-// first scan, so that an insert does not wait for that.
+// eagerBytes is the size up to which a file is verified as soon as the server opens it. A larger file is verified
+// before its first scan, so that an insert does not wait for the verification.
 const eagerBytes = 1 << 20
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
@@ -51,7 +51,7 @@ type checksums struct {
 	IsReplacing bool
 }
 
-// current returns the prefix that applies in a boot, unless the file is being replaced.
+// current returns the prefix that applies in the given boot of the host, unless the file is being replaced.
 func (c *checksums) current(boot uint32) prefix {
 	if boot != 0 && boot == c.Boot {
 		return c.Written
@@ -105,15 +105,15 @@ func (t *table) load(mayDefer bool) (damage, err error) {
 	t.isSealed = m.closed && m.sums != nil && damage == nil && t.content.Size == size
 	err = t.content.extendTo(t.file, end)
 	if err == nil && damage == nil && t.engine.write && !m.closed && m.sums != nil && end == size {
-		_ = t.seal() // or the rows since the last sync would lose their checksum at the next boot; they are right without it
+		_ = t.seal() // otherwise the rows since the last sync would lose their checksum at the next boot; the rows are valid without it
 	}
-	if damage == ErrMismatch && mayDefer && t.isLog() { // logging goes on, with a wrong checksum at which scans fail
+	if damage == ErrMismatch && mayDefer && t.isLog() { // logging continues, but the wrong checksum makes scans fail
 		t.content.Sum, t.isUnverified, damage = ^t.content.Sum, true, nil
 	}
 	return damage, err
 }
 
-// isLog reports whether the table is one of the server's query logs, whose files operators empty for their space.
+// isLog reports whether the table is one of the server's query logs, whose files an operator may truncate to free space.
 func (t *table) isLog() bool {
 	return t.definition.Path == "mysql/general_log" || t.definition.Path == "mysql/slow_log"
 }
@@ -153,8 +153,8 @@ func endsInsideLine(f io.ReaderAt, size int64) (bool, error) {
 	return err == nil && strings.IndexByte(lastBytes, last[0]) < 0, err
 }
 
-// checkEnd examines a file without checksums. It is truncated if it ends inside a line, and has fewer rows than when it
-// was closed. One that ends with a whole line may have been shortened on purpose.
+// checkEnd examines a file without checksums. The file counts as truncated if it ends inside a line, and has fewer rows
+// than when it was closed. A file that ends with a whole line may have been shortened on purpose.
 func (t *table) checkEnd(size int64) (damage, err error) {
 	if isCut, err := endsInsideLine(t.file, size); !isCut || t.count == 0 {
 		return nil, err
@@ -200,8 +200,8 @@ func (t *table) isReplaced() bool {
 	return m.sums == nil && m.closed || m.sums != nil && *m.sums != t.saved
 }
 
-// seal syncs the file, and writes the .CSM file of a closed table. That needs no sync of its own, since the file still
-// begins as the previous checksums say.
+// seal syncs the file, and writes the .CSM file of a closed table. The .CSM file needs no sync of its own, since the
+// start of the .CSV file still matches the previous checksums.
 func (t *table) seal() error {
 	err := t.file.Sync()
 	if err == nil {
@@ -224,7 +224,7 @@ func (t *table) Protect() error {
 	return nil
 }
 
-// Repair makes the checksums of a closed table follow its file, and returns a warning if they did not match.
+// Repair updates the checksums of a closed table to match its file, and returns a warning if they did not match.
 func (e *Engine) Repair(definition *disk.Table) (warnings []string, err error) {
 	t := &table{engine: e, definition: definition}
 	if err = t.openFile(); err != nil {

@@ -43,7 +43,7 @@ func work(folder dio.FS, boot uint32) error {
 	return nil
 }
 
-// Neither a kill nor a power failure at any moment leaves a file that its checksums refuse.
+// Neither a kill nor a power failure at any moment leaves a file that fails its checksums.
 func TestCrashIsNoMismatch(t *testing.T) {
 	const boot = 1
 	tears := diotest.Tears(1)
@@ -68,7 +68,7 @@ func TestCrashIsNoMismatch(t *testing.T) {
 	}
 }
 
-// A file that is damaged under an open table, beyond a scan's first read, is not rewritten with a right checksum.
+// If an open table's file is damaged beyond a scan's first read, the file must not be rewritten with a valid checksum.
 func TestDamageIsNotRewritten(t *testing.T) {
 	folder, text := diotest.New(), strings.Repeat("1,a,a,1\n", readBytes)
 	write(t, folder, "t.CSV", text)
@@ -92,7 +92,7 @@ func TestDamageIsNotRewritten(t *testing.T) {
 	}
 }
 
-// An insert does not read a large file, and does not hide its damage.
+// An insert does not read a large file, and does not hide damage in that file.
 func TestDeferredVerification(t *testing.T) {
 	folder, text := diotest.New(), strings.Repeat("1,a,a,1\n", eagerBytes/4)
 	write(t, folder, "t.CSV", text)

@@ -158,7 +158,7 @@ func (t *table) begin() error {
 	}
 	if err == nil {
 		t.synced = t.content
-		err = t.saveState(nil, true) // durably, or a line that a power failure tears would pass for a row
+		err = t.saveState(nil, true) // must be durable, or a line torn by a power failure would be mistaken for a row
 	}
 	t.used = err == nil
 	return err
@@ -186,7 +186,8 @@ func (t *table) insert(row [][]byte) error {
 	return err
 }
 
-// endStatement saves the checksum of the rows that a statement has added, and rewrites the file if it has changed any.
+// endStatement saves the checksum of the rows that a statement has added, and rewrites the file if the statement has
+// updated or deleted rows.
 func (t *table) endStatement(hasChanged bool) error {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -69,7 +69,7 @@ func MismatchError(err error) *errno.Error {
 	return e
 }
 
-// partsOf returns those of a table's storedParts that have an engine.
+// partsOf returns those of a table's storedParts that use the given engine.
 func (d *Dir) partsOf(t *disk.Table, engine disk.EngineKind) []*disk.Table {
 	parts, _ := d.storedParts(t) // opening the table reports any error
 	return slices.DeleteFunc(parts, func(p *disk.Table) bool { return p.Kind() != engine })

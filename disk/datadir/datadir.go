@@ -347,7 +347,7 @@ func (d *Dir) listFRMFiles(folder string) (names []string, err error) {
 	return names, err
 }
 
-// Find looks up a table by name. In read-only mode, case matters only if two names differ by it. An empty schema
+// Find looks up a table by name. In read-only mode, case matters only if two names differ only in case. An empty schema
 // searches all databases.
 func (d *Dir) Find(schema, table string) (Name, error) {
 	if exact := PathOf(schema, table); d.o.Write && schema != "" && !d.singleSchema && d.exists(exact+".frm") && !d.isBeingCreated(exact) {

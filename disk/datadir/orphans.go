@@ -17,7 +17,7 @@ import (
 )
 
 // An Orphan is a table without its .frm file. No statement lists it, and a new table of that name would overwrite its
-// data. DDL passes through that state, so callers lock the name first.
+// data. A table can be in that state temporarily during DDL, so callers lock the name first.
 type Orphan struct {
 	Name
 	// Data is a file with its rows or its MERGE list. It is "" if there are none, as after an interrupted CREATE TABLE.
@@ -92,8 +92,8 @@ func (d *Dir) partsAt(table string) []string {
 	return slices.DeleteFunc(parts, func(part string) bool { return tableOfPart(part) != table })
 }
 
-// Orphans lists the orphans of a database, or of all (""). Their Data leaves out a file that lacks its index file or its
-// entry in the dictionary, which is more likely a spare copy.
+// Orphans lists the orphans of a database, or of all (""). Orphan.Data omits a data file that has no index file or no
+// dictionary entry, because such a file is more likely a spare copy.
 func (d *Dir) Orphans(schema string) ([]Orphan, error) {
 	schemas, err := d.SchemaNames()
 	schemas = slices.DeleteFunc(schemas, func(s Name) bool { return schema != "" && s.Schema != schema })
@@ -240,8 +240,8 @@ func (d *Dir) dropPart(t *disk.Table) (err error) {
 	return errors.Join(d.myisam.Drop(t), d.archive.Drop(t), d.removeIfExists(t.Path+".ibd"), d.removeIfExists(t.Path+mergeExtension), d.removeIfExists(t.Path+".par"))
 }
 
-// undoCreate removes a table's temporary .frm file, and the data files that an interrupted Create has made. If the name
-// has rows, it removes nothing, because an operator has put the definition there.
+// undoCreate removes a table's temporary .frm file, and the data files that an interrupted Create has made. If rows are
+// stored under that name, undoCreate removes nothing, because an operator has put the definition there.
 func (d *Dir) undoCreate(table string) error {
 	pending := table + ".frm" + tempSuffix
 	if d.exists(table + ".frm") {

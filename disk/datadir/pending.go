@@ -24,7 +24,7 @@ import (
 //	ALTER in place    marker, new .frm (sync), dictionary gains indexes (sync), rename .frm (sync), dictionary loses indexes
 //
 // A folder's changes reach the disk in order. So the marker is durable as soon as any later name is, and its removal needs
-// no sync: the next operation that depends on it makes it durable.
+// no sync: the next operation that depends on the removal makes it durable.
 const markerExtension = ".pnd"
 
 // A marker is empty, or has two lines: one of these words, and the table's new path.
@@ -151,7 +151,7 @@ func (d *Dir) renameInnoDB(t, to *disk.Table, replace bool) error {
 	})
 }
 
-// renameFiles renames a table of another engine than InnoDB.
+// renameFiles renames a table whose engine is not InnoDB.
 func (d *Dir) renameFiles(engine disk.Definer, t, to *disk.Table) error {
 	err := d.createMarker(t.Path, moveFiles+"\n"+to.Path+"\n")
 	if err != nil {
@@ -163,7 +163,8 @@ func (d *Dir) renameFiles(engine disk.Definer, t, to *disk.Table) error {
 	return d.finishMove(t.Path, to.Path)
 }
 
-// finishFileMove completes renameFiles if that has moved the first file, and removes the marker.
+// finishFileMove completes an interrupted renameFiles if the first file was already moved. In either case it removes
+// the marker.
 func (d *Dir) finishFileMove(from, to string) error {
 	t, _ := frm.ReadTable(d.disk, from) // without it, the rename is complete
 	if t == nil || d.exists(to+".frm") || len(filesOfEngines[t.Kind()]) == 0 {

@@ -31,8 +31,8 @@ func (d *Dir) Protect(t *disk.Table, rows disk.OpenTable) error {
 	return d.confirmTriggerNames(Name{Schema: t.Schema, Table: t.Name, Path: t.Path})
 }
 
-// protectDefinition verifies a table's .frm and .MRG files, and adds their checksums. The table works without those, so
-// a failure to write them, as on a full disk, is no error.
+// protectDefinition verifies a table's .frm and .MRG files, and adds their checksums. The table works without the
+// checksums, so a failure to write them, as on a full disk, is not an error.
 func (d *Dir) protectDefinition(t *disk.Table) error {
 	d.triggersMu.Lock()
 	defer d.triggersMu.Unlock()

@@ -96,7 +96,8 @@ func (d *Dir) OwnsDamage(err error) bool {
 	return IsDamage(err) || IsDataLost(err) || errors.Is(err, frm.ErrDamaged) || errors.Is(err, frm.ErrFormat)
 }
 
-// CheckDefined returns an error that wraps frm.ErrDamaged if a table has data but no .frm file. DDL passes through that state.
+// CheckDefined returns an error that wraps frm.ErrDamaged if a table has data but no .frm file. A table can be in that
+// state temporarily during DDL.
 func (d *Dir) CheckDefined(schema, table string) error {
 	n := Name{schema, table, PathOf(schema, table)}
 	if d.exists(n.Path + ".frm") {

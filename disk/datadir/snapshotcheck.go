@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/myisam"
 )
 
-// CopyChecked is Copy, but fails before it passes on a page that a PageCheck refuses. After ExpectWhole it also calls
+// CopyChecked is like Copy, but fails before it writes a page that a PageCheck refuses. After ExpectWhole it also calls
 // write without data, while it reads ahead.
 func (s *Snapshot) CopyChecked(write func(data []byte) error) error {
 	if err := s.whole.checkList(); err != nil {

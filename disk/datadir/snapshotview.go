@@ -19,7 +19,7 @@ type snapshotView struct {
 	folders  map[string][]fs.FileInfo
 	alive    func() error
 	unheard  int   // bytes read since alive was called
-	failure  error // the first failure to read, which is no property of the files
+	failure  error // the first failure to read, which does not mean that the files are damaged
 }
 
 func newSnapshotView(s *Snapshot, alive func() error) *snapshotView {

@@ -33,8 +33,8 @@ type wholeCheck struct {
 	unlisted   []error         // Dir.findUnlisted at that moment
 }
 
-// ExpectWhole makes CopyChecked fail with ErrIncomplete if tables lack files, and at the damage that PageCheck does not
-// cover. No DDL may have run since the snapshot began.
+// ExpectWhole makes CopyChecked fail with ErrIncomplete if tables lack files. CopyChecked then also fails on damage
+// that PageCheck does not cover. No DDL may have run since the snapshot began.
 func (d *Dir) ExpectWhole(s *Snapshot) {
 	s.whole = &wholeCheck{boot: d.boot(), myisamBoot: d.myisamBoot(), sizes: map[string]int64{}, innodb: map[string]bool{}, dictionary: d.dictionary(),
 		unlisted: d.findUnlisted()}
@@ -96,7 +96,8 @@ func (c *wholeCheck) checkHead(name string, head []byte) error {
 }
 
 // checkTables reads each definition, the rows of CSV and ARCHIVE tables, and those of MyISAM tables that were not
-// closed, as a restored server would. It also fails at an Orphan. It calls alive often, and ends with its error.
+// closed, as a restored server would. It also fails if it finds an Orphan. It calls the callback `alive` often, and
+// stops if that callback returns an error.
 func (s *Snapshot) checkTables(alive func() error) error {
 	view := newSnapshotView(s, alive)
 	d := &Dir{disk: view, o: Options{Write: true}, csv: csv.New(view, false, s.whole.boot, nil), archive: archive.New(view, false, s.whole.boot),

@@ -217,7 +217,7 @@ func (t *transaction) Reread(r disk.OpenTable, row *disk.Row) (*disk.Row, error)
 	return t.parts[0].(*innodb.Transaction).Reread(r, row)
 }
 
-// Rewrite gives an InnoDB row a version of this transaction, with the same values.
+// Rewrite creates a new version of an InnoDB row in this transaction, with the same values.
 func (t *transaction) Rewrite(r disk.OpenTable, row *disk.Row) error {
 	return t.parts[0].(*innodb.Transaction).Rewriting(func() error { return t.Update(r, row, row.Values) })
 }

@@ -15,8 +15,8 @@ import (
 )
 
 // A table's triggers are in its .TRG file, and each trigger has a .TRN file that names the table. The .TRG file is
-// written first and removed last, so a .TRN file without it means that the .TRG file was lost. Earlier releases could
-// leave a .TRN file behind, so only one with confirmedLine counts as evidence.
+// written first and removed last, so a .TRN file without a .TRG file means that the .TRG file was lost. Earlier
+// releases could leave a .TRN file behind, so only a .TRN file with confirmedLine counts as evidence.
 
 // confirmedLine ends a .TRN file whose table is known to have had a .TRG file. MySQL ignores it.
 const confirmedLine = "panda_needs_trg=1\n"

@@ -34,7 +34,7 @@ func (d *Dir) findUnlisted() (found []error) {
 }
 
 // checkPartitionList repeats the check of findUnlisted for a table that has failed it, or whose .par file was missing.
-// Other tables are spared the listing of their database.
+// It skips other tables, to avoid listing their database.
 func (d *Dir) checkPartitionList(table string) error {
 	if !d.o.Write {
 		d.searchUnlisted.Do(func() { d.findUnlisted() })
@@ -94,7 +94,7 @@ func foldPartName(part string) string {
 }
 
 // hasRows reports whether a partition is known to have rows. It ignores a file that lacks its index file or its entry in
-// the dictionary, which is more likely a spare copy.
+// the dictionary, because such a file is more likely a spare copy.
 func (d *Dir) hasRows(table, part string) bool {
 	if !d.isInDictionary(part) {
 		file := d.dataFileOf(part)

@@ -6,8 +6,8 @@ import (
 	"sync"
 )
 
-// Boot identifies the time since this host last started, or is 0 if that is unknown. Writes that were not synced
-// survive a process, so they can be missing only in another Boot than that which made them.
+// Boot identifies the current boot of this host, or is 0 if that is unknown. Unsynced writes survive the exit of a
+// process, so they can be missing only if Boot has changed since they were made.
 var Boot = sync.OnceValue(func() uint32 {
 	id, err := os.ReadFile("/proc/sys/kernel/random/boot_id")
 	if err != nil || len(id) == 0 {

@@ -51,7 +51,7 @@ func (c *Call) do() {
 }
 
 // A Pool performs calls for goroutines that must not block. Calls start in the order of Submit, and complete in any
-// order. A Sync covers the writes whose Done was called before it was submitted.
+// order. A Sync covers the writes whose Done was called before the Sync was submitted.
 type Pool struct {
 	lock    sync.Mutex
 	work    sync.Cond // signals a new call or Close

@@ -440,8 +440,9 @@ func (r *reader) readFrame(offset int64) (next int64, err error) {
 	}
 }
 
-// check returns the valid records of a frame, and the damage among or after them. It skips a damaged record if its
-// length leads to a valid one. Otherwise the remaining records cannot be located.
+// check returns the valid records of a frame, and the damage among or after them. It skips a damaged record if a valid
+// record follows at the offset that the damaged record's length gives. Otherwise the remaining records cannot be
+// located.
 func (r *reader) check(all []byte, f *frame, offset int64) (parts []part, damages []*DamageError) {
 	all = all[:len(all):len(all)]
 	end := frameHead + int(f.size)

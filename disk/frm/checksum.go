@@ -11,8 +11,8 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// sumName precedes the checksum in the file of a table, a view, a trigger or a MERGE table's list. MySQL skips it, and
-// drops it when it writes the file. Its number is the version.
+// sumName precedes the checksum in the file of a table, a view, a trigger or a MERGE table's list. MySQL skips the
+// checksum, and drops it when rewriting the file. The number in sumName is the format version.
 const sumName = "panda_checksum_1"
 
 // In a table's file, the checksum lies in the padding after the header, within the same disk sector: sumName, the
@@ -47,8 +47,8 @@ func HasChecksum(data []byte) bool {
 	return len(data) >= sumEnd && data[0] == 0xfe && string(data[sumAt:sumVersionAt]) == sumName
 }
 
-// WriteChecksum adds a checksum to a file with the content data, which Parse accepts, unless it has one or lacks the
-// room. The name is written last, so a concurrent reader sees the whole checksum or none.
+// WriteChecksum adds a checksum to a file, unless the file already has one or has no room for it. data is the file's
+// content, which Parse must accept. sumName is written last, so a concurrent reader sees the whole checksum or none.
 func WriteChecksum(f io.WriterAt, data []byte) (err error) {
 	if addChecksum(data) {
 		if _, err = f.WriteAt(data[sumVersionAt:sumEnd], int64(sumVersionAt)); err == nil {
@@ -76,7 +76,7 @@ func sumTable(data []byte) (sum uint32) {
 	return sum
 }
 
-// matchesChecksum is also true for a table's file without one.
+// matchesChecksum also returns true for a table's file that has no checksum.
 func matchesChecksum(data []byte) bool {
 	if !HasChecksum(data) {
 		return true

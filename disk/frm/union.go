@@ -44,12 +44,12 @@ func AppendUnion(dst []byte, u *Union) []byte {
 
 const unionSum = "#" + sumName + "="
 
-// AppendCheckedUnion is AppendUnion with a checksum. It comes first, so that a truncated file still has it.
+// AppendCheckedUnion is AppendUnion with a checksum. The checksum comes first, so that a truncated file still has it.
 func AppendCheckedUnion(dst []byte, u *Union) []byte {
 	return AppendUnion(append(dst, unionSum+sumText(AppendUnion(nil, u))+"\n"...), u)
 }
 
-// ErrNoUnion means that a file of AppendCheckedUnion has lost its checksum, and was not just edited.
+// ErrNoUnion means that a file written by AppendCheckedUnion has lost its checksum, and was not just edited.
 var ErrNoUnion = fmt.Errorf("%w: the list of tables is empty or garbled; restore the file, or write a line for each table into it, "+
 	"or a line with only # for none", ErrDamaged)
 
@@ -60,7 +60,7 @@ func IsUnion(data []byte) bool {
 	return len(data) > 0 && !slices.ContainsFunc(ParseUnion(data).Tables, func(entry string) bool { return !tableFileName.MatchString(entry) })
 }
 
-// CheckUnion reports whether a file has a checksum, and returns an error if that is wrong.
+// CheckUnion reports whether a file has a checksum, and returns an error if the checksum is wrong.
 func CheckUnion(data []byte) (hasChecksum bool, err error) {
 	line, _, _ := bytes.Cut(data, []byte("\n"))
 	sum, hasChecksum := strings.CutPrefix(strings.TrimSpace(string(line)), unionSum)

@@ -68,7 +68,7 @@ func sumView(v View) string {
 	return sumText(AppendView(nil, &v))
 }
 
-// AppendCheckedView is AppendView with a checksum. It comes first, so that a truncated file still has it.
+// AppendCheckedView is AppendView with a checksum. The checksum comes first, so that a truncated file still has it.
 func AppendCheckedView(dst []byte, v *View) []byte {
 	return append(fmt.Appendf(dst, "%s\n%s=%s", viewMagic, sumName, sumView(*v)), AppendView(nil, v)[len(viewMagic):]...)
 }

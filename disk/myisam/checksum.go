@@ -2,8 +2,8 @@ package myisam
 
 import "hash/crc32"
 
-// checksum returns the checksum of a row in the server's format. A dynamic row stores its lowest byte, and the table's
-// state stores the sum over all rows.
+// checksum returns the checksum of a row in the server's format. A dynamic row stores the checksum's lowest byte, and
+// the table's state stores the sum over all rows.
 func (h *Header) checksum(row []byte, blobs [][]byte) (sum uint32) {
 	for i := range h.Columns {
 		c := &h.Columns[i]

@@ -67,7 +67,8 @@ func (s *store) clearDigest() error {
 	return err
 }
 
-// verifyDigest compares the data file of a table that was not closed with the digest in its header h, if that applies.
+// verifyDigest compares the data file of a table that was not closed with the digest in its header h, if that digest is
+// applicable.
 func (e *Engine) verifyDigest(table string, h *Header) error {
 	want := uint32(h.State.digest >> 32)
 	if e.boot == 0 || !h.unclean() || h.State.digest != h.State.tagged(want, e.boot) {

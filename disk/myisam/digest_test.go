@@ -44,7 +44,7 @@ func TestDamageAfterKill(t *testing.T) {
 	}
 }
 
-// Neither a kill at any call, nor a power failure, makes the digest refuse a table.
+// Neither a kill at any call, nor a power failure, makes a table fail its digest check.
 func TestDigestAfterCrash(t *testing.T) {
 	pristine, definition := newMemoryTable(t)
 	seed := testenv.Seed(t)

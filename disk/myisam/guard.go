@@ -108,7 +108,8 @@ func (s *store) seal() error {
 	return nil
 }
 
-// protect verifies all blocks, and saves checksums for those that had none. For a table in use, closing it saves them.
+// protect verifies all blocks, and saves checksums for those that had none. If the table is in use, the checksums are
+// saved when it is closed.
 func (s *store) protect() error {
 	g := s.guard
 	if g == nil {

@@ -352,7 +352,7 @@ func TestOtherRepairCrashed(t *testing.T) {
 	must(t, err)
 }
 
-// A closed table is refused until a repair, if only one of its files was replaced by an older version.
+// If just one of a closed table's files was replaced by an older version, the table is refused until it is repaired.
 func TestOlderFileIsRefused(t *testing.T) {
 	for _, name := range []string{"t.MYD", "t.MYI"} {
 		m, definition := newMemoryTable(t)

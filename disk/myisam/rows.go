@@ -38,7 +38,8 @@ type Options struct {
 	ForceRepair bool
 	// Unchecked disables checksums. It is for tables that do not outlive the process.
 	Unchecked bool
-	// Boot identifies the time in which unsynced writes cannot be lost, as dio.Boot does. 0 disables digests.
+	// Boot identifies the boot of the host during which unsynced writes cannot be lost, as dio.Boot does. 0 disables
+	// digests.
 	Boot uint32
 }
 

@@ -9,7 +9,8 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// A table is a table that is open for writing. It reads like rows, using the files and the header of its store.
+// A table is a MyISAM table that is open for writing. Reads go through the embedded type `rows`, using the files and
+// the header of the table's store.
 type table struct {
 	rows
 	store   *store

@@ -110,7 +110,7 @@ func (k *Keyspace) watch() {
 }
 
 // raiseBase keeps the recorded base high enough that base+sequencesAhead exceeds every sequence number issued so far. A
-// crash may lose the numbers issued since the last snapshot or sync. It also records the last log segment and the
+// crash may lose the numbers issued since the last snapshot or sync. raiseBase also records the last log segment and the
 // newest snapshot.
 func (k *Keyspace) raiseBase() {
 	top, begun := slices.Max(k.store.Sequences()), k.logMetrics.begun.Load()

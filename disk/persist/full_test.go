@@ -283,7 +283,7 @@ func TestLogFailsInSnapshot(t *testing.T) {
 	})
 }
 
-// The content of a full store that may not evict fits again after recovery, even after many items were added and
+// If a store is full and may not evict, its content still fits after recovery, even after many items were added and
 // removed.
 func TestFullStoreIsRecovered(t *testing.T) {
 	if invariant.On {

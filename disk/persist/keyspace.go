@@ -256,8 +256,8 @@ func (k *Keyspace) open() error {
 
 // advanceSequences ensures that no CAS token is issued twice, and that the KEYSPACE file does not name a preallocated
 // segment that is about to be removed. It returns the folder's new base. For a saved store, the caller writes the base
-// as the last step of Open. Until then the store still matches the folder, which matters because it may hold the only
-// copy of changes that the last shutdown could not write.
+// as the last step of Open. Until then the store still matches the folder, which matters because the store may hold the
+// only copy of changes that the last shutdown could not write.
 func (k *Keyspace) advanceSequences(tail *effectlog.Tail) (base uint64, err error) {
 	base, list := k.base, k.store.Sequences()
 	for _, seq := range list {

@@ -106,7 +106,7 @@ func (k *Keyspace) continueAfter(last record.Group) {
 }
 
 // makeSlack raises the memory limit during replay. Within a batch, effects are replayed out of order, so the eviction
-// that made room for an item may come after the item. The logged evictions remove the excess in the end.
+// that made room for an item may be replayed after the item is stored. The logged evictions remove the excess in the end.
 func (k *Keyspace) makeSlack() (end func()) {
 	limit := k.store.Stats().LimitBytes
 	if k.store.SetLimit(limit+limit/slackShare+slackBytes) != nil {

@@ -101,9 +101,9 @@ var (
 	errUnread = errors.New("keyspace: cannot read a value from flash")
 )
 
-// skipUnreadable handles a value that should be in the tier but cannot be read. If there is a log, it still holds the
-// value, so the snapshot that would replace it fails. Without a log the value is lost in any case, and the snapshot
-// continues with the other items.
+// skipUnreadable handles a value that should be in the tier but cannot be read. If there is a log, the log still holds
+// the value, so the snapshot fails rather than replace that log. Without a log the value is lost in any case, and the
+// snapshot continues with the other items.
 func (w *walk) skipUnreadable(t *tiered, cause error) error {
 	err := fmt.Errorf("%w: key %q: %w", errUnread, t.record.Key, cause)
 	if w.k.logs() {

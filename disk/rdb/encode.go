@@ -74,7 +74,7 @@ var kinds = [...]kind{
 	object.TypeHash: kindHash, object.TypeStream: kindStream2,
 }
 
-// appendValue appends a key's value without its kind. Redis converts it according to its own settings when it loads it.
+// appendValue appends a key's value without its kind. On loading, Redis converts the value according to its own settings.
 func (e *Encoder) appendValue(dst []byte, v *object.View) []byte {
 	switch v.Type {
 	case object.TypeString:

@@ -94,8 +94,8 @@ func (p *Pass) handOver(v *object.View) {
 	}
 }
 
-// checkBacklog fails the dump, and returns false, if it takes too much memory. Writers call it, because the dump's
-// reader may have stopped.
+// checkBacklog fails the dump, and returns false, if the backlog takes too much memory. Writers make this check,
+// because the dump's reader may have stopped.
 func (p *Pass) checkBacklog() bool {
 	b := &p.backlog
 	if used := b.bytes.Load() - b.largest.Load() + p.snapshot.MemoryBytes(); b.bytesMax == 0 || used*p.snapshot.Running() <= b.bytesMax {

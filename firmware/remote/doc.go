@@ -1,4 +1,4 @@
-// Package remote manages a machine that runs the boot image over SSH, with public key
+// Package remote manages a machine that runs the boot image. It uses SSH, with public key
 // authentication and without a shell.
 //
 //	panda appliance …, or ssh ─ Call ─ network ─ Server ─ Machine (firmware/boot)

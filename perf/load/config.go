@@ -162,7 +162,7 @@ func (c Config) check() error {
 	case c.Binary && (c.Meta || c.KeysPerGet > 1 || c.Rate > 0 && c.Depth > 1 || c.AnyKey):
 		return fmt.Errorf("%w: binary requests take one key, and an open loop cannot use quiet requests", ErrConfig)
 	case c.Network == "udp" && (c.Depth > 1 || c.Rate > 0 || c.TLS != nil || c.ValueSize > DatagramValueMax):
-		return fmt.Errorf("%w: a datagram holds one small request, and the next one waits for its reply", ErrConfig)
+		return fmt.Errorf("%w: UDP needs a depth of 1 and values that fit in one datagram, and supports neither a fixed rate nor TLS", ErrConfig)
 	case c.Sequential && c.KeysPerGet > 1:
 		return fmt.Errorf("%w: sequential keys cannot be combined with several keys per get", ErrConfig)
 	}

@@ -59,7 +59,7 @@ func isDatabase(name string, info fs.FileInfo) bool {
 	return !strings.Contains(name, "/") && !isIgnored(name) && info.Mode()&(fs.ModeDir|fs.ModeSymlink) != 0
 }
 
-// isTableFile reports whether the inventory follows a file. The query logs are not in the binary log anyway.
+// isTableFile reports whether the inventory tracks a file. The query logs are not in the binary log anyway.
 func isTableFile(name string) bool {
 	if strings.Count(name, "/") != 1 || isIgnored(name) || strings.HasPrefix(name, "mysql/general_log.") || strings.HasPrefix(name, "mysql/slow_log.") {
 		return false

@@ -16,7 +16,8 @@ import (
 )
 
 const (
-	// lease is how long a line lets the server write a file. It is renewed when half of it is left.
+	// lease is how long a line of the stored inventory lets the server write a file. A lease is renewed when half of
+	// that time is left.
 	lease = 500 * time.Millisecond
 	// settleAfter is how long a file must be idle before it is synced. Its next change then waits for a sync of the inventory.
 	settleAfter = 5 * time.Second
@@ -37,8 +38,8 @@ type Log interface {
 	SyncBinaryLog() error
 }
 
-// An Inventory follows the table files of one data directory. It is safe for concurrent use. Resume, Check, Own, Report
-// and Close do nothing if it is nil.
+// An Inventory tracks the table files of one data directory. It is safe for concurrent use. Resume, Check, Own, Report
+// and Close do nothing on a nil Inventory.
 type Inventory struct {
 	root   string
 	disk   dio.FS
@@ -122,8 +123,9 @@ func (v *Inventory) acceptAll() {
 	}
 }
 
-// Report sets the log that is told of changes, and tells it if a reason is waiting. The operation that has met a change
-// waits for the log. With nil, reasons wait for the next log, also across a restart.
+// Report sets the log that is notified of unlogged changes, and passes it any pending reason. An operation that has
+// detected a change waits for the log. If the log is nil, reasons stay pending until the next log is set, even across a
+// restart.
 func (v *Inventory) Report(to Log) {
 	if v == nil {
 		return
@@ -189,7 +191,7 @@ func (v *Inventory) entry(name string) *entry {
 	return e
 }
 
-// forgetIfMissing removes an entry that says no more than its absence would. v.mu is held.
+// forgetIfMissing removes an entry that only records that its file is missing. v.mu is held.
 func (v *Inventory) forgetIfMissing(e *entry) {
 	if folder := path.Dir(e.name); e.fingerprint == missing && e.state == settled && e.changing == 0 {
 		if delete(v.folders[folder], e.name); len(v.folders[folder]) == 0 {
@@ -303,8 +305,8 @@ func (v *Inventory) end(e *entry) {
 	}
 }
 
-// hold extends a write that has begun until releaseHeld, if a statement is running. The statement's further writes then
-// need no fingerprints. v.mu is held.
+// hold keeps the current write marked as in progress until releaseHeld is called, provided that a statement is running.
+// The statement's further writes then need no fingerprints. v.mu is held.
 func (v *Inventory) hold(e *entry) {
 	if v.statements > 0 && !e.isHeld && v.active.Load() {
 		e.isHeld, v.held = true, append(v.held, e)
@@ -454,7 +456,7 @@ func (v *Inventory) beginStore() {
 	}
 }
 
-// beginStoreOnce is beginStore for callers that do not hold v.mu. Once a call has returned, no other waits for v.mu.
+// beginStoreOnce is beginStore for callers that do not hold v.mu. Once a call has returned, no later call waits for v.mu.
 func (v *Inventory) beginStoreOnce() {
 	v.firstSave.Do(func() {
 		v.mu.Lock()

@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// A tableFS tells an Inventory of the server's own changes, and verifies each file that the server meets.
+// A tableFS tells an Inventory of the server's own changes, and verifies each file that the server accesses.
 type tableFS struct {
 	dio.FS
 	v *Inventory
