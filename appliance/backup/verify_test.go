@@ -72,7 +72,7 @@ func TestVerifyTellsALostCopyFromAGap(t *testing.T) {
 	must(t, os.Rename(archive+"/tables/OFF", root+"/OFF"))
 	wantRefusal(t, "no complete copy of the tables", "backup", "--verify", archive)
 	must(t, os.Rename(root+"/OFF", archive+"/tables/OFF"), os.RemoveAll(filepath.Dir(journals[1])))
-	wantRefusal(t, "a directory before "+filepath.Dir(journals[2])+" was removed", "backup", "--verify", archive)
+	wantRefusal(t, "a directory older than "+filepath.Dir(journals[2])+" was removed", "backup", "--verify", archive)
 	must(t, os.RemoveAll(filepath.Dir(journals[0])))
 	panda(t, 0, "backup", "--verify", archive)
 }
