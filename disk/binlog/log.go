@@ -289,11 +289,11 @@ func (l *Log) SyncPublished() error {
 		return err
 	}
 	return l.options.Commits.Pause(func(store func(disk.LogPosition) error) error {
-		if l.failed != nil {
+		if l.failed != nil || l.lostEvents.Load() {
 			return nil
 		}
 		stored, _, err := l.options.Commits.StoredPositions()
-		if err != nil || stored.File != end.File || stored.Offset >= end.Offset || l.files.End().Offset < end.Offset { // the last: RESET MASTER
+		if err != nil || path.Base(stored.File) != path.Base(end.File) || stored.Offset >= end.Offset || l.files.End().Offset < end.Offset { // the last: RESET MASTER
 			return err
 		}
 		return store(end)
