@@ -94,7 +94,7 @@ type CommitPipeline interface {
 	Commit(o CommitOptions) error
 	// Sync makes all commits durable.
 	Sync() error
-	// Pause makes all commits durable and calls do between two batches. do may call store to record the end of the log
-	// durably.
+	// Pause makes all commits durable and calls `do` between two batches. `do` may call `store` to record the end of the
+	// log durably.
 	Pause(do func(store func(end LogPosition) error) error) error
 }

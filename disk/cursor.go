@@ -22,7 +22,7 @@ type Row struct {
 	SemiConsistent bool
 }
 
-// Clone copies a row so that it outlives the cursor's next call. Only the columns in used are copied; nil means all.
+// Clone copies a row so that it outlives the cursor's next call. Only the columns in `used` are copied; nil means all.
 func (r *Row) Clone(used []bool) *Row {
 	total := len(r.ID)
 	for i, v := range r.Values {
@@ -143,7 +143,7 @@ type KeyDisabler interface{ IsKeyDisabled(index int) bool }
 type KeyStatistics interface {
 	// PerKey returns how many rows share a value of an index's leading columns, or 0 if the table was never analyzed.
 	PerKey(index, columns int) int64
-	// AnalyzeKeys recomputes the statistics. With nullsEqual, NULLs count as equal values. changed is false if no row
+	// AnalyzeKeys recomputes the statistics. With nullsEqual, NULLs count as equal values. `changed` is false if no row
 	// has changed since the last analysis.
 	AnalyzeKeys(nullsEqual bool) (changed bool, err error)
 }

@@ -27,11 +27,12 @@
 //  2. sql.Mover.Move sends the definitions and a snapshot to a sql.Receiver on the target's leader. Later entries of
 //     the log collect in a sql.spool, and are sent after the snapshot.
 //  3. sql.departure.trySwitch locks the database, sends the rest, and commits the move with one entry of the home
-//     shard's log. The topology learns of it afterwards, and the original is dropped.
+//     shard's log. The topology records the move afterwards, and the original is dropped.
 //
 // # Invariants
 //
-//  1. The node's own tables are only read; lost.go marks their directory as outdated. The home shard starts as a copy of it.
+//  1. The node's own tables are only read; lost.go marks their directory as outdated. The home shard starts as a copy of that
+//     directory.
 //  2. A Raft group is bootstrapped only once. Its Bootstrap names the node and the disk to use, and that node records the bootstrap
 //     on the disk beforehand (bootstrap.go).
 //  3. A replica is deleted in only three cases: a committed configuration excludes it, it never joined its group, or no client can
@@ -43,6 +44,6 @@
 //	cluster.dir/mysql.json           the consent, and the last known patterns and groups
 //	cluster.mysql_dir/disk.json      the disk's identity, and the groups that it has bootstrapped
 //	cluster.mysql_dir/probe          written to notice a hung disk (watchdog.go)
-//	cluster.mysql_dir/shard-N-GROUP  a replica; with the suffix .lost, the entries that its recovery has given up;
+//	cluster.mysql_dir/shard-N-GROUP  a replica; with the suffix .lost, the entries that its recovery has discarded;
 //	                                 with .kept, the directories that it set aside before it left the node
 package sqlcluster

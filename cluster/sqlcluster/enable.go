@@ -72,7 +72,7 @@ func checkTables(dir *datadir.Dir) error {
 	return fmt.Errorf("a cluster replicates only InnoDB tables; convert these first:%s", text.String())
 }
 
-// checkRoom returns an error unless the replicas' folder can take a copy of the node's own data directory.
+// checkRoom returns an error unless the replicas' folder has room for a copy of the node's own data directory.
 func (n *Node) checkRoom() error {
 	if _, err := openDisk(n.config.ReplicaDir); err != nil {
 		return err
@@ -176,7 +176,7 @@ func (n *Node) offerTables(ctx context.Context, s *topology.State, o *Order) (no
 	if o.Replicas != 0 {
 		change.Enable.Replicas = o.Replicas
 	}
-	if err := s.Clone().ChangeMySQL(change); err != nil { // the voters check it too, but are not trusted yet
+	if err := s.Clone().ChangeMySQL(change); err != nil { // the voters make the same check, but this node does not trust them yet
 		return "", err
 	}
 	if former != nil {

@@ -102,7 +102,7 @@ func Open(c Config) (*Node, error) {
 
 func (n *Node) consentPath() string { return filepath.Join(n.config.Dir, consentFile) }
 
-// Attach gives the Node its membership. Only Changed, LedShards and Released may be called before it.
+// Attach gives the Node its membership. Only Changed, LedShards and Released may be called before Attach.
 func (n *Node) Attach(m *member.Node) { n.member.Store(m) }
 
 // Start serves MySQL: the cluster's tables if the node takes part, and otherwise its own.
@@ -193,7 +193,8 @@ func (n *Node) refuseClients() error {
 	return errors.Join(err, n.membership.Swap(nil).close())
 }
 
-// remember stores what a later cluster needs to take over this cluster's shards. The caller holds n.changing.
+// remember stores the information that a later cluster needs in order to take over this cluster's shards. The caller
+// holds n.changing.
 func (n *Node) remember(m *topology.MySQL) error {
 	known := &topology.MySQL{SpreadShards: m.SpreadShards, FoldNames: m.FoldNames, Patterns: m.Patterns, AtHome: m.AtHome}
 	for _, s := range m.Shards {
@@ -247,7 +248,7 @@ func (n *Node) isStarted() bool {
 	}
 }
 
-// Resign hands over the shards that this node leads, before it stops.
+// Resign hands over the shards that this node leads, before the node stops.
 func (n *Node) Resign(ctx context.Context) {
 	if t := n.membership.Load(); t != nil {
 		t.resign(ctx)

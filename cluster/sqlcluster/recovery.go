@@ -17,7 +17,7 @@ import (
 const recoveryWaitMax = 2 * time.Minute
 
 // recoverShards removes nodes that are permanently lost. Each shard that thereby loses its majority restarts from its
-// most up-to-date replica. Without Order.Force it only describes what it would do.
+// most up-to-date replica. Without Order.Force, recoverShards only describes what it would do.
 func (n *Node) recoverShards(ctx context.Context, o *Order) (note string, err error) {
 	m := n.member.Load()
 	if err := m.Refresh(ctx); err != nil {
@@ -132,7 +132,7 @@ func describeRecovery(survivor topology.Survivor, replicas []ReplicaStatus) stri
 }
 
 // planRecovery finds the shards that can never elect a leader again. It assumes that a voter that is down will return,
-// unless the voter is listed in gone.
+// unless the voter is listed in `gone`.
 func planRecovery(s *topology.State, reports map[route.NodeID]*NodeReport, gone []route.NodeID) (plan []topology.Survivor) {
 	stays := func(id route.NodeID) bool { return s.Member(id) != nil && !slices.Contains(gone, id) }
 	for _, shard := range s.MySQL.Shards {

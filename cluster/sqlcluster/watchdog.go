@@ -13,7 +13,7 @@ const (
 	probeFile     = "probe"
 	probeInterval = 2 * time.Second
 	// stallChecks is how many consecutive checks, one per second, must find a write unfinished before the disk counts
-	// as hung. A deadline would also expire when the whole process is paused; a count does not.
+	// as hung. Counting checks avoids the false alarm that a deadline would raise when the whole process is paused.
 	stallChecks = 10
 )
 

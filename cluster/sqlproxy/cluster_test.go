@@ -142,7 +142,7 @@ func (c *testCluster) cut(node route.NodeID) {
 	c.pipes[node] = nil
 }
 
-// cutAfter breaks the streams to a node once it has run a statement, before the reply is sent.
+// cutAfter breaks the streams to a node once that node has run a statement, but before the reply is sent.
 func (c *testCluster) cutAfter(node route.NodeID, statement string) {
 	var once sync.Once
 	c.mu.Lock()

@@ -100,7 +100,8 @@ func (d startedStream) Start(acknowledged func(disk.LogPosition)) <-chan struct{
 	return d.Stream.Start(acknowledged)
 }
 
-// A statement is a prepared statement at the front. Each link prepares it again at its first execution.
+// A statement is a prepared statement at the front. It is prepared again on each link, the first time that it is
+// executed there.
 type statement struct {
 	session    *session
 	id         uint32

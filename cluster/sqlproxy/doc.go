@@ -1,8 +1,8 @@
 // Package sqlproxy lets any node of a cluster serve any MySQL client.
 //
 // wire/mysql does TLS, the login and the protocol on the node that a client connects to, which is called the front.
-// This package implements its Engine and Session with a sql.Session on the leader of the shard that each statement
-// belongs to, or on the nearest replica for the read port. The leader may be the same node.
+// This package implements mysql.Engine and mysql.Session. Each statement runs in a sql.Session on the leader of the
+// statement's shard or, for the read port, on the nearest replica. The leader may be the same node.
 //
 //	client - wire/mysql - session - link ---------------------------- hosted - sql.Session
 //	                                    \- remote - stream - serveSession -/
@@ -34,17 +34,17 @@
 //
 // # Accounts and SET GLOBAL
 //
-// Accounts and global variables belong to the home shard. After a change its leader tells the leaders of the other
-// shards to fetch the state and to replicate it; they also fetch it when they are elected, and every few seconds. Since
-// a leader fetches and proposes under one lock and in one term, the copies need no version numbers.
+// Accounts and global variables belong to the home shard. After a change, the home shard's leader tells the leaders of
+// the other shards to fetch the state and to replicate it; they also fetch it when they are elected, and every few
+// seconds. Since a leader fetches and proposes under one lock and in one term, the copies need no version numbers.
 //
 // # The path of a statement
 //
 //  1. In a cluster, mysql.conn.query calls sqlproxy.session.Run. The session has a link to a sqlproxy.hosted session on
 //     its shard's leader: a direct call on the same node, or else frames on a stream (sqlproxy.remote.do).
 //  2. sql.Route.admit finds the databases in the AST. If they are in another shard, the statement ends before it has
-//     done anything, and the front repeats it there. Before anything that must not be repeated, the leader tells the
-//     front (sql.Router).
+//     done anything, and the front repeats it there. The leader notifies the front (sql.Router) before doing anything
+//     that must not be repeated.
 //  3. The reply carries the changes of the session's sql.Image. When a link fails, sqlproxy.session.lose decides
 //     between repeating the statement from that image, error 1213 and closing the connection.
 //

@@ -122,7 +122,7 @@ func (s *session) doWith(q request, p *statement, out results.Output) (*reply, e
 	}
 }
 
-// endDetour lets a session return to the nearest replica once it has no state that the switch would lose.
+// endDetour lets a session return to the nearest replica once switching would lose no session state.
 func (s *session) endDetour() {
 	if !s.returnAt.IsZero() && s.state.Transaction == sql.NoTransaction && !s.state.Pinned && time.Now().After(s.returnAt) {
 		s.returnAt = time.Time{}

@@ -53,7 +53,8 @@ func (n *node) holdAlters() (release func()) {
 	return func() { close(held) }
 }
 
-// begin runs a statement on the leader until it waits for a replica. It returns the connection, and the outcome.
+// begin starts a statement on the leader, and returns once the statement is waiting for a replica. The results are the
+// connection and the outcome.
 func (c *cluster) begin(statement string) (id string, outcome <-chan error) {
 	k, done := c.connect(c.leader(), false), make(chan error, 1)
 	id = k.run("SELECT CONNECTION_ID()")

@@ -19,7 +19,7 @@ const (
 	createLeaf = "CREATE TABLE leaf (v INT, up INT, KEY (up), CONSTRAINT k FOREIGN KEY (up) REFERENCES middle (id))"
 )
 
-// If DDL removes a foreign key, a change that the key used to forbid must not be logged before that DDL.
+// If DDL removes a foreign key, a change that the key previously forbade must not be logged before that DDL.
 func TestParentsWaitForDDLOnTheirChildren(t *testing.T) {
 	simulate(t, 1, func(c *cluster) {
 		c.run(family + createLeaf + "; INSERT top VALUES (1, 1), (2, 2)")
@@ -83,8 +83,8 @@ var (
 	}
 )
 
-// A follower must reproduce the result of anything that concurrent sessions commit on the leader, whether or not it
-// prepares DDL ahead of the log.
+// A follower must reproduce the result of anything that concurrent sessions commit on the leader, whether or not the
+// follower prepares DDL ahead of the log.
 func TestConcurrentChangesAndDDL(t *testing.T) {
 	seed, placeholder := testenv.Seed(t), regexp.MustCompile(`\?`)
 	simulateBoth(t, 3, func(c *cluster) {

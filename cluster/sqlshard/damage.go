@@ -7,7 +7,7 @@ import (
 
 var errBadTable = errors.New("this replica cannot read a table; run `panda cluster slots --check`. If no replica can read the table, drop it first")
 
-// damage is what is known to be wrong with an open directory. The replica continues, since it may have the only good
+// damage records the known corruption in an open directory. The replica continues, since it may have the only good
 // copy of other tables, but it gives up leadership. A comparison then decides whether a copy replaces the replica.
 type damage struct {
 	// badPage stays set, because a comparison reads neither secondary indexes nor the files of cached pages.

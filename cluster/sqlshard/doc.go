@@ -3,7 +3,7 @@
 // A Shard is one node's replica: a folder with the data directory and the Raft log. The node's cluster code opens it,
 // tells its Group where the replicas should be, and connects sessions to its Server. The work is divided like this:
 //
-//	cluster/consensus        agrees on the log, elects, and asks for copies
+//	cluster/consensus        agrees on the log, elects leaders, and asks for copies
 //	sqlshard                 opens and replaces the directory, copies files, compares replicas
 //	sql.Replica              leader terms, the lease in statements, DDL's marks, applying entries
 //	disk/binlog/replicated   entries, the binary log's files, checkpoints
@@ -33,7 +33,7 @@
 //
 // A copy is a datadir.Snapshot, which is a copy-on-write snapshot, together with the binary log up to the same point. No
 // changed ranges need to be sent again, so commits never wait for a copy. The target runs crash recovery on the copy, and
-// gets the later changes from the Raft log. The stream is a header in JSON with its length before it, the files' contents,
+// gets the later changes from the Raft log. The stream is a length-prefixed JSON header, the files' contents,
 // and a CRC-32C of both. The source verifies the checksums of InnoDB's pages on the way.
 //
 // # The path of a commit
@@ -42,14 +42,14 @@
 //  2. The leader executes as a single server does. At commit it proposes the batch's row events
 //     (consensus.Group.Propose) and waits for a majority of disks. Only then does it publish the pages. Followers apply
 //     the same entries later, and write identical binary logs. replicated.Log.Append is InnoDB's commit log here. The
-//     redo is not synced: it stores the entry's index, and sql.Replica.Apply repeats what a crash loses. Followers apply
-//     results instead of computing them. An entry also has the rows that foreign keys changed (binlog.Cascade) and the files
-//     that DDL stored (sql.definitionStep); only the rows of ALTER TABLE are converted on each replica, with the leader's
-//     settings, and checked against the leader's checksum. Followers do that work (sql.preparation) and wait for their
-//     readers (sql.leaderStatement.fence) before the entry is proposed, so the ordered log has no slow step. A follower
-//     halts if an entry conflicts with its rows (sql.DisputeError), and is replaced only if a majority or the operator says
-//     so. DDL runs before it is proposed, under a replicated.Mark; a replica whose marked work is never committed undoes it
-//     or is replaced by a copy.
+//     redo is not synced: it stores the entry's index, and sql.Replica.Apply reapplies any entries whose changes are lost in
+//     a crash. Followers apply results instead of computing them. An entry also has the rows that foreign keys changed
+//     (binlog.Cascade) and the files that DDL stored (sql.definitionStep); only the rows of ALTER TABLE are converted on
+//     each replica, with the leader's settings, and checked against the leader's checksum. Followers do that work
+//     (sql.preparation) and wait for their readers (sql.leaderStatement.fence) before the entry is proposed, so the ordered
+//     log has no slow step. A follower halts if an entry conflicts with its rows (sql.DisputeError), and is replaced only if
+//     a majority or the operator says so. DDL runs before it is proposed, under a replicated.Mark; if the marked work is
+//     never committed, the replica undoes it or is replaced by a copy.
 //  3. A statement needs the leader's lease (consensus.Group.Confirm). A leader that loses its term rolls everything
 //     back, and the proxy rebuilds idle sessions on the next one.
 //

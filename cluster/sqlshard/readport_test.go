@@ -8,7 +8,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/results"
 )
 
-// These commands have no AST when they begin. They must wait for the replica like statements.
+// These commands have no AST when they begin. Like statements, they must wait for the replica.
 func TestFollowerPreparesAndListsFields(t *testing.T) {
 	simulate(t, 2, func(c *cluster) {
 		c.run(accounts)
@@ -24,7 +24,8 @@ func TestFollowerPreparesAndListsFields(t *testing.T) {
 	})
 }
 
-// The leader is cut off with DDL that the log may lack, and ends the statements that could see it.
+// The leader is partitioned after running DDL that may be missing from the log. It ends the statements that could see
+// that DDL.
 func TestReaderOfADeposedLeaderIsNotToldOfAKill(t *testing.T) {
 	simulate(t, 3, func(c *cluster) {
 		c.run(accounts)
@@ -38,7 +39,7 @@ func TestReaderOfADeposedLeaderIsNotToldOfAKill(t *testing.T) {
 			defer writer.close()
 			writer.try("CREATE TABLE d.other (v INT)")
 		}()
-		elapse(2 * time.Second) // the lease has ended, and the term has not
+		elapse(2 * time.Second) // the lease has expired, but the term continues
 		reader.refuses("SELECT * FROM d.t", errno.GetTemporaryErrmsg)
 		<-ended
 	})

@@ -216,7 +216,7 @@ func (s *Shard) Confirm(ctx context.Context) (term uint64, err error) {
 	return term, err
 }
 
-// ReadBarrier waits until this replica has applied all that was committed before the call.
+// ReadBarrier waits until this replica has applied every entry that was committed before the call.
 func (s *Shard) ReadBarrier(ctx context.Context) error {
 	s.readers.Add(1)
 	defer s.readers.Add(-1)

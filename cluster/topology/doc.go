@@ -16,8 +16,8 @@
 //
 // # Ownership
 //
-// One goroutine owns the Raft state machine and the file, and other goroutines send it calls. It calls
-// Config.Changed, which must not block.
+// One goroutine owns the Raft state machine and the file, and other goroutines send it calls. The owning goroutine
+// calls Config.Changed, which must not block.
 //
 // # Invariants
 //

@@ -164,8 +164,8 @@ func TestAgreement(t *testing.T) {
 	})
 }
 
-// TestLeaderLost checks that the other voters continue, immediately if one knows that the leader is dead, and that a
-// returning voter catches up.
+// TestLeaderLost checks that the other voters continue, and that a returning voter catches up. If one voter knows that
+// the leader is dead, they must continue immediately.
 func TestLeaderLost(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		n := newNetwork(t)

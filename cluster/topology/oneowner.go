@@ -109,8 +109,8 @@ func (s *State) updateWhole(f func(slot uint16, row []route.NodeID) []route.Node
 	}
 }
 
-// mayKeepIncomplete reports whether every node in Table is up, and is either complete or wanted by Target. An
-// incomplete replica must also not fill a row in which only the owner could make room.
+// mayKeepIncomplete reports whether every node in Table is up, and is either complete or wanted by Target. It returns
+// false if a slot's row is full and the owner is the only node that could be dropped from it.
 func (s *State) mayKeepIncomplete(complete []route.NodeID) bool {
 	lives := s.living()
 	for slot := range uint16(route.Slots) {

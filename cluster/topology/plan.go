@@ -147,7 +147,7 @@ func (s *State) Resign(id route.NodeID) {
 }
 
 // MarkUp records that a member is alive. The parameter `has` says whether the member still has its data, in memory or
-// in its data directory. vanished lists members whose processes are certainly gone. A vanished member without a log has
+// in its data directory. `vanished` lists members whose processes are certainly gone. A vanished member without a log has
 // lost its data, so no slot waits for it. If all replicas of a slot have lost their data in this way, the slot keeps
 // its owner, because the owner's snapshot, if any, is the most recent.
 func (s *State) MarkUp(id route.NodeID, generation int64, has bool, vanished ...route.NodeID) {

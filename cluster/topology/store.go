@@ -150,7 +150,7 @@ func (s *store) setCommit(state *pb.HardState) error {
 	return s.SetHardState(state)
 }
 
-// close persists what setCommit recorded and closes the file.
+// close persists the commit index that setCommit recorded, and closes the file.
 func (s *store) close() error {
 	var err error
 	if s.commitUnsaved {

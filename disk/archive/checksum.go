@@ -10,25 +10,25 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// The header has two numbers at checkAt. In a clean file they are cleanMark and the header's CRC. In a dirty file they
-// are the CRC of the rows that statements have added, and a CRC of that number, the header and dio.Boot. Those rows are
-// not synced, so their checksum must not apply after the host has restarted.
+// The header has two numbers at checkAt. In a clean file they are cleanMark and the header's CRC. In a dirty file, the
+// first is the CRC of the rows that statements have added, and the second is a CRC over the first number, the header
+// and dio.Boot. Those rows are not synced, so their checksum must not apply after the host has restarted.
 const cleanMark = 0x31524350 // PCR1
 
-// ErrRowsLost means that a file that was not closed lacks rows that a statement had written.
+// ErrRowsLost means that rows written by a statement are missing from a file that was not closed.
 var ErrRowsLost = fmt.Errorf("%w: its latest rows are missing or have a wrong checksum; restore the file, or keep the readable rows with REPAIR TABLE", ErrDamaged)
 
 func (h *header) check() (first, second uint32) {
 	return uint32(h.get(checkAt)), uint32(h.get(checkAt) >> 32)
 }
 
-// sum returns the CRC of the header, with two other numbers at checkAt.
+// sum returns the CRC of the header, computed with `first` and `second` in place of the numbers at checkAt.
 func (h header) sum(first, second uint32) uint32 {
 	h.put(checkAt, uint64(second)<<32|uint64(first))
 	return crc32.ChecksumIEEE(h[:])
 }
 
-// seal sets the numbers for a header that is about to be written.
+// seal sets the two numbers at checkAt in a header that is about to be written.
 func (h *header) seal() {
 	if h.put(checkAt, 0); h[dirtyAt] == 0 {
 		h.put(checkAt, uint64(h.sum(cleanMark, 0))<<32|cleanMark)

@@ -29,8 +29,8 @@ type Engine struct {
 	files map[string]*file
 }
 
-// New returns the engine of a data directory. write allows changes. boot is dio.Boot, or 0 for a file system that is not
-// the host's.
+// New returns the engine of a data directory. `write` allows changes. `boot` is dio.Boot, or 0 for a file system that
+// is not the host's.
 func New(folder dio.FS, write bool, boot uint32) *Engine {
 	return &Engine{disk: folder, write: write, boot: boot, files: map[string]*file{}}
 }

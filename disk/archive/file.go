@@ -22,13 +22,13 @@ type file struct {
 
 	mu        sync.Mutex
 	data      dio.File
-	header    *header // as it will be written
+	header    *header // the header as it will be written
 	size      int64
 	highest   uint64  // no row has a higher AUTO_INCREMENT value; the counter of a new table may be ahead of it
 	writer    *writer // nil: no stream is open
 	unflushed bool
-	opened    header // as it is on disk while a stream is open
-	added     uint32 // the CRC of the rows since then
+	opened    header // the header on disk while a stream is open
+	added     uint32 // the CRC of the rows added since that header was written
 	failed    error  // a write has failed; the file is recovered when it is next opened
 	row       []byte
 }
@@ -65,7 +65,7 @@ func (f *file) open(t *disk.Table) (err error) {
 	}
 	if err == nil && (f.header[dirtyAt] != 0 || f.header.hasChanged()) {
 		err = f.recover(t)
-	} else if err == nil && f.engine.write && f.header.get(checkpointAt) > uint64(f.size) { // rows that are added could not be read
+	} else if err == nil && f.engine.write && f.header.get(checkpointAt) > uint64(f.size) { // appended rows would be unreadable
 		err = fmt.Errorf("%w: the file is truncated; restore it, or save its readable rows with panda export", ErrDamaged)
 	}
 	if err != nil {
@@ -170,7 +170,7 @@ func (f *file) insert(t *disk.Table, values [][]byte) error {
 	last := f.highest
 	if i := counterColumn(t); i >= 0 {
 		n := counterValue(&t.Columns[i], values[i])
-		if n <= last && f.header.get(rowsAt) > 0 && len(t.Indexes) > 0 && t.Indexes[0].Unique { // the engine has no index to look it up in
+		if n <= last && f.header.get(rowsAt) > 0 && len(t.Indexes) > 0 && t.Indexes[0].Unique { // the engine has no index in which to look up the value
 			return errno.New(errno.DupKey, t.Name)
 		}
 		last = max(last, n)

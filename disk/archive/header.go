@@ -22,7 +22,7 @@ const (
 )
 
 var (
-	// ErrDamaged means that a .ARZ file is not what its header says.
+	// ErrDamaged means that a .ARZ file does not match its header.
 	ErrDamaged = errors.New("the archive is damaged")
 
 	errOldFormat = errors.New("the archive has the format of MySQL 5.0; convert it on that server (ALTER TABLE … ENGINE=MyISAM)")

@@ -70,7 +70,7 @@ func appendRow(dst []byte, t *disk.Table, values [][]byte) []byte {
 }
 
 // parseRow splits a row, given without its length prefix, into values. It reports whether the row matches the table's
-// definition. padded holds one buffer per column.
+// definition. `padded` holds one buffer per column.
 func parseRow(values, padded [][]byte, t *disk.Table, row []byte) bool {
 	bitmap := nullBytes(t)
 	if len(row) < bitmap {

@@ -21,7 +21,7 @@ const (
 
 var errChecksum = fmt.Errorf("%w: a checksum is wrong", ErrDamaged)
 
-// A tolerance says after which errors a reader still returns the content that precedes them.
+// A tolerance selects the errors that a reader tolerates. The reader still returns the content before such an error.
 type tolerance int
 
 const (

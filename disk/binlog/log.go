@@ -119,8 +119,8 @@ func (l *Log) Header() Header {
 	return Header{Timestamp: uint32(time.Now().Unix()), ServerID: l.options.Settings().ServerID}
 }
 
-// startFile creates the next file and stores its position. If first is set, the file signals a restart, so slaves drop
-// their temporary tables. A non-empty incident stops the slaves.
+// startFile creates the next file and stores its position. If `first` is set, the file signals a restart, so slaves
+// drop their temporary tables. A non-empty incident stops the slaves.
 func (l *Log) startFile(first bool, incident string, store func(disk.LogPosition) error) error {
 	head := l.FileHead(first)
 	if at := len(head); incident != "" {
@@ -277,8 +277,8 @@ func (l *Log) endBatch() {
 	l.batch, l.withIncident = l.batch[:0], false
 }
 
-// SyncPublished makes the published events durable. Commits do not wait for that. It then stores their end, so that
-// recovery notices the loss of events that no commit of InnoDB has followed.
+// SyncPublished makes the published events durable. Commits do not wait for the sync. SyncPublished then stores the
+// events' end position, so that recovery can detect their loss even if no InnoDB commit follows them.
 func (l *Log) SyncPublished() error {
 	end := l.files.End()
 	f, err := l.files.OpenFile(end.File, 0) // earlier files were synced when they ended

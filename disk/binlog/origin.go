@@ -16,7 +16,7 @@ const (
 	originUnlogged = "!"
 	// unloggedFolder is prefixed to the file name of the stored position once a server has run without the log.
 	unloggedFolder = "unlogged/"
-	// lostFolder is prefixed to it while an incident is due that the log has no room for.
+	// lostFolder is prefixed to that file name while an incident must be logged but the log has no room for it.
 	lostFolder = "lost/"
 )
 

@@ -15,11 +15,11 @@ import (
 type tailScan struct {
 	keep      uint64 // the end of the last group that stays
 	reached   uint64 // the end of the last complete group
-	discarded bool   // a group after keep has changes that the engine's recovery did not undo
+	discarded bool   // a group after the offset `keep` has changes that the engine's recovery did not undo
 }
 
 // recover truncates the last file to its committed groups, if it was not closed, and returns its name. If the log and
-// the tables disagree, incident is the message with which slaves must be stopped; otherwise it is empty.
+// the tables disagree, `incident` is the message that must stop the slaves; otherwise it is empty.
 func (l *Log) recover() (crashed, incident string, err error) {
 	files := l.files.List()
 	if len(files) == 0 {

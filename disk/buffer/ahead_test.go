@@ -7,7 +7,8 @@ import (
 	"time"
 )
 
-// A together is a source that blocks reads, starting at run aheadFrom, until readAheadMax reads are pending at once.
+// The type `together` is a source that blocks reads, starting at run aheadFrom, until readAheadMax reads are pending at
+// once.
 type together struct {
 	source
 	waiting atomic.Int32

@@ -34,7 +34,7 @@ type File struct {
 // are the same. It runs once, when the pages are read.
 type Check func(first uint32, raw, pages [][]byte, wrong []error)
 
-// Open registers a source with the buffer pool. If unpacks is set, pages have pageSize bytes in the file and check
+// Open registers a source with the buffer pool. If `unpacks` is set, pages have pageSize bytes in the file and `check`
 // decompresses them. File.Close closes the source, too.
 func (p *Pool) Open(name string, source Source, pageSize int, unpacks bool, check Check) (*File, error) {
 	size, err := source.Size()
@@ -207,8 +207,8 @@ type readRun struct {
 
 var runs = sync.Pool{New: func() any { return new(readRun) }}
 
-// reserve allocates frames for page no and for the uncached pages after it, up to the end of the run. The shard's
-// lock is held.
+// reserve allocates frames for page number `no` and for the uncached pages after it, up to the end of the run. The
+// shard's lock is held.
 func (r *readRun) reserve(f *File, t *shard, no uint32, run int) error {
 	r.pages = r.pages[:0]
 	end := min(no+1, f.Pages())

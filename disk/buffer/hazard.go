@@ -11,7 +11,7 @@ const hazardCount = 64
 type hazardSlot struct {
 	page     atomic.Pointer[Page]
 	requests uint64        // requests served without a pin; only the slot's holder uses this field
-	reported atomic.Uint64 // the value of requests when Stats last held the slot
+	reported atomic.Uint64 // the value of `requests` when Stats last held the slot
 	_        [104]byte
 }
 
@@ -33,7 +33,7 @@ type Reader struct {
 	file   *File
 	slot   *hazardSlot
 	owns   bool  // slot holds this reader's page
-	pinned *Page // used instead of the slot, if that is taken or the page had to be searched for
+	pinned *Page // used instead of the slot, if the slot is taken or the page had to be searched for
 }
 
 // NewReader returns a Reader of the file. Readers that run at the same time should have different numbers.

@@ -77,5 +77,5 @@ func isCasePair(id uint16, a, b rune) bool {
 	return max(a, b) < 0x10000 && weights[a] == weights[b] || a == ohmSign || a == angstromSign
 }
 
-// These signs have a lower case, although they sort apart from it.
+// These signs have lower-case forms, but do not sort with those forms.
 const ohmSign, angstromSign = 0x2126, 0x212b

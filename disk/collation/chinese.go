@@ -30,7 +30,7 @@ const (
 // A chinese character set consists of ASCII and two-byte codes.
 type chinese struct {
 	lead    byte // lowest first byte of a two-byte code
-	high    byte // the second byte is below 0x7f, or at least this
+	high    byte // the second byte is below 0x7f, or is at least this value
 	runes   []uint16
 	places  []uint16 // sort positions; nil: codes sort by their value
 	codes   map[rune]uint16

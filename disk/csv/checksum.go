@@ -42,12 +42,12 @@ func (p *prefix) extendTo(f io.ReaderAt, end int64) error {
 	return nil
 }
 
-// checksums say how a .CSV file must begin. They are stored as they are, in little-endian order.
+// checksums describes the expected prefix of a .CSV file. The struct is stored verbatim, in little-endian order.
 type checksums struct {
 	Synced      prefix // survives a power failure
 	Written     prefix // survives the process
 	Boot        uint32 // the dio.Boot in which Written applies
-	Next        prefix // the whole of a synced file that may have replaced this one
+	Next        prefix // covers the whole of a synced file that may have replaced the current file
 	IsReplacing bool
 }
 
@@ -77,8 +77,9 @@ func (c *checksums) match(f io.ReaderAt, size int64, boot uint32) (prefix, error
 	return prefix{}, ErrMismatch
 }
 
-// load verifies the file that was just opened, and finds the end of its rows. damage is ErrMismatch, ErrTruncated or nil.
-// With mayDefer, it leaves a large file to verifyDeferred.
+// load verifies the file that was just opened, and finds the end of its rows. `damage` is ErrMismatch, ErrTruncated or
+// nil.
+// With mayDefer, load leaves a large file to verifyDeferred.
 func (t *table) load(mayDefer bool) (damage, err error) {
 	size, err := t.file.Size()
 	if err != nil {
@@ -118,7 +119,8 @@ func (t *table) isLog() bool {
 	return t.definition.Path == "mysql/general_log" || t.definition.Path == "mysql/slow_log"
 }
 
-// verifyDeferred reads the file if load has not. The table's lock must not be held, so that inserts go on meanwhile.
+// verifyDeferred verifies the file if load has deferred the verification. The table's lock must not be held, so that
+// inserts go on meanwhile.
 func (t *table) verifyDeferred() error {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -181,7 +183,8 @@ func (t *table) refuse(damage error) error {
 	return nil
 }
 
-// saveState writes the .CSM file of a table in use. next is a file that is about to replace the table's, or nil.
+// saveState writes the .CSM file of a table in use. `next` describes the file that is about to replace the table's .CSV
+// file, or is nil.
 func (t *table) saveState(next *prefix, durably bool) error {
 	sums := &checksums{Synced: t.synced, Written: t.content, Boot: t.engine.boot, IsReplacing: next != nil}
 	if next != nil {
@@ -219,7 +222,7 @@ func (t *table) Protect() error {
 		return err
 	}
 	if size, err := t.file.Size(); err == nil && size == t.content.Size {
-		_ = t.seal() // the rows are right without it, also on a full disk
+		_ = t.seal() // the rows stay valid if this fails, for example on a full disk
 	}
 	return nil
 }

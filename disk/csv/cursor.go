@@ -20,7 +20,7 @@ type lines struct {
 	start  int64  // file offset of buffer
 
 	read prefix
-	want *prefix // what read must be at the end; nil: unknown
+	want *prefix // the expected value of `read` at the end of the scan; nil: unknown
 }
 
 // readBytes is the size of one read.
@@ -75,7 +75,7 @@ type cursor struct {
 // Scan starts a full table scan. CSV tables have no indexes.
 func (t *table) Scan(s *disk.Scan) (disk.Cursor, error) { return t.scan(s, nil) }
 
-// A past is a view of a table without the rows that were added later.
+// The type `past` is a view of a table without the rows that were added later.
 type past struct {
 	*table
 	of   *file
@@ -145,7 +145,7 @@ func (c *cursor) Next() (*disk.Row, error) {
 	}
 }
 
-// line returns the line of the next existing row. at is its offset, or negative for an updated row.
+// line returns the line of the next existing row. `at` is its offset, or negative for an updated row.
 func (c *cursor) line() (line []byte, at int64, err error) {
 	for c.taken < len(c.changed) {
 		c.taken++

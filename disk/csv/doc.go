@@ -28,7 +28,7 @@
 //
 // # Invariants
 //
-//  1. A scan reads the file that it opened to its end, whatever happens to the table meanwhile.
+//  1. A scan reads to the end of the file that it opened, whatever happens to the table meanwhile.
 //  2. Inserts append to the file. Updates and deletes are held in memory until the statement ends.
 //     Then a new file, which begins with the updated rows, atomically replaces the old one.
 //  3. Whenever a crash occurs, the file's prefix matches the saved checksums.

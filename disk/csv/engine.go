@@ -23,8 +23,9 @@ type Engine struct {
 	damaged func(error) // receives the error of each skipped line; nil: no line is skipped
 }
 
-// New returns the engine of a data directory. write allows changes. Unreadable lines are reported to damaged and
-// skipped; if damaged is nil, they are errors. boot is dio.Boot, or 0 for a file system that is not the host's.
+// New returns the engine of a data directory. `write` allows changes. Unreadable lines are reported to the callback
+// `damaged` and skipped; if it is nil, they are errors. `boot` is dio.Boot, or 0 for a file system that is not the
+// host's.
 func New(folder dio.FS, write bool, boot uint32, damaged func(error)) *Engine {
 	return &Engine{folder, write, boot, damaged}
 }
@@ -36,7 +37,7 @@ func (e *Engine) Create(t *disk.Table, _ *disk.Details) error {
 		return err
 	}
 	size, err := f.Size()
-	if err == nil { // first, since every file matches the checksums of an empty one
+	if err == nil { // write the .CSM file first, since every file matches the checksums of an empty file
 		err = writeMeta(e.disk, t.Path, meta{closed: true, sums: &checksums{}}, size > 0)
 	}
 	if err == nil {

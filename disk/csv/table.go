@@ -22,17 +22,17 @@ type table struct {
 	mu       sync.RWMutex
 	file     *file  // nil until it is first needed
 	content  prefix // the file up to the end of its last line
-	synced   prefix // of a table in use
+	synced   prefix // the synced part of the file, while the table is in use
 	count    int64
 	used     bool           // the in-use flag is set in the .CSM
 	isSealed bool           // the .CSM has the checksum of the whole file
 	changed  [][]byte       // lines of updated rows, which will begin the next file; nil for a row that was then deleted
 	gone     map[int64]bool // offsets of the lines that the next file omits
-	refusal  error          // of a file with a wrong checksum, which is not read again for each statement
+	refusal  error          // the cached error for a wrong checksum, so that each statement does not read the file again
 	closed   bool
 
-	saved        checksums // as a table in use has last written them
-	isUnverified bool      // content is what the .CSM file says, and the file may differ
+	saved        checksums // the checksums last written while the table is in use
+	isUnverified bool      // `content` comes from the .CSM file, and the .CSV file may differ
 }
 
 // A file is an open .CSV file, which cursors may still be reading.
@@ -154,7 +154,7 @@ func (t *table) begin() error {
 		}
 	}
 	if err == nil {
-		err = t.file.Sync() // the program that wrote it may not have
+		err = t.file.Sync() // the program that wrote the file may not have synced it
 	}
 	if err == nil {
 		t.synced = t.content
@@ -197,7 +197,7 @@ func (t *table) endStatement(hasChanged bool) error {
 		}
 	}
 	if t.used {
-		_ = t.saveState(nil, false) // the file still begins as the previous checksums say
+		_ = t.saveState(nil, false) // the file's prefix still matches the previous checksums
 	}
 	return nil
 }
@@ -241,7 +241,7 @@ func (t *table) renew() error {
 		return err
 	}
 	next, err := t.write(f)
-	if errors.Is(err, ErrMismatch) { // the new file would give the damage a right checksum
+	if errors.Is(err, ErrMismatch) { // the new file would give the damaged data a valid checksum
 		err = t.refuse(err)
 		t.refusal, t.changed, t.gone = err, nil, nil
 	}

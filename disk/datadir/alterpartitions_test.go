@@ -86,8 +86,8 @@ var partitionChanges = []struct {
 	{empty: []string{"a", "c"}, want: "a b c: a=false b=true c=false"},
 }
 
-// eachPartitionFault repeats a change of partitions, with a fault at each disk call in turn. The callback inject sets
-// up the fault, and check receives the result of the change.
+// eachPartitionFault repeats a change of partitions, with a fault at each disk call in turn. The callback `inject` sets
+// up the fault, and `check` receives the result of the change.
 func eachPartitionFault(t *testing.T, inject func(m *diotest.FS, call int), check func(name string, m *diotest.FS, d *Dir, call int, allowed []string)) {
 	for _, engine := range []string{"InnoDB", "MyISAM"} {
 		for i, change := range partitionChanges {

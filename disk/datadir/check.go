@@ -24,7 +24,7 @@ type Checker struct {
 	progress func(bytes int64)
 }
 
-// NewChecker returns a Checker that calls progress with the bytes of files that it has verified.
+// NewChecker returns a Checker that calls `progress` with the number of file bytes that it has verified.
 func (d *Dir) NewChecker(progress func(bytes int64)) (*Checker, error) {
 	e, err := d.innodb()
 	if err != nil {
@@ -72,12 +72,12 @@ func (d *Dir) FileBytes(in func(tablePath string) bool) (total int64) {
 	return total
 }
 
-// CheckTable calls damaged with everything that is wrong with a table's files, and returns its number of rows.
+// CheckTable calls `damaged` with everything that is wrong with a table's files, and returns its number of rows.
 func (c *Checker) CheckTable(t *disk.Table, damaged func(error)) (rows int64) {
 	parts, err := c.dir.storedParts(t)
 	if err != nil {
 		damaged(err)
-	} else if len(t.Partitions) > 0 && !c.dir.exists(t.Path+".par") && t.Kind() == disk.PartitionEngine { // InnoDB's own partitions of 5.7 have no such file
+	} else if len(t.Partitions) > 0 && !c.dir.exists(t.Path+".par") && t.Kind() == disk.PartitionEngine { // MySQL 5.7's native InnoDB partitions have no .par file
 		damaged(fmt.Errorf("%s.par: %w", t.Path, errNoPartitionList))
 	} else if len(t.Partitions) > 0 {
 		if err := c.dir.checkPartitionList(t.Path); err != nil {
@@ -104,7 +104,7 @@ func (c *Checker) CheckTable(t *disk.Table, damaged func(error)) (rows int64) {
 	return rows
 }
 
-// CheckTriggers calls damaged if a table's .TRG file is damaged or missing. It returns the missing .TRN files, which
+// CheckTriggers calls `damaged` if a table's .TRG file is damaged or missing. It returns the missing .TRN files, which
 // Audit writes again.
 func (c *Checker) CheckTriggers(n Name, damaged func(error)) (missing []string) {
 	triggers, err := c.dir.Triggers(n)

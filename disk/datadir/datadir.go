@@ -34,8 +34,8 @@ type Dir struct {
 	running      error // set if a running server has locked the directory
 	singleSchema bool  // the tables are in the directory itself
 
-	descriptors *descriptorCache     // disk, as its concrete type
-	snapshots   *snapshotFS          // the file system that descriptors wraps
+	descriptors *descriptorCache     // Dir.disk, as its concrete type
+	snapshots   *snapshotFS          // the file system that Dir.descriptors wraps
 	inventory   *inventory.Inventory // nil without Options.Inventory
 
 	syncKeepsName bool                   // the result of the function syncKeepsName

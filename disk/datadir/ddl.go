@@ -208,7 +208,7 @@ func (d *Dir) Drop(t *disk.Table) error {
 	return d.removeIfExists(t.Path + ".frm")
 }
 
-// Rename renames a table, which must not be open. to has the new schema and name. See CheckNoOrphan.
+// Rename renames a table, which must not be open. `to` has the new schema and name. See CheckNoOrphan.
 func (d *Dir) Rename(t, to *disk.Table) error {
 	to.Path = PathOf(to.Schema, to.Name)
 	if err := d.CheckNewName(t, to.Name); err != nil {
@@ -241,8 +241,8 @@ func (d *Dir) lockForDDL(t *disk.Table, waitFor ...*disk.Table) (release func(),
 	return func() {}, nil
 }
 
-// Replace drops the table old and gives its name to the table `by`, as the last step of ALTER TABLE. A crash leaves one
-// or the other. Neither may be open.
+// Replace drops the table `old` and gives its name to the table `by`, as the last step of ALTER TABLE. A crash leaves
+// one or the other. Neither may be open.
 func (d *Dir) Replace(old, by *disk.Table) error {
 	if len(old.Partitions) > 0 && len(by.Partitions) > 0 {
 		return d.applyPartitionDDL(intentReplaceParts, old.Path, by.Path)

@@ -13,7 +13,7 @@
 //   - open.go, mergetable.go: opening tables; package partitioned joins the parts of partitioned and MERGE tables
 //   - descriptors.go: the cache of open file descriptors
 //   - snapshot.go, snapshotfs.go: copy-on-write snapshots of all files, for backups
-//   - snapshotcheck.go, snapshotwhole.go: the damage at which a backup fails
+//   - snapshotcheck.go, snapshotwhole.go: the damage that makes a backup fail
 //   - package inventory: the changes that other programs make to the files after a backup
 //   - check.go: offline verification and repair
 //   - damagedtable.go, protect.go: repairs in a server, and checksums for files that other programs wrote
@@ -23,11 +23,11 @@
 //
 // # Crash-safe DDL
 //
-// An operation on an InnoDB table, or a rename, leaves a marker file beside the table while it runs (pending.go). One on a
-// partitioned table, or the replacement of a table of another engine, is recorded in a small log file. When
-// the directory is next opened for writing, an interrupted operation is completed or undone and leftover
-// files are removed. CREATE TABLE for another engine writes the .frm file under a temporary name first, which shows that
-// the data files are leftovers.
+// An operation on an InnoDB table, or a rename, leaves a marker file beside the table while it runs (pending.go). An
+// operation on a partitioned table, or the replacement of a table of another engine, is recorded in a small log file.
+// When the directory is next opened for writing, an interrupted operation is completed or undone and leftover files are
+// removed. CREATE TABLE for another engine writes the .frm file under a temporary name first. After a crash, that name
+// shows that the data files are leftovers.
 //
 // # Invariants
 //

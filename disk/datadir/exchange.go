@@ -17,10 +17,10 @@ import (
 
 // exchangeLogFile records the replacement of one table by another when either is not InnoDB. That takes two steps:
 // the old table is dropped, then the new one is renamed. The file exists from before the first step until after the
-// last, and startup completes what it describes.
+// last, and startup completes the exchange that it describes.
 const exchangeLogFile = "panda-exchange"
 
-// exchangeTables replaces the table old with the table `by`. Both are closed, and therefore flushed.
+// exchangeTables replaces the table `old` with the table `by`. Both are closed, and therefore flushed.
 func (d *Dir) exchangeTables(old, by *disk.Table) error {
 	if err := d.writeAtomically(exchangeLogFile, fmt.Appendf(nil, "%s\n%s\n%s\n%s\n", old.Path, by.Path, kindOf(old), kindOf(by))); err != nil {
 		return err

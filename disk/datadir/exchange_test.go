@@ -306,7 +306,7 @@ func TestMarkedBeforeChanged(t *testing.T) {
 	}
 }
 
-// A locked is a disk with folders that only another user can read, such as lost+found.
+// The type `locked` is a disk with folders that only another user can read, such as lost+found.
 type locked struct{ dio.FS }
 
 func (l locked) List(folder string) ([]fs.FileInfo, error) {

@@ -54,7 +54,7 @@ func (d *Dir) readMergeList(t *disk.Table) (paths []string, u frm.Union, err err
 		return nil, u, err
 	}
 	hasChecksum, err := frm.CheckUnion(data)
-	if !hasChecksum && !frm.IsUnion(data) { // MySQL writes an empty file for UNION=(), but with a .frm file of its own
+	if !hasChecksum && !frm.IsUnion(data) { // MySQL writes an empty file for UNION=(), but its .frm files have no checksum
 		if definition, _ := d.readFile(t.Path + ".frm"); frm.HasChecksum(definition) {
 			err = frm.ErrNoUnion
 		}
@@ -96,7 +96,7 @@ func (d *Dir) openMergeTable(t *disk.Table) (disk.OpenTable, error) {
 			broken := errors.Join(fmt.Errorf("%s: %w: %s", t, ErrBadMergeTable, at), err)
 			return partitioned.NewUnusable(t, &u, broken), nil
 		}
-		// A part that was not closed properly must be repaired by its own definition, which may have more keys.
+		// A part that was not closed properly must be repaired using its own definition, which may have more keys.
 		if rows, err := d.myisam.Open(part); err == nil {
 			rows.Close()
 		}

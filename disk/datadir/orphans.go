@@ -38,7 +38,8 @@ func (o Orphan) Unwrap() error { return frm.ErrDamaged }
 
 const systemTablespace = "ibdata1"
 
-// storageExtensions are those of the files that only a table can have. SELECT … INTO OUTFILE may have written a .CSV file.
+// storageExtensions are the extensions of the files that only a table can have. SELECT … INTO OUTFILE may have written a
+// .CSV file.
 var storageExtensions = []string{".ibd", ".MYD", ".MYI", ".CSM", ".ARZ", mergeExtension, ".par"}
 
 // partName matches the file name of a table or a partition, without the extension. It leaves out the temporary tables of
@@ -151,7 +152,7 @@ func (d *Dir) hasContent(name string) bool {
 // IsOrphan reports whether anything is left of a table that has no .frm file. It lists the database only for a name that an
 // earlier search has found, so it may miss partitions that have also lost their .par file.
 func (d *Dir) IsOrphan(n Name) bool {
-	if d.exists(n.Path+".frm") || d.checkNoUnfinishedDDL(&disk.Table{Path: n.Path}) != nil { // the DDL log has the rest of that table
+	if d.exists(n.Path+".frm") || d.checkNoUnfinishedDDL(&disk.Table{Path: n.Path}) != nil { // the DDL log accounts for that table's remaining files
 		return false
 	}
 	_, wasSeen := d.seenOrphans.Load(n.Path)
@@ -269,8 +270,8 @@ func (d *Dir) undoCreate(table string) error {
 	return d.removeIfExists(pending)
 }
 
-// Audit looks for lost files that no statement would report, and passes a message about each to warn. It writes
-// missing .TRN files again. A server calls it before its first statement.
+// Audit looks for lost files that no statement would report, and passes a message about each to the callback `warn`. It
+// writes missing .TRN files again. A server calls it before its first statement.
 func (d *Dir) Audit(warn func(string)) {
 	schemas, _ := d.SchemaNames() // Open has listed them
 	for _, o := range d.findOrphans(schemas, d.dictionary()) {

@@ -10,7 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// An ownerFS gives the files that root creates to the owner of the directory, whose server could not open them otherwise.
+// An ownerFS makes the directory's owner the owner of the files that root creates. Otherwise that user's server could
+// not open them.
 type ownerFS struct {
 	dio.FS
 	root     string

@@ -180,7 +180,7 @@ func (d *Dir) partitionExists(part *disk.Table) (bool, error) {
 	return err == nil && e.Has(part.Path), err
 }
 
-// eachPartition calls do for each listed partition that exists at a path, with its engine.
+// eachPartition calls `do` for each listed partition that exists at a path, with its engine.
 func (d *Dir) eachPartition(list []frm.Partition, at string, do func(e disk.Definer, part *disk.Table, p *frm.Partition) error) error {
 	_, name, _ := strings.Cut(at, "/")
 	for i := range list {

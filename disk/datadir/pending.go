@@ -15,7 +15,7 @@ import (
 )
 
 // An InnoDB table is defined in three places: its .ibd file, its .frm file, and the dictionary, which changes
-// atomically. While they may disagree, a marker file with this extension exists beside them, and settle makes them
+// atomically. While they may disagree, a marker file with this extension exists beside them, and Dir.settle makes them
 // agree after a crash or an error. Each operation needs three syncs:
 //
 //	CREATE            marker, .frm (sync), .ibd (sync), dictionary (sync)
@@ -98,7 +98,7 @@ func (d *Dir) isBeingCreated(table string) bool {
 
 func (d *Dir) createInnoDB(t *disk.Table, details *disk.Details, definition []byte) error {
 	if e, err := d.innodb(); err == nil && e.Has(t.Path) {
-		return e.Create(t, details) // this fails; with a marker, settle would drop the existing table
+		return e.Create(t, details) // Create fails here; if there were a marker, d.settle would drop the existing table
 	}
 	table := t.Path
 	return d.withMarker(table, "", nil, func(e *innodb.Engine) error {
@@ -129,7 +129,7 @@ func (d *Dir) dropInnoDB(t *disk.Table) error {
 	})
 }
 
-// renameInnoDB renames t to the name of the table `to`. If replace is set, that table exists and is dropped.
+// renameInnoDB renames t to the name of the table `to`. If `replace` is set, that table exists and is dropped.
 func (d *Dir) renameInnoDB(t, to *disk.Table, replace bool) error {
 	kind, waitFor := moveRename, []*disk.Table{t}
 	if replace {
@@ -166,7 +166,7 @@ func (d *Dir) renameFiles(engine disk.Definer, t, to *disk.Table) error {
 // finishFileMove completes an interrupted renameFiles if the first file was already moved. In either case it removes
 // the marker.
 func (d *Dir) finishFileMove(from, to string) error {
-	t, _ := frm.ReadTable(d.disk, from) // without it, the rename is complete
+	t, _ := frm.ReadTable(d.disk, from) // if the old .frm file is gone, the rename is complete
 	if t == nil || d.exists(to+".frm") || len(filesOfEngines[t.Kind()]) == 0 {
 		return d.endOperation(from)
 	}
@@ -198,8 +198,8 @@ func (d *Dir) finishMove(from, to string) error {
 	return err
 }
 
-// AlterInPlace gives a closed InnoDB table a new definition, which CanAlterInPlace must have accepted. build has the
-// new indexes, if there are any. Replacing the .frm file is the commit point.
+// AlterInPlace gives a closed InnoDB table a new definition, which CanAlterInPlace must have accepted. `build` has the new
+// indexes, if there are any. Replacing the .frm file is the commit point.
 func (d *Dir) AlterInPlace(old, now *disk.Table, build *IndexBuild) error {
 	definition, err := frm.AppendChecked(nil, now)
 	if err != nil {

@@ -39,7 +39,7 @@ func (d *Dir) protectDefinition(t *disk.Table) error {
 	if _, err := frm.ReadTable(d.disk, t.Path); err != nil {
 		return err
 	}
-	if t.Kind() == disk.Merge { // first, since a .frm file with a checksum rules out an empty list
+	if t.Kind() == disk.Merge { // the .MRG file comes first, since it must not be empty once the .frm file has a checksum
 		_, u, err := d.readMergeList(t)
 		if err != nil {
 			return err

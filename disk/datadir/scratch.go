@@ -20,7 +20,7 @@ type Scratch struct {
 	tables atomic.Uint64 // a counter for naming the tables' files
 }
 
-// scratchPrefix begins the paths of temporary tables, and only those.
+// scratchPrefix begins the paths of temporary tables. No other path has this prefix.
 const scratchPrefix = "/"
 
 // OpenScratch returns an empty Scratch whose large files go to a folder.

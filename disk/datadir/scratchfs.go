@@ -97,7 +97,7 @@ func (d *scratchFS) clear() {
 	clear(d.files)
 }
 
-// release gives up one use of a file, which may be nil. folder.mu is held.
+// release drops one reference to a file, which may be nil. folder.mu is held.
 func (f *scratchFile) release() {
 	if f == nil {
 		return

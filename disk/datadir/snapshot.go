@@ -17,7 +17,7 @@ import (
 )
 
 const (
-	preserveBytes = 64 << 10 // the unit of copy-on-write; its index takes 0.05 % of what is overwritten
+	preserveBytes = 64 << 10 // the unit of copy-on-write; its index takes 0.05 % of the overwritten bytes
 	readBytes     = 1 << 20  // the size of one read in Snapshot.Copy
 	heldFilesMax  = 64       // removed files that stay open for a snapshot; further ones are preserved whole
 	// reserveBytes is the disk space that is left to the tables. A snapshot fails instead of using it.
@@ -25,7 +25,7 @@ const (
 	spaceCheckBytes = 16 << 20
 )
 
-// ErrSnapshotOpen is returned by Dir.Snapshot while another one is open.
+// ErrSnapshotOpen is returned by Dir.Snapshot while another snapshot is open.
 var ErrSnapshotOpen = errors.New("another backup of the tables is running")
 
 // A Snapshot holds the files of a data directory as they would be if the server had been killed at one moment. The
@@ -66,7 +66,7 @@ func (d *Dir) Snapshot() (*Snapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	os.Remove(temporary.Name()) // otherwise the next start removes it, as it does any #sql file
+	os.Remove(temporary.Name()) // otherwise the next start removes it along with all other #sql files
 	s := &Snapshot{folder: folder, preserved: temporary, byName: map[string]*snapshotFile{}, buffer: dio.Aligned(preserveBytes)}
 	folder.gate.Lock()
 	defer folder.gate.Unlock()
@@ -137,7 +137,7 @@ func (s *Snapshot) Files() []SnapshotFile {
 	return list
 }
 
-// Copy passes the content of each of Files to write, in order. It may be called once.
+// Copy passes the content of each file to the callback `write`, in the order of Files. Copy may be called only once.
 func (s *Snapshot) Copy(write func(data []byte) error) error {
 	buffer := dio.Aligned(readBytes)
 	for _, f := range s.files {
@@ -186,7 +186,7 @@ func (s *Snapshot) open(f *snapshotFile) (dio.File, error) {
 	return s.folder.FS.Open(f.current, mode)
 }
 
-// overlay copies the preserved blocks into data, and marks the range as copied. The parameter read is the number of
+// overlay copies the preserved blocks into data, and marks the range as copied. The parameter `read` is the number of
 // bytes that were read from the file.
 func (s *Snapshot) overlay(f *snapshotFile, data []byte, offset int64, read int) error {
 	s.mu.Lock()

@@ -14,7 +14,7 @@ import (
 )
 
 // CopyChecked is like Copy, but fails before it writes a page that a PageCheck refuses. After ExpectWhole it also calls
-// write without data, while it reads ahead.
+// `write` with no data while it reads ahead.
 func (s *Snapshot) CopyChecked(write func(data []byte) error) error {
 	if err := s.whole.checkList(); err != nil {
 		return err
@@ -61,12 +61,13 @@ func (s *Snapshot) CopyChecked(write func(data []byte) error) error {
 // nothing reads it.
 type PageCheck struct {
 	definitions map[string]bool
-	myisam      map[string]*myisam.CopyCheck // by path, of the tables whose checksums are still to come
+	myisam      map[string]*myisam.CopyCheck // the tables whose checksums have not been read yet, by path
 	system      pageChecker
-	systemFiles int // that File was called for
+	systemFiles int // number of ibdata files passed to File so far
 }
 
-// NewPageCheck returns the PageCheck for the files of one snapshot. readHead reads the first bytes of one of them, if it can.
+// NewPageCheck returns the PageCheck for the files of one snapshot. readHead reads the first bytes of one of those
+// files, if it can.
 func NewPageCheck(files []SnapshotFile, readHead func(name string, head []byte)) *PageCheck {
 	c := &PageCheck{definitions: map[string]bool{}, myisam: map[string]*myisam.CopyCheck{}, system: pageChecker{system: true}}
 	seen := map[string]bool{}
@@ -111,7 +112,7 @@ func (c *PageCheck) File(name string) func(data []byte) error {
 	return func([]byte) error { return nil }
 }
 
-// tableOfTablespace returns the path of the table whose rows an .ibd file has, and "" for any other file.
+// tableOfTablespace returns the path of the table that is stored in an .ibd file, and "" for any other file.
 func tableOfTablespace(name string) string {
 	table, ok := strings.CutSuffix(name, ".ibd")
 	if !ok {

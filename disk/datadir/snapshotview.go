@@ -11,14 +11,14 @@ import (
 )
 
 // A snapshotView is a file system with the files of a Snapshot that have not been copied yet. It implements only the
-// methods that read, for one goroutine.
+// methods that read, and is not safe for concurrent use.
 type snapshotView struct {
 	dio.FS
 	snapshot *Snapshot
 	files    map[string]*snapshotFile
 	folders  map[string][]fs.FileInfo
 	alive    func() error
-	unheard  int   // bytes read since alive was called
+	unheard  int   // bytes read since `alive` was last called
 	failure  error // the first failure to read, which does not mean that the files are damaged
 }
 

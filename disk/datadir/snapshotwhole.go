@@ -15,10 +15,11 @@ import (
 	"github.com/pandabeardb/panda/disk/myisam"
 )
 
-// ErrIncomplete means that a Snapshot lacks a table's file, or the end of one.
+// ErrIncomplete means that a Snapshot lacks a table's file, or that such a file is truncated.
 var ErrIncomplete = errors.New("a file is missing or truncated")
 
-// filesOfEngines has the data files that a table or a partition needs, in the order of a rename. The InnoDB engine lists its own.
+// filesOfEngines has the data files that a table or a partition needs, in the order in which they are renamed. The
+// InnoDB engine lists its own files.
 var filesOfEngines = map[disk.EngineKind][]string{disk.MyISAM: {".MYD", ".MYI"}, disk.Archive: {".ARZ"}, disk.CSV: {".CSV"}, disk.Merge: {mergeExtension}}
 
 // A wholeCheck finds the files that a Snapshot lacks. The server itself may not notice, because it can still use an
@@ -83,7 +84,7 @@ func (c *wholeCheck) checkHead(name string, head []byte) error {
 	if c == nil {
 		return nil
 	}
-	if c.isDefined(tableOfTablespace(name)) && len(head) >= page.Size/16 { // a file grows before its header does
+	if c.isDefined(tableOfTablespace(name)) && len(head) >= page.Size/16 { // a file grows before its header records the new size
 		header, size := page.ParseSpace(head), page.Size
 		if compressed := page.CompressedSize(header.Flags); compressed > 0 {
 			size = compressed
@@ -137,7 +138,7 @@ func (c *wholeCheck) checkTable(d *Dir, n Name) error {
 	if err == nil {
 		_, err = d.Triggers(n)
 	}
-	if err != nil || n.Path == "mysql/general_log" || n.Path == "mysql/slow_log" { // operators empty or delete the logs for their space
+	if err != nil || n.Path == "mysql/general_log" || n.Path == "mysql/slow_log" { // operators empty or delete the logs to free space
 		return err
 	}
 	parts, err := d.storedParts(t)

@@ -21,7 +21,7 @@ type transaction struct {
 	dir        *Dir
 	o          disk.TransactionOptions
 	parts      []disk.Transaction
-	byEngine   map[disk.EngineKind]disk.Transaction // engines other than InnoDB; also in parts
+	byEngine   map[disk.EngineKind]disk.Transaction // engines other than InnoDB; also listed in `parts`
 	savepoints [][]disk.Savepoint                   // for each Savepoint, one per part
 
 	// Inline storage for the first elements of parts and savepoints. Most transactions need no more.

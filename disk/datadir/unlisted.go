@@ -13,8 +13,8 @@ import (
 	"github.com/pandabeardb/panda/disk/frm"
 )
 
-// findUnlisted returns an error for each table whose .par file omits a partition that has rows, as an older copy of
-// that file does. From then on, such a table cannot be opened. No DDL may be running.
+// findUnlisted returns an error for each table whose .par file omits a partition that has rows, for example because the
+// .par file is an older copy. From then on, such a table cannot be opened. No DDL may be running.
 func (d *Dir) findUnlisted() (found []error) {
 	schemas, _ := d.SchemaNames() // Open has listed them
 	parts, defined := d.listParts(schemas, d.dictionary())
@@ -50,7 +50,7 @@ func (d *Dir) checkPartitionList(table string) error {
 }
 
 // checkListed fails if one of a table's parts has rows and is not in its .par file. MySQL may leave empty partitions
-// behind when ALTER TABLE fails, and temporary ones, whose names end in #TMP# or #REN#.
+// behind when ALTER TABLE fails. It may also leave temporary partitions, whose names end in #TMP# or #REN#.
 func (d *Dir) checkListed(table string, parts []string) error {
 	list, _ := d.readPartitionList(table) // opening the table reports an error
 	if len(list) == 0 || d.checkNoUnfinishedDDL(&disk.Table{Path: table}) != nil || alterCopyPattern.MatchString(path.Base(table)+".") {

@@ -43,9 +43,9 @@ func (b *Bell) Ring() bool {
 	return true
 }
 
-// Wait waits until asked is set or limit, rounded down to milliseconds, has passed, and returns asked. The other side
-// sets asked and then calls Ring, so either Ring sees the waiter or Wait sees the flag. Only one goroutine may call
-// Wait.
+// Wait waits until the flag `asked` is set or `limit`, rounded down to milliseconds, has passed. It returns the flag's
+// value. The other side sets the flag and then calls Ring, so either Ring sees the waiter or Wait sees the flag. Only
+// one goroutine may call Wait.
 func (b *Bell) Wait(asked *atomic.Bool, limit time.Duration) bool {
 	if !b.on {
 		return false

@@ -33,7 +33,7 @@ type FS interface {
 	Remove(name string) error
 	// MakeFolder creates a folder. It succeeds if the folder already exists.
 	MakeFolder(name string) error
-	// List returns the entries of the folder name ("." for the FS itself), sorted by name.
+	// List returns the entries of the folder `name` ("." for the FS itself), sorted by name.
 	List(name string) ([]fs.FileInfo, error)
 	// SyncFolder makes the creation, renaming and removal of the folder's entries durable.
 	SyncFolder(name string) error

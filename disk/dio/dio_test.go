@@ -31,7 +31,7 @@ func folder(t *testing.T, root string) dio.FS {
 	return disk
 }
 
-// course tests the behaviour that all implementations of FS share.
+// The function `course` tests the behaviour that all implementations of FS share.
 func course(t *testing.T, open func(*testing.T) dio.FS) {
 	for name, test := range map[string]func(*testing.T, dio.FS){
 		"names": testNames, "modes": testModes, "bytes": testBytes, "vectors": testVectors,

@@ -20,7 +20,7 @@
 // # Invariants
 //
 //  1. Written data is durable only after Sync has returned nil. Creating, renaming or removing a
-//     file is durable only after SyncFolder has.
+//     file is durable only after SyncFolder has returned nil.
 //  2. After a failed Sync, every later write and Sync of that File fails with the same error. The
 //     kernel reports a writeback failure only once, so a later successful fsync would prove nothing
 //     (see fsync(2)).

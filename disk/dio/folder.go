@@ -23,7 +23,7 @@ type folder struct {
 	readOnly bool
 }
 
-// Folder returns the FS of the folder root, which it creates if necessary.
+// Folder returns the FS of the folder `root`, which it creates if necessary.
 func Folder(root string) (FS, error) {
 	root, err := filepath.Abs(root)
 	if err != nil {
@@ -75,7 +75,7 @@ func refused(operation, path string) error {
 	return &fs.PathError{Op: operation, Path: path, Err: syscall.EROFS}
 }
 
-// writable is like path, but fails if the folder is read-only.
+// writable is like the method `path`, but fails if the folder is read-only.
 func (d folder) writable(operation, name string) (string, error) {
 	path, err := d.path(operation, name)
 	if err == nil && d.readOnly {
@@ -308,7 +308,7 @@ func (f *diskFile) WriteVec(buffers [][]byte, offset int64) (n int, err error) {
 // vecMax is how many buffers go into one system call (IOV_MAX of all systems).
 const vecMax = 1024
 
-// transfer repeats call until all buffers are transferred, since the kernel may transfer less than requested.
+// transfer repeats `call` until all buffers are transferred, since the kernel may transfer less than requested.
 func (f *diskFile) transfer(operation string, call func(fd int, buffers [][]byte, offset int64) (int, error),
 	buffers [][]byte, offset int64) (n int, err error) {
 	raw, err := f.SyscallConn()

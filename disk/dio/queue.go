@@ -21,7 +21,7 @@ type Queue struct {
 	events [takenMax]aio.Event
 }
 
-// NewQueue creates a Queue for up to depth concurrent reads. Calls that the kernel cannot perform without blocking go
+// NewQueue creates a Queue for up to `depth` concurrent reads. Calls that the kernel cannot perform without blocking go
 // to pool.
 func NewQueue(pool *Pool, depth int) *Queue {
 	q := &Queue{pool: pool}

@@ -41,7 +41,7 @@ func numbered(t *testing.T, disk dio.FS, mode dio.Mode, blocks int) dio.File {
 	return f
 }
 
-// takeUntil polls the queue as a loop does, until done returns true.
+// takeUntil polls the queue as a loop does, until `done` returns true.
 func takeUntil(t *testing.T, q *dio.Queue, done func() bool) {
 	t.Helper()
 	for limit := time.Now().Add(10 * time.Second); !done(); q.Take() {

@@ -14,7 +14,7 @@ import (
 
 const crashGroups = 40 // enough to rotate segments
 
-// promised holds what the Writer guaranteed to a session.
+// promised holds the guarantees that the Writer gave to a session.
 type promised struct {
 	durable   Group
 	forgotten Group // replaced by a snapshot

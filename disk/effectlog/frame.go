@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// Group numbers a set of effects that become durable together. The numbers only increase.
+// A Group is the number of a set of effects that become durable together. The numbers only increase.
 type Group = record.Group
 
 // A frame header starts at a multiple of dio.BlockSize in its segment.
@@ -43,7 +43,7 @@ type frame struct {
 	timeNS  int64 // see Writer.SetTime
 }
 
-// padded returns the file space taken by a frame with size bytes of records.
+// padded returns the file space taken by a frame with `size` bytes of records.
 func padded(size int64) int64 {
 	return (frameHead + size + dio.BlockSize - 1) &^ (dio.BlockSize - 1)
 }

@@ -15,7 +15,7 @@ import (
 // system's journal, which would delay the Writer.
 type keeper struct {
 	lock   sync.Mutex
-	change sync.Cond // signals changes of jobs, busy and closed
+	change sync.Cond // signals changes of `jobs`, `busy` and `closed`
 	jobs   []func()
 	busy   bool
 	closed bool
@@ -135,7 +135,7 @@ type spare struct {
 	ready   atomic.Bool // the file is durable, so its first frame may be written
 }
 
-// newSpare returns a spare with the given serial number, which will hold no group before first.
+// newSpare returns a spare with the given serial number, which will hold no group before `first`.
 func newSpare(k *keeper, serial uint64, first Group, size, least int64) *spare {
 	s := segment{serial: serial, identity: rand.Uint64(), first: first}
 	return &spare{keeper: k, segment: s, size: size, least: min(size, least), filled: dio.BlockSize}
@@ -191,7 +191,7 @@ func (s *spare) fail(err error) {
 	s.file = nil
 }
 
-// fill is a job that writes zeros up to the offset end.
+// fill is a job that writes zeros up to the offset `end`.
 func (s *spare) fill(end int64) {
 	k := s.keeper
 	if k.zeroFill == nil {

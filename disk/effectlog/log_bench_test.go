@@ -84,7 +84,7 @@ func BenchmarkWrite(b *testing.B) {
 	}
 }
 
-// largeChunk returns about size bytes of typical records.
+// largeChunk returns about `size` bytes of typical records.
 func largeChunk(size int) record.Chunk {
 	r := typical()
 	var c record.Chunk

@@ -211,7 +211,7 @@ func (r *reader) read() error {
 	if err != nil {
 		return err
 	}
-	for _, f := range r.files[begun:] { // before the first event, because the visitor's goroutine reads total
+	for _, f := range r.files[begun:] { // before the first event, because the visitor's goroutine reads `total`
 		r.total -= f.size
 	}
 	for i, f := range r.files[:begun] {
@@ -243,7 +243,8 @@ func (r *reader) read() error {
 }
 
 // begun returns how many segments belong to the log; a preallocated one may follow them. If the last segment has
-// nonzero data but no valid frame, dirt locates that data. Such a segment is either torn at its first write or damaged.
+// nonzero data but no valid frame, the result `dirt` locates that data. Such a segment is either torn at its first
+// write or damaged.
 func (r *reader) begun() (n int, dirt *DamageError, err error) {
 	for n = len(r.files); n > 0; n-- {
 		blank, dirt, err := r.blank(r.files[n-1])
@@ -254,8 +255,8 @@ func (r *reader) begun() (n int, dirt *DamageError, err error) {
 	return n, nil, nil
 }
 
-// blank reports whether a segment has only zeros after its header. If it has nonzero data but no valid frame, dirt
-// locates that data.
+// blank reports whether a segment has only zeros after its header. If it has nonzero data but no valid frame, the
+// result `dirt` locates that data.
 func (r *reader) blank(f file) (blank bool, dirt *DamageError, err error) {
 	name := path.Join(r.folder, f.name)
 	opened, err := r.disk.Open(name, dio.Direct|dio.ReadOnly)
@@ -491,7 +492,7 @@ func damagedLength(records []byte, last bool) (n int) {
 	return n
 }
 
-// take accepts a frame. When the frame completes a group, take visits all the group's frames.
+// take accepts a frame. When the frame completes a group, r.take visits all the group's frames.
 func (r *reader) take(parts []part, f *frame, offset, next int64) error {
 	if err := r.emitFrame(parts, f, offset, next); err != nil {
 		return err
@@ -592,8 +593,8 @@ func (r *reader) dropGroup() error {
 }
 
 // broken handles a place that has no valid frame. If an interrupted write explains it, the log ends there. Otherwise it
-// is damage, which salvage skips. In the last segment, broken first asks for the place to be read again, because the
-// log may be in use and the first read may have come too early.
+// is damage, which salvage skips. In the last segment, this method first asks for the place to be read again, because
+// the log may be in use and the first read may have come too early.
 func (r *reader) broken(offset int64, damages ...*DamageError) (again bool, err error) {
 	for _, damage := range damages {
 		if errors.Is(damage, ErrVersion) {
@@ -642,9 +643,9 @@ func (r *reader) skip(offset int64) (next int64, err error) {
 	return next, nil
 }
 
-// rest scans the segment from offset on. later reports whether some frame records a durable group beyond those read so
-// far, which proves that the data before it is damaged and not torn. Otherwise end is the offset of the first nonzero
-// block, or the file size.
+// rest scans the segment from offset on. The result `later` reports whether some frame records a durable group beyond
+// those read so far, which proves that the data before it is damaged and not torn. Otherwise `end` is the offset of the
+// first nonzero block, or the file size.
 func (r *reader) rest(offset int64) (later bool, end int64, err error) {
 	end = r.size
 	for at := offset; at < r.size; at += dio.BlockSize {

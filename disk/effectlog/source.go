@@ -35,7 +35,7 @@ func newWindows(largest int64) *windows {
 	return &windows{free: make(chan *window, windowsMax), carry: int(min(carryBytes, chunk)), chunk: int(chunk)}
 }
 
-// take waits for a free window. It returns nil if stop is closed first.
+// take waits for a free window. It returns nil if `stop` is closed first.
 func (ws *windows) take(stop <-chan struct{}) *window {
 	select {
 	case w := <-ws.free:
@@ -166,7 +166,7 @@ func (s *source) large(have []byte, n int) ([]byte, error) {
 	return b[:n], nil
 }
 
-// advance moves to the next chunk, and carries over have, the remainder of the previous one.
+// advance moves to the next chunk, and carries over `have`, the remainder of the previous one.
 func (s *source) advance(have []byte) error {
 	var c fetched
 	select {

@@ -317,7 +317,8 @@ func (w *Writer) add(group Group, chunks []record.Chunk, size int64) error {
 	return nil
 }
 
-// Flush writes the buffered groups. They then survive a crash of the process, but not necessarily one of the machine.
+// Flush writes the buffered groups. They then survive a crash of the process, but not necessarily a crash of the
+// machine.
 func (w *Writer) Flush() error {
 	if w.failed != nil {
 		return errors.Join(ErrFailed, w.failed)
@@ -431,7 +432,7 @@ func (w *Writer) writeFrames(group Group, chunks []record.Chunk) error {
 	return w.writeOwn()
 }
 
-// room ensures that the current segment has need bytes free, starting a new segment if necessary.
+// room ensures that the current segment has `need` bytes free, starting a new segment if necessary.
 func (w *Writer) room(need int64) error {
 	if w.size-w.offset < need && w.offset > dio.BlockSize && !w.ended {
 		if err := w.endSegment(); err != nil {
@@ -446,7 +447,7 @@ func (w *Writer) room(need int64) error {
 	return w.grow(need)
 }
 
-// grow extends the segment until need bytes are free in it.
+// grow extends the segment until `need` bytes are free in it.
 func (w *Writer) grow(need int64) error {
 	size := w.offset + need
 	if w.size >= size {
@@ -663,8 +664,8 @@ func (w *Writer) Stats() Stats {
 	return s
 }
 
-// Forget removes the segments that hold nothing after group, because a snapshot has replaced them. It does not wait for
-// the removal. A returned error comes from an earlier removal, which is retried.
+// Forget removes the segments that hold nothing after `group`, because a snapshot has replaced them. It does not wait
+// for the removal. A returned error comes from an earlier removal, which is retried.
 func (w *Writer) Forget(group Group) error {
 	var names []string
 	for len(w.earlier) > 0 {

@@ -36,7 +36,7 @@ func (r *runReader) advance(file File) (bool, error) {
 	return true, nil
 }
 
-// fill reads until need bytes are buffered, or the run ends.
+// fill reads until `need` bytes are buffered, or the run ends.
 func (r *runReader) fill(file File, need int) error {
 	if len(r.unread) >= need || r.from == r.to {
 		return nil

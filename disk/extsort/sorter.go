@@ -160,7 +160,7 @@ func (s *Sorter) compareEntries(a, b entry) int {
 	return cmp.Compare(a.offset, b.offset)
 }
 
-// sort orders the entries: by their abbreviations, and then each group of equal ones by its tuples.
+// sort orders the entries: first by their abbreviations, and then by their tuples where the abbreviations are equal.
 func (s *Sorter) sort() {
 	if len(s.o.Order) == 0 {
 		return
@@ -267,7 +267,8 @@ func (s *Sorter) flush() error {
 	return err
 }
 
-// Next returns the next tuple, which is valid until the next call, or nil after the last. Add must not follow it.
+// Next returns the next tuple, which is valid until the next call, or nil after the last. Add must not be called after
+// Next.
 func (s *Sorter) Next() (tuple [][]byte, err error) {
 	if !s.reading {
 		s.reading = true
@@ -320,7 +321,7 @@ func (s *Sorter) beginReading() (err error) {
 	return err
 }
 
-// mergeRuns appends one run with the tuples of several.
+// mergeRuns merges several runs into one, and appends it to the file.
 func (s *Sorter) mergeRuns(runs []run) (run, error) {
 	if len(runs) == 1 {
 		return runs[0], nil

@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/collation"
 )
 
-// AppendCreate appends a table's SHOW CREATE TABLE text, as in MySQL 5.5, in UTF-8. more holds the engine's details
+// AppendCreate appends a table's SHOW CREATE TABLE text, as in MySQL 5.5, in UTF-8. `more` holds the engine's details
 // that no .frm file stores, and may be nil. TIMESTAMP defaults are in UTC; see InZone.
 func AppendCreate(dst []byte, t *disk.Table, more *disk.Details) []byte {
 	dst = append(Identifier(append(dst, "CREATE TABLE "...), t.Name), " (\n"...)
@@ -443,8 +443,8 @@ func AppendPartitionText(dst []byte, t *disk.Table) []byte {
 	return append(dst, text...)
 }
 
-// ConstraintText describes a violated foreign key as MySQL does. If whole is set, it includes the referenced table's
-// database and omits the referential actions.
+// ConstraintText describes a violated foreign key as MySQL does. If `whole` is set, the text includes the referenced
+// table's database and omits the referential actions.
 func ConstraintText(e *disk.ForeignKeyError, whole bool) string {
 	dst := append(Identifier(nil, e.Schema), '.')
 	dst = append(Identifier(dst, e.Table), ", "...)

@@ -24,8 +24,8 @@ const (
 )
 
 // Layout computes the derived fields of a new table: the columns' offsets in the server's row buffer, the row of
-// defaults, and the flags of columns, keys and key parts. defaults holds a value in disk.FormRow for each column with a
-// default, and may be nil.
+// defaults, and the flags of columns, keys and key parts. `defaults` holds a value in disk.FormRow for each column with
+// a default, and may be nil.
 //
 // For each column the caller sets Name, Type, Length (except for ENUM, SET, BLOB and TEXT),
 // Collation, Values, Comment, the Check of AUTO_INCREMENT or TIMESTAMP, and the Flags for signed,

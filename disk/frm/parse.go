@@ -234,7 +234,7 @@ func parseColumn(r *reader, h *head, c *disk.Column, t *disk.Table) (comment int
 	return r.u16()
 }
 
-// parseOldColumn reads what servers before 4.1 wrote.
+// parseOldColumn reads a column in the format of servers before 4.1.
 func parseOldColumn(r *reader, c *disk.Column, t *disk.Table) (comment int) {
 	r.take(3)
 	c.Length, c.Offset = r.u8(), r.u16()-1
@@ -261,7 +261,7 @@ func parseValues(r *reader) (values [][]byte) {
 	return values
 }
 
-// placeColumns computes what the file does not store for each column: its size in the row, and its bits.
+// placeColumns computes the values that the file does not store: each column's size in the row, and its bits.
 func placeColumns(h *head, t *disk.Table, intervals [][][]byte) error {
 	bit := 1
 	if t.Options&disk.OptionPackRecord != 0 {

@@ -27,7 +27,7 @@ func (r *reader) u16() int { return int(binary.LittleEndian.Uint16(r.take(2))) }
 func (r *reader) u24() int { b := r.take(3); return int(b[0]) | int(b[1])<<8 | int(b[2])<<16 }
 func (r *reader) u32() int { return int(binary.LittleEndian.Uint32(r.take(4))) }
 
-// until returns the bytes before the next end byte, and consumes that byte too.
+// until returns the bytes before the next occurrence of the byte `end`, and consumes that byte too.
 func (r *reader) until(end byte) []byte {
 	for i, b := range r.data {
 		if b == end {

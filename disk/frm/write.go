@@ -297,7 +297,8 @@ const (
 	fieldsOnScreen = screenRows + 1 - screenFirst
 )
 
-// appendScreens writes the obsolete input screens of unireg, MySQL's predecessor. short omits the column names.
+// appendScreens writes the obsolete input screens of unireg, MySQL's predecessor. If `short` is set, it omits the
+// column names.
 func appendScreens(dst []byte, t *disk.Table, short bool) (_ []byte, places []place) {
 	row, start := screenRows, 0
 	end := func(shown int) {

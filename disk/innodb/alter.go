@@ -109,7 +109,7 @@ func (e *Engine) openRenamed(t, to *disk.Table, entry *tableEntry) *openTable {
 }
 
 // copyCompleteFrom returns the oldest snapshot that may read ALTER TABLE's copy of the table at the given path. The
-// copy has only the latest rows. original is nil if the original table has already been dropped. The latch and mu are
+// copy has only the latest rows. `original` is nil if the original table has already been dropped. The latch and mu are
 // held.
 func (e *Engine) copyCompleteFrom(path string, original *tableEntry) uint64 {
 	if original == nil {

@@ -80,7 +80,8 @@ func (m *mtr) persistRowID(id []byte) error {
 	return err
 }
 
-// insertRecord inserts a row's record into an index, or replaces the one with the same key. It may change values.
+// insertRecord inserts a row's record into an index, or replaces the one with the same key. It may modify the slice
+// `values`.
 func (m *mtr) insertRecord(r *openTable, x *index, values [][]byte) error {
 	apart, err := m.storeOffPage(r, x, values, nil)
 	if err != nil {

@@ -23,7 +23,7 @@ func (r *openTable) Reserve(n int, offset, step uint64) (first uint64, err error
 	return ts.reserve(n, offset, step)
 }
 
-// reserve is Reserve under the latch.
+// reserve is like Reserve, but the caller holds the latch.
 func (ts *tableState) reserve(n int, offset, step uint64) (first uint64, err error) {
 	if err = ts.initAutoIncrement(); err != nil {
 		return 0, err
@@ -45,7 +45,7 @@ func (r *openTable) AdvancePast(number uint64) {
 	ts.advancePast(number)
 }
 
-// advancePast is AdvancePast under the latch.
+// advancePast is like AdvancePast, but the caller holds the latch.
 func (ts *tableState) advancePast(number uint64) {
 	if ts.initAutoIncrement() == nil && number >= ts.counter.next {
 		ts.counter.next = max(number+1, number) // the largest value means that none is left
@@ -64,7 +64,7 @@ func (ts *tableState) initAutoIncrement() error {
 	return err
 }
 
-// nextAutoIncrement returns a table's next value: the higher of stored and the counter in memory.
+// nextAutoIncrement returns a table's next value: the higher of `stored` and the counter in memory.
 func (e *Engine) nextAutoIncrement(path string, stored uint64) uint64 {
 	e.mu.Lock()
 	ts := e.states[path]
@@ -145,7 +145,7 @@ func (t *Transaction) withAutoIncrement(opened disk.OpenTable, do func(*tableSta
 	return do(ts)
 }
 
-// LockAutoIncrement takes a table's AUTO-INC lock. acquired is false if the transaction has it already.
+// LockAutoIncrement takes a table's AUTO-INC lock. `acquired` is false if the transaction has it already.
 func (t *Transaction) LockAutoIncrement(opened disk.OpenTable) (acquired bool, err error) {
 	ts, err := t.writableState(opened)
 	if err != nil {

@@ -57,7 +57,7 @@ func (t *btree) checkPage(p []byte, level int) (err error) {
 }
 
 // seek returns the leaf that contains or precedes the first record at or after key. Without a key it returns the
-// first leaf. record is scratch for a key's values.
+// first leaf. `record` is scratch space for a key's values.
 func (t *btree) seek(key, record [][]byte) (*buffer.Page, error) { return t.descend(key, record, 0) }
 
 // descend is like seek, but stops at the given level. It returns the root if the tree has fewer levels.
@@ -92,7 +92,7 @@ func (t *btree) child(p []byte, key, record [][]byte) (uint32, error) {
 	return t.keyLayout.Child(p, origin, compact, record)
 }
 
-// searchPage returns the last record before key. If there is none, it returns the first record and found is false.
+// searchPage returns the last record before key. If there is none, it returns the first record, and `found` is false.
 // It does a binary search of the page directory and then follows the record list.
 func (t *btree) searchPage(p []byte, key, record [][]byte, compact bool) (last int, found bool, err error) {
 	if compact && t.intKeyBytes > 0 && len(key) > 0 && len(key[0]) == t.intKeyBytes && !t.fields[0].Nullable {

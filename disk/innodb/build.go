@@ -73,8 +73,8 @@ type treeBuilder struct {
 type builtLevel struct {
 	memory   []byte
 	records  []page.Record
-	ends     []int  // positions in records at which full pages end
-	fill     int    // bytes that the records after the last end take in a page
+	ends     []int  // positions in `records` at which full pages end
+	fill     int    // page space used by the records after the last full page
 	previous uint32 // the level's last page, or page.None
 	fitting  int    // countFitting's estimate of how many records fit; 0: unknown
 }
@@ -155,7 +155,7 @@ func (b *treeBuilder) finish() error {
 	return b.store.changePages(func(m *mtr) error { return b.writeLevels(m, true) })
 }
 
-// writeLevels writes the full pages of each level. If last is set, it also writes the partly filled pages, except for
+// writeLevels writes the full pages of each level. If `last` is set, it also writes the partly filled pages, except for
 // the root.
 func (b *treeBuilder) writeLevels(m *mtr, last bool) error {
 	for level := 0; level < len(b.levels); level++ {
@@ -288,7 +288,7 @@ func checkKilled(o *disk.TransactionOptions) error {
 	}
 }
 
-// eachSorted calls do with each tuple of a sorter. duplicate is true if the previous tuple has the same unique key.
+// eachSorted calls `do` with each tuple of a sorter. `duplicate` is true if the previous tuple has the same unique key.
 func (x keyedIndex) eachSorted(sorted *extsort.Sorter, o *disk.TransactionOptions, do func(fields [][]byte, duplicate bool) error) error {
 	var previous keyCopy
 	for n := 1; ; n++ {

@@ -67,7 +67,7 @@ func (t systemTable) isTextField(field int) bool {
 	return t.name == systemForeignColumns.name && field == 0
 }
 
-// insert adds a record. values omits DB_TRX_ID and DB_ROLL_PTR.
+// insert adds a record. `values` omits DB_TRX_ID and DB_ROLL_PTR.
 func (c *catalog) insert(t systemTable, root uint32, values ...[]byte) error {
 	tree := t.tree(c.system, root)
 	if tree.clustered {

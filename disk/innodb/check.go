@@ -24,7 +24,7 @@ type checkedSpace struct {
 	reached                []bool
 }
 
-// NewChecker returns a Checker that calls progress with the bytes that it has verified.
+// NewChecker returns a Checker that calls `progress` with the number of bytes that it has verified.
 func (e *Engine) NewChecker(progress func(bytes int64)) *Checker {
 	return &Checker{engine: e, progress: progress}
 }
@@ -87,7 +87,8 @@ func pageBytes(s *tablespace.Space) int64 {
 	return page.Size
 }
 
-// CheckTable verifies every tree of a table, that the secondary indexes match the rows, and the table's own file.
+// CheckTable verifies every tree of a table and the table's own file. It also checks that the secondary indexes match
+// the rows.
 func (c *Checker) CheckTable(t *disk.Table, damaged func(error)) (rows int64, err error) {
 	opened, err := c.engine.Open(t)
 	if err != nil {

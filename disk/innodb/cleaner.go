@@ -43,7 +43,7 @@ type takenPage struct {
 
 type dirtyPage struct {
 	*buffer.Page
-	image []byte // what is written for a compressed table
+	image []byte // the bytes to write for a compressed table
 }
 
 // add takes over a pinned, changed page. The LSN is the start of the redo group that changed the page.
@@ -112,7 +112,7 @@ func (s *store) clean() {
 }
 
 // flushOldest writes one round of dirty pages, and then a fuzzy checkpoint before the oldest change that remains.
-// progress is false if there was nothing to do.
+// `progress` is false if there was nothing to do.
 func (s *store) flushOldest() (progress bool, err error) {
 	c := &s.cleaner
 	c.flushing.Lock()

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/tablespace"
 )
 
-// A storedColumn is what a row of SYS_COLUMNS says about a column's name and format.
+// A storedColumn is a column's name and format as recorded in SYS_COLUMNS.
 type storedColumn struct {
 	name    string
 	length  uint32
@@ -76,8 +76,8 @@ func checkColumns(t *disk.Table, stored []storedColumn) error {
 		ErrOtherColumns, difference, strings.SplitN(t.Path, "#", 2)[0])
 }
 
-// isReordered reports whether two lists of one length have the same names in different orders. Other differences prove
-// nothing, because MySQL has renamed columns in the .frm file alone.
+// isReordered reports whether two lists of equal length have the same names in different orders. Other differences
+// prove nothing, because MySQL has renamed columns in the .frm file alone.
 func isReordered(a, b []storedColumn) bool {
 	if slices.EqualFunc(a, b, func(x, y storedColumn) bool { return strings.EqualFold(x.name, y.name) }) {
 		return false
@@ -105,7 +105,7 @@ func (c storedColumn) canRead(stored storedColumn) bool {
 		return false
 	case c.format() == kindBlob:
 		return true
-	case c.format() == KindVarChar: // it may have been extended, unless its lengths then need a second byte
+	case c.format() == KindVarChar: // the column may have been extended, unless its values' lengths would then need a second byte
 		return c.length >= stored.length && c.length > 255 == (stored.length > 255)
 	case mysqlType.IsInteger() && mysqlType != disk.TypeYear && differing&TypeUnsigned != 0:
 		return false

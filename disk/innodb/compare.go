@@ -45,8 +45,8 @@ func compareNumbers(a, b float64) int {
 	return 0
 }
 
-// padColumn pads a CHAR or BINARY value to its stored length. If room is not nil, it is the buffer to which the padded
-// copy is appended.
+// padColumn pads a CHAR or BINARY value to its stored length. If `room` is not nil, it is the buffer to which the
+// padded copy is appended.
 func padColumn(c *disk.Column, value []byte, compact bool, room *[]byte) []byte {
 	if c.Type != disk.TypeString || value == nil {
 		return value

@@ -66,7 +66,7 @@ func (m *mtr) noteTree(t *btree) {
 
 var packers = sync.Pool{New: func() any { return new(page.Packer) }}
 
-// pack compresses a page of the tree. If the result does not fit in a compressed page, packed is nil.
+// pack compresses a page of the tree. If the result does not fit in a compressed page, `packed` is nil.
 func (t *btree) pack(p []byte) (packed []byte, need int, err error) {
 	layout, trx := t.fieldLayout, 0
 	if page.Level(p) > 0 {
@@ -135,7 +135,7 @@ func (m *mtr) packPage(at tablespace.PageID, d *tablespace.PageCopy) (err error)
 // packedFill is how much of a compressed page a build or an append fills.
 func packedFill(s *tablespace.Space) int { return s.Compressed * 15 / 16 }
 
-// splitToFit splits a page that does not fit when compressed. need is its compressed size.
+// splitToFit splits a page that does not fit when compressed. `need` is its compressed size.
 func (m *mtr) splitToFit(t *btree, no uint32, p []byte, need int) error {
 	layout, level, least := t.fieldLayout, page.Level(p), 1
 	if level > 0 {

@@ -153,8 +153,8 @@ func TestCommitsPassThePageCleaner(t *testing.T) {
 	large.commit()
 }
 
-// TestLocksStayBounded locks many rows one by one. The locks must fit in their limit and still hold, but must not cover a
-// row that another transaction has locked.
+// TestLocksStayBounded locks many rows one by one. The locks must fit in their limit and stay in effect, but must not
+// cover a row that another transaction has locked.
 func TestLocksStayBounded(t *testing.T) {
 	const rows, theirs = 3000, 1500
 	g := newRig(t)

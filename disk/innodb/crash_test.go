@@ -27,7 +27,7 @@ const changing = " write sync allocate truncate rename remove syncfolder makefol
 
 const workSteps = 120 // of a workload
 
-// onCalls calls do before each call that modifies the disk, with that call's number.
+// onCalls calls `do` before each call that modifies the disk, with that call's number.
 func (w *workload) onCalls(do func(call int) error) {
 	call := -1
 	w.disk.Before(func(e diotest.Event) error {
@@ -57,7 +57,7 @@ func callsOf(t *testing.T, seed uint64) (calls int) {
 	return calls
 }
 
-// atCalls runs a workload, and calls do before some of the calls that change the disk.
+// atCalls runs a workload, and calls `do` before some of the calls that change the disk.
 func atCalls(t *testing.T, seed uint64, count int, do func(w *workload, call int)) {
 	calls := callsOf(t, seed)
 	count = min(count, calls)
@@ -221,7 +221,8 @@ func TestServerRecovers(t *testing.T) {
 	})
 }
 
-// recoverWithServer starts MySQL on a copy of a directory, and waits until it has rolled back what was not committed.
+// recoverWithServer starts MySQL on a copy of a directory, and waits until it has rolled back the uncommitted
+// transactions.
 func recoverWithServer(t *testing.T, folder dio.FS, options ...string) (s *mysqld.Server, dir string) {
 	dir = mysqld.NewDir(t)
 	if err := unload(folder, dir); err != nil {

@@ -35,7 +35,7 @@ type cursor struct {
 	salvage   *salvage  // set if the scan skips damaged pages
 	owner     *mvccScan // the MVCC scan that drives this cursor; nil: the pages never change
 
-	staysInLeaf bool   // the last seek ended in the same leaf as the one before, or in the next
+	staysInLeaf bool   // the last seek ended in the same leaf as the previous seek, or in the next leaf
 	freedLeaves uint64 // Space.FreedLeaves when the cursor reached the page
 }
 
@@ -162,7 +162,7 @@ func (c *cursor) deleted() bool {
 	return page.Deleted(c.page.Data, c.origin, c.compact)
 }
 
-// readKey fills record with the key's values.
+// readKey fills c.record with the key's values.
 func (c *cursor) readKey() error {
 	if c.merged != nil {
 		copy(c.record, c.merged[c.at].values)

@@ -97,8 +97,8 @@ func (e *Engine) Create(t *disk.Table, d *disk.Details) error {
 	return err
 }
 
-// runDDL changes the dictionary in one mini-transaction. do returns a function that publishes the change once it is
-// durable. The functions in `files` run after that, while all other writers are still excluded.
+// runDDL changes the dictionary in one mini-transaction. The callback `do` returns a function that publishes the change
+// once it is durable. The functions in `files` run after that, while all other writers are still excluded.
 func (e *Engine) runDDL(do func(m *mtr, c *catalog) (func(), error), files ...func() error) error {
 	if e.store == nil {
 		return fmt.Errorf("the directory: %w", disk.ErrReadOnly)
@@ -335,7 +335,7 @@ func (e *Engine) Drop(t *disk.Table) error {
 	return e.syncFolders(t.Path, t.Path)
 }
 
-// syncFolders makes changes to the names of two files durable.
+// syncFolders syncs the folders of two files, so that changes to their names are durable.
 func (e *Engine) syncFolders(a, b string) error {
 	err := e.disk.SyncFolder(path.Dir(a))
 	if err == nil && path.Dir(a) != path.Dir(b) {
@@ -410,9 +410,9 @@ func (e *Engine) unusedEntry(t *disk.Table) (*tableEntry, error) {
 
 const ddlLockWait = 50 * time.Second // the same as for a row lock
 
-// LockForDDL waits until no transaction has uncommitted changes in the tables, and blocks new changes until release is
-// called. Rename and Replace need it, because foreign keys let a transaction change tables that it has not opened. Drop
-// needs no such lock, because it discards such changes.
+// LockForDDL waits until no transaction has uncommitted changes in the tables, and blocks new changes until `release`
+// is called. Rename and Replace need this lock, because foreign keys let a transaction change tables that it has not
+// opened. Drop needs no such lock, because it discards such changes.
 func (e *Engine) LockForDDL(tables ...*disk.Table) (release func(), err error) {
 	tx, err := e.Begin(disk.TransactionOptions{LockWait: ddlLockWait})
 	for kept := map[*tableState]bool{}; err == nil; {

@@ -91,7 +91,7 @@ func parseIndexEntry(v [][]byte) indexEntry {
 	return indexEntry{id: u(v[1]), name: string(v[4]), kind: uint32(u(v[6])), space: uint32(u(v[7])), root: uint32(u(v[8]))}
 }
 
-// scanSystemTable calls do with every record of a system table.
+// scanSystemTable calls `do` with every record of a system table.
 func scanSystemTable(s *tablespace.Space, t systemTable, root uint32, do func(values [][]byte) error) error {
 	c := systemCursor(s, t, root)
 	defer c.Close()

@@ -81,9 +81,9 @@
 //
 // SYS_TABLES and SYS_INDEXES give each table's tablespace and root pages (dictionary.go). DDL changes
 // them in one mini-transaction (ddl.go, catalog.go). Without ibdata1 a table can still be read from its
-// own file, whose first root is that of the clustered index. The record layout is derived from the table
-// definition as InnoDB does (index.go, keys.go). SYS_COLUMNS stores each column's MTYPE and PRTYPE,
-// which must match the .frm file or MySQL refuses the table (datatype.go).
+// own file, whose first root is that of the clustered index. The record layout is derived from the table definition, by
+// InnoDB's rules (index.go, keys.go). SYS_COLUMNS stores each column's MTYPE and PRTYPE, which must match the .frm file
+// or MySQL refuses the table (datatype.go).
 //
 // Entries that MySQL left in the change buffer are merged while reading (ibuf.go). The optimizer's row
 // estimates are in estimate.go, and the AUTO_INCREMENT counter is in autoincrement.go.
@@ -96,15 +96,15 @@
 //  3. A page pointer leads to a page of the same index and the expected level, or to an error that names
 //     the file and the page. No list is followed beyond its maximum length.
 //  4. Pages in the buffer pool are immutable. A mini-transaction replaces a page, and current readers keep
-//     the old one. These readers see the change through the row versions in memory. If it is not there, a new epoch
-//     makes them read the page again.
+//     the old one. These readers see the change through the row versions in memory. If those versions lack the change,
+//     a new epoch makes them read the page again.
 //  5. The lock order is store.writing (page changes), store.Latch (versions and locks), Engine.mu (the
 //     set of tables). The page cleaner takes none of them.
 //
 // # Limits
 //
 // With Options.Replicated, a transaction's changes must fit in memory (Options.ChangesBytes). Open returns
-// only after it has rolled back what a crash interrupted. All tables are read-only
+// only after it has rolled back the transactions that a crash interrupted. All tables are read-only
 // while the change buffer is not empty. The first leaf below a parent page is not
 // freed when its last row is deleted.
 package innodb

@@ -43,7 +43,7 @@ type Engine struct {
 	store *store       // nil: read-only
 	ddlMu sync.RWMutex // held while a table's definition and data disagree
 
-	mu                 sync.Mutex // guards tables and the fields below
+	mu                 sync.Mutex // guards Engine.tables and the fields below
 	spaces             map[string]*sharedSpace
 	states             map[string]*tableState // by table path
 	foreignKeyOrder    map[string]int         // creation order of the foreign keys added since startup; all others are older
@@ -156,7 +156,8 @@ func open(folder dio.FS, pool *buffer.Pool, o Options, writes *tablespace.LastWr
 	return e, nil
 }
 
-// recoverFiles brings the files to the state of a clean shutdown. crashed reports whether recovery was needed.
+// recoverFiles brings the files to the state of a clean shutdown. The result `crashed` reports whether recovery was
+// needed.
 func recoverFiles(folder dio.FS, names []string, size LogSize, writes *tablespace.LastWrites) (crashed bool, err error) {
 	if err = replaceRemovedLog(folder, names, size); err == nil {
 		err = tablespace.RecoverLarge(folder, names)

@@ -211,7 +211,7 @@ func (t *btree) leafAt(part float64) (uint32, bool) {
 	}
 }
 
-// countGroups adds a leaf's number of distinct key prefixes to groups, for each prefix length.
+// countGroups adds a leaf's number of distinct key prefixes to `groups`, for each prefix length.
 func (t *btree) countGroups(no uint32, groups []int) (records int) {
 	p, err := t.page(no, 0, false)
 	if err != nil {

@@ -131,7 +131,7 @@ func TestFailedRollback(t *testing.T) {
 	again.begin(disk.RepeatableRead).sees(1, 0, 1000, all)
 }
 
-// writeDefinition writes the .frm file of the rig's table, by which recovery and purge open it.
+// writeDefinition writes the .frm file of the rig's table, which recovery and purge need to open the table.
 func (g *rig) writeDefinition() {
 	g.t.Helper()
 	if err := writeDefinition(g.onDisk(), g.r.Table()); err != nil {
@@ -139,8 +139,8 @@ func (g *rig) writeDefinition() {
 	}
 }
 
-// TestDDLWithUncommittedChanges runs DDL on a table that an open transaction has changed, as a cascade can. The changes
-// are dropped with the table's rows, and a rename waits for them.
+// TestDDLWithUncommittedChanges runs DDL on a table that an open transaction has changed, which can happen through a
+// cascade. The changes are dropped with the table's rows, and a rename waits for them.
 func TestDDLWithUncommittedChanges(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		g := newRig(t)

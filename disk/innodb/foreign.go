@@ -169,7 +169,7 @@ func (t *Transaction) acquireTableLock(ts *tableState, whole, exclusive bool) (w
 }
 
 // LockTable prevents other transactions from changing a table's rows through foreign keys, until this transaction ends.
-// If exclusive is set, it also prevents them from reading the rows that way.
+// If `exclusive` is set, it also prevents them from reading the rows that way.
 func (t *Transaction) LockTable(opened disk.OpenTable, exclusive bool) error {
 	ts, err := t.writableState(opened)
 	if err == nil {
@@ -188,7 +188,7 @@ func columnsOf(values [][]byte, columns []int) (picked [][]byte) {
 	return picked
 }
 
-// scanMatching scans the rows whose columns equal values.
+// scanMatching scans the rows whose columns equal the given values.
 func (t *Transaction) scanMatching(r *openTable, columns []int, values [][]byte, lock disk.LockMode) (disk.Cursor, error) {
 	index, order := IndexOn(r.table, columns)
 	if index < 0 {
@@ -198,8 +198,8 @@ func (t *Transaction) scanMatching(r *openTable, columns []int, values [][]byte,
 	return t.Scan(r, &disk.Scan{Index: index, Low: key, High: key}, lock)
 }
 
-// checkReferences verifies that the parent rows of a new or changed row exist. old holds its previous values, or is
-// nil for an insert.
+// checkReferences verifies that the parent rows of a new or changed row exist. `old` holds the row's previous values,
+// or is nil for an insert.
 func (t *Transaction) checkReferences(ts *tableState, old, now [][]byte) error {
 	return t.followKeys(func(all *foreignKeyMap) error { return t.checkParents(all, ts, old, now) })
 }
@@ -243,7 +243,7 @@ func (t *Transaction) existsMatching(r *openTable, columns []int, values [][]byt
 	return row != nil, err
 }
 
-// cascade applies the ON UPDATE or ON DELETE actions to the children of a changed row. now is nil for a delete.
+// cascade applies the ON UPDATE or ON DELETE actions to the children of a changed row. `now` is nil for a delete.
 func (t *Transaction) cascade(ts *tableState, old, now [][]byte) error {
 	return t.followKeys(func(all *foreignKeyMap) error { return t.cascadeToChildren(all, ts, old, now) })
 }
@@ -340,7 +340,7 @@ func (t *Transaction) applyAction(child *openTable, key *disk.ForeignKey, action
 	return err
 }
 
-// changeChild updates a row for a cascade, or deletes it if now is nil.
+// changeChild updates a row for a cascade, or deletes it if `now` is nil.
 func (t *Transaction) changeChild(child *openTable, row *disk.Row, now [][]byte) (err error) {
 	at := t.Savepoint()
 	if r := &t.cascades; t.Options.ReportsCascades {
@@ -416,7 +416,7 @@ func (t *Transaction) Reread(opened disk.OpenTable, row *disk.Row) (*disk.Row, e
 	return &disk.Row{Form: disk.FormIndex, Values: values, ID: row.ID}, nil
 }
 
-// lockMatching locks and copies the rows whose columns equal values.
+// lockMatching locks and copies the rows whose columns equal the given values.
 func (t *Transaction) lockMatching(r *openTable, columns []int, values [][]byte) (found []disk.Row, err error) {
 	c, err := t.scanMatching(r, columns, values, disk.LockExclusive)
 	if err != nil {

@@ -9,7 +9,7 @@ import (
 )
 
 // freeLeaf unlinks a leaf that is losing its last record, and frees the page. path leads to the leaf. A parent's first
-// child is kept, because the parent's own key comes from that child. In that case done is false.
+// child is kept, because the parent's own key comes from that child. In that case `done` is false.
 func (m *mtr) freeLeaf(t *btree, path []uint32) (done bool, err error) {
 	if len(path) < 2 || m.isDDL {
 		return false, nil

@@ -94,7 +94,7 @@ func (t *Transaction) commit(record disk.CommitRecord, source *disk.SourcePositi
 		}
 	}
 	if err != nil {
-		t.Rollback() // if that fails, all later changes report it
+		t.Rollback() // if the rollback fails, all later changes report the error
 	}
 	return err
 }
@@ -147,13 +147,13 @@ func (s *store) writeBatch(batch []*commitRequest) {
 
 // commitBatch commits several transactions as one mini-transaction:
 //
-//  1. Their changes are applied to copies of the pages. Whatever can refuse a commit does so here.
+//  1. Their changes are applied to copies of the pages. All checks that can reject a commit run in this step.
 //  2. Their records are appended to the commit log.
 //  3. The log's end is stored in the same pages, and the redo group is written. That is the commit point.
 //  4. The pages are published, and then the records.
 //
-// If the batch has commit log records, the redo is synced before step 4. Otherwise the caller syncs it, and as in MySQL
-// others can see a commit a moment before it is durable.
+// If the batch has commit log records, the redo is synced before step 4. Otherwise the caller syncs it, and, as in
+// MySQL, other transactions can see a commit a moment before it is durable.
 func (s *store) commitBatch(batch []*commitRequest) error {
 	if s.replicatedLog != nil {
 		return s.commitReplicated(batch)
@@ -244,8 +244,8 @@ func (m *mtr) fitsInGroup() bool {
 	return fits && m.store.group.Len() < room
 }
 
-// withRecordsLogged appends a batch's records to the commit log, calls commit with the log's end, and reports the
-// outcome to the log. end is zero if there are no records.
+// withRecordsLogged appends a batch's records to the commit log, calls `commit` with the log's end, and reports the
+// outcome to the log. `end` is zero if there are no records.
 func (s *store) withRecordsLogged(batch []*commitRequest, commit func(end disk.LogPosition) error) error {
 	records := s.records[:0]
 	for _, c := range batch {

@@ -50,7 +50,7 @@ type index struct {
 // A compareFunc orders two values that are not NULL.
 type compareFunc func(a, b []byte) int
 
-// fieldStorage returns how a column, or its first prefix bytes, is stored in records. A prefix of 0 means the whole
+// fieldStorage returns how a column, or its first `prefix` bytes, is stored in records. A prefix of 0 means the whole
 // column.
 func fieldStorage(c *disk.Column, prefix int) page.Field {
 	f := page.Field{Nullable: c.Nullable(), Target: -1}

@@ -145,7 +145,7 @@ func (m *mtr) locateIn(t *btree, path []uint32, key [][]byte) (at place, err err
 	return at, err
 }
 
-// searchExact returns the last record of a page before key, the next record, and whether that one has the key.
+// searchExact returns the last record of a page before key, the next record, and whether the next record has the key.
 func (t *btree) searchExact(p []byte, key, scratch [][]byte) (previous, origin int, found bool, err error) {
 	if previous, err = t.previous(p, key, scratch); err == nil {
 		origin, found, err = page.NextRecord(p, previous, t.compact)
@@ -157,8 +157,8 @@ func (t *btree) searchExact(p []byte, key, scratch [][]byte) (previous, origin i
 	return previous, origin, found, err
 }
 
-// descend returns the path from the root to a leaf. If exact is set, that is the leaf to which key belongs; otherwise
-// it is the leaf with the records that follow key. The next call reuses the slice.
+// descend returns the path from the root to a leaf. If `exact` is set, that is the leaf to which `key` belongs;
+// otherwise it is the leaf with the records that follow `key`. The next call reuses the slice.
 func (m *mtr) descend(t *btree, key [][]byte, exact bool) (path []uint32, err error) {
 	m.noteTree(t)
 	scratch := m.keyBuffer(t)

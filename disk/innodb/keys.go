@@ -6,8 +6,8 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// CanReference reports whether a table can have a foreign key to parent: the parent has a key that begins with
-// the columns, and both sides store them alike.
+// CanReference reports whether a table can have a foreign key to `parent`. The parent must have a key that begins with
+// the referenced columns, and both tables must store the columns alike.
 func CanReference(t, parent *disk.Table, key *disk.ForeignKey) bool {
 	columns, references := ColumnPositions(t, key.Columns), ColumnPositions(parent, key.References)
 	if columns == nil || references == nil || !isKeyPrefix(parent, references) {

@@ -30,7 +30,7 @@ type Load struct {
 	built          bool           // the trees lack only their roots
 }
 
-// The type `builds` is the part of a tableState that loads and index builds use.
+// The type `builds` is the part of a tableState that is used by bulk loads and index builds.
 type builds struct {
 	build     atomic.Pointer[IndexBuild]
 	loading   atomic.Bool   // a Load may have locked the table
@@ -153,7 +153,7 @@ func (d *Load) Finish() (skipped uint64, err error) {
 // Close releases the collected rows. It may follow Finish.
 func (d *Load) Close() { d.sorted.Close() }
 
-// eachRow calls do with each row in key order, and with its record.
+// eachRow calls `do` with each row in key order, and with its record.
 func (d *Load) eachRow(do func(row *rowImage, fields [][]byte) error) (skipped uint64, err error) {
 	ts := d.state
 	x, row := keyedIndex{ts.clustered, ts.table, ts.indexStates[0].number}, rowImage{values: make([][]byte, len(ts.table.Columns))}

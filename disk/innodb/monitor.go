@@ -56,7 +56,7 @@ func (e *Engine) LastDeadlock() *disk.Deadlock {
 // keyBytesShown bounds each field of a described key.
 const keyBytesShown = 256
 
-// DescribeLock implements mvcc.Describer. It names the table and, unless order is -1, one of its indexes and a key in
+// DescribeLock implements mvcc.Describer. It names the table and, unless `order` is -1, one of its indexes and a key in
 // that index.
 func (ts *tableState) DescribeLock(order int, key [][]byte) (lock disk.AwaitedLock) {
 	if lock.Schema, lock.Table = ts.table.Schema, ts.table.Name; order < 0 {

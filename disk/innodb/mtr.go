@@ -188,7 +188,7 @@ func (x *index) fieldsOf(t *disk.Table, row *rowImage, n int) [][]byte {
 	return x.fillFields(make([][]byte, n), t, row, nil)
 }
 
-// fillFields is like fieldsOf, with a slice supplied by the caller. room is passed to padColumn.
+// fillFields is like fieldsOf, with a slice supplied by the caller. `room` is passed to padColumn.
 func (x *index) fillFields(values [][]byte, t *disk.Table, row *rowImage, room *[]byte) [][]byte {
 	for i := range values {
 		switch f := &x.fields[i]; f.column {

@@ -69,7 +69,7 @@ func (p pipeline) Pause(do func(store func(disk.LogPosition) error) error) error
 
 var errLogNameTooLong = errors.New("the name of the binary log file is too long")
 
-// storePosition writes a position into the transaction system page. mark belongs to page.MasterPosition.
+// storePosition writes a position into the transaction system page. `mark` is stored only with page.MasterPosition.
 func (m *mtr) storePosition(field page.PositionField, at disk.LogPosition, mark uint64) error {
 	if len(at.File) > page.PositionNameMax {
 		return errLogNameTooLong

@@ -29,10 +29,10 @@ type committedLog struct {
 	seq uint64 // its last commit
 }
 
-// A batchUndo is what a group commit adds to the history list.
+// A batchUndo holds the undo logs that a group commit adds to the history list.
 type batchUndo struct {
 	shared    undo.Log
-	continues bool // shared is the history's last log
+	continues bool // `shared` is the history's last log
 	committed []undo.Log
 }
 
@@ -57,7 +57,8 @@ func (m *mtr) appendShared(r *undo.Record) (undo.Pointer, error) {
 	return m.undo.Append(&b.shared, r)
 }
 
-// commitLogs commits a transaction whose changes are all in the pages. Only a rollback needs its insert log.
+// commitLogs commits a transaction whose changes are all in the pages. The transaction's insert log is needed only for
+// a rollback.
 func (m *mtr) commitLogs(logs undo.Logs) error {
 	if err := m.undo.Free(logs.Insert); err != nil || !logs.Update.Exists() {
 		return err
@@ -105,8 +106,8 @@ func (s *store) purgeInBackground() {
 }
 
 // A purge processes the undo logs that no read view needs any more. It removes their delete-marked records and old
-// off-page values, and then the logs themselves. Purging a record twice does no harm, so after a restart it begins at
-// the start of the oldest log.
+// off-page values, and then the logs themselves. Purging a record twice does no harm, so after a restart the purge
+// begins at the start of the oldest log.
 type purge struct {
 	*store
 	tables map[uint64]*tableState // by ID; nil: dropped

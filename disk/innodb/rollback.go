@@ -129,7 +129,7 @@ func (r *rollback) publish(left int, relock []rowName) {
 	if t == nil || left < 0 {
 		return
 	}
-	for _, row := range relock { // the rollback to a savepoint keeps locks
+	for _, row := range relock { // a rollback to a savepoint keeps locks
 		t.Relock(row.table.indexStates[0].Index, row.key)
 	}
 	t.MarkUndone(left)

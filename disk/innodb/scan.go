@@ -16,7 +16,7 @@ type mvccScan struct {
 	low               [][]byte
 	lowOpen           bool
 	high              [][]byte
-	highOpen          bool     // the row at high is excluded
+	highOpen          bool     // the row at `high` is excluded
 	uniqueLookup      bool     // at most one row matches
 	equality          bool     // both bounds are equal: the following row is not examined
 	withIDs           bool     // even a consistent read sets Row.ID

@@ -92,7 +92,7 @@ func (c *mvccScan) readStored() (*candidate, error) {
 func (c *mvccScan) isOwn(trxID uint64) bool { return trxID != 0 && trxID == c.t.ID }
 
 // readThroughUndo is readStored for a record whose row may be visible only in an older version. A secondary index
-// record counts if that version has its key, whether or not it is delete-marked.
+// record, even a delete-marked one, counts if the visible version has the record's key.
 func (c *mvccScan) readThroughUndo() (*candidate, error) {
 	if c.stored == nil {
 		c.stored = new(storedVersion).bind(c.index.state, nil)

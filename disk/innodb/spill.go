@@ -8,7 +8,8 @@ import (
 )
 
 // spillIfLarge moves the transaction's changes to the pages if they take too much memory. ts is the table that it has
-// just changed. A replicated engine keeps them until the commit, except for the copy that ALTER TABLE fills.
+// just changed. A replicated engine keeps the changes in memory until the commit, except for the copy that ALTER TABLE
+// fills.
 func (t *Transaction) spillIfLarge(ts *tableState) error {
 	if !t.ShouldSpill() || t.load != nil || t.store.keepsChangesInMemory.Load() && !disk.IsAlterCopy(ts.table.Name) {
 		return nil

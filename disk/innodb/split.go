@@ -6,7 +6,7 @@ import (
 )
 
 // splitPage moves some of a page's records to a new right sibling and inserts a node pointer into the parent.
-// records is the page's full contents, with the new record at the index `at`.
+// `records` holds the page's full contents, with the new record at the index `at`.
 func (m *mtr) splitPage(t *btree, path []uint32, records []page.Record, at int) error {
 	return m.splitPageAt(t, path, records, at, splitPoint(records, at))
 }
@@ -62,7 +62,7 @@ func (m *mtr) splitPageAt(t *btree, path []uint32, records []page.Record, at, fi
 }
 
 // splitPoint returns the first record that moves. For ascending inserts only the new record moves, so that pages
-// fill up; otherwise the second half does.
+// fill up; otherwise the second half of the records moves.
 func splitPoint(records []page.Record, at int) int {
 	if at == len(records)-1 {
 		return at

@@ -50,7 +50,7 @@ type store struct {
 	commitLog disk.CommitLog      // nil: commits have no records
 	records   []disk.CommitRecord // scratch space for one batch
 
-	replicatedLog disk.ReplicatedLog // commitLog, if it is one
+	replicatedLog disk.ReplicatedLog // commitLog, if that is a disk.ReplicatedLog
 
 	// The Store's latch guards row versions and locks, and is held exclusively while new pages replace old ones.
 	*mvcc.Store
@@ -283,7 +283,7 @@ func (s *store) close() error {
 	}
 	s.writing.Lock()
 	defer s.writing.Unlock()
-	if s.fatal != nil { // no checkpoint, or recovery would miss the last commit
+	if s.fatal != nil { // skip the checkpoint, which would make recovery miss the last commit
 		return errors.Join(s.fatal, s.log.Close())
 	}
 	err := s.checkpoint()

@@ -14,7 +14,8 @@ import (
 // The sizes of DB_TRX_ID and DB_ROLL_PTR, which follow the key of a clustered record.
 const trxIDBytes, rollPointerBytes = 6, 7
 
-// A storedVersion is a copy of a row's clustered record, which undo records can turn into its older versions.
+// A storedVersion is a copy of a row's clustered record. Applying undo records turns the copy into the row's older
+// versions.
 type storedVersion struct {
 	table *tableState
 	pages *tablespace.Writer // nil: it reads the buffer pool, under the latch
@@ -130,7 +131,7 @@ func (v *storedVersion) changeNumber() (n int, err error) {
 	return n, err
 }
 
-// withUndoRecord calls do with the undo record that the version points to.
+// withUndoRecord calls `do` with the undo record that the version points to.
 func (v *storedVersion) withUndoRecord(do func(*undo.Record)) error {
 	x, at := v.table.clustered, v.pointer()
 	data, p, err := v.pages.Read(v.table.engine.system, at.Page())

@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/disk/innodb/undo"
 )
 
-// A Transaction keeps its changes in memory as row versions until Commit writes them to the pages. A large one
-// spills: it writes them earlier, with undo records.
+// A Transaction keeps its changes in memory as row versions until Commit writes them to the pages. A large transaction
+// spills: it writes its changes earlier, with undo records.
 type Transaction struct {
 	mvcc.Trx
 	engine          *Engine
@@ -169,7 +169,7 @@ func (ts *tableState) checkRow(row *rowImage) error {
 	return err
 }
 
-// addVersion inserts a new row version, waiting for conflicting locks. old is the row's version chain if its
+// addVersion inserts a new row version, waiting for conflicting locks. `old` is the row's version chain if its
 // clustered key is unchanged.
 func (t *Transaction) addVersion(ts *tableState, row *rowImage, old *mvcc.VersionChain) error {
 	defer t.EndWait()

@@ -44,7 +44,8 @@ func (c *mvccScan) nextChanged() [][]byte {
 	return c.index.FirstChanged(c.low, c.lowOpen, &c.probe)
 }
 
-// nextUnchanged returns the next row of the run. After its end it returns nil, and sets done if the scan has ended too.
+// nextUnchanged returns the next row of the run. At the end of the run it returns nil, and sets `done` if the scan has
+// ended too.
 func (c *mvccScan) nextUnchanged() *disk.Row {
 	pages, p := c.pages, c.pages.page.Data
 	c.run.open = false

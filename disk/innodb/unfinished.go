@@ -24,7 +24,7 @@ func (c *catalog) addUnfinished(name string, space uint32, x *index) error {
 	return c.insertIndex(unfinishedTableID, &indexEntry{id: x.id, name: name, space: space, root: x.root}, 0)
 }
 
-// removeUnfinished removes what addUnfinished has recorded. found is false if there was nothing.
+// removeUnfinished removes the record that addUnfinished wrote. `found` is false if there is no such record.
 func (c *catalog) removeUnfinished(id uint64) (found bool, err error) {
 	removed, err := c.remove(systemIndexes, c.Indexes, encodeUint(unfinishedTableID, 8), encodeUint(id, 8))
 	return len(removed) > 0, err

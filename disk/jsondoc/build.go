@@ -83,7 +83,7 @@ func (v Value) Members() []Member {
 	return members
 }
 
-// Elements returns the elements of an array, and any other value as the only element.
+// Elements returns the elements of an array. Any other value is returned as a single element.
 func (v Value) Elements() []Member {
 	if v.Kind() == Array {
 		return v.Members()
@@ -91,8 +91,8 @@ func (v Value) Elements() []Member {
 	return []Member{{Value: v}}
 }
 
-// with returns a container of the same kind as v, with the given members. An object's members must be sorted and
-// distinct.
+// The method `with` returns a container of the same kind as v, with the given members. An object's members must be
+// sorted and distinct.
 func (v Value) with(members []Member) Value { return build(v.tag&^1, members) }
 
 // containerBytes returns the size of a container's entries with their header, and its whole size.

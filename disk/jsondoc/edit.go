@@ -5,7 +5,7 @@ import "slices"
 // The paths passed to these methods must have no wildcards. Each method returns the changed document, or the original
 // if the path matches nothing.
 
-// edit replaces the value at a path with the result of calling change on it.
+// edit replaces the value at a path with the result of calling `change` on it.
 func (v Value) edit(path Path, change func(Value) Value) Value {
 	for i, l := range path {
 		child, position, found := v.step(l)

@@ -113,7 +113,7 @@ func (p *parser) parseWord(word string) {
 	}
 }
 
-// pop removes the members from start on.
+// pop removes the members from the index `start` onwards.
 func (p *parser) pop(start int) []Member {
 	members := p.stack[start:]
 	p.stack = p.stack[:start]

@@ -106,7 +106,8 @@ func (p Path) HasWildcard() bool {
 	return slices.ContainsFunc(p, func(l leg) bool { return l.kind > legCell })
 }
 
-// WithoutWrapping returns the path with [0] selecting only within arrays, as JSON_KEYS and JSON_SEARCH read it.
+// WithoutWrapping returns a version of the path in which [0] selects only within arrays. JSON_KEYS and JSON_SEARCH
+// interpret paths that way.
 func (p Path) WithoutWrapping() Path {
 	p = slices.Clone(p)
 	for i := range p {
@@ -190,8 +191,8 @@ func (v Value) follow(l leg, add func(Value) bool) {
 	}
 }
 
-// Search calls found with the path of each matching string, until found returns false. It searches the values at the
-// given paths and their descendants, in the order of the paths.
+// Search calls `found` with the path of each matching string, until `found` returns false. It searches the values at
+// the given paths and their descendants, in the order of the paths.
 func (v Value) Search(within []Path, matches func(text []byte) bool, found func(path []byte) bool) {
 	v = v.orNull()
 	places := map[node]*place{}

@@ -75,7 +75,7 @@ func (v Value) appendTemporal(dst []byte) []byte {
 	return fmt.Appendf(dst, "%02d:%02d:%02d.%06d", hour, seconds>>6&63, seconds&63, micros)
 }
 
-// appendText indents by level, unless that is negative.
+// appendText indents by `level`, unless it is negative.
 func (v Value) appendText(dst []byte, level int) []byte {
 	kind := v.Kind()
 	switch kind {

@@ -43,7 +43,7 @@ const (
 	tagOpaque = 15
 )
 
-// scalarBytes holds the sizes of the types that have a fixed one.
+// scalarBytes holds the sizes of the fixed-size types.
 var scalarBytes = [...]int{tagLiteral: 1, tagInt16: 2, tagUint16: 2, tagInt32: 4, tagUint32: 4, tagInt64: 8, tagUint64: 8, tagDouble: 8}
 
 const (
@@ -232,7 +232,7 @@ func (v Value) Kind() Kind {
 
 var kindNames = [...]string{"NULL", "INTEGER", "UNSIGNED INTEGER", "DOUBLE", "DECIMAL", "STRING", "OBJECT", "ARRAY", "BOOLEAN", "DATE", "TIME", "DATETIME", "OPAQUE"}
 
-// TypeName returns what JSON_TYPE calls the value.
+// TypeName returns the name that JSON_TYPE reports for the value.
 func (v Value) TypeName() string {
 	if v.Kind() == Opaque {
 		if t := disk.Type(v.data[0]); t == disk.TypeBit {

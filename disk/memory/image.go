@@ -31,7 +31,7 @@ func (m *Table) Image() []byte {
 	return image
 }
 
-// Load replaces the content of an unused table with an Image, and calls loaded with each row.
+// Load replaces the content of an unused table with an Image, and calls `loaded` with each row.
 func (m *Table) Load(image []byte, loaded func(values [][]byte) error) error {
 	r := varbin.NewReader(image)
 	if string(r.Bytes()) != string(m.layout()) {

@@ -77,7 +77,7 @@ func (m *Table) Bytes() int64 {
 	return m.bytes
 }
 
-// Add appends a row to a table that is not yet shared, without checking unique keys. It retains values.
+// Add appends a row to a table that is not yet shared, without checking unique keys. It retains the slice `values`.
 func (m *Table) Add(values [][]byte) {
 	m.lastRowNumber++
 	m.put(&record{m.lastRowNumber, values})

@@ -29,7 +29,7 @@ type KeyCheck struct {
 	Skipped           bool // the index is not a B-tree
 }
 
-// Check reads all of a table's files, and calls damaged for each fault.
+// Check reads all of a table's files, and calls `damaged` for each fault.
 func (e *Engine) Check(t *disk.Table, damaged func(error)) (*Check, error) {
 	all := &Engine{disk: e.disk, damaged: damaged}
 	opened, err := all.Open(t)
@@ -51,7 +51,7 @@ func (e *Engine) Check(t *disk.Table, damaged func(error)) (*Check, error) {
 	if r.size < r.header.State.DataBytes {
 		damaged(&PlaceError{r.name, r.size, ErrShort})
 	}
-	if err := e.verifyDigest(t.Path, r.header); errors.Is(err, ErrMismatch) { // checkRows reports what it cannot read
+	if err := e.verifyDigest(t.Path, r.header); errors.Is(err, ErrMismatch) { // checkRows reports any unreadable data
 		damaged(err)
 	}
 	if err := r.checkRows(c); err != nil {
@@ -198,7 +198,7 @@ func (w *keyWalk) walk(offset int64, level int) {
 	}
 }
 
-// before reports whether a key sorts before the previous one.
+// The method `before` reports whether a key sorts before the previous one.
 func (w *keyWalk) before(key []byte) bool {
 	last := w.last
 	for i := range w.reader.key.Segments {

@@ -20,7 +20,7 @@ const (
 
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// blockSums has the CRC-32C of each block of a file's first size bytes. The last block may be short.
+// blockSums has the CRC-32C of each block of a file's first `size` bytes. The last block may be short.
 type blockSums struct {
 	size int64
 	sums []uint32
@@ -159,7 +159,7 @@ func (f *checkedFile) readAll() error {
 	return nil
 }
 
-// WriteAt refuses to change a part of a block that does not match its checksum.
+// WriteAt refuses to overwrite part of a block if the block does not match its checksum.
 func (f *checkedFile) WriteAt(p []byte, offset int64) (int, error) {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -273,7 +273,7 @@ func (p *plan) planSpatial(x *disk.Index) {
 	p.keys = append(p.keys, k)
 }
 
-// counts reports whether key i is the AUTO_INCREMENT key of a column: the first key that begins with the column, or
+// `counts` reports whether key i is the AUTO_INCREMENT key of a column: the first key that begins with the column, or
 // else the first that contains it.
 func (p *plan) counts(i, column int) bool {
 	at := p.t.Columns[column].Offset // a preceding short BIT has the same offset, which MySQL ignores too

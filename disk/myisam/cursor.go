@@ -59,8 +59,8 @@ func (c *cursor) Next() (*disk.Row, error) {
 	return nil, nil
 }
 
-// followed reports whether another block begins where b ends. That confirms b, because arbitrary bytes can look like a
-// block header.
+// `followed` reports whether another block begins where b ends. That confirms b, because arbitrary bytes can look like
+// a block header.
 func (c *cursor) followed(b block, at int64) bool {
 	if b.end == c.window.size || (b.end-at)%blockUnit != 0 {
 		return b.end == c.window.size

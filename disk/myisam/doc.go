@@ -10,7 +10,7 @@
 //     whose pages stay in memory, unpacked, until a commit writes them.
 //   - transaction applies changes immediately and cannot roll back.
 //   - guard has the checksums of an open table, and checkedFile verifies and updates those of one file.
-//   - CopyCheck verifies them for a backup.
+//   - CopyCheck verifies the checksums for a backup.
 //   - plan computes the header of a new table.
 //
 // # Row formats
@@ -40,13 +40,15 @@
 //   - Its stamp matches the one in the saved copy of the header. The stamp is a random number that is renewed after each
 //     period of writing. MySQL, myisamchk and earlier releases overwrite it whenever they finish a change, and files
 //     from a backup have a different stamp.
-//   - Its flag stateChanged is clear. Those programs set it before they begin a change, so one that crashes leaves a trace.
+//   - Its flag stateChanged is clear. Those programs set it before they begin a change, so the flag stays set if such a
+//     program crashes.
 //
 // Otherwise the checksums are ignored, as is a checksum file that is missing, damaged or of another version. Blocks
 // then get checksums as they are read or written. Engine.Protect and crash recovery read all blocks.
 //
-// While a table is marked as open, the saved checksums describe its earlier rows. Before it overwrites those, the store
-// sets one of 32 bits in the header and syncs it. After a crash, the checksums of the other regions still apply.
+// While a table is marked as open, the saved checksums describe its earlier rows. Before the store overwrites those rows, it
+// sets the bit for their region, one of 32 bits in the header, and syncs the header. After a crash, the checksums of the
+// other regions still apply.
 //
 // A digest covers the whole .MYD file of such a table: the sum of its blocks' CRCs, each multiplied by an odd number.
 // A statement writes the digest into the header at its end, and the next statement clears it before it changes
@@ -57,7 +59,7 @@
 //
 // Changing a table disables its FULLTEXT and SPATIAL indexes in the file, as DISABLE KEYS does.
 // Searches use an index in memory instead, which table.Watch keeps up to date.
-// ENABLE KEYS on a MySQL server rebuilds them.
+// ENABLE KEYS on a MySQL server rebuilds the disabled indexes.
 //
 // # Invariants
 //

@@ -97,8 +97,8 @@ func gather(w *window, b block, scratch *[]byte) ([]byte, error) {
 	return row, nil
 }
 
-// unpack expands a packed row into the server's row format. BLOB values are not copied: blobs receives a slice of
-// packed for each such column. It returns false if the row is malformed.
+// unpack expands a packed row into the server's row format. BLOB values are not copied: `blobs` receives a slice of
+// `packed` for each such column. It returns false if the row is malformed.
 func (h *Header) unpack(row, packed []byte, blobs [][]byte) bool {
 	if len(packed) < h.Base.PackBytes {
 		return false

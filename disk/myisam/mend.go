@@ -93,7 +93,7 @@ func (e *Engine) IsSuspect(t *disk.Table) bool {
 	return saved == nil || slices.Contains(saved.data.sums, unknownSum) && !h.unclean() || size != h.State.DataBytes || e.Mismatch(t) != nil
 }
 
-// findDamage returns a closed table's first Mismatch, or else what Verify finds.
+// findDamage returns a closed table's first Mismatch, or else the damage that Verify finds.
 func (e *Engine) findDamage(t *disk.Table, h *Header) (found error) {
 	if found = e.Mismatch(t); found != nil || h.unclean() || !h.canChange() { // an unclean table here is one whose recovery refused to lose rows
 		return found

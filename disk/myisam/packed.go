@@ -32,7 +32,7 @@ type packedColumn struct {
 }
 
 // codes is a Huffman tree. Each bit selects one of two adjacent nodes, which holds a byte value or the distance to the
-// next pair. quick is a lookup table with the length and byte of each code of up to 8 bits.
+// next pair. `quick` is a lookup table with the length and byte of each code of up to 8 bits.
 type codes struct {
 	nodes  []uint16
 	quick  [256]uint16
@@ -44,7 +44,7 @@ const codeLeaf = 0x8000
 // A bitReader reads bits, the most significant first.
 type bitReader struct {
 	rest   []byte
-	cached uint64 // its lowest count bits are next
+	cached uint64 // its lowest `count` bits are read next
 	count  uint
 	beyond uint // cached bits that are past the end of the data
 }
@@ -227,7 +227,7 @@ func (t *codes) value(r *bitReader) int {
 	}
 }
 
-// decode fills to with decoded bytes.
+// decode fills `to` with decoded bytes.
 func (t *codes) decode(r *bitReader, to []byte) {
 	for i := range to {
 		if r.count < 8 {
@@ -242,8 +242,8 @@ func (t *codes) decode(r *bitReader, to []byte) {
 	}
 }
 
-// unpack expands a compressed row into the server's row format. BLOB values are allocated from long. It returns false
-// if the row is malformed.
+// unpack expands a compressed row into the server's row format. BLOB values are allocated from the buffer `long`. It
+// returns false if the row is malformed.
 func (p *packing) unpack(row, packed []byte, blobs [][]byte, long *[]byte) bool {
 	r := &bitReader{rest: packed}
 	memory := (*long)[:0]
@@ -372,7 +372,7 @@ func (p *packing) packedRow(w *window, offset int64, long bool) (packed []byte, 
 	return packed, start + int64(n), err
 }
 
-// length reads a length of 1 to 5 bytes at an offset. next is the offset after it, or -1 if b is too short.
+// length reads a length of 1 to 5 bytes at an offset. `next` is the offset after the length, or -1 if b is too short.
 func (p *packing) length(b []byte, at int) (n, next int) {
 	if at < 0 || at >= len(b) {
 		return 0, -1

@@ -157,8 +157,8 @@ func (s *store) parts(offset int64) (places []place, err error) {
 }
 
 // take allocates blocks for n bytes of a row. It uses free blocks of any size, the most recently freed first, and then
-// the end of the file. Unordered scans therefore return rows in MySQL's order. first means that the row begins in these
-// blocks.
+// the end of the file. Unordered scans therefore return rows in MySQL's order. `first` means that the row begins in
+// these blocks.
 func (s *store) take(n int, first bool) (places []place, err error) {
 	h := &s.header.State
 	w := window{file: s.data, name: s.path + ".MYD", size: h.DataBytes, chunk: 64}

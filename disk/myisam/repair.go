@@ -60,8 +60,8 @@ func (e *Engine) settle(t *disk.Table) (*Header, error) {
 	return ReadHeader(e.disk, name)
 }
 
-// CheckRecovery reads the rows of a table that was not closed properly, and fails if its recovery would lose some, or
-// if they do not match their digest. It changes nothing, and leaves the blocks' checksums to CopyCheck.
+// CheckRecovery reads the rows of a table that was not closed properly, and fails if its recovery would lose rows, or
+// if the rows do not match their digest. It changes nothing, and leaves the blocks' checksums to CopyCheck.
 func (e *Engine) CheckRecovery(t *disk.Table) error {
 	h, err := ReadHeader(e.disk, t.Path+".MYI")
 	if err != nil || !h.needsRecovery() {
@@ -91,7 +91,8 @@ func (e *Engine) CheckRecovery(t *disk.Table) error {
 	return err
 }
 
-// closeProperly marks a consistent table as closed. It first syncs the rows, which a killed server has not done.
+// closeProperly marks a consistent table as closed. It first syncs the rows, because a killed server leaves them
+// unsynced.
 func (e *Engine) closeProperly(table string, h *Header) error {
 	data, err := e.disk.Open(table+".MYD", 0)
 	if err == nil {

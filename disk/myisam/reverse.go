@@ -3,7 +3,7 @@ package myisam
 // ScansInReverse marks the table as a disk.ReverseScanner.
 func (t *table) ScansInReverse() {}
 
-// previous is next for a descending scan.
+// The method `previous` is the counterpart of `next` for a descending scan.
 func (w *keyWay) previous() (pointer []byte, err error) {
 	if err := w.tree.trim(); err != nil {
 		return nil, err

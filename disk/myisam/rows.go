@@ -48,7 +48,7 @@ func Open(folder dio.FS, o Options) *Engine {
 	return &Engine{disk: folder, damaged: o.Damaged, write: o.Write, forceRepair: o.ForceRepair, unchecked: o.Unchecked, boot: o.Boot, stores: map[string]*store{}}
 }
 
-// rows is an open table.
+// The type `rows` is an open table.
 type rows struct {
 	engine    *Engine
 	table     *disk.Table
@@ -220,7 +220,7 @@ func (e *Engine) open(name string, mode dio.Mode) (f dio.File, size int64, err e
 	return f, size, err
 }
 
-// match finds the table's columns among the header's.
+// match finds the table's columns among the header's columns.
 func (r *rows) match() error {
 	h := r.header
 	if h.Base.RowBytes != r.table.RowLength {

@@ -48,7 +48,7 @@ func (r *rows) scanKey(s *disk.Scan) (disk.Cursor, error) {
 	return c, nil
 }
 
-// seek descends from a page to the first key that is not before low.
+// seek descends from a page to the first key that is not before `low`.
 func (c *keyCursor) seek(offset int64, open bool) error {
 	for {
 		if c.depth == keyLevelsMax {

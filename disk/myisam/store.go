@@ -25,7 +25,7 @@ type store struct {
 	guard       *guard  // nil: the table has no checksums
 	trees       []*tree // one per key; nil: the key is disabled
 	changes     uint64  // a change counter; when it grows, cursors seek their key again
-	synced      uint64  // changes at the last Engine.Sync
+	synced      uint64  // the value of `changes` at the last Engine.Sync
 	rewrites    uint64  // counts overwrites in the data file; when it grows, cursors reread their buffers
 	dirty       bool    // the header has unwritten changes
 	marked      bool    // the file is marked as open
@@ -164,7 +164,7 @@ func (s *store) checkpoint() error {
 const (
 	sizeAt   = 6
 	stateAt  = 24
-	countsAt = stateAt + 4 // after the flags, which checks set
+	countsAt = stateAt + 4 // after the flags, which are set by table checks
 	stampAt  = stateAt + 84
 	rootsAt  = stampAt + 16
 )
@@ -288,8 +288,8 @@ func (s *store) makeKeys(into [][]byte, r *record) [][]byte {
 	return into
 }
 
-// duplicate returns the unique key in which a row conflicts with another row, or -1. old holds the row's previous keys,
-// if any.
+// duplicate returns the unique key in which a row conflicts with another row, or -1. `old` holds the row's previous
+// keys, if any.
 func (s *store) duplicate(keys, old [][]byte) (int, error) {
 	for i, t := range s.trees {
 		if t == nil || t.key.Flags&disk.IndexUnique == 0 || t.hasNull(keys[i]) {
@@ -387,7 +387,7 @@ func duplicateError(index int, err error) error {
 	return &disk.DuplicateError{Index: index}
 }
 
-// update replaces the row old, at offset, with r.
+// update replaces the row `old`, stored at `offset`, with r.
 func (s *store) update(offset int64, old, r *record) error {
 	before := s.makeKeys(nil, old)
 	s.keys = s.makeKeys(s.keys, r)
@@ -420,7 +420,7 @@ func (s *store) update(offset int64, old, r *record) error {
 	return nil
 }
 
-// remove deletes the row old, at offset.
+// remove deletes the row `old`, stored at `offset`.
 func (s *store) remove(offset int64, old *record) error {
 	if err := s.begin(); err != nil {
 		return err

@@ -137,8 +137,8 @@ func (e *Engine) readSumFile(table string) *sumFile {
 	return parseSumFile(data[:n])
 }
 
-// writeSumFile replaces a table's checksums, without a sync. A table works without them, so it ignores failures such as
-// a full disk or a name that is too long.
+// writeSumFile replaces a table's checksums, without a sync. A table works without them, so writeSumFile ignores
+// failures such as a full disk or a name that is too long.
 func (e *Engine) writeSumFile(table string, s *sumFile) {
 	e.removeSumFile(table) // remove it first, so that a hard link in a backup keeps its content
 	f, err := e.disk.Open(table+SumsSuffix, dio.Create)

@@ -82,7 +82,7 @@ func (t *table) AppendsAtEnd() bool {
 // An extent is the length of the data file and its number of rows.
 type extent struct{ end, count int64 }
 
-// A past is a view of a table without the rows that were added later.
+// The type `past` is a view of a table without the rows that were added later.
 type past struct {
 	*table
 	extent

@@ -45,7 +45,7 @@ func (n *node) key(i int) []byte {
 	return n.text[start:n.ends[i]:n.ends[i]]
 }
 
-// insert inserts a key before the i-th. right is the child that follows the new key.
+// insert inserts a key before the i-th key. `right` is the child that follows the new key.
 func (n *node) insert(i int, key []byte, right int64) {
 	start := 0
 	if i > 0 {
@@ -147,7 +147,7 @@ func (t *tree) order(a, b []byte) int {
 	return d
 }
 
-// values compares the values of two keys, and returns what follows them.
+// values compares the values of two keys, and returns the bytes that follow the values.
 func (t *tree) values(a, b []byte) (d int, restA, restB []byte) {
 	for i := range t.key.Segments {
 		s := &t.key.Segments[i]

@@ -9,7 +9,8 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// Verify is Check, and also follows the lists of deleted rows and free key pages, and compares every key with its row.
+// Verify is like Check, but also follows the lists of deleted rows and free key pages, and compares every key with its
+// row.
 func (e *Engine) Verify(t *disk.Table, damaged func(error)) (count int64, err error) {
 	intact := true
 	c, err := e.Check(t, func(err error) {
@@ -130,7 +131,7 @@ func (r *rows) compareKeys(c *Check) error {
 	return nil
 }
 
-// ErrPacked means that a table that myisampack has compressed cannot be repaired.
+// ErrPacked means that a table cannot be repaired because myisampack has compressed it.
 var ErrPacked = errors.New("a table that myisampack has compressed cannot be repaired")
 
 // Repair rebuilds a table's files from the readable rows. If several rows have the same unique key, it keeps the first.

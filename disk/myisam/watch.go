@@ -62,8 +62,8 @@ type positionCursor struct {
 	last      int64 // the position of the row returned last
 }
 
-// ScanPositions reads the rows whose positions find returns, in ascending order. find runs under the table's lock, and
-// again whenever rows have been changed or deleted. If it fails, all remaining rows are read.
+// ScanPositions reads the rows at the positions that the callback `find` returns, in ascending order. `find` runs under
+// the table's lock, and again whenever rows have been changed or deleted. If it fails, all remaining rows are read.
 func (t *table) ScanPositions(columns []bool, find func() (positions []int64, ok bool)) (disk.Cursor, error) {
 	c, err := t.scan(&disk.Scan{Index: -1, Columns: columns})
 	if err != nil {
@@ -96,7 +96,7 @@ func (c *positionCursor) Next() (*disk.Row, error) {
 	}
 }
 
-// nextFound returns the row at the next position. It clears c.find if that fails.
+// nextFound returns the row at the next position. It clears c.find if the callback fails.
 func (c *positionCursor) nextFound() (*disk.Row, error) {
 	s := c.store
 	s.mu.RLock()

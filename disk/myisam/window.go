@@ -55,7 +55,7 @@ func (w *window) at(offset int64, n int) ([]byte, error) {
 	return nil, &PlaceError{w.name, offset, err}
 }
 
-// upTo is like at, but returns fewer bytes if the file ends first.
+// upTo is like window.at, but returns fewer bytes if the file ends first.
 func (w *window) upTo(offset int64, n int) ([]byte, error) {
 	return w.at(offset, int(max(min(int64(n), w.size-offset), 0)))
 }

@@ -5,11 +5,11 @@ import "github.com/pandabeardb/panda/disk"
 // A concatCursor reads one part after another, and opens each part only when it is needed.
 type concatCursor struct {
 	current disk.Cursor // nil before the first part
-	ended   bool        // current has no more rows
+	ended   bool        // the current part has no more rows
 	pending []int       // the parts after current
 	scan    *disk.Scan
 	open    openFunc
-	done    int64 // bytes read from the parts before current
+	done    int64 // bytes read from the parts before the current one
 }
 
 func (c *concatCursor) Next() (*disk.Row, error) {

@@ -13,6 +13,6 @@
 //
 //  1. A table has every optional interface of its parts' engine, unless the test lists a reason.
 //  2. A scan opens no cursor on a part that disk.Scan.Parts leaves out, and so takes no lock there.
-//  3. An index scan returns the order of an unpartitioned table, unless disk.Scan.AnyOrder is set.
+//  3. An index scan returns rows in the same order as for an unpartitioned table, unless disk.Scan.AnyOrder is set.
 //  4. A row's ID is its ID within its part, followed by the part's number.
 package partitioned

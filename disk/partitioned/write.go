@@ -13,7 +13,7 @@ import (
 // ErrDuplicateInMember means that a row violates a unique key which a MERGE table itself does not have.
 var ErrDuplicateInMember = errors.New("an underlying table has a row with the same key")
 
-// Insert finds the part that a row belongs in, and calls insert with that part and the row.
+// Insert finds the part that a row belongs in, and calls `insert` with that part and the row.
 func (t *Table) Insert(tx disk.Transaction, insert func(disk.OpenTable, [][]byte) error, values [][]byte) error {
 	part, err := t.partFor(values)
 	if err == nil {
@@ -48,7 +48,7 @@ func (t *Table) Update(tx disk.Transaction, row *disk.Row, values [][]byte) erro
 }
 
 // checkMisplaced looks for a duplicate of a row in the parts where it does not belong, if another server may have
-// stored one there. For an update, old is the row's current version, and `own` is its current part.
+// stored one there. For an update, `old` is the row's current version, and `own` is its current part.
 func (t *Table) checkMisplaced(tx disk.Transaction, target disk.OpenTable, values [][]byte, own disk.OpenTable, old *disk.Row) error {
 	if t.routeFinds == nil || t.routeFinds(values) {
 		return nil

@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// changesOf returns the effects that change produces, as another node would receive them.
+// changesOf returns the effects that the callback `change` produces, as another node would receive them.
 func changesOf(t *testing.T, from *rig, change func()) (all []byte) {
 	t.Helper()
 	queue := effects.NewQueue(1<<30, nil)

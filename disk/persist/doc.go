@@ -3,7 +3,7 @@
 //
 // The appliance opens a Keyspace before the event loops start. Open recovers the store, and Close
 // makes all changes durable. Mode and Fsync select the durability guarantee, and Recovery reports
-// what Open found. Each event loop has a Loop, which sessions ask whether a reply must wait for the
+// what Open found. Each event loop has a Loop, which tells sessions whether a reply must wait for the
 // log. The file formats are in disk/effectlog and disk/snapshot.
 //
 // # Group commit

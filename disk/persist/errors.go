@@ -36,7 +36,7 @@ func IsVersion(err error) bool {
 
 // Errors returned by Snapshot and Close, or reported in a Note.
 var (
-	// ErrFull means that the disk has no space for the log. Writes wait until it has.
+	// ErrFull means that the disk has no space for the log. Writes wait until there is space.
 	ErrFull = errors.New("keyspace: the disk is full")
 	// ErrSpace means that the disk will be full soon.
 	ErrSpace = errors.New("keyspace: the disk is nearly full")

@@ -12,9 +12,9 @@ import (
 	"github.com/pandabeardb/panda/disk/snapshot"
 )
 
-// The KEYSPACE file is a few lines of text that identify the folder. It records the base of the sequence numbers, the
-// last log segment known to exist and, if there is no log to reveal a missing snapshot, the newest snapshot known to
-// exist. The file is replaced atomically at every start and whenever these values change.
+// The KEYSPACE file is a few lines of text that identify the folder. It records the base of the sequence numbers and the
+// last log segment known to exist. If there is no log to reveal a missing snapshot, it also records the newest snapshot
+// known to exist. The file is replaced atomically at every start and whenever these values change.
 const (
 	lockName      = "LOCK"
 	folderName    = "KEYSPACE"
@@ -127,7 +127,7 @@ func (k *Keyspace) raiseBase() {
 	}
 }
 
-// changeFolder applies change to the manifest and writes the KEYSPACE file.
+// changeFolder applies `change` to the manifest and writes the KEYSPACE file.
 func (k *Keyspace) changeFolder(change func(*manifest)) error {
 	k.folderMu.Lock()
 	defer k.folderMu.Unlock()

@@ -180,8 +180,8 @@ func testMissing(t *testing.T, c Config, disk *diotest.FS, names []string) {
 	}
 }
 
-// A missing log is not damage in a mode without a log. Neither is the state that a crash leaves at any call while the
-// log is being removed.
+// A missing log is not damage in a mode without a log. A crash at any disk call during the log's removal must not be
+// reported as damage either.
 func TestNoSegmentIsMissing(t *testing.T) {
 	disk := diotest.New()
 	log, snapshots := testConfig(disk, ModeLog, FsyncNo), testConfig(disk, ModeSnapshot, FsyncNo)

@@ -39,7 +39,7 @@ const (
 )
 
 // fullDisk is the state of the writer while it waits for disk space. The writer goroutine owns the fields, but any
-// goroutine may read held and times. The goroutine that takes a snapshot sets reserved.
+// goroutine may read `held` and `times`. The goroutine that takes a snapshot sets `reserved`.
 type fullDisk struct {
 	held     atomic.Bool // a group is waiting for space
 	reserved atomic.Bool // the remaining space is reserved for a snapshot

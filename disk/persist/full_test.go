@@ -162,7 +162,7 @@ func TestCloseOnFullDisk(t *testing.T) {
 	})
 }
 
-// Low disk space is reported once, and so is its recovery.
+// Low disk space is reported once, and so is the return to enough space.
 func TestSpaceWarning(t *testing.T) {
 	for _, mode := range []Mode{ModeLog, ModeSnapshot} {
 		synctest.Test(t, func(t *testing.T) {
@@ -220,8 +220,8 @@ func TestSpaceWanted(t *testing.T) {
 	}
 }
 
-// Once there is space, Close writes the waiting group and the changes after it. So does a snapshot before it is
-// published.
+// Once there is space, Close writes the waiting group and the changes after it. A snapshot also writes them before it
+// is published.
 func TestCloseOfAFullDisk(t *testing.T) {
 	for _, snapshot := range []bool{false, true} {
 		synctest.Test(t, func(t *testing.T) {

@@ -132,7 +132,8 @@ func tokensOf(t *testing.T, c Config) map[string]string {
 	return r.tokens()
 }
 
-// hasAll reports whether got has every key of want, either unchanged or overwritten by a request that was in flight.
+// hasAll reports whether `got` has every key of `want`, either unchanged or overwritten by a request that was in
+// flight.
 func hasAll(got, want map[string]string) bool {
 	others := 0
 	for key, state := range want {
@@ -261,7 +262,7 @@ func TestSnapshotMakesRoomForLargeGroup(t *testing.T) {
 	})
 }
 
-// largeAndSmallSnapshot leaves a snapshot of 30 keys, and a newer one of 20 of them.
+// largeAndSmallSnapshot leaves a snapshot of 30 keys, and a newer snapshot with 20 of those keys.
 func largeAndSmallSnapshot(t *testing.T, r *rig) {
 	t.Helper()
 	for i := range 30 {

@@ -33,7 +33,7 @@ func fullStop(t *testing.T, c Config) *rig {
 	return r
 }
 
-// crashedHas checks that a crash at this moment leaves want.
+// crashedHas checks that a crash at this moment leaves the state `want`.
 func crashedHas(t *testing.T, c Config, want map[string]string) {
 	t.Helper()
 	c.Disk, c.Held = c.Disk.(*diotest.FS).Crash(diotest.Tears(1)[0]), ""
@@ -42,7 +42,7 @@ func crashedHas(t *testing.T, c Config, want map[string]string) {
 	after.close()
 }
 
-// Changes that a shutdown on a full disk could not write, but that are in the saved store, reach the folder before any
+// A shutdown on a full disk may leave changes only in the saved store. Those changes must reach the folder before any
 // new change.
 func TestHeldAfterAFullStop(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
@@ -73,7 +73,7 @@ func (r *rig) reopen(c Config) {
 // A start that fails because the disk is still full leaves the folder matching the saved store. A later start keeps all
 // its data.
 func TestHeldRefusedStart(t *testing.T) {
-	for _, room := range []int64{0, 64 << 10, 80 << 10} { // enough for a segment or not, but never for a snapshot
+	for _, room := range []int64{0, 64 << 10, 80 << 10} { // the space may be enough for a segment, but is never enough for a snapshot
 		synctest.Test(t, func(t *testing.T) {
 			disk := diotest.New()
 			c := testConfig(disk, ModeLog, FsyncEverySecond)

@@ -7,8 +7,9 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// A Journal is a state that changes too often for SetState. The writer asks for its changes after it has closed a
-// group, and writes them in that group. So an entry that a command makes is durable no later than the command's effects.
+// A Journal is a state that changes too often for SetState. After closing a group, the writer asks for the Journal's
+// changes and writes them in that group. So an entry that a command makes is durable no later than the command's
+// effects.
 //
 // Recovery may repeat the entries that were made during a snapshot, in their order.
 type Journal interface {
@@ -16,7 +17,7 @@ type Journal interface {
 	RestoreJournal(entries []byte)
 	// HasJournalEntries reports whether there is anything to log.
 	HasJournalEntries() bool
-	// TakeJournalEntries appends the new entries to dst. If replaces is true, all earlier entries are obsolete.
+	// TakeJournalEntries appends the new entries to dst. If `replaces` is true, all earlier entries are obsolete.
 	TakeJournalEntries(dst []byte) (entries []byte, replaces bool)
 }
 
@@ -68,7 +69,7 @@ func (k *Keyspace) addJournalEntries() {
 	k.chunks, w.entries = w.batch.AppendChunks(k.chunks), emptyForReuse(entries)
 }
 
-// repeatJournal logs the whole journal before the log closes, because resume reads no snapshot.
+// repeatJournal logs the whole journal before the log closes, because Keyspace.resume reads no snapshot.
 func (k *Keyspace) repeatJournal() {
 	if entries := k.State(record.Journal); len(entries) > 0 || k.hasJournalEntries() {
 		k.stream.Put(stateRecord(record.Journal, entries))

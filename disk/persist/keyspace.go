@@ -82,12 +82,12 @@ const (
 	slotBits = 14
 	slotMask = 1<<slotBits - 1
 
-	// loopBytesDefault is what a loop produces at peak rate, or a disk writes, in about 50 ms.
+	// loopBytesDefault is the amount of data that a loop produces at peak rate, or a disk writes, in about 50 ms.
 	loopBytesDefault = 16 << 20
 	// waitingShare limits the buffered effects to a fraction of a small store. Large values are pinned while they wait
 	// and cannot be evicted, so too many of them would make writes fail for lack of memory.
 	waitingShare = 16
-	// segmentBytesDefault is what a fast disk writes in half a second.
+	// segmentBytesDefault is the amount of data that a fast disk writes in half a second.
 	segmentBytesDefault = 256 << 20
 	// snapshotBytesDefault equals the segment size, because only whole segments can be deleted. Replaying that much
 	// takes a second or two.
@@ -115,7 +115,7 @@ type Keyspace struct {
 	slots    []atomic.Uint64 // last durable sequence number of each slot; nil unless replies wait
 
 	flushing sync.Mutex // serializes FlushAll; taken with no shard locked
-	stateMu  sync.Mutex // guards states; may be taken under shard locks, but not the reverse
+	stateMu  sync.Mutex // guards Keyspace.states; may be taken under shard locks, but not the reverse
 	states   map[string][]byte
 	journal  atomic.Pointer[journalWriter] // nil until SetJournal
 

@@ -261,7 +261,8 @@ func TestTouchIsSeen(t *testing.T) {
 	r.close()
 }
 
-// Replies do not wait for effects that the loop made between turns, as ticks do, unless they reveal those effects.
+// Replies do not wait for effects that the loop made between turns, for example in a tick, unless the replies reveal
+// those effects.
 func TestTickDelaysNoReply(t *testing.T) {
 	r := open(t, testConfig(diotest.New(), ModeLog, FsyncAlways))
 	r.set(0, "key", []byte("x"), slab.Spec{})
@@ -373,8 +374,8 @@ func TestFlushAloneIsKept(t *testing.T) {
 	}
 }
 
-// Tokens stay unique even if a crash loses more effects of a slot than a start skips, and even while a snapshot is
-// waiting for the disk.
+// Tokens stay unique even if a crash loses more effects of a slot than the number of sequence numbers skipped at
+// startup, and even while a snapshot is waiting for the disk.
 func TestManyTokensAreNotReused(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		disk := diotest.New()

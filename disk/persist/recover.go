@@ -74,7 +74,7 @@ func (k *Keyspace) recover() (*effectlog.Tail, error) {
 	return tail, nil
 }
 
-// itemEstimator predicts for the store how many items it will hold after replay. It extrapolates from the growth per
+// itemEstimator tells the store how many items it is likely to hold after replay. It extrapolates from the growth per
 // byte in the most recent half of the replayed log. Overwritten keys do not count, and if deletions outnumber
 // insertions it expects no further growth.
 type itemEstimator struct {
@@ -98,7 +98,7 @@ func (f *itemEstimator) progress(done, total int64) {
 	}
 }
 
-// continueAfter makes the group numbers continue after last.
+// continueAfter makes the group numbers continue after `last`.
 func (k *Keyspace) continueAfter(last record.Group) {
 	k.last = last
 	k.stream.GoOn(last + 1)
@@ -136,8 +136,8 @@ func (k *Keyspace) Mark() string {
 	return fmt.Sprintf(markText, k.base, k.stream.Open()-1, k.unsaved)
 }
 
-// resume replaces recover for a saved store, which is already complete. If it salvages damage, or the store holds
-// changes that the folder lacks, Open takes a snapshot afterwards.
+// Keyspace.resume is used instead of Keyspace.recover for a saved store, which is already complete. If it salvages
+// damage, or the store holds changes that the folder lacks, Open takes a snapshot afterwards.
 func (k *Keyspace) resume(base uint64) (*effectlog.Tail, error) {
 	var heldBase, group uint64
 	var end record.Group // last group of the newest snapshot, which a failed start may have taken

@@ -31,7 +31,7 @@ const (
 
 // snapshots is the state of the goroutine that takes both requested and scheduled snapshots.
 type snapshots struct {
-	asked   chan struct{} // holds a token while waiting is set
+	asked   chan struct{} // holds a token while `waiting` is set
 	stop    chan struct{}
 	done    chan struct{}
 	running atomic.Bool
@@ -51,7 +51,7 @@ type snapshots struct {
 	taken     int64
 	failures  int64
 	logBytes  int64  // logWritten when it was taken
-	changed   uint64 // result of changes when it was taken
+	changed   uint64 // result of changes() when it was taken
 	hasOldLog bool   // a log from ModeLog may remain, which the first snapshot in ModeSnapshot replaces
 }
 
@@ -80,7 +80,7 @@ func (k *Keyspace) openSnapshots() error {
 	return nil
 }
 
-// noPause is the rest function of a snapshot that runs at full speed.
+// noPause is the pause callback of a snapshot that runs at full speed.
 func noPause(time.Duration) bool { return true }
 
 // takeUrgent takes a snapshot that cannot be postponed. If the disk is full, it deletes all snapshots but the newest

@@ -52,7 +52,7 @@ func (k *Keyspace) run() {
 	defer close(k.done)
 	tick := time.NewTicker(writeEvery)
 	defer tick.Stop()
-	rung := make(chan struct{}) // replaces wake when the bell has been rung
+	rung := make(chan struct{}) // replaces `wake` when the bell has been rung
 	close(rung)
 	grouped := false // a group was just written, so the next may follow soon
 	for {
@@ -97,7 +97,8 @@ func (k *Keyspace) gather() {
 	}
 }
 
-// step closes a group, writes it, and syncs it if a sync is due. If asked is true, it does so even for an empty group.
+// step closes a group, writes it, and syncs it if a sync is due. If `asked` is true, it does so even for an empty
+// group.
 func (k *Keyspace) step(asked bool) error {
 	k.asked.Store(false) // cleared before the group is closed, so that a later request wakes the writer again
 	k.logMetrics.begin(k.askedNS.Swap(0))
@@ -194,7 +195,7 @@ func (k *Keyspace) markDurable(stamp uint64) {
 	}
 }
 
-// release lets the loops send the replies that wait for group.
+// release lets the loops send the replies that wait for the given group.
 func (k *Keyspace) release(group record.Group) {
 	k.released.Store(uint64(group))
 	k.logMetrics.released()

@@ -24,7 +24,7 @@ func (e *Encoder) AppendDump(dst []byte, v *object.View) []byte {
 	return appendFooter(e.appendValue(append(dst, byte(e.kindOf(v))), v), start)
 }
 
-// appendFooter appends the version and checksum to the payload that begins at start.
+// appendFooter appends the version and checksum to the payload that begins at the offset `start`.
 func appendFooter(dst []byte, start int) []byte {
 	v := uint16(version)
 	if len(dst) > start { // a FUNCTION DUMP payload without functions is empty

@@ -26,7 +26,7 @@ type input struct {
 
 	key, value, blob []byte // reusable string buffers
 
-	copies bool // consumed bytes are also appended to copied
+	copies bool // consumed bytes are also appended to `copied`
 	from   int  // how much of buf has been copied
 	copied []byte
 }
@@ -89,7 +89,7 @@ func (in *input) sum() uint64 {
 	return in.crc
 }
 
-// copy appends the bytes consumed since the last call to copied.
+// copy appends the bytes consumed since the last call to the buffer `copied`.
 func (in *input) copy() {
 	if in.copies {
 		in.copied = append(in.copied, in.buf[in.from:in.at]...)
@@ -116,7 +116,7 @@ func (in *input) byte() byte     { return in.take(1)[0] }
 func (in *input) uint32() uint32 { return binary.LittleEndian.Uint32(in.take(4)) }
 func (in *input) uint64() uint64 { return binary.LittleEndian.Uint64(in.take(8)) }
 
-// length reads a length. If special is true, n is the encoding of the following string instead.
+// length reads a length. If `special` is true, n is the encoding of the following string instead.
 func (in *input) length() (n uint64, special bool) {
 	switch b := in.byte(); {
 	case b&lengthSpecial == lengthPlain:

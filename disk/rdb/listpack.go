@@ -53,7 +53,7 @@ func (p *listpack) text(b []byte) {
 	p.close(at)
 }
 
-// close appends the back length of the element that starts at offset at. The length has 7 bits per byte, most
+// close appends the back length of the element that starts at the offset `at`. The length has 7 bits per byte, most
 // significant first, and every byte but the first has its top bit set.
 func (p *listpack) close(at int) {
 	n := len(p.b) - at

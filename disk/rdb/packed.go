@@ -21,7 +21,7 @@ type packed struct {
 	damaged bool
 }
 
-// open starts iterating over b, skipping a header of head bytes.
+// open starts iterating over b, skipping a header of `head` bytes.
 func (p *packed) open(b []byte, head int, next func(*packed) ([]byte, bool)) {
 	p.next1, p.damaged, p.value = next, len(b) < head, false
 	if p.rest = nil; !p.damaged {
@@ -60,14 +60,14 @@ func (p *packed) next() ([]byte, bool) {
 	return p.next1(p)
 }
 
-// must is like next, but treats a missing element as damage.
+// The method `must` is like `next`, but treats a missing element as damage.
 func (p *packed) must() []byte {
 	b, ok := p.next()
 	p.damaged = p.damaged || !ok
 	return b
 }
 
-// integer is like must, and parses the element as an integer.
+// integer is like `must`, and parses the element as an integer.
 func (p *packed) integer() int64 {
 	n, err := strconv.ParseInt(string(p.must()), 10, 64)
 	p.damaged = p.damaged || err != nil

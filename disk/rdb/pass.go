@@ -18,7 +18,7 @@ const (
 	// walkBuckets is the number of hash buckets per step, which hold about 100 keys.
 	walkBuckets = 16
 	// The old values that writers hand over may use 1/backlogShare of the memory for requests. Concurrent dumps divide
-	// it equally.
+	// that share equally.
 	backlogShare = 3
 )
 
@@ -53,7 +53,7 @@ type backlog struct {
 	bytesMax int64        // 0 if no limit is known
 }
 
-// Begin starts a dump of the current state. If locked is true, the caller has locked all keys, and may unlock them
+// Begin starts a dump of the current state. If `locked` is true, the caller has locked all keys, and may unlock them
 // before the first step. An event loop must lock them itself, so that it can answer its clients while a script holds a
 // key.
 func (k *Keyspace) Begin(out io.Writer, locked bool) (p *Pass) {
@@ -142,7 +142,7 @@ const (
 	Done
 )
 
-// Step adds about 100 keys, and flushes when the buffer is full. locked means that the caller has locked all keys.
+// Step adds about 100 keys, and flushes when the buffer is full. `locked` means that the caller has locked all keys.
 func (p *Pass) Step(locked bool) (Progress, error) {
 	w, scanned := p.w, p.snapshot.Done()
 	more, err := p.takeBacklog()
@@ -198,7 +198,8 @@ func (p *Pass) Close() { p.snapshot.Close() }
 // errStopped means that the server is shutting down.
 var errStopped = errors.New("rdb: stopped")
 
-// Finish writes the rest of the dump. between is called after each step, and ends the dump by returning false.
+// Finish writes the rest of the dump. The callback `between` is called after each step, and ends the dump by returning
+// false.
 func (p *Pass) Finish(locked bool, between func(keys int64, progress Progress) bool) error {
 	defer p.Close()
 	for {

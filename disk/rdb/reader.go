@@ -46,7 +46,7 @@ func IsDump(head []byte) bool {
 	return len(head) >= headerSize && (string(head[:len(magic)]) == magic || string(head[:len(magicValkey)]) == magicValkey)
 }
 
-// NewReader reads a file's header. progress, if not nil, periodically receives the number of bytes read.
+// NewReader reads a file's header. The callback `progress`, if not nil, periodically receives the number of bytes read.
 func NewReader(f io.Reader, progress func(read int64)) (*Reader, error) {
 	r := &Reader{Fields: map[string]string{}}
 	r.d.input = input{file: f, buf: make([]byte, 0, inputBytes), total: progress}

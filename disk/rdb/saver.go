@@ -64,7 +64,7 @@ func (s *Saver) State() State {
 	return s.state
 }
 
-// Save writes a dump of the current state. locked means that the caller keeps all keys locked throughout.
+// Save writes a dump of the current state. `locked` means that the caller keeps all keys locked throughout.
 func (s *Saver) Save(locked bool) error {
 	if !s.writing.TryLock() {
 		return ErrBusy
@@ -73,7 +73,7 @@ func (s *Saver) Save(locked bool) error {
 	return s.save(s.Keyspace.Begin(nil, locked), locked, func() {})
 }
 
-// Start starts a dump in the background. If locked is true, the caller has locked all keys, and the dump captures the
+// Start starts a dump in the background. If `locked` is true, the caller has locked all keys, and the dump captures the
 // current state. Otherwise it captures a slightly later one.
 func (s *Saver) Start(locked bool) error {
 	if !s.writing.TryLock() {
@@ -210,7 +210,7 @@ func (k *Keyspace) Reload(s *object.Space) error {
 	return errors.Join(err, r.Err())
 }
 
-// writeFile writes a temporary file, and renames it to name once it is complete and durable.
+// writeFile writes a temporary file, and renames it to `name` once it is complete and durable.
 func (s *Saver) writeFile(disk dio.FS, name string, write func(io.Writer) error) error {
 	temporary := fmt.Sprintf("temp-%d.rdb", os.Getpid())
 	if err := disk.Remove(temporary); err != nil && !errors.Is(err, os.ErrNotExist) {

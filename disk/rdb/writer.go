@@ -32,7 +32,7 @@ func NewWriter(out io.Writer) *Writer {
 	return w
 }
 
-// UseValkeyFormat makes the file one that only Valkey 9 and this package read. Call it first.
+// UseValkeyFormat selects a file format that only Valkey 9 and this package can read. Call it first.
 func (w *Writer) UseValkeyFormat() {
 	w.Valkey = true
 	w.buf = fmt.Appendf(w.buf[:0], "%s%03d", magicValkey, valkey)

@@ -55,7 +55,7 @@ func TestCrash(t *testing.T) {
 	}
 }
 
-// recovers checks that the newest snapshot is number low or high, and then writes another.
+// recovers checks that the newest snapshot has the number `low` or `high`, and then writes another.
 func recovers(disk dio.FS, low, high int) error {
 	name, h, found, err := Newest(disk, ".")
 	if err != nil {
@@ -81,7 +81,7 @@ func recovers(disk dio.FS, low, high int) error {
 	return err
 }
 
-// sameNames checks that all published snapshots up to last are valid.
+// sameNames checks that all published snapshots up to `last` are valid.
 func sameNames(disk dio.FS, last int) error {
 	serials, err := published(disk, ".")
 	if err != nil {

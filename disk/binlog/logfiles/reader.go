@@ -74,7 +74,7 @@ func (s *Set) NewReader(name string, offset uint64) (*Reader, error) {
 	return r, nil
 }
 
-// open moves to the first event of the file that choose picks from the index.
+// open moves to the first event of the file that the callback `choose` picks from the index.
 func (r *Reader) open(choose func(paths []string) int) error {
 	s := r.set
 	s.mu.Lock()

@@ -108,8 +108,8 @@ func (s *Set) index() []string {
 	return s.paths
 }
 
-// Create starts the next file with the magic number and the events in head. The previous file ends with what was
-// written to it, which the caller has synced. After an error the previous file is still the active one.
+// Create starts the next file with the magic number and the events in head. Nothing is added to the previous file,
+// which the caller must have synced. After an error the previous file is still the active one.
 func (s *Set) Create(head []byte) error {
 	name, err := s.NextName()
 	if err != nil {
@@ -178,7 +178,7 @@ func (s *Set) Write(events []byte) error {
 	return err
 }
 
-// Written returns the size of the active file, including what is not published.
+// Written returns the size of the active file, including unpublished bytes.
 func (s *Set) Written() int64 { return s.written }
 
 // Sync makes the active file durable.
@@ -280,7 +280,7 @@ func (s *Set) List() []FileInfo {
 
 func compareName(f fs.FileInfo, name string) int { return strings.Compare(f.Name(), name) }
 
-// Purge removes files, oldest first, until keep returns true or a file is in use. It returns the removed files.
+// Purge removes files, oldest first, until `keep` returns true or a file is in use. It returns the removed files.
 func (s *Set) Purge(keep func(FileInfo) bool) ([]FileInfo, error) {
 	s.indexMu.Lock()
 	defer s.indexMu.Unlock()

@@ -25,9 +25,9 @@ type Request struct {
 
 // A Stream is the connection of a dump.
 type Stream interface {
-	// Start is called once, before Send. If acknowledged is not nil, events get the semi-synchronous header, and
-	// acknowledged is called with the slave's acknowledgements, on any goroutine. The channel is closed when the slave
-	// disconnects.
+	// Start is called once, before Send. If the callback `acknowledged` is not nil, events get the semi-synchronous
+	// header, and the callback is called with the slave's acknowledgements, on any goroutine. The channel is closed when
+	// the slave disconnects.
 	Start(acknowledged func(disk.LogPosition)) (closed <-chan struct{})
 	// Send may buffer the event.
 	Send(event []byte, requestAck bool) error

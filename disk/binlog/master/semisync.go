@@ -35,7 +35,7 @@ type SemiSync struct {
 	mu       sync.Mutex
 	settings SemiSyncSettings
 	status   SemiSyncStatus
-	acked    disk.LogPosition // the furthest that any slave has received
+	acked    disk.LogPosition // the furthest position that any slave has received
 	latest   disk.LogPosition // the end of the last commit
 	changed  chan struct{}    // closed when acked or status.On changes; nil: no waiters
 }
@@ -122,7 +122,7 @@ func (s *SemiSync) acknowledge(at disk.LogPosition) {
 	}
 }
 
-// Wait returns when a slave has received the log up to end, or when the master has stopped waiting. It returns false
+// Wait returns when a slave has received the log up to `end`, or when the master has stopped waiting. It returns false
 // if the wait was killed.
 func (s *SemiSync) Wait(end disk.LogPosition, killed <-chan struct{}) bool {
 	s.mu.Lock()

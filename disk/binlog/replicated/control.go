@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/binlog/logfiles"
 )
 
-// proposeControl proposes and applies the control entry that build returns, unless build returns nil. The callback
+// proposeControl proposes and applies the control entry that `build` returns, unless `build` returns nil. The callback
 // `then`, which may be nil, runs before the next commit.
 func (l *Log) proposeControl(build func() (*control, error), then func()) error {
 	return l.options.Commits.Pause(func(store func(disk.LogPosition) error) error {

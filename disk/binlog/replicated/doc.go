@@ -30,7 +30,7 @@
 // # Marks
 //
 // DDL and changes of MyISAM tables take effect before they are proposed, or before their index is stored. A Mark
-// announces such work in the State, through a checkpoint. The entry that names the mark removes it.
+// announces such work in the State, through a checkpoint. A mark is removed by the entry that names it.
 //
 // # Invariants
 //

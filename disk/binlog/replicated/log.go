@@ -303,8 +303,8 @@ func (l *Log) proposeEntry(groups []*binlog.Group, source *disk.SourcePosition) 
 	return nil
 }
 
-// Observe calls observe with each event entry that this leader commits, until stop is called. The function runs in the
-// pipeline, before the entry is visible, and must not retain the entry. There is one observer at a time.
+// Observe calls `observe` with each event entry that this leader commits, until `stop` is called. `observe` runs in
+// the pipeline, before the entry is visible, and must not retain the entry. There is one observer at a time.
 func (l *Log) Observe(observe func(*Entry)) (stop func()) {
 	l.observer.Store(&observe)
 	return func() { l.observer.Store(nil) }

@@ -17,7 +17,7 @@ import (
 
 const (
 	stateVersion = 1
-	// sharedPrefix begins the names of the shared files, which entries replace whole.
+	// sharedPrefix begins the names of the shared files, each of which an entry replaces as a whole.
 	sharedPrefix = datadir.ReplicaFile + "."
 	newSuffix    = "-new"
 	// RepairFile holds a Repair. It is separate from the State, which may be missing or damaged.
@@ -145,7 +145,7 @@ func (l *Log) Condemn(reason string) error {
 	})
 }
 
-// FileStart returns what precedes the events in a file of the binary log.
+// FileStart returns the bytes that precede the events in a file of the binary log.
 func FileStart(version string, now time.Time) []byte {
 	start := binlog.AppendFormat([]byte(binlog.Magic), binlog.Header{Timestamp: uint32(now.Unix())}, version, 0)
 	binlog.SetEnd(start[len(binlog.Magic):], uint32(len(start)))
@@ -212,7 +212,7 @@ func (l *Log) syncAhead() {
 	}
 }
 
-// pause calls do between two batches, when all commits are durable.
+// pause calls `do` between two batches, when all commits are durable.
 func (l *Log) pause(do func() error) error {
 	return l.options.Commits.Pause(func(func(disk.LogPosition) error) error {
 		if l.failed != nil {

@@ -3,26 +3,27 @@
 //
 // Package datadir routes its file operations through an Inventory. The Inventory is inactive until the directory's first
 // backup. From then on it knows the size and the modification time of each file that defines a table or holds its rows,
-// and updates them around each of the server's own changes. The writes of one statement count as one change. It compares
-// them when the server opens, changes or lists a file, at the start, and about once a second.
+// and updates them around each of the server's own changes. The writes of one statement count as one change. The Inventory
+// checks the sizes and times when the server opens, changes or lists a file, at startup, and about once a second.
 //
-// InnoDB's files are compared only at the start, since InnoDB keeps them open and writes them all the time.
+// InnoDB's files are compared only at startup, since InnoDB keeps them open and writes them all the time.
 //
 // # Crashes
 //
-// FileName stores the inventory as a head, and lines of which the last one for each name counts:
+// FileName stores the inventory as a header followed by lines. Only the last line for each name counts:
 //
 //	panda inventory 1
 //	BOOT IS-RUNNING IS-WRITING INNODB-LEASE
 //	STATE SIZE TIME LEASE "NAME"
 //
 // Before the server writes a file, it appends a line with a lease: the time until which it may write without another line.
-// After a crash, a file is therefore the server's own if its time is between those of its last line. Lines that were not
-// synced survive the process but not the host, so the first line for a settled file is synced. A file that has been idle for
-// some seconds is synced, as is the binary log, and is then settled again.
+// After a crash, a change therefore counts as the server's own if the file's modification time is between TIME and LEASE in
+// its last line. Lines that were not synced survive a process crash but not a host crash, so the first line for a settled
+// file is synced. A file that has been idle for some seconds is synced, as is the binary log, and is then settled again.
 //
-// A crash itself can separate the tables from the log, and is then reported like a foreign change: if it interrupts a
-// statement that cannot be rolled back, or if the host fails while a file with rows is not settled.
+// A crash itself can make the tables differ from the log, and is then reported like another program's change. That happens
+// if the crash interrupts a statement that cannot be rolled back, or if the host fails while a file with rows is not
+// settled.
 //
 // # Invariants
 //

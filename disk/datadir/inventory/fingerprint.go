@@ -32,7 +32,7 @@ func (v *Inventory) stat(name string) (f fingerprint, ok bool) {
 
 // listAll returns the databases, and the files that a function accepts.
 func (v *Inventory) listAll(accept func(name string) bool) (names []string) {
-	top, _ := v.disk.List(".") // the server reports what it cannot read
+	top, _ := v.disk.List(".") // the server itself reports read errors
 	for _, folder := range top {
 		if !isDatabase(folder.Name(), folder) && !accept(folder.Name()) {
 			continue

@@ -64,9 +64,9 @@ type Inventory struct {
 type state byte
 
 const (
-	settled   state = '=' // nothing: the fingerprint is durable
+	settled   state = '=' // the fingerprint is durable, so a crash has no effect
 	recent    state = '~' // the server has changed the file lately, and may write it until its lease ends
-	relinking state = '?' // anything: the server is creating, renaming or removing it
+	relinking state = '?' // the server is creating, renaming or removing the file, so a crash may leave it in any state
 )
 
 // An entry is a file, or a database's folder, as the server last knew it.
@@ -75,14 +75,14 @@ type entry struct {
 	fingerprint
 	state      state
 	leaseNS    int64
-	isLeaseNew bool // its line still has the fingerprint from before the write, which an older copy of the file has too
+	isLeaseNew bool // the stored line still has the fingerprint from before the write; an older copy of the file would match it
 	isHeld     bool // it is in Inventory.held
 	changed    time.Time
-	changing   int // the number of the server's operations in progress, and one more if it is held
+	changing   int // the number of the server's operations in progress, plus one if isHeld is set
 }
 
-// New returns an inactive Inventory of the directory at the path root, whose file system is disk. boot is dio.Boot. The
-// callback `failed`, unless nil, is called when the disk cannot sync a table's file.
+// New returns an inactive Inventory of the directory at the path `root`, whose file system is `disk`. `boot` is dio.Boot.
+// The callback `failed`, unless nil, is called when the disk cannot sync a table's file.
 func New(root string, disk dio.FS, boot uint32, failed func(error)) *Inventory {
 	return &Inventory{root: root, disk: disk, boot: boot, failed: failed, store: store{disk: disk, head: head{boot: boot, isRunning: true}},
 		folders: map[string]map[string]*entry{}, writable: map[*tableFile]struct{}{}}
@@ -150,7 +150,7 @@ func (v *Inventory) Notice(reason string) {
 	v.notice(reason)
 }
 
-// notice reports a reason, or keeps it. v.mu is held.
+// notice reports a reason, or keeps it pending. v.mu is held.
 func (v *Inventory) notice(reason string) {
 	if v.log != nil {
 		v.log.NoteUnloggedChange(reason)
@@ -160,7 +160,7 @@ func (v *Inventory) notice(reason string) {
 	}
 }
 
-// noticeFile is notice for a file that differs from its fingerprint. It ignores a file without a table, such as one
+// noticeFile calls v.notice for a file that differs from its fingerprint. It ignores a file without a table, such as one
 // from SELECT … INTO OUTFILE.
 func (v *Inventory) noticeFile(name string, before, now fingerprint) {
 	if definition := definitionOf(name); definition != name {
@@ -212,7 +212,7 @@ func (v *Inventory) verify(e *entry) {
 	}
 }
 
-// verifyName is verify for a name that may have no entry. v.mu is held.
+// verifyName is like v.verify, for a name that may have no entry. v.mu is held.
 func (v *Inventory) verifyName(name string) {
 	e := v.entry(name)
 	v.verify(e)
@@ -248,7 +248,7 @@ func (v *Inventory) Check() {
 	}
 	v.checkFolder(".")
 	v.mu.Lock()
-	folders := slices.AppendSeq(slices.Collect(maps.Keys(v.folders["."])), maps.Keys(v.folders)) // with empty and removed ones
+	folders := slices.AppendSeq(slices.Collect(maps.Keys(v.folders["."])), maps.Keys(v.folders)) // includes empty and removed folders
 	v.mu.Unlock()
 	slices.Sort(folders)
 	for _, folder := range slices.Compact(folders) {
@@ -269,7 +269,8 @@ func (v *Inventory) record(e *entry, to state, leaseNS int64) {
 	v.store.append(appendEntry(nil, e), wasSettled)
 }
 
-// begin is called before the server changes a file's contents, or its name. end must follow. v.mu is held.
+// begin is called before the server changes a file's contents, or its name. The caller must call v.end afterwards. v.mu is
+// held.
 func (v *Inventory) begin(e *entry, relinks bool) {
 	if v.active.Load() {
 		if v.verify(e); relinks {
@@ -420,7 +421,7 @@ func (v *Inventory) sync(name string) bool {
 	}
 	defer f.Close()
 	if err = f.Sync(); v.failed != nil && (errors.Is(err, syscall.EIO) || errors.Is(err, syscall.ENOSPC)) {
-		v.failed(err) // the kernel may not tell the table's engine any more
+		v.failed(err) // the kernel might not report this error again to the table's engine
 	}
 	return err == nil
 }

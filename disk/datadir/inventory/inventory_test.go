@@ -166,7 +166,7 @@ func TestFurtherWritesDoNotAllocate(t *testing.T) {
 
 func TestEditAfterAStatementIsNoticed(t *testing.T) {
 	s := startBackedUp(t)
-	s.CountStatements(1) // of another session, which goes on
+	s.CountStatements(1) // another session's statement, which keeps running
 	for name, end := range map[string]func(f dio.File){
 		"end":   func(dio.File) { s.CountStatements(-1) },
 		"close": func(f dio.File) { f.Close() },

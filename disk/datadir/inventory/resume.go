@@ -23,7 +23,7 @@ func (v *Inventory) Resume() {
 	defer v.mu.Unlock()
 	defer v.activate()
 	v.acceptAll()
-	if err == nil && len(text) == 0 { // as earlier releases leave it
+	if err == nil && len(text) == 0 { // earlier releases leave the file empty
 		return
 	}
 	old, ok := parseStored(text)

@@ -17,7 +17,8 @@ const FileName = "panda-backed-up"
 
 const (
 	magic = "panda inventory 1\n"
-	// appendedBytesMin is how much may be appended before the file is rewritten, unless its entries take more.
+	// appendedBytesMin is how much may be appended before the file is rewritten. If the file was larger than this at its
+	// last rewrite, that size is the limit instead.
 	appendedBytesMin = 1 << 20
 )
 
@@ -91,7 +92,7 @@ type store struct {
 	lacksLines         bool
 
 	mu     sync.Mutex // is never held during a sync
-	file   dio.File   // changes only under Inventory.mu too; nil: this process has not written the file
+	file   dio.File   // changing it also requires Inventory.mu; nil: this process has not written the file
 	head   head
 	buffer []byte
 }

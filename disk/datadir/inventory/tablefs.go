@@ -71,7 +71,8 @@ func (d *tableFS) Remove(name string) error {
 	return d.relink("", path.Clean(name), func() error { return d.FS.Remove(name) })
 }
 
-// relink runs change, which unlinks the name target. If source is not empty, change also renames that file to target.
+// relink runs the callback `change`, which unlinks `target`. If `source` is not empty, the callback also renames
+// `source` to `target`.
 func (d *tableFS) relink(source, target string, change func() error) error {
 	v := d.v
 	v.mu.Lock()

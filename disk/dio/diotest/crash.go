@@ -13,8 +13,8 @@ import (
 type Tear struct {
 	Name   string
 	Sector int64 // the unit that a disk writes atomically: 512, 4096 or 16384 bytes
-	// Keep reports whether a sector of a pending write survives. write is the index among the pending changes of all
-	// files, and sector the index within the write.
+	// Keep reports whether a sector of a pending write survives. `write` is the index among the pending changes of all
+	// files, and `sector` is the index within the write.
 	Keep func(write, sector, sectors int) bool
 	// Sizes keeps changes of a file's size, even if the written bytes are lost.
 	Sizes bool

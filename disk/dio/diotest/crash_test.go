@@ -118,7 +118,7 @@ func TestCrashFolder(t *testing.T) {
 	wantNames(t, disk.Crash(diotest.Tears(1)[0]), ".")
 }
 
-// The data covered by a failed Sync never becomes durable, and the File never claims that it has.
+// The data covered by a failed Sync never becomes durable, and the File never reports it as durable.
 func TestFailedSync(t *testing.T) {
 	disk := diotest.New()
 	f := open(t, disk, "a", dio.New)

@@ -10,10 +10,10 @@
 //
 // # Crash model
 //
-// Crash returns a new FS. Each file keeps what the last Sync covered, plus the later changes that
+// Crash returns a new FS. Each file keeps the data that the last Sync covered, plus the later changes that
 // the Tear keeps. Writes survive or are lost sector by sector, because disks reorder them; a size
 // change is atomic. A lost sector below the surviving end of the file reads as zeros. The directory
-// keeps what SyncFolder covered, plus a prefix of the later changes, because ext4, XFS and btrfs
+// keeps the entries that SyncFolder covered, plus a prefix of the later changes, because ext4, XFS and btrfs
 // preserve their order.
 //
 // Data covered by a failed Sync does not become durable through a later Sync, because the kernel no
@@ -28,7 +28,7 @@
 //
 //  1. A file's durable bytes are those that Sync has covered. Pending changes are kept separately,
 //     in order.
-//  2. A call that Before fails has no effect, except that a write stores half of its bytes and a
+//  2. If the Before hook returns an error, the call has no effect, except that a write stores half of its bytes and a
 //     Sync behaves as described above.
 //  3. A call that finds the disk full has no effect, except that Allocate extends the file by as many whole blocks as
 //     fit and leaves no free space.

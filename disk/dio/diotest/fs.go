@@ -46,8 +46,8 @@ type node struct {
 	pending []change
 }
 
-// A rename is a directory change that no SyncFolder has covered. An empty source creates target, and an empty target
-// removes source.
+// A rename is a directory change that no SyncFolder has covered. If `source` is empty, the change creates `target`. If
+// `target` is empty, it removes `source`.
 type rename struct {
 	source, target string
 	node           *node

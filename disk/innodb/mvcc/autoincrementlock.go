@@ -1,7 +1,7 @@
 package mvcc
 
 // LockAutoIncrement takes a table's AUTO-INC lock, which lasts until UnlockAutoIncrement or the end of the transaction.
-// acquired is false if t has it already. The latch is held, except while waiting.
+// `acquired` is false if t has it already. The latch is held, except while waiting.
 func (t *Trx) LockAutoIncrement(r *TableVersions) (acquired bool, err error) {
 	if r.autoIncrementHolder == t {
 		return false, nil

@@ -183,7 +183,7 @@ func (t *Trx) conflictsOf(class lockClass) conflicts {
 	return c
 }
 
-// anyWithin reports whether one of the locks touches the keys from low to high.
+// anyWithin reports whether one of the locks touches the keys from `low` to `high`.
 func (c *conflicts) anyWithin(low, high [][]byte) bool {
 	compare := c.index.compare
 	if at, _ := slices.BinarySearchFunc(c.records, low, compare); at < len(c.records) && compare(c.records[at], high) <= 0 {

@@ -2,7 +2,7 @@ package mvcc
 
 import "slices"
 
-// MarkActive makes the snapshots that are taken from now on treat a transaction ID as uncommitted. The latch is held.
+// MarkActive makes all later snapshots treat a transaction ID as uncommitted. The latch is held.
 func (s *Store) MarkActive(id uint64) { s.ids.active = append(slices.Clip(s.ids.active), id) }
 
 // MarkInactive undoes MarkActive. The latch is held.

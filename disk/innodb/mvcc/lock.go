@@ -47,7 +47,7 @@ type RangeLock struct {
 	from, to  [][]byte
 	open      bool // the row at the upper bound is not locked
 	keyOnly   bool // only the upper bound is locked, whether or not a row has that key
-	rowsOnly  bool // merged record locks: the row at the lower bound is locked too, but no gap is
+	rowsOnly  bool // merged record locks: the row at the lower bound is locked too, but no gap is locked
 	merged    bool // a wider lock has replaced it
 }
 
@@ -67,7 +67,7 @@ func (x *Index) LockCount() int { return x.recordLocks.Len() + len(x.rangeLocks)
 const recentRangeLocks = 64
 
 // holdsLock reports whether a transaction holds a row lock of at least the given strength. While no transaction
-// waits, it searches only the newest range locks, because a transaction that changes many rows has many range locks,
+// waits, it searches only the newest range locks. A full search would be slow for a transaction that changes many rows,
 // and a duplicate lock is harmless.
 func (x *Index) holdsLock(of *Trx, key [][]byte, exclusive bool) bool {
 	if p, ok := x.findRecordLock(key); ok && (p.exclusive == of || !exclusive && slices.Contains(p.shared, of)) {
@@ -185,7 +185,7 @@ func (t *Trx) LockKey(x *Index, key [][]byte, exclusive bool) {
 	s.to, s.keyOnly = Clone(key), true
 }
 
-// SetEnd sets the upper bound of the range. If open is set, the row at that bound is excluded. The latch is held.
+// SetEnd sets the upper bound of the range. If `open` is set, the row at that bound is excluded. The latch is held.
 func (s *RangeLock) SetEnd(to [][]byte, open bool) {
 	if s.to, s.open = nil, open; to != nil {
 		s.to = Clone(to)

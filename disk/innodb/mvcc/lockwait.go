@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// A lockRequest is what a transaction waits for: a row lock, or permission to insert.
+// A lockRequest is a transaction's pending request for a row lock, or for permission to insert.
 type lockRequest struct {
 	trx             *Trx
 	index           *Index

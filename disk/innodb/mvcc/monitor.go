@@ -52,7 +52,7 @@ type Describer interface {
 	DescribeLock(order int, key [][]byte) disk.AwaitedLock
 }
 
-// A shownLock is what a request waits for. order is the index's position, or -1 for the table.
+// A shownLock describes the lock that a request waits for. `order` is the index's position, or -1 for the table.
 type shownLock struct {
 	table *TableVersions
 	order int

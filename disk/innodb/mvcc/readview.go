@@ -25,13 +25,13 @@ type Store struct {
 	// WakePurge is called when all read views see the commit that was given to PurgeAfter. The latch is held.
 	WakePurge func()
 
-	ids      Snapshot // what a new read view sees
+	ids      Snapshot // the snapshot that a new read view gets
 	purgeSeq uint64   // one more than the argument of PurgeAfter; 0: no request
 
 	activeBytes  int64          // memory of active transactions
 	sharedBytes  int64          // this store's part of SharedBytes
 	seq          uint64         // sequence number of the last commit
-	viewsMu      sync.Mutex     // guards views while the latch is shared
+	viewsMu      sync.Mutex     // guards Store.views while the latch is shared
 	views        ReadView       // sentinel of the ring of open read views, oldest to newest
 	history      []historyEntry // the history list: rows whose old versions await purge
 	historyBytes int64          // approximate memory of history
@@ -50,11 +50,11 @@ type historyEntry struct {
 
 const (
 	defaultSpillBytes   = 4 << 20  // a few thousand rows, whose commit takes some milliseconds
-	defaultHistoryBytes = 8 << 20  // more than ordinary queries need beside a busy writer
+	defaultHistoryBytes = 8 << 20  // more than ordinary queries need while a busy writer is running
 	defaultLockBytes    = 32 << 20 // about 170,000 locks
 )
 
-// capped returns limit, or a lower value if memory is short.
+// capped returns `limit`, or a lower value if memory is short.
 func (s *Store) capped(limit int64) int64 {
 	if s.MaxBytes > 0 {
 		return min(limit, s.MaxBytes/4)
@@ -160,7 +160,8 @@ func (s *Store) purge() {
 }
 
 // MarkCommitted turns a transaction's versions into committed ones once the pages hold them, and returns the commit's
-// sequence number. id is the DB_TRX_ID with which its rows in memory were written. The latch is held.
+// sequence number. `id` is the DB_TRX_ID with which the transaction's in-memory rows were written to the pages. The
+// latch is held.
 func (s *Store) MarkCommitted(o *Trx, id uint64) (seq uint64) {
 	s.seq++
 	rows := o.ChangedRows()

@@ -278,7 +278,8 @@ func Clone(values [][]byte) [][]byte {
 	return clone
 }
 
-// CloneInto is like Clone, but reuses the memory of an earlier copy. It allocates new memory if that is too small.
+// CloneInto is like Clone, but reuses the memory of an earlier copy. It allocates new memory if the earlier copy is too
+// small.
 func CloneInto(clone [][]byte, memory []byte, values [][]byte) ([][]byte, []byte) {
 	total := 0
 	for _, v := range values {

@@ -220,7 +220,8 @@ func (t *Trx) leaveChains(n int) {
 	}
 }
 
-// MarkRolledBack releases what an ended transaction kept while it had changes in the pages. The latch is held.
+// MarkRolledBack releases the state that an ended transaction kept while it had changes in the pages. The latch is
+// held.
 func (t *Trx) MarkRolledBack() {
 	t.leavePages(0)
 	t.releaseTables()

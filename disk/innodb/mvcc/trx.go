@@ -13,7 +13,7 @@ type Trx struct {
 	Options disk.TransactionOptions
 	// Ended is the reason why the transaction has ended, or nil while it is active.
 	Ended error
-	Probe Probe // for searches of its own goroutine
+	Probe Probe // for searches by the transaction's own goroutine
 
 	// ID is the DB_TRX_ID of its records while it has changes in the pages, and otherwise 0.
 	ID uint64

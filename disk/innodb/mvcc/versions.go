@@ -150,7 +150,7 @@ func (r *TableVersions) implicitLockHolder(of *Trx, key [][]byte) *Trx {
 }
 
 // NextVisible returns the first changed row that a read view sees in a key range. The range starts at `from`, exclusive
-// if open is set, and ends at `until` unless that is nil. Rows that the view reads from the pages are omitted. A
+// if `open` is set, and ends at `until` unless that is nil. Rows that the view reads from the pages are omitted. A
 // locking read also gets rows that another transaction has not committed yet; v is then the committed version, or nil.
 func (x *Index) NextVisible(view *ReadView, from [][]byte, open bool, until [][]byte, p *Probe) (key [][]byte, v *Version) {
 	found := false
@@ -183,7 +183,7 @@ func (x *Index) NextVisible(view *ReadView, from [][]byte, open bool, until [][]
 	return key, v
 }
 
-// FirstChanged returns the key of the first changed row, visible or not, at or after the key `from`. If open is set,
+// FirstChanged returns the key of the first changed row, visible or not, at or after the key `from`. If `open` is set,
 // that key itself is excluded. It returns nil if there is no such row.
 func (x *Index) FirstChanged(from [][]byte, open bool, p *Probe) (key [][]byte) {
 	edge := edgeBefore
@@ -238,7 +238,7 @@ func (x *Index) implicitEntryHolder(of *Trx, key [][]byte) *Trx {
 	return x.StoredHolder(of, key)
 }
 
-// findDuplicate finds a changed row, other than old, whose key begins with prefix. If the answer depends on another
+// findDuplicate finds a changed row, other than `old`, whose key begins with prefix. If the answer depends on another
 // active transaction, it returns that transaction too.
 func (x *Index) findDuplicate(of *Trx, prefix [][]byte, old *VersionChain) (by *Trx, found *indexEntry) {
 	if !x.versions.HasVersions() || x.endsBefore(prefix) {

@@ -32,7 +32,7 @@ func Blob(p []byte, offset int) (part []byte, next uint32, err error) {
 // DeflatedOffset is the offset in the reference to a compressed value that starts on its own page.
 const DeflatedOffset = nextOffset
 
-// DeflatedBlob returns the part of a compressed table's off-page value that a page holds. p has the compressed page
+// DeflatedBlob returns one page's part of an off-page value in a compressed table. p has the compressed page
 // size.
 func DeflatedBlob(p []byte, offset int) (part []byte, next uint32, err error) {
 	if offset == DeflatedOffset {

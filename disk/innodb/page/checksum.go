@@ -52,7 +52,7 @@ func NewChecksum(p []byte) uint32 {
 }
 
 // NewChecksums computes the checksums of several pages. Each step of a checksum depends on the previous one, so
-// interleaving several pages takes little longer than one.
+// interleaving several pages takes little longer than checksumming one page.
 func NewChecksums(pages [][]byte, sums []uint32) {
 	for i, p := range pages {
 		sums[i] = Fold(p[numberOffset:flushLSNOffset])

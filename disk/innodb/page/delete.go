@@ -2,7 +2,7 @@ package page
 
 const ownedMin = 4 // minimum records per directory slot, except for the first and last slots
 
-// Delete removes a record, which must not be the page's only one. previous is its predecessor, and l has all fields
+// Delete removes a record, which must not be the page's only one. `previous` is its predecessor, and l has all fields
 // of the index.
 func (l *Layout) Delete(p []byte, previous, origin int) error {
 	f := formatOf(p)

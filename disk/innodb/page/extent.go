@@ -17,8 +17,9 @@ func putAddress(b []byte, a Address) {
 	put16(b, 4, a.Offset)
 }
 
-// A tablespace's extent lists have their base nodes in its first page, and a segment's in its inode. A base node
-// holds the length and the first and last nodes. Each node links to the previous and next ones.
+// A tablespace's extent lists have their base nodes in its first page, and a segment's lists have theirs in the
+// segment's inode. A base node holds the length and the first and last nodes. Each node links to the previous and next
+// ones.
 const (
 	listFirst = 4
 	listLast  = listFirst + addressSize
@@ -59,7 +60,7 @@ func Descriptor(no uint32, size int) Address {
 	return Address{no / covered * covered, extentsOffset + int(no%covered/extentPages)*extentSize}
 }
 
-// FirstPage returns the first page of the extent whose descriptor is at a.
+// FirstPage returns the first page of the extent whose descriptor is at the address `a`.
 func FirstPage(a Address) uint32 {
 	return a.Page + uint32((a.Offset-extentsOffset)/extentSize*extentPages)
 }

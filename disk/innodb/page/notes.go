@@ -65,8 +65,8 @@ const (
 	extentsPerPage = 256
 )
 
-// Notes annotates a page's bytes, in order. fields, if not nil, annotates a record's values. A damaged page is
-// annotated as if it were intact.
+// Notes annotates a page's bytes, in order. The callback `fields`, if not nil, annotates a record's values. A damaged
+// page is annotated as if it were intact.
 func Notes(p []byte, fields func(origin int, compact bool) []Note) []Note {
 	notes := appendParts(nil, p, 0, headParts)
 	notes[5].Text += ": " + TypeOf(p).String()

@@ -17,7 +17,7 @@ type Layout struct {
 	Last      int // fields after this one have no target
 }
 
-// NewLayout returns a Layout for fields. nulls is the number of nullable fields in the whole index.
+// NewLayout returns a Layout for fields. `nulls` is the number of nullable fields in the whole index.
 func NewLayout(fields []Field, nulls int) *Layout {
 	l := &Layout{Fields: fields, Nulls: nulls, NullBytes: (nulls + 7) / 8}
 	for i, f := range fields {
@@ -78,8 +78,8 @@ func IsMinRecord(p []byte, origin int, compact bool) bool {
 	return p[origin-redundantExtra]&infoMinimum != 0
 }
 
-// Parse stores each value of a record in out at its field's Target; nil is NULL. The numbers of off-page fields,
-// whose values end in a Reference, are appended to extern. end is the offset after the last field read.
+// Parse stores each value of a record in `out` at its field's Target; nil is NULL. The numbers of off-page fields,
+// whose values end in a Reference, are appended to `extern`. `end` is the offset after the last field read.
 func (l *Layout) Parse(p []byte, origin int, compact bool, out [][]byte, extern []int) (_ []int, end int, err error) {
 	if !compact {
 		return l.parseRedundant(p, origin, out, extern)
@@ -177,7 +177,7 @@ func (l *Layout) Child(p []byte, origin int, compact bool, key [][]byte) (uint32
 	return Child(p, origin, end, compact)
 }
 
-// Child returns the child page number of a node pointer whose key ends at end.
+// Child returns the child page number of a node pointer whose key ends at the offset `end`.
 func Child(p []byte, origin, end int, compact bool) (uint32, error) {
 	if !compact { // a REDUNDANT record stores its fields' end offsets
 		count := u16(p, origin-4) >> 1 & 0x3ff

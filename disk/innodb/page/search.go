@@ -14,7 +14,8 @@ const (
 )
 
 // SearchInteger returns the last record of a COMPACT page whose integer key is below key. The integer is in the
-// record's first `size` bytes, at most 8. If there is no such record, it returns the first record and found is false.
+// record's first `size` bytes, at most 8. If there is no such record, it returns the first record, and `found` is
+// false.
 func SearchInteger(p []byte, size int, key uint64) (last int, found bool, err error) {
 	const few = 16 // slots probed at once, so that their cache misses overlap
 	shift := 64 - 8*size

@@ -74,8 +74,8 @@ func (f *recordFormat) setOwned(p []byte, origin, owned int) {
 	p[origin-f.head] = p[origin-f.head]&0xf0 | byte(owned)
 }
 
-// AppendCompact appends a COMPACT leaf record: extra header bytes and then the values; nil is NULL. The slice `apart`
-// marks the values that end in a Reference and may be nil.
+// AppendCompact appends a COMPACT leaf record: a header of `extra` bytes, and then the values; nil is NULL. The slice
+// `apart` marks the values that end in a Reference and may be nil.
 func (l *Layout) AppendCompact(dst []byte, values [][]byte, apart []bool) (_ []byte, extra int) {
 	var few [8]byte // enough for most records
 	var some [32]byte

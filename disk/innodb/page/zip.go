@@ -205,7 +205,7 @@ func (u *Unpacker) parseFields(info []byte) bool {
 	return u.nulls <= fieldsMax
 }
 
-// measure locates the parts of the record at origin that are stored outside the stream. extra holds the bytes before
+// measure locates the parts of the record at origin that are stored outside the stream. `extra` holds the bytes before
 // its header, in reverse order.
 func (u *Unpacker) measure(origin int, extra []byte) bool {
 	u.extern, u.trxAt = u.extern[:0], 0

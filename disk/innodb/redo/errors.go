@@ -7,7 +7,7 @@ var (
 	ErrLogFull = errors.New("redo: the log is full")
 	// ErrGroupTooLarge means that a commit's records exceed GroupMax.
 	ErrGroupTooLarge = errors.New("redo: the transaction changes too much at once")
-	// ErrDamaged means that the log lacks a valid checkpoint, or blocks after it.
+	// ErrDamaged means that the log has no valid checkpoint, or that blocks after the checkpoint are missing or invalid.
 	ErrDamaged = errors.New("the redo log (ib_logfile*) is damaged; if the server shut down cleanly, remove these files; otherwise restore a backup")
 	// ErrForeign means that the log has records that only MySQL can apply.
 	ErrForeign = errors.New("redo: a MySQL server has to recover this directory first: start and stop it once")

@@ -181,7 +181,7 @@ func (l *Log) SyncSoon() {
 	}
 }
 
-// Sync makes all groups durable. Pages are written only after it.
+// Sync makes all groups durable. Pages are written only after the sync.
 func (l *Log) Sync() error { return l.SyncTo(math.MaxUint64) }
 
 // SyncTo makes the groups up to an LSN durable. Appending continues meanwhile.

@@ -17,14 +17,14 @@ type Record struct {
 	End         uint64 // its group's end LSN, which becomes the page's LSN
 }
 
-// Replay calls do with the records of every complete group after the checkpoint and positions the log at the end of
-// the last one. A torn group after it was never acknowledged.
+// Replay calls `do` with the records of every complete group after the checkpoint. It positions the log at the end of
+// the last complete group. A torn group after that point was never acknowledged.
 func (l *Log) Replay(do func(*Record) error) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	var (
 		pending []byte // bytes of an incomplete group
-		whole   int    // length of the complete records in pending
+		whole   int    // length of the complete records in `pending`
 		block   [page.LogBlock]byte
 		end     = l.lsn
 		last    = l.block
@@ -137,7 +137,7 @@ func blockNumber(b []byte) uint32 {
 	return h.Number
 }
 
-// replayGroup calls do with the records of a group.
+// replayGroup calls `do` with the records of a group.
 func replayGroup(b []byte, end uint64, do func(*Record) error) error {
 	for len(b) > 0 {
 		r := Record{End: end}

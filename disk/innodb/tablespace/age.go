@@ -8,7 +8,7 @@ import (
 )
 
 // checkAges fails if the system tablespace and the redo log do not belong together, because one is an older copy. The
-// parameter `flushed` is the tablespace's flush LSN, and the log has the changes from checkpoint to end.
+// parameter `flushed` is the tablespace's flush LSN, and the log has the changes from `checkpoint` to `end`.
 func checkAges(system *Files, flushed, checkpoint, end uint64) error {
 	p := dio.Aligned(page.Size)
 	lsnOf := func(no uint32) (uint64, error) {

@@ -14,7 +14,7 @@ func (a *Allocator) FreeBelowRoot(root uint32) error {
 	return a.err
 }
 
-// freeSegmentPages frees a segment's extents, and its fragment pages other than keep.
+// freeSegmentPages frees a segment's extents, and its fragment pages other than `keep`.
 func (a *Allocator) freeSegmentPages(s page.Segment, keep uint32) {
 	if a.postpones(s, func(a *Allocator) { a.freeSegmentPages(s, keep) }) {
 		return

@@ -11,8 +11,8 @@ var (
 	ErrOldLog = errors.New("the redo log is older than ibdata1")
 	// ErrOldSystemSpace means that the system tablespace is an older copy.
 	ErrOldSystemSpace = errors.New("ibdata1 is older than the redo log")
-	// ErrDuplicateSpaceID means that two files have the same tablespace ID, so recovery cannot decide to which the redo
-	// records apply.
+	// ErrDuplicateSpaceID means that two files have the same tablespace ID, so recovery cannot decide which file the redo
+	// records apply to.
 	ErrDuplicateSpaceID = errors.New("one is a copy of the other, so recovery cannot tell to which file the redo log applies; move the copy out of the data directory, and start again")
 )
 

@@ -21,7 +21,7 @@ type recovery struct {
 	system      *Files
 	spaces      map[uint32]*Files // by space ID
 	names       map[uint32]string // .ibd file names, by space ID
-	scanned     bool              // spaces has all .ibd files, of which there may be none
+	scanned     bool              // `spaces` has all .ibd files, of which there may be none
 	doublewrite uint32
 	checkpoint  uint64 // the log has all changes after this LSN
 	pages       map[filePlace]*recoveredPage
@@ -42,8 +42,9 @@ type recoveredPage struct {
 var errTorn = errors.New("the page is damaged, and the doublewrite buffer has no recent copy; restore a backup")
 
 // RecoverLog performs crash recovery: it replays the redo log and repairs torn pages. The directory is then in the
-// state of a clean shutdown. crashed reports whether recovery was needed. If the log has changes for spaces without a
-// file, confirm is called with their IDs before the log is emptied. The parameter `writes` may be nil.
+// state of a clean shutdown. The result `crashed` reports whether recovery was needed. If the log has changes for spaces
+// without a file, the callback `confirm` is called with their IDs before the log is emptied. The parameter `writes` may
+// be nil.
 func RecoverLog(folder dio.FS, names []string, writes *LastWrites, confirm func(skipped []uint32) error) (crashed bool, err error) {
 	log, err := redo.Open(folder)
 	if err != nil {

@@ -35,7 +35,7 @@ func CheckCompressed(no uint32, raw, p []byte) error {
 	return u.Unpack(p, raw)
 }
 
-// A deflated is an off-page value of a compressed table: one zlib stream over many pages.
+// The type `deflated` is an off-page value of a compressed table: one zlib stream over many pages.
 type deflated struct {
 	space  *Space
 	page   *buffer.Page

@@ -15,7 +15,7 @@
 //	42   2  end of the records        60 10  segment            102  2  needs purge
 //	44  12  page list node            70 16  page list          104  2  first record
 //
-// Each record begins with the offset of the next one and ends with its own.
+// Each record begins with the offset of the next record and ends with its own offset.
 //
 // # Invariants
 //

@@ -229,7 +229,7 @@ func (w *Writer) Pop(l *Log, p []byte, at Pointer) error {
 	return a.Err()
 }
 
-// Commit moves an update log from its slot to the history list. number must exceed those of earlier commits.
+// Commit moves an update log from its slot to the history list. `number` must exceed the numbers of earlier commits.
 func (w *Writer) Commit(l *Log, number uint64) error {
 	d, err := w.Pages.Modify(w.System, l.first)
 	if err != nil {
@@ -272,7 +272,7 @@ func (w *Writer) Free(l Log) error {
 func (l *Log) Start() Pointer { return newPointer(false, l.first, 0) }
 
 // Seek returns the position of the first record at or after the position `from`, whose page is p. If that page has no
-// further record, it returns a position in the next page to seek from, and found is false. At the end of the log it
+// further record, it returns a position in the next page to seek from, and `found` is false. At the end of the log it
 // returns 0.
 func Seek(p []byte, from Pointer) (at Pointer, found bool) {
 	offset := from.offset()
