@@ -143,7 +143,7 @@ func (c *Column) ValueBytes() int {
 	return 0
 }
 
-// FractionMax is the most digits that the seconds of a time have after the decimal point.
+// FractionMax is the maximum number of digits in fractional seconds.
 const FractionMax = 6
 
 // Fraction returns the number of fractional digits of DATETIME(n), TIMESTAMP(n) and TIME(n), and 0 for other types.
@@ -157,7 +157,8 @@ func (c *Column) Fraction() int {
 	return 0
 }
 
-// SetFraction sets the number of fractional digits of a DATETIME, TIMESTAMP or TIME column. It must be at least one.
+// SetFraction sets the number of fractional digits of a DATETIME, TIMESTAMP or TIME column. The number must be at least
+// 1.
 func (c *Column) SetFraction(digits int) {
 	c.Length = len("0000-00-00 00:00:00.") + digits
 	switch c.Type.WholeSeconds() {
@@ -210,8 +211,8 @@ func (c *Column) Default(t *Table, scratch []byte) (value []byte, ok bool) {
 }
 
 // FromRow returns the column's value from a row in the server's and MyISAM's format; nil is NULL. A BLOB is only a
-// pointer there and is returned empty. A BIT value, which is not contiguous, is assembled in scratch, which has 8
-// bytes.
+// pointer there and is returned empty. A BIT value, which is not contiguous, is assembled in the 8-byte buffer
+// `scratch`.
 func (c *Column) FromRow(row, scratch []byte) []byte {
 	if c.NullBit >= 0 && row[c.NullBit/8]>>(c.NullBit%8)&1 != 0 {
 		return nil

@@ -30,7 +30,7 @@ func (f Form) Int(value []byte) int64 {
 	return int64(n<<unused) >> unused
 }
 
-// AppendInt appends an integer as a value of width bytes.
+// AppendInt appends an integer as a value of `width` bytes.
 func (f Form) AppendInt(dst []byte, n int64, width int, signed bool) []byte {
 	u := uint64(n)
 	if f == FormIndex && signed {
@@ -163,7 +163,7 @@ func appendDigits(dst []byte, n, width int) []byte {
 // pointMax is where MySQL switches to exponent notation (MAX_DECPT_FOR_F_FORMAT).
 const pointMax = 15
 
-// appendFloat appends the shortest representation of x with at most digits digits (-1: no limit), or uses the
+// appendFloat appends the shortest representation of x with at most `digits` digits (-1: no limit), or uses the
 // column's fixed scale.
 func (c *Column) appendFloat(dst []byte, x float64, digits int) []byte {
 	if d := c.Decimals(); d < decimalsMax {

@@ -7,8 +7,8 @@ import (
 	"time"
 )
 
-// A Transaction reads and changes rows. It sees its own changes. Once Commit has returned nil, they
-// are durable and visible to others. It is not safe for concurrent use.
+// A Transaction reads and changes rows. It sees its own changes. Once Commit has returned nil, the changes are durable
+// and visible to others. A Transaction is not safe for concurrent use.
 //
 // A non-transactional engine (MyISAM, MEMORY) applies each change immediately. Rollback and Undo
 // cannot revert such a change, and return ErrNotUndone if there was one.
@@ -16,7 +16,7 @@ type Transaction interface {
 	// BeginStatement starts the next statement. Under READ COMMITTED it sees what others have committed so far. Its
 	// changes can be rolled back on their own.
 	BeginStatement()
-	// Scan reads a table as the transaction sees it and locks the rows as l requests.
+	// Scan reads a table as the transaction sees it and locks the rows in mode l.
 	Scan(r OpenTable, s *Scan, l LockMode) (Cursor, error)
 	// Insert adds a row with one value per column, in the Form of r. If a unique key conflicts, it returns a
 	// *DuplicateError and adds nothing.
@@ -188,8 +188,8 @@ type TableLocker interface {
 	LockTable(r OpenTable, exclusive bool) error
 }
 
-// NextAutoIncrement returns the first value after last that is offset plus a multiple of step. If offset exceeds
-// last and step, the unsigned 64-bit arithmetic wraps around as in MySQL 5.5 and yields a different series.
+// NextAutoIncrement returns the first value after `last` that equals `offset` plus a multiple of `step`. If `offset`
+// exceeds `last` and `step`, the unsigned 64-bit arithmetic wraps around as in MySQL 5.5 and yields a different series.
 func NextAutoIncrement(last, offset, step uint64) uint64 {
 	if next := (last+step-offset)/step*step + offset; next > last {
 		return next
@@ -213,7 +213,7 @@ func AutoIncrementAfter(first uint64, n int, offset, step uint64) uint64 {
 
 // An AutoIncrementer is an OpenTable with an AUTO_INCREMENT column.
 type AutoIncrementer interface {
-	// Reserve allocates n values: first, first+step and so on. Each is offset plus a multiple of step.
+	// Reserve allocates n values: first, first+step and so on. Each equals `offset` plus a multiple of `step`.
 	Reserve(n int, offset, step uint64) (first uint64, err error)
 	// AdvancePast moves the counter past a value that a statement assigned explicitly.
 	AdvancePast(number uint64)
@@ -222,7 +222,7 @@ type AutoIncrementer interface {
 // An AutoIncrementLocker is a Transaction with InnoDB's AUTO-INC lock, under which a statement gets consecutive values
 // without knowing how many it needs.
 type AutoIncrementLocker interface {
-	// LockAutoIncrement takes the lock. acquired is false if the transaction has it already.
+	// LockAutoIncrement takes the lock. The result `acquired` is false if the transaction already holds the lock.
 	LockAutoIncrement(r OpenTable) (acquired bool, err error)
 	UnlockAutoIncrement(r OpenTable)
 	// ReserveAutoIncrement and AdvanceAutoIncrement are the methods of AutoIncrementer, but wait while another

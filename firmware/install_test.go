@@ -63,7 +63,7 @@ func clone(t *testing.T) string {
 	return folder
 }
 
-// TestGoInstall checks that go install works in a clone when it is given the module's path.
+// TestGoInstall checks that `go install` works in a clone when it is given the module's path.
 func TestGoInstall(t *testing.T) {
 	testenv.LongOnly(t)
 	folder, bin := clone(t), t.TempDir()
@@ -82,7 +82,7 @@ func TestGoInstall(t *testing.T) {
 	}
 }
 
-// make install writes a man page for each command, the completions, and units with the program's path.
+// `make install` writes a man page for each command, the completions, and units with the program's path.
 func TestMakeInstall(t *testing.T) {
 	testenv.LongOnly(t)
 	folder, root := clone(t), t.TempDir()
@@ -179,7 +179,7 @@ func testDebian(t *testing.T, made string) {
 	}
 }
 
-// debianState lists the users, groups and files of a root, except dpkg's own records.
+// debianState lists the users, groups and files of a root file system, except dpkg's own records.
 func debianState(t *testing.T, root string) []string {
 	t.Helper()
 	return strings.Split(run(t, root, nil, "sh", "-c", `

@@ -120,7 +120,7 @@ func (l *loop) Alarm(atMS int64) {
 	}
 }
 
-// due resumes the sessions whose deadline has passed.
+// The method `due` resumes the sessions whose deadline has passed.
 func (l *loop) due(any) {
 	l.alarmMS = 0
 	l.core.Due()

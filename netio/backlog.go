@@ -8,7 +8,7 @@ import "github.com/pandabeardb/panda/wire"
 // fed. The backlog is written before Conn.out.
 //
 // Once the session's budget is used up, the connection does stall. A client that reads its replies continues
-// at its own pace, and a client that does not is disconnected.
+// at its own pace. A client that does not read them is disconnected.
 
 const (
 	backlogChunk = 64 << 10 // chunks let a backlog grow without copying, and shrink as it is written
@@ -187,7 +187,7 @@ func (l *Core) setWaitFlags(c *Conn, flags connFlags) {
 	}
 }
 
-// tickBacklogs enforces the limits that depend on time, and continues connections for which the budget has room again.
+// tickBacklogs enforces the limits that depend on time, and resumes connections for which the budget has room again.
 func (l *Core) tickBacklogs(now int64) {
 	for _, c := range l.backlogs {
 		if c.flags&(backlogged|barred|gone) == backlogged && l.checkOutputLimit(c, c.unwritten()) {

@@ -7,8 +7,8 @@ import "github.com/pandabeardb/panda/wire"
 // A session sets wire.Out.Barrier to the value that the counter must reach before the client may
 // see its replies. Until then the connection is barred: its output stays in Conn.out and its
 // events are only recorded. Handling them can wait, because the next write detects a peer that has hung up or died. A
-// barred connection therefore does not spin or block others. If the disk is slow, it holds its descriptor at most until
-// the context of Stop ends.
+// barred connection therefore does not spin or block others. If the disk is slow, the connection holds its descriptor
+// at most until the context of Stop ends.
 //
 // Another goroutine advances the counter and then reads Counts.Barred. A loop increments
 // Counts.Barred and then reads the counter again. All four operations are sequentially consistent,
@@ -50,7 +50,7 @@ func (l *Core) BeganToWait() (began bool) {
 	return began
 }
 
-// passed reports whether the barrier's counter has reached number.
+// passed reports whether the barrier's counter has reached `number`.
 func (l *Core) passed(number uint64) bool {
 	return l.barrier == nil || l.barrier.Load() >= number
 }

@@ -185,7 +185,7 @@ var incidents = []incident{
 }
 
 // TestBarredConnectionUnderAllEvents checks that replies arrive complete and in order, whatever happens while a connection is
-// barred and afterwards, unless it is cut.
+// barred and afterwards, unless the connection is cut.
 func TestBarredConnectionUnderAllEvents(t *testing.T) {
 	for i, o := range occasions {
 		for _, first := range incidents {
@@ -251,7 +251,7 @@ func meet(t *testing.T, o occasion, first, second incident) {
 	}
 }
 
-// answers returns the expected replies to the complete commands at the start of script.
+// The function `answers` returns the expected replies to the complete commands at the start of script.
 func answers(script string, l *ledger) string {
 	if name, body, ok := strings.Cut(script, "put 9\n"); ok && len(body) < 9 {
 		script = name

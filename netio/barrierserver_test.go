@@ -54,7 +54,7 @@ func (j *journal) sync(s *netio.Server) {
 	s.Passed()
 }
 
-// writer syncs records as soon as possible, until end is closed.
+// writer syncs records as soon as possible, until the channel `end` is closed.
 func (j *journal) writer(s *netio.Server, end chan struct{}) {
 	for {
 		select {
@@ -93,7 +93,7 @@ func (*recorder) Close(wire.Reason)               {}
 
 func (j *journal) open(int, wire.Peer) wire.Session { return &recorder{j} }
 
-// record sends lines in pipelines of depth, and checks that the replies arrive in order and only once durable.
+// record sends lines in pipelines of `depth` lines, and checks that the replies arrive in order and only once durable.
 func (j *journal) record(c net.Conn, rounds, depth int) error {
 	defer c.Close()
 	_ = c.SetDeadline(time.Now().Add(patience))
@@ -233,7 +233,7 @@ func TestPassedDuringStop(t *testing.T) {
 	}
 }
 
-// TestResetWhileBarredOnSockets checks that peers that die while barred leak nothing.
+// TestResetWhileBarredOnSockets checks that nothing leaks when the peer of a barred connection dies.
 func TestResetWhileBarredOnSockets(t *testing.T) {
 	j := newJournal()
 	s, addr := serve(t, netio.Config{Barrier: &j.durable}, j.open)

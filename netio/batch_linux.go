@@ -91,7 +91,7 @@ func (b *batcher) close() {
 	}
 }
 
-// socket returns the state of fd. The pointer is valid until socket is called with a new descriptor.
+// socket returns the state of fd. The pointer is valid until this method is called with a new descriptor.
 func (b *batcher) socket(fd int) *socketState {
 	if fd >= len(b.sockets) {
 		b.sockets = append(b.sockets, make([]socketState, fd+1-len(b.sockets))...)

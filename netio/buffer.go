@@ -27,7 +27,7 @@ func bufferClass(size int) int {
 	return max(bits.Len(uint(size-1)), bufferShiftMin) - bufferShiftMin
 }
 
-// get returns a buffer whose length is at least size.
+// get returns a buffer whose length is at least `size`.
 func (p *bufferPool) get(size int) []byte {
 	k := bufferClass(size)
 	if len(p.free[k]) == 0 {
@@ -70,7 +70,7 @@ type outPool struct {
 	bytes int // total capacity of their Bufs
 }
 
-// get returns an empty Out whose Cap is limit.
+// get returns an empty Out whose Cap is `limit`.
 func (p *outPool) get(limit int) *wire.Out {
 	if len(p.free) == 0 {
 		return &wire.Out{Cap: limit}

@@ -203,7 +203,7 @@ func TestLingerEnds(t *testing.T) {
 	}
 }
 
-// TestCut checks that a connection that is cut gets its reply and is closed at once.
+// TestCut checks that, after wire.Cut, a connection gets its reply and is closed at once.
 func TestCut(t *testing.T) {
 	l, _ := newToys(t, 0, netiotest.Options{})
 	c := l.Dial()

@@ -30,7 +30,7 @@ import (
 	"github.com/pandabeardb/panda/wire"
 )
 
-// push writes chunk repeatedly, until the peer stops accepting it or limit bytes are written.
+// push writes `chunk` repeatedly, until the peer stops accepting it or `limit` bytes are written.
 func push(t *testing.T, c net.Conn, chunk []byte, limit int) (pushed int) {
 	t.Helper()
 	for pushed < limit {

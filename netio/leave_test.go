@@ -49,7 +49,7 @@ func timeLimit(t *testing.T) context.Context {
 	return ctx
 }
 
-// converse repeatedly connects, sends a request and reads the reply, until done is set. Any failure is an error.
+// converse repeatedly connects, sends a request and reads the reply, until `done` is set. Any failure is an error.
 func converse(network, addr string, done *atomic.Bool) (n int, err error) {
 	for ; !done.Load(); n++ {
 		c, err := net.Dial(network, addr)
@@ -114,8 +114,8 @@ func TestLeaveRefusesNoConnection(t *testing.T) {
 	}
 }
 
-// TestLeaveAnswersConnectedClients checks that a client that has connected but not yet sent a request is answered
-// before it is closed. A client that is between requests is closed at once.
+// TestLeaveAnswersConnectedClients checks a client that has connected but has not yet sent a request. The server must
+// answer its request before closing the connection. A client that is between requests is closed at once.
 func TestLeaveAnswersConnectedClients(t *testing.T) {
 	s, addr := serve(t, netio.Config{}, openEcho)
 	fresh, pooled := dial(t, "tcp", addr), dial(t, "tcp", addr)

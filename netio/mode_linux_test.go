@@ -24,7 +24,8 @@ const refusedCall = "PANDA_TEST_REFUSED_CALL"
 const socketTests = "TestStop|TestGluttonOnSockets|TestPipelineNeverRead|TestQuitOnSockets|TestResetOnSockets|TestHalfOpenOnSockets|" +
 	"TestUnixSocket|TestLeaveAnswersConnectedClients|TestTLSOnSockets|TestBarrierOnSockets"
 
-// refuseCall makes a system call fail with EPERM in all threads, as Docker's default profile does with io_uring's.
+// refuseCall makes a system call fail with EPERM in all threads, as Docker's default profile does for the io_uring
+// calls.
 func refuseCall(number uint32) error {
 	runtime.LockOSThread()
 	defer runtime.UnlockOSThread()

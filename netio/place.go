@@ -3,7 +3,8 @@ package netio
 import "github.com/pandabeardb/panda/netio/numa"
 
 // A loop on the same NUMA node as the receive queue is preferred until it has 1/nearSurplus more connections than the
-// emptiest loop. The limit keeps a network card with all its queues on one node from leaving the other nodes idle.
+// emptiest loop. Without the limit, a network card that has all its queues on one node would leave the other nodes
+// idle.
 const nearSurplus = 4
 
 // chooseLoop returns the loop for a new connection, and counts the connection there.

@@ -81,7 +81,7 @@ func (p *poller) wantWrite(fd int, on bool) error {
 	return p.kqueue.ModRead(&a, true)
 }
 
-// ready requests a call of loop.ready after this batch.
+// The method `ready` requests a call of loop.ready after this batch.
 func (p *poller) ready() {
 	_, _ = unix.Write(p.pipe[1], []byte{1}) // if the pipe is full, an event is already pending
 }

@@ -53,7 +53,8 @@ func (l *Core) Due() {
 	l.alarm()
 }
 
-// ResumeOne resumes c's session if it is parked. If its output is blocked, it is resumed once that has drained.
+// ResumeOne resumes c's session if it is parked. If its output is blocked, the session is resumed once the output has
+// drained.
 func (l *Core) ResumeOne(c *Conn) {
 	if c.flags&(parked|closing|gone|stalled|barred|queued) == parked {
 		l.resume(c)

@@ -43,7 +43,7 @@ type TLS struct {
 	scan    int    // index in Core.conns where the next idle check starts
 }
 
-// NewTLS returns a TLS over raw, with a Core that has no connections yet.
+// NewTLS returns a TLS on top of the Host `raw`, with a Core that has no connections yet.
 func NewTLS(raw Host, c CoreConfig) *TLS {
 	t := &TLS{
 		raw:   raw,
@@ -228,7 +228,8 @@ func (t *TLS) fill(c *TLSConn) error {
 	return nil
 }
 
-// keep moves c's unprocessed records from the loop's buffer to its own, or frees its own buffer if there are none.
+// keep moves c's unprocessed records from the loop's buffer to c's own buffer, or frees c's buffer if there are no such
+// records.
 func (t *TLS) keep(c *TLSConn) {
 	switch {
 	case len(c.in) == 0:

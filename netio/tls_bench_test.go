@@ -64,7 +64,7 @@ func (*answering) Body(v [][]byte) [][]byte        { return v }
 func (*answering) Filled(int, *wire.Out) wire.Next { return wire.More }
 func (*answering) Close(wire.Reason)               {}
 
-// still is a clock that does not advance.
+// The type `still` is a clock that does not advance.
 type still struct{}
 
 func (still) NowMS() int64 { return 0 }

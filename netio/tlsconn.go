@@ -56,7 +56,7 @@ const (
 	tlsCloseNotified                      // close_notify was sent
 )
 
-// NewTLSConn returns a connection whose handshake goes over socket.
+// NewTLSConn returns a connection whose handshake runs over `socket`.
 func NewTLSConn(socket io.ReadWriter, config *tls.Config) *TLSConn {
 	c := &TLSConn{handshakeSocket: socket}
 	c.conn = tls.Server((*tlsSocket)(c), config)
@@ -228,10 +228,10 @@ func (c *cursor) end() bool {
 	return len(c.v) == 0
 }
 
-// first returns the rest of the current piece. The cursor must not be at its end.
+// The method `first` returns the rest of the current piece. The cursor must not be at its end.
 func (c *cursor) first() []byte { return c.v[0][c.at:] }
 
-// last reports whether only empty pieces follow the current one.
+// The method `last` reports whether only empty pieces follow the current one.
 func (c *cursor) last() bool {
 	for _, p := range c.v[1:] {
 		if len(p) > 0 {
@@ -241,7 +241,7 @@ func (c *cursor) last() bool {
 	return true
 }
 
-// len is the number of bytes that are left, or limit if there are more.
+// len is the number of bytes that are left, or `limit` if there are more.
 func (c *cursor) len(limit int) int {
 	n := -c.at
 	for _, p := range c.v {

@@ -42,7 +42,7 @@ type handshakes struct {
 	sessions Counter // full handshakes, which did not resume a session
 }
 
-// init allows one handshake to compute at a time for every four loops. The process has one more thread than loops, so
+// init allows one concurrent handshake computation per four loops. The process has one more thread than loops, so
 // handshakes do not take the loops' threads.
 func (h *handshakes) init(loops int) {
 	h.timeout, h.most, h.timeoutWhenFull = handshakeTimeout, handshakesMax, handshakeTimeoutWhenFull

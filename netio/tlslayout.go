@@ -41,7 +41,7 @@ func tlsField(name string, want reflect.Type) uintptr {
 	return f.Offset
 }
 
-// rawInput, input and hand return fields of c.conn. They require tlsLayout.known.
+// The methods `rawInput`, `input` and `hand` return fields of c.conn. They require tlsLayout.known.
 func (c *TLSConn) rawInput() *bytes.Buffer {
 	return (*bytes.Buffer)(unsafe.Add(unsafe.Pointer(c.conn), tlsLayout.rawInput))
 }

@@ -158,7 +158,7 @@ func (s *toy) waits(line string, out *wire.Out) bool {
 	return true
 }
 
-// take notes n more bytes of the body.
+// The method `take` records n more bytes of the body.
 func (s *toy) take(n int, out *wire.Out) {
 	if s.got += n; s.got == len(s.body) {
 		out.Buf = append(out.Buf, stored(s.body)...)

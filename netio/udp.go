@@ -237,7 +237,7 @@ func (l *loop) wantSend(fd int, on bool) {
 	}
 }
 
-// again implements datagramHost.
+// The method `again` implements datagramHost.
 func (l *loop) again() { l.poller.ready() }
 
 // addTo adds a loop's counts.

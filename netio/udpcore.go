@@ -39,7 +39,7 @@ type datagramHost interface {
 	send(fd int, f []frame) int
 	// wantSend enables or disables Writable events for fd.
 	wantSend(fd int, on bool)
-	// again requests a call of datagramCore.turn after the current batch of events.
+	// The method `again` requests a call of datagramCore.turn after the current batch of events.
 	again()
 }
 
@@ -245,7 +245,7 @@ func (d *datagramCore) receive() bool {
 	return false
 }
 
-// later asks for another turn.
+// The method `later` asks for another turn.
 func (d *datagramCore) later() {
 	if !d.queued {
 		d.queued = true

@@ -58,7 +58,7 @@ func (p *parrot) Close() { p.closes++ }
 type fakeDatagramHost struct {
 	came   []letter // datagrams waiting to be received
 	went   []letter // datagrams sent
-	window int      // how many more datagrams send accepts; -1: all
+	window int      // how many more datagrams `send` accepts; -1: all
 	broken map[string]bool
 	wants  bool
 	again_ int
@@ -134,7 +134,7 @@ func newDatagramRig(t *testing.T, clients ...string) *datagramRig {
 	return r
 }
 
-// comes queues datagrams from a source.
+// The method `comes` queues datagrams from a source.
 func (r *datagramRig) comes(source string, texts ...string) {
 	for _, text := range texts {
 		r.host.came = append(r.host.came, letter{netip.MustParseAddrPort(source), text})
@@ -328,7 +328,7 @@ func TestBrokenSendIsSkipped(t *testing.T) {
 	}
 }
 
-// TestStopSendsBuiltFrames checks that stop sends the frames already built and discards the rest.
+// TestStopSendsBuiltFrames checks that `stop` sends the frames already built and discards the rest.
 func TestStopSendsBuiltFrames(t *testing.T) {
 	r := newDatagramRig(t)
 	r.comes(local1, "1000 a", "1 b")

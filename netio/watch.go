@@ -21,7 +21,7 @@ func (s *Server) Watch(loop int, w Watched) error {
 	return l.poller.watch(w.FD)
 }
 
-// watchedEvent handles an event if fd is a Watched, and reports whether it is. Requests to resume sessions that arrive
+// watchedEvent handles an event if fd is a Watched, and reports whether it is. Resume requests that arrive
 // during the callback are handled right after it, without posting a task.
 func (l *loop) watchedEvent(fd int) bool {
 	for i := range l.watched {

@@ -20,7 +20,7 @@ type yielding struct {
 	wait   int // events until the next clock reading
 }
 
-// due counts the events of a batch, and reports whether to yield now.
+// The method `due` counts the events of a batch, and reports whether to yield now.
 func (y *yielding) due(events int) bool {
 	if y.wait -= events; y.wait > 0 {
 		return false

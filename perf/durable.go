@@ -76,7 +76,7 @@ func (o *Options) againstDurable(ctx context.Context, report *Report) error {
 	return nil
 }
 
-// wants reports whether the named row is selected.
+// The method `wants` reports whether the named row is selected.
 func (o *Options) wants(name string) bool { return o.Rows == nil || o.Rows.MatchString(name) }
 
 // wantsDurable reports whether any durability row is selected.
@@ -182,7 +182,7 @@ func (c *contest) durable(ctx context.Context, r *durableRow) ([]Figure, error) 
 	return append(figures, c.figure(r.name, ofP999, samples, Sample.p999NS, r.p999, false)), err
 }
 
-// rounds measures both sides alternately, after one warm-up turn each.
+// The method `rounds` measures both sides alternately, after one warm-up turn each.
 func (c *contest) rounds(measure func(s *side, seed uint64) (Sample, error)) (samples [2][]Sample, err error) {
 	for _, s := range c.sides() {
 		if _, err := measure(s, 1<<32); err != nil {

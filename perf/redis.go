@@ -111,7 +111,7 @@ func (o *Options) wantsRedis() bool {
 		slices.ContainsFunc(redisItems(), func(r redisItem) bool { return o.wants(r.name) })
 }
 
-// redisPair starts panda under redis-server's name, and Redis.
+// redisPair starts two servers: Redis, and panda under the name redis-server.
 func (o *Options) redisPair() (*contest, error) {
 	ours := peer.Spec{Kind: peer.Panda, RESP: true, Binary: o.Panda, Threads: o.RedisLoops, MemoryMB: redisMemoryMB}
 	other := peer.Spec{Kind: peer.Redis, MemoryMB: redisMemoryMB}

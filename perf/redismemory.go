@@ -8,7 +8,7 @@ import (
 	"strconv"
 )
 
-// A redisItem is a kind of value whose memory is compared. command returns the command that stores item i.
+// A redisItem is a kind of value whose memory is compared. The field `command` returns the command that stores item i.
 type redisItem struct {
 	name    string
 	count   int
@@ -84,7 +84,7 @@ func (s *side) bytesPerItem(r *redisItem) (float64, error) {
 	return float64(after.RSS-before.RSS) / float64(r.count-first), err
 }
 
-// store sends a row's commands for the items from first to end, and reads the replies concurrently.
+// store sends a row's commands for the items from `first` to `end`, and reads the replies concurrently.
 func (s *side) store(r *redisItem, first, end int) error {
 	conn, err := net.Dial(s.Network, s.Address)
 	if err != nil {

@@ -37,7 +37,7 @@ func (r *Row) load() load.Config {
 	return l
 }
 
-// over returns the rows that use the given transport.
+// The function `over` returns the rows that use the given transport.
 func over(rows []Row, t Transport) (some []Row) {
 	for _, r := range rows {
 		if r.Over == t {

@@ -25,7 +25,7 @@ func quick() Options {
 	}
 }
 
-// measured runs o, or skips the test and says why it cannot.
+// The function `measured` runs o. If that is not possible, it skips the test and gives the reason.
 func measured(t *testing.T, o Options) *Report {
 	t.Helper()
 	if runtime.GOOS != "linux" {

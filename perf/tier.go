@@ -50,7 +50,7 @@ type tierRow struct {
 // tierRows returns the flash rows. After a bulk load, memcached has lost most values, because it needs half a minute to
 // assign memory to so many keys; its requests are then mostly cheap misses. After a slower load it has all values, and
 // both servers do the same work. Values that are stored faster than the disk accepts them are lost, so only the slow
-// load must keep them all.
+// load is required to keep all values.
 //
 // memcached reads its file through the page cache, so a machine with spare memory never reads
 // flash. The last row therefore limits the total memory, and the disk serves both servers.

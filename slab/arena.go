@@ -26,7 +26,7 @@ func (s *Store) item(r ref) Item { return Item{s.at(r), s} }
 
 // run describes one run. The arena lock guards class, domain, queue and the queue links. The first three change only
 // while no chunk of the run is allocated. The lock of the class's free list guards the other fields, except that the
-// arena lock guards next while the run is free.
+// arena lock guards the field `next` while the run is free.
 type run struct {
 	class  uint8
 	domain uint8
@@ -105,11 +105,11 @@ func (a *arena) available(q queue, kept bool) bool {
 // enough, because the freed victim then takes its place.
 const keptForEviction = 1
 
-// kept returns the number of runs that are held back from items.
+// The method `kept` returns the number of runs that are held back from items.
 func (a *arena) kept() int { return a.index/growLeast + 1 + keptForEviction }
 
 // takeRun allocates a run for a class, domain and queue, or returns 0. owner is the item, if the run is a piece of a
-// large value. If kept is true, it may use the runs that are held back.
+// large value. If `kept` is true, takeRun may use the runs that are held back.
 func (s *Store) takeRun(class, domain uint8, q queue, owner ref, kept bool) uint32 {
 	a := &s.arena
 	a.mu.Lock()

@@ -25,8 +25,8 @@ func (s *Store) SeparateCache(on bool) (changed bool) {
 	return s.cache.separate.Swap(on) != on
 }
 
-// CacheDatabase returns the database that the cache's clients use. The strays result is true if the other database may
-// still hold cache items, in which case the caller must call AdoptItem.
+// CacheDatabase returns the database that the cache's clients use. The result `strays` is true if the other database
+// may still hold cache items, in which case the caller must call AdoptItem.
 func (s *Store) CacheDatabase() (db uint16, strays bool) {
 	if s.cache.separate.Load() {
 		return CacheDB, true

@@ -52,9 +52,9 @@ func (sh *shard) noteCountChange() {
 	}
 }
 
-// CountKeys fills counts for consecutive client databases, starting with the database number `first`. held is the set
-// of locks that the caller holds, or nil. Any goroutine may call CountKeys. exact reports that no command changed a
-// count during the call, so the counts are a consistent snapshot.
+// CountKeys fills `counts` for consecutive client databases, starting with the database number `first`. `held` is the
+// set of locks that the caller holds, or nil. Any goroutine may call CountKeys. The result `exact` reports that no
+// command changed a count during the call, so the counts are a consistent snapshot.
 func (s *Store) CountKeys(counts []KeyCount, first uint16, nowMS int64, held *Held) (exact bool) {
 	c := &s.census
 	v := censusVisit{store: s, held: held, nowMS: nowMS, flushes: s.flushes.Load()}

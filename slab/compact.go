@@ -22,9 +22,9 @@ const (
 
 // compactor is guarded by Store.reclaiming, except for its atomic fields.
 type compactor struct {
-	held    *Held    // shards that the caller has locked; it holds no memory borrowed from them; may be nil
+	held    *Held    // shards that the caller has locked; the caller holds no memory borrowed from those shards; may be nil
 	stuck   []uint32 // runs with an immovable chunk, such as the head of a large item
-	stuckMS int64    // the tick in which stuck was last shortened
+	stuckMS int64    // the tick in which the list `stuck` was last shortened
 
 	skip    atomic.Int32 // remaining searches that skip compaction
 	blocked atomic.Bool  // the last attempt found a shard locked, so a retry may succeed

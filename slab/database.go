@@ -181,7 +181,7 @@ func (s *Store) FlushOwn(own func(slot uint16) bool, upTo func(slot uint16, seq 
 	s.own, s.flushTo = own, upTo
 }
 
-// emptyDatabase returns an internal database that has no items and is not in list.
+// emptyDatabase returns an internal database that has no items and is not in `list`.
 func (x *Held) emptyDatabase(list []uint16) uint16 {
 	db := max(freshDBs, slices.Max(list)) // the last number that was assigned
 	for slices.Contains(list, db) || x.h.count(db) > 0 {

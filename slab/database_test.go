@@ -6,7 +6,7 @@ import (
 	"testing"
 )
 
-// clients accesses the store as a client of each database would.
+// The type `clients` accesses the store as a client of each database would.
 type clients struct {
 	t testing.TB
 	h *Handle
@@ -25,7 +25,7 @@ func (c clients) set(db uint16, from, to int) {
 	}
 }
 
-// want checks how many of 1000 keys each database has, by Count and by lookups.
+// The method `want` checks how many of 1000 keys each database has, by Count and by lookups.
 func (c clients) want(what string, counts ...int) {
 	c.t.Helper()
 	for db, want := range counts {

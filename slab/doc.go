@@ -23,7 +23,7 @@
 //
 // admit.go makes room before a Redis command, and sample.go, weights.go and frequency.go evict by Redis's policies.
 // sparse.go speeds up searches for rare kinds of keys.
-// cachedb.go separates cache items from other keys, and shield.go keeps them from evicting each other.
+// cachedb.go separates cache items from other keys, and shield.go keeps the two kinds from evicting each other.
 // compact.go frees sparsely used runs, and census.go
 // counts the keys of each database.
 //
@@ -47,7 +47,7 @@
 //
 //  1. An item's first word is nonzero if and only if the item is in the index. It is written
 //     atomically, under the shard lock.
-//  2. Every change to a shard goes through commit, and is preceded by preserve (snapshot.go).
+//  2. Every change to a shard goes through `commit`, and is preceded by a call of `preserve` (snapshot.go).
 //  3. Reclamation only try-locks shards, so a caller may allocate while it holds shard locks.
 //     Allocating first is better, because other loops wait less.
 //  4. A run keeps its size class while any of its chunks is in use or eviction is examining it.

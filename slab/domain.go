@@ -35,8 +35,8 @@ type freeList struct {
 	_    [52]byte // pads to a cache line, because other loops use the neighbouring lists
 }
 
-// alloc allocates a chunk of class in d, evicting if necessary. It refuses a non-evictable item if such items have used
-// up their share of memory and none of them is dead.
+// alloc allocates a chunk of the given class in domain d, evicting if necessary. It refuses a non-evictable item if
+// such items have used up their share of memory and none of them is dead.
 func (h *Handle) alloc(class uint8, d *domain) (ref, error) {
 	for d.id == domainFixed && h.s.arena.fixedFull.Load() && !h.runsAdmitted() {
 		if r := h.s.takeListed(class, d); r != 0 {
@@ -105,7 +105,7 @@ func (h *Handle) tryAlloc(class uint8, d *domain) ref {
 	return h.s.take(class, d, false)
 }
 
-// take allocates a free chunk of class in d, adding a run if necessary. It returns 0 if there is no memory.
+// take allocates a free chunk of the given class in d, adding a run if necessary. It returns 0 if there is no memory.
 func (s *Store) take(class uint8, d *domain, kept bool) ref {
 	l := &d.classes[class]
 	l.mu.Lock()
@@ -189,7 +189,7 @@ func (s *Store) collect() {
 	}
 }
 
-// addRun puts a fresh run into the list of class. The list is locked.
+// addRun puts a fresh run into the list of the given class. The list is locked.
 func (s *Store) addRun(d *domain, class uint8, kept bool) bool {
 	id := s.takeRun(class, d.id, d.queue, 0, kept)
 	if id == 0 {
@@ -205,8 +205,8 @@ func (s *Store) addRun(d *domain, class uint8, kept bool) bool {
 	return true
 }
 
-// cleanRun zeroes the first word of each chunk of a run that another class used before, because eviction treats a
-// nonzero word as an item's stamp.
+// cleanRun zeroes the first word of each chunk in a run, if another class used the run before. This is needed because
+// eviction treats a nonzero word as an item's stamp.
 func (s *Store) cleanRun(id uint32, class uint8) {
 	if was := s.arena.runs[id].was; was == class+1 || was == 0 && !s.dirty {
 		return
@@ -277,7 +277,7 @@ func (s *Store) push(l *freeList, c ref) {
 	switch {
 	case r.scanned:
 	case r.free == s.classes.Cap[class] && (l.head != id || r.next != 0):
-		// The run is completely free and the class has another with room, so release it.
+		// The run is completely free and the class has another run with room, so release this run.
 		s.dropRun(l, id)
 	case r.free == s.classes.Cap[class]:
 		r.idle = true
@@ -309,7 +309,7 @@ func (s *Store) link(l *freeList, id uint32) {
 	l.head = id
 }
 
-// linkBehind inserts a run after the first of the list, so that new items keep filling the newest run while it has
+// linkBehind inserts a run after the first run of the list, so that new items keep filling the newest run while it has
 // room.
 func (s *Store) linkBehind(l *freeList, id uint32) {
 	if l.head == 0 {

@@ -43,14 +43,14 @@ type EffectLog interface {
 	Append(e Effect)
 
 	// BeginAtomic declares that a source's effects until EndAtomic belong to one command, so recovery must apply all or
-	// none of them. It is called with the command's shards locked. If widens is true, the command may lock more shards
+	// none of them. It is called with the command's shards locked. If `widens` is true, the command may lock more shards
 	// later.
 	BeginAtomic(source uint16, widens bool)
 	EndAtomic(source uint16)
 
-	// AppendFlush receives a FlushAll, after all earlier effects. marks has one element, sequence << 14 | slot, for
+	// AppendFlush receives a FlushAll, after all earlier effects. `marks` has one element, sequence << 14 | slot, for
 	// every slot that has ever had an effect, in slot order. The slot's items up to that sequence are invalid. All
-	// shards may be locked, and marks is borrowed.
+	// shards may be locked, and `marks` is borrowed.
 	AppendFlush(marks []uint64)
 }
 

@@ -109,11 +109,12 @@ func (h *Handle) evictAlongside() bool {
 }
 
 // reclaim frees memory, and reports whether it freed any. It scans runs in queue order regardless of class, and stops
-// after the first that yields memory. All classes therefore age at the same rate, and memory moves to the classes that
-// need it. A non-evicting store frees only dead items.
+// after the first run that yields memory. All classes therefore age at the same rate, and memory moves to the classes
+// that need it. A non-evicting store frees only dead items.
 //
-// The caller may hold shards, since reclaim only try-locks them, but must not hold a free list. spent counts the chunks
-// that searches for the same allocation have scanned without success. If fixed is true, only a few fixed runs are scanned.
+// The caller may hold shards, since reclaim only try-locks them, but must not hold a free list. The parameter `spent`
+// counts the chunks that searches for the same allocation have scanned without success. If `fixed` is true, only a few
+// fixed runs are scanned.
 func (s *Store) reclaim(v *victim, spent *int, fixed bool) bool {
 	s.reclaiming.Lock()
 	defer s.reclaiming.Unlock()
@@ -430,8 +431,8 @@ const (
 	spilled             // the item's value must be written to the tier
 )
 
-// evict evicts, moves or keeps the item with the recorded stamp and hash. It skips busy shards, and the heads of large
-// items, which are evicted through their pieces.
+// evict evicts, moves or keeps the item with the recorded stamp and hash. It skips busy shards. It also skips the heads
+// of large items, because those items are evicted through their pieces.
 func (s *Store) evict(v *victim, it Item, stamp, hash uint64) evictResult {
 	sh := &s.shards[stamp&uint64(s.shardMask)]
 	if !v.lock(sh) {

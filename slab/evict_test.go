@@ -5,7 +5,7 @@ import (
 	"testing"
 )
 
-// looks returns the numbers of runs and chunks that eviction scans during f.
+// The function `looks` returns the numbers of runs and chunks that eviction scans during f.
 func looks(s *Store, f func()) (runs, chunks int) {
 	victims, looked := s.arena.victims, s.chunksScanned.Load()
 	f()

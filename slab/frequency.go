@@ -26,8 +26,8 @@ func creditSeconds(now, accessed uint32) uint32 {
 	return (accessed - now) & accessMask
 }
 
-// creditedAccess returns an item's access time after one more use under an LFU policy. entry is the item's word in the
-// index.
+// creditedAccess returns an item's access time after one more use under an LFU policy. `entry` is the item's word in
+// the index.
 func (h *Handle) creditedAccess(it Item, entry uint64, now uint32) uint32 {
 	if entry&freqMask < freqMask-freqOne || it.Evictable() { // credit starts with the use that brings the index's count to its maximum, because Peek may skip later updates
 		return now

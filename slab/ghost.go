@@ -13,7 +13,7 @@ import (
 // an extra chance.
 type ghosts struct {
 	table atomic.Pointer[ghostTable]
-	// unused holds the runs of a replaced table until no goroutine can still be reading it.
+	// The field `unused` holds the runs of a replaced table until no goroutine can still be reading it.
 	unused []uint32
 }
 
@@ -60,7 +60,7 @@ func (g *ghosts) frequency(hash uint64) uint64 {
 	return 0
 }
 
-// foresee prefetches the word that frequency will read.
+// foresee prefetches the word that the method `frequency` will read.
 func (g *ghosts) foresee(hash uint64) {
 	if t := g.table.Load(); t != nil {
 		pages.Prefetch(unsafe.Pointer(t.word(hash)))

@@ -95,7 +95,7 @@ const (
 	Fixed             // not evictable
 )
 
-// counting identifies a per-group counter.
+// The type `counting` identifies a per-group counter.
 type counting uint8
 
 // The first four counters are the numbers of items of each Heat.
@@ -120,12 +120,12 @@ const (
 	seldomFrom = countEvicted // tally.seldom tracks the counters from here on
 )
 
-// counts holds the counters of one group.
+// The type `counts` holds the counters of one group.
 type counts [countings]int64
 
-// tally holds per-group counters. One goroutine at a time updates pending without atomic instructions, and publish
-// makes the updates visible. One loop may store an item and another remove it, so a single tally can be negative. Only
-// the sum over all tallies is meaningful.
+// tally holds per-group counters. One goroutine at a time updates the field `pending` without atomic instructions, and
+// the method `publish` makes the updates visible. One loop may store an item and another remove it, so a single tally
+// can be negative. Only the sum over all tallies is meaningful.
 type tally struct {
 	pending [MaxGroups]counts
 	dirty   uint64 // a bit for each group with pending updates
@@ -149,7 +149,7 @@ func (t *tally) count(group int, what counting) {
 	}
 }
 
-// add counts an item that has entered the index.
+// The method `add` counts an item that has entered the index.
 func (t *tally) add(it Item) {
 	group := it.group()
 	c := &t.pending[group]
@@ -158,7 +158,7 @@ func (t *tally) add(it Item) {
 	t.dirty |= 1 << group
 }
 
-// take counts an item that has left the index.
+// The method `take` counts an item that has left the index.
 func (t *tally) take(it Item) {
 	group := it.group()
 	c := &t.pending[group]
@@ -194,7 +194,7 @@ func (t *tally) evict(it Item, active bool, nowMS int64) {
 	}
 }
 
-// spare counts an item that eviction kept because it had been read.
+// The method `spare` counts an item that eviction kept because it had been read.
 func (t *tally) spare(it Item) {
 	group := it.group()
 	if it.Heat() == Warm {

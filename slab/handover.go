@@ -110,7 +110,8 @@ func (s *Store) openTaken() error {
 	return nil
 }
 
-// eachMoved calls move with each range of memory in use and its offset, a few megabytes at a time, on all cores.
+// eachMoved calls the callback `move` with each range of memory in use and its offset, a few megabytes at a time, on
+// all cores.
 func (s *Store) eachMoved(m *metadata, move func(part []byte, at int64) error) error {
 	var next atomic.Int64
 	var all sync.WaitGroup

@@ -20,7 +20,7 @@ type Key struct {
 	Hash  uint64 // seeded hash of DB and Bytes
 }
 
-// wide maps a hash to 0..n-1 by its high bits.
+// The function `wide` maps a hash to 0..n-1 by its high bits.
 func wide(hash, n uint64) uint64 {
 	hi, _ := bits.Mul64(hash, n)
 	return hi

@@ -6,13 +6,13 @@ import "math/bits"
 // command's changes are atomic for other clients. They are also atomic in a crash, because its effects form one group
 // in the log. Reuse a Held to avoid allocations.
 //
-// Only the holder of Store.widening may wait for a shard while it holds another. Only one command at a time may
-// therefore lock undeclared keys, in any order.
+// Only the holder of Store.widening may wait for a shard while it holds another. Therefore only one command at a time
+// may lock undeclared keys, and that command may lock them in any order.
 type Held struct {
 	h         *Handle  // nil if nothing is locked
-	one       *shard   // set by LockOne; if nil, shards lists the locked shards
+	one       *shard   // set by LockOne; if nil, Held.shards lists the locked shards
 	shards    []uint64 // a bit for each shard that is locked
-	low, high int      // the range of words in shards that have bits set
+	low, high int      // the range of words in Held.shards that have bits set
 	count     int
 	widens    bool
 	token     bool // this Held holds Store.widening
@@ -149,7 +149,7 @@ func (x *Held) beginAtomic() {
 	}
 }
 
-// want adds a key's shard to the set, and reports whether it is new.
+// The method `want` adds a key's shard to the set, and reports whether it is new.
 func (x *Held) want(k *Key) bool {
 	id := int(k.Slot & x.h.s.shardMask)
 	word, bit := id/64, uint64(1)<<(id%64)
@@ -162,7 +162,7 @@ func (x *Held) want(k *Key) bool {
 	return true
 }
 
-// next returns the first shard in the set from id on, or -1.
+// next returns the first shard in the set whose number is at least `id`, or -1.
 func (x *Held) next(id int) int {
 	for word := max(id/64, x.low); word <= x.high; word++ {
 		rest := x.shards[word]
@@ -311,7 +311,7 @@ func (x *Held) Unlock() {
 	}
 }
 
-// has reports whether a shard is among the locked ones.
+// The method `has` reports whether a shard is among the locked ones.
 func (x *Held) has(sh *shard) bool {
 	if x.one != nil {
 		return x.one == sh

@@ -2,8 +2,8 @@ package slab
 
 import "time"
 
-// NoteHold records an upper bound on the time for which a command held shard locks. Only callers that measure the time
-// anyway call it. Time during which the process was descheduled counts too, because other loops were waiting.
+// NoteHold records an upper bound on the time for which a command held shard locks. It is called only by code that
+// measures the time anyway. Time during which the process was descheduled counts too, because other loops were waiting.
 func (h *Handle) NoteHold(d time.Duration) {
 	if int64(d) > h.longestHold.Load() {
 		h.longestHold.Store(int64(d))

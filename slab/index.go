@@ -49,7 +49,7 @@ const (
 // tagOf returns the tag of a hash: 7 bits that are not among the home bits, plus a set bit so that it is never 0.
 func tagOf(hash uint64) uint64 { return hash>>32&0xff | 0x80 }
 
-// matchTag returns a word with bit 7 of byte i set where tag i may equal tag. The byte above a match can be a false
+// matchTag returns a word with bit 7 of byte i set where tag i may equal `tag`. The byte above a match can be a false
 // positive, so the caller also compares the slot.
 func matchTag(meta, tag uint64) uint64 {
 	x := meta ^ tag*tagLows
@@ -71,7 +71,7 @@ type index struct {
 	moved uint32   // the home buckets of index.old below this number have been migrated to index.cur
 	spare []uint32 // segments reserved for cur, assigned on first use
 	items int
-	// changes grows by two whenever an item is added or removed, because that may move other items.
+	// The field `changes` grows by two whenever an item is added or removed, because that may move other items.
 	changes uint32
 	grow    int    // item count at which the index should grow
 	removed int    // items removed since the table was created
@@ -196,7 +196,7 @@ func (x *index) put(t *table, at uint32, tag, v uint64) bool {
 	return false
 }
 
-// over adjusts a bucket's overflow count.
+// The method `over` adjusts a bucket's overflow count.
 func (x *index) over(b bucket, by int) {
 	word := *meta(b)
 	if word >= overMax {
@@ -205,7 +205,7 @@ func (x *index) over(b bucket, by int) {
 	*meta(b) = word + uint64(by)*overOne
 }
 
-// back ensures that bucket i is backed by a segment.
+// The method `back` ensures that bucket i is backed by a segment.
 func (x *index) back(t *table, i uint32) bool {
 	s := &t.segs[i/segBuckets]
 	if *s != x.store.zeroSeg {
@@ -237,7 +237,7 @@ func (x *index) remove(hash uint64, p *uint64) {
 // churnLimit returns the number of removals after which the index must not be dense.
 func (x *index) churnLimit() int { return int(x.cur.n) * bucketSlots / churnShare }
 
-// take empties slot p, which is in the probe sequence that starts at the given bucket.
+// The method `take` empties slot p, which is in the probe sequence that starts at the given bucket.
 func (x *index) take(t *table, at uint32, p *uint64) {
 	for range t.n {
 		b := x.bucket(t, at)
@@ -311,8 +311,8 @@ func (x *index) trim() {
 	}
 }
 
-// moveHome migrates the items of one home bucket of the old table. If the new table lacks memory it moves none of them,
-// because a lookup searches only one table.
+// moveHome migrates the items of one home bucket of the old table. If the new table lacks memory, moveHome moves none
+// of them, because a lookup searches only one table.
 func (x *index) moveHome(from uint32) bool {
 	n, first, last := x.atHome(from)
 	if n == 0 {
@@ -469,7 +469,7 @@ func (s *Store) newTable(n uint32) table {
 	return t
 }
 
-// full reports whether the index is nearly full. A non-evicting store then refuses new items.
+// The method `full` reports whether the index is nearly full. A non-evicting store then refuses new items.
 func (x *index) full() bool {
 	return x.items >= int(x.cur.n)*bucketSlots*(fullNum-1)/loadDen
 }

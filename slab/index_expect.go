@@ -36,12 +36,12 @@ const (
 	// deviations.
 	expectMargin = 32
 	// expectShare limits the memory that Expect gives to empty indexes. Recovery raises the limit by a sixteenth, which
-	// is more than 1/expectShare plus the runs held back for growth. So items that fitted before fit again, even if the
-	// estimate is wrong.
+	// is more than 1/expectShare plus the runs held back for growth. So all items that were in memory before the restart
+	// still fit, even if the estimate is wrong.
 	expectShare = 20
 )
 
-// bucketsFor returns the number of buckets for an index of the given items, rounded up to whole segments.
+// bucketsFor returns the number of buckets for an index with the given number of items, rounded up to whole segments.
 func bucketsFor(items int64) uint32 {
 	slots := (items + items/expectMargin) * loadDen / loadNum
 	return uint32(slots/(bucketSlots*segBuckets)+1) * segBuckets

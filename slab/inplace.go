@@ -12,7 +12,7 @@ type InPlace struct {
 }
 
 // TryInPlace locks a key's shard until Commit or Cancel. It returns false, with nothing locked, if the shard is busy, a
-// Snapshot has yet to scan it, the key is long, or its value is not a live, small, plain string.
+// Snapshot has yet to scan the shard, the key is long, or the value is not a live, small, plain string.
 func (h *Handle) TryInPlace(k *Key, nowMS int64, e *InPlace) bool {
 	sh := &h.s.shards[k.Slot&h.s.shardMask]
 	if !sh.mu.TryLock() {

@@ -30,7 +30,7 @@ const (
 	AccessRoundMS = (accessMask + 1) * 1000
 )
 
-// Compile-time checks that the fields of lengths are wide enough.
+// Compile-time checks that the bit fields of `lengths` are wide enough.
 const (
 	_ = uint(valueMask - (largeMin - 1))
 	_ = uint(groupMask - (MaxGroups - 1))
@@ -323,7 +323,7 @@ func (it Item) SetPadded(on bool) { it.setIf(bitPadded, on) }
 func (it Item) Edited() bool      { return it.has(bitEdited) }
 func (it Item) SetEdited(on bool) { it.setIf(bitEdited, on) }
 
-// Segment returns the contiguous bytes of the value from offset off to the end of the value or of its piece.
+// Segment returns the contiguous bytes of the value from offset `off` to the end of the value or of its piece.
 func (it Item) Segment(off int) []byte {
 	if it.has(bitLarge) {
 		return it.pieces().segment(off)
@@ -344,7 +344,7 @@ func (it Item) AppendValue(dst []byte) []byte {
 	return dst
 }
 
-// WriteAt copies p into a reserved item's value at offset off.
+// WriteAt copies p into a reserved item's value at offset `off`.
 func (it Item) WriteAt(p []byte, off int) {
 	for len(p) > 0 {
 		n := copy(it.Segment(off), p)
@@ -353,7 +353,7 @@ func (it Item) WriteAt(p []byte, off int) {
 	}
 }
 
-// CopyPinned copies the whole of a pinned value into a reserved item at offset off.
+// CopyPinned copies the whole of a pinned value into a reserved item at offset `off`.
 func (it Item) CopyPinned(off int, from Pinned) {
 	for at := 0; at < from.n; {
 		seg := from.segment(at)
@@ -362,7 +362,7 @@ func (it Item) CopyPinned(off int, from Pinned) {
 	}
 }
 
-// CopyValue copies the whole value of another item into a reserved item at offset off.
+// CopyValue copies the whole value of another item into a reserved item at offset `off`.
 func (it Item) CopyValue(off int, from Item) {
 	for at, n := 0, from.ValueLen(); at < n; {
 		seg := from.Segment(at)

@@ -28,8 +28,7 @@ func pieceCount(valueLen int) (whole, all int) {
 	return whole, whole
 }
 
-// pieceAt returns the piece that holds offset off, and where in the value it
-// begins and ends.
+// pieceAt returns the piece that holds offset `off`, and the offsets in the value at which that piece begins and ends.
 func pieceAt(valueLen, off int) (i, start, end int, whole bool) {
 	runs, _ := pieceCount(valueLen)
 	i = off >> runShift
@@ -57,8 +56,8 @@ func pieceTableSize(valueLen int) int {
 	return all * tablePtr
 }
 
-// pieces is a large value's table of piece references and its length. Neither changes while the item is pinned, so the
-// holder of a pin needs no lock.
+// The type `pieces` is a large value's table of piece references and its length. Neither changes while the item is
+// pinned, so the holder of a pin needs no lock.
 type pieces struct {
 	s     *Store
 	table unsafe.Pointer
@@ -79,7 +78,7 @@ func (v pieces) ref(i int) *ref {
 	return (*ref)(unsafe.Add(table, i*tablePtr))
 }
 
-// segment returns the bytes of the value from off to the end of that piece.
+// segment returns the bytes of the value from `off` to the end of that piece.
 func (v pieces) segment(off int) []byte {
 	if off >= v.n {
 		return nil
@@ -105,7 +104,7 @@ func (p Pinned) Token() uint64 { return p.token }
 // Len returns the length of the value in bytes.
 func (p Pinned) Len() int { return p.n }
 
-// Segment returns the contiguous bytes of the value from offset off to the end of that piece.
+// Segment returns the contiguous bytes of the value from offset `off` to the end of that piece.
 func (p Pinned) Segment(off int) []byte { return p.segment(off) }
 
 // references returns a large item's reference count: one for the index, and one for each pin.
@@ -174,7 +173,7 @@ func (h *Handle) allocTail(n int, owner ref, d *domain) (ref, error) {
 	return r, err
 }
 
-// freePieces frees the first count pieces, and the table runs if there are any.
+// freePieces frees the first `count` pieces, and the table runs if there are any.
 func (s *Store) freePieces(it Item, count int) {
 	n := it.ValueLen()
 	whole, all := pieceCount(n)

@@ -9,7 +9,7 @@ import "encoding/binary"
 //	16  bytes      keyPieceBytes of the key, or the rest
 //
 // In the key's place the item has a stub with the key's length and its first chunk, and externalKey is set in the
-// stub's length. The chunks are freed when the item leaves the index, or is discarded before it has entered.
+// stub's length. The chunks are freed when the item leaves the index, or is discarded before it has entered the index.
 const (
 	// MaxKeyLen is the longest key, in bytes, as in Redis.
 	MaxKeyLen = 512 << 20
@@ -21,8 +21,8 @@ const (
 	keyPieceHead  = 16
 	keyPieceBytes = maxChunk - keyPieceHead
 
-	// bitWritten is set in the bits that reserve returns if it has already written the item. It is never stored in an
-	// item.
+	// bitWritten is set in the result of `reserve` if that method has already written the item. The bit is never stored in
+	// an item.
 	bitWritten = 1 << 31
 )
 

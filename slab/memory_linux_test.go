@@ -71,8 +71,8 @@ func TestRealKernelRefusesMemory(t *testing.T) {
 	await(t, s, "the store takes the added memory", func(a *arena) bool { return a.reach == reachAll })
 }
 
-// promised returns the bytes that the kernel has committed to this process, touched or not. These are the mappings with
-// the flag ac.
+// The function `promised` returns the bytes that the kernel has committed to this process, touched or not. These are the
+// mappings with the flag ac.
 func promised(t *testing.T) (n int64) {
 	t.Helper()
 	text, err := os.ReadFile("/proc/self/smaps")

@@ -173,8 +173,8 @@ func (s *Store) freeTree(r ref) {
 	d.mu.Unlock()
 }
 
-// freeSome frees up to budget nodes from the end of a tree, and reports whether it freed the whole tree. The remainder
-// is a valid tree.
+// freeSome frees up to `budget` nodes from the end of a tree, and reports whether it freed the whole tree. The
+// remainder is a valid tree.
 func (s *Store) freeSome(r ref, budget *int) bool {
 	n := s.node(r)
 	for refs := n.refs(); *refs > 0; *refs-- {
@@ -221,7 +221,7 @@ func (s *Store) freeDead(batches int) (freed bool) {
 	return freed
 }
 
-// wide returns the value of an object that has nodes, or nil for any other item.
+// The method `wide` returns the value of an object that has nodes, or nil for any other item.
 func (it Item) wide() []byte {
 	if !it.has(bitObject) || it.has(bitLarge) {
 		return nil

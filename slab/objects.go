@@ -1,7 +1,7 @@
 package slab
 
 // Objects serializes and restores containers. Package object implements it. Append is called with the shard locked, and
-// Restore is called with it unlocked.
+// Restore is called with the shard unlocked.
 type Objects interface {
 	// Append appends one part of an object, of about `most` bytes. The part starts at the position `from`, or at the
 	// beginning if that is nil. Append returns the position of the next part, or nil after the last.
@@ -39,7 +39,7 @@ func (l *Locked) Changed(it Item, change []byte) {
 	l.sh.change = nil
 }
 
-// PutObject is like Put, but for an object. packed is the whole serialized object.
+// PutObject is like Put, but for an object. `packed` is the whole serialized object.
 func (l *Locked) PutObject(it Item, nowMS int64, packed []byte) (ok bool) {
 	l.sh.change = packed
 	ok = l.Put(it, nowMS) != 0

@@ -26,7 +26,7 @@ type Peeked struct {
 // IsValid reports whether the item is unchanged since Peek. If not, the copy must be discarded.
 func (p *Peeked) IsValid() bool { return p.lock.isUnchanged(p.version) }
 
-// Peek does the work of Find and Accessed without a lock. If ok is true, found is Hit or Miss. Otherwise the caller
+// Peek does the work of Find and Accessed without a lock. If ok is true, `found` is Hit or Miss. Otherwise the caller
 // must lock the key, because its shard is busy, or the item is dead or not a small, plain string.
 func (h *Handle) Peek(k *Key, nowMS int64, p *Peeked) (found Lookup, ok bool) {
 	s := h.s

@@ -28,8 +28,8 @@ func (s *Store) SetPolicy(which Scope, first Order) {
 
 func (s *Store) evictionOrder() Order { return Order(s.policy.Load() >> 8) }
 
-// covers reports whether the policy allows evicting an item. The parameter `expires` says whether the item has an
-// expiry time.
+// The method `covers` reports whether the policy allows evicting an item. The parameter `expires` says whether the item
+// has an expiry time.
 func (s *Store) covers(expires bool) bool {
 	scope := Scope(s.policy.Load())
 	return scope == EveryOther || scope == OtherExpiring && expires
@@ -40,8 +40,8 @@ func (s *Store) mayEvict(it Item) bool {
 	return s.evicts && (it.Evictable() || s.covers(it.ExpiresAtMS() != 0) && it.DB() != tableDB)
 }
 
-// spares reports whether an item of the victim run gets another chance. If the item is spared because of its frequency,
-// the frequency is lowered.
+// The method `spares` reports whether an item of the victim run gets another chance. If the item is spared because of
+// its frequency, the frequency is lowered.
 func (s *Store) spares(v *victim, slot *uint64, it Item) bool {
 	if !it.Evictable() {
 		if v.sample.active {

@@ -27,7 +27,7 @@ type populator struct {
 	trimmed         bool // unused runs were released, and none was needed since
 }
 
-// backing tracks the physical memory behind the arena's runs.
+// The type `backing` tracks the physical memory behind the arena's runs.
 type backing struct {
 	open      int // runs below this index are accessible
 	reach     int // maximum number of runs in use; equals backing.open once the kernel has refused more memory
@@ -64,7 +64,7 @@ func (s *Store) populate() {
 	}
 }
 
-// ahead returns the number of runs that the populator keeps ready.
+// The method `ahead` returns the number of runs that the populator keeps ready.
 func (a *arena) ahead() int { return max(hugeRuns, min(populateAhead, a.limit/populateShare)) }
 
 // ready returns the number of unallocated runs that are backed by memory.
@@ -73,7 +73,7 @@ func (a *arena) ready() int { return a.freeRuns + max(0, a.to-int(a.fresh)) }
 // backed returns the number of runs that are backed by memory, or will be once they are filled.
 func (a *arena) backed() int { return max(int(a.fresh), a.to) - a.bareRuns }
 
-// wants reports whether fewer than n runs are ready and more can be populated.
+// The method `wants` reports whether fewer than n runs are ready and more can be populated.
 func (a *arena) wants(n int) bool {
 	return a.ready() < n && a.backed() < a.limit && (a.bare != 0 || a.to < a.open)
 }
@@ -103,7 +103,7 @@ func (s *Store) populateNext() bool {
 	return true
 }
 
-// populateBare prefaults run id, which is in no list, and adds it to the free list.
+// populateBare prefaults the run `id`, which is in no list, and adds it to the free list.
 func (s *Store) populateBare(id uint32) bool {
 	a := &s.arena
 	err := s.system.populate(s.runBytes(id))

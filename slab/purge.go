@@ -8,7 +8,7 @@ import "sync/atomic"
 // sweepWorkFlushed is the work of one tick during the fast round: about 10 ms, or 300,000 keys per second on each loop.
 const sweepWorkFlushed = 32 << 10
 
-// purges counts the requests for a fast round of the sweep.
+// The type `purges` counts the requests for a fast round of the sweep.
 type purges struct {
 	asked atomic.Uint32
 	done  atomic.Uint32 // the value of purges.asked when RemoveFlushed last ended
@@ -18,7 +18,7 @@ type purges struct {
 func (s *Store) Purge() { s.purges.asked.Add(1) }
 
 // beginPurge starts a fast round of the sweep if one was asked for. The current shard is visited twice, since the
-// round begins in its middle.
+// round begins in the middle of that shard.
 func (h *Handle) beginPurge() {
 	if w, asked := &h.sweep, h.s.purges.asked.Load(); asked != w.purges {
 		w.purges, w.purgeLeft = asked, len(h.s.shards)/len(h.s.handles)+2

@@ -9,7 +9,7 @@ import (
 // goroutine that repeats its calls with the same Config.Seed evicts the same keys.
 type random struct{ rand.PCG }
 
-// below returns a number in [0, n).
+// The method `below` returns a number in [0, n).
 func (r *random) below(n uint64) uint64 {
 	high, _ := bits.Mul64(r.Uint64(), n)
 	return high

@@ -33,7 +33,7 @@ func (a *arena) findUnused(nowMS int64) {
 	u.sinceMS, u.least = nowMS, a.freeRuns
 }
 
-// over returns the number of backed free runs that exceed the limit or have stayed unused.
+// The method `over` returns the number of backed free runs that exceed the limit or have stayed unused.
 func (a *arena) over() int {
 	return max(a.overLimit(), min(a.unused.surplus, a.freeRuns-a.ahead()))
 }

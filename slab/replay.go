@@ -290,7 +290,7 @@ func (l *Locked) unlockRestored() {
 	}
 }
 
-// restoreFinds looks up the key, and reports whether its item or a flush is at least as new as stamp.
+// restoreFinds looks up the key, and reports whether its item or a flush is at least as new as `stamp`.
 func (l *Locked) restoreFinds(k *Key, stamp uint64) (notOlder bool) {
 	l.sh.preserve(k)
 	l.slot, l.seen = l.sh.index.find(k), l.sh.index.changes|1
@@ -303,7 +303,7 @@ func (l *Locked) restoreFinds(k *Key, stamp uint64) (notOlder bool) {
 	return l.slot != nil && l.found().stamp() >= stamp
 }
 
-// found returns the item in l.slot.
+// The method `found` returns the item in l.slot.
 func (l *Locked) found() Item { return l.h.s.item(ref(*l.slot & refMask)) }
 
 // restoreSet inserts a filled item with its stamp. After errIndex, the change still owns the item.
@@ -346,8 +346,8 @@ func (sh *shard) sawStamp(stamp uint64) {
 	*seq = max(*seq, stamp>>slotBits)
 }
 
-// RestoreFlush invalidates a slot's items up to mark, which is sequence << 14 | slot. Sequence 0 clears earlier marks,
-// because the following changes carry another store's sequences.
+// RestoreFlush invalidates a slot's items up to `mark`, which is sequence << 14 | slot. Sequence 0 clears earlier
+// marks, because the following changes carry another store's sequences.
 func (s *Store) RestoreFlush(mark uint64) {
 	sh := &s.shards[uint16(mark&(Slots-1))&s.shardMask]
 	sh.lock()

@@ -116,7 +116,7 @@ func (h *Handle) allocFixedFor(class uint8, d *domain) (ref, error) {
 	return h.alloc(class, d)
 }
 
-// refused counts a failed reservation, and returns err.
+// The method `refused` counts a failed reservation, and returns err.
 func (h *Handle) refused(k *Key, spec *Spec, err error) error {
 	h.tally.count(h.s.groups.find(h.s.groups.weight(len(k.Bytes), spec.ValueLen, spec.Flags)), countOutOfMemory)
 	return err

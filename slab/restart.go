@@ -66,8 +66,8 @@ const (
 // castagnoli is the polynomial of CRC32C, for which processors have an instruction.
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
-// openFile opens the arena's file and loads its metadata. If that is compatible, it sets the shards, seed and clock in
-// c.
+// openFile opens the arena's file and loads its metadata. If the metadata is compatible, openFile sets the shards, seed
+// and clock in c.
 func (s *Store) openFile(c *Config) error {
 	file, err := pages.OpenFile(c.File)
 	if err != nil {
@@ -90,8 +90,8 @@ func (s *Store) openFile(c *Config) error {
 	return nil
 }
 
-// accept loads metadata and, if it is compatible, updates c from it. It returns an error only if text is not a metadata
-// file.
+// The method `accept` loads metadata and, if it is compatible, updates c from it. It returns an error only if text is
+// not a metadata file.
 func (s *Store) accept(c *Config, text []byte) error {
 	m, err := parseMetadata(text)
 	if errors.Is(err, ErrMetadata) {

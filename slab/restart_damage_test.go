@@ -83,7 +83,7 @@ func checkCounts(t *testing.T, s *Store) {
 	}
 }
 
-// use makes a store use all of its memory.
+// The function `use` makes a store use all of its memory.
 func use(t *testing.T, s *Store, seed uint64) {
 	t.Helper()
 	rnd := rand.New(rand.NewPCG(seed, 3))

@@ -9,8 +9,8 @@ import (
 )
 
 // Save writes the metadata that New needs to restore the store from the same file, as of nowMS. No Handle may be used
-// afterwards, and only Close may follow. The next process gets the given state back from Restart. If progress is not
-// nil, it is called periodically with the number of bytes checksummed.
+// afterwards, and only Close may follow. The next process gets the given state back from Restart. If the callback
+// `progress` is not nil, it is called periodically with the number of bytes checksummed.
 func (s *Store) Save(nowMS int64, state []Field, progress func(done, of int64)) error {
 	if s.file == nil {
 		panic("BUG: slab: Save of a store without a file")
@@ -134,7 +134,7 @@ func (s *Store) sum(name uint64, b []byte) uint32 {
 	return crc32.Update(crc32.Checksum(head[:], castagnoli), castagnoli, b)
 }
 
-// settleRun frees all chunks of a run that hold nothing, because an interrupted loop may have leaked some.
+// settleRun frees all unused chunks of a run, because an interrupted loop may have leaked some.
 func (s *Store) settleRun(id uint32) {
 	r := &s.arena.runs[id]
 	free := uint16(0)

@@ -151,7 +151,7 @@ func pickBySize(list []candidate, r *random) (picked candidate) {
 	return picked
 }
 
-// claimRun makes a run the victim, unless it has been freed or another loop has it.
+// claimRun makes a run the victim, unless it has been freed or another loop has claimed it.
 func (s *Store) claimRun(v *victim, id uint32) bool {
 	a := &s.arena
 	a.mu.Lock()
@@ -164,7 +164,7 @@ func (s *Store) claimRun(v *victim, id uint32) bool {
 	return true
 }
 
-// pickCandidate finds a random evictable key. If the shard that it draws is busy or has none, it tries the other
+// pickCandidate finds a random evictable key. If the shard that it draws is busy or has no such key, it tries the other
 // shards.
 func (s *Store) pickCandidate(v *victim) (c candidate, ok bool) {
 	if sh := s.drawShard(v); v.lock(sh) {

@@ -9,10 +9,10 @@ import (
 // scanHomes is how many home buckets Scan reads under one lock.
 const scanHomes = 16
 
-// Scan calls f with a database's live items in about the given number of buckets from cursor on, and returns the next
-// cursor. A scan starts and ends with cursor 0. An item that exists throughout the scan is visited once. Unlike Walk,
-// Scan cannot stop within a bucket, so it neither hashes nor sorts. The caller holds all shards or none, and f must not
-// call the store.
+// Scan calls f with a database's live items in about the given number of buckets, starting at `cursor`, and returns the
+// next cursor. A scan starts and ends with cursor 0. An item that exists throughout the scan is visited once. Unlike
+// Walk, Scan cannot stop within a bucket, so it neither hashes nor sorts. The caller holds all shards or none, and f
+// must not call the store.
 func (h *Handle) Scan(db uint16, cursor uint64, nowMS int64, buckets int, locked bool, f func(Item)) (next uint64) {
 	for end := uint64(len(h.s.shards)) << homeBits; cursor < end; {
 		if buckets <= 0 {
@@ -37,7 +37,7 @@ func (s *Store) SlotCursors(slot uint16) (from, end uint64) {
 	return shard << homeBits, (shard + 1) << homeBits
 }
 
-// scan visits a database's items whose home bits are in [first, end), and returns end and the number of buckets read.
+// scan visits a database's items whose home bits are in [first, end), and returns `end` and the number of buckets read.
 func (sh *shard) scan(db uint16, first uint64, nowMS int64, homes uint32, f func(Item)) (end uint64, scanned int) {
 	if sh.index.items == 0 || !sh.uncounted && sh.keys.of(db).Keys == 0 {
 		return 1 << homeBits, 1

@@ -8,7 +8,7 @@ type shard struct {
 	store *Store
 	first uint16 // the lowest of its slots
 	bits  uint8  // log2 of the number of shards; slot >> bits indexes the shard's slots
-	// flushed is set after the first flush. From then on, lookups compare items with the marks.
+	// The field `flushed` is set after the first flush. From then on, lookups compare items with the marks.
 	flushed    bool
 	flushes    uint32        // the value of Store.flushes when shard.marks was last updated
 	snapshots  *snapshotPart // snapshots that have not finished scanning the shard
@@ -404,7 +404,7 @@ func (l *Locked) Accessed(it Item, nowMS int64) {
 	l.sh.warm(entry)
 }
 
-// warm increments an item's frequency, which eviction uses.
+// The method `warm` increments an item's frequency, which eviction uses.
 func (sh *shard) warm(slot *uint64) {
 	if *slot&freqMask != freqMask {
 		*slot += freqOne

@@ -35,8 +35,8 @@ func (s *Store) SetShield(to Shield) {
 
 func (s *Store) shield() Shield { return Shield(s.cache.shield.Load()) }
 
-// queues reports whether keys are stored in the same eviction queues as the cache's items. The parameter `expires`
-// selects keys with an expiry or keys without one.
+// The method `queues` reports whether keys are stored in the same eviction queues as the cache's items. The parameter
+// `expires` selects keys with an expiry or keys without one.
 func (s *Store) queues(expires bool) bool { return s.covers(expires) && s.shield() == NoShield }
 
 // isSampled reports whether a sample may include an item. Tier stubs are included under ShieldKeys, because they can
@@ -45,7 +45,7 @@ func (s *Store) isSampled(it Item) bool {
 	return !it.Evictable() || s.shield() == NoShield || s.shield() == ShieldKeys && it.OnTier()
 }
 
-// keeps reports whether this search must leave an item in the store.
+// The method `keeps` reports whether this search must leave an item in the store.
 func (v *victim) keeps(sh *shard, it Item) bool {
 	if sh.isExempt(it, v.nowMS) {
 		return true

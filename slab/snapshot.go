@@ -6,8 +6,8 @@ import (
 )
 
 // A Snapshot shows every item as it was at one moment, while the store goes on changing. It scans the shards in order.
-// A writer that is about to change a key that the scan has not reached first hands the key's old item to the snapshot's
-// owner.
+// Before a writer changes a key that the scan has not yet reached, the writer hands the key's old item to the
+// snapshot's owner.
 //
 //  1. Every change of a key's value, expiry or presence is preceded by shard.preserve, under the same lock.
 //  2. The first such call for a key ahead of the scan records the key in snapshotPart.changed. The scan skips those
@@ -120,7 +120,7 @@ func (x *Snapshot) Done() bool { return x.cursor.shard == len(x.parts) }
 // MemoryBytes returns the memory that the Snapshot uses to record changed keys.
 func (x *Snapshot) MemoryBytes() int64 { return x.changed.Load() * changedKeyBytes }
 
-// Close abandons a Snapshot. It does not wait for writers, so handOver may still be called shortly after it returns.
+// Close abandons a Snapshot. It does not wait for writers, so handOver may still be called shortly after Close returns.
 func (x *Snapshot) Close() {
 	x.end()
 	from := x.cursor.shard

@@ -124,7 +124,7 @@ func (l *tableLocks) awaitDDL(key string) bool {
 	return true
 }
 
-// acquireSchema locks a database, so that dropping it and DDL on its tables exclude each other.
+// acquireSchema locks a database, so that DROP DATABASE cannot run concurrently with DDL on the database's tables.
 func (l *tableLocks) acquireSchema(schema string, mode mdl.Mode) error {
 	if err := l.acquire(schema+".", mode); err != nil || l.checkSchema == nil {
 		return err
@@ -147,8 +147,8 @@ const (
 	programsLock = "routines and events"
 )
 
-// withCatalogLock changes a catalog while no other session does. It uses a metadata lock, so KILL ends the wait and
-// deadlocks are detected.
+// withCatalogLock changes a catalog, and prevents other sessions from changing it at the same time. It uses a metadata
+// lock, so KILL ends the wait and deadlocks are detected.
 func (l *tableLocks) withCatalogLock(lock string, change func() error) error {
 	var held []string
 	if err := l.manager.Acquire(&l.owner, lock, mdl.Exclusive, &held); err != nil {

@@ -96,7 +96,7 @@ func (s schemaChange) createView(q *ast.CreateView) error {
 	return s.putView(schema, q.View.Name, v)
 }
 
-// checkViewTables refuses a definition, just planned, that reads a temporary table or the view itself.
+// checkViewTables refuses the definition that has just been planned if it reads a temporary table or the view itself.
 func (s schemaChange) checkViewTables(schema, name string) error {
 	for _, t := range s.plans.openedTables {
 		switch {

@@ -37,7 +37,7 @@ func (s *Session) checkVirtualWrite(statement ast.Statement) error {
 	switch q := statement.(type) {
 	case *ast.AlterSchema:
 		schema = s.resolveSchema(schema)
-	case *ast.Grant: // REVOKE may still remove what an earlier release has granted
+	case *ast.Grant: // REVOKE may still remove privileges granted under an earlier release
 		if !q.Revoke && sameName(q.Schema, "information_schema") {
 			schema = q.Schema
 		}

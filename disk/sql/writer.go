@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// openWriter locks a table for writing, and returns its Writer for the current statement. alias is the statement's name
-// for the table.
+// openWriter locks a table for writing, and returns its Writer for the current statement. `alias` is the name that the
+// statement uses for the table.
 func (s *Session) openWriter(ctx *eval.Context, source *planner.Source, alias string, mode mdl.Mode, ignore bool) (*dml.Writer, error) {
 	if s.server.isVirtual(source.Schema) {
 		return nil, s.schemaAccessDenied(source.Schema)

@@ -4,15 +4,15 @@ import (
 	"github.com/pandabeardb/panda/disk/dio"
 )
 
-// A buffer holds a range of a page that is not on disk yet. Values are copied into it outside the lock, so it is
-// written only when it is closed and no copy is in progress.
+// A buffer holds a range of a page that is not on disk yet. Values are copied into it outside the lock, so the buffer
+// is written to disk only when it is closed and no copy is in progress.
 type buffer struct {
-	memory  []byte // the page's bytes from offset start on
+	memory  []byte // the page's bytes from offset `start` onward
 	page    *page
 	bucket  Bucket
 	version uint32 // the page's version when the buffer was opened
 	start   int
-	size    int // how much of memory fits in the page
+	size    int // how much of `memory` fits in the page
 	used    int
 	copying int // copies into the buffer in progress
 	reading int // reads from the buffer in progress
@@ -23,8 +23,8 @@ type buffer struct {
 	next    *buffer // next buffer of the page, or next spare buffer
 }
 
-// Append stores a value, the concatenation of pieces, in a page of the bucket. It never blocks. It returns false if all
-// buffers are waiting for the disk, no file accepts values, or the record is longer than Config.BufferSize.
+// Append stores a value, the concatenation of `pieces`, in a page of the bucket. It never blocks. It returns false if
+// all buffers are waiting for the disk, no file accepts values, or the record is longer than Config.BufferSize.
 func (t *Tier) Append(bucket Bucket, head, key []byte, pieces [][]byte) (Ref, bool) {
 	valueLen := 0
 	for _, p := range pieces {
@@ -67,8 +67,9 @@ func (t *Tier) Append(bucket Bucket, head, key []byte, pieces [][]byte) (Ref, bo
 // gapPart limits the gap before a record to 1/gapPart of the record's size.
 const gapPart = 16
 
-// place returns the offset for a new record. That is directly after the previous record, or at the next block boundary
-// if the gap is small and the record then spans one block less, which shortens its reads.
+// place returns the offset for a new record. A record normally follows the previous record directly. It starts at the
+// next block boundary instead if the gap is small and the record then spans one block less, which makes reads of it
+// shorter.
 func (b *buffer) place(size int) int {
 	next := blocks(b.used)
 	gap := next - b.used
@@ -79,7 +80,7 @@ func (b *buffer) place(size int) int {
 	return next
 }
 
-// bufferFor returns the bucket's open buffer, or a new one, with space for size bytes. It returns nil if no buffer is
+// bufferFor returns the bucket's open buffer, or a new one, with space for `size` bytes. It returns nil if no buffer is
 // available.
 func (t *Tier) bufferFor(bucket Bucket, size int) *buffer {
 	if t.closed {

@@ -122,7 +122,7 @@ type compaction struct {
 	err                    error // a read error, after which the scan is incomplete
 }
 
-// page moves the live values out of p and drops it, unless space runs out or part of it is unreadable. The last attempt
+// page moves the live values out of p and drops p, unless space runs out or part of p is unreadable. The last attempt
 // skips an unreadable range and resumes at the next record that starts on a block boundary.
 func (c *compaction) page(p *page, dropUnread bool) {
 	t := c.t
@@ -259,9 +259,9 @@ type walker struct {
 
 func (w *walker) done() bool { return w.offset >= w.used }
 
-// walk visits the records that are entirely in b. The from argument is the offset of b in the page. walk returns false
-// if the visitor stops the iteration. Invalid data is skipped up to the next block boundary, since write buffers start
-// on block boundaries.
+// walk visits the records that are entirely in b. The argument `from` is the offset of b in the page. walk returns
+// false if the visitor stops the iteration. Invalid data is skipped up to the next block boundary, since write buffers
+// start on block boundaries.
 func (w *walker) walk(b []byte, from int, visit func(*Record, Ref) bool) bool {
 	first := w.offset
 	for w.offset < w.used && w.offset-from < len(b) {

@@ -14,8 +14,8 @@
 // # Concurrency
 //
 // Event loops call Append, Delete, Live and Read, none of which waits for the disk. Reads go to the
-// kernel through the loop's own dio.Queue. Two dio.Pools perform the writes and the reads that the
-// kernel refuses, and one goroutine compacts; Close stops them. One mutex guards everything except
+// kernel through the loop's own dio.Queue. Two dio.Pools perform all writes, as well as any reads that the kernel
+// refuses. One goroutine compacts pages; Close stops that goroutine and the pools. One mutex guards everything except
 // copying and checksums, and is never held while an Owner is called.
 //
 // A Read's memory is valid until Release or, after Keep, until Tier.Release.
@@ -27,8 +27,8 @@
 //     value.
 //  2. A page is opened with a version that no page had before, and a Ref with another version is
 //     dead. A page is not reused while a write to it is in flight.
-//  3. An I/O error only turns values into misses. After a failed write the file accepts no more,
-//     but its other values remain readable as long as the disk works.
+//  3. An I/O error only turns values into misses. After a failed write the file accepts no new values, but its other
+//     values remain readable as long as the disk works.
 //  4. ErrGone means that the value was dropped for lack of space. A value that the disk lost gives
 //     ErrDamaged or the disk's error, and its page stays until the space is needed.
 //

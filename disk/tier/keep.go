@@ -25,7 +25,7 @@ import (
 //
 // The next Open loads the trailer if its mark has the same random number, and erases the trailer
 // before it writes anything else. A file is therefore either exactly as it was when the mark was
-// made, or starts empty. In both cases page versions continue from the mark's, so that an old Ref
+// made, or starts empty. In both cases page versions continue from the version in the mark, so that an old Ref
 // never matches new data. Records are verified by their checksums as usual.
 const (
 	keptMagic = "PandaFls"
@@ -35,7 +35,7 @@ const (
 	keptSum   = 4
 )
 
-// keptSize returns the size of the trailer for count pages.
+// keptSize returns the size of the trailer for `count` pages.
 func keptSize(count int) int { return blocks(keptHead + count*keptPage + keptSum) }
 
 // mark is the token that the owner keeps between CloseKeeping and the next Open.

@@ -123,7 +123,7 @@ func TestLoopReadFails(t *testing.T) {
 	}
 }
 
-// Reads that stopped loops left behind do not block later readers, such as the final snapshot.
+// Reads left behind by stopped loops do not block later readers, such as the final snapshot.
 func TestLoopsEnd(t *testing.T) {
 	disk, err := dio.Folder(t.TempDir())
 	if err != nil {

@@ -88,7 +88,7 @@ func shuffle(t *testing.T, faulty bool) {
 	c.check(t)
 }
 
-// loop works on its own keys, as an event loop has its own connections.
+// loop works on its own keys, just as an event loop has its own connections.
 func (c *cache) loop(t *testing.T, loop, operations int) {
 	random := rand.New(rand.NewPCG(uint64(loop), 9))
 	for n := range operations {

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 )
 
-// A page is a part of a file whose values are dropped together.
+// A page is a part of a file. All values in a page are dropped together.
 type page struct {
 	version atomic.Uint32 // 0 if the page has no live values
 	id      uint32
@@ -72,7 +72,7 @@ func (t *Tier) Live(ref Ref) bool {
 	return ref.Version != 0 && int(ref.Page) < len(t.pages) && t.pages[ref.Page].version.Load() == ref.Version
 }
 
-// Delete frees a stored value. size is its RecordSize.
+// Delete frees a stored value. `size` is the value's RecordSize.
 func (t *Tier) Delete(ref Ref, size int) {
 	t.lock.Lock()
 	defer t.lock.Unlock()

@@ -28,8 +28,8 @@ type Record struct {
 }
 
 // checksum seeds the CRC with the record's location, so that a record from another location or another version of the
-// page is rejected. At a given location, each version has a different seed, and so gives the same bytes a different
-// checksum.
+// page is rejected. At a given location, each version has a different seed, and so produces a different checksum for
+// the same bytes.
 func checksum(ref Ref, b []byte) uint32 {
 	return crc32.Update(ref.Version^ref.Page*0x9e3779b1^ref.Offset*0x85ebca6b, castagnoli, b)
 }

@@ -75,7 +75,7 @@ type Policy struct {
 type Owner interface {
 	// Holds reports whether the value of key is the one at ref, and whether it has been read recently.
 	Holds(head, key []byte, ref Ref) (holds, read bool)
-	// Moved notifies the owner that the value at source is now at target. It returns false if the value is no longer
+	// Moved notifies the owner that the value at `source` is now at `target`. It returns false if the value is no longer
 	// needed.
 	Moved(head, key []byte, source, target Ref) bool
 }
@@ -83,7 +83,7 @@ type Owner interface {
 // Tier stores values on disk.
 type Tier struct {
 	config Config
-	pages  []page // fixed after Open; lock guards all fields of a page except version
+	pages  []page // fixed after Open; `lock` guards all fields of a page except `version`
 	policy atomic.Pointer[Policy]
 	files  []*file
 	reads  *dio.Pool
@@ -197,7 +197,7 @@ func (t *Tier) openFile(c *File) (err error) {
 	return nil
 }
 
-// reserve preallocates the file up to size bytes.
+// reserve preallocates the file up to `size` bytes.
 func (f *file) reserve(size int64) (err error) {
 	if f.had, err = f.handle.Size(); err != nil {
 		return err

@@ -29,7 +29,7 @@ type drivers struct {
 	tried map[string]func() error // modules that were tried, with their results
 }
 
-// An alias maps the devices that match pattern to a module. begin is the pattern's literal prefix.
+// An alias maps the devices that match `pattern` to a module. `begin` is the pattern's literal prefix.
 type alias struct{ begin, pattern, module string }
 
 func readDrivers(text string) *drivers {
@@ -66,7 +66,8 @@ func (d *drivers) wanted(device string) (names []string) {
 }
 
 // load loads the drivers for the devices that have appeared since the last call. It loads them concurrently, because
-// some wait for their hardware. A new driver may reveal more devices, so found reports whether to call load again.
+// some wait for their hardware. A new driver may reveal more devices, so the result `found` reports whether to call
+// `load` again.
 // Calls must not overlap.
 func (d *drivers) load() (found bool, err error) {
 	wanted := slices.Clone(d.always)
@@ -90,7 +91,7 @@ func (d *drivers) load() (found bool, err error) {
 	return found, err
 }
 
-// has reports whether loading a module has been attempted.
+// The method `has` reports whether loading a module has been attempted.
 func (d *drivers) has(name string) bool {
 	d.lock.Lock()
 	defer d.lock.Unlock()

@@ -21,7 +21,7 @@ type journal struct {
 	outs  []chan string
 }
 
-// to adds an output, which receives the lines kept so far and all later ones.
+// The method `to` adds an output, which receives the lines kept so far and all later ones.
 func (j *journal) to(write func(line string)) {
 	j.lock.Lock()
 	defer j.lock.Unlock()
@@ -63,7 +63,7 @@ func (j *journal) say(format string, args ...any) {
 	}
 }
 
-// must logs err if it is not nil. It returns true if err is nil.
+// The method `must` logs err if it is not nil. It returns true if err is nil.
 func (j *journal) must(what string, err error) bool {
 	if err != nil {
 		j.say("%s: %v", what, err)
@@ -71,7 +71,7 @@ func (j *journal) must(what string, err error) bool {
 	return err == nil
 }
 
-// take logs a program's output until the program closes it.
+// The method `take` logs a program's output until the program closes it.
 func (j *journal) take(r io.Reader) {
 	b := bufio.NewReaderSize(r, lineMax)
 	for {

@@ -141,7 +141,7 @@ func (n *node) run(alive func()) {
 	}
 }
 
-// during runs the callback `do`, which may take minutes, and keeps calling `alive` in the meantime.
+// The function `during` runs the callback `do`, which may take minutes, and keeps calling `alive` in the meantime.
 func during(tick *time.Ticker, alive, do func()) {
 	done := make(chan struct{})
 	go func() {
@@ -191,7 +191,7 @@ func (n *node) killIfHung(c *child) error {
 	return errors.New("the node was killed because it hung")
 }
 
-// stopped stops the node, and runs the callback before the node is restarted.
+// The method `stopped` stops the node, and runs the callback before the node is restarted.
 func (n *node) stopped(do func() error) error {
 	result := make(chan error)
 	n.commands <- func(c *child) {

@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// watchPowerButton calls pressed when the power button is pressed, physically or by a hypervisor.
+// watchPowerButton calls the callback `pressed` when the power button is pressed, physically or by a hypervisor.
 func watchPowerButton(pressed func()) {
 	const (
 		eventSize  = 24 // struct input_event: time, type, code, value

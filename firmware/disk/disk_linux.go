@@ -110,8 +110,8 @@ func Run(program string, args ...string) error {
 	return nil
 }
 
-// MountData checks the data partition, grows its file system to fill the partition, and mounts it. repaired describes
-// what the check repaired.
+// MountData checks the data partition, grows its file system to fill the partition, and mounts it. The result
+// `repaired` describes any repairs.
 func MountData(device, at string) (repaired string, err error) {
 	if repaired, err = check(device); err != nil {
 		return repaired, err

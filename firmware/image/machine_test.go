@@ -20,7 +20,7 @@ import (
 )
 
 const (
-	quickTime  = 45 * time.Second // how long make test may wait
+	quickTime  = 45 * time.Second // how long `make test` may wait
 	enoughTime = 75 * time.Second // CPU time within which a machine should be serving
 
 	bootTime = 15 * time.Minute // limit for software emulation, including the firmware, on a busy host
@@ -39,7 +39,7 @@ type machine struct {
 	began   time.Time
 }
 
-// imageFile returns the image to boot: the one from make image-test, or one built with fast compression.
+// imageFile returns the image to boot: the one from `make image-test`, or one built with fast compression.
 func imageFile(t *testing.T) string {
 	t.Helper()
 	if name := os.Getenv("PANDA_IMAGE"); name != "" {
@@ -185,7 +185,8 @@ func (m *machine) await(port, request, want string) time.Duration {
 	})
 }
 
-// until calls the callback repeatedly until it reports no problem, and returns the machine's uptime.
+// The method `until` calls the callback repeatedly until the callback reports no problem, and returns the machine's
+// uptime.
 func (m *machine) until(try func() (problem string)) time.Duration {
 	m.t.Helper()
 	problem := ""
@@ -238,7 +239,7 @@ func talk(address, request string, size int) string {
 	return string(reply[:n])
 }
 
-// long skips the test unless make image-test is running it. CI does not run that target.
+// The function `long` skips the test unless `make image-test` is running it. CI does not run that target.
 func long(t *testing.T) {
 	t.Helper()
 	if os.Getenv("PANDA_IMAGE_LONG") == "" {

@@ -2,7 +2,7 @@
 // that runs the boot image.
 //
 // firmware/boot runs Connect and Clock.Keep on separate goroutines. The node listens on all
-// addresses, so it need not wait for them.
+// addresses, so it need not wait for those goroutines.
 //
 // # Addresses
 //

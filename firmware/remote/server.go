@@ -19,8 +19,8 @@ const (
 	stallMax       = 2 * time.Minute // how long a client may stall; a limit is needed because the node is stopped during `data`
 )
 
-// Machine is the machine being managed. A method's io.Reader is the client's input, and any error that it returns is
-// sent to the client.
+// Machine is the machine being managed. A method's io.Reader is the client's input, and any error that the method
+// returns is sent to the client.
 type Machine interface {
 	Status(out io.Writer) error
 	Log(out io.Writer) error
@@ -71,7 +71,7 @@ type Server struct {
 	stallMax time.Duration
 }
 
-// NewServer returns a server that accepts the given keys, which are lines of authorized_keys. host is the machine's
+// NewServer returns a server that accepts the given keys, which are lines of authorized_keys. `host` is the machine's
 // host key in PEM format.
 func NewServer(m Machine, host []byte, keys []string) (*Server, error) {
 	signer, err := ssh.ParsePrivateKey(host)

@@ -68,7 +68,7 @@ func (h *Host) number(name string, without int) int {
 	return n
 }
 
-// Read describes the machine whose proc and sys are under root.
+// Read describes the machine whose proc and sys directories are under `root`.
 func Read(root string) *Host {
 	h := &Host{Root: root}
 	h.CPUs = numbers(h.read("sys/devices/system/cpu/online"))

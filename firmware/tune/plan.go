@@ -106,7 +106,7 @@ func (p *plan) interrupts() {
 	}
 }
 
-// near returns the processors of a NUMA node, or all processors if the node is unknown.
+// The method `near` returns the processors of a NUMA node, or all processors if the node is unknown.
 func (h *Host) near(node int) []int {
 	for _, n := range h.Nodes {
 		if n.ID == node && len(n.CPUs) > 0 {

@@ -7,10 +7,9 @@
 // The function runs once without measurement, so that buffers reach their size, and then Runs (200)
 // times.
 //
-// testing.AllocsPerRun truncates its average, so it would report an allocation in every second call
-// as none. Zero and AtMost compare totals, and detect one allocation in 200 calls. They make up to
-// five attempts, because the runtime occasionally allocates on its own, whereas code that
-// allocates does so in every attempt.
+// testing.AllocsPerRun truncates its average, so it would report zero for a function that allocates in every second
+// call. Zero and AtMost compare totals, and detect one allocation in 200 calls. They make up to five attempts, because
+// the runtime occasionally allocates on its own, whereas code that allocates does so in every attempt.
 //
 // # Caveats
 //

@@ -11,8 +11,8 @@ import (
 // quotedName matches `package.Name` or `package.Type.Method` in a text.
 var quotedName = regexp.MustCompile("`([a-z]+)((?:\\.[A-Za-z]+)+)`")
 
-// Names finds names in a text that the source does not declare. It checks each `package.Name` whose package is in this
-// module.
+// Names finds the names that a text mentions but the source does not declare. It checks each `package.Name` whose
+// package is in this module.
 func (t *Tree) Names(text string) (findings []string) {
 	declared := t.declared()
 	for _, match := range quotedName.FindAllStringSubmatch(text, -1) {

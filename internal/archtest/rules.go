@@ -220,7 +220,7 @@ func (t *Tree) UnnamedInterfaces() (findings []string) {
 	return findings
 }
 
-// MethodCount reports a type of the package in dir that has more than limit methods.
+// MethodCount reports a type of the package in `dir` if the type has more than `limit` methods.
 func (t *Tree) MethodCount(dir, name string, limit int) (findings []string) {
 	count := 0
 	for _, f := range t.files {

@@ -105,7 +105,7 @@ func (f *file) imports() []string {
 	return paths
 }
 
-// at renders a position in a file for a finding.
+// The method `at` renders a position in a file for a finding.
 func (t *Tree) at(n ast.Node) string {
 	p := t.fset.Position(n.Pos())
 	return fmt.Sprintf("%s:%d", p.Filename, p.Line)

@@ -105,7 +105,7 @@ func (r *report) line(line string) {
 	}
 }
 
-// output buffers a test's output, and prints the package's own output at once.
+// The method `output` buffers a test's output, and prints the package's own output at once.
 func (r *report) output(name testName, text string) {
 	if name.test != "" {
 		r.outputs[name] = append(r.outputs[name], text)
@@ -114,7 +114,7 @@ func (r *report) output(name testName, text string) {
 	}
 }
 
-// rest prints the output of tests that never ended.
+// The method `rest` prints the output of tests that never ended.
 func (r *report) rest(pkg string) {
 	var names []testName
 	for name := range r.outputs {

@@ -64,7 +64,7 @@ no event at all
 `, "q/q.go:3: undefined: x\n    a_test.go:5: wrong\n--- FAIL: TestA (0.00s)\nFAIL\tp\t0.1s\npanic: test timed out\nno event at all\n")
 }
 
-// TestExitCode checks that failures reach the exit code, so that make stops.
+// TestExitCode checks that failures reach the exit code, so that `make` stops.
 func TestExitCode(t *testing.T) {
 	if out, err := exec.Command("go", "run", ".", "-run", "TestReason", ".").CombinedOutput(); err != nil || !strings.Contains(string(out), "ok  \t") {
 		t.Errorf("a test that passes: %v, %s", err, out)

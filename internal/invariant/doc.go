@@ -9,7 +9,7 @@
 //		checkQueue(q) // expensive, so only with assertions on
 //	}
 //
-// That and Unreachable panic with the prefix "BUG: ", which marks a fault in this program. Failures
+// The functions That and Unreachable panic with the prefix "BUG: ", which marks a fault in this program. Failures
 // of the environment, such as exhausted memory or file descriptors, panic with "FATAL: " where they
 // occur, in every build, and do not use this package.
 //

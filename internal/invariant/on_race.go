@@ -2,5 +2,5 @@
 
 package invariant
 
-// On reports whether assertions are checked, which they are only in race builds.
+// On reports whether assertions are checked. It is true only in race builds.
 const On = true

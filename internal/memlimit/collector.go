@@ -68,7 +68,7 @@ func differs(wanted, current int64) bool { return max(wanted-current, current-wa
 
 // gcPercent returns the GC percentage that lets garbage grow to the size of the live heap, excluding the cache. The
 // allowance is at least an eighth of the whole live heap. That is enough for the cache, because the collector does not
-// scan its pages.
+// scan the cache's pages.
 func gcPercent(live, cache int64) int {
 	least := int64(garbageMin)
 	if cache > 0 {

@@ -4,7 +4,7 @@
 //
 // appliance calls Start with the limit of the machine or cgroup. Code whose memory grows with a
 // request (the SQL parser, functions, transactions, temporary tables) calls Fits, directly or through
-// a Meter, and fails that request if Fits returns false. Before Start everything fits.
+// a Meter, and fails that request if Fits returns false. Until Start is called, Fits always returns true.
 //
 // # How the memory is divided
 //

@@ -7,7 +7,7 @@ import (
 	"syscall"
 )
 
-// heapRoom returns how much memory the Go runtime may use: nine tenths of total, after subtracting the memory that is
+// heapRoom returns how much memory the Go runtime may use: nine tenths of `total`, after subtracting the memory that is
 // resident outside the runtime. It applies the limits of ulimit -v and -d in a similar way.
 func heapRoom(total int64, state heapState) int64 {
 	var size, resident, shared, text, library, data int64 // in pages

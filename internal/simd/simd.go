@@ -5,7 +5,7 @@ import (
 	"math/bits"
 )
 
-// level is an instruction set. Its values other than plain depend on the architecture.
+// level is an instruction set. Its values other than `plain` depend on the architecture.
 type level uint8
 
 const plain level = 0
@@ -27,7 +27,7 @@ const (
 	Not // complements the first operand
 )
 
-// Combine sets dst to a op b. The operands are at least as long as dst, and either may be dst itself.
+// Combine sets dst to `a op b`. The operands are at least as long as dst, and either may be dst itself.
 func Combine(op Op, dst, a, b []byte) {
 	a, b = a[:len(dst)], b[:len(dst)]
 	i := 0

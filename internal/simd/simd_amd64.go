@@ -47,7 +47,7 @@ func packBlocks(packed, registers *byte, n int) { packAVX2(packed, registers, n,
 // Tables of byte shuffles.
 var (
 	nibbleCounts = [16]byte{0, 1, 1, 2, 1, 2, 2, 3, 1, 2, 2, 3, 2, 3, 3, 4}
-	// gather takes the low three bytes of each 32-bit word, and spread puts them back.
+	// `gather` takes the low three bytes of each 32-bit word, and `spread` puts them back.
 	gather = [16]byte{0, 1, 2, 4, 5, 6, 8, 9, 10, 12, 13, 14}
 	spread = func() (t [64]byte) {
 		for i := range t {

@@ -22,8 +22,8 @@ var (
 	ErrUTF16 = errors.New("the file is not valid UTF-16; save it as UTF-8")
 )
 
-// Decode returns a file's text in UTF-8 with \n line endings. It does not change data, but the result may point into
-// it.
+// Decode returns a file's text in UTF-8 with \n line endings. It does not change `data`, but the result may point into
+// that slice.
 func Decode(data []byte) ([]byte, error) {
 	switch {
 	case bytes.HasPrefix(data, markUTF8):
@@ -47,8 +47,9 @@ func Decode(data []byte) ([]byte, error) {
 	return data, nil
 }
 
-// wide detects UTF-16, and returns its byte order (nil for other encodings) and the text after the mark. Without a
-// mark, the first two characters must be ASCII. Their high bytes are then zero, which never occurs in UTF-8 text.
+// The function `wide` detects UTF-16, and returns its byte order (nil for other encodings) and the text after the mark.
+// Without a mark, the first two characters must be ASCII. Their high bytes are then zero, which never occurs in UTF-8
+// text.
 func wide(data []byte) (order binary.ByteOrder, text []byte) {
 	switch {
 	case bytes.HasPrefix(data, markLittle):
@@ -65,7 +66,7 @@ func wide(data []byte) (order binary.ByteOrder, text []byte) {
 	return nil, data
 }
 
-// narrow turns UTF-16 into UTF-8.
+// The function `narrow` turns UTF-16 into UTF-8.
 func narrow(text []byte, order binary.ByteOrder) ([]byte, error) {
 	if len(text)%2 != 0 {
 		return nil, ErrUTF16

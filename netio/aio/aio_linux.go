@@ -54,7 +54,7 @@ type Queue struct {
 	events  [eventsMax]event
 }
 
-// New returns a Queue for up to depth concurrent reads. The caller must Close it.
+// New returns a Queue for up to `depth` concurrent reads. The caller must Close it.
 func New(depth int) (*Queue, error) {
 	q := &Queue{depth: depth, refused: make([]Event, 0, depth)}
 	for i := range q.list {
@@ -75,9 +75,9 @@ func New(depth int) (*Queue, error) {
 // read it.
 func (q *Queue) FD() int { return q.notify }
 
-// Add queues a read into buffer from offset in the file fd, which must be open with O_DIRECT. Flush submits the read,
-// and Take returns its Event with the given tag. Add returns false if the queue is full, or if buffer is empty or
-// longer than lengthMax.
+// Add queues a read into `buffer` from `offset` in the file fd, which must be open with O_DIRECT. Flush submits the
+// read, and Take returns its Event with the given tag. Add returns false if the queue is full, or if `buffer` is empty
+// or longer than lengthMax.
 func (q *Queue) Add(fd uintptr, buffer []byte, offset int64, tag uint64) bool {
 	if q.count == q.depth || len(buffer) == 0 || len(buffer) > lengthMax {
 		return false
@@ -129,7 +129,7 @@ func (q *Queue) signal() {
 	_, _ = unix.Write(q.notify, unsafe.Slice((*byte)(unsafe.Pointer(&one)), 8)) // fails only if the counter is full, in which case the eventfd is already readable
 }
 
-// Take stores completed reads in events without waiting. If n < len(events), no more are ready.
+// Take stores completed reads in `events` without waiting. If n < len(events), no more are ready.
 func (q *Queue) Take(events []Event) (n int) {
 	n = copy(events, q.refused)
 	if n > 0 {
@@ -149,7 +149,7 @@ func (q *Queue) Wait(events []Event) (n int) {
 	return q.take(events, 1)
 }
 
-// take fetches events from the kernel. The parameter least is the minimum number to wait for.
+// take fetches events from the kernel. The parameter `least` is the minimum number to wait for.
 func (q *Queue) take(events []Event, least int) (n int) {
 	for n < len(events) && q.count > 0 {
 		room := min(len(events)-n, eventsMax)
@@ -183,7 +183,7 @@ func (q *Queue) take(events []Event, least int) (n int) {
 	return n
 }
 
-// now is a zero timeout.
+// `now` is a zero timeout.
 var now unix.Timespec
 
 // Close waits for the pending reads and destroys the context.

@@ -126,7 +126,7 @@ func (c *Client) Pretend(what netio.Events) {
 // FD returns the descriptor that was passed to the session.
 func (c *Client) FD() int { return c.fd }
 
-// Session returns the session that open created.
+// Session returns the session that the callback `open` created.
 func (c *Client) Session() wire.Session { return c.session.Session }
 
 // Ended reports whether the client has received all output and the end of the stream.

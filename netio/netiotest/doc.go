@@ -15,13 +15,13 @@
 // # Types
 //
 //   - Loop is one event loop with its clock and connections.
-//   - Client is the other end of a connection, and TLSClient one that uses TLS.
+//   - Client is the other end of a connection, and TLSClient is a Client that uses TLS.
 //   - Options configures the simulated sockets.
 //
 // # Invariants
 //
-//  1. Events are edge-triggered, as on real sockets: one per arrival, and none for data that is still unread. A read
-//     that Options.ReadMax cut short gets another event.
+//  1. Events are edge-triggered, as on real sockets: one per arrival, and none for data that is still unread. If
+//     Options.ReadMax shortens a read, another event follows.
 //  2. A socket that is closed with unread input, or receives data after closing, is reset, and the client loses what it
 //     has not yet received. This is TCP's worst case.
 //  3. The test fails unless every session has been closed exactly once when the test ends. It also fails if a session

@@ -58,7 +58,7 @@ func (h *host) writeMax() int {
 	return int(^uint(0) >> 1)
 }
 
-// take simulates a write: the socket accepts at most limit bytes of p.
+// take simulates a write: the socket accepts at most `limit` bytes of p.
 func (h *host) take(c *Client, p []byte, limit int) int {
 	if c.session.bars() && h.options.TLS == nil { // TLS also writes records of its own
 		h.t.Errorf("fd %d was written to before the barrier reached %d", c.fd, c.session.barrier)

@@ -56,7 +56,7 @@ type event struct {
 	asked  func(*netio.Core, *netio.Conn) // a request to resume the session; nil for a socket event
 }
 
-// New returns a Loop whose connections get their sessions from open.
+// New returns a Loop whose connections get their sessions from the callback `open`.
 func New(t testing.TB, open func(wire.Peer) wire.Session, o Options) *Loop {
 	if o.Peer.Network == "" {
 		o.Peer = wire.Peer{Network: "tcp", Remote: "127.0.0.1:50000", Local: "127.0.0.1:11211"}
@@ -173,7 +173,7 @@ func (l *Loop) Passed() {
 	l.runAuto()
 }
 
-// Pass advances the barrier to number and calls Passed.
+// Pass advances the barrier to `number` and calls Passed.
 func (l *Loop) Pass(number uint64) {
 	l.t.Helper()
 	l.options.Barrier.Store(number)

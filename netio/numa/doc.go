@@ -15,8 +15,8 @@
 //     not to one processor, so the scheduler can move it away from a SQL statement or an interrupt.
 //  4. Every loop reads every key, so the arena is interleaved over the nodes that have loops. Nodes
 //     without processors, such as a GPU's memory, get none of it.
-//  5. If placement is forced and the loops and the memory fit into one node, all go there. That node
-//     is preferred rather than bound, so that a full node spills over instead of causing the process to be killed.
+//  5. If placement is forced and the loops and the memory fit into one node, all of them are placed on that node. That
+//     node is preferred rather than bound, so that a full node spills over instead of causing the process to be killed.
 //
 // Decide depends only on its arguments. The tests give it machines with up to 320 processors.
 // Their numbering follows published lscpu listings, but their /sys trees are constructed.

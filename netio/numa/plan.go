@@ -30,7 +30,7 @@ type Plan struct {
 	*Topology
 	Reason      string // why placement is off; "" if it is on
 	LoopNodes   []int  // for each loop, the index of its node in Nodes
-	MemoryNodes []int  // node IDs for the arena; with several IDs memory is interleaved, with one that node is preferred, and with none no policy is set
+	MemoryNodes []int  // node IDs for the arena; several: memory is interleaved; one: that node is preferred; none: no policy is set
 
 	cpuNodes []int // for each processor, the index of its node in Nodes, or -1
 
@@ -107,7 +107,7 @@ func spreadLoops(nodes []Node, loops int) (loopNodes []int) {
 	return loopNodes
 }
 
-// NodeOfCPU returns the index in Nodes of a processor's node, or -1 if the plan does not have it.
+// NodeOfCPU returns the index in Nodes of a processor's node, or -1 if the plan does not include that node.
 func (p *Plan) NodeOfCPU(cpu int) int {
 	if uint(cpu) >= uint(len(p.cpuNodes)) {
 		return -1

@@ -76,7 +76,7 @@ func readFiles(root fs.FS, threadsPerCore int) *Topology {
 	return t
 }
 
-// fieldAfter returns the word that follows label in text, or "".
+// fieldAfter returns the word that follows `label` in `text`, or "".
 func fieldAfter(text, label string) string {
 	_, rest, _ := strings.Cut(text, label)
 	for word := range strings.FieldsSeq(rest) {

@@ -244,8 +244,8 @@ func (c *Conn) TLS() *tls.ConnectionState {
 	return &state
 }
 
-// records passes one TLS record at a time to crypto/tls, so that crypto/tls never buffers the next record. netpoll
-// raises events only for input that is still in netpoll's own buffer.
+// The type `records` passes one TLS record at a time to crypto/tls, so that crypto/tls never buffers the next record.
+// netpoll raises events only for input that is still in netpoll's own buffer.
 type records struct {
 	net.Conn
 	reader netpoll.Reader

@@ -68,8 +68,8 @@ func (s *Server) Descriptors() []int {
 }
 
 const (
-	// drainGrace is how long a new connection may stay open while the server drains. It is enough for a client that
-	// connects to run a few statements.
+	// drainGrace is how long a new connection may stay open while the server drains. It gives a newly connected client
+	// enough time to run a few statements.
 	drainGrace    = 250 * time.Millisecond
 	drainInterval = 5 * time.Millisecond
 )

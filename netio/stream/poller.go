@@ -10,7 +10,7 @@ import (
 // netpoll has no API to detach a socket from its poller temporarily, so the necessary private fields are found by
 // reflection. If they are missing, every connection stays with the poller, and TestThrottle and TestDirect fail.
 
-// marks points to netpoll's private state of a socket.
+// The type `marks` points to netpoll's private state of a socket.
 type marks struct {
 	detached *int32 // nonzero if the socket is not polled
 	state    *int32

@@ -35,7 +35,7 @@ func start(t *testing.T, spec peer.Spec) *peer.Server {
 	return s
 }
 
-// lasts returns the duration of one check in a test.
+// The function `lasts` returns the duration of one check in a test.
 func lasts(full time.Duration) time.Duration {
 	if !testenv.Long() {
 		return full / 2

@@ -150,7 +150,7 @@ func (c *client) conversation(key string) (lines []string) {
 	return append([]string{"-- about " + key + ":"}, lines...)
 }
 
-// now returns the span with its end set to the current time. It is called when the reply has been read.
+// The method `now` returns the span with its end set to the current time. It is called when the reply has been read.
 func (c *client) now(at span) span { return span{at.sent, c.run.now()} }
 
 // value compares a received value with the entry's expected value.
@@ -174,7 +174,8 @@ func (c *client) value(e *entry, flags uint64, value []byte) error {
 	return nil
 }
 
-// hit returns an error if the entry must be absent, and otherwise records the hit. miss does the same for a miss.
+// hit returns an error if the entry must be absent, and otherwise records the hit. The method `miss` does the same for
+// a miss.
 func (c *client) hit(e *entry, at span) error {
 	at, c.judged = c.now(at), e
 	c.counts.Hits++

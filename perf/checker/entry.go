@@ -17,7 +17,7 @@ type entry struct {
 	present  bool // the key may be present
 	doubtful bool // the key may be absent, because a store request had no reply
 	segments []dialogue.Part
-	numeric  bool // the value is the number field in decimal, possibly with trailing spaces
+	numeric  bool // the value is the field `number` in decimal, possibly with trailing spaces
 	number   uint64
 	flags    uint32
 
@@ -100,7 +100,7 @@ func (e *entry) mayMiss(at span, f *flushes, evicts bool) bool {
 	return !e.present || e.doubtful || evicts || expires || f.mayKill(e.storedFrom, at.got)
 }
 
-// seen records a hit, which proves that no earlier flush removed the entry.
+// The method `seen` records a hit, which proves that no earlier flush removed the entry.
 func (e *entry) seen(at span) {
 	e.doubtful = false
 	e.storedFrom = max(e.storedFrom, at.sent)
@@ -120,7 +120,7 @@ func (e *entry) seeToken(token uint64) error {
 	return nil
 }
 
-// flushes records the time span of each flush_all.
+// The type `flushes` records the time span of each flush_all.
 type flushes struct {
 	mu    sync.RWMutex
 	spans []span // span.got is 0 until the reply arrives

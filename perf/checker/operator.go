@@ -38,7 +38,7 @@ func (o *operator) flush() {
 	}, "OK")
 }
 
-// limit sets the memory limit to between 50% and 150% of the configured one.
+// The method `limit` sets the memory limit to between 50% and 150% of the configured one.
 func (o *operator) limit() {
 	mb := max(8, o.run.config.MemoryMB*(50+o.random.IntN(101))/100)
 	o.orderLine(fmt.Sprintf("cache_memlimit %d", mb), func() { o.report.Limits++ }, "OK")
@@ -58,7 +58,8 @@ func (o *operator) crawl() {
 	})
 }
 
-// refused records that the server refused a crawl or dump, unless the reason was that the crawler was busy.
+// The method `refused` records that the server refused a crawl or dump, unless the reason was that the crawler was
+// busy.
 func (o *operator) refused(what, reply string) {
 	switch reply {
 	case "BUSY currently processing crawler request", "ERROR locked try again later", "NOTSTARTED no items to crawl":
@@ -136,7 +137,7 @@ func between(s string, low, high int64) bool {
 	return err == nil && n >= low && n <= high
 }
 
-// ours reports whether one of the checker's clients could have stored this key.
+// `ours` reports whether one of the checker's clients could have stored this key.
 func ours(key string) bool {
 	name, err := url.QueryUnescape(key)
 	if err != nil {

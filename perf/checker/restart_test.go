@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/perf/peer"
 )
 
-// kept starts a server that has a log and takes snapshots constantly. It also returns a function that restarts the
-// server.
+// The function `kept` starts a server that has a log and takes snapshots constantly. It also returns a function that
+// restarts the server.
 func kept(t *testing.T, fsync string, forget bool) (server *peer.Server, again func() (string, error)) {
 	t.Helper()
 	if runtime.GOOS != "linux" {

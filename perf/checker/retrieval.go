@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/perf/dialogue"
 )
 
-// found is a parsed VALUE line.
+// The type `found` is a parsed VALUE line.
 type found struct {
 	key    string
 	flags  uint64
@@ -45,7 +45,8 @@ func parseValue(line []byte, withToken bool) (*found, error) {
 	return f, nil
 }
 
-// retrieve requests the entries and checks the hits, which must come in request order. It calls seen for each hit.
+// retrieve requests the entries and checks the hits, which must come in request order. It calls the callback `seen` for
+// each hit.
 func (c *client) retrieve(text string, entries []*entry, withToken bool, seen func(e *entry, at span)) {
 	c.out = append(append(c.out, text...), '\r', '\n')
 	r := request{text: text, key: entries[0].key}

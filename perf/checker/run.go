@@ -84,8 +84,8 @@ func Run(ctx context.Context, config Config) (*Report, error) {
 	return r.do(ctx)
 }
 
-// do runs the clients' script together with the probe and the operator. The script runs once. If the server is
-// restarted, the script runs once in each interval between restarts. The report is never nil.
+// The method `do` runs the clients' script together with the probe and the operator. The script runs once. If the
+// server is restarted, the script runs once in each interval between restarts. The report is never nil.
 func (r *run) do(ctx context.Context) (*Report, error) {
 	report := &Report{}
 	defer context.AfterFunc(ctx, func() { r.stopped.Store(true) })()
@@ -156,7 +156,7 @@ func (r *run) restart(report *Report) (err error) {
 	return err
 }
 
-// each runs f for every client and returns the first error.
+// The method `each` runs f for every client and returns the first error.
 func (r *run) each(f func(*client) error) error {
 	errs := make(chan error, len(r.clients))
 	var all sync.WaitGroup

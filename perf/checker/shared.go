@@ -54,7 +54,7 @@ func (s *shared) snapshot() []uint64 {
 	return all
 }
 
-// saw records that a token came with a segment. A token must always identify the same value.
+// The method `saw` records that a token came with a segment. A token must always identify the same value.
 func (s *shared) saw(token uint64, g dialogue.Part) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -71,7 +71,7 @@ func (s *shared) saw(token uint64, g dialogue.Part) error {
 	return nil
 }
 
-// won records that a cas with the token succeeded, which may happen only once.
+// The method `won` records that a cas with the token succeeded, which may happen only once.
 func (s *shared) won(token uint64, g dialogue.Part) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
@@ -93,7 +93,7 @@ func (c *client) issue(s *shared) dialogue.Part {
 	return dialogue.Part{Writer: c.id, Version: s.issued[c.id].Add(1), Length: sharedMin + c.size()%(valueMax-sharedMin)}
 }
 
-// askShared adds a request for a shared key that has a one-line reply.
+// askShared adds a request for a shared key. The request must have a one-line reply.
 func (c *client) askShared(s *shared, text string, judge func(reply string) error) {
 	c.batch = append(c.batch, request{text: text, key: s.key, answer: func(span) (string, error) {
 		b, err := c.Line()

@@ -49,7 +49,8 @@ func (c *client) setTo(e *entry, ch change) {
 	})
 }
 
-// stored checks the reply to a set, which fails only for lack of memory. A failed set also removes the old value.
+// The method `stored` checks the reply to a set, which fails only for lack of memory. A failed set also removes the old
+// value.
 func (c *client) stored(e *entry, ch *change, reply string, at span) error {
 	switch reply {
 	case stored:
@@ -181,7 +182,8 @@ func (e *entry) join(s dialogue.Part, before bool) {
 	}
 }
 
-// queued reports whether the batch already has a request for e, which may change e before the next request executes.
+// queued reports whether the batch already has a request for e. Such a request may change e before the next request
+// executes.
 func (c *client) queued(e *entry) bool {
 	for i := range c.batch {
 		if c.batch[i].entry == e {
@@ -285,7 +287,7 @@ func (c *client) notNumeric(e *entry) bool {
 	return !e.numeric || c.run.config.Original && e.number > math.MaxInt64
 }
 
-// counted checks the number that arithmetic returned.
+// The method `counted` checks the number that arithmetic returned.
 func (c *client) counted(e *entry, up bool, delta uint64, reply string, at span) error {
 	if err := c.hit(e, at); err != nil {
 		return err

@@ -132,7 +132,7 @@ func (l *client) expect(want string) func() error {
 	}
 }
 
-// classic reads the reply to a get of one key, which does not include the expiry.
+// The method `classic` reads the reply to a get of one key, which does not include the expiry.
 func (l *client) classic(key string) (f found, err error) {
 	b, err := l.Line()
 	if err != nil || string(b) == "END" {
@@ -178,7 +178,7 @@ func (l *client) meta() (f found, err error) {
 	return f, err
 }
 
-// seen checks a value that was read while the server ran.
+// The method `seen` checks a value that was read while the server ran.
 func (l *client) seen(e *entry, s *state, f *found, expiry bool) error {
 	if !expiry && f.present && s.present {
 		f.expires = (s.expiresFrom + s.expiresBy) / 2

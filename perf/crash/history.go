@@ -121,8 +121,8 @@ func (a *allowed) bounds(least int) (first, last int, ok bool) {
 	return first, last, first >= 0
 }
 
-// best returns the number that is consistent with the most keys, and how many keys contradict it. It is used for error
-// messages.
+// The method `best` returns the number that is consistent with the most keys, and how many keys contradict it. It is
+// used for error messages.
 func (a *allowed) best() (number, misses int) {
 	misses = 1 << 62
 	for i, m := range a.misses {
@@ -133,7 +133,7 @@ func (a *allowed) best() (number, misses int) {
 	return number, misses
 }
 
-// at returns the entry's state after the request with the given number.
+// The method `at` returns the entry's state after the request with the given number.
 func (e *entry) at(number int) *state {
 	s := e.changes[0].state
 	for _, c := range e.changes {

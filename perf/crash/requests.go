@@ -85,7 +85,8 @@ func (l *client) expire(s *state) (exptime int) {
 	return exptime
 }
 
-// live sets a state's expiry to exptime seconds after the request arrives. `now` is the earliest possible arrival time.
+// The method `live` sets a state's expiry to exptime seconds after the request arrives. `now` is the earliest possible
+// arrival time.
 func (s *state) live(exptime int, now time.Duration) {
 	s.expiresFrom = now + time.Duration(exptime)*time.Second
 	s.expiresBy = s.expiresFrom + dialogue.Stall
@@ -252,7 +253,7 @@ func (l *client) arithmetic(e *entry) {
 	l.ask(e, text, l.expect(strconv.FormatUint(n, 10)))
 }
 
-// calculated records the entry's value after an incr or decr.
+// The method `calculated` records the entry's value after an incr or decr.
 func (l *client) calculated(e *entry, delta uint64, up bool) uint64 {
 	s := *e.current
 	s.token, s.number = 0, calculate(s.number, delta, up)
@@ -306,7 +307,7 @@ func (l *client) remove(e *entry, request, yes, no string) {
 	}
 }
 
-// touched gives an entry a new time to live.
+// The method `touched` gives an entry a new time to live.
 func (l *client) touched(e *entry) (exptime int) {
 	s := *e.current
 	s.token = 0

@@ -12,7 +12,7 @@ import (
 // A state is a possible state of a key. It is immutable except for its token, which is recorded when the key is read.
 type state struct {
 	present bool
-	numeric bool // the value is the number field in decimal, possibly with trailing spaces
+	numeric bool // the value is the field `number` in decimal, possibly with trailing spaces
 	number  uint64
 	parts   []dialogue.Part
 	flags   uint32

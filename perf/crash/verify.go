@@ -15,7 +15,7 @@ const (
 	readBatch = 64
 	// clockTick is the longest delay before a server notices that an item has expired.
 	clockTick = 1500 * time.Millisecond
-	// promised is the maximum age of a lost change with fsync=everysec.
+	// The constant `promised` is the maximum age of a lost change with fsync=everysec.
 	promised = time.Second
 )
 
@@ -58,7 +58,7 @@ func (c *course) verify(round int, killed time.Duration, stopped bool) error {
 	return nil
 }
 
-// least returns, for each client, the request number up to which everything must have been recovered.
+// The method `least` returns, for each client, the request number up to which everything must have been recovered.
 func (c *course) least(deadline time.Duration) []int {
 	least := make([]int, len(c.clients))
 	for i, l := range c.clients {
@@ -77,7 +77,7 @@ func (c *course) least(deadline time.Duration) []int {
 	return least
 }
 
-// count adds a round to the totals. acknowledged is the last number that a reply acknowledged.
+// count adds a round to the totals. The parameter `acknowledged` is the last number that a reply acknowledged.
 func (c *course) count(k *check, acknowledged int) {
 	l, h := k.client, &k.client.history
 	c.sums.requests += l.asked
@@ -165,7 +165,7 @@ func (k *check) judge(least int) error {
 		l.history.from+1, l.history.last, least, best, misses)
 }
 
-// judgeMortal returns the state of an expiring key, or nil if what was found is impossible.
+// judgeMortal returns the state of an expiring key, or nil if the result of reading it is impossible.
 func (k *check) judgeMortal(e *entry, f *found) *state {
 	if !f.present {
 		return &state{}
@@ -182,7 +182,8 @@ func (k *check) judgeMortal(e *entry, f *found) *state {
 	return nil
 }
 
-// unlike describes some keys whose recovered state differs from their state after the request with the given number.
+// The method `unlike` describes some keys whose recovered state differs from their state after the request with the
+// given number.
 func (k *check) unlike(number int) (keys []string) {
 	const most = 5
 	for i, e := range k.client.entries {

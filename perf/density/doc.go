@@ -11,7 +11,7 @@
 // reports. The RSS of the empty server is stated but not subtracted, because a server may touch
 // memory before using it.
 //
-// Fit stores several times as much as fits, over several connections. It counts what remains in two
+// Fit stores several times as much data as fits in memory, over several connections. It counts what remains in two
 // ways: from the server's statistics, and by reading all keys back. For mixed sizes it counts the
 // bytes of the keys and values returned.
 package density

@@ -68,7 +68,7 @@ func dialLine(s *peer.Server) (*line, error) {
 	return &line{conn: conn, in: bufio.NewReaderSize(conn, 256<<10)}, nil
 }
 
-// each runs f on several connections concurrently, and divides the numbers 0 to n-1 among them.
+// `each` runs f on several connections concurrently, and divides the numbers 0 to n-1 among them.
 func each(ctx context.Context, s *peer.Server, n int, f func(l *line, numbers []int) error) error {
 	errs := make(chan error, connections)
 	var all sync.WaitGroup

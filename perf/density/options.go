@@ -33,7 +33,7 @@ func (o *Options) spec(kind peer.Kind, threads, memoryMB int) peer.Spec {
 	return s
 }
 
-// with starts a server, calls f, and stops the server.
+// The method `with` starts a server, calls f, and stops the server.
 func (o *Options) with(spec peer.Spec, f func(s *peer.Server) error) error {
 	s, err := peer.Start(spec)
 	if err != nil {

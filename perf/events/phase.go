@@ -20,7 +20,7 @@ const (
 // A phase holds the probes' results for a period.
 type phase struct {
 	server, idle []probe.Sample
-	unexplained  []probe.Sample // replies slower than the constant `late` that a busy machine does not explain
+	unexplained  []probe.Sample // replies that took longer than `late` and cannot be attributed to a busy machine
 }
 
 // add adds the samples in the given time range to the phase.
@@ -44,7 +44,7 @@ func (p *phase) add(server, idle []probe.Sample, from, to time.Duration) {
 	}
 }
 
-// worst lists the slowest unexplained replies, with their times since the start of the phase.
+// The method `worst` lists the slowest unexplained replies, with their times since the start of the phase.
 func (p *phase) worst() string {
 	const most = 8
 	all := slices.Clone(p.unexplained)

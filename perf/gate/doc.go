@@ -20,7 +20,7 @@
 // The server's clock is frozen and its garbage collector is off. It runs baseline amd64 code, whatever
 // cpuid reports. The remaining sources of variation, such as hash collisions and sampling, can only
 // add work. So each figure is the minimum observed, and a row that exceeds its limit is
-// measured again in up to three new processes before it fails.
+// measured again in up to three new processes before the test fails.
 //
 // Instructions may exceed the table by 3 %; the other figures may not exceed it. If the Go release differs
 // from the table's, only this module's instructions are compared, and all figures have a tolerance of 10 %.

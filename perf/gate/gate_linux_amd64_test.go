@@ -211,7 +211,7 @@ func TestCounts(t *testing.T) {
 	}
 }
 
-// planted is added to package netio, and called at the start of each turn.
+// The code in `planted` is added to package netio, and called at the start of each turn.
 const planted = `package netio
 
 import ("os"; "sync/atomic"; "syscall")

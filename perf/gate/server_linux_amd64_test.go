@@ -27,7 +27,8 @@ const (
 // errNoIOUring means that a row cannot be measured on this machine.
 var errNoIOUring = errors.New("the kernel refuses io_uring")
 
-// server is a panda under ptrace. Batches and SQL use unix sockets, which deliver a write before it returns.
+// server is a panda under ptrace. Batches and SQL use unix sockets, which deliver the data before the write call
+// returns.
 type server struct {
 	*steps.Process
 	dir          string
@@ -151,8 +152,8 @@ func (s *server) dial(p *protocol) (net.Conn, error) {
 	}
 }
 
-// shiftSampling sends requests that change nothing. The server times one wake-up in 64, and the traced wake-up must not
-// be the timed one in every attempt.
+// shiftSampling sends requests that change nothing. The server measures the duration of one wake-up in 64, and the
+// traced wake-up must not be the timed one in every attempt.
 func (s *server) shiftSampling(attempt int) error {
 	const shift = 7
 	return s.While(func() (err error) {

@@ -83,7 +83,7 @@ func (c *client) batch(keys []uint32) (Count, error) {
 // settle stores the last batch's misses.
 func (c *client) settle() error { return c.exchange(nil) }
 
-// exchange sends a set for each missed key, followed by a get if keys is not empty. It reads the replies to the sets.
+// exchange sends a set for each missed key, followed by a get if `keys` is not empty. It reads the replies to the sets.
 func (c *client) exchange(keys []uint32) error {
 	c.out = c.out[:0]
 	for _, key := range c.missed {

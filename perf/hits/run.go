@@ -117,7 +117,8 @@ func (o *Options) names() (ours, other string, versions []string, err error) {
 	return ours, other, versions, nil
 }
 
-// pair starts both servers, runs drive on both concurrently, and stops them. A failure on one side cancels the other.
+// `pair` starts both servers, runs the callback `drive` on both concurrently, and stops them. A failure on one side
+// cancels the other.
 func (o *Options) pair(ctx context.Context, size func(uint32) int, drive func(ctx context.Context, side int, c *client) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -136,7 +137,7 @@ func (o *Options) pair(ctx context.Context, size func(uint32) int, drive func(ct
 	return context.Cause(ctx)
 }
 
-// one starts a server, calls drive with a client for it, and stops the server.
+// `one` starts a server, calls the callback `drive` with a client for it, and stops the server.
 func one(spec peer.Spec, size func(uint32) int, drive func(*client) error) (err error) {
 	server, err := peer.Start(spec)
 	if err != nil {

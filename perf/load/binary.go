@@ -91,7 +91,7 @@ func (s *stream) binaryReply(b []byte, now int64) (n int, err error) {
 	return n, s.status(b, status, now)
 }
 
-// settle completes the quiet requests that precede the request that was answered. An unanswered get was a miss, and an
+// settle completes the quiet requests that precede the answered request. An unanswered get was a miss, and an
 // unanswered set succeeded.
 func (s *stream) settle(opaque uint32, now int64, b []byte) error {
 	for s.head != s.tail && uint32(s.head) != opaque {

@@ -22,19 +22,19 @@ func newSchedule(count int64, perSecond float64, worker, workers int) schedule {
 	}
 }
 
-// quota returns one worker's share of count requests when they are distributed in round-robin order. The other
+// quota returns one worker's share of `count` requests when they are distributed in round-robin order. The other
 // parameters are the worker's index and the number of workers.
 func quota(count int64, one, of int) int64 {
 	return (count - int64(one) + int64(of) - 1) / int64(of)
 }
 
-// due returns the scheduled time of the next request. It is computed from the index, not from the previous request, so
-// that rounding errors do not accumulate.
+// The method `due` returns the scheduled time of the next request. It is computed from the index, not from the previous
+// request, so that rounding errors do not accumulate.
 func (s *schedule) due() int64 {
 	return s.start + int64(float64(s.index-s.index%s.burst)*s.interval)
 }
 
-// begins reports whether the next request is the first of a burst.
+// The method `begins` reports whether the next request is the first of a burst.
 func (s *schedule) begins() bool { return s.index%s.burst == 0 }
 
 func (s *schedule) done() bool { return s.index >= s.count }

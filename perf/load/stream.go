@@ -15,8 +15,8 @@ type request struct {
 	noop  bool // the end of a quiet batch
 }
 
-// A stream holds one connection's requests and expected replies. It does no I/O: the worker writes the out buffer to
-// the socket, and passes received bytes to the replies method.
+// A stream holds one connection's requests and expected replies. It does no I/O: the worker writes the buffer `out` to
+// the socket, and passes received bytes to the method `replies`.
 type stream struct {
 	t     *templates
 	keys  picker
@@ -149,8 +149,8 @@ func (s *stream) fill(t *template, dst []byte, due int64) {
 	s.left--
 }
 
-// replies checks the next received bytes and returns how many it consumed. The rest is an incomplete line, which the
-// caller must pass again with more data.
+// The method `replies` checks the next received bytes and returns how many it consumed. The rest is an incomplete line,
+// which the caller must pass again with more data.
 func (s *stream) replies(b []byte, now int64) (n int, err error) {
 	for n < len(b) {
 		if s.body > 0 {
@@ -264,7 +264,7 @@ func (s *stream) block(b []byte) (n int, err error) {
 	return n, nil
 }
 
-// done completes the oldest request.
+// The method `done` completes the oldest request.
 func (s *stream) done(now int64) {
 	r := s.waiting[s.head&uint(len(s.waiting)-1)]
 	s.head++
@@ -284,7 +284,7 @@ func (s *stream) done(now int64) {
 	}
 }
 
-// refused counts an error reply, and keeps the text of the first.
+// The method `refused` counts an error reply, and keeps the text of the first.
 func (s *stream) refused(text []byte) {
 	s.counts.Errors++
 	if s.counts.Refusal == "" {

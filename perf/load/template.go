@@ -28,7 +28,7 @@ type templates struct {
 	anyKey   bool
 
 	// head and tail are the text before and after the digits in a value's header line ("VALUE key:" and " 0 100\r\n").
-	// If bare is set, head is the whole line ("VA 100\r\n").
+	// If `bare` is set, `head` is the whole line ("VA 100\r\n").
 	head, tail string
 	end        string // the line that ends a get's reply or reports a miss
 	stored     string

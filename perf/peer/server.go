@@ -194,7 +194,7 @@ func (s *Server) StopBy(signal syscall.Signal, within time.Duration) error {
 	}
 	select {
 	case err := <-s.ended:
-		// A server without a handler is terminated by the signal, which is not an error.
+		// A server without a signal handler is terminated by the signal, which is not an error.
 		if exit := (*exec.ExitError)(nil); err != nil && !errors.As(err, &exit) {
 			return fmt.Errorf("%w: %w", ErrStop, err)
 		}

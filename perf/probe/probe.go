@@ -38,7 +38,7 @@ type Probe struct {
 const stall = 30 * time.Second
 
 // Start connects, and then sends the request at the given interval until Stop is called. Each response must equal the
-// reply parameter. Sample.At is relative to start.
+// parameter `reply`. Sample.At is relative to `start`.
 func Start(network, address string, start time.Time, every time.Duration, request, reply string) (*Probe, error) {
 	conn, err := net.DialTimeout(network, address, stall)
 	if err != nil {

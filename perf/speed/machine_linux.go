@@ -40,7 +40,7 @@ func systemCallNS() int64 {
 	return fastest.Nanoseconds() / calls
 }
 
-// separate pins the servers to one processor and this process to the others, until restore is called.
+// The function `separate` pins the servers to one processor and this process to the others, until `restore` is called.
 func separate(servers []*peer.Server) (restore func(), err error) {
 	var all, first unix.CPUSet
 	if err := unix.SchedGetaffinity(0, &all); err != nil || all.Count() < 2 {

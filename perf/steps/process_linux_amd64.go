@@ -34,7 +34,7 @@ type Process struct {
 }
 
 // Start starts a command, which runs untraced until Attach. Any output must go to files. The caller must not wait for
-// the command, and must call Close. If tracing makes no progress within the patience timeout, the program prints its
+// the command, and must call Close. If tracing makes no progress within the timeout `patience`, the program prints its
 // goroutines and exits, and any waiting method returns ErrEnded.
 func Start(command *exec.Cmd, patience time.Duration) (*Process, error) {
 	program, err := readProgram(command.Path)
@@ -135,7 +135,8 @@ func (p *Process) freezeClock() error {
 }
 
 // AdvanceClock moves the frozen clock forward by 17 ms, which makes the runtime's monitor thread poll the network once.
-// That is needed because no other thread may be polling while a Thread is stopped. It can be called at most 59 times.
+// That is needed because it is possible that no other thread is polling while a Thread is stopped. AdvanceClock can be
+// called at most 59 times.
 func (p *Process) AdvanceClock() error {
 	if p.clockSteps++; int(p.clockSteps)<<24 >= int(time.Second) {
 		return errors.New("steps: the clock cannot advance any further")
@@ -183,8 +184,8 @@ func (p *Process) wait(options int) (tid int, status syscall.WaitStatus, err err
 }
 
 // nextStop handles one event from any thread, and returns that thread's ID. With WNOHANG, the ID is 0 if there was no
-// event. The done result is true if the single-stepped thread has completed its step. Threads that reach the breakpoint
-// are added to p.arrived, and all others are resumed.
+// event. The result `done` is true if the single-stepped thread has completed its step. Threads that reach the
+// breakpoint are added to p.arrived, and all others are resumed.
 func (p *Process) nextStop(stepping, options int) (tid int, done bool, err error) {
 	tid, status, err := p.wait(options)
 	switch {

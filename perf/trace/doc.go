@@ -13,7 +13,7 @@
 // # Traces
 //
 //	zipf-0.8 … zipf-1.2   independent draws, with the hot keys scattered
-//	zipf-scan             zipf-1.0, with a scan of scanLength keys that occur only once
+//	zipf-scan             zipf-1.0, with a scan of scanLength keys (each occurs only once)
 //	                      after every scanEvery draws
 //	latest                a new key after every latestEvery draws, whose ranks count back from the newest key
 //	loop                  all keys in a fixed order, repeated

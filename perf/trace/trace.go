@@ -22,7 +22,7 @@ const (
 	scanLength = 50_000
 )
 
-// ZipfTrace draws keys independently, with exponent skew.
+// ZipfTrace draws keys independently, with exponent `skew`.
 func ZipfTrace(skew float64) Trace {
 	return Trace{fmt.Sprintf("zipf-%.1f", skew), func(keys uint32, seed uint64) Source {
 		return newZipfSource(keys, skew, seed)

@@ -93,7 +93,7 @@ func (x *saver) underLoad(f func()) []time.Duration {
 	return slices.Sorted(slices.Values(slices.Concat(latencies...)))
 }
 
-// save runs BGSAVE to its end, and calls sample meanwhile.
+// save runs BGSAVE to its end, and calls the callback `sample` meanwhile.
 func (x *saver) save(sample func()) {
 	x.control.call("bgsave")
 	tick := time.NewTicker(50 * time.Millisecond)

@@ -21,7 +21,7 @@ const (
 
 // block holds complete records. Large values stay pinned in the store.
 type block struct {
-	memory     []byte // the I/O buffer, with room for a header; nil if bytes was allocated separately
+	memory     []byte // the I/O buffer, with room for a header; nil if block.bytes was allocated separately
 	kept       bool   // the block is one of the preallocated blocks
 	bytes      []byte
 	values     []largeValue
@@ -70,7 +70,7 @@ func (p *blocks) take(need int) *block {
 	return newBlock(p.memory(blockBytes, false)) // allocate without the lock, which other loops need too
 }
 
-// kept returns a block from the pool, or nil if the pool is empty.
+// The method `kept` returns a block from the pool, or nil if the pool is empty.
 func (p *blocks) kept() *block {
 	p.mu.Lock()
 	defer p.mu.Unlock()

@@ -43,8 +43,8 @@
 // # Invariants
 //
 //  1. An effect's group number is read under its buffer's lock. A loop may hold that lock for a whole turn, and Cut
-//     takes it after closing the group. A collected group is therefore complete. If a client sees change A in a reply
-//     and then makes change B, B is never in an earlier group than A.
+//     takes the lock after closing the group. A collected group is therefore complete. If a client sees change A in a
+//     reply and then makes change B, B is never in an earlier group than A.
 //  2. All changes of one command are in one group.
 //  3. No code waits for a reader under a shard lock. The lock order is shard, buffer, blocks.
 //  4. Within a group the effects of one slot may be in any order. Players sorts them by sequence.

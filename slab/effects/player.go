@@ -16,7 +16,7 @@ import (
 const (
 	slotBits = 14
 	slotMask = 1<<slotBits - 1
-	// together is the number of records that are prefetched and restored at a time.
+	// The constant `together` is the number of records that are prefetched and restored at a time.
 	together = 32
 )
 
@@ -50,7 +50,7 @@ type player struct {
 	changes [together]slab.Change
 }
 
-// played is a batch of records to apply.
+// The type `played` is a batch of records to apply.
 type played struct {
 	records []byte
 	sorted  bool // if true, the records must be sorted; if false, each key occurs once and the records are in shard order

@@ -22,7 +22,7 @@ type queued struct {
 	records []byte
 }
 
-// NewQueue returns a Queue with the given capacity in bytes. If wake is not nil, Cut's goroutine calls it after each
+// NewQueue returns a Queue with the given capacity in bytes. If `wake` is not nil, Cut's goroutine calls it after each
 // group.
 func NewQueue(most int, wake func()) *Queue { return &Queue{most: most, wake: wake} }
 
@@ -53,8 +53,8 @@ func (q *Queue) Take(group record.Group, chunks []record.Chunk) {
 	}
 }
 
-// Next returns the oldest group, or nil records if the queue is empty. lost reports that groups were discarded. The
-// reader must then start again with a scan of the store, and receives all changes from now on.
+// Next returns the oldest group, or nil records if the queue is empty. The result `lost` reports that groups were
+// discarded. The reader must then start again with a scan of the store, and receives all changes from now on.
 func (q *Queue) Next() (group record.Group, records []byte, lost bool) {
 	q.mu.Lock()
 	defer q.mu.Unlock()

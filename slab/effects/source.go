@@ -42,7 +42,7 @@ func (b *Source) open(s *Stream) {
 	b.halves[0].s, b.halves[1].s, b.taken.s = s, s, s
 }
 
-// BeginTurn starts a loop iteration. The loop must call EndTurn before it waits for anything. If keeps is true, the
+// BeginTurn starts a loop iteration. The loop must call EndTurn before it waits for anything. If `keeps` is true, the
 // turn's effects are held back until then, which is cheaper.
 func (b *Source) BeginTurn(keeps bool) {
 	if keeps {
@@ -93,7 +93,7 @@ func (b *Source) idle() bool {
 }
 
 // take returns the source's records of a closed group. If the loop is in a turn, the loop hands the records over when
-// the turn ends. take never blocks on the lock, because the Mutex could then pass to Cut, and the loop would stall
+// the turn ends. `take` never blocks on the lock, because the Mutex could then pass to Cut, and the loop would stall
 // until Cut is scheduled.
 func (b *Source) take(group record.Group, wait *time.Timer) *Batch {
 	b.wanted.Store(uint64(group))
@@ -114,7 +114,7 @@ func (b *Source) take(group record.Group, wait *time.Timer) *Batch {
 	}
 }
 
-// handOver passes the closed group to a waiting call of take, if there is one. The lock is held.
+// handOver passes the closed group to a waiting call of `take`, if there is one. The lock is held.
 func (b *Source) handOver() {
 	if group := b.wanted.Swap(0); group != 0 {
 		b.taken, b.halves[group&1] = b.halves[group&1], b.taken
@@ -123,7 +123,7 @@ func (b *Source) handOver() {
 	}
 }
 
-// done clears the taken batch, and returns its size.
+// The method `done` clears the taken batch, and returns its size.
 func (b *Source) done() (size int64) {
 	size = b.taken.Size()
 	b.taken.Clear()

@@ -61,7 +61,7 @@ func New(store *slab.Store, c Config) *Stream {
 func (s *Stream) GoOn(group record.Group) { s.group.Store(uint64(group)) }
 
 // Log attaches the log. All effects are then recorded, and only the log's writer closes groups, by calling Cut. The
-// hurry callback asks the writer to call Cut soon. Log is called before the loops run.
+// callback `hurry` asks the writer to call Cut soon. Log is called before the loops run.
 func (s *Stream) Log(hurry func()) {
 	s.hurry = hurry
 	s.blocks.prepare()

@@ -58,7 +58,7 @@ func (q *sequence) appendKey(dst []byte, p place) []byte {
 	return append(dst, q.fixedOf(p.node, q.raw(p))...)
 }
 
-// put records the insertion or replacement of an entry as a step.
+// The method `put` records the insertion or replacement of an entry as a step.
 func (c *container) put(q *sequence, r *record) {
 	c.changed = true
 	if c.logsSteps {
@@ -93,8 +93,8 @@ func (c *container) logDrop(q *sequence, p place, count int) {
 	}
 }
 
-// spliced records that an element was inserted into a list. The parameter `removed` is the number of elements that the
-// new element replaced.
+// The method `spliced` records that an element was inserted into a list. The parameter `removed` is the number of
+// elements that the new element replaced.
 func (c *container) spliced(index, removed int, element []byte) {
 	c.changed = true
 	if c.logsSteps {
@@ -108,7 +108,7 @@ func appendSplice(dst []byte, index, removed, added int) []byte {
 	return binary.AppendUvarint(binary.AppendUvarint(dst, uint64(removed)), uint64(added))
 }
 
-// trimmed records that a stream's entries up to an ID were removed.
+// The method `trimmed` records that a stream's entries up to an ID were removed.
 func (c *container) trimmed(last ID) {
 	c.changed = true
 	if c.logsSteps {

@@ -158,7 +158,7 @@ func (c *container) leafAt() int {
 	return smallAt
 }
 
-// small returns the leaf in the item.
+// The method `small` returns the leaf in the item.
 func (c *container) small() leaf {
 	if c.v == nil {
 		return noEntries
@@ -166,8 +166,8 @@ func (c *container) small() leaf {
 	return leaf(c.v[c.leafAt():])
 }
 
-// makeRoom grows a small container's leaf by the given number of bytes, to hold record r. fits is false if the
-// container must become a tree instead.
+// makeRoom grows a small container's leaf by the given number of bytes, to hold record r. The result `fits` is false if
+// the container must become a tree instead.
 func (c *container) makeRoom(more int, r *record) (fits bool, err error) {
 	b, most := c.small(), packedMax
 	if c.kind == TypeList {
@@ -304,7 +304,7 @@ func (c *container) spreadEntry(e []byte) error {
 	return q.insert(p, &r)
 }
 
-// fits reports whether a string is short enough for a container.
+// `fits` reports whether a string is short enough for a container.
 func (c *container) fits(b []byte) bool { return len(b) <= maxString }
 
 // label sets flagTable if a new entry with these lengths has taken the container past a threshold.
@@ -342,8 +342,8 @@ func (c *container) take(p place) []byte {
 	return c.s.taken
 }
 
-// scan visits the entries of a sequence from a cursor on. It visits whole leaves, so a cursor is always the start of a
-// leaf. A small container is a single leaf.
+// scan visits the entries of a sequence starting at a cursor. It visits whole leaves, so a cursor is always the start
+// of a leaf. A small container is a single leaf.
 func (q *sequence) scan(cursor uint64, count int, f func(p place)) (next uint64) {
 	if !q.inTree {
 		for p := (place{}); p.i < q.len(); p = q.next(p) {

@@ -94,7 +94,7 @@ func (q *sequence) begin(r *record) error {
 	return nil
 }
 
-// alone creates a leaf with one record. It returns 0 if there is no memory.
+// The method `alone` creates a leaf with one record. It returns 0 if there is no memory.
 func (q *sequence) alone(r *record) slab.Node {
 	s := q.c.s
 	if !q.gatherLongs(0, r) {
@@ -145,7 +145,7 @@ func (q *sequence) rebuild(p place, old, size int, r *record) error {
 	return nil
 }
 
-// isEdge reports whether the path leads to the first leaf (if end is 0) or to the last leaf (if end is 1).
+// isEdge reports whether the path leads to the first leaf (if `end` is 0) or to the last leaf (if `end` is 1).
 func (q *sequence) isEdge(end int) bool {
 	h := q.c.s.h
 	for level := range h.Level(q.root) {
@@ -157,8 +157,8 @@ func (q *sequence) isEdge(end int) bool {
 	return true
 }
 
-// extend puts a record into a new first leaf (end is 0) or last leaf (end is 1). A container that grows at its ends
-// therefore has full leaves.
+// extend puts a record into a new first leaf (if `end` is 0) or a new last leaf (if `end` is 1). A container that grows
+// at its ends therefore has full leaves.
 func (q *sequence) extend(r *record, end int) error {
 	if !q.prepare() {
 		return ErrMemory
@@ -243,8 +243,8 @@ func (q *sequence) slack(used int) int {
 	return used + used/16
 }
 
-// leave replaces p's leaf with n, and frees the old leaf. If the parameter `old` is 0, n has one more entry than the
-// old leaf. Otherwise the entry at p has been replaced in n, and its long strings are freed.
+// The method `leave` replaces p's leaf with n, and frees the old leaf. If the parameter `old` is 0, n has one more
+// entry than the old leaf. Otherwise the entry at p has been replaced in n, and its long strings are freed.
 func (q *sequence) leave(p place, old int, n slab.Node) {
 	if old > 0 {
 		q.dropLongs(p)
@@ -271,7 +271,7 @@ func (q *sequence) replaceNode(level int, was, is slab.Node) {
 }
 
 // split divides the entries in Space.packed between two leaves. It returns the number and size of the first leaf's
-// entries, and the order at which the second begins. cut is 0 if they cannot be divided.
+// entries, and the order at which the second leaf begins. The result `cut` is 0 if the entries cannot be divided.
 func (q *sequence) split(count int) (cut, at int, order uint64) {
 	b := q.c.s.packed
 	if q.order == byHash {

@@ -118,8 +118,8 @@ func appendNames(dst, fields []byte) []byte {
 	return dst
 }
 
-// listOf returns the number (from 1) of the stream's list that matches the names in fields. It adds a list if there is
-// room, and otherwise returns 0.
+// listOf returns the number (from 1) of the stream's list that matches the names in `fields`. It adds a list if there
+// is room, and otherwise returns 0.
 func (c *container) listOf(fields []byte) (list int) {
 	for lists := c.lists(); len(lists) > 0; {
 		list++

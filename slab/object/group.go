@@ -61,7 +61,7 @@ func (c *container) groupKey(kind byte, numbers []uint32, rest []byte) []byte {
 	return b
 }
 
-// Group returns the named group, or nil. The Group borrows name.
+// Group returns the named group, or nil. The Group borrows the bytes of `name`.
 func (s *Stream) Group(name []byte) *Group {
 	c := (*container)(s)
 	p, ok := c.side.seek(nil, c.groupKey(keyGroup, nil, name))
@@ -309,7 +309,7 @@ func (g *Group) Acknowledge(id ID) bool {
 	return true
 }
 
-// PendingFrom returns up to count pending entries from an ID on, or all of them if count is -1.
+// PendingFrom returns up to `count` pending entries, starting at an ID. If `count` is -1, there is no limit.
 func (g *Group) PendingFrom(id ID, count int) (list []Pending) {
 	b := id.bytes()
 	from, _ := g.c.side.seek(nil, g.c.groupKey(keyPending, []uint32{g.number}, b[:]))
@@ -336,7 +336,7 @@ func (g *Group) PendingOf(c Consumer, id ID, count int) (list []Pending) {
 	return list
 }
 
-// most limits n to count, unless count is negative.
+// The function `most` limits n to `count`, unless `count` is negative.
 func most(count, n int) int {
 	if count < 0 {
 		return n

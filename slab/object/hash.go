@@ -91,8 +91,8 @@ func (h *Hash) All() Iter {
 	return i
 }
 
-// Scan calls f with about count fields from a cursor on, and returns the next cursor, or 0 at the end. A field that
-// exists throughout the scan is visited at least once.
+// Scan calls f with about `count` fields, starting at a cursor, and returns the next cursor, or 0 at the end. A field
+// that exists throughout the scan is visited at least once.
 func (h *Hash) Scan(cursor uint64, count int, f func(field, value []byte)) (next uint64) {
 	hides := h.HasExpired()
 	return h.main.scan(cursor, count, func(p place) {

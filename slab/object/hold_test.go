@@ -39,7 +39,7 @@ func BenchmarkLongestHold(b *testing.B) {
 	}
 }
 
-// holdSteps builds a set, and then deletes it or lets it expire. It calls done after each step that locks keys.
+// holdSteps builds a set, and then deletes it or lets it expire. It calls `done` after each step that locks keys.
 func holdSteps(b *testing.B, end string, done func(what string)) {
 	s, name, member, at := newSpace(b, 2<<30), []byte("set"), make([]byte, 8), int64(now)
 	held := func(what string, f func()) {

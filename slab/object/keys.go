@@ -83,7 +83,7 @@ func (s *Space) Version(name []byte) uint64 {
 	return it.Version() ^ uint64(it.ExpiresAtMS())*odd
 }
 
-// closed returns the key for a name, after saving any container that is open for writing under that name.
+// The method `closed` returns the key for a name, after saving any container that is open for writing under that name.
 func (s *Space) closed(name []byte) *slab.Key {
 	k := s.find(name)
 	if s.used > 0 {

@@ -21,7 +21,7 @@ func (b leaf) set(count, used int) {
 	binary.LittleEndian.PutUint16(b[2:], uint16(used))
 }
 
-// splice resizes a range of the leaf from `old` bytes to `size` bytes, and adds count to the number of entries. The
+// splice resizes a range of the leaf from `old` bytes to `size` bytes, and adds `count` to the number of entries. The
 // range begins at offset `at`. The leaf must have room.
 func (b leaf) splice(at, old, size, count int) {
 	used := b.used()

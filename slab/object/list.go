@@ -37,7 +37,7 @@ func (l *List) Pop(end End) []byte {
 	return (*container)(l).take(l.main.place(index))
 }
 
-// Insert inserts an element before index, or appends it if index is Len().
+// Insert inserts an element before `index`, or appends it if `index` is Len().
 func (l *List) Insert(index int, element []byte) error {
 	c := (*container)(l)
 	if !c.fits(element) {
@@ -65,7 +65,7 @@ func (l *List) Set(index int, element []byte) error {
 	return nil
 }
 
-// Delete removes count elements from index on.
+// Delete removes `count` elements, starting at `index`.
 func (l *List) Delete(index, count int) {
 	if count > 0 {
 		(*container)(l).drop(&l.main, l.main.place(index), count)
@@ -101,7 +101,7 @@ func (l *List) Remove(element []byte, count int) (removed int) {
 }
 
 // Index returns the position of the first occurrence of an element, or -1. The search starts at the given index, and
-// goes towards the head if back is true.
+// goes towards the head if `back` is true.
 func (l *List) Index(element []byte, index int, back bool) int {
 	for e := l.Range(index, l.Len(), back); e.Next(); {
 		if bytes.Equal(e.Key(), element) {
@@ -111,5 +111,5 @@ func (l *List) Index(element []byte, index int, back bool) int {
 	return -1
 }
 
-// Range iterates over count elements from index on, towards the head if back is true.
+// Range iterates over `count` elements, starting at `index`. It moves towards the head if `back` is true.
 func (l *List) Range(index, count int, back bool) Iter { return l.main.iterate(index, count, back) }

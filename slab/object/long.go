@@ -28,7 +28,7 @@ func (q *sequence) storeLong(b []byte) slab.Node {
 	return n
 }
 
-// storePiece stores b in a subtree that has room for span bytes.
+// storePiece stores b in a subtree that has room for `span` bytes.
 func (q *sequence) storePiece(b []byte, level uint8, span int) slab.Node {
 	l, h := &q.c.l, q.c.s.h
 	if level == 0 {

@@ -121,7 +121,7 @@ func (q *sequence) place(rank int) place {
 	return q.within(n, rank)
 }
 
-// within returns the position of entry i in a leaf.
+// The method `within` returns the position of entry i in a leaf.
 func (q *sequence) within(n slab.Node, i int) place {
 	b := q.leafOf(n)
 	if i == b.count() {
@@ -130,7 +130,7 @@ func (q *sequence) within(n slab.Node, i int) place {
 	return place{n, q.skip(b[leafHead:], i), i}
 }
 
-// trace makes the cached path lead to leaf n.
+// trace sets the cached path to the path from the root to leaf n.
 func (q *sequence) trace(n slab.Node) {
 	if q.leaf == n {
 		return
@@ -194,7 +194,8 @@ func (q *sequence) previous(p place) place {
 	return place{n, int(q.begins[i]), i}
 }
 
-// beside returns the next leaf if `by` is 1, or the previous leaf if it is -1. It returns 0 if there is no such leaf.
+// The method `beside` returns the next leaf if `by` is 1, or the previous leaf if it is -1. It returns 0 if there is no
+// such leaf.
 func (q *sequence) beside(n slab.Node, by int) slab.Node {
 	q.trace(n)
 	h := q.c.s.h
@@ -329,7 +330,7 @@ func (q *sequence) descend(order uint64) slab.Node {
 	return n
 }
 
-// pick returns the last of n children that begins at or before order. The first child has no lower bound.
+// pick returns the last of n children that begins at or before `order`. The first child has no lower bound.
 func (b inner) pick(n int, order uint64) int {
 	first := 0
 	for n > 1 { // branch-free, because half of the branches would be mispredicted
@@ -435,7 +436,7 @@ type Iter struct {
 	more int    // number of entries in the leaf after the current one
 }
 
-// iterate returns an Iter over count entries from a rank on, backwards if back is true.
+// iterate returns an Iter over `count` entries, starting at a rank. It iterates backwards if `back` is true.
 func (q *sequence) iterate(rank, count int, back bool) Iter {
 	n := q.len()
 	if rank < 0 || rank >= n {

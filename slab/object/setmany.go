@@ -9,8 +9,8 @@ type pendingString struct {
 	created bool      // the key did not exist
 }
 
-// SetStrings is like SetString, but for several keys. pairs holds alternating names and values. After an error all keys
-// are unchanged.
+// SetStrings is like SetString, but for several keys. `pairs` holds alternating names and values. After an error all
+// keys are unchanged.
 func (s *Space) SetStrings(pairs [][]byte, expiresAtMS int64) error {
 	defer s.dropPending()
 	for i := 0; i+1 < len(pairs); i += 2 {

@@ -63,7 +63,7 @@ func lengthSize(n int) (size int) {
 	return size
 }
 
-// stored returns the bytes that a string of length n takes in an entry.
+// `stored` returns the number of bytes that a string of length n takes in an entry.
 func stored(n int) int {
 	if n > inlineMax {
 		return longSize
@@ -89,8 +89,8 @@ func (s *shape) sizeOfAny(b []byte) int {
 	return at
 }
 
-// skip returns the total size of the next count entries. It is used to find the tail of a queue, so it has a fast path
-// for short strings.
+// skip returns the total size of the next `count` entries. It is used to find the tail of a queue, so it has a fast
+// path for short strings.
 func (s *shape) skip(b []byte, count int) (at int) {
 	head, single := s.fixed, s.strings == 1
 	for range count {
@@ -119,7 +119,7 @@ func (s *shape) recordSize(r *record) int {
 
 func (r *record) isLong() bool { return len(r.key) > inlineMax || len(r.value) > inlineMax }
 
-// write packs a record into b, which must have room. Its long strings get the reference numbers first and first+1.
+// write packs a record into b, which must have room. Its long strings get the reference numbers `first` and `first+1`.
 func (s *shape) write(b []byte, r *record, first int) {
 	at := copy(b[:s.fixed], r.fixed)
 	at, first = writeString(b, at, r.key, first)

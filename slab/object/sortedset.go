@@ -14,7 +14,7 @@ type SortedSet container
 // Len returns the number of members.
 func (z *SortedSet) Len() int { return z.main.len() }
 
-// members returns the sequence in which members can be looked up by name.
+// The method `members` returns the sequence in which members can be looked up by name.
 func (c *container) members() *sequence {
 	if c.main.inTree {
 		return &c.side
@@ -133,7 +133,7 @@ func (z *SortedSet) Delete(member []byte) bool {
 	return ok
 }
 
-// dropScored removes count members from p on.
+// dropScored removes `count` members, starting at p.
 func (c *container) dropScored(p place, count int) {
 	switch {
 	case !c.main.inTree:
@@ -216,7 +216,7 @@ func (z *SortedSet) Take(rank int) (member []byte, score float64) {
 	return c.s.taken, score
 }
 
-// Range iterates over count members from a rank on, towards lower ranks if back is true.
+// Range iterates over `count` members, starting at a rank. It moves towards lower ranks if `back` is true.
 func (z *SortedSet) Range(rank, count int, back bool) Iter { return z.main.iterate(rank, count, back) }
 
 // All iterates over all members.

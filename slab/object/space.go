@@ -22,7 +22,7 @@ type Rules struct {
 var DefaultRules = Rules{HashEntries: 512, HashValueBytes: 64, SortedSetEntries: 128, SortedSetValueBytes: 64, SetInts: 512,
 	SetEntries: 128, SetValueBytes: 64, ListSize: -2}
 
-// Shared is what the Spaces of a server share.
+// Shared is the state that is common to all Spaces of a server.
 type Shared struct {
 	rules     atomic.Pointer[Rules]
 	databases atomic.Pointer[[]uint16] // the database mapping; nil: the identity
@@ -231,7 +231,7 @@ type Change struct {
 	What What
 }
 
-// What is a set of events on a key.
+// A What value is a set of events on a key.
 type What uint8
 
 const (
@@ -292,7 +292,7 @@ func (s *Space) find(name []byte) *slab.Key {
 	return s.findSlow(name)
 }
 
-// names reports whether k was made from this same slice, in the selected database.
+// The method `names` reports whether k was made from this same slice, in the selected database.
 func (s *Space) names(k *slab.Key, name []byte) bool {
 	return len(name) > 0 && len(k.Bytes) == len(name) && &k.Bytes[0] == &name[0] && k.DB == s.db
 }
@@ -359,7 +359,8 @@ func typeOf(it slab.Item) Type {
 // bufferKept is the largest buffer that ReleaseBuffers keeps.
 const bufferKept = 1 << 20
 
-// ReleaseBuffers drops the memory that large values have left in the Space, and returns its size. No lock may be held.
+// ReleaseBuffers drops the memory that large values have left in the Space, and returns the size of that memory. No
+// lock may be held.
 func (s *Space) ReleaseBuffers() (bytes int) {
 	release := func(b *[]byte) {
 		if cap(*b) > bufferKept {

@@ -34,8 +34,8 @@ func want[T comparable](t testing.TB, what string, got, want T) {
 	}
 }
 
-// steps runs random operations on one key, each with the key locked as in a command. Occasionally several run under one
-// lock.
+// `steps` runs random operations on one key, each with the key locked as in a command. Occasionally several run under
+// one lock.
 func steps(t *testing.T, n int, step func(s *Space, r *rand.Rand, name []byte)) {
 	t.Helper()
 	for seed := range uint64(4) {
@@ -150,7 +150,7 @@ func TestWalk(t *testing.T) {
 	}
 }
 
-// TestNamesInTheSamePlace runs commands under the same locks whose key names reuse the same memory.
+// TestNamesInTheSamePlace runs several commands under the same locks. Their key names reuse the same memory.
 func TestNamesInTheSamePlace(t *testing.T) {
 	s := newSpace(t, 16<<20)
 	s.LockEvery(now)

@@ -109,7 +109,7 @@ func (s *Stream) SetHead(last, maxDeleted ID, added uint64) {
 
 func (c *container) headChanged() { c.changed = true }
 
-// Add appends an entry, whose ID must be above LastID. fields holds alternating names and values, encoded by
+// Add appends an entry, whose ID must be above LastID. `fields` holds alternating names and values, encoded by
 // AppendField.
 func (s *Stream) Add(id ID, fields []byte) error {
 	c := (*container)(s)
@@ -147,7 +147,7 @@ func (s *Stream) Delete(id ID) bool {
 	return true
 }
 
-// Trim removes the first count entries. They do not count as deleted for MaxDeletedID.
+// Trim removes the first `count` entries. They do not count as deleted for MaxDeletedID.
 func (s *Stream) Trim(count int) {
 	if count <= 0 {
 		return
@@ -166,12 +166,12 @@ func (s *Stream) RankOf(id ID) int {
 	return s.main.rank(p)
 }
 
-// Range iterates over count entries from a rank on, towards the first if back is true.
+// Range iterates over `count` entries, starting at a rank. It moves backwards if `back` is true.
 func (s *Stream) Range(rank, count int, back bool) Entries {
 	return Entries{s.main.iterate(rank, count, back)}
 }
 
-// From iterates over count entries, starting with the first whose ID is at least id.
+// From iterates over `count` entries, starting with the first entry whose ID is at least id.
 func (s *Stream) From(id ID, count int) Entries { return s.Range(s.RankOf(id), count, false) }
 
 // Entry returns the fields of the entry with an ID.
@@ -240,7 +240,7 @@ func AppendField(dst, b []byte) []byte {
 	return append(dst, b...)
 }
 
-// all returns the fields in the encoding of AppendField. It may use and grow the given buffer.
+// The method `all` returns the fields in the encoding of AppendField. It may use and grow the given buffer.
 func (f Fields) all(memory *[]byte) []byte {
 	if !f.named {
 		return f.rest

@@ -56,7 +56,8 @@ func (v String) Bytes() []byte {
 	return v.Range(0, v.Len())
 }
 
-// Piece returns the contiguous bytes from an offset on, without copying them. It is empty at and after the end.
+// Piece returns the contiguous bytes that start at an offset, without copying them. The result is empty if the offset
+// is at or past the end.
 func (v String) Piece(offset int) []byte {
 	if offset >= v.Len() {
 		return nil
@@ -228,7 +229,7 @@ func (s *Space) spec(it slab.Item, expiresAtMS int64) slab.Spec {
 	return slab.Spec{ExpiresAtMS: it.ExpiresAtMS(), Flags: it.Flags(), Evictable: it.Evictable()}
 }
 
-// put stores value in a new item. l is the key's lock.
+// The method `put` stores `value` in a new item. l is the key's lock.
 func (s *Space) put(l *slab.Locked, k *slab.Key, spec slab.Spec, value []byte) error {
 	to, err := s.reserve(k, spec)
 	if err != nil {

@@ -56,7 +56,7 @@ func (q *sequence) giveSpares() {
 }
 
 // link inserts c next to the child on the path: behind that child if `after` is 1, and in front of it if `after` is 0.
-// The counts at higher levels must already include c's entries, and the counts of c's siblings must not.
+// The counts at higher levels must already include c's entries, and the counts of c's siblings must not include them.
 func (q *sequence) link(level, after int, c child) {
 	h := q.c.s.h
 	if level == int(h.Level(q.root)) {
@@ -100,8 +100,8 @@ func (q *sequence) adopt(n slab.Node, i int, c child) {
 	h.SetParent(c.node, n)
 }
 
-// hand moves an inner node's children, starting at index `first`, to an empty node. It returns the number of entries
-// below them.
+// The method `hand` moves an inner node's children, starting at index `first`, to an empty node. It returns the number
+// of entries below them.
 func (q *sequence) hand(from, to slab.Node, first int) (count int) {
 	h := q.c.s.h
 	b, t, refs := inner(h.Content(from)), inner(h.Content(to)), h.References(from)
@@ -146,7 +146,7 @@ func (q *sequence) splitInner(level, i int, c child) {
 	q.link(level+1, 1, child{right, count, order})
 }
 
-// remove removes count entries from p on.
+// remove removes `count` entries, starting at p.
 func (q *sequence) remove(p place, count int) {
 	if !q.inTree {
 		q.cutLeaf(q.c.small(), p, count)

@@ -37,7 +37,7 @@ func (v *View) SortedSet() *SortedSet { return (*SortedSet)(v.c) }
 func (v *View) Hash() *Hash           { return (*Hash)(v.c) }
 func (v *View) Stream() *Stream       { return (*Stream)(v.c) }
 
-// look points v at an item. It returns false for a hash whose fields have all expired.
+// The method `look` points v at an item. It returns false for a hash whose fields have all expired.
 func (v *View) look(it slab.Item) bool {
 	v.it, v.Name, v.Type, v.ExpiresAtMS = it, it.Key(), typeOf(it), it.ExpiresAtMS()
 	if v.Type != TypeString {
@@ -103,7 +103,7 @@ func (w *Walker) Cursor() uint64 { return w.cursor.Number() }
 // Seek continues another Walker's walk.
 func (w *Walker) Seek(cursor uint64) { w.cursor = slab.CursorOf(cursor) }
 
-// Find looks up name in the client databases 0 to databases-1, and calls f with each key found, under its lock.
+// Find looks up `name` in the client databases 0 to `databases`-1, and calls f with each key found, under its lock.
 func (w *Walker) Find(name []byte, databases int, nowMS int64, f func(*View) bool) {
 	w.view.c.s.nowMS = nowMS
 	for db := range databases {

@@ -2,8 +2,9 @@ package object
 
 import "github.com/pandabeardb/panda/slab"
 
-// Walk calls f with the selected database's keys in about the given number of index buckets from cursor on. It returns
-// the next cursor, or 0 at the end. A key that exists throughout the walk is visited once. f must not call the Space.
+// Walk calls f with the selected database's keys in about the given number of index buckets, starting at `cursor`. It
+// returns the next cursor, or 0 at the end. A key that exists throughout the walk is visited once. f must not call the
+// Space.
 // Either all keys or none must be locked.
 func (s *Space) Walk(cursor uint64, buckets int, f func(name []byte, t Type)) (next uint64) {
 	locked := s.held.Any()

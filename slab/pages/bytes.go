@@ -6,7 +6,7 @@ import "unsafe"
 // kernel can use huge pages.
 const HugePage = 2 << 20
 
-// OffsetIn returns the offset of the subslice b in whole.
+// OffsetIn returns the offset of the subslice b within the slice `whole`.
 func OffsetIn(whole, b []byte) int64 {
 	return int64(uintptr(unsafe.Pointer(unsafe.SliceData(b))) - uintptr(unsafe.Pointer(unsafe.SliceData(whole))))
 }

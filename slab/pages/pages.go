@@ -9,7 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// Mapping is a range of address space. Bytes is the usable part of raw.
+// Mapping is a range of address space. Bytes is the usable part of the field `raw`.
 type Mapping struct{ raw, Bytes []byte }
 
 // Growable reports that reserving extra address space costs nothing, so the limit can later be raised to the size of

@@ -14,7 +14,7 @@ import (
 const mapNoReserve = unix.MAP_NORESERVE
 
 // AdviseHuge enables or disables transparent huge pages for b. They save a fifth of the CPU time for values of 500 KB,
-// and 3 % for small ones. It has no effect if the kernel lacks them.
+// and 3 % for small ones. The call has no effect if the kernel lacks huge pages.
 func AdviseHuge(b []byte, huge bool) {
 	advice := unix.MADV_NOHUGEPAGE
 	if huge {

@@ -16,7 +16,8 @@ func AdviseHuge([]byte, bool) {}
 // Populate does nothing: loops touch the memory themselves.
 func Populate([]byte) error { return nil }
 
-// Discard lets the kernel reclaim the memory behind b. It zeroes b first, because MADV_FREE does not guarantee that.
+// Discard lets the kernel reclaim the memory behind b. It zeroes b first, because MADV_FREE does not guarantee zeroed
+// memory.
 func Discard(b []byte) error {
 	clear(b)
 	return unix.Madvise(b, unix.MADV_FREE)

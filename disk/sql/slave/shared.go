@@ -77,7 +77,7 @@ func (s *Slave) Suspend() {
 // isSuspended reports whether the server is a replica that is not the leader. The caller holds Slave.control.
 func (s *Slave) isSuspended() bool { return s.options.Replicated && s.closed }
 
-// share replicates the settings, and which threads a new leader must start. The caller holds Slave.control.
+// share replicates the settings and the set of threads that a new leader must start. The caller holds Slave.control.
 func (s *Slave) share(running Threads) error {
 	if s.save == nil {
 		return nil

@@ -133,7 +133,7 @@ func (s *Slave) AutoStart() {
 }
 
 // Wanted returns the arguments that a successor process must pass to Start, and whether they differ from what AutoStart
-// would do. They include a thread that has failed, so that it is retried.
+// would do. The arguments include any thread that has failed, so that the successor retries it.
 func (s *Slave) Wanted() (which Threads, until Until, changed bool) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

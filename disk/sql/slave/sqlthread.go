@@ -147,7 +147,7 @@ func describe(err error) *errno.Error {
 
 // run applies events from the committed position on, and returns why it stopped.
 func (t *sqlThread) run(ctx context.Context) (err error) {
-	t.boundary, t.merging = t.applied.relay, false // while the thread runs, only it changes the applied position
+	t.boundary, t.merging = t.applied.relay, false // while this thread runs, nothing else changes the applied position
 	if t.reader, err = t.relay.files.NewReader(t.boundary.File, t.boundary.Offset); err != nil {
 		return err
 	}
@@ -176,7 +176,7 @@ func (t *sqlThread) run(ctx context.Context) (err error) {
 	}
 }
 
-// betweenGroups commits what has been applied, unless the next group can join it, and checks whether to stop.
+// betweenGroups commits the applied groups, unless the next group can join the same commit, and checks whether to stop.
 func (t *sqlThread) betweenGroups(ctx context.Context) (stop error) {
 	a := t.applier
 	t.applying.Store(false)
@@ -211,7 +211,7 @@ func (t *sqlThread) mayMerge() bool {
 		t.boundary.Compare(t.mergeAfter) > 0 && time.Since(t.mergeStart) < mergeTimeMax
 }
 
-// publish makes the end of the last complete group the applied position, and purges the relay log before it.
+// publish makes the end of the last complete group the applied position, and purges the relay log up to that position.
 func (t *sqlThread) publish() {
 	at := progress{t.boundary, t.applier.Position()}
 	t.merging = false

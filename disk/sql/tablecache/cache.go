@@ -45,7 +45,8 @@ func New(dir Directory, grammar *parser.Options) *Cache {
 	return t
 }
 
-// ResolveName finds a table's files without opening them, so that a session waiting for the table blocks no other.
+// ResolveName finds a table's files without opening them, so that a session waiting for the table does not block other
+// sessions.
 func (t *Cache) ResolveName(schema, name string) (datadir.Name, error) {
 	path, version := datadir.PathOf(schema, name), t.Version.Load()
 	t.mu.Lock()
@@ -417,7 +418,7 @@ func (t *Cache) DropMemoryTable(path string) {
 }
 
 // Flush closes the non-transactional tables, whose files other programs may copy or modify. The callback `unused` must
-// call its function argument if no session is using the table.
+// call the function passed to it if no session is using the table.
 func (t *Cache) Flush(unused func(table string, do func())) {
 	for _, s := range t.OpenTables() {
 		if s.Table != nil && !s.Table.Transactional() && !isMemoryEngine(s.Table) {

@@ -16,7 +16,7 @@ func IsDamage(err error) bool {
 		datadir.IsDamage(err) || datadir.IsDataLost(err)
 }
 
-// IsOrphan reports whether a name belongs to a datadir.Orphan. The answer lasts only while the name is locked.
+// IsOrphan reports whether a name belongs to a datadir.Orphan. The result is valid only while the name is locked.
 func (t *Cache) IsOrphan(schema, name string) bool {
 	dir, ok := t.Dir.(*datadir.Dir)
 	if _, err := t.ResolveName(schema, name); !ok || !errno.IsNoSuchTable(err) {
@@ -63,7 +63,7 @@ func (t *Cache) OpenForDrop(schema, name string) (*planner.Source, error) {
 	return &planner.Source{Schema: found.Schema, Name: found.Table, Table: dir.InferTable(found)}, nil
 }
 
-// Drop removes the files of a table from OpenForDrop. The caller must have exclusive use of the table.
+// Drop removes the files of a table that OpenForDrop has returned. The caller must have exclusive use of the table.
 func (t *Cache) Drop(s *planner.Source) error {
 	return t.Redefine(s, func() error {
 		n := datadir.Name{Schema: s.Schema, Table: s.Name, Path: s.Table.Path}

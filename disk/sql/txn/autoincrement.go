@@ -16,8 +16,8 @@ func (t *composite) autoIncrementLocker(r disk.OpenTable) (disk.AutoIncrementLoc
 	return locker, err
 }
 
-// LockAutoIncrement takes an InnoDB table's AUTO-INC lock. acquired is false if the transaction has it already, or if
-// the table has none.
+// LockAutoIncrement takes an InnoDB table's AUTO-INC lock. The result `acquired` is false if the transaction already
+// holds the lock, or if the table has no such lock.
 func (t *composite) LockAutoIncrement(r disk.OpenTable) (acquired bool, err error) {
 	locker, err := t.autoIncrementLocker(r)
 	if locker == nil {
@@ -33,7 +33,8 @@ func (t *composite) UnlockAutoIncrement(r disk.OpenTable) {
 	}
 }
 
-// ReserveAutoIncrement reserves values of a disk.AutoIncrementer, once no other transaction has its AUTO-INC lock.
+// ReserveAutoIncrement reserves values of a disk.AutoIncrementer, once no other transaction holds the table's AUTO-INC
+// lock.
 func (t *composite) ReserveAutoIncrement(r disk.OpenTable, n int, offset, step uint64) (first uint64, err error) {
 	switch locker, err := t.autoIncrementLocker(r); {
 	case err != nil:
@@ -44,7 +45,8 @@ func (t *composite) ReserveAutoIncrement(r disk.OpenTable, n int, offset, step u
 	return r.(disk.AutoIncrementer).Reserve(n, offset, step)
 }
 
-// AdvanceAutoIncrement raises the counter of a disk.AutoIncrementer, once no other transaction has its AUTO-INC lock.
+// AdvanceAutoIncrement raises the counter of a disk.AutoIncrementer, once no other transaction holds the table's
+// AUTO-INC lock.
 func (t *composite) AdvanceAutoIncrement(r disk.OpenTable, number uint64) error {
 	switch locker, err := t.autoIncrementLocker(r); {
 	case err != nil:

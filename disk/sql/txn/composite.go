@@ -134,12 +134,12 @@ func (t *composite) Reread(r disk.OpenTable, row *disk.Row) (*disk.Row, error) {
 	return row, nil
 }
 
-// A rewriter is a transaction whose snapshot can hide a row that it has locked.
+// A rewriter is a transaction whose snapshot can hide a row that the transaction itself has locked.
 type rewriter interface {
 	Rewrite(r disk.OpenTable, row *disk.Row) error
 }
 
-// Rewrite makes a locked row of a transactional table visible to the transaction's snapshot, without changing it.
+// Rewrite makes a locked row of a transactional table visible to the transaction's snapshot, without changing the row.
 func (t *composite) Rewrite(r disk.OpenTable, row *disk.Row) error {
 	part, err := t.transactionFor(r)
 	if rewriter, ok := part.(rewriter); ok && err == nil && part == t.onDisk {
@@ -178,8 +178,8 @@ func (t *composite) LockTable(r disk.OpenTable, exclusive bool) error {
 // notBegun is the directory's part of a savepoint taken before its transaction began.
 const notBegun = disk.Savepoint(-1)
 
-// rollbackTo implements ROLLBACK TO SAVEPOINT. A directory transaction that began after the savepoint ends and
-// releases its locks.
+// rollbackTo implements ROLLBACK TO SAVEPOINT. If the directory's transaction began after the savepoint, that transaction
+// ends and releases its locks.
 func (t *composite) rollbackTo(to disk.Savepoint) (err error) {
 	if t.onDisk != nil && t.positions[to] == notBegun {
 		err = t.onDisk.Rollback()

@@ -259,7 +259,7 @@ func (t *Txn) Rollback() error {
 	return t.Abort()
 }
 
-// End implements the COMMIT and ROLLBACK statements. With chain, a new transaction begins at the same level.
+// End implements the COMMIT and ROLLBACK statements. If `chain` is set, a new transaction begins at the same level.
 func (t *Txn) End(rollback, chain bool) (err error) {
 	level, access := t.Isolation(), t.access
 	t.isolation, t.access = 0, ast.AccessUnchanged

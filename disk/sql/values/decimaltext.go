@@ -70,7 +70,7 @@ func (d *Decimal) rescale(scale int, round bool) Decimal {
 	var words [decimalWords + 1]uint32
 	whole := d.intWords() + 1
 	n := copy(words[1:], d.words[:]) + 1
-	// The first dropped digit decides the rounding. position counts digits from the start of the first word.
+	// The first dropped digit decides the rounding. `position` counts digits from the start of the first word.
 	position := whole*wordDigits + scale
 	at, within := position/wordDigits, position%wordDigits
 	up := round && at < n && words[at]/powers[wordDigits-1-within]%10 >= 5

@@ -2,7 +2,7 @@ package values
 
 import "encoding/binary"
 
-// AppendHashKey appends an encoding under which values with equal bytes are identical.
+// AppendHashKey appends an encoding of the value. Two values have the same encoding only if they are identical.
 func (v *Value) AppendHashKey(dst []byte) []byte {
 	dst = append(dst, byte(v.Kind))
 	switch v.Kind {

@@ -19,7 +19,8 @@ const microsPerSecond = 1000000
 // microsPerDigit is the value of the last digit, by the number of fractional digits.
 var microsPerDigit = [disk.FractionMax + 1]int{1e6, 1e5, 1e4, 1e3, 100, 10, 1}
 
-// SetFraction makes the type DATETIME(digits), TIMESTAMP(digits) or TIME(digits). digits is at least one.
+// SetFraction makes the type DATETIME(digits), TIMESTAMP(digits) or TIME(digits). The parameter `digits` must be at
+// least 1.
 func (t *Type) SetFraction(column disk.Type, digits uint8) {
 	c := disk.Column{Type: column}
 	c.SetFraction(int(digits))
@@ -41,7 +42,8 @@ func (t *Type) TemporalKind() Kind {
 // Fraction returns the number of digits that WithFraction has set, or 0.
 func (v *Value) Fraction() uint8 { return v.fraction }
 
-// WithFraction sets the number of fractional digits of a DateTime or Time. Its microseconds must fit them.
+// WithFraction sets the number of fractional digits of a DateTime or Time. The value's microseconds must fit in that
+// many digits.
 func (v Value) WithFraction(digits uint8) Value {
 	v.fraction = digits
 	return v
@@ -63,7 +65,7 @@ func OfClock(t time.Time, kind Kind, digits uint8) Value {
 	return OfTemporal(kind, &m).WithFraction(digits)
 }
 
-// RoundToSeconds rounds a value that has fractional digits, and returns any other unchanged.
+// RoundToSeconds rounds a value that has fractional digits, and returns any other value unchanged.
 func (v *Value) RoundToSeconds() Value {
 	if v.fraction == 0 {
 		return *v
@@ -151,7 +153,7 @@ func (v *Value) splitFraction() (rest Value, micros int, negative bool) {
 	return *v, 0, false
 }
 
-// OnDateOf converts a TIME(n) to a date as MySQL 5.7 does: it is the time since the beginning of today.
+// OnDateOf converts a TIME(n) to a date as MySQL 5.7 does: the value is taken as the time since the beginning of today.
 func (m Temporal) OnDateOf(now time.Time) Temporal {
 	const microsPerDay = SecondsPerDay * microsPerSecond
 	micros := m.TimeMicros()
@@ -165,7 +167,8 @@ func (m Temporal) OnDateOf(now time.Time) Temporal {
 	return m
 }
 
-// ToFractionalDateTime is ToDateTime by MySQL 5.7's rules: numbers keep their fraction, and a seventh digit rounds.
+// ToFractionalDateTime is ToDateTime by MySQL 5.7's rules: numbers keep their fraction, and a seventh digit is used for
+// rounding.
 func (v *Value) ToFractionalDateTime(rules DateMode) (m Temporal, kind Kind, flaw TimeWarning) {
 	rest, micros, negative := v.splitFraction()
 	if negative {

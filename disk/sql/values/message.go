@@ -13,7 +13,7 @@ import (
 // AppendMessage appends the value for ReadMessage.
 func (v *Value) AppendMessage(dst []byte) []byte {
 	plain := *v
-	plain.detail = 0 // earlier releases do not know its prefix in the encoding
+	plain.detail = 0 // earlier releases do not recognize the prefix that encodes this field
 	return varbin.AppendUints(plain.AppendEncoded(dst), uint64(v.detail), uint64(v.charset))
 }
 

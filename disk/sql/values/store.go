@@ -341,7 +341,7 @@ func toBit(v *Value, c *disk.Column) (n uint64, problem StoreWarning) {
 	return n, problem
 }
 
-// toEnum looks a value up among the column's members. A string that matches none may be a member's number.
+// toEnum looks a value up among the column's members. A string that matches no member may be a member's number.
 func toEnum(v *Value, t *Type, c *disk.Column) (n uint64, problem StoreWarning) {
 	if v.isEnum && v.bits == 0 && t.Column == disk.TypeEnum { // the error value of another ENUM column is copied without a warning
 		return 0, problem
@@ -457,7 +457,7 @@ const (
 )
 
 func storeString(dst []byte, v *Value, t *Type, c *disk.Column) (value []byte, problem StoreWarning) {
-	if v.Kind == Double && !(t != nil && t.Name != "" && (t.Decimals < NotFixedDecimals || t.Float32) && c.Type.IsBlob()) { // a column's displayed digits stay
+	if v.Kind == Double && !(t != nil && t.Name != "" && (t.Decimals < NotFixedDecimals || t.Float32) && c.Type.IsBlob()) { // a value read from a column keeps its displayed digits
 		if !collation.IsWide(c.Collation) {
 			return storeDouble(dst, v.Double(), c)
 		}

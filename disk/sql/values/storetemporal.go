@@ -67,8 +67,8 @@ func temporalWarning(code errno.Code, what string, v *Value, t *Type) StoreWarni
 	return StoreWarning{Code: code, TypeName: what, Text: Printable(text), temporal: true}
 }
 
-// HasValidHour reports whether the hour of a DATETIME is below 24. One that was converted from a TIME may exceed
-// that.
+// HasValidHour reports whether the hour of a DATETIME is below 24. A DATETIME that was converted from a TIME may have a
+// larger hour.
 func (v *Value) HasValidHour() bool {
 	m := v.AsTemporal()
 	return v.Kind != DateTime || m.Hour < hoursPerDay
@@ -149,8 +149,8 @@ func toTime(v *Value, t *Type) (m Temporal, problem StoreWarning) {
 	return m, problem
 }
 
-// RestoreTemporal converts a string back to a date or time, if its type says that it is one. Some functions, such as
-// COALESCE and ADDTIME, return those as strings. Other values stay as they are.
+// RestoreTemporal converts a string back to a date or time, if its type is temporal. Some functions, such as
+// COALESCE and ADDTIME, return dates and times as strings. Other values stay as they are.
 func RestoreTemporal(v Value, t *Type) Value {
 	if v.Kind != String || !t.IsTemporal() {
 		return v

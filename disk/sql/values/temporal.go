@@ -76,7 +76,7 @@ func (m *Temporal) AppendTime(dst []byte) []byte {
 	return dst
 }
 
-// AppendText appends the parts that belong to kind.
+// AppendText appends the parts that belong to the given kind.
 func (m *Temporal) AppendText(dst []byte, kind Kind) []byte {
 	switch kind {
 	case Date:

@@ -117,7 +117,7 @@ func (p *dateParts) toTemporal() (m Temporal) {
 	return m
 }
 
-// FullYear gives a year of two digits its century.
+// FullYear adds the century to a two-digit year.
 func FullYear(year int) int {
 	if year < 70 {
 		return year + 2000

@@ -8,7 +8,7 @@ import (
 // Type is the static type of an expression. Clients receive it as result metadata.
 type Type struct {
 	Name             string    // of a column, for warnings
-	Column           disk.Type // as the protocol and .frm files number types
+	Column           disk.Type // the type code used by the protocol and by .frm files
 	Length           uint32    // maximum display length; see CharLength and ByteLength
 	Decimals         uint8     // NotFixedDecimals: as many as needed
 	Digits           uint8     // digits of a numeric literal, whose Length excludes the sign; 0: derived from Length

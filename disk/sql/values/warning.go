@@ -69,8 +69,8 @@ func escapeBytes(text []byte, most int) string {
 	return string(b)
 }
 
-// AppliesToTempTable reports whether MySQL 5.5 also raises the warning for an internal temporary table. It does for
-// dates, and for strings that the character set cannot represent.
+// AppliesToTempTable reports whether MySQL 5.5 also raises the warning for an internal temporary table. MySQL raises it
+// for dates, and for strings that the character set cannot represent.
 func (p *StoreWarning) AppliesToTempTable() bool {
 	return !p.Note && (p.temporal || p.Code == errno.TruncatedWrongValueForField)
 }

@@ -18,7 +18,7 @@ type Change struct {
 	toDefault    bool
 }
 
-// Name returns the variable's name, or for an alias that of its target.
+// Name returns the variable's name. For an alias, it returns the target's name.
 func (c *Change) Name() string { return sysVars[aliasTargets[c.index]].name }
 
 // Number returns the new value of an integer variable, the position of an enumerated one, or 0 or 1 for a boolean.

@@ -19,7 +19,7 @@ var (
 	versionIndex          index
 )
 
-// installHooks fills hooks and getters. indexes must be filled first.
+// installHooks fills hooks and getters. The variable `indexes` must be filled first.
 func installHooks() {
 	for name, h := range fieldHooks {
 		hooks[indexes[name]] = h

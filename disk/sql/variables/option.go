@@ -59,7 +59,7 @@ func (g *Global) SetMaximum(name, option string) error {
 	return err
 }
 
-// InheritServerCollation makes the server's collation the default of clients and databases, as mysqld's start does.
+// InheritServerCollation makes the server's collation the default of clients and databases, as mysqld does at startup.
 func (g *Global) InheritServerCollation() {
 	server := g.get(indexes["collation_server"])
 	g.set(indexes["collation_database"], server)

@@ -20,7 +20,8 @@ func (s *Session) ServerID() uint32 { return uint32(s.global.get(serverIDIndex).
 // TimeNamesNumber returns the number by which the binary log names lc_time_names.
 func (s *Session) TimeNamesNumber() uint16 { return uint16(max(slices.Index(locales, s.TimeNames), 0)) }
 
-// OverriddenSchemaCollation returns collation_database if SET has changed it from the current database's, or else 0.
+// OverriddenSchemaCollation returns collation_database if SET has changed it from the current database's collation, or
+// else 0.
 func (s *Session) OverriddenSchemaCollation() uint16 {
 	if s.Database == s.schemaCollation || s.schemaCollation == 0 && s.Database == s.Server {
 		return 0
@@ -28,7 +29,8 @@ func (s *Session) OverriddenSchemaCollation() uint16 {
 	return s.Database
 }
 
-// The plugins of semi-synchronous replication. Their code is built in, and installing one shows its variables.
+// The plugins of semi-synchronous replication. Their code is built in, and installing a plugin makes its variables
+// visible.
 const (
 	SemiSyncMasterPlugin = "rpl_semi_sync_master"
 	SemiSyncSlavePlugin  = "rpl_semi_sync_slave"

@@ -208,7 +208,7 @@ func deprecationWarning(name, instead string) *errno.Error {
 	return &errno.Error{Code: errno.WarnDeprecatedSyntax, State: errno.State(errno.WarnDeprecatedSyntax), Text: text}
 }
 
-// Each calls f with what SHOW VARIABLES prints, in its order.
+// Each calls f for each row of SHOW VARIABLES, in order.
 func (s *Session) Each(scope ast.Scope, f func(name, value string)) {
 	for i := range sysVars {
 		r := &sysVars[i]
@@ -273,8 +273,8 @@ func (s *Session) RestoreSchemaCollation(ofSchema, variable uint16) {
 	s.schemaCollation = ofSchema
 }
 
-// OverridesUnloggedSettings reports whether the session has its own value for a variable that changes the results of
-// expressions, and that no event of the binary log carries.
+// OverridesUnloggedSettings reports whether the session overrides any variable that affects the results of expressions
+// but is not recorded in binary log events.
 func (s *Session) OverridesUnloggedSettings() bool {
 	global := &s.global.template.Load().Limits
 	return s.Limits.DivPrecisionIncrement != global.DivPrecisionIncrement || s.Limits.DefaultWeek != global.DefaultWeek

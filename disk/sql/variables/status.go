@@ -19,7 +19,7 @@ type Status struct {
 	plugins  []func(f func(name, value string))
 }
 
-// stripeCount is how many sessions can count without writing to the same cache line.
+// stripeCount is the number of sessions that can update counters without writing to the same cache line.
 const stripeCount = 64
 
 // pointReads is a hidden counter of point selects that found their row. It counts as one increment of each counter in
@@ -48,7 +48,8 @@ func NewStatus() *Status {
 	return st
 }
 
-// SetFunc makes a counter computed on demand. It must be called before the server accepts clients.
+// SetFunc sets the function that computes a counter on demand. SetFunc must be called before the server accepts
+// clients.
 func (st *Status) SetFunc(c Counter, number func() uint64) {
 	st.numbers[c], st.computed[c] = number, func() string { return strconv.FormatUint(number(), 10) }
 }
@@ -169,7 +170,7 @@ var sessionCounters = func() (own [counterCount]bool) {
 	return own
 }()
 
-// Each calls f with what SHOW STATUS prints, in its order.
+// Each calls f for each row of SHOW STATUS, in order.
 func (k *SessionStatus) Each(scope ast.Scope, f func(name, value string)) {
 	k.Publish()
 	for c := range counterCount {

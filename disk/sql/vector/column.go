@@ -169,7 +169,7 @@ func (c *decimalColumn) evalLong(f *frame, rows selection) *numbers {
 	return &c.out
 }
 
-// Dates are compared as the number yyyymmddhhmmss, in which a DATETIME is stored.
+// Dates are compared as numbers of the form yyyymmddhhmmss, which is the storage format of DATETIME.
 const (
 	dayFactor   = 1_000_000
 	monthFactor = 100 * dayFactor

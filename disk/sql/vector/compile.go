@@ -37,7 +37,7 @@ func (c *compiler) hasRoom() bool {
 	return c.kernels <= kernelsMax
 }
 
-// isConstant reports whether an expression has one value during the scan, and can be evaluated ahead of it.
+// isConstant reports whether an expression has one value during the scan, and can be evaluated before the scan starts.
 func (c *compiler) isConstant(e eval.Expression) bool {
 	constant := true
 	eval.Walk(e, func(e eval.Expression) bool {

@@ -1,6 +1,6 @@
 // Package vector filters and aggregates the rows of a table scan in batches.
 //
-// The executor wraps a cursor in a Scan once the cursor has proved to be long. The Scan reads a page's rows as one
+// The executor wraps a cursor in a Scan once the cursor has returned many rows. The Scan reads a page's rows as one
 // disk.Batch, decodes only the columns that an expression needs into typed vectors, and evaluates one operator at a
 // time over the rows that are still selected.
 //
@@ -18,9 +18,9 @@
 // Integers, decimals and dates are all vectors of int64. A decimal is scaled by a power of ten, and a sum has 128 bits.
 // Strings are compared in place, by their collation. compile.go decides which expressions have kernels. The executor
 // evaluates the other conditions, and merges the partial groups: rows are grouped here by the bytes of their keys, so
-// collations, ordering and spilling remain the executor's.
+// collations, ordering and spilling are left to the executor.
 //
-// A long scan that returns few rows is split into parts, which goroutines on idle cores process (parallel.go).
+// A long scan that returns few rows is split into parts, which are processed by goroutines on idle cores (parallel.go).
 //
 // # Invariants
 //

@@ -153,7 +153,7 @@ func (g generator) query() string {
 	}
 }
 
-// A client is a session whose statements must succeed, unless they are run through answer.
+// A client is a session whose statements must succeed, unless they are run through the method `answer`.
 type client struct {
 	*sql.Session
 	t testing.TB

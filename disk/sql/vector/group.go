@@ -17,7 +17,7 @@ import (
 // processor's cache.
 const groupsMax = 8192
 
-// A grouper computes partial aggregates. Group i has row i of its worker's store as its first row.
+// A grouper computes partial aggregates. The first row of group i is row i of the worker's store.
 type grouper struct {
 	keys       []groupKey
 	aggregates []*aggregate
@@ -71,7 +71,7 @@ type extraState struct {
 // grouper compiles the keys and aggregates of a Grouping.
 func (c *compiler) grouper(of *Grouping) *grouper {
 	g := &grouper{ordered: of.Ordered || len(of.Keys) == 0, byKey: map[string]int32{}}
-	ambiguous := false // different bytes can be equal keys
+	ambiguous := false // keys with different bytes can compare equal
 	for _, e := range of.Keys {
 		if column := c.column(e); column != nil {
 			t := column.Definition.Type
@@ -296,7 +296,8 @@ func (a *aggregate) compareWithBest(s *state, value []byte, row uint8) (less, gr
 	return order < 0, order > 0
 }
 
-// merge adds a group's partial aggregates to the executor's accumulators. row is the group's first row, and is current in ctx.
+// merge adds a group's partial aggregates to the executor's accumulators. `row` is the group's first row, and is the
+// current row of ctx.
 func (g *grouper) merge(ctx *eval.Context, group int, row *disk.Row, into []expressions.Accumulator) {
 	for i, a := range g.aggregates {
 		s := &a.states[group]

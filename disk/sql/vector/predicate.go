@@ -54,7 +54,7 @@ func keepTrue(holds *truths, rows selection, room *[disk.BatchRows]uint8) select
 	return room[:n]
 }
 
-// orders is a set of the results of a three-way comparison, which describes an operator.
+// The type `orders` describes an operator as the set of three-way comparison results that satisfy it.
 type orders uint8
 
 const (

@@ -36,7 +36,7 @@ type Grouping struct {
 	Ordered    bool // rows with equal keys are adjacent
 }
 
-// A Scan returns the remaining rows of a cursor, without those that its kernels reject.
+// A Scan returns the remaining rows of a cursor, except those that the Scan's kernels reject.
 type Scan struct {
 	ctx      *eval.Context
 	table    Table
@@ -60,8 +60,9 @@ type Scan struct {
 	group    int // group of the current row; -1 for an ordinary row
 }
 
-// NewScan returns a Scan that continues a cursor of a read without locks. It returns nil if no kernel applies. The values
-// of parameters and of other tables' columns are fixed now. The caller closes the cursor after the Scan.
+// NewScan returns a Scan that continues reading from the cursor of a non-locking read. It returns nil if no kernel
+// applies. The values of parameters and of other tables' columns are fixed now. The caller closes the cursor after the
+// Scan.
 func NewScan(ctx *eval.Context, cursor disk.Cursor, table Table) *Scan {
 	if _, batches := cursor.(disk.BatchCursor); table.StopsEarly && !batches {
 		return nil
@@ -219,8 +220,8 @@ func (s *Scan) Position() int64 { return s.position }
 // Checked returns how many of the leading conditions the current row is known to satisfy.
 func (s *Scan) Checked() int { return s.checked }
 
-// GroupRows returns how many rows the current row represents, or 0 if it is an ordinary row. If it is not 0, the caller
-// calls MergeGroup instead of adding the row to its accumulators.
+// GroupRows returns how many rows the current row represents, or 0 if it is an ordinary row. If the result is not 0,
+// the caller calls MergeGroup instead of adding the row to its accumulators.
 func (s *Scan) GroupRows() int64 {
 	if s.group < 0 {
 		return 0

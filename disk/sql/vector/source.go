@@ -3,8 +3,8 @@ package vector
 import "github.com/pandabeardb/panda/disk"
 
 const (
-	// copiedRowsMin is how many rows are copied from a disk.BatchCursor that declines a batch, before a batch is
-	// requested again. The number doubles each time the cursor declines.
+	// copiedRowsMin is how many rows are copied after a disk.BatchCursor declines a batch. The source then requests a
+	// batch again. The number doubles each time the cursor declines.
 	copiedRowsMin = 16
 	// copiedBytesMax limits a batch of copied rows, so that only a few large values are held at a time.
 	copiedBytesMax = 64 << 10

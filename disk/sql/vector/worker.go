@@ -40,7 +40,7 @@ type worker struct {
 	panicked any
 }
 
-// start makes the worker read another cursor. Its output has been consumed.
+// start makes the worker read another cursor. The worker's previous output must have been consumed.
 func (w *worker) start(cursor disk.Cursor, grouping bool) {
 	w.source.reset(cursor)
 	w.batch, w.read, w.ended, w.grouping = nil, 0, false, grouping
@@ -55,7 +55,7 @@ func (w *worker) clearStore() {
 }
 
 // work reads up to batchesPerTurn batches. It reports whether the output must be consumed before the worker can
-// continue. If keep is set, it copies selected rows to the store instead of stopping for them.
+// continue. If `keep` is set, it copies selected rows to the store instead of stopping for them.
 func (w *worker) work(keep bool) (stop bool) {
 	select {
 	case <-w.killed:

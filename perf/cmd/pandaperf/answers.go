@@ -26,7 +26,8 @@ func (s *settings) spec(memoryMB int) peer.Spec {
 	return p
 }
 
-// lasts returns the duration of a check: the -duration flag if it is set, or else the quick or full default.
+// The method `lasts` returns the duration of a check: the -duration flag if it is set, or else the quick or full
+// default.
 func (s *settings) lasts(quick, full time.Duration) time.Duration {
 	switch {
 	case s.duration > 0:
@@ -73,7 +74,7 @@ func exhaust(ctx context.Context, s *settings) (bool, error) {
 	})
 }
 
-// check starts a server and runs one of package checker's checks against it.
+// check starts a server and runs a check from package checker against it.
 func (s *settings) check(spec peer.Spec, full time.Duration, run func(checker.Config) (fmt.Stringer, error)) (bool, error) {
 	server, err := peer.Start(spec)
 	if err != nil {

@@ -69,7 +69,7 @@ func guide(ctx context.Context, s *settings) (bool, error) {
 	return true, perf.Guide(ctx, *o, s.profile)
 }
 
-// figures runs package perf and prints the results, both as a table and in benchstat's format.
+// `figures` runs package perf and prints the results, both as a table and in benchstat's format.
 func (s *settings) figures(ctx context.Context, o *perf.Options) (bool, error) {
 	if o.ProfileDir != "" {
 		if err := os.MkdirAll(o.ProfileDir, 0o755); err != nil {

@@ -147,7 +147,7 @@ func AppendFields(dst []byte, r *Record, keyLen, valueLen int) []byte {
 	return dst[:from+n]
 }
 
-// Seal writes a record's checksum. pieces holds the value if it is not part of head.
+// Seal writes a record's checksum. `pieces` holds the value if the value is not part of `head`.
 func Seal(head []byte, pieces ...[]byte) {
 	sum := crc32.Checksum(head[4:], castagnoli)
 	for _, piece := range pieces {

@@ -72,8 +72,8 @@ func Keys() (keys []string) {
 
 func name(r *rand.Rand, kind byte) []byte { return fmt.Appendf(nil, "%c%d", kind, r.IntN(keysEach)) }
 
-// Load runs commands that change keys of all types, sometimes two at once. Each command is one turn of its loop. before
-// and after, if not nil, are called around each command.
+// Load runs commands that change keys of all types, sometimes two at once. Each command is one turn of its loop. The
+// callbacks `before` and `after`, if not nil, are called around each command.
 func (n *Node) Load(loop, commands int, before, after func(loop int)) {
 	r, s := rand.New(rand.NewPCG(uint64(loop), 9)), n.Spaces[loop]
 	for i := range commands {
