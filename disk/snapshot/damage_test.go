@@ -68,7 +68,7 @@ func salvage(t *testing.T, disk dio.FS, seed int, options ReadOptions) (numbers 
 	return numbers, reported, trailer
 }
 
-// place returns the record or frame at which damage at offset should be reported.
+// place returns the record or frame that the error should name for damage at `offset`.
 func place(b []byte, frames []Frame, offset int64) (at int64, record int) {
 	for _, f := range frames {
 		body := f.Offset + frameHead
@@ -235,7 +235,7 @@ func TestSwappedValidParts(t *testing.T) {
 
 // Damage in a file of many spans stops all of Read's goroutines.
 func TestDamageStopsAllGoroutines(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) { // which fails if a goroutine is left
+	synctest.Test(t, func(t *testing.T) { // synctest.Test fails if a goroutine leaks
 		disk := diotest.New()
 		w, err := Create(disk, ".", Options{})
 		must(t, err)

@@ -47,7 +47,7 @@ func published(disk dio.FS, folder string) (serials []uint64, err error) {
 }
 
 // Newest returns the newest published snapshot in folder, as a name for Read. It changes nothing and reads only the
-// header. If that is damaged, it returns the name and a *DamageError.
+// header. If the header is damaged, Newest returns the name and a *DamageError.
 func Newest(disk dio.FS, folder string) (name string, h Header, found bool, err error) {
 	serials, err := published(disk, folder)
 	if err != nil || len(serials) == 0 {
@@ -63,7 +63,7 @@ func Newest(disk dio.FS, folder string) (name string, h Header, found bool, err 
 	return name, h, true, err
 }
 
-// readHeader reads the header of the file f, using block as a buffer of one block.
+// readHeader reads the header of the file f, using `block`, which is one block long, as its buffer.
 func readHeader(f dio.File, name string, block []byte) (Header, error) {
 	n, err := f.ReadAt(block, 0)
 	if err != nil && err != io.EOF {
@@ -106,7 +106,7 @@ func RemoveOlder(disk dio.FS, folder string) error {
 	return disk.SyncFolder(folder)
 }
 
-// removeOlder removes the snapshots older than serial, except for the newest keep of them.
+// removeOlder removes the snapshots older than `serial`, except for the newest ones; `keep` says how many to retain.
 func removeOlder(disk dio.FS, folder string, serial uint64, keep int) error {
 	serials, err := published(disk, folder)
 	for len(serials) > 0 && serials[len(serials)-1] >= serial {

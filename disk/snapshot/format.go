@@ -81,7 +81,7 @@ type frame struct {
 	flags    uint32
 }
 
-// padded returns the file space taken by a frame with size bytes of records.
+// padded returns the file space taken by a frame with `size` bytes of records.
 func padded(size int64) int64 {
 	return (frameHead + size + dio.BlockSize - 1) &^ (dio.BlockSize - 1)
 }
@@ -100,7 +100,7 @@ func (f *frame) put(dst []byte) {
 	binary.LittleEndian.PutUint32(dst[8:], crc32.Checksum(dst[12:frameHead], castagnoli))
 }
 
-// addFrame adds the checksum of the frame header src to the running checksum sum.
+// addFrame adds the checksum of the frame header src to the running checksum `sum`.
 func addFrame(sum uint32, src []byte) uint32 { return crc32.Update(sum, castagnoli, src[8:12]) }
 
 // parseFrame parses the frame header at the start of src. It fails with ErrFrame or ErrVersion.

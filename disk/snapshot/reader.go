@@ -22,8 +22,8 @@ type Batch struct {
 type ReadOptions struct {
 	// Progress receives the number of bytes read so far and the total, on Read's goroutine.
 	Progress func(done, total int64)
-	// Salvage is called on Read's goroutine for each damaged place. Without it, damage ends Read. With it, all valid
-	// records are visited, some possibly twice.
+	// Salvage is called on Read's goroutine for each damaged place. If Salvage is nil, Read stops at the first damage.
+	// Otherwise all valid records are visited, some possibly twice.
 	Salvage func(*DamageError)
 	// Checkers is the number of goroutines that verify frames. 0 selects one per processor, up to 8.
 	Checkers int
@@ -46,7 +46,7 @@ const (
 	spansAhead = loaders + 1
 )
 
-// Read visits the records of the snapshot name in batches, in any order. It calls visit on the caller's goroutine
+// Read visits the records of the named snapshot in batches, in any order. It calls visit on the caller's goroutine
 // unless Parallel is set, and a Batch is valid until visit returns. Batches are visited before the whole file has been
 // verified, so they form a snapshot only if Read returns no error. Corruption is returned as a *DamageError. If salvage
 // finds the trailer damaged, the returned Trailer has no Seqs or End, and counts what was visited.
@@ -173,7 +173,7 @@ func read(disk dio.FS, name string, options ReadOptions, visit func(*Frame) erro
 	return r.trailer, nil
 }
 
-// ReadEnds returns the trailer of the snapshot name, which includes the header, and the file size. It reads no records.
+// ReadEnds returns the named snapshot's trailer (which includes the header) and file size. It reads no records.
 // Corruption is returned as a *DamageError.
 func ReadEnds(disk dio.FS, name string) (t *Trailer, size int64, err error) {
 	f, err := disk.Open(name, dio.Direct|dio.ReadOnly)
@@ -224,7 +224,7 @@ func (r *reader) readEnds() (err error) {
 	}
 	r.scan.begin(header, block)
 	switch {
-	case whole && r.trailer != nil && t.Identity != header.Identity: // the frames will decide which is right
+	case whole && r.trailer != nil && t.Identity != header.Identity: // the frames will show which identity is right
 	case whole:
 		r.scan.setIdentity(header.Identity)
 	case r.trailer != nil:

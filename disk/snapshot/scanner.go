@@ -70,7 +70,7 @@ func (r *reader) run() {
 	}
 }
 
-// keepRest saves the start of a frame that does not end in s. need is the frame's full size.
+// keepRest saves the start of a frame that does not end in s. `need` is the frame's full size.
 func (r *reader) keepRest(s *span, need int) {
 	c := &r.scan
 	rest := s.bytes[s.size:]
@@ -141,7 +141,7 @@ func (r *reader) recordDamage(s *span, offset int64, err error) bool {
 	return !r.ends(err)
 }
 
-// ends reports whether the damage err ends Read, and if so stops the pipeline.
+// The method `ends` reports whether the damage described by err aborts Read, and if so stops the pipeline.
 func (r *reader) ends(err error) bool {
 	if r.options.Salvage != nil && !laterVersion(err) {
 		return false
@@ -232,8 +232,8 @@ func (r *reader) check(s *span, f *Frame) {
 	}
 }
 
-// batch adds a Batch of count records, which occupy body[from:to]. first is the index of the first of them in the
-// frame.
+// batch adds a Batch of `count` records, which occupy body[from:to]. `first` is the index of the batch's first record
+// in the frame.
 func (f *Frame) batch(body []byte, from, to, count, first int) {
 	if count > 0 {
 		f.Batches = append(f.Batches, Batch{

@@ -33,7 +33,7 @@ func sample(seed, i int) record.Record {
 	return r
 }
 
-// records returns count encoded records, starting with number from.
+// records returns `count` encoded records, starting with record number `from`.
 func records(seed, from, count int) (b []byte) {
 	for i := range count {
 		r := sample(seed, from+i)

@@ -18,7 +18,7 @@ type Options struct {
 	Begin record.Group
 	// CreatedMS is the snapshot's time in milliseconds since 1970.
 	CreatedMS int64
-	// Keep is how many older snapshots Publish keeps. 0 selects one, and a negative value none.
+	// Keep is how many older snapshots Publish keeps. 0 means one, and a negative value means none.
 	Keep int
 }
 
@@ -30,7 +30,7 @@ const (
 	// stages allows one stage to be filled, one to be queued and one to be written.
 	stages = 3
 	// syncBytes is how much is written between syncs when the file uses the page cache, so that Finish does not have to
-	// flush everything. It takes 80 ms at 100 MB/s.
+	// flush everything. Writing this much takes 80 ms at 100 MB/s.
 	syncBytes = 8 << 20
 )
 
@@ -203,7 +203,7 @@ func (w *Writer) refuse(want state) error {
 	return ErrOver
 }
 
-// Append copies count complete records (see record.Append) into the snapshot. They must total at most 8 MiB, or be a
+// Append copies `count` complete records (see record.Append) into the snapshot. They must total at most 8 MiB, or be a
 // single record. For each MiB it waits for at most one write of 1 MiB, and without direct I/O also for a sync of 8 MiB.
 // After any error other than ErrRecords the file has been removed, and only Abandon may be called.
 func (w *Writer) Append(records []byte, count int) error {
@@ -318,8 +318,8 @@ func (w *Writer) handOver() {
 func (w *Writer) take() { w.stage = <-w.free }
 
 // Finish appends the trailer and makes the file durable, still under its temporary name. The snapshot must contain no
-// effect of a group after end. seqs holds the last sequence number of each of the 16,384 slots, and no record may have
-// a higher one.
+// effect of a group after `end`. seqs holds the last sequence number of each of the 16,384 slots, and no record may
+// have a higher one.
 func (w *Writer) Finish(end record.Group, seqs []uint64) error {
 	if err := w.refuse(stateWriting); err != nil {
 		return err

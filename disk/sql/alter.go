@@ -111,8 +111,8 @@ func (p *alterPlan) checkMove() error {
 	return nil
 }
 
-// checkReservedName refuses, in a cluster, table names that look like the copy of an ALTER TABLE. Changes to such a
-// table would not be replicated.
+// checkReservedName refuses, in a cluster, table names that look like the name of an ALTER TABLE's intermediate table.
+// Changes to such a table would not be replicated.
 func (s schemaChange) checkReservedName(name string) error {
 	if s.replica != nil && disk.IsAlterCopy(name) {
 		return errno.New(errno.WrongTableName, name)

@@ -105,9 +105,9 @@ func (s schemaChange) beginIndexBuild(dir inPlaceAlterer, source *planner.Source
 	return dir.BeginIndexBuild(source.Rows, now, disk.TransactionOptions{LockWait: wait, Connection: s.client.ID, Killed: killed})
 }
 
-// buildIndexes runs a build until little work remains to be done under the exclusive lock. It waits for other
-// transactions without blocking any session, so that the request for the exclusive lock does not queue behind a dump or
-// another long transaction.
+// buildIndexes runs a build until only a little work remains; that work is done under the exclusive lock. It waits
+// for other transactions without blocking any session, so that the request for the exclusive lock does not queue behind
+// a dump or another long transaction.
 func (s schemaChange) buildIndexes(source *planner.Source, build *datadir.IndexBuild, step *definitionStep) error {
 	awaitFollowers := func() error { return nil }
 	if s.sendsSteps() {

@@ -75,7 +75,7 @@ func (s *Server) OpenBinaryLog(o BinaryLogOptions) error {
 }
 
 // OmitBinaryLog replaces OpenBinaryLog for a server without a log. It records the gap, so that if the log is enabled
-// again later, a restore cannot silently skip it.
+// again later, a restore cannot silently skip the gap.
 func (s *Server) OmitBinaryLog() error {
 	if commits := s.tables.Dir.Commits(); commits != nil {
 		return binlog.NoteUnlogged(commits)
@@ -154,7 +154,7 @@ func (l *sessionLog) endCommand(err error) error {
 	return cmp.Or(held.release(), err)
 }
 
-// A heldEnd delays the end of a result until another result begins or its release method is called.
+// A heldEnd delays the end of a result until another result begins or heldEnd.release is called.
 type heldEnd struct {
 	Output
 	status  Status

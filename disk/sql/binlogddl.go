@@ -127,7 +127,7 @@ func (l *sessionLog) newDDL(statement ast.Statement, parameters []values.Value) 
 	return d, err
 }
 
-// describe returns how a statement is logged, or nil if it is not.
+// describe returns a description of how to log a statement, or nil if the statement is not logged.
 func (l *sessionLog) describe(statement ast.Statement, parameters []values.Value) (*loggedDDL, error) {
 	s := l.session
 	d, err := l.newDDL(statement, parameters)

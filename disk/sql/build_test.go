@@ -15,7 +15,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// thousands is a query for the numbers from 0 to 2999, which are not in order.
+// thousands is a query for the numbers from 0 to 2999, unsorted.
 const thousands = "(SELECT (a.n * 100 + b.n * 10 + c.n) * 3 + e.n AS n FROM d c, d b, d a, d e WHERE e.n < 3) numbers"
 
 func newHouseWithDigits(t *testing.T) (*house, *guest) {
@@ -219,7 +219,8 @@ func TestSnapshotOutlastsRename(t *testing.T) {
 	}
 }
 
-// TestSnapshotOutlastsLargeRollback reads a secondary index after a spill over a newer version was rolled back.
+// TestSnapshotOutlastsLargeRollback reads a secondary index after the rollback of a large update, which had spilled on
+// top of a row version newer than the snapshot.
 func TestSnapshotOutlastsLargeRollback(t *testing.T) {
 	h, g := newHouseWithDigits(t)
 	old := h.guest("test")

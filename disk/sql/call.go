@@ -90,7 +90,7 @@ func (h *programHost) EvalExpr(e ast.Expr, l *programs.Locals) (v values.Value, 
 	err = h.withLocals(l, func() error {
 		defer h.leaveScope(h.enterScope(nil, e))
 		v, t, err = h.evalExpr(e, h.parameters)
-		h.stmt.usedTable = false // an expression is not a statement, so its tables clear no warnings
+		h.stmt.usedTable = false // an expression is not a statement, so reading its tables does not clear the warnings
 		return err
 	})
 	return v, t, err

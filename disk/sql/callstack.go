@@ -35,8 +35,8 @@ func (c *callStack) enterSubStatement() error {
 	return nil
 }
 
-// pushRoutine records that a routine is running. A function may not recurse, and a procedure only as deep as
-// max_sp_recursion_depth allows.
+// pushRoutine records that a routine is running. A function may not recurse, and a procedure may recurse only as deep
+// as max_sp_recursion_depth allows.
 func (c *callStack) pushRoutine(r *programs.Routine, recursionMax int) error {
 	times := 0
 	for _, other := range c.routines {

@@ -57,7 +57,7 @@ func (s *Session) LastStatement() (schema string, examined uint32) {
 // Variables returns the session's system variables. Only the session's goroutine may use them.
 func (s *Session) Variables() *variables.Session { return s.variables }
 
-// Schema is the current database; "": none.
+// Schema is the current database, or "" if there is none.
 func (s *Session) Schema() string { return s.schema }
 
 // Flags returns the server status flags of the session.

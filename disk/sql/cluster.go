@@ -11,7 +11,7 @@ type Placement interface {
 	// HasPatterns reports whether any database can be outside the home shard.
 	HasPatterns() bool
 	ShardOf(database string) int
-	// Destination returns what ShardOf will return once the database has moved out of the home shard.
+	// Destination returns the shard that ShardOf will report once the database has moved out of the home shard.
 	Destination(database string) int
 }
 

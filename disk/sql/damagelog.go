@@ -33,7 +33,7 @@ func (d *damageLog) note(err error, sent *errno.Error) {
 	}
 	switch sent.Code {
 	case errno.DataFileNotFound, errno.CantStatFile:
-		if !strings.Contains(sent.Text, ".MYD'") { // it may be the file of LOAD DATA
+		if !strings.Contains(sent.Text, ".MYD'") { // the file may be the input of LOAD DATA
 			return
 		}
 	case errno.FileNotFound:

@@ -211,7 +211,7 @@ func (s schemaChange) dropSchema(q *ast.DropSchema, out Output) error {
 			return err
 		}
 		err := s.noteStep(definitionStep{Action: stepDropSchema, Schema: q.Name}, s.server.tables.Dir.DropSchema(q.Name))
-		if errors.Is(err, syscall.ENOTEMPTY) || errors.Is(err, syscall.EEXIST) { // it has files that are not tables
+		if errors.Is(err, syscall.ENOTEMPTY) || errors.Is(err, syscall.EEXIST) { // the directory has files that are not tables
 			return notEmpty
 		}
 		return err
@@ -673,7 +673,7 @@ func (s schemaChange) lockForDrop(schema, name string) (*planner.Source, error) 
 	return source, err
 }
 
-// lockForRemoval is like lockForDrop, but accepts any damage, also a damaged or missing .frm file.
+// lockForRemoval is like lockForDrop, but accepts any damage, including a damaged or missing .frm file.
 func (s schemaChange) lockForRemoval(schema, name string) (*planner.Source, error) {
 	if !s.isTemporary(schema, name) && s.server.tables.IsOrphan(schema, name) {
 		if err := s.locks.acquireSchema(schema, mdl.SharedRead); err != nil {
@@ -770,7 +770,7 @@ func (s schemaChange) renameFiles(source *planner.Source, schema, name string) e
 	}
 	renamed := *source.Table
 	renamed.Schema, renamed.Name, renamed.Path = schema, name, ""
-	for i := range triggers { // their text names the table
+	for i := range triggers { // a trigger's text names its table
 		if t, err := s.compileTrigger(triggers[i], &planner.Source{Schema: renamed.Schema, Name: renamed.Name, Table: source.Table}); err == nil {
 			triggers[i] = t.Trigger
 		}

@@ -74,7 +74,7 @@ func (g *guest) run(statement, want string) {
 	}
 }
 
-// TestFailedAlter checks that a failed ALTER TABLE leaves neither its copy nor the transaction that filled the copy.
+// TestFailedAlter checks that a failed ALTER TABLE leaves behind neither its copy nor the transaction that filled the copy.
 func TestFailedAlter(t *testing.T) {
 	a := newHouse(t).guest("test")
 	a.run("CREATE TABLE t (n INT) ENGINE=InnoDB", "")
@@ -129,7 +129,7 @@ func TestDDLWaitsForTransactions(t *testing.T) {
 	}
 }
 
-// TestTableLockDeadlock checks that the session that closes a cycle of table locks gets an error, and that no session waits
+// TestTableLockDeadlock checks that a session gets an error when it closes a cycle of table locks, and that no session waits
 // forever.
 func TestTableLockDeadlock(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

@@ -158,7 +158,8 @@ func (s infoSchemaHost) Events() (all []infoschema.Event) {
 	return all
 }
 
-// RunEvents enables events, which then run whenever event_scheduler is ON. log receives their warnings and errors.
+// RunEvents enables events, which then run whenever event_scheduler is ON. The callback `log` receives their warnings
+// and errors.
 func (s *Server) RunEvents(log func(text string)) {
 	s.events.Serve(s, log)
 	s.applyEventScheduler()

@@ -36,7 +36,7 @@ func (s tableLocking) execFlush(q *ast.Flush) error {
 			ast.FlushDesKeyFile:
 		case ast.FlushUserResources:
 			s.server.usage.Reset()
-		case ast.FlushMaster: // with a binary log, execFlushLogs has done it
+		case ast.FlushMaster: // with a binary log, execFlushLogs handles this option
 			return errno.New(errno.FlushMasterBinlogClosed, "RESET MASTER")
 		default:
 			return errno.New(errno.NotSupportedYet, fmt.Sprint("FLUSH ", strings.ToUpper(what.String())))

@@ -314,7 +314,7 @@ func (f *forwarder) closeLink(number int) {
 	}
 }
 
-// commit commits in all other shards concurrently. After a failure some may have committed.
+// commit commits in all other shards concurrently. After a failure, some shards may have committed.
 func (f *forwarder) commit() error {
 	if f.lost != nil {
 		return f.lost
@@ -346,7 +346,7 @@ func (f *forwarder) noteUnconfirmed() {
 	}
 }
 
-// inAllTransactions calls do concurrently for the shards that have a transaction.
+// inAllTransactions calls the callback `do` concurrently for the shards that have a transaction.
 func (f *forwarder) inAllTransactions(do func(*forwardedShard) error) error {
 	var numbers []int
 	for number, shard := range f.shards {

@@ -26,8 +26,8 @@ type accountState struct {
 // mysqlSchema is the database that holds the grant tables and the other system tables.
 const mysqlSchema = "mysql"
 
-// OpenAccounts loads the grant tables. If create is set and there is no account, it first creates the mysql schema with
-// root. No privileges are checked before this call.
+// OpenAccounts loads the grant tables. If `create` is set and there is no account, it first creates the mysql schema
+// with root. No privileges are checked before this call.
 func (s *Server) OpenAccounts(create bool) error {
 	if create {
 		if err := s.withInternalSession(createMissingAccounts); err != nil {

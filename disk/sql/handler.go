@@ -21,7 +21,7 @@ func (r adminHost) Warn(level string, e *errno.Error) { r.warn(level, e) }
 func (r adminHost) SaveStatistics() error             { return r.server.tables.SaveStatistics() }
 func (r adminHost) NullsEqual() bool                  { return r.variables.Text("myisam_stats_method") == "nulls_equal" }
 
-// CheckView returns the reasons why a view cannot be read, or nil if it can.
+// CheckView returns the reasons why a view cannot be read, or nil if it is readable.
 func (r adminHost) CheckView(view *planner.Source) (why []string) {
 	defer func(warn func(string, *errno.Error)) { r.evalSession.Warn = warn }(r.evalSession.Warn)
 	r.evalSession.Warn = func(_ string, e *errno.Error) { why = append(why, e.Text) }
@@ -59,7 +59,7 @@ func (r adminHost) Mend(schema, name string) (warnings []string, err error) {
 	if err != nil || !ok || source.View != nil || r.isTemporary(schema, name) || !dir.IsSuspect(source.Table) {
 		return nil, err
 	}
-	if r.replica != nil && source.Table.Kind() != disk.CSV { // this replica alone would keep wrong values, or lose rows; CSV tables are its logs
+	if r.replica != nil && source.Table.Kind() != disk.CSV { // this replica alone would keep wrong values, or lose rows; a replica's CSV tables are its own logs
 		if !dir.HasMismatch(source.Table) {
 			return nil, nil
 		}

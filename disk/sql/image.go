@@ -121,7 +121,7 @@ func appendRecord(dst []byte, kind byte, name string, value []byte) []byte {
 	return varbin.AppendBytes(dst, value)
 }
 
-// AppendChanges appends what has changed in the session's Image since the last call. The first call appends all of it.
+// AppendChanges appends the changes to the session's Image since the last call. The first call appends the whole Image.
 func (r *Route) AppendChanges(dst []byte) []byte {
 	s, t := r.session, &r.image
 	if t.scratch = r.appendStatementRecord(t.scratch[:0]); !bytes.Equal(t.scratch, t.statement) {
@@ -272,7 +272,7 @@ type dialect struct {
 	charset uint16
 }
 
-// AppendImage appends what Route.Restore needs to prepare the statement on another server.
+// AppendImage appends the data that Route.Restore needs to prepare the statement on another server.
 func (p *Prepared) AppendImage(dst []byte) []byte {
 	dst = varbin.AppendUints(dst, uint64(p.dialect.mode), uint64(p.dialect.charset))
 	return varbin.AppendBytes(varbin.AppendBytes(dst, p.schema), p.text)

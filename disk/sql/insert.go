@@ -90,8 +90,8 @@ func (s insertStatement) execInsert(q *ast.Insert, parameters []values.Value, ou
 	return s.sendInsertResult(i, out)
 }
 
-// allowBulkLoad lets a statement fill an empty table bottom up. The statement must commit at its end, and no stored
-// program may be able to read the table meanwhile.
+// allowBulkLoad lets a statement fill an empty table bottom up. The statement must commit at its end, and it must be
+// impossible for a stored program to read the table meanwhile.
 func (s *Session) allowBulkLoad(i *dml.Insert) {
 	if !s.stmt.callsFunction && !s.calls.inSubStatement() {
 		i.AllowBulkLoad()

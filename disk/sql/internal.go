@@ -7,11 +7,11 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/variables"
 )
 
-// defaultSettings are the system variables as compiled in. The server's own statements are written for them, so
-// that no global sql_mode, autocommit, sql_select_limit or the like changes their effect.
+// defaultSettings holds the compiled-in values of the system variables. The server's own statements run with these
+// values, so that no global sql_mode, autocommit, sql_select_limit or the like changes their effect.
 var defaultSettings = sync.OnceValue(func() *variables.Global { return variables.NewGlobal(nil) })
 
-// withInternalSession calls do with a new internal session that has all privileges.
+// withInternalSession calls the callback `do` with a new internal session that has all privileges.
 func (s *Server) withInternalSession(do func(own *Session) error) error {
 	own, err := s.Connect(&Client{User: "root", Host: "localhost", AccountUser: "root", AccountHost: "localhost", Collation: utf8ID,
 		MultiStatements: true, AllPrivileges: true, internal: true}, nil)

@@ -15,7 +15,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/tablecache"
 )
 
-// acquireMDL takes a metadata lock on a table for the current statement. alias is the statement's name for the
+// acquireMDL takes a metadata lock on a table for the current statement. `alias` is the statement's name for the
 // table; it is empty if the table is used indirectly, as through a view.
 func (s *Session) acquireMDL(schema, name, alias string, mode mdl.Mode) error {
 	if mode != mdl.Exclusive {
@@ -67,8 +67,8 @@ func writeLockMode(statement ast.Statement) mdl.Mode {
 	return mdl.SharedWrite
 }
 
-// lockWriteTargets locks the tables that a statement changes before it opens any. A session that took a read lock
-// first and upgraded it later would deadlock with a waiting ALTER TABLE.
+// lockWriteTargets locks the tables that a statement changes before the statement opens any table. A session that took
+// a read lock first and upgraded it later would deadlock with a waiting ALTER TABLE.
 func (s *Session) lockWriteTargets(statement ast.Statement) error {
 	if s.locks.lockedTables != nil {
 		return nil
@@ -269,7 +269,7 @@ func (s *Session) releaseTransactionMDL() {
 	}
 }
 
-// forgetRemovedTables removes the tables that DDL has dropped or renamed from LOCK TABLES. LOCK TABLES ends if none is
+// forgetRemovedTables removes dropped and renamed tables from the LOCK TABLES list. LOCK TABLES ends if no table is
 // left.
 func (s *Session) forgetRemovedTables() error {
 	emptied := s.locks.lockedTables.Forget(func(schema, table string) bool {

@@ -71,7 +71,7 @@ func TestReadLocal(t *testing.T) {
 	})
 }
 
-// TestLockedNames checks that after LOCK TABLES, tables must be accessed by the aliases that it gave them, and that
+// TestLockedNames checks that after LOCK TABLES, tables must be accessed by the aliases under which they were locked, and that
 // locking a view also locks its tables.
 func TestLockedNames(t *testing.T) {
 	g := newHouse(t).guest("test")

@@ -72,7 +72,7 @@ func (s *Server) logEmptied(schema, name string) error {
 
 // logEmptiedMemoryTables tells slaves that the restart has emptied the MEMORY tables, except those that have an image.
 func (s *Server) logEmptiedMemoryTables(images map[string][]byte) error {
-	names, _ := s.tables.Dir.Tables("") // it fails if the database has no tables
+	names, _ := s.tables.Dir.Tables("") // the call fails if the database has no tables
 	var err error
 	for _, n := range names {
 		if t, failed := s.tables.Dir.Definition(n); failed == nil && isMemoryTable(t) && images[n.Path] == nil {

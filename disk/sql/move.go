@@ -17,7 +17,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/results"
 )
 
-// The leader of the home shard moves a database to another shard. The home shard's log decides which shard owns it:
+// The leader of the home shard moves a database to another shard. The home shard's log decides which shard owns the
+// database:
 //
 //	state      the database is served by     after a crash of any node
 //	waiting    the home shard                the next attempt drops what the target has, and copies again
@@ -184,7 +185,7 @@ type Mover struct {
 	leaderTerm *leaderTerm
 }
 
-// Mover returns a Mover, or ErrNotLeader unless the replica is the leader and holds the lease.
+// Mover returns a Mover. It fails with ErrNotLeader unless the replica is the leader and holds the lease.
 func (r *Replica) Mover(ctx context.Context) (*Mover, error) {
 	m := &Mover{r, r.leaderTerm.Load()}
 	if m.leaderTerm == nil {
@@ -218,8 +219,8 @@ func (m *Mover) Update(change func(*Moves)) error {
 	return nil
 }
 
-// connectMover opens a session that may use any database in the directory. hangUp is called to end it when the leader term
-// ends.
+// connectMover opens a session that may use any database in the directory. hangUp is called to end the session when the
+// leader term ends.
 func (r *Replica) connectMover(hangUp func()) (*replicator, error) {
 	s, err := r.server.connectReplicator(&replicator{connections: &replicatedConnections{}, servesHome: true}, false, hangUp)
 	if err != nil {
@@ -232,7 +233,7 @@ func (r *Replica) connectMover(hangUp func()) (*replicator, error) {
 	return s, nil
 }
 
-// withSession calls do with a session and a context, both of which end with the Mover's leader term.
+// withSession calls the callback `do` with a session and a context, both of which end with the Mover's leader term.
 func (m *Mover) withSession(ctx context.Context, do func(context.Context, *replicator) error) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -251,7 +252,8 @@ func (m *Mover) withSession(ctx context.Context, do func(context.Context, *repli
 	return err
 }
 
-// clearTarget opens a link to the target shard of a waiting database, and drops what earlier attempts have left there.
+// clearTarget opens a link to the target shard of a waiting database, and drops any data that earlier attempts have left
+// there.
 //
 // Opening the link closes the receiver of any earlier mover, and the lease is confirmed only afterwards. So a deposed
 // mover either detects that it is deposed, or has its receiver closed before its successor sends anything.
@@ -279,7 +281,7 @@ func (m *Mover) clearTarget(ctx context.Context, database string) (Link, error) 
 	return link, nil
 }
 
-// DiscardCopy removes what the failed attempts to move a waiting database have left in the target.
+// DiscardCopy removes a waiting database's partial copy, which failed attempts have left in the target.
 func (m *Mover) DiscardCopy(ctx context.Context, database string) error {
 	link, err := m.clearTarget(ctx, database)
 	if err != nil {

@@ -34,7 +34,7 @@ func newSpool(folder string) (*spool, error) {
 	if err != nil {
 		return nil, err
 	}
-	os.Remove(file.Name()) // otherwise the next start removes it, as it does any #sql file
+	os.Remove(file.Name()) // otherwise the next start removes it, along with all other #sql files
 	return &spool{file: file}, nil
 }
 

@@ -14,7 +14,7 @@ type usage struct {
 	mu        sync.Mutex
 	databases []string
 	since     time.Time // start of the statement that first used one of the databases
-	defining  time.Time // the start of its running DDL; zero: it runs none
+	defining  time.Time // start of the session's running DDL; zero if none is running
 	ofReader  bool      // the session has no Route, but acts for a client of the read port
 }
 

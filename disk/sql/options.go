@@ -27,7 +27,8 @@ func (s *Server) Configure(o Options) {
 	s.viewDialect.FoldNames = o.FoldNames
 }
 
-// foldName returns a database or table name that did not pass through the parser, as the server stores it.
+// foldName converts a database or table name to the form that the server stores. It is for names that did not pass
+// through the parser.
 func (s *Server) foldName(name string) string {
 	if s.options.FoldNames {
 		return strings.ToLower(name)

@@ -22,8 +22,8 @@ type planCache struct {
 	uncacheableCount int               // calls of markUncacheable
 }
 
-// markUncacheable keeps the plan being built out of the cache. It contains, for example, a variable's value or a
-// stored function that may be redefined.
+// markUncacheable prevents caching of the plan that is being built. Such a plan contains, for example, a variable's
+// value or a stored function that may be redefined.
 func (c *planCache) markUncacheable() { c.uncacheableCount++ }
 
 func (c *planCache) add(tree any, k *cachedPlan, parameters []values.Value) {
@@ -42,8 +42,8 @@ type cachedPlan struct {
 	planDependencies
 	plan           *planner.Query
 	point          *pointPlan          // set in addition to the field `plan` for a point select
-	insertion      *dml.Insert         // set instead of plan for INSERT
-	change         *planner.ModifyPlan // set instead of plan for UPDATE and DELETE
+	insertion      *dml.Insert         // set instead of `plan` for INSERT
+	change         *planner.ModifyPlan // set instead of `plan` for UPDATE and DELETE
 	planner        *planner.Planner
 	sources        []*planner.Source
 	parameterKinds []parameterKind

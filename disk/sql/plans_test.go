@@ -107,7 +107,7 @@ func TestOptionalFilters(t *testing.T) {
 	}
 }
 
-// TestLimitStopsLocking checks that a worker that takes a job from either end of a queue table locks only that job.
+// TestLimitStopsLocking checks that taking a job from either end of a queue table locks only that job.
 func TestLimitStopsLocking(t *testing.T) {
 	h, worker := newJobs(t)
 	other := h.guest("test")

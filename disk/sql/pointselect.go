@@ -26,8 +26,8 @@ func (s *Session) newPointPlan(q *ast.Query, k *cachedPlan) *pointPlan {
 	return &pointPlan{compiled, k.sources[0].Schema + "." + k.sources[0].Name}
 }
 
-// execPointSelect answers a query if it is a cached point select. If done is false, its only effect was to take a
-// metadata lock that the query needs anyway.
+// execPointSelect answers a query if it is a cached point select. If `done` is false, the call's only effect was to
+// take a metadata lock that the query needs anyway.
 func (s *Session) execPointSelect(q *ast.Query, parameters []values.Value, out Output) (done bool, err error) {
 	k := s.plans.entries[q]
 	if k == nil || k.point == nil || s.calls.inSubStatement() || s.variables.SelectLimit == 0 || !s.canCachePlan(q) || !k.isValid(s.planDependencies(), parameters, s.stmt.startTime) {

@@ -21,7 +21,7 @@ type Prepared struct {
 	session    *Session
 	tree       ast.Statement
 	text       []byte
-	schema     string // the current database when it was prepared, in which it runs
+	schema     string // the statement runs in this database, which was current when it was prepared
 	dialect    dialect
 	parameters int
 	columns    []Column
@@ -153,7 +153,7 @@ func (p *Prepared) inOwnSchema(do func() error) error {
 		id, _ := s.server.schemaCollation(p.schema, s.serverCollation()) // the statement may not need the database
 		ofSchema, variable := s.variables.ReplaceSchemaCollation(id)
 		defer func() {
-			if s.variables.RestoreSchemaCollation(ofSchema, variable); s.schema == "" { // the statement may have dropped it
+			if s.variables.RestoreSchemaCollation(ofSchema, variable); s.schema == "" { // the statement may have dropped the database
 				s.variables.SetSchemaCollation(s.serverCollation())
 			}
 		}()
@@ -161,7 +161,8 @@ func (p *Prepared) inOwnSchema(do func() error) error {
 	return s.withSchema(p.schema, do)
 }
 
-// convertParameter converts a string in a collation to the connection's character set, as a literal would be.
+// convertParameter converts a string from the given collation to the connection's character set, in the same way as a
+// literal.
 func (s *Session) convertParameter(v values.Value, from uint16) values.Value {
 	to := s.variables.Connection
 	switch {

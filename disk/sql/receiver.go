@@ -309,7 +309,7 @@ func (r *replicator) setMemoryLimits(d *Delivery, limited bool) {
 	}
 }
 
-// replaceEvents stores when the events last ran, and drops those that have expired during the copy.
+// replaceEvents stores the events' last execution times, and drops those that have expired during the copy.
 func (r *replicator) replaceEvents(d *Delivery) error {
 	s := r.server
 	if len(d.Events) == 0 && len(s.eventRows(d.Database)) == 0 {

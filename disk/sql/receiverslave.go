@@ -10,8 +10,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/errno"
 )
 
-// connectForSlave opens the session that applies what the home shard's slave thread forwards. The temporary tables of
-// the master's connections outlive this session; they last until the leader term ends. The caller holds receivers.mu.
+// connectForSlave opens the session that applies the events forwarded by the home shard's slave thread. The temporary
+// tables of the master's connections outlive this session; they last until the leader term ends. The caller holds
+// receivers.mu.
 func (r *Replica) connectForSlave(hangUp func()) (*replicator, error) {
 	all := &r.receivers
 	if t := r.leaderTerm.Load(); all.leaderTerm != t || all.connections == nil {
@@ -29,7 +30,8 @@ func (r *Replica) connectForSlave(hangUp func()) (*replicator, error) {
 	return s, nil
 }
 
-// keptDeliveries records the deliveries since the last commit that changed MEMORY tables, which a rollback cannot undo.
+// keptDeliveries records the deliveries that have changed MEMORY tables since the last commit. A rollback cannot undo
+// such changes.
 // The slave thread sends those deliveries again after a failure. Like the rows of MEMORY tables, the records are
 // discarded when the leader term ends.
 type keptDeliveries map[deliveryKey]keptDelivery

@@ -89,8 +89,8 @@ func damagesStorage(functions []string) bool {
 	return entry != "" && !slices.Contains(readMethods, entry[strings.LastIndexByte(entry, '.')+1:])
 }
 
-// checkStack refuses to nest stored programs further when the stack is large. The parser bounds what
-// one level adds, so every fourth level is checked.
+// checkStack refuses to nest stored programs further when the stack is large. The parser bounds the stack growth of one
+// level, so only every fourth level is checked.
 func checkStack(level int) error {
 	if level%4 == 3 && memlimit.StackFull() {
 		return errno.TooDeep("stored programs are nested too deeply")

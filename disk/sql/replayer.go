@@ -133,7 +133,7 @@ func (s *Server) NewReplayer(o ReplayOptions) (_ *Replayer, err error) {
 	if err != nil {
 		return nil, err
 	}
-	names, _ := s.tables.Dir.Tables("") // it fails if the database has no tables
+	names, _ := s.tables.Dir.Tables("") // the call fails if the database has no tables
 	for _, n := range names {
 		if t, err := s.tables.Dir.Definition(n); err == nil && isMemoryTable(t) && o.HadRows(t.Path) {
 			h.unknown[t.Path] = true
@@ -391,7 +391,7 @@ func (h *replayHost) followDefinition(statement ast.Statement, text []byte) erro
 }
 
 // checkRowOrder is called after an ALTER TABLE whose result has depended on the order of the rows. The result is exact
-// only if both the server and the replay have sorted them. Older releases did not record whether the server did.
+// only if both the server and the replay have sorted them. Older releases did not record whether the server sorted them.
 func (h *replayHost) checkRowOrder(reason string, sorted bool) error {
 	if !sorted || !h.options.Settings.Complete {
 		h.refusal = h.options.Inexact(reason)

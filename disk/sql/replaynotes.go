@@ -91,10 +91,10 @@ func (s *Server) NoteUnloggedChange(reason string) {
 	}
 }
 
-// SyncBinaryLog makes what has been logged durable, whatever sync_binlog is. The server must have a log.
+// SyncBinaryLog makes the logged events durable, whatever sync_binlog is. The server must have a log.
 func (s *Server) SyncBinaryLog() error { return s.master.shared.Log.SyncPublished() }
 
-// LastUnloggedChange returns when something last changed without the log. The server must have a log.
+// LastUnloggedChange returns the time of the latest unlogged change. The server must have a log.
 func (s *Server) LastUnloggedChange() time.Time { return s.master.shared.Unlogged.Last() }
 
 // runUnlogged runs DDL that is not logged. It records the unlogged change twice, because a backup may start between the

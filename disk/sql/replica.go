@@ -39,8 +39,8 @@ var replicaDefaults = map[string]string{"log_bin_trust_function_creators": "ON",
 // Consensus is the group of replicas, as one of them sees it.
 type Consensus interface {
 	replicated.Proposer
-	// Leased reports, without waiting, whether this replica is certain to be the only leader. Confirm waits until it
-	// is.
+	// Leased reports, without waiting, whether this replica is certain to be the only leader. Confirm waits for that
+	// certainty.
 	Leased(term uint64) bool
 	Confirm(ctx context.Context, term uint64) error
 	// ReadIndex waits until this replica has applied all that was committed before the call.
@@ -308,11 +308,12 @@ func (r *Replica) StepDown() {
 	r.doubtful.Store(len(r.log.Marks()) > 0)
 }
 
-// endSessions disconnects the sessions of a leader term, or the read-only sessions if t is nil, and waits until count is 0.
+// endSessions disconnects the sessions of a leader term, or the read-only sessions if t is nil, and waits until `count`
+// is 0.
 func (r *Replica) endSessions(t *leaderTerm, count *atomic.Int64) {
 	for disconnected := map[*Session]bool{}; count.Load() > 0; time.Sleep(sessionPollInterval) {
 		for _, s := range r.sessionsOf(t) {
-			if !disconnected[s] && s.disconnect != nil { // first, or the client could get the error of KILL QUERY
+			if !disconnected[s] && s.disconnect != nil { // disconnect first, or the client could get the error of KILL QUERY
 				disconnected[s] = true
 				s.disconnect()
 			}

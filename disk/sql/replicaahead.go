@@ -14,7 +14,7 @@ import (
 // Followers apply the log in order, so an entry must not take long. Before a leader proposes DDL, it therefore asks the
 // followers to do the two slow parts outside the log:
 //
-//   - They copy the rows or build the indexes of ALTER TABLE while the leader does (replicaprepare.go).
+//   - They copy the rows or build the indexes of ALTER TABLE at the same time as the leader (replicaprepare.go).
 //   - They fence each table that the statement locks exclusively: its readers finish, and new ones wait (replicafence.go).
 //
 // Neither part changes what a replica stores or shows. A follower that has missed the requests does the same work when
@@ -31,7 +31,8 @@ const (
 
 // Followers are the other replicas, as one statement of the leader sees them.
 type Followers interface {
-	// Send passes a request to Replica.ServeLeader of each follower that is not busy with an earlier one. It does not wait.
+	// Send passes a request to Replica.ServeLeader of each follower that is not busy with an earlier request. Send does not
+	// wait.
 	Send(request []byte)
 	// Await waits for the followers that have not answered, as long as they are less than lagMax behind. It reports
 	// whether any of them answered that readers block the lock.
@@ -53,7 +54,7 @@ type alterWork struct {
 	Step   definitionStep  // stepCopy or stepRedefine
 }
 
-// leaderAhead is what the running statement has asked of the followers.
+// leaderAhead records the running statement's requests to the followers.
 type leaderAhead struct {
 	followers Followers // nil if nothing was requested
 	fenced    map[string]bool
@@ -158,7 +159,7 @@ func (s *Session) withFence(schema, name string, lock func() error) error {
 		return lock()
 	}
 	q.Wait = fenceWaitMax
-	if own := s.variables.TableLockWait; own < blockedChecksMax*blockedCheckInterval { // the statement times out before blocking readers are disconnected
+	if own := s.variables.TableLockWait; own < blockedChecksMax*blockedCheckInterval { // the statement times out before the readers that block it are disconnected
 		q.Wait = own
 	}
 	fence := func() error {

@@ -42,7 +42,7 @@ type follower struct {
 
 	// The state of the entry that is being applied.
 	hasResults bool
-	prepared   *preparation // nil: none, or its step has used it
+	prepared   *preparation // nil if nothing was prepared, or if a step has used the result
 }
 
 // idempotentSettings allow row events to be applied again after a crash has left them partly applied.
@@ -310,7 +310,7 @@ func (f *follower) doMarkedWork(e *replicated.Entry, note *replicaNote) (*applie
 
 // finishInterrupted completes an entry's statement that had begun to take effect before a crash.
 func (f *follower) finishInterrupted(e *replicated.Entry, note *replicaNote, in *binlog.Intent) error {
-	if note.Catalog { // these statements can be repeated, because they replace or delete rows, unless they rename accounts
+	if note.Catalog { // except for account renames, these statements can be repeated, because they replace or delete rows
 		if slices.ContainsFunc(note.System, func(text []byte) bool { return bytes.HasPrefix(text, []byte("UPDATE ")) }) {
 			return fmt.Errorf("%w: a crash interrupted the renaming of accounts", replicated.ErrDiverged)
 		}

@@ -121,8 +121,8 @@ func (c *copyPatcher) applyByValues(w *dml.Writer, changes []rowChange) error {
 	return err
 }
 
-// findSurplus returns the rows to delete from the copy. surplus holds the number of excess duplicates of each row, and
-// is decremented for each row found.
+// findSurplus returns the rows to delete from the copy. `surplus` holds the number of excess duplicates of each row,
+// and is decremented for each row found.
 func (c *copyPatcher) findSurplus(surplus map[string]int) (found []*disk.Row, err error) {
 	rows, err := c.txn.Scan(c.made.Rows, &disk.Scan{Index: -1, WithIDs: true}, disk.LockNone)
 	if err != nil {
@@ -155,7 +155,7 @@ func (c *copyPatcher) encode(row [][]byte) string {
 	return string(b)
 }
 
-// convert returns the value that an image gives a column of the copy, or nil.
+// convert returns the value of one of the copy's columns for a row image, or nil.
 func (c *copyPatcher) convert(image *disk.Row, column int) ([]byte, error) {
 	from := c.origin[column]
 	if from < 0 {

@@ -21,7 +21,7 @@ func (rs *replicaSession) noteOpenError(schema, name string, err error) {
 	case errno.IsTableFileError(err):
 		rs.unreadable = err
 	case errno.IsNoSuchTable(err) && !strings.HasPrefix(name, disk.AlterCopyPrefix) && rs.dir.CheckDefined(schema, name) != nil:
-		if rs.session.locks.acquire(schema+"."+name, mdl.SharedRead) == nil { // DDL may be creating or dropping it
+		if rs.session.locks.acquire(schema+"."+name, mdl.SharedRead) == nil { // DDL may be creating or dropping the table
 			rs.unreadable = cmp.Or(rs.unreadable, rs.dir.CheckDefined(schema, name))
 		}
 	}
@@ -35,7 +35,7 @@ func (rs *replicaSession) checkDefined(n datadir.Name) error {
 	return rs.dir.CheckDefined(n.Schema, n.Table)
 }
 
-// CheckOpenTables returns an error if an open table or view has lost a file. Concurrent DDL can cause one too.
+// CheckOpenTables returns an error if an open table or view has lost a file. Concurrent DDL can also cause this error.
 func (r *Replica) CheckOpenTables() error {
 	for _, source := range r.server.tables.OpenTables() {
 		if err := checkFilesOf(r.dir, source); err != nil {

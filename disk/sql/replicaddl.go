@@ -100,8 +100,8 @@ func (s schemaChange) replicaLike(t *disk.Table, temporary bool) (err error) {
 	return err
 }
 
-// lockMissing locks the names in a DROP statement that do not exist. Otherwise such a table could be created and logged
-// before the DROP is logged, and followers would drop it.
+// lockMissing locks the names of the nonexistent tables in a DROP statement. Otherwise such a table could be created
+// and logged before the DROP is logged, and followers would drop it.
 func (rs *replicaSession) lockMissing(tables []*ast.TableName) error {
 	s := rs.session
 	for _, t := range tables {
@@ -219,7 +219,8 @@ func (rs *replicaSession) lockChildren(parents []*ast.TableName, held *[]string)
 	return nil
 }
 
-// strayFiles returns the paths of the files that are left in a database without tables, such as those of INTO OUTFILE.
+// strayFiles returns the paths of the files that are left in a database's folder once it has no tables, such as INTO
+// OUTFILE files.
 // Each replica may have its own.
 func (r *Replica) strayFiles(schema string) (paths []string) {
 	folder := collation.FileName(schema)

@@ -15,8 +15,8 @@ import (
 const lockPollInterval = 20 * time.Millisecond
 
 // leaderLocks implements eval.NamedLocks for a read-only session. It takes the locks on the shard's leader, because
-// only those exclude all other clients. A Receiver on the leader holds the lock, until the link closes or the leader's
-// term ends.
+// only the leader's locks exclude all other clients. A Receiver on the leader holds the lock, until the link closes or
+// the leader's term ends.
 type leaderLocks struct {
 	session *Session
 	link    Link            // nil between statements, unless the session holds a lock
@@ -49,7 +49,8 @@ func (l *leaderLocks) Holder(name string) (connection uint64, held bool) {
 
 func (l *leaderLocks) Failure() error { return l.failure }
 
-// confirm fails if the session has lost its lock. The node that holds the client's connection then closes it.
+// confirm fails if the session has lost its lock. The node that holds the client's connection then closes that
+// connection.
 func (l *leaderLocks) confirm() error {
 	if l.holds {
 		l.call(deliverHolder, "", time.Time{})
@@ -58,8 +59,8 @@ func (l *leaderLocks) confirm() error {
 }
 
 // call sends a lock request, and returns an empty Receipt after a failure. If the session holds no lock, the request is
-// retried across a change of leader. While there is no leader, it waits until the deadline, or indefinitely if that is
-// zero.
+// retried across a change of leader. While there is no leader, it waits until the deadline, or indefinitely if the
+// deadline is zero.
 // Reaching the deadline is a timeout of GET_LOCK, not a failure.
 func (l *leaderLocks) call(action deliveryAction, name string, deadline time.Time) *Receipt {
 	const attemptsMax = 2
@@ -171,7 +172,7 @@ func (r *Replica) connectForLocks(hangUp func()) (*replicator, error) {
 }
 
 // receiveLockCall executes a request from leaderLocks, under the leader's lease. A move treats this session like the
-// client's own.
+// client's own session.
 func (r *replicator) receiveLockCall(d *Delivery, receipt *Receipt) error {
 	locks := &r.server.userLocks
 	defer func() { r.endUse(!locks.Holds(r.client.ID)) }()

@@ -55,7 +55,7 @@ func (s *Session) reportAltered() {
 	}
 }
 
-// The method `concerns` reports whether a step changes the work's table or drops its database.
+// The method `concerns` reports whether a step changes the work's table or drops that table's database.
 func (w *alterWork) concerns(s definitionStep) bool {
 	schema, name := w.Step.Schema, w.Step.Name
 	return s.Schema == schema && (s.Name == name || s.Action == stepDropSchema) || s.ToSchema == schema && s.ToName == name

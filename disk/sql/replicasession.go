@@ -56,7 +56,7 @@ type replicaSession struct {
 	locks    leaderLocks
 	pinnedAt disk.LogPosition // the end of the binary log when the session ran LOCK TABLES
 
-	depth          int  // of nested calls of begin
+	depth          int  // of nested calls of the method `begin`
 	wasTransaction bool // a transaction was open when the statement began
 	leftChanges    bool // the statement has changed the directory, and the log may lack those changes
 	left           bool // the session is closed

@@ -65,7 +65,7 @@ type definitionStep struct {
 // copySettings are all the settings that determine how ALTER TABLE converts the old rows. They are logged instead of
 // the rows, which could exceed the size limit of an entry.
 type copySettings struct {
-	Origin         []int        // for each new column, the old one or -1
+	Origin         []int        // for each new column, the index of its old column, or -1
 	Order          []copyColumn `json:",omitempty"`
 	LostPartitions []int        `json:",omitempty"`
 	Ignore         bool         `json:",omitempty"`
@@ -178,7 +178,7 @@ func (f *follower) applySteps(steps []definitionStep, work *sharedWork) error {
 		for i := 0; i < len(steps) && failure == nil; i++ {
 			step := &steps[i]
 			err := f.applyStep(step)
-			if err != nil && toMySQLError(err).Code == errno.DupEntry && !f.replica.merges.Load() { // in a new unique key
+			if err != nil && toMySQLError(err).Code == errno.DupEntry && !f.replica.merges.Load() { // a duplicate in a new unique key
 				err = f.refuseEntry(step.Schema, step.Name)
 			}
 			if err != nil {
@@ -319,7 +319,7 @@ func (step *definitionStep) details() *disk.Details {
 
 func (f *follower) createStored(step *definitionStep) error {
 	t, err := step.table()
-	if err == nil && disk.IsAlterCopy(step.Name) { // an earlier attempt may have left it
+	if err == nil && disk.IsAlterCopy(step.Name) { // an earlier attempt may have left this copy behind
 		err = ignoreMissing(f.schemaChange().dropTable(step.Schema, step.Name))
 	}
 	if err != nil {

@@ -112,7 +112,7 @@ func (r *replicator) RunQuery(q *applier.Statement) error {
 		r.userLocks.Release(r.evalSession.ConnectionID)
 		r.loadFile, r.variables.InsertID = nil, 0
 	}()
-	r.syncEvalSession() // the parse cache reads it
+	r.syncEvalSession() // the parse cache reads evalSession
 	if statement, parameters := r.lookupParseCache(q.Text); statement != nil {
 		if run, err := r.admit(q, statement); !run || err != nil {
 			r.parseCache.releaseLiterals()
@@ -352,7 +352,7 @@ func (s *Session) beforeReplicatedWrite(source *planner.Source) error {
 	return r.applier.BeforeWrite(!volatile && !s.isTemporary(source.Schema, source.Name))
 }
 
-// markReplicatedEvent keeps an event that the master defined from running here too.
+// markReplicatedEvent prevents a replicated event from running on this server as well as on the master.
 func (s *Session) markReplicatedEvent(d *programs.EventDefinition) {
 	if r := s.client.replicator; r != nil && r.state != nil {
 		d.Status, d.Originator = "SLAVESIDE_DISABLED", r.origin
@@ -365,7 +365,7 @@ func (s *Session) grantsAutomatically() bool {
 	return checked && s.server.variables.Text("automatic_sp_privileges") == "ON"
 }
 
-// grantToDefiner gives a replicated routine's definer the privileges that its creator got on the master.
+// grantToDefiner gives a replicated routine's definer the privileges that the routine's creator got on the master.
 func grantToDefiner(a *accounts.Accounts, by accounts.Grantor, r *programs.Routine) ([]accounts.Change, error) {
 	if by.Context = by.Context.ForDefiner(programs.SplitDefiner(r.Definer)); by.Context == nil {
 		return nil, nil
@@ -410,7 +410,7 @@ func (r *replicator) keepTemporaryTables(key connectionKey, before int) {
 }
 
 func (r *replicator) DropTemporaryTables() {
-	if r.binlog != nil && r.binlog.Enabled() { // our own slaves have them too
+	if r.binlog != nil && r.binlog.Enabled() { // our own slaves have these tables too
 		for key, tables := range r.connections.tables {
 			r.setLogOrigin(key.serverID)
 			r.tempTables, r.variables.ThreadID = tables, uint64(key.threadID)

@@ -18,7 +18,7 @@ const HomeShard = 0
 type Router interface {
 	// Spreads reports whether any database can be outside the home shard.
 	Spreads() bool
-	// Locate returns the shard of a database, which need not exist. If fresh is set, it first updates the topology.
+	// Locate returns the shard of a database, which need not exist. If `fresh` is set, it first updates the topology.
 	Locate(database string, fresh bool) Location
 
 	// AnnounceWrite is called before a statement does anything that must not be repeated. An error aborts the statement.
@@ -378,7 +378,7 @@ func (r *Route) checkRoutine(database string) error {
 	return nil
 }
 
-// pinnedBy names what ties the session to this server, or returns "".
+// pinnedBy returns the reason why the session cannot leave this server, or "".
 func (r *Route) pinnedBy() string {
 	switch s := r.session; {
 	case len(s.tempTables) > 0 || len(s.parkedTempTables) > 0:
@@ -406,7 +406,7 @@ type Kill struct {
 	Super       bool
 }
 
-// kill passes on the KILL of a client's connection.
+// The method `kill` forwards a KILL that targets a client's connection.
 func (r *Route) kill(id uint64, query bool) error {
 	s := r.session
 	return r.router.Kill(Kill{ID: id, Query: query, AccountUser: s.client.AccountUser, Super: s.HasSuper()})

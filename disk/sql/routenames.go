@@ -9,11 +9,11 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/infoschema"
 )
 
-// statementNames is what the AST of a statement says about its shard.
+// statementNames holds the facts from a statement's AST that determine its shard.
 type statementNames struct {
 	databases  []string   // of its tables, routines and so on; "" is the current one
 	conditions []ast.Expr // the values that it compares with the database column of a catalog table
-	needsHome  bool       // it changes what all shards share, or concerns the slave threads
+	needsHome  bool       // it changes state shared by all shards, or concerns the slave threads
 	writes     bool       // it may change or lock rows
 	affinity   affinity   // used only if it names no database
 	hints      []ast.Expr // like the conditions field, but for a catalog table that any shard can serve
@@ -213,7 +213,7 @@ func (c *nameCollector) call(f *ast.Call) {
 	}
 }
 
-// comparison records column = value, if the column is one by which catalog tables name a database.
+// comparison records column = value, if catalog tables use that column for a database name.
 func (c *nameCollector) comparison(column, value ast.Expr) {
 	x, ok := column.(*ast.Column)
 	if !ok || c.programDepth > 0 {

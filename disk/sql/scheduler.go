@@ -36,7 +36,8 @@ type eventScheduler struct {
 	log     func(text string)
 }
 
-// Serve enables events, which then run whenever the scheduler is on. log receives their warnings and errors.
+// Serve enables events, which then run whenever the scheduler is on. The callback `log` receives their warnings and
+// errors.
 func (s *eventScheduler) Serve(host schedulerHost, log func(text string)) {
 	s.mu.Lock()
 	defer s.mu.Unlock()

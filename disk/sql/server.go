@@ -35,7 +35,7 @@ type Server struct {
 	// MayWriteAnywhere is called before INTO OUTFILE writes outside the data directory, unless secure_file_priv is set.
 	// It may be nil.
 	MayWriteAnywhere func() error
-	// CheckLogFile is asked before SET GLOBAL gives a query log another file; may be nil.
+	// CheckLogFile is called before SET GLOBAL changes the file of a query log; may be nil.
 	CheckLogFile func(variable, file string) error
 
 	tables      *tablecache.Cache
@@ -111,7 +111,7 @@ func Open(dir tablecache.Directory) (*Server, error) {
 // queryCacheOverhead is roughly the memory that an empty query cache uses in MySQL.
 const queryCacheOverhead = 17 << 10
 
-// queryCacheSize returns the nominal size of the query cache. It never holds a result; plans are cached instead.
+// queryCacheSize returns the nominal size of the query cache. The cache never holds a result; plans are cached instead.
 func (s *Server) queryCacheSize() uint64 { return s.variables.Number("query_cache_size") }
 
 // threadsRunning returns the number of sessions that are executing a statement.

@@ -157,7 +157,7 @@ func (s *Session) noteOrError(ifClause bool, e *errno.Error) error {
 	return nil
 }
 
-// Run executes the statements in text in order, and stops at the first error.
+// Run executes the statements of `text` in order, and stops at the first error.
 func (s *Session) Run(text []byte, out Output) error {
 	defer func() { s.stmt.moreResults = false }()
 	for {
@@ -184,7 +184,7 @@ func (s *Session) Run(text []byte, out Output) error {
 			return s.recordError(errno.New(errno.ParseError, syntaxErrorMessage, rest, 1))
 		}
 		s.stmt.moreResults = more
-		if more { // rest is a suffix of what the parser has read
+		if more { // `rest` is a suffix of the parser's input
 			text = bytes.TrimRight(text, lexer.Whitespace+";")
 		}
 		if err := s.runStatement(statement, text[:len(text)-len(rest)], nil, out); err != nil {
@@ -218,7 +218,7 @@ func (s *Session) runStatement(statement ast.Statement, text []byte, parameters 
 	defer s.recoverPanic(&err)
 	properties := ast.PropertiesOf(statement)
 	if properties.Has(ast.ShowsWarnings) {
-		s.dmlState.WarningCount = 0 // SHOW WARNINGS raises none itself
+		s.dmlState.WarningCount = 0 // SHOW WARNINGS raises no warnings itself
 		s.syncEvalSession()
 	} else {
 		s.resetStatement(text)

@@ -135,7 +135,7 @@ func (s *Session) endOneShot(ended ast.Statement) (err error) {
 	return err
 }
 
-// A checkedAssignment holds what an assignment of SET will store. The assignment's kind says which fields count.
+// A checkedAssignment holds what an assignment of SET will store. The assignment's kind says which fields apply.
 type checkedAssignment struct {
 	value              values.Value // of a user variable, or a password's hash
 	typ                *values.Type
@@ -313,5 +313,5 @@ func (s setStatement) applyVariable(c *variables.Change, scope ast.Scope, toDefa
 
 func (s *Session) serverCollation() uint16 { return s.variables.Server }
 
-// Results returns the collation whose character set results are sent in; 0 means no conversion.
+// Results returns the collation that determines the character set of results; 0 means no conversion.
 func (s *Session) Results() uint16 { return s.variables.Results }

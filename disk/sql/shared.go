@@ -22,7 +22,7 @@ type sharedPart struct {
 	copiesGrants bool // the accounts are a copy, and the server's own grant tables are ignored
 }
 
-// SharedChanges are the changes that a statement has made to what all shards share.
+// SharedChanges are the changes that a statement has made to the state shared by all shards.
 type SharedChanges struct {
 	Accounts  bool
 	Forwarded []string                         // statements on the grant tables that the home shard has not run yet
@@ -131,7 +131,8 @@ func (s *Server) ApplyShared(state []byte) error {
 	return nil
 }
 
-// storeAccounts puts a snapshot of the server's own grant tables into effect, unless it uses those of the home shard.
+// storeAccounts puts a snapshot of the server's own grant tables into effect, unless the server uses the accounts of
+// the home shard.
 func (s *Server) storeAccounts(a *accounts.Accounts) {
 	s.shared.mu.Lock()
 	defer s.shared.mu.Unlock()

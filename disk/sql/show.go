@@ -207,7 +207,7 @@ func (s showStatement) showCreateTable(q *ast.Show, out Output) error {
 	}
 	shown := frm.InZone(source.Table, s.evalSession.Zone)
 	if source.Schema == infoschema.Schema {
-		shown.Indexes = nil // they only speed up lookups by name; MySQL shows none
+		shown.Indexes = nil // these indexes only speed up lookups by name; MySQL shows none
 	}
 	created := frm.AppendCreate(nil, shown, details)
 	if source.Schema == infoschema.Schema || s.tempTables[source.Schema+"."+source.Name] == source {

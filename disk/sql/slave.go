@@ -147,7 +147,7 @@ func (s slaveCommands) checkSlaveVariable(name string, scope ast.Scope) error {
 	return nil
 }
 
-// applySlaveVariable passes a global variable that has just been set to the slave.
+// applySlaveVariable passes the new value of a global variable to the slave.
 func (s slaveCommands) applySlaveVariable(name string, scope ast.Scope) {
 	switch global := s.server.variables; {
 	case s.server.slave == nil || scope != ast.ScopeGlobal:

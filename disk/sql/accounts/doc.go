@@ -11,6 +11,6 @@
 //
 // # Invariants
 //
-//  1. If several accounts match a client, the one that MySQL 5.5.9 would choose applies.
-//  2. Errors and the output of SHOW GRANTS are that server's, including the order of lines (hashorder.go).
+//  1. If several accounts match a client, this package chooses the same one as MySQL 5.5.9.
+//  2. Errors and the output of SHOW GRANTS match MySQL 5.5.9, including the order of lines (hashorder.go).
 package accounts

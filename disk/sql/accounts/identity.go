@@ -1,6 +1,6 @@
 package accounts
 
-// An Identity is what another server with the same accounts needs in order to build the same SecurityContext.
+// An Identity holds enough information to rebuild a SecurityContext on another server that has the same accounts.
 type Identity struct {
 	User, Host                string // the account
 	LoginName, ClientHost, IP string

@@ -5,7 +5,7 @@ import (
 	"time"
 )
 
-// TestUses checks that connections opened while there was no limit do not count against a later limit.
+// TestUses checks that a limit does not count the connections that were opened while the account had no limit.
 func TestUses(t *testing.T) {
 	uses, root, now := &UsageTracker{}, &Login{User: "root", Host: "%"}, time.Now()
 	for i, step := range []struct {

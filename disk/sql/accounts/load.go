@@ -191,7 +191,7 @@ func (a *Accounts) Login(name, host, ip string) *Login {
 	return nil
 }
 
-// Admits reports whether any account may connect from a host. If none may, clients are refused before
+// Admits reports whether any account may connect from a host. If there is no such account, clients are refused before
 // authentication.
 func (a *Accounts) Admits(host, ip string) bool {
 	return slices.ContainsFunc(a.users, func(u userRow) bool { return matchHost(host, ip, u.Host) })

@@ -302,8 +302,8 @@ func (a *Applier) endGroup() {
 	a.forgetGroup()
 }
 
-// BeforeWrite is called before a change that a rollback does not undo. durable is false if the change is lost when the
-// process exits.
+// BeforeWrite is called before a change that a rollback does not undo. `durable` is false if the change is lost when
+// the process exits.
 func (a *Applier) BeforeWrite(durable bool) error {
 	if a.options.Logged && a.merged > 0 { // the change could reach our binary log before the waiting groups; the caller retries them one by one
 		return disk.ErrDeadlock

@@ -15,7 +15,7 @@ type Conflict struct {
 	// Own is the table's conflicting row: it differs from Before, or shares a key with After. It is nil if the row is
 	// missing.
 	Own [][]byte
-	// An insert has no Before, and a delete no After.
+	// An insert has no Before, and a delete has no After.
 	Before, After [][]byte
 }
 

@@ -113,7 +113,7 @@ func appendConverted(dst []byte, from binlog.ColumnType, value []byte, c *disk.C
 		}
 		return binlog.AppendStored(dst, c, form, value), nil
 	}
-	if !from.Type.IsInteger() || !c.Unsigned() { // the log does not record signedness either, so our column's is the best guess
+	if !from.Type.IsInteger() || !c.Unsigned() { // the log does not record signedness either, so assume the signedness of our column
 		source.Flags |= disk.FlagSigned
 		if from.Type == disk.TypeDecimal {
 			source.Length++
@@ -127,7 +127,7 @@ func appendConverted(dst []byte, from binlog.ColumnType, value []byte, c *disk.C
 	return append(dst, stored...), err
 }
 
-// wholeSecondsValue returns the number by which 5.5 stores a TIMESTAMP2, DATETIME2 or TIME2 that has no fraction.
+// wholeSecondsValue returns the number that 5.5 stores for a TIMESTAMP2, DATETIME2 or TIME2 that has no fraction.
 func wholeSecondsValue(t disk.Type, value []byte) int64 {
 	if t == disk.TypeTimestamp2 {
 		return int64(disk.FormIndex.Uint(value))

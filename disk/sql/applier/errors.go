@@ -27,7 +27,7 @@ func failure(cause *errno.Error, format string, args ...any) *Failure {
 	return &Failure{Cause: cause, Text: fmt.Sprintf(format, args...)}
 }
 
-// Temporary reports whether an error is a lock conflict, after which a transaction may succeed.
+// Temporary reports whether an error is a lock conflict, after which a retry of the transaction may succeed.
 func Temporary(err error) bool {
 	var e *errno.Error
 	return errors.As(err, &e) && isLockConflict(e.Code)

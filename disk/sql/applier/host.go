@@ -32,7 +32,7 @@ type RowHost interface {
 type Host interface {
 	RowHost
 	RunQuery(q *Statement) error
-	// Commit ends the transaction, and stores p with it unless p is nil.
+	// Commit ends the transaction. Unless p is nil, it stores p in the same transaction.
 	Commit(p *disk.SourcePosition, delayedSync bool) error
 	// Rollback ends the transaction and releases its locks.
 	Rollback()

@@ -63,7 +63,7 @@ func (a *Applier) rollBackAsLogged() error {
 		return nil
 	}
 	a.started = false
-	return a.host.RunQuery(&a.query) // our own binary log needs it too
+	return a.host.RunQuery(&a.query) // our own binary log needs the ROLLBACK too
 }
 
 // runQuery runs a statement and compares its outcome with the master's.
@@ -96,7 +96,7 @@ func (a *Applier) runQuery() error {
 	return failure(actual, "Error '%s' on query. Default database: '%s'. Query: '%s'", actual.Text, q.Schema, q.Text)
 }
 
-// An outcome is what the method `admit` decided about the current statement.
+// An outcome is the decision of the method `admit` about the current statement.
 type outcome struct {
 	filtered  bool
 	refusal   error
@@ -106,7 +106,7 @@ type outcome struct {
 // interruptions are the errors with which a statement stops at an arbitrary row.
 var interruptions = []errno.Code{errno.NetReadError, errno.NetErrorOnWrite, errno.QueryInterrupted, errno.ServerShutdown, errno.NewAbortingConnection}
 
-// alreadyDone are the errors of DDL that has run before.
+// alreadyDone are the errors that DDL returns when it runs a second time.
 var alreadyDone = []errno.Code{errno.DbCreateExists, errno.DbDropExists, errno.TableExistsError, errno.BadTableError, errno.BadFieldError,
 	errno.DupFieldname, errno.DupKeyname, errno.MultiplePriKey, errno.CantDropFieldOrKey, errno.NoSuchTable, errno.FileNotFound,
 	errno.SpAlreadyExists, errno.SpDoesNotExist, errno.TrgAlreadyExists, errno.TrgDoesNotExist, errno.EventAlreadyExists, errno.EventDoesNotExist,

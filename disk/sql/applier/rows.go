@@ -105,7 +105,7 @@ func (r *RowApplier) parseRows(event []byte) (e rowEvent, err error) {
 func (r *RowApplier) addRows(e rowEvent) (ended bool, err error) {
 	ended = e.Flags&binlog.RowsStatementEnd != 0
 	switch {
-	case len(e.Images) == 0: // it only ends the statement
+	case len(e.Images) == 0: // the event only ends the statement
 	case e.table == nil || e.Columns != len(e.table.Columns):
 		return false, fmt.Errorf("%w: a %s event has no matching table map", binlog.ErrCorrupt, e.header.Type)
 	case !e.table.filtered:

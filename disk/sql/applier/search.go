@@ -93,8 +93,8 @@ func (w *rowWriter) estimateRows() int64 {
 	return w.source.Rows.Count()
 }
 
-// chooseIndex returns the best index whose columns are all in the before image, or -1. unique means that at most one
-// row has the image's key.
+// chooseIndex returns the best index whose columns are all in the before image, or -1. The result `unique` means that
+// at most one row has the image's key.
 func (w *rowWriter) chooseIndex(present binlog.Bitmap) (index int, unique bool) {
 	var buffer [8]int
 	candidates := buffer[:0]

@@ -179,7 +179,7 @@ func (w *rowWriter) applyChange(events []rowEvent, images []byte) error {
 	switch {
 	case err != nil:
 		return err
-	case w.repeats && e.Type == binlog.UpdateRowsEvent && row == nil: // later changes may have moved or deleted it
+	case w.repeats && e.Type == binlog.UpdateRowsEvent && row == nil: // later changes may have moved or deleted the row
 		return w.insertAfter(e)
 	case row == nil:
 		return errno.New(errno.KeyNotFound, w.table.Name)

@@ -73,7 +73,7 @@ type (
 		Text     []byte
 		Charset  string // of an introducer (_utf8'…'); "": that of the connection
 	}
-	// A Column is a column's name, perhaps with its table's and database's, or a variable
+	// A Column is a column name, optionally qualified by table and database, or a variable
 	// of a stored program.
 	Column struct{ Schema, Table, Name string }
 	// A Star is * or t.* in a select list, or in COUNT(*).
@@ -90,10 +90,10 @@ type (
 	// A SystemVariable is @@name.
 	SystemVariable struct {
 		Scope Scope
-		Group string // before the point, as in @@hot.key_buffer_size
+		Group string // the part before the dot, as in @@hot.key_buffer_size
 		Name  string
 	}
-	// A Unary has one operand, a Binary two.
+	// A Unary has one operand, and a Binary has two.
 	Unary struct {
 		Op Op
 		X  Expr

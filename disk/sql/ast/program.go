@@ -46,7 +46,7 @@ type (
 		Schema, Name    string
 		Time, Event     string // BEFORE, AFTER; INSERT, UPDATE, DELETE
 		Table           *TableName
-		TableAt         [2]int // the range of its name in the statement
+		TableAt         [2]int // the range of the table's name in the statement
 		Body            Statement
 		Text            string // of the whole statement, as it was written
 		TextFromTrigger string // the statement from the keyword TRIGGER on

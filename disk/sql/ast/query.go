@@ -3,7 +3,7 @@ package ast
 // A Statement is one statement as it was written. Each type that implements it has a row in the table of properties.
 type Statement interface{ properties() *Properties }
 
-// A Query is a SELECT, or several that UNION joins.
+// A Query is a SELECT, or a UNION of several SELECTs.
 type Query struct {
 	Selects []*Select
 	All     []bool // whether UNION ALL precedes Selects[i]; All[0] is unused

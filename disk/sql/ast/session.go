@@ -7,7 +7,7 @@ const (
 	ScopeDefault Scope = iota // not specified
 	ScopeSession
 	ScopeGlobal
-	ScopeLocal // a stored program's, or the session's
+	ScopeLocal // a variable of a stored program or of the session
 )
 
 type (

@@ -13,7 +13,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// Defaults supplies what a statement does not specify.
+// Defaults supplies the settings that a statement does not specify.
 type Defaults struct {
 	Schema    string // the current database
 	Engine    string

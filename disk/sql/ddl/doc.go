@@ -4,7 +4,7 @@
 // computes the row layout. This package touches no files.
 //
 // A Builder (builder.go) holds a new or altered definition. It is filled by Create or Alter and
-// validated by Finish. Defaults supplies what the statement leaves to the database and the session.
+// validated by Finish. Defaults supplies the settings that the statement leaves to the database and the session.
 //
 //   - column.go: data types, lengths and default values
 //   - index.go: indexes, their limits and their order

@@ -7,7 +7,7 @@ import (
 
 func isCSV(t *disk.Table) bool { return t.Kind() == disk.CSV }
 
-// checkCSV rejects what a CSV table cannot have: indexes, and AUTO_INCREMENT, which needs one.
+// checkCSV rejects indexes on a CSV table. It also rejects AUTO_INCREMENT, which needs an index.
 func (d *Builder) checkCSV() error {
 	if !isCSV(&d.Table) {
 		return nil

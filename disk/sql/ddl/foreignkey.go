@@ -40,8 +40,8 @@ func CannotAddForeignKey(schema, table string) error {
 	return errno.New(errno.CantCreateTable, schema+"."+table, CannotAddConstraint)
 }
 
-// ValidateNew checks that a table can be created with its new foreign keys. name is the name under which it is being
-// created.
+// ValidateNew checks that a table can be created with its new foreign keys. `name` is the name under which the table is
+// being created.
 func (r *ForeignKeyValidator) ValidateNew(d *Builder, name string) error {
 	for i := range d.newForeignKeys {
 		key := &d.Details.ForeignKeys[i]
@@ -66,9 +66,8 @@ func (r *ForeignKeyValidator) ValidateNew(d *Builder, name string) error {
 	return nil
 }
 
-// ValidateAsParent checks a table that is being created or renamed against the foreign keys that already refer to its
-// new name. Such keys can exist after foreign_key_checks = 0. If one of them could not be enforced, it returns the
-// error `refusal`.
+// ValidateAsParent checks a new or renamed table against the foreign keys that already refer to its new name. Such keys
+// can exist after foreign_key_checks = 0. If one of them could not be enforced, it returns the error `refusal`.
 func (r *ForeignKeyValidator) ValidateAsParent(t *disk.Table, refusal error) error {
 	all, err := r.ReferencedBy(t)
 	for _, by := range all {

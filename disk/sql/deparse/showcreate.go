@@ -58,7 +58,7 @@ func Restyle(create []byte, s Style) []byte {
 	return rewriteCreate(create, without, s)
 }
 
-// needsNoQuotes reports whether an identifier can be written unquoted. Keywords and names of only digits cannot.
+// needsNoQuotes reports whether an identifier can be written unquoted. Keywords and all-digit names must be quoted.
 func needsNoQuotes(name []byte) bool {
 	digits := true
 	for _, c := range name {

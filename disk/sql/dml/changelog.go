@@ -4,9 +4,9 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// A ChangeLog receives what statements write, for the binary log.
+// A ChangeLog receives the changes that statements make, for the binary log.
 type ChangeLog interface {
-	// RowChanged receives a row that was inserted (before is nil), updated, or deleted (after is nil).
+	// RowChanged receives a row that was inserted (`before` is nil), updated, or deleted (`after` is nil).
 	RowChanged(source *planner.Source, before, after [][]byte) error
 	// Generated receives each AUTO_INCREMENT value.
 	Generated(id uint64)

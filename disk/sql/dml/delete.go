@@ -48,8 +48,8 @@ func (d *Delete) deleteDuringScan() error {
 	})
 }
 
-// findAndDelete finds all rows before it deletes any, unless a stored program could observe this. MySQL deletes each
-// row of a single table before it reads the next one.
+// findAndDelete finds all rows before it deletes any, unless a stored program could observe the difference. MySQL
+// deletes each row of a single table before it reads the next one.
 func (d *Delete) findAndDelete() error {
 	ctx, sel := d.Context, d.Plan.Select
 	if len(sel.Tables) == 1 && d.Writers[0].runsPrograms() {

@@ -8,7 +8,8 @@
 //
 //   - Statement holds the counters and the strict mode state of the running statement.
 //   - Writer (writer.go) converts values to a table's columns and applies defaults and
-//     AUTO_INCREMENT (autoincrement.go). Its methods insert, update and remove are the only ones that change rows.
+//     AUTO_INCREMENT (autoincrement.go). Its methods `insert`, `update` and `remove` are the only ones that change
+//     rows.
 //   - Insert (insert.go) handles duplicate keys: IGNORE, REPLACE and ON DUPLICATE KEY UPDATE.
 //   - Update (update.go, scanupdate.go, multiupdate.go), Delete (delete.go) and LoadData (loaddata.go)
 //     execute their statements.

@@ -319,7 +319,7 @@ func queryReadsTable(query *planner.Query, source *planner.Source) bool {
 	})
 }
 
-// isMerge reports whether a table is a MERGE table, whose rows are also those of other tables.
+// isMerge reports whether a table is a MERGE table, which shares its rows with other tables.
 func isMerge(s *planner.Source) bool {
 	return s != nil && s.Table != nil && s.Table.Kind() == disk.Merge
 }

@@ -27,7 +27,7 @@ type LoadData struct {
 // A fieldTarget is the column or user variable that receives a field.
 type fieldTarget struct {
 	column int    // -1 for a variable
-	name   string // as the statement has it
+	name   string // as written in the statement
 }
 
 // AsInsert returns an INSERT that names the same columns as a LOAD DATA: first the field list, then the columns of SET.

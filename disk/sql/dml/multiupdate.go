@@ -14,7 +14,7 @@ import (
 // A joinedUpdate is the state of an UPDATE of a join. It follows MySQL 5.5:
 //
 //  1. Each joined row is assigned table by table, in the order of FROM. The first values for a row win.
-//  2. The table that planner.ModifyPlan.UpdatedDuringJoin names is written first, and the others after it in the order of FROM.
+//  2. The table named by planner.ModifyPlan.UpdatedDuringJoin is written first. The others follow in the order of FROM.
 //
 // No row is written before the join has ended, so the statement's changes do not affect which rows match.
 type joinedUpdate struct {

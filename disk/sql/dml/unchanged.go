@@ -10,7 +10,8 @@ import (
 // values stay the same, unless the server has compared them first. Applications notice the difference when two sessions make
 // the same change, and the second one reads the row again.
 
-// rewrite gives an unchanged row a version of this transaction, if a snapshot could hide the row. Nothing is logged or counted.
+// rewrite writes a new version of an unchanged row in this transaction, if a snapshot could hide the row. Nothing is logged
+// or counted.
 func (w *Writer) rewrite(row *disk.Row) error {
 	if !w.transactional || !w.Transaction.HasSnapshot() {
 		return nil

@@ -67,8 +67,8 @@ func NewUpdate(ctx *eval.Context, plan *planner.ModifyPlan, tables []*planner.Ta
 	return u
 }
 
-// Run updates the matching rows. It finds all of them first, unless a stored program could observe that. MySQL updates
-// each row before it reads the next, provided that the update does not affect the scan order.
+// Run updates the matching rows. It finds all of them first, unless a stored program could observe the difference. MySQL
+// updates each row before it reads the next, provided that the update does not affect the scan order.
 func (u *Update) Run() (err error) {
 	defer u.applyStrictError(&err)
 	if len(u.plan.Select.Tables) > 1 {

@@ -55,7 +55,7 @@ func ResolveViewInsert(find func(schema, name string) (*planner.Source, error), 
 			if isHidden(i) && (!ok || countSelections(items, c) > 1) {
 				continue
 			}
-			if _, collated := item.Expr.(*ast.Collate); !ok || collated && !single && len(checks) > 1 { // a check above would ignore the collation
+			if _, collated := item.Expr.(*ast.Collate); !ok || collated && !single && len(checks) > 1 { // an enclosing view's check would ignore the collation
 				return nil, nil, nil, errno.New(errno.NonInsertableTable, source.Name, "INSERT")
 			}
 			if !single && c.Table != aliasOf(from) {

@@ -216,7 +216,7 @@ func overflowsInt64(d *values.Decimal) bool {
 	return lost
 }
 
-// convertNull returns what a column stores for NULL, or an error if it accepts no substitute.
+// convertNull returns the value that a column stores for NULL, or an error if the column accepts no substitute.
 func (w *Writer) convertNull(column int) ([]byte, error) {
 	c := &w.table.Columns[column]
 	switch {

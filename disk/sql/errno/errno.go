@@ -71,7 +71,7 @@ func Text(c Code, values ...any) string {
 	}
 }
 
-// formatArgument formats one value. mark holds the flags and precision between % and the verb.
+// formatArgument formats one value. `mark` holds the flags and precision between % and the verb.
 func formatArgument(mark string, value any) string {
 	text := fmt.Sprint(value)
 	if bytes, ok := value.([]byte); ok {

@@ -34,7 +34,7 @@ func (c *Derivation) isUnicode() bool {
 	return strings.Contains(unicodeCharsets, c.Info.Charset)
 }
 
-// isSupersetOf reports whether all characters of d are certain to convert to this character set.
+// isSupersetOf reports whether all characters of d are certain to convert to the character set of c.
 func (c *Derivation) isSupersetOf(d *Derivation) bool {
 	if c.Coercibility > d.Coercibility {
 		return false
@@ -90,8 +90,8 @@ func (c Derivation) aggregate(d Derivation) (_ Derivation, ok bool) {
 	return Derivation{info, values.CoercibilityNone, ascii}, true
 }
 
-// AggregateCollations finds the common collation of a function's string arguments and converts those in other
-// character sets. If `compare` is set, one collation must win; otherwise the result may have no collation. The
+// AggregateCollations finds the common collation of a function's string arguments and converts the arguments that are
+// in other character sets. If `compare` is set, one collation must win; otherwise the result may have no collation. The
 // parameter `name` appears in the error.
 func AggregateCollations(s *Session, name string, compare bool, args ...*Expression) (Derivation, error) {
 	won := DerivationOf((*args[0]).Type())

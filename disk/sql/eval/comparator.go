@@ -18,7 +18,7 @@ type Comparator struct {
 	Collation        uint16  // of CompareStrings; 0: unknown
 	tolerance        float64 // floats with fixed decimals are equal within this distance; 0: exact
 	elements         []Comparator
-	IgnoreSign       bool // integers are compared by their bits, as in CASE, and in IN unless all are constants
+	IgnoreSign       bool // integers are compared by their bits, as CASE does; IN does too, unless all its values are constants
 	longNumbers      bool // AsDecimals replaces AsDoubles; see needsAllDigits
 	Ordered          bool // an inequality: for rows, the first NULL makes the result NULL
 	subqueryConstant *subqueryComparison
@@ -256,7 +256,7 @@ func RowOf(e Expression) *Row {
 	return &Row{e.(MultiColumn).Columns()}
 }
 
-// Compare evaluates and compares both operands. null reports that one of them is NULL.
+// Compare evaluates and compares both operands. The result `null` reports that one of them is NULL.
 func (c *Comparator) Compare(ctx *Context, x, y Expression) (order int, null bool) {
 	if c.dateFallback != nil && c.dateFallback.applies(ctx) {
 		return c.dateFallback.compare(ctx)

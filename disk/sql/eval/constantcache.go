@@ -92,7 +92,7 @@ func (o *numericString) Eval(ctx *Context) values.Value {
 	return o.number
 }
 
-// convertStringLiteral converts a string literal that is compared as a number at compile time.
+// convertStringLiteral converts a string literal at compile time if the literal is compared as a number.
 func convertStringLiteral(e *Expression) {
 	l, ok := (*e).(*Literal)
 	if !ok || l.Value.Kind != values.String {

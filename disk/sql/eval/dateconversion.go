@@ -97,7 +97,7 @@ func yearAsDate(e, beside *Expression) {
 	}
 }
 
-// WarnIfNotDate warns if a constant pattern that is matched against a date is not a date itself.
+// WarnIfNotDate warns if a date is matched against a constant pattern that is not itself a date.
 func WarnIfNotDate(s *Session, x, pattern Expression) {
 	if t := pattern.Type(); x.Type().HasDate() && t.Class() == values.ClassString && !t.IsTemporal() {
 		late := s.DeferredWarnings
@@ -198,7 +198,7 @@ func (ctx *Context) dateForComparison(v *values.Value, own, other *values.Type) 
 		m.Hour = min(m.Hour, 23) // a date converted from a TIME may have a larger hour
 		return values.OfDateTime(&m)
 	}
-	if v.Kind == values.Time && own.Column == disk.TypeTime && !own.Textual { // its digits count as those of a date
+	if v.Kind == values.Time && own.Column == disk.TypeTime && !own.Textual { // the digits of the TIME are read as a date
 		m := v.AsTemporal()
 		if m.Negative {
 			return values.OfDateTime(&values.Temporal{Year: m.Hour, Month: m.Minute, Day: m.Second, Negative: true})
@@ -227,7 +227,7 @@ func (ctx *Context) AsDate(v values.Value, own, beside *values.Type) values.Valu
 	return ctx.dateForComparison(&v, own, beside)
 }
 
-// invalidDateWarning returns the warning for a string that is compared with a date but is not one.
+// invalidDateWarning returns the warning for a string that is compared with a date but is not a valid date.
 func invalidDateWarning(date *values.Type, text string, row int) *errno.Error {
 	e := errno.New(errno.TruncatedWrongValue, dateName(date), text)
 	if date.Name != "" {

@@ -27,6 +27,6 @@
 //     execution belongs in the Context (SetState).
 //  2. The value returned by Eval may point into the Context's memory or into a page. It is valid only
 //     until the next row.
-//  3. Eval returns no error. It records the first one with Context.Fail and returns NULL, and row
+//  3. Eval returns no error. It records the first error with Context.Fail and returns NULL, and row
 //     loops check Context.Err.
 package eval

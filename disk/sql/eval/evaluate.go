@@ -71,7 +71,7 @@ func (ctx *Context) evalNumber(e Expression, in values.Class) values.Value {
 	return values.RestoreTemporal(ctx.EvalForParsing(e), e.Type())
 }
 
-// EvalForParsing is Eval for a caller that reads a string as a number or a date, for which its digits must be ASCII.
+// EvalForParsing is Eval for a caller that reads a string as a number or a date, and so needs ASCII digits.
 func (ctx *Context) EvalForParsing(e Expression) (v values.Value) {
 	if v = e.Eval(ctx); v.Kind == values.String && collation.IsWide(e.Type().Collation) && !v.IsEnum() {
 		v = values.OfString(values.Narrow(v.Bytes(), e.Type()))
@@ -114,7 +114,7 @@ func (ctx *Context) EvalIsNull(e Expression) bool {
 	return v.IsNull()
 }
 
-// IsNullQuiet reports whether an operand is NULL without repeating the warnings of its earlier evaluation.
+// IsNullQuiet reports whether an operand is NULL. It does not repeat the warnings of the operand's earlier evaluation.
 func (ctx *Context) IsNullQuiet(e Expression) bool {
 	defer func(warn func(string, *errno.Error)) { ctx.Session.Warn = warn }(ctx.Session.Warn)
 	ctx.Session.Warn = nil
@@ -135,8 +135,8 @@ func (ctx *Context) EvalInteger(e Expression) (n uint64, unsigned, ok bool) {
 	return n, unsigned, true
 }
 
-// parsesAsSigned reports whether a string converts to a signed integer. Computed strings do; literals and subquery
-// results do not.
+// parsesAsSigned reports whether a string converts to a signed integer. That is true for computed strings, but not for
+// literals and subquery results.
 func parsesAsSigned(e Expression) bool {
 	_, literal := e.(*Literal)
 	_, query := e.(SubqueryValue)
@@ -384,7 +384,7 @@ func (ctx *Context) EvalDateKind(e Expression, rules values.DateMode) (m values.
 			return m, values.Null, false
 		}
 		return v.AsTemporal(), values.DateTime, true
-	case v.IsTemporal(): // sql_mode restricts what is stored, and not what is read from a column
+	case v.IsTemporal(): // sql_mode restricts the values that are stored, not those read from a column
 		m, kind, _ = v.ToDateTime(rules | values.AllowInvalid)
 		return m, kind, kind == v.Kind
 	}

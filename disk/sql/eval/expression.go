@@ -71,7 +71,7 @@ type Subquery interface {
 	// Correlated reports whether the subquery must run again for each evaluation, because it reads outer rows or is
 	// volatile.
 	Correlated() bool
-	// Volatile reports whether it has a volatile expression or assigns a user variable.
+	// Volatile reports whether the subquery has a volatile expression or assigns a user variable.
 	Volatile() bool
 	// Run calls the callback with the values of every row, until the callback returns false.
 	Run(ctx *Context, each func(row []values.Value) bool)
@@ -86,7 +86,7 @@ type Session struct {
 	Charset, Collation    uint16    // the collations of the client's texts, and of literals
 	User, Account, Schema string    // USER(), CURRENT_USER(), DATABASE()
 	ConnectionID          uint64
-	PseudoThreadID        uint64 // CONNECTION_ID(), which a slave sets to its master's
+	PseudoThreadID        uint64 // CONNECTION_ID(), which a slave sets to the value on its master
 	SysdateIsNow          bool   // --sysdate-is-now
 	LastInsertID          uint64
 	LastRowNumber         int  // number of the last row read before the statement's own rows; 0 if there is none
@@ -105,7 +105,7 @@ type Session struct {
 	OnWait                func(what string)  // called when a function starts to wait, and with "" when it resumes; may be nil
 	BooleanSyntax         func() string      // ft_boolean_syntax; nil: the default
 	Fulltext              *fulltext.Settings // nil: the defaults
-	ExceededPacket        bool               // a function has returned NULL because of max_allowed_packet; the binary log clears it
+	ExceededPacket        bool               // a function has returned NULL because of max_allowed_packet; the binary log clears this flag
 	RoundsQuotients       bool               // DIV rounds, as in MySQL 5.5.9, because existing rows were partitioned that way
 	ExplicitTimestamps    bool               // explicit_defaults_for_timestamp
 	FoldNames             bool               // lower_case_table_names=1

@@ -37,7 +37,7 @@ func (ctx *Context) ToFractional(v *values.Value, kind values.Kind, digits uint8
 	return values.OfFractional(kind, m, digits)
 }
 
-// fractionalForComparison is dateForComparison where fractional seconds count.
+// fractionalForComparison is like dateForComparison, but takes fractional seconds into account.
 func (ctx *Context) fractionalForComparison(v *values.Value, other *values.Type) values.Value {
 	if v.Kind == values.DateTime {
 		return v.WithFraction(disk.FractionMax)

@@ -40,7 +40,7 @@ func (c *Comparator) Hasher(x, y Expression) (h Hasher, ok bool) {
 	return h, false
 }
 
-// Hash evaluates and hashes an operand. null reports that it is NULL.
+// Hash evaluates and hashes an operand. The result `null` reports that the operand is NULL.
 func (h *Hasher) Hash(ctx *Context, e Expression) (hash uint64, null bool) {
 	how := Comparator{Mode: h.mode}
 	v := how.EvalOperand(ctx, e)
@@ -69,7 +69,7 @@ func (h *Hasher) Hash(ctx *Context, e Expression) (hash uint64, null bool) {
 	return math.Float64bits(x), false
 }
 
-// CombineHash adds the hash of one value to that of a key, and spreads it over all bits.
+// CombineHash adds the hash of one value to that of a key, and spreads the result over all bits.
 func CombineHash(key, value uint64) uint64 {
 	high, low := bits.Mul64(key^value^0x9e3779b97f4a7c15, 0xd6e8feb86659fd93)
 	return high ^ low

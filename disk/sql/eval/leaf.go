@@ -117,7 +117,8 @@ type Literal struct {
 
 	source string // a float literal as the client wrote it
 
-	// InJSON is the date or time that replaces a string such as DATE '2001-01-01' when it meets JSON; otherwise nil.
+	// InJSON is the date or time that replaces a string such as DATE '2001-01-01' when the string is used with JSON;
+	// otherwise nil.
 	InJSON *Literal
 }
 

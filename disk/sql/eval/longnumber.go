@@ -22,7 +22,7 @@ func isLongExact(t *values.Type) bool {
 	return t.Name != "" && (t.Column == disk.TypeLongLong || isLongDecimal(t))
 }
 
-// needsAllDigits reports whether a long number is compared with a string that may hold one.
+// needsAllDigits reports whether a long number is compared with a string that may also hold a long number.
 func needsAllDigits(number, text Expression) bool {
 	t := text.Type()
 	if !isLongExact(number.Type()) || t.Class() != values.ClassString || t.IsTemporal() || t.Values != nil || t.Column == disk.TypeNull {

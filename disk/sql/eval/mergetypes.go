@@ -156,7 +156,7 @@ func (ctx *Context) ConvertValue(v values.Value, from, to *values.Type) values.V
 	return values.OfString(ctx.ToString(&v, from))
 }
 
-// ClassType returns the type of a result of which only the class is known.
+// ClassType returns the type of a result when only its class is known.
 func ClassType(k values.Class, bytes int) disk.Type {
 	switch k {
 	case values.ClassInt:

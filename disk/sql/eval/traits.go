@@ -39,8 +39,8 @@ type (
 	Rewritable interface{ IsRewritten() bool }
 )
 
-// Traits that evaluate a node differently in some context. Wrappers hide them: what a wrapper has cached or converted is
-// a plain value of its type, as in MySQL.
+// Traits that evaluate a node differently in some context. Wrappers hide them: a wrapper's cached or converted result
+// is a plain value of its type, as in MySQL.
 type (
 	// A NumericEvaluator is computed differently in numeric context. ok is false if Eval is to be used after all.
 	NumericEvaluator interface {
@@ -87,7 +87,7 @@ type (
 // Traits that describe a node to the compiler and the planner. Wrappers hide them; the comment on each trait explains
 // why that is safe.
 type (
-	// A MultiColumn expression is a row. It is never wrapped; its columns are.
+	// A MultiColumn expression is a row. Only its columns are wrapped, never the row itself.
 	MultiColumn interface{ Columns() []Expression }
 
 	// A SubqueryValue is the result of a subquery. Code that must find every subquery in a tree, such as IsFoldable,
@@ -95,7 +95,7 @@ type (
 	SubqueryValue interface {
 		TableReader
 		IsSubquery()
-		// Unread reports whether MySQL 5.5 treats it as a constant that is evaluated once at run time.
+		// Unread reports whether MySQL 5.5 treats the subquery as a constant that is evaluated once at run time.
 		Unread() bool
 	}
 
@@ -137,7 +137,7 @@ type PlannedSubquery interface {
 	ReadsUserVariables() bool
 }
 
-// A Declared expression has a type that was written in SQL, as the result of a stored function has.
+// A Declared expression has a type that was written in SQL, such as the return type of a stored function.
 type Declared interface{ DeclaredType() *values.Type }
 
 // KeepsDeclaredType reports whether a temporary table stores an expression in its declared type.

@@ -109,7 +109,8 @@ func silentSource(op planner.Operator, table int) planner.Operator {
 	return nil
 }
 
-// mayWarn reports whether a condition is anything but a comparison of columns and literals that needs no conversion.
+// mayWarn reports whether a condition may raise a warning. It returns false only for a comparison of columns and
+// literals that needs no conversion.
 func mayWarn(condition eval.Expression) bool {
 	c, ok := condition.(*expressions.Comparison)
 	return !ok || c.X.Type().Class() != c.Y.Type().Class() || slices.ContainsFunc(c.Operands(), func(e eval.Expression) bool {
@@ -146,7 +147,7 @@ func (k *keyCollector) publish() {
 	k.keys = nil
 }
 
-// newBatchScan returns a vector.Scan for the remaining rows of a cursor, or nil. form is the format of the last row
+// newBatchScan returns a vector.Scan for the remaining rows of a cursor, or nil. `form` is the format of the last row
 // read.
 func (sc *scanner) newBatchScan(c disk.Cursor, s *disk.Scan, form disk.Form) *vector.Scan {
 	if !sc.batch.allowed || sc.ctx.Session.Limits.Unoptimized {

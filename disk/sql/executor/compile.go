@@ -135,7 +135,7 @@ func (p *pipeline) end() {
 	ctx.Held = ctx.Held[:0]
 }
 
-// Release frees what the operators have kept.
+// Release frees the resources that the operators have kept.
 func (p *pipeline) Release() {
 	for _, h := range p.holders {
 		h.Release()

@@ -34,7 +34,7 @@ func materializeRows(ctx *eval.Context, q *planner.Query, t *disk.Table) *derive
 		stored, err := EncodeTempRow(ctx, t, row, q.Columns)
 		for i, v := range stored {
 			kept[i] = values.Value{}
-			if row[i].Kind == values.Double && t.Columns[i].Type == disk.TypeDouble { // it is not rounded to its displayed digits
+			if row[i].Kind == values.Double && t.Columns[i].Type == disk.TypeDouble { // the value is not rounded to its displayed digits
 				v = disk.FormRow.AppendInt(v[:0], int64(math.Float64bits(row[i].Double())), 8, false)
 			}
 			if v != nil {

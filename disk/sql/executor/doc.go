@@ -61,6 +61,6 @@
 // # Invariants
 //
 //  1. Every error goes to eval.Context.Fail, and ends the query at the next row.
-//  2. Groups are returned in the order of their keys, unless ORDER BY asks for another. Sorts are
+//  2. Groups are returned in the order of their keys, unless ORDER BY asks for another order. Sorts are
 //     stable, and all joins but BlockJoin keep the order of their outer rows.
 package executor

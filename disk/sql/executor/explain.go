@@ -324,7 +324,7 @@ func explainTable(op *planner.Scan) explainRow {
 		return l
 	case a.IndexMerge != nil:
 		return explainIndexMerge(l, op)
-	case at < 0 && t.Table.Kind() == disk.InnoDB: // its rows are stored in the primary key
+	case at < 0 && t.Table.Kind() == disk.InnoDB: // the table's rows are stored in the primary key
 		at = slices.IndexFunc(t.Table.Indexes, func(x disk.Index) bool { return x.Primary() && t.IsCoveringIndex(&x) })
 	}
 	if at < 0 {
@@ -381,7 +381,7 @@ func explainIndexMerge(l explainRow, op *planner.Scan) explainRow {
 	how := "Using union("
 	for _, a := range op.Access.IndexMerge {
 		x := &op.Table.Table.Indexes[a.Index]
-		if !x.Primary() && len(a.Equal) < len(x.Parts) { // its rows are not in table order
+		if !x.Primary() && len(a.Equal) < len(x.Parts) { // this branch's rows are not in table order
 			how = "Using sort_union("
 		}
 		names, lengths = append(names, x.Name), append(lengths, fmt.Sprint(explainKeyLength(op.Table.Table, x, a.UsedParts)))

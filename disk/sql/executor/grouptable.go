@@ -168,7 +168,7 @@ func appendPackedRows(dst []byte, ctx *eval.Context, tables []*planner.Table) []
 	return dst
 }
 
-// unpackedRows holds what appendPackedRows wrote, as rows.
+// unpackedRows holds the rows decoded from the output of appendPackedRows.
 type unpackedRows struct {
 	savedRows
 	memory []disk.Row

@@ -92,8 +92,8 @@ func Send(ctx *eval.Context, q *planner.Query, otherwise []int, stops bool, send
 	}, func() { send(row) })
 }
 
-// A selectRun executes the operators of a SELECT. Its pipeline produces the joined rows, which it passes through
-// grouping, the select list, DISTINCT, ORDER BY and LIMIT. It is kept in the plan and reused.
+// A selectRun executes the operators of a SELECT. Its pipeline produces the joined rows, and the selectRun passes them
+// through grouping, the select list, DISTINCT, ORDER BY and LIMIT. It is kept in the plan and reused.
 type selectRun struct {
 	pipeline
 	s      *planner.Select
@@ -416,7 +416,7 @@ func (r *selectRun) havingValue(item int) values.Value {
 }
 
 // evalRollupItems evaluates the select list for a super-aggregate row. Only items with aggregates raise warnings;
-// the others did so for their groups.
+// the other items have already raised theirs for the regular groups.
 func (r *selectRun) evalRollupItems() {
 	warn := r.ctx.Session.Warn
 	for i := range r.s.Items {

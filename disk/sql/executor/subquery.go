@@ -59,7 +59,7 @@ func (s *subquery) Column() *eval.Column {
 	return c
 }
 
-// isGrouped reports whether it has aggregates or GROUP BY.
+// isGrouped reports whether the subquery has aggregates or GROUP BY.
 func (s *subquery) isGrouped() bool { return s.query.Union != nil || s.query.Selects[0].Grouped }
 
 // Constant returns the non-NULL literal that the subquery selects for each row of a table, or nil.
@@ -142,7 +142,7 @@ func (s *subquery) Plan() *planner.Query { return s.query }
 // PlanProbe plans an index search for the rows that equal a key of the given types.
 func (s *subquery) PlanProbe(left []*values.Type) { s.query.PlanProbe(left) }
 
-// Probe finds the rows that may equal key through an index, and reports whether that was the cheapest way.
+// Probe uses an index to find the rows that may equal `key`, and reports whether that was the cheapest way.
 func (s *subquery) Probe(ctx *eval.Context, key []values.Value, count int, each func([]values.Value) bool) bool {
 	p := s.query.Probe
 	if p == nil || count > p.Limit || count > 0 && ctx.SubqueryRows[s.query.SubqueryIndex] != nil {

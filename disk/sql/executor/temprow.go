@@ -47,7 +47,7 @@ func EncodeTempRow(ctx *eval.Context, t *disk.Table, row []values.Value, from []
 	return stored, nil
 }
 
-// mergedBitsAsNumber converts a BIT value that a numeric IF or CASE returned to the number that a temporary table
+// mergedBitsAsNumber converts the BIT result of a numeric IF or CASE into the number that a temporary table
 // stores.
 func mergedBitsAsNumber(v values.Value, t *values.Type) values.Value {
 	if v.Kind == values.String && v.IsEnum() && t.Column.IsString() && t.Class() != values.ClassString {

@@ -83,7 +83,7 @@ func lastDistinctSelect(q *planner.Query) (last int) {
 	return last
 }
 
-// convertUnionRow converts a row as storing it in the UNION's temporary table would.
+// convertUnionRow converts a row as if it were stored in the UNION's temporary table.
 func convertUnionRow(ctx *eval.Context, q *planner.Query, row []values.Value, columns []planner.Column, common []values.Value) error {
 	stored, err := EncodeTempRow(ctx, q.Union, row, columns)
 	if err != nil {

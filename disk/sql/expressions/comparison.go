@@ -46,7 +46,7 @@ func newIntComparison(c *Comparison) *intComparison {
 	return &intComparison{column, column.Type().Unsigned, n, nil}
 }
 
-// compare compares the column in the current row with the constant. null reports that the column is NULL.
+// compare compares the column in the current row with the constant. The result `null` reports that the column is NULL.
 func (w *intComparison) compare(ctx *eval.Context) (order int, null bool) {
 	value := w.column.RawValue(ctx)
 	if value == nil {

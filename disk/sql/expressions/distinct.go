@@ -64,7 +64,7 @@ func (d *distinctAccumulator) Result(ctx *eval.Context) values.Value {
 		mark := ctx.Mark()
 		defer ctx.Release(mark)
 		cells = append(cells[:0], row[:len(d.args)]...)
-		for j, v := range cells { // they are read as strings, without a warning for non-numeric ones
+		for j, v := range cells { // the values are read as strings, without a warning for non-numeric ones
 			if v.IsTemporal() || v.Kind == values.String && !v.IsEnum() {
 				cells[j] = values.OfString(ctx.ToString(&v, nil)).WithoutWarning()
 			}
@@ -213,7 +213,7 @@ func (c *concatAccumulator) Result(ctx *eval.Context) values.Value {
 }
 
 // appendValue appends a value as a temporary table would store it, because MySQL 5.5 passes computed and sorted
-// values through one. BIT becomes a number there, and a DECIMAL gets the scale of its type.
+// values through such a table. BIT becomes a number there, and a DECIMAL gets the scale of its type.
 func (g *groupConcat) appendValue(dst []byte, v *values.Value, arg eval.Expression) []byte {
 	t := arg.Type()
 	_, column := arg.(*eval.Column)

@@ -15,7 +15,7 @@ import (
 )
 
 // FulltextScope is a Scope that can scan a table with a FULLTEXT index on the given columns, as natural language
-// MATCH requires. Without one, only IN BOOLEAN MODE works.
+// MATCH requires. Without such a Scope, only IN BOOLEAN MODE works.
 type FulltextScope interface {
 	Library(columns []*eval.Column, boolean bool) (scan func(ctx *eval.Context, each func(*disk.Row)) error, err error)
 	// WordIndex returns a function that provides the word index of the columns, or nil if they have no index. That
@@ -181,7 +181,7 @@ func (m *Match) collectStatistics(ctx *eval.Context, n *fulltext.NaturalQuery) *
 	return a
 }
 
-// forEachRow calls do with the strings of each row.
+// forEachRow calls the callback `do` with the strings of each row.
 func (m *Match) forEachRow(ctx *eval.Context, do func(texts [][]byte), a *matchState) {
 	table := m.Columns[0].Row
 	other := eval.Context{Session: ctx.Session, Rows: make([]*disk.Row, table+1)}

@@ -181,7 +181,7 @@ func allNumericConstants(list []eval.Expression) bool {
 }
 
 // commonDateType returns the date type in which all operands are compared, preferring the last DATETIME. It returns
-// nil if one is a number.
+// nil if an operand is a number.
 func commonDateType(all []eval.Expression) (date *values.Type) {
 	for _, e := range all {
 		t := e.Type()

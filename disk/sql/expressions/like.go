@@ -122,7 +122,7 @@ func (l *Like) Eval(ctx *eval.Context) values.Value {
 }
 
 // retriedMax limits the pattern bytes that one match may compare again after backtracking, on top of a few per byte of
-// the text. Only a long pattern on a repetitive text comes near it.
+// the text. Only a long pattern on a repetitive text comes near the limit.
 const retriedMax = 50_000_000
 
 // matchLike reports whether a string matches a LIKE pattern. The result `decided` is false if the step limit was
@@ -192,7 +192,7 @@ func matchCharacters(m *eval.Matcher, text, pattern, escape []byte) (matches, de
 	}
 }
 
-// matchBytes is matchCharacters where each byte is a character. escape is -1 if there is none.
+// matchBytes is like matchCharacters, but treats each byte as a character. `escape` is -1 if there is none.
 func matchBytes(classes *eval.ByteClasses, text, pattern []byte, escape int) (matches, decided bool) {
 	retries := retriedMax + 8*len(text)
 	at, in := 0, 0

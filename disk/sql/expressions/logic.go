@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// An And is true when all its items are. It has at least two items, none of which is an And.
+// An And is true when all its items are true. It has at least two items, none of which is an And.
 type And struct {
 	Items    []eval.Expression
 	topLevel bool // NULL counts as false, so the first NULL decides
@@ -72,7 +72,7 @@ func markTopLevel(e eval.Expression) {
 	}
 }
 
-// An Or is true when one of its items is.
+// An Or is true when one of its items is true.
 type Or struct {
 	Items    []eval.Expression
 	topLevel bool // NULL counts as false
@@ -120,7 +120,7 @@ func (o *Or) Eval(ctx *eval.Context) values.Value {
 	return values.OfBool(false)
 }
 
-// A Xor is true when exactly one of its two operands is.
+// A Xor is true when exactly one of its two operands is true.
 type Xor struct {
 	X, Y eval.Expression
 	typ  *values.Type
@@ -174,7 +174,7 @@ func newIsNull(s *eval.Session, x eval.Expression) eval.Expression {
 	return is
 }
 
-// An Is is x IS [NOT] NULL, TRUE or FALSE.
+// An Is node is x IS [NOT] NULL, TRUE or FALSE.
 type Is struct {
 	X    eval.Expression
 	What ast.LiteralKind

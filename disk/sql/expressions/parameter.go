@@ -56,7 +56,7 @@ func (c *compiler) compileParameter(e *ast.Parameter) (eval.Expression, error) {
 		return eval.NewParameter(e.Index, t, nil), nil
 	}
 	t, value := scope.Parameter(e.Index)
-	// Whether a string that is not ASCII can be compared with another character set depends on its characters.
+	// The characters of a non-ASCII string determine whether it can be compared with a string in another character set.
 	if value == nil || !c.binds && (!c.inCondition || t.ASCII || value.Kind != values.String) {
 		return eval.NewParameter(e.Index, t, value), nil
 	}

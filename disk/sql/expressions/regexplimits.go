@@ -14,7 +14,7 @@ const (
 	regexpDepthMax = 1000    // parentheses, as in Go's parser
 	regexpSizeMax  = 256_000 // characters of a pattern, with its repetitions written out
 
-	// A match takes at most pattern size times text size steps. If that exceeds regexpStepsFree, the match can be
+	// A match takes at most (pattern size × text size) steps. If that exceeds regexpStepsFree, the match can be
 	// killed, and its time is limited to regexpTimeMax plus an allowance per byte.
 	regexpStepsFree   = 50_000_000
 	regexpTimeMax     = 2 * time.Second

@@ -9,7 +9,7 @@ import (
 )
 
 // Go's \b knows only ASCII, and cannot tell the start of a word from its end. So a pattern with [[:<:]] or [[:>:]] is
-// matched against a text with a marker at each word boundary, and all its other atoms skip a marker.
+// matched against a text with a marker at each word boundary, and all the pattern's other atoms skip a marker.
 const (
 	wordStart  = '\ue000'
 	wordEnd    = '\ue001'

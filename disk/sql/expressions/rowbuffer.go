@@ -20,8 +20,8 @@ func SpillSpace(ctx *eval.Context) spill.Space {
 	return space
 }
 
-// rowBuffer buffers the rows of a group for DISTINCT aggregates and GROUP_CONCAT. A row has the values of the arguments
-// and then its number. All buffers of a statement share one memory budget and one file.
+// rowBuffer buffers the rows of a group for DISTINCT aggregates and GROUP_CONCAT. A row holds the values of the
+// arguments, followed by the row number. All buffers of a statement share one memory budget and one file.
 type rowBuffer struct {
 	args        []eval.Expression
 	comparators []eval.Comparator
@@ -83,7 +83,7 @@ func (k *rowBuffer) evalRow(ctx *eval.Context, notNull int) []values.Value {
 	return row
 }
 
-// add buffers a row of evalRow.
+// add buffers a row returned by evalRow.
 func (k *rowBuffer) add(ctx *eval.Context, row []values.Value) {
 	if k.distinct > 0 && k.unique > 0 && k.unique <= searchedRowsMax {
 		if _, known := slices.BinarySearchFunc(k.rows[:k.unique], row, k.keyOrder(ctx)); known {

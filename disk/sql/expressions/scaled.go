@@ -15,8 +15,8 @@ import (
 // scaledDepthMax limits the nesting of operators in an attempt, because each level retries after a failure.
 const scaledDepthMax = 6
 
-// scaledDepth returns how deeply operators are nested in an expression that evalScaled can compute, or more than
-// scaledDepthMax if it cannot.
+// scaledDepth returns how deeply operators are nested in an expression. If evalScaled cannot compute the expression,
+// the result exceeds scaledDepthMax.
 func scaledDepth(e eval.Expression) int {
 	class := e.Type().Class()
 	switch e := e.(type) {
@@ -44,8 +44,8 @@ func (a *Arithmetic) planScaled() {
 	}
 }
 
-// evalScaled returns a value times 10^scale, where scale is the one that its Decimal would have. ok is false for NULL and
-// for a number that does not fit.
+// evalScaled returns a value times 10^scale, using the scale that the value would have as a Decimal. ok is false for
+// NULL and for a number that does not fit.
 func evalScaled(ctx *eval.Context, e eval.Expression) (n int64, scale int, ok bool) {
 	switch e := e.(type) {
 	case *Arithmetic:

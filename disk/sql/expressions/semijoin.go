@@ -12,15 +12,15 @@ import (
 type indexedSubquery interface {
 	// PlanProbe plans the search for rows that equal values of these types.
 	PlanProbe(left []*values.Type)
-	// Probe calls the callback for every row that equals key, and possibly for others; a NULL in key matches NULL.
-	// count is the number of earlier probes. Probe returns false, and does nothing, if there is no index or if reading
+	// Probe calls the callback for every row that equals `key`, and possibly for others; a NULL in `key` matches NULL.
+	// `count` is the number of earlier probes. Probe returns false, and does nothing, if there is no index or if reading
 	// all rows once has become cheaper.
 	Probe(ctx *eval.Context, key []values.Value, count int, each func(row []values.Value) bool) bool
 	// NewHashTable returns a table that is closed with the statement.
 	NewHashTable(ctx *eval.Context) *spill.HashTable
 }
 
-// A semiJoin evaluates IN and NOT IN with a subquery without comparing each of its rows. It gets candidates from an
+// A semiJoin evaluates IN and NOT IN subqueries without comparing every row of the subquery. It gets candidates from an
 // index or from a hash table of the subquery's rows, and checks them with the predicate's comparator.
 type semiJoin struct {
 	rows        indexedSubquery
@@ -136,7 +136,7 @@ func (q *SubqueryExpr) evalSemiJoin(ctx *eval.Context) (v values.Value, ok bool)
 	return values.OfBool(r.found != negated), true
 }
 
-// resultForNull returns the result for a left operand that is NULL, which depends only on whether there are rows.
+// resultForNull returns the result for a NULL left operand. That result depends only on whether there are rows.
 func (r *semiJoinRun) resultForNull(negated bool) values.Value {
 	if !r.counted {
 		r.counted = true

@@ -238,7 +238,7 @@ var negatedInequalities = map[ast.Op]ast.Op{
 
 func (q *SubqueryExpr) IsRewritten() bool { return true }
 
-// Volatility returns the level of the subquery's own expressions. Tables accounts for outer references.
+// Volatility returns the level of the subquery's own expressions. Outer references are reported by the method Tables.
 func (q *SubqueryExpr) Volatility() eval.Volatility {
 	if q.Subquery.Volatile() {
 		return eval.Volatile

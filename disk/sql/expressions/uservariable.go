@@ -11,7 +11,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A UserVariable is @name. Its type is that of its value when the statement is compiled. If the statement later assigns
+// A UserVariable is @name. It takes the type that its value has at compile time. If the statement later assigns
 // a value of another type, that value is converted when it is read.
 type UserVariable struct {
 	Name     string // in lower case
@@ -56,7 +56,7 @@ func newUserVariable(s *eval.Session, name string, assigned bool) eval.Expressio
 	return u
 }
 
-// kindOfClass gives a variable that is NULL the type of the expression that was assigned to it.
+// kindOfClass gives a NULL variable the type of the expression that was assigned to it.
 var kindOfClass = map[values.Class]values.Kind{values.ClassInt: values.Int, values.ClassDouble: values.Double, values.ClassDecimal: values.DecimalKind}
 
 func (u *UserVariable) Type() *values.Type { return &u.typ }

@@ -72,8 +72,8 @@ func (x *Index) updateWord(sought *posting, row int64, added bool) {
 	}
 }
 
-// appendRows appends the rows that contain a word. If prefix is set, it also appends the rows with a longer word that
-// begins with it.
+// appendRows appends the rows that contain a word. If `prefix` is set, it also appends the rows that contain a longer
+// word with that prefix.
 func (x *Index) appendRows(rows []int64, word []byte, prefix bool) []int64 {
 	x.words.AscendGreaterOrEqual(&posting{word: word}, func(p *posting) bool {
 		matches := x.tokenizer.matches(p.word, word, prefix)

@@ -31,7 +31,7 @@ func NewNaturalQuery(s *Tokenizer, question ...[]byte) *NaturalQuery {
 	return n
 }
 
-// eachWord calls do for each distinct word, in collation order.
+// eachWord calls the callback `do` for each distinct word, in collation order.
 func (n *NaturalQuery) eachWord(texts [][]byte, do func(word []byte, times int)) {
 	words := n.collected[:0]
 	for _, text := range texts {

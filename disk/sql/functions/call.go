@@ -111,7 +111,7 @@ func (c *Call) Eval(ctx *eval.Context) values.Value {
 func (c *Call) PassesArgument() bool { return c.flags&flagPassesArgument != 0 }
 
 // SetName names a CAST in the select list, for warnings. A DATE gets no name, since it would then be converted to a
-// TIME as a column is.
+// TIME in the same way as a column.
 func (c *Call) SetName(name string) {
 	if c.name == "cast" && c.typ.Column != disk.TypeDate {
 		c.typ.Name = name
@@ -195,7 +195,7 @@ func connectionDerivation(s *eval.Session) eval.Derivation {
 	return eval.Derivation{Info: info, Coercibility: values.CoercibilityCoercible, ASCII: true}
 }
 
-// nonASCIIDerivation is connectionDerivation for strings that MySQL does not mark as ASCII, although they are.
+// nonASCIIDerivation is connectionDerivation for ASCII strings that MySQL does not mark as ASCII.
 func nonASCIIDerivation(s *eval.Session) eval.Derivation {
 	won := connectionDerivation(s)
 	won.ASCII = false
@@ -224,7 +224,7 @@ func returnsInt(length int) func(*Call, *eval.Session) error {
 	}
 }
 
-// returnsNullableInt is like returnsInt for a result that may be NULL even if no argument is.
+// returnsNullableInt is like returnsInt for a result that may be NULL even if no argument is NULL.
 func returnsNullableInt(length int) func(*Call, *eval.Session) error {
 	return func(c *Call, _ *eval.Session) error {
 		c.typ.Length, c.typ.Nullable = uint32(length), true

@@ -185,7 +185,8 @@ func prepareNullIf(c *Call, s *eval.Session) error {
 	return err
 }
 
-// isBigintColumn reports whether an operand is a BIGINT column, to whose type a compared constant is converted.
+// isBigintColumn reports whether an operand is a BIGINT column. A constant compared with such a column is converted to
+// the column's type.
 func isBigintColumn(e eval.Expression) bool {
 	c, ok := e.(*eval.Column)
 	return ok && c.Definition.Type == disk.TypeLongLong

@@ -234,7 +234,8 @@ func namesOf(ctx *eval.Context) *locale.Names {
 	return names
 }
 
-// nameResult converts a UTF-8 day or month name to the result's character set. It acts as n in numeric context.
+// nameResult converts a UTF-8 day or month name to the result's character set. The result has the value n in numeric
+// context.
 func (c *Call) nameResult(ctx *eval.Context, name string, n int) values.Value {
 	return values.OfEnum(ctx.ConvertCharset([]byte(name), utf8General, c.typ.Collation), uint64(n))
 }

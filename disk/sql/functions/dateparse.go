@@ -28,7 +28,7 @@ func (p *dateParser) skipSpace() {
 	}
 }
 
-// parseNumber reads a number of up to width characters, of which the first may be a plus sign.
+// parseNumber reads a number of up to `width` characters, of which the first may be a plus sign.
 func (p *dateParser) parseNumber(width int) (n, digits int, ok bool) {
 	if len(p.text) > 0 && p.text[0] == '+' {
 		digits++

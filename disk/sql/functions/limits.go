@@ -16,11 +16,11 @@ const (
 	resultPackets = 4
 	resultMin     = 32 << 20
 
-	// convertExpansion is the memory that converting one byte to another character set takes.
+	// convertExpansion is the memory needed to convert one byte to another character set.
 	convertExpansion = 6
 
 	// searchStepsMax limits the failed character comparisons of one call, on top of a few per character of its text.
-	// Only repetitive texts come near it.
+	// Only repetitive texts come near the limit.
 	searchStepsMax = 100_000_000
 )
 

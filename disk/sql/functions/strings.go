@@ -205,7 +205,7 @@ func constantInt(s *eval.Session, e eval.Expression) (n int, ok bool) {
 	return int(max(min(v.Int(), 1<<31-1), -1<<31)), true
 }
 
-// evalCount evaluates a position or a count. An unsigned one beyond BIGINT does not become negative.
+// evalCount evaluates a position or a count. An unsigned value beyond BIGINT does not become negative.
 func (c *Call) evalCount(ctx *eval.Context, i int) (int64, bool) {
 	n, unsigned, ok := ctx.EvalInteger(c.Args[i])
 	if unsigned {

@@ -168,7 +168,7 @@ func hasPrefix(m *eval.Matcher, text, what []byte) (yes bool, compared int) {
 			return false, compared
 		}
 		a, b := m.Next(text), m.Next(what)
-		if !m.Equal(a, b) { // but one character may equal two, as ß does ss
+		if !m.Equal(a, b) { // but one character may equal two, as ß equals ss
 			return len(a) != len(b) && m.Info.CharMin == 1 && (len(window) == 0 || utf8.RuneStart(window[0])) && m.Equal(whole, sought), compared
 		}
 		text, what = text[len(a):], what[len(b):]
@@ -198,7 +198,7 @@ func findInSet(c *Call, ctx *eval.Context) values.Value {
 	for n := int64(1); ; n++ {
 		member, rest, more := values.CutAtComma(set, info.ID)
 		if countTrailingSpaces(member) == blanks && compare(member, what) == 0 {
-			if column, ok := c.Args[1].(*eval.Column); ok && column.Type().Column == disk.TypeSet && eval.IsInvariant(c.Args[0]) { // the position in its definition
+			if column, ok := c.Args[1].(*eval.Column); ok && column.Type().Column == disk.TypeSet && eval.IsInvariant(c.Args[0]) { // the member's position in the SET's definition
 				n = int64(slices.IndexFunc(column.Type().Values, func(m []byte) bool { return bytes.Equal(m, member) })) + 1
 			}
 			return values.OfInt(n)

@@ -105,7 +105,7 @@ func (c *Call) mergeUnionStrings(types []*values.Type) {
 	switch {
 	case c.typ.Collation == collation.Binary && c.typ.Coercibility == values.CoercibilityNumeric: // BIT merged with numbers becomes a binary string
 		c.typ.Coercibility = values.CoercibilityImplicit
-	case numbers: // they keep numeric coercibility for the next member
+	case numbers: // numbers keep numeric coercibility for the next member
 		c.typ.Coercibility = values.CoercibilityNumeric
 	}
 	if members && !fixed && c.typ.Column == disk.TypeString {

@@ -18,7 +18,7 @@ var xmlFunctions = []builtin{
 	{"updatexml", 3, 3, prepareXML, updateXML, 0},
 }
 
-// An xmlQuery is what EXTRACTVALUE and UPDATEXML have compiled.
+// An xmlQuery is the compiled XPath argument of EXTRACTVALUE or UPDATEXML.
 type xmlQuery struct {
 	*xpath.Query
 	compare func(a, b string) int

@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk"
 )
 
-// InnoDB is what INNODB_TRX, the lock tables and SHOW ENGINE INNODB STATUS show. The text and the tables have the forms of
-// MySQL 5.5, which monitoring tools parse. A transaction's ID is that of its connection.
+// InnoDB holds the data for INNODB_TRX, the lock tables and SHOW ENGINE INNODB STATUS. The text and the tables have the
+// forms of MySQL 5.5, which monitoring tools parse. A transaction's ID is that of its connection.
 type InnoDB struct {
 	Processes    []Process
 	Transactions []Transaction

@@ -23,7 +23,8 @@ type Server interface {
 	Table(schema, name string) (*planner.Source, error)
 	// WarnInvalidView warns that a view without a Table cannot be read, and returns the message.
 	WarnInvalidView(view *planner.Source) string
-	// TemporaryTable returns a temporary table, or nil. Only SHOW sees it, and it hides other tables of its name.
+	// TemporaryTable returns a temporary table, or nil. Only SHOW sees such a table, which hides other tables with the
+	// same name.
 	TemporaryTable(schema, name string) *planner.Source
 	// Variables and Status call the callback for every name and value.
 	Variables(global bool, each func(name, value string))
@@ -144,7 +145,8 @@ func (r *generatedTable) fill(q Lookup) (Rows, error) {
 	return w.rows, err
 }
 
-// A filler generates the rows of one table. schema and name restrict it to one database and table; empty means all.
+// A filler generates the rows of one table. The fields `schema` and `name` restrict it to one database and table; empty
+// means all.
 type filler struct {
 	server       Server
 	table        *disk.Table

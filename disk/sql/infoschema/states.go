@@ -2,7 +2,8 @@ package infoschema
 
 import "strings"
 
-// statementStates maps a statement's first word to the state that SHOW PROCESSLIST shows while it is not waiting.
+// statementStates maps a statement's first word to the state that SHOW PROCESSLIST shows while the statement is not
+// waiting.
 var statementStates = map[string]string{"select": "Sending data", "insert": "update", "replace": "update", "update": "Updating", "delete": "updating"}
 
 // ProcessState returns the SHOW PROCESSLIST state of a running statement; it may be empty.

@@ -74,7 +74,7 @@ func New(server Server) (*Tables, error) {
 	return t, nil
 }
 
-// columnStatistics is a table of MySQL 8 that its mysqldump reads. It is always empty, and not listed.
+// columnStatistics is a MySQL 8 table that the mysqldump of MySQL 8 reads. It is always empty, and not listed.
 const columnStatistics = "CREATE TABLE COLUMN_STATISTICS (SCHEMA_NAME varchar(64) NOT NULL, TABLE_NAME varchar(64) NOT NULL," +
 	" COLUMN_NAME varchar(64) NOT NULL, HISTOGRAM json NOT NULL) ENGINE=MyISAM"
 
@@ -159,5 +159,5 @@ func (t *Tables) WithServer(server Server) *Tables {
 	return &Tables{server: server, tables: t.tables, names: t.names, laterColumns: t.laterColumns}
 }
 
-// A VersionReporter is a Server that may present itself as a MySQL after 5.5.
+// A VersionReporter is a Server that may present itself as a MySQL version later than 5.5.
 type VersionReporter interface{ ReportsLaterVersion() bool }

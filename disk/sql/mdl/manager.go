@@ -226,7 +226,7 @@ func (l *Manager) WaitForHolders(h *Owner, table string, mode Mode) error {
 	return nil
 }
 
-// grant gives an owner a ticket, or raises the mode of the one that it has.
+// grant gives an owner a ticket, or raises the mode of the owner's existing ticket.
 func (l *Manager) grant(h *Owner, table string, mode Mode) {
 	if isStrong(table, mode) && !isStrong(table, l.heldMode(h, table)) {
 		l.strongCount(table).Add(1)
@@ -288,7 +288,8 @@ func (l *Manager) MarkLockTables(h *Owner) error {
 	return l.Acquire(h, key, SharedRead, &h.TransactionLocks)
 }
 
-// WaitForLockedTables waits for the other sessions that are under LOCK TABLES now, but not for later ones.
+// WaitForLockedTables waits for the other sessions that are under LOCK TABLES now, but not for sessions that run LOCK
+// TABLES later.
 func (l *Manager) WaitForLockedTables(h *Owner) error {
 	l.mu.Lock()
 	l.lockTablesEpoch++

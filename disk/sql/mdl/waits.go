@@ -1,7 +1,7 @@
 package mdl
 
 // Blockers returns the owners that keep h waiting: those with a conflicting lock, or else those whose exclusive
-// request is queued before it.
+// request is queued before the request of h.
 func (l *Manager) Blockers(h *Owner) (blockers []*Owner) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

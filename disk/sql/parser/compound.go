@@ -266,7 +266,7 @@ func (p *parser) parseFetch() ast.Statement {
 	return f
 }
 
-// signalItems are what SIGNAL may set.
+// signalItems are the condition items that SIGNAL may set.
 const signalItems = "class_origin|subclass_origin|constraint_catalog|constraint_schema|constraint_name|catalog_name|schema_name|" +
 	"table_name|column_name|cursor_name|message_text|mysql_errno"
 

@@ -35,8 +35,8 @@ var tableFollowSet = []lexer.Kind{
 	lexer.Right, lexer.On, lexer.Using, lexer.With,
 }
 
-// checkDerivedAlias rejects a derived table without an alias. It may lack one only inside parentheses that have an
-// alias themselves.
+// checkDerivedAlias rejects a derived table without an alias. The alias may be omitted only inside parentheses that
+// have their own alias.
 func (p *parser) checkDerivedAlias(t ast.TableRef) {
 	d, ok := t.(*ast.DerivedTable)
 	if !ok || d.Alias != "" {
@@ -91,7 +91,7 @@ func (p *parser) parseInnerJoin(j *ast.Join) {
 	}
 	p.Expect(lexer.Join)
 	j.Right = p.parseTableFactor()
-	for p.Is(lexer.Natural) { // binds tighter here, as in the server's grammar
+	for p.Is(lexer.Natural) { // NATURAL JOIN binds tighter here, as in MySQL's grammar
 		inner := &ast.Join{Left: j.Right}
 		p.parseNaturalJoin(inner)
 		j.Right = inner
@@ -177,7 +177,7 @@ func (p *parser) parseTableFactor() ast.TableRef {
 	return t
 }
 
-// parseTableAlias reads [AS] name; "": none.
+// parseTableAlias reads [AS] name. It returns "" if there is no alias.
 func (p *parser) parseTableAlias() string {
 	if p.AcceptOne(lexer.As, '=') == 0 && !lexer.IsIdentifier(p.Tok.Kind) {
 		return ""

@@ -42,7 +42,7 @@ const (
 )
 
 // Normalize replaces the literals of a SELECT, INSERT, UPDATE or DELETE with placeholders. It appends the result, which
-// is the key of the plan cache, to `shape`. It appends the literals, which point into text, to `taken`. Normalize
+// is the key of the plan cache, to `shape`. It appends the literals, which point into `text`, to `taken`. Normalize
 // returns false if the statement cannot be normalized. BEGIN and COMMIT normalize to themselves.
 func Normalize(text, shape []byte, taken []values.Value) ([]byte, []values.Value, bool) {
 	text = bytes.TrimRight(text, " \t\r\n")

@@ -96,7 +96,7 @@ func (p *parser) parseParenthesis() ast.Expr {
 	return row
 }
 
-// parseODBCEscape reads {d '2001-01-01'} and the like of ODBC.
+// parseODBCEscape reads an ODBC escape such as {d '2001-01-01'}.
 func (p *parser) parseODBCEscape() ast.Expr {
 	p.Next()
 	escape := lexer.Lower(p.ParseIdentifier())

@@ -36,7 +36,7 @@ type Options struct {
 
 // Parse parses one statement and returns its AST. The result `rest` is the input after its semicolon, if any. Input
 // that is only whitespace yields errno.EmptyQuery, whereas a comment alone is a statement. Strings in the AST may point
-// into text.
+// into `text`.
 func Parse(text []byte, o *Options) (s ast.Statement, rest []byte, err error) {
 	text = bytes.TrimRight(bytes.TrimLeft(text, lexer.Whitespace), lexer.Whitespace+";") // MySQL also trims before it counts lines
 	p := newParser(text, o)

@@ -83,7 +83,7 @@ func (p *parser) parseUnions(q *ast.Query) {
 	attachOrderLimit(q)
 }
 
-// checkUnionMember rejects clauses that a SELECT before UNION may not have.
+// checkUnionMember rejects clauses that are not allowed in a SELECT before UNION.
 func (p *parser) checkUnionMember(q *ast.Query) {
 	s := q.Selects[len(q.Selects)-1]
 	switch {

@@ -6,7 +6,7 @@ import (
 )
 
 // parseTablespace parses CREATE, ALTER and DROP for TABLESPACE and LOGFILE GROUP. No supported engine has them, but
-// MySQL parses the statement before it reports that.
+// MySQL parses the statement before it reports the lack of support.
 func (p *parser) parseTablespace(action ast.Verb) ast.Statement {
 	t := &ast.Tablespace{Action: action, Logs: p.ExpectPhrase("tablespace|logfile group") != "tablespace"}
 	t.Name = p.ParseIdentifier()

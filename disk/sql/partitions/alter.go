@@ -56,7 +56,7 @@ func Alter(d *Definition, c *ast.AlterSpec) (made *Definition, lost []int, err e
 	return &changed, nil, changed.reorganize(c)
 }
 
-// findPartitions returns the numbers of the named partitions, or of all if names is empty.
+// findPartitions returns the numbers of the named partitions, or of all partitions if `names` is empty.
 func (d *Definition) findPartitions(names []string, what string) (found []int, err error) {
 	for i, name := range d.Names() {
 		if len(names) == 0 || slices.ContainsFunc(names, func(wanted string) bool { return strings.EqualFold(name, wanted) }) {

@@ -183,7 +183,7 @@ func (d *Definition) formatMethod(p *ast.Partitioning, function string) string {
 	return text + "(" + strings.Join(names, ",") + ")"
 }
 
-// writeTail writes a partition's options, or its subpartitions with theirs.
+// writeTail writes a partition's options, or its subpartitions with their options.
 func (d *Definition) writeTail(b *strings.Builder, p *ast.Partition) {
 	if len(p.Sub) == 0 {
 		d.writeOptions(b, &p.Options)
@@ -315,8 +315,8 @@ func (d *Definition) dependsOnSession(t *disk.Table) bool {
 }
 
 // nodeDependsOnSession reports whether a node of a partitioning expression depends on the current time, the time zone
-// or the date formats that a session accepts. To be independent, a temporal function must take a column that has the
-// parts that the function reads. Only UNIX_TIMESTAMP may take a TIMESTAMP.
+// or the date formats that a session accepts. To be independent, a temporal function must take a column, and read only
+// date or time parts present in that column. Only UNIX_TIMESTAMP may take a TIMESTAMP.
 func nodeDependsOnSession(e ast.Expr, t *disk.Table) bool {
 	takes := func(operand ast.Expr, types ...disk.Type) bool {
 		c, ok := operand.(*ast.Column)

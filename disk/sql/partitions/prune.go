@@ -24,7 +24,7 @@ type pruner struct {
 // oldKeyHash matches a definition that asks for the KEY function of MySQL 5.1.
 var oldKeyHash = regexp.MustCompile(`(?i)ALGORITHM\s*=\s*1\b`)
 
-// newKeyHashVersion is the first release of MySQL whose KEY function is the Router's.
+// newKeyHashVersion is the first release of MySQL that has the same KEY function as the Router.
 const newKeyHashVersion = 50503
 
 // newPruner returns a table's pruner. It returns nil if existing rows may be in different partitions from those that
@@ -197,7 +197,7 @@ func (p *pruner) markEachValue(ctx *eval.Context, s *scheme, b *box, found []boo
 		return false
 	}
 	low, high := p.valueOf(b.column, b.low[0]), p.valueOf(b.column, b.high[0])
-	span := high.Uint() - low.Uint() // also right for signed values
+	span := high.Uint() - low.Uint() // also correct for signed values
 	if span >= enumeratedMax {
 		return false
 	}

@@ -58,7 +58,7 @@ type bound struct {
 	isMaxValue []bool         // MAXVALUE
 }
 
-// NewRouter compiles a definition for a table whose rows have the given form. Expressions are evaluated in session.
+// NewRouter compiles a definition for a table whose rows have the given form. Expressions are evaluated in `session`.
 func NewRouter(d *Definition, t *disk.Table, form disk.Form, session *eval.Session) (*Router, error) {
 	p := &Router{table: t, form: form, session: session, planner: &planner.Planner{Session: session, NewSubquery: executor.NewSubquery}}
 	var err error
@@ -263,7 +263,7 @@ func (p *Router) Locate(row [][]byte) (int, error) {
 	return part*p.sub.parts + sub, err
 }
 
-// setRow makes a row the one that the partitioning functions read.
+// setRow sets the row that the partitioning functions read.
 func (p *Router) setRow(ctx *eval.Context, row [][]byte) {
 	ctx.Rows[p.target.Table.Number] = &disk.Row{Form: p.form, Values: row}
 }

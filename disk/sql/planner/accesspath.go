@@ -35,7 +35,7 @@ func (a *AccessPath) Restricted() bool {
 	return len(a.Equal) > 0 || a.Range != nil || a.IndexMerge != nil || a.Search != nil
 }
 
-// dependencies returns the tables whose rows the bounds read.
+// dependencies returns the tables that the path's bounds depend on.
 func (a *AccessPath) dependencies() (tables TableSet) {
 	add := func(c *keyrange.Condition) {
 		if c.Value != nil && !expressions.IsPlainConstant(c.Value) {
@@ -121,7 +121,7 @@ func (r *relation) appendSubqueryPaths(paths []AccessPath, x keyExtractor) []Acc
 			paths = append(paths, a)
 		}
 	}
-	perRow := r.subqueryCost(TableSet{}.Complement()) // the other paths also evaluate the subquery for the rows that it rejects
+	perRow := r.subqueryCost(TableSet{}.Complement()) // the other paths also evaluate the subquery for the rows that the subquery rejects
 	for i := range paths {
 		paths[i].cost += paths[i].Rows * perRow * otherSelectivity
 	}
@@ -166,7 +166,7 @@ func (t *Table) rowCost(index int) (cost float64) {
 	return cost + indexRowCost + fetchRowCost
 }
 
-// appendIndexPaths appends a path for each index whose first part the conditions restrict.
+// appendIndexPaths appends a path for each index whose first part is restricted by the conditions.
 func (t *Table) appendIndexPaths(paths []AccessPath, conditions []keyrange.Condition) []AccessPath {
 	from := len(paths)
 	for i := range t.Table.Indexes {

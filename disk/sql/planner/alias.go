@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// resolveOuterAlias resolves a name in a subquery of the select list to an earlier item of that list. It returns nil
-// if no item has the name.
+// resolveOuterAlias resolves a name inside a select-list subquery by searching the earlier items of that select list.
+// It returns nil if no item has the name.
 func (s *scope) resolveOuterAlias(c *ast.Column) (eval.Expression, error) {
 	name := c.Name
 	at := slices.IndexFunc(s.sel.Items, func(i Item) bool { return strings.EqualFold(i.Name, name) })
@@ -51,7 +51,7 @@ func (s *scope) noteItemReference(c *ast.Column, item int) {
 	}
 }
 
-// NameViewColumns gives the items of a planned view definition the names of the view's column list, and makes the
+// NameViewColumns renames the items of a planned view definition according to the view's column list, and makes the
 // references to these items use the new names.
 func (p *Planner) NameViewColumns(q *ast.Query, names []string) {
 	items := q.Selects[0].Items

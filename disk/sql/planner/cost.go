@@ -53,7 +53,7 @@ func sortCost(rows, top float64) float64 {
 	return rows * (sortRowCost + compareCost*math.Log2(max(rows, 1)))
 }
 
-// subqueryCost returns what the subqueries of a condition cost for one row.
+// subqueryCost returns the per-row cost of a condition's subqueries.
 func subqueryCost(e eval.Expression) (cost float64) {
 	eval.Walk(e, func(e eval.Expression) bool {
 		if sub, ok := e.(*expressions.SubqueryExpr); ok {

@@ -10,8 +10,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/eval"
 )
 
-// MySQL 5.5 executes the subqueries in FROM before it analyzes the outer statement. Their row counts determine its
-// plan, and their warnings come first.
+// MySQL 5.5 executes the subqueries in FROM before it analyzes the outer statement. Their row counts determine the
+// outer statement's plan, and their warnings come first.
 
 // MaterializeDerived executes the derived tables of the given statement parts before the statement is planned.
 func (p *Planner) MaterializeDerived(parts *ast.Query) error {
@@ -33,7 +33,7 @@ func (p *Planner) checkTablesExist(named []*ast.TableName) error {
 	return nil
 }
 
-// CheckTables verifies that all tables that a statement reads exist. MySQL 5.5 reports a missing table before a
+// CheckTables verifies the existence of every table that a statement reads. MySQL 5.5 reports a missing table before a
 // missing column.
 func (p *Planner) CheckTables(statement ast.Statement) error {
 	var named []*ast.TableName
@@ -56,7 +56,7 @@ func (p *Planner) materializeAll(q *ast.Query) error {
 	declare := p.declaredVariables()
 	for _, d := range all {
 		before := p.Session.LastRowNumber
-		p.Session.LastRowNumber = 0 // 5.5 resolves all of them before it runs the first
+		p.Session.LastRowNumber = 0 // 5.5 resolves all derived tables before it runs the first
 		restore := declare()
 		t, err := p.planDerivedTable(d.Query)
 		restore()

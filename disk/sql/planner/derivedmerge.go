@@ -57,7 +57,7 @@ func (p *Planner) allowMerges(q *ast.Query) {
 }
 
 // mixesColumnsAndAggregates reports whether a SELECT without GROUP BY selects both columns and aggregates. If no row
-// matches, those columns must be NULL, but a merged constant or IFNULL would not be.
+// matches, those columns must be NULL, but a merged constant or IFNULL would not become NULL.
 func mixesColumnsAndAggregates(s *ast.Select) bool {
 	columns, aggregates := false, false
 	for i := range s.Items {

@@ -188,7 +188,7 @@ func (p *Planner) planModify(from ast.TableRef, where ast.Expr, sets []ast.Set, 
 	}
 	sel.Tables, sel.namedTables = s.baseTables, s.tables
 	for _, t := range s.baseTables {
-		t.Lock, t.scansRows = disk.LockShared, !several // LIMIT must find the rows that it finds in MySQL
+		t.Lock, t.scansRows = disk.LockShared, !several // LIMIT must find the same rows as in MySQL
 		for i := range t.Used {
 			t.Used[i] = true
 		}
@@ -294,7 +294,7 @@ func (c *ModifyPlan) SingleDeleteTarget() (*Table, error) {
 	return c.Select.namedTables[0].deleteBaseTable()
 }
 
-// deleteBaseTable returns the base table that loses rows when they are deleted from t, which may be a view.
+// deleteBaseTable returns the base table that a DELETE from t affects. t may be a view.
 func (t *Table) deleteBaseTable() (base *Table, err error) {
 	if t.mergedView == nil {
 		base = t

@@ -2,7 +2,7 @@
 // cost-based optimizer.
 //
 // Package sql gives a Planner the AST of one statement and a Catalog of tables. Package executor
-// runs the tree of Operators that it returns. A plan gives the results, effects and errors of
+// runs the tree of Operators that the Planner returns. A plan gives the results, effects and errors of
 // MySQL 5.5, but is chosen by the costs of our executor. With panda_optimizer=OFF tables are
 // scanned and joined as written; tests use that as an oracle.
 //

@@ -94,7 +94,7 @@ func (p *Planner) estimationContext() *eval.Context {
 	return p.estimation
 }
 
-// selectivity estimates the fraction of a table's rows that satisfy conditions on it alone.
+// selectivity estimates the fraction of a table's rows that satisfy conditions on that table alone.
 func (t *Table) selectivity(conditions []*predicate) float64 {
 	fraction := 1.0
 	var sampled []eval.Expression
@@ -118,7 +118,7 @@ func (t *Table) selectivity(conditions []*predicate) float64 {
 		}
 		ctx.Release(mark)
 	}
-	if matches == 0 { // fewer than the sample can show
+	if matches == 0 { // fewer rows match than the sample can show
 		guess := 1.0
 		for _, e := range sampled {
 			guess *= t.guessSelectivity(e)

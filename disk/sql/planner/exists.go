@@ -69,7 +69,7 @@ func (p *Planner) planColumnValues(of *Select, column *eval.Column) eval.Subquer
 	return p.NewSubquery(q)
 }
 
-// keysCost returns what it costs to run a subquery for its values, unless the statement needs all of them anyway.
+// keysCost returns the cost of running a subquery for its values, unless the statement needs all those values anyway.
 func (q *Query) keysCost() float64 {
 	if q.Probe == nil && !q.onlyForKeys {
 		return 0

@@ -534,7 +534,7 @@ func (s *scope) rewriteAutoIsNull(made eval.Expression, e *ast.Is) (eval.Express
 	return expressions.CompileCondition(&ast.Binary{Op: ast.OpEqual, X: e.X, Y: last}, s, false)
 }
 
-// planViewAsDerived plans a view that cannot be merged as a derived table.
+// planViewAsDerived plans a view as a derived table, when the view cannot be merged.
 func (p *Planner) planViewAsDerived(source *Source, alias string) (t *Table, err error) {
 	var q *Query
 	err = p.insideView(source, func() error {

@@ -113,7 +113,8 @@ func (r *relation) appendSearch(paths []AccessPath) []AccessPath {
 	return paths
 }
 
-// needsRelevance reports whether a condition that searchOf accepts is false for a relevance of 0.
+// needsRelevance reports whether a condition is false for a relevance of 0. The condition must be one that searchOf
+// accepts.
 func (p *Planner) needsRelevance(e eval.Expression) bool {
 	switch e := e.(type) {
 	case *expressions.TruthTest:

@@ -71,7 +71,7 @@ func (s *scope) resolveInHaving(c *ast.Column) (eval.Expression, error) {
 }
 
 // inStoredView reports whether the SELECT belongs to an existing view. Its HAVING may read columns that are neither
-// selected nor grouped, because earlier releases let CREATE VIEW store them.
+// selected nor grouped, because earlier releases let CREATE VIEW store such references.
 func (s *scope) inStoredView() bool { return s.planner.viewDepth > 0 }
 
 // isGroupKey reports whether GROUP BY has a column.

@@ -160,7 +160,7 @@ func (t *Table) shortestCoveringIndex() int {
 	switch {
 	case primary < 0 || best >= 0 && len(t.Table.Indexes[best].Parts) < len(t.Table.Columns): // otherwise the table is no larger than the index
 		return best
-	case len(t.Table.Partitions) > 0: // its storage order is not that of the primary key
+	case len(t.Table.Partitions) > 0: // a partitioned table is not stored in primary key order
 		return primary
 	}
 	return -1

@@ -23,7 +23,7 @@ const nestedSearchesMax = 20000
 type joinPlan struct {
 	steps      []joinStep
 	constCount int  // leading steps that find at most one row
-	stopsEarly bool // a LIMIT may end it
+	stopsEarly bool // a LIMIT may end the join
 	rows, cost float64
 }
 
@@ -95,7 +95,8 @@ func (n *joinNest) newSearch(outside TableSet, runs float64, straight bool) *joi
 	return s
 }
 
-// size orders the elements for the search, which prefers earlier ones among equally cheap orders.
+// The method `size` gives the sort key of the elements. Among equally cheap join orders, the search prefers elements
+// that sort earlier.
 func (e *joinElement) size(fixed TableSet) float64 {
 	if e.table == nil {
 		return e.outerJoined.elements[0].size(fixed)

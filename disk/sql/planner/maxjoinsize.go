@@ -13,8 +13,8 @@ const (
 	virtualReads, virtualRows = 10, 2 // assumed for a table that is generated when it is read
 )
 
-// checkMaxJoinSize rejects a query whose cost exceeds max_join_size. Like MySQL it counts reads, and each evaluated
-// row as a fraction of a read.
+// checkMaxJoinSize rejects a query whose cost exceeds max_join_size. Like MySQL it measures the cost in reads, and
+// counts each evaluated row as a fraction of a read.
 func (s *Select) checkMaxJoinSize(most float64) error {
 	if most == 0 || s.join == nil {
 		return nil

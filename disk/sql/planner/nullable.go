@@ -13,7 +13,7 @@ import (
 // treating such a value as NOT NULL would give wrong results.
 
 // markOuterJoined records that tables are on the inner side of an outer join, where all their columns can be NULL.
-// Expressions that were compiled before are evaluated inside that side, and keep their types.
+// Expressions that were compiled earlier are evaluated inside that side, and keep their types.
 func markOuterJoined(tables []*Table) {
 	for _, t := range tables {
 		if v := t.mergedView; v != nil && !t.OuterJoined {

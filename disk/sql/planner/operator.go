@@ -53,8 +53,8 @@ type Scan struct {
 
 func (*Scan) Inputs() []Operator { return nil }
 
-// A LooseScan makes a Scan skip through its index. Of each group of entries it returns only the first or the last row
-// that satisfies the filter, or both.
+// A LooseScan makes a Scan skip through its index. From each group of entries it returns only the first row that
+// satisfies the filter, the last such row, or both.
 type LooseScan struct {
 	Parts       int // the leading key parts that form a group
 	First, Last bool
@@ -74,7 +74,7 @@ type Filter struct {
 type NestedLoop struct {
 	estimate
 	Outer, Inner Operator
-	// NullTables makes it a left outer join. These tables are NULL-complemented if Inner has no row.
+	// NullTables, if set, makes the join a left outer join. These tables are NULL-complemented if Inner has no row.
 	NullTables []*Table
 }
 
@@ -105,7 +105,7 @@ type HashLookup struct {
 
 func (h *HashLookup) Inputs() []Operator { return []Operator{h.Build} }
 
-// A HashKey is an equality between a value of the built table and one of the outer rows.
+// A HashKey is an equality between a value from the build side and a value from the outer rows.
 type HashKey struct {
 	Build, Probe eval.Expression
 	Hasher       eval.Hasher

@@ -18,13 +18,13 @@ type orderSearch struct {
 	sel        *Select
 	keys       []SortKey // the order that is useful, without the keys that are constant
 	anyOrder   bool      // any row order satisfies the query
-	sorts      bool      // rows in the order of keys need no further sort
+	sorts      bool      // rows in the order of `keys` need no further sort
 	top        float64   // rows or groups that LIMIT needs; 0: all
 	total      float64   // joined rows of one run; 0: not computed yet
 	unlimited  *joinPlan // the best plan for all rows in any order
 	chosen     *joinPlan
 	chosenCost float64
-	ordered    bool // the chosen plan returns rows in the order of keys
+	ordered    bool // the chosen plan returns rows in the order of `keys`
 }
 
 // planOrder replaces the SELECT's join by a cheaper one for its GROUP BY, DISTINCT, ORDER BY and LIMIT.
@@ -244,7 +244,7 @@ func (o *orderSearch) tryPath(step joinStep, a *AccessPath, ordered, mayReadAll 
 	if a.IndexMerge != nil && len(o.keys) > 0 {
 		read = a.Rows
 	}
-	filter := max(step.cost/o.runs-step.access.cost, 0) * share // the cost of its subqueries
+	filter := max(step.cost/o.runs-step.access.cost, 0) * share // the cost of the step's subqueries
 	step.method, step.access = nestedLoop, a
 	step.fanout, step.cost = max(min(step.fanout, a.Rows)*share, 1), o.runs*(a.cost-(a.Rows-read)*perRow+filter)
 	o.consider(&step, ordered, 0)
@@ -303,7 +303,7 @@ func (o *orderSearch) keyColumns(e *joinElement) (columns []int, descending bool
 	return columns, descending
 }
 
-// providesOrder reports whether a path returns rows ordered by columns.
+// providesOrder reports whether a path returns rows ordered by the given columns.
 func (s *joinSearch) providesOrder(t *Table, a *AccessPath, columns []int, descending bool) bool {
 	return (!descending || t.canScanReverse()) && t.indexProvidesOrder(a.Index, len(a.Equal), columns)
 }
@@ -355,13 +355,13 @@ func (s *Select) distinctKeys() (keys []SortKey) {
 	return keys
 }
 
-// estimateGroups estimates how many different values keys have in a number of rows.
+// estimateGroups estimates the number of distinct values of `keys` in a given number of rows.
 func (s *Select) estimateGroups(keys []SortKey, rows float64) float64 {
 	if len(keys) == 0 || len(s.Tables) == 0 {
 		return 1
 	}
 	p, groups := s.Tables[0].planner, 1.0
-	if !s.nested && !p.Analyze && s.Limit == nil { // no decision depends on it
+	if !s.nested && !p.Analyze && s.Limit == nil { // no decision depends on the estimate
 		return rows
 	}
 	for _, k := range keys {

@@ -43,7 +43,7 @@ type View struct {
 	Definition *frm.View
 }
 
-// A Catalog finds tables and views. An empty schema is the current one.
+// A Catalog finds tables and views. An empty schema name means the current database.
 type Catalog interface {
 	// OpenTable finds a table or view that a statement refers to by the given alias. The alias is empty if the reference
 	// is inside a view.

@@ -29,7 +29,7 @@ type Planner struct {
 	Analyze      bool             // the plan runs under EXPLAIN ANALYZE, which shows all estimates
 	QualifyNames bool             // rewrite names in the AST to their full form, for a view definition
 	// KeepsFractions makes time functions keep fractional seconds, as in MySQL 5.7. The planner sets it when it meets a
-	// table with such a column, which MySQL 5.5 cannot have.
+	// table with a fractional-seconds column, which MySQL 5.5 cannot have.
 	KeepsFractions bool
 	MaxJoinSize    float64 // max_join_size; 0 means no limit
 	// LocksExclusively selects tables whose rows are read as by FOR UPDATE. It may be nil.
@@ -59,7 +59,7 @@ type Planner struct {
 	mergeable                  map[*ast.DerivedTable]bool        // see allowMerges
 	derivedColumns             map[eval.Expression]derivedColumn // the columns of merged derived tables
 	viewDepth                  int                               // nesting depth of the view being planned
-	viewDefiner                string                            // CURRENT_USER() inside that view; "" for the session's
+	viewDefiner                string                            // CURRENT_USER() inside that view; "" means the session's user
 	targetView                 *Source                           // the view that the statement names as its target
 	checks                     []ViewCheck
 	itemReferences             []itemReference

@@ -38,7 +38,7 @@ func derivedPredicate(e eval.Expression) *predicate {
 	return newPredicate(e, reads)
 }
 
-// analyze turns the conjuncts of a nest and of those inside it into predicates, and adds the predicates that they
+// analyze turns the conjuncts of a nest and of its inner nests into predicates, and adds the predicates that they
 // imply.
 func (n *joinNest) analyze(p *Planner) {
 	n.planner, n.predicates, n.lastPlan = p, nil, nil // start over, because a merged derived table has already been analyzed on its own
@@ -130,7 +130,7 @@ func sameColumnComparison(a, b eval.Expression) bool {
 		(sameColumn(y.X, left) && sameColumn(y.Y, right) || x.Op == ast.OpEqual && sameColumn(y.X, right) && sameColumn(y.Y, left))
 }
 
-// filterOn returns a condition on one table that e implies, or nil. It takes only comparisons of columns with
+// filterOn returns a single-table condition that e implies, or nil. It takes only comparisons of columns with
 // constants, which cannot fail on rows that e would not have seen.
 func filterOn(t *Table, e eval.Expression) eval.Expression {
 	var parts []eval.Expression

@@ -116,7 +116,7 @@ func CheckInsertPrivileges(g PrivilegeChecker, source *Source, all []disk.Column
 	return nil
 }
 
-// CheckColumnPrivileges checks a privilege on the named columns of a table, or on all columns if names is empty. The
+// CheckColumnPrivileges checks a privilege on the named columns of a table, or on all columns if `names` is empty. The
 // Update privilege allows the statement to change an existing row.
 func CheckColumnPrivileges(g PrivilegeChecker, source *Source, all []disk.Column, names []*ast.Column, use Privilege) error {
 	if g == nil || use&^g.TablePrivileges(source) == 0 {

@@ -12,8 +12,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// A Probe is a second plan for the subquery of an IN predicate. It finds the rows that may equal the left operand
-// through an index.
+// A Probe is a second plan for the subquery of an IN predicate. It uses an index to find the rows that may equal the
+// left operand.
 type Probe struct {
 	Select *Select
 	Slots  []int // where in eval.Context.Aggregates the values of the left operand go

@@ -33,7 +33,7 @@ type scope struct {
 	clause               clause
 	tables               []*Table        // the tables that can be named here
 	baseTables           []*Table        // the tables that are read, with merged views expanded
-	visible              []visibleColumn // set if USING or NATURAL merges columns; nil means all columns of tables
+	visible              []visibleColumn // set if USING or NATURAL merges columns; nil means all columns of `tables`
 	pendingOn            []func() error  // run by compileOnClauses
 	items                []Item
 	viewOrder            []SortKey // ORDER BY of the views that were merged into it
@@ -168,7 +168,7 @@ func (s *scope) resolveLocal(c *ast.Column, from *scope, inAggregate bool) (eval
 	return nil, nil
 }
 
-// resolvedColumn returns the expression for the column that a search for c has found, or nil if t is nil.
+// resolvedColumn returns the expression for the column that c resolved to, or nil if t is nil.
 func (s *scope) resolvedColumn(c *ast.Column, t *Table, column int, err error) (eval.Expression, error) {
 	if t == nil || err != nil {
 		return nil, err
@@ -182,7 +182,7 @@ func (s *scope) resolvedColumn(c *ast.Column, t *Table, column int, err error) (
 	return s.columnRef(t, column), err
 }
 
-// Counting records whether an aggregate's arguments, which may name any column, are being compiled. It returns the
+// Counting records whether an aggregate's arguments are being compiled; they may name any column. Counting returns the
 // previous state.
 func (s *scope) Counting(on bool) (before bool) {
 	before, s.inAggregate = s.inAggregate, on

@@ -112,7 +112,7 @@ func (q *Query) planTempColumns() {
 }
 
 // sortsDistinctBits reports whether an item is a BIT column by which a DISTINCT is ordered. MySQL's temporary table
-// stores it as an integer, and the client receives that.
+// stores it as an integer, and the client receives the integer.
 func (s *Select) sortsDistinctBits(item int) bool {
 	c, ok := s.Items[item].Expr.(*eval.Column)
 	return ok && c.Definition.Type == disk.TypeBit && s.distinctAsGroupBy() &&
@@ -148,7 +148,7 @@ func (s *Select) distinctAsGroupBy() bool {
 	return s.Distinct && !s.Grouped && s.varyingTableCount() == 1 && (s.Limit == nil || len(s.Order) > 0)
 }
 
-// keysHaveIndexOrder reports whether an index of the first table orders the rows by keys. The result `whole` reports
+// keysHaveIndexOrder reports whether an index of the first table orders the rows by `keys`. The result `whole` reports
 // whether that order also satisfies ORDER BY.
 func (s *Select) keysHaveIndexOrder(keys []SortKey) (found, whole bool) {
 	if len(keys) == 0 {
@@ -175,7 +175,7 @@ func (s *Select) keysHaveIndexOrder(keys []SortKey) (found, whole bool) {
 	return s.orderingIndex(t, columns) >= 0, whole
 }
 
-// orderingIndex returns the index that MySQL 5.5 would read to order a table by columns, or -1.
+// orderingIndex returns the index that MySQL 5.5 would read to order a table by the given columns, or -1.
 func (s *Select) orderingIndex(t *Table, columns []int) int {
 	return slices.IndexFunc(t.Table.Indexes, func(x disk.Index) bool {
 		i := slices.IndexFunc(t.Table.Indexes, func(y disk.Index) bool { return y.Name == x.Name })
@@ -191,7 +191,7 @@ func (s *Select) limitBelowRowCount(t *Table) bool {
 	return s.limitRows() > 0 && s.limitRows() < t.estimatedRows()
 }
 
-// keyColumns returns the table's columns among keys, skipping constants. ok is false if a key is anything else.
+// keyColumns returns the table's columns among `keys`, skipping constants. ok is false if a key is anything else.
 func (t *Table) keyColumns(keys []SortKey) (columns []int, ok bool) {
 	for _, o := range keys {
 		if t.planner.isFixedValue(o.Expr) {
@@ -313,7 +313,7 @@ func (s *Select) hasOuterJoin() bool {
 	return slices.ContainsFunc(s.join.steps, func(step joinStep) bool { return step.table == nil })
 }
 
-// sortsAfterJoin reports whether rows can be sorted by keys only after all tables have been joined.
+// sortsAfterJoin reports whether rows can be sorted by `keys` only after all tables have been joined.
 func (s *Select) sortsAfterJoin(keys []SortKey) bool {
 	first, found := TableSet{}, false // single-row tables are read first
 	for _, step := range s.join.steps {
@@ -331,8 +331,8 @@ func (s *Select) sortsAfterJoin(keys []SortKey) bool {
 	})
 }
 
-// needsTempTableToSort reports whether MySQL 5.5 sorts a join with this step in a temporary table: it uses a join
-// buffer, or scans an outer-joined table.
+// needsTempTableToSort reports whether MySQL 5.5 needs a temporary table to sort a join that has this step. That is the
+// case if the step uses a join buffer, or scans an outer-joined table.
 func (step joinStep) needsTempTableToSort() bool {
 	return step.method == blockNestedLoop || step.table == nil && slices.ContainsFunc(step.inner.steps, func(inner joinStep) bool {
 		t := inner.table
@@ -345,7 +345,7 @@ func (s *Select) allItemsConst() bool {
 	return !slices.ContainsFunc(s.Items, func(i Item) bool { return !s.Tables[0].planner.isConstValue(i.Expr) })
 }
 
-// coversUniqueKey reports whether columns include a NOT NULL unique key of the only table.
+// coversUniqueKey reports whether the given columns include a NOT NULL unique key of the only table.
 func (s *Select) coversUniqueKey(columns []*eval.Column) bool {
 	if len(s.Tables) != 1 || s.Tables[0].Table == nil {
 		return false
@@ -498,8 +498,8 @@ func hasAggregate(e eval.Expression) (found bool) {
 	return found
 }
 
-// LengthInCharacters reports whether MySQL 5.5 takes the length of result column i as characters: it is the MIN or
-// MAX of merged dates, and ORDER BY sorts the only row by an aggregate.
+// LengthInCharacters reports whether MySQL 5.5 takes the length of result column i as characters. That happens if the
+// column is the MIN or MAX of merged dates, and ORDER BY sorts the only row by an aggregate.
 func (q *Query) LengthInCharacters(i int) bool {
 	s := q.Selects[0]
 	if q.Union != nil || !s.Grouped || len(s.Group) > 0 || s.Impossible() || !slices.ContainsFunc(s.Order, func(o SortKey) bool { return hasAggregate(o.Expr) }) {

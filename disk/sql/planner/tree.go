@@ -103,7 +103,7 @@ type treeBuilder struct {
 	repeated bool // the tree runs many times in one statement
 }
 
-// outsideConditions separates the conditions that read none of the nest's tables from the rest.
+// outsideConditions splits conditions into those that read none of the nest's tables, and the rest.
 func (b *treeBuilder) outsideConditions(n *joinNest, available TableSet) (conditions []eval.Expression, left []*predicate) {
 	outside, left := takeEvaluable(n.predicates, available)
 	for _, c := range outside {
@@ -122,7 +122,7 @@ func (b *treeBuilder) outsideConditions(n *joinNest, available TableSet) (condit
 	return conditions, left
 }
 
-// takeEvaluable separates the predicates whose tables have all been read from the rest.
+// takeEvaluable splits predicates into those whose tables have all been read, and the rest.
 func takeEvaluable(all []*predicate, available TableSet) (now, later []*predicate) {
 	for _, c := range all {
 		switch {
@@ -239,7 +239,7 @@ func (s *Scan) keepTableOrder() {
 	}
 }
 
-// coerceSoleCondition makes a table's only condition be tested as an integer, as in MySQL 5.5. If there are several
+// coerceSoleCondition converts a table's only condition to an integer test, as in MySQL 5.5. If there are several
 // conditions, they are tested as doubles.
 func coerceSoleCondition(conditions []eval.Expression) []eval.Expression {
 	for i, e := range conditions {

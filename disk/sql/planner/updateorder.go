@@ -31,7 +31,8 @@ type joinStart struct {
 	key    *disk.Index // of a lookup
 }
 
-// planJoinStarts orders the tables that can begin the join by their lookups, and then as they are written.
+// planJoinStarts sorts the candidate first tables of the join by their kind of lookup, and then by their position in the
+// statement.
 func (c *ModifyPlan) planJoinStarts() {
 	n := c.Select.nest
 	n.simplifyOuterJoins()

@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 )
 
-// RewriteViewInsert returns a copy of an INSERT into a view that uses the column names of the underlying table.
+// RewriteViewInsert copies an INSERT into a view. The copy uses the column names of the underlying table.
 func RewriteViewInsert(q *ast.Insert, names map[string]string, order []*ast.Column) (*ast.Insert, error) {
 	made := *q
 	if made.Columns = nil; len(q.Columns) > 0 {
@@ -44,7 +44,7 @@ type ViewLevel struct {
 	Joins     bool              // it also reads other tables
 }
 
-// SetView makes the expressions of an INSERT see the columns of the view that it names, which is levels[0].
+// SetView makes the expressions of an INSERT see the columns of the view that the statement names, which is levels[0].
 func (t *InsertTarget) SetView(levels []ViewLevel) {
 	view := levels[0].View
 	t.Table.view = &viewReference{view, view.Name}
@@ -85,7 +85,8 @@ func viewColumnFor(names map[string]string, column string) (string, bool) {
 }
 
 // CompileViewCondition compiles the WHERE clause of the view levels[0], for its CHECK OPTION. If an underlying view is
-// a join, a condition that reads one of its other tables is false, because that table has no row matching the new one.
+// a join, a condition that reads one of the join's other tables is false, because that table has no row matching the
+// new one.
 func (t *InsertTarget) CompileViewCondition(where ast.Expr, levels []ViewLevel) (made eval.Expression, err error) {
 	err = t.insideLevel(levels, func(s *scope) error {
 		made, err = expressions.Compile(where, s)

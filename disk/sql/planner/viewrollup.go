@@ -9,7 +9,7 @@ import (
 
 // A summary row of WITH ROLLUP sets only stored columns to NULL, so a view is not merged if a key reads one of its
 // computed columns. Other views must be merged, because a temporary table would round their quotients. This is decided
-// before names are resolved, so it compares names and errs towards not merging.
+// before names are resolved, so the check compares names and errs towards not merging.
 
 // rollsUpComputedColumn reports whether a key of WITH ROLLUP may read a column that a view computes.
 func (s *scope) rollsUpComputedColumn(v *View) bool {

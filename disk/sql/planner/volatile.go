@@ -9,7 +9,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/expressions"
 )
 
-// assignments records which user variables a statement can change. All others are constants for it.
+// assignments records which user variables a statement can change. All other variables are constant during the
+// statement.
 type assignments struct {
 	statement *ast.Query      // nil if unknown: then every variable can change
 	names     map[string]bool // collected on first use

@@ -2,9 +2,9 @@
 //
 //	SELECT columns FROM table WHERE each column of the primary key = a parameter [LIMIT n]
 //
-// Package sql plans such a query as any other, which checks names and privileges, and keeps a Select beside the cached
-// plan. The Select builds the key and reads the row through a datadir.KeyReader. It needs no executor, cursor, transaction
-// or read view, allocates nothing, and writes no memory that another connection uses.
+// Package sql plans such a query like any other, which includes checking names and privileges. It then keeps a Select
+// beside the cached plan. The Select builds the key and reads the row through a datadir.KeyReader. It needs no executor,
+// cursor, transaction or read view, allocates nothing, and writes no memory that another connection uses.
 //
 // A Select may decline any execution, for example for a parameter that needs a conversion or for a row that is being
 // changed. The cached plan then runs, so a Select never raises a warning or an error.

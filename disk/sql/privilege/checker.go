@@ -40,8 +40,8 @@ func privilegesFor(use planner.Privilege) (p accounts.Privileges) {
 // fullAccess is the access to tables that need no privileges.
 const fullAccess = planner.Read | planner.Insert | planner.Update | planner.Delete
 
-// needsNoPrivileges reports whether a table is open to all users. A temporary table is not: it needs the privileges
-// for its name.
+// needsNoPrivileges reports whether a table is open to all users. A temporary table is not exempt: it needs the
+// privileges for its name.
 func (g *Checker) needsNoPrivileges(schema, _ string) bool {
 	return strings.EqualFold(schema, infoSchemaName)
 }
@@ -81,7 +81,7 @@ func (g *Checker) CheckColumn(source *planner.Source, name string, use planner.P
 	return g.DeniedColumn((want &^ all).String(), source.Name, name)
 }
 
-// checkAnyAccess checks a column that a view selects, which requires any privilege on it.
+// checkAnyAccess checks a column that a view selects, which requires at least one privilege on the column.
 func (g *Checker) checkAnyAccess(source *planner.Source, name string, have accounts.Privileges, use planner.Privilege) error {
 	switch {
 	case have&anyDML != 0, g.needsNoPrivileges(source.Schema, source.Name):

@@ -33,7 +33,7 @@ func (g *Checker) CheckStatement(statement ast.Statement) error {
 		return g.checkSelect(q.Query)
 	case *ast.Update:
 		_, changed := TargetsInto(new([1]*ast.TableName), q)
-		if len(changed) > 1 { // an unqualified column may belong to any of them; the planner checks the one that has it
+		if len(changed) > 1 { // an unqualified column may belong to any of the tables; the planner checks the table that has it
 			changed = slices.DeleteFunc(changed, func(t *ast.TableName) bool { return g.requireOnAnyColumn(accounts.Update, t) != nil })
 		}
 		if err := g.requireOnAnyColumn(accounts.Update, changed...); err != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/ast"
 )
 
-// checkSelect requires SELECT on every table in FROM, or on some of its columns, so that a user without it cannot
-// learn which tables exist. The planner checks the tables of subqueries.
+// checkSelect requires SELECT on every table in FROM, or on some of its columns, so that a user without that privilege
+// cannot learn which tables exist. The planner checks the tables of subqueries.
 func (g *Checker) checkSelect(q *ast.Query, but ...*ast.TableName) error {
 	if q == nil || g.Global&accounts.Select != 0 {
 		return nil

@@ -2,7 +2,7 @@ package privilege
 
 import "github.com/pandabeardb/panda/disk/sql/ast"
 
-// TargetsInto is Targets, but uses the memory of buffer for the table of a single-table UPDATE.
+// TargetsInto is like Targets, but uses the memory of `buffer` for the table of a single-table UPDATE.
 func TargetsInto(buffer *[1]*ast.TableName, statement ast.Statement) (schema string, tables []*ast.TableName) {
 	if q, ok := statement.(*ast.Update); ok && len(q.Set) > 0 {
 		if t, ok := q.From.(*ast.TableName); ok && t != nil {

@@ -78,7 +78,7 @@ type assignTarget struct {
 	user  string
 }
 
-// assign stores a value in the target. locals are the variables of the program that owns it.
+// assign stores a value in the target. `locals` holds the variables of the program that owns the target.
 func (p *assignTarget) assign(h Host, locals []values.Value, x *values.Value, t *values.Type) (err error) {
 	if p.local == nil {
 		h.Session().SetVariable(p.user, *x, t)

@@ -237,7 +237,7 @@ func (c *compiler) notePassed(args []ast.Expr) {
 	}
 }
 
-// checkAssignable checks that a trigger may set a column of the row, and records that it does.
+// checkAssignable checks that a trigger may set a column of the row, and records the assignment.
 func (c *compiler) checkAssignable(v *variable) error {
 	row, _, qualified := strings.Cut(v.Name, ".")
 	if c.program.rowColumns[strings.ToLower(v.Name)] != v || !qualified {
@@ -290,7 +290,7 @@ func (c *functionCall) Volatility() eval.Volatility {
 
 func (c *functionCall) SharedInSubquery() bool { return true }
 
-// Print writes the call, by which GROUP BY and ORDER BY recognize a selected item.
+// Print writes the call. GROUP BY and ORDER BY use this text to recognize a selected item.
 func (c *functionCall) Print(b *strings.Builder) {
 	b.WriteString("`" + c.program.Schema + "`.`" + c.program.Name + "`(")
 	eval.PrintAll(b, ",", c.args...)

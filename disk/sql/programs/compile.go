@@ -270,7 +270,7 @@ func (c *compiler) compileDeclaration(b *block, d ast.Statement) error {
 
 func (c *compiler) declareVariables(b *block, d *ast.Declare) error {
 	given := c.compileExpr(d.Default)
-	if given != nil && given.compiled == nil { // the Host must see only the variables that precede it
+	if given != nil && given.compiled == nil { // the Host must see only the variables declared before this DEFAULT expression
 		given.scope = &scope{outer: c.scope.outer, variables: maps.Clone(c.scope.variables)}
 	}
 	var made []*variable

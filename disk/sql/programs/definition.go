@@ -12,7 +12,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/values"
 )
 
-// Attributes are the definer, settings and times that are stored with a program. It runs with the same settings.
+// Attributes are the definer, settings and times that are stored with a program. The program runs with these settings.
 type Attributes struct {
 	Definer                             string // user@host
 	Mode                                eval.Mode

@@ -12,7 +12,7 @@ type EventName struct {
 }
 
 // An EventState holds the attributes of an event that replaying the binary log does not reproduce. The scheduler and a
-// slave set them without logging it. The times are Unix seconds.
+// slave set them without logging the change. The times are Unix seconds.
 type EventState struct {
 	EventName
 	Modified   int64  `json:"modified"`           // of the definition to which the state belongs
@@ -20,7 +20,8 @@ type EventState struct {
 	Status     string `json:"status"`
 	Originator uint32 `json:"originator"`
 	// LastSeen, unless 0, is the last time at which the state is known to have held. A restore sets it for an event that
-	// was altered or dropped before the archive looked again. Status is "" if the archive had not seen the event by then.
+	// was altered or dropped before the archive next read the event states. Status is "" if the archive had not seen the
+	// event by then.
 	LastSeen int64 `json:"-"`
 }
 
@@ -38,10 +39,11 @@ func (d *EventDefinition) IsOverdue(t time.Time) bool {
 	return !d.At.IsZero() && d.At.Before(t) && !d.nextDue(t).IsZero()
 }
 
-// MayBeWrong reports whether the event d, as a replay up to `end` has defined it, may have had another state by then.
+// MayBeWrong reports whether the event d may have had a different state at the time `end`. d is the definition that
+// results from a replay up to that time.
 func (s EventState) MayBeWrong(d EventDefinition, end time.Time) bool {
 	if s.LastSeen == 0 {
-		return s.Modified > d.Modified.Unix() && s.Modified >= end.Unix()-1 // it was read before ALTER EVENT reached the log
+		return s.Modified > d.Modified.Unix() && s.Modified >= end.Unix()-1 // the state was read before ALTER EVENT reached the log
 	}
 	d.Status = s.Status
 	_, runsAgain := d.Next(end.Add(-1))

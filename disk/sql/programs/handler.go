@@ -81,8 +81,8 @@ func matchCondition(c *ast.Condition, raised *Condition) int {
 	return matchesNothing
 }
 
-// findHandler returns the most specific active handler for a condition, and among equals the innermost. A handler
-// does not catch conditions raised while it runs.
+// findHandler returns the most specific active handler for a condition. If several are equally specific, it returns the
+// innermost. A handler does not catch conditions raised while it runs.
 func (r *frame) findHandler(raised *Condition) (found *handler) {
 	best := matchesNothing
 	for i := len(r.handlers) - 1; i >= 0; i-- {
@@ -99,7 +99,7 @@ func (r *frame) findHandler(raised *Condition) (found *handler) {
 	return found
 }
 
-// finishStep continues after a step: with the next step, or with the handler of a condition that it raised.
+// finishStep continues after a step: with the next step, or with the handler of a condition that the step raised.
 func (r *frame) finishStep(err error) flow {
 	out, _ := r.handleConditions(err)
 	return out

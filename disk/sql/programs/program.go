@@ -73,8 +73,8 @@ type Program struct {
 	Parameters      []Parameter
 	Returns         *variable     // of a function
 	Deterministic   bool          // a function is declared DETERMINISTIC
-	SubStatementErr error         // why functions and triggers may not call this procedure; nil if they may
-	MissingColumn   error         // a trigger names a column that its table lacks; it fails when it fires, but can be listed and dropped
+	SubStatementErr error         // why functions and triggers may not call this procedure; nil if the call is allowed
+	MissingColumn   error         // a trigger names a column that its table lacks; the trigger fails when it fires, but can be listed and dropped
 	Body            ast.Statement // must not be changed
 	variables       []*variable
 	rowColumns      map[string]*variable // NEW.x and OLD.x, by lower-case name

@@ -58,7 +58,7 @@ func (r *Routine) Altered(o *ast.RoutineOptions, now time.Time) *Routine {
 // Kind returns PROCEDURE or FUNCTION.
 func (r *Routine) Kind() string { return KindOf(r.Function) }
 
-// KindOf returns FUNCTION if function is set, and PROCEDURE otherwise.
+// KindOf returns FUNCTION if `function` is set, and PROCEDURE otherwise.
 func KindOf(function bool) string {
 	if function {
 		return "FUNCTION"
@@ -134,7 +134,7 @@ func RoutineFromRow(row []values.Value) *Routine {
 		return at
 	}
 	body := t(8)
-	if body != t(17) { // version 0.3.0 stored it in UTF-8, like body_utf8
+	if body != t(17) { // version 0.3.0 stored the body in UTF-8, like body_utf8
 		body = FromClient(body, collation.DefaultOf(t(14)))
 	}
 	return &Routine{

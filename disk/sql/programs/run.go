@@ -21,7 +21,7 @@ const (
 	flowError        // frame.err holds the error
 )
 
-// A step is one compiled statement. Executing it does not modify it.
+// A step is one compiled statement. Execution does not modify the step.
 type step interface{ exec(r *frame) flow }
 
 // A frame holds the state of one execution of a program.

@@ -9,8 +9,8 @@
 //
 //  1. Begin derives the statement's footprint from its AST and from the views, triggers and routines that it can
 //     reach (summary.go, footprint.go), and takes their metadata locks. No plan is consulted.
-//  2. The footprint and binlog_format choose between the statement's text and its rows. MIXED logs rows for what MySQL
-//     calls unsafe, and also for statements whose result depends on the order in which a server reads rows.
+//  2. The footprint and binlog_format choose between the statement's text and its rows. MIXED logs rows for statements
+//     that MySQL calls unsafe, and also for statements whose result depends on the order in which a server reads rows.
 //  3. For text, the session's state is noted before it changes: user variables, LAST_INSERT_ID() and the seeds of RAND().
 //     Parameters and a procedure's variables become literals (text.go).
 //  4. Run appends the events before the statement commits.

@@ -18,7 +18,7 @@ const (
 )
 
 // A TableFinder finds the tables that a statement can reach through views, triggers and routines, as a Recorder does
-// before it logs one. It works without a binary log, too.
+// before it logs a statement. A TableFinder works without a binary log, too.
 type TableFinder struct {
 	footprint footprint
 	summaries summaries

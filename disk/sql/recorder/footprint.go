@@ -27,7 +27,7 @@ type Catalog interface {
 	Table(schema, name string, mode mdl.Mode, inView bool) (*planner.Source, TableKind, error)
 	// Triggers calls the callback with the event and the body of every trigger of a table.
 	Triggers(source *planner.Source, each func(event string, body ast.Statement))
-	// Routine returns the body of a stored function or procedure, or nil. If lock is set, the routine cannot change
+	// Routine returns the body of a stored function or procedure, or nil. If `lock` is set, the routine cannot change
 	// until the transaction ends.
 	Routine(schema, name string, function, lock bool) (ast.Statement, error)
 }
@@ -110,7 +110,7 @@ func (f *footprint) reset() {
 	*f = footprint{catalog: f.catalog, summaries: f.summaries, tables: f.tables[:0], variables: f.variables[:0], pending: f.pending[:0]}
 }
 
-// build resolves a summary and everything that it refers to. If lock is set, it takes their metadata locks.
+// build resolves a summary and everything that it refers to. If `lock` is set, it takes their metadata locks.
 func (f *footprint) build(root *summary, schema string, lock bool) error {
 	f.reset()
 	f.lock, f.pending = lock, append(f.pending, pendingSummary{root, schema, false})

@@ -47,7 +47,7 @@ type Host interface {
 	ClientError(err error) *errno.Error
 	// DefinitionOf returns CREATE TABLE for the new table of CREATE TABLE … SELECT, in the client's character set.
 	DefinitionOf(source *planner.Source) []byte
-	// Annotate adds the metadata that other replicas need to a group of a replicated log.
+	// Annotate adds metadata for the other replicas to a group of a replicated log.
 	Annotate(g *binlog.Group, kind GroupKind)
 	// TakeCascades returns the rows that foreign key cascades changed because of the last row. It is used for a
 	// replicated log.
@@ -69,7 +69,7 @@ const ReplicatedBytesMax = 256 << 20
 
 // A Recorder writes one session's changes to the binary log. It implements txn.Journal and dml.ChangeLog.
 type Recorder struct {
-	// Origin is the server ID of the events; 0: this server's. A slave's applier sets it.
+	// Origin is the server ID of the events; 0 means this server's ID. A slave's applier sets it.
 	Origin uint32
 	// Proposed is set when a group has, or may have, entered the log. Lost is set when a change that cannot be rolled
 	// back was not logged. The Host clears both.
@@ -181,7 +181,7 @@ func (r *Recorder) appendControl(dst, text []byte) []byte {
 	return binlog.AppendQuery(dst, h, &q)
 }
 
-// frame wraps a stream in a group. The group ends with the statement `end`, or with an XID if that is nil.
+// frame wraps a stream in a group. The group ends with the statement `end`, or with an XID if `end` is nil.
 func (r *Recorder) frame(s *stream, end []byte) *binlog.Group {
 	g := &r.group
 	*g = binlog.Group{Head: r.appendControl(g.Head[:0], beginText), Body: &s.cache, Cascades: &s.cascades, Tail: g.Tail[:0], WithEngine: end == nil}

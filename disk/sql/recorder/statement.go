@@ -321,7 +321,7 @@ func (r *Recorder) End(err error) error {
 	return err
 }
 
-// finish appends the unit's remaining events. If the unit failed, the transaction is about to be rolled back to mark.
+// finish appends the unit's remaining events. If the unit failed, the transaction is about to be rolled back to `mark`.
 func (r *Recorder) finish(failure error, mark streamMark) error {
 	u := &r.unit
 	var err error
@@ -421,7 +421,7 @@ func (r *Recorder) logUnsafe(why traits) {
 		return
 	}
 	now, last := time.Now().Unix(), r.server.unsafeLogged.Load()
-	if now == last || !r.server.unsafeLogged.CompareAndSwap(last, now) { // at most one message per second, so that they cannot fill the disk
+	if now == last || !r.server.unsafeLogged.CompareAndSwap(last, now) { // at most one message per second, so that the messages cannot fill the disk
 		return
 	}
 	reason := errno.Text(unsafeReasons[bits.TrailingZeros64(uint64(why))])

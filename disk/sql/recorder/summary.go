@@ -100,7 +100,7 @@ type routineUse struct {
 	function     bool
 }
 
-// A summary is what logging needs to know of one AST, with its names unresolved.
+// A summary holds the facts about one AST that logging needs. Its names are unresolved.
 type summary struct {
 	traits    traits
 	tables    []tableUse

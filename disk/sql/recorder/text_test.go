@@ -82,7 +82,7 @@ func TestMixedChoosesRows(t *testing.T) {
 			t.Errorf("%s: logged as text: %v", test.statement, asText)
 		}
 	}
-	must(t, c, "SET binlog_format = STATEMENT; INSERT DELAYED INTO b VALUES (1, 4)") // InnoDB accepts it only in this format
+	must(t, c, "SET binlog_format = STATEMENT; INSERT DELAYED INTO b VALUES (1, 4)") // InnoDB accepts DELAYED only in this format
 }
 
 // The output of mysqlbinlog keeps the temporary tables of its connections apart by pseudo_thread_id.

@@ -9,7 +9,7 @@ import (
 	"github.com/pandabeardb/panda/disk/sql/planner"
 )
 
-// WithoutLog follows the name of an object in the reason for Unlogged.Note.
+// WithoutLog is appended to an object's name to form the reason passed to Unlogged.Note.
 const WithoutLog = " was changed without the binary log, as with sql_log_bin = 0"
 
 // Unlogged tracks the changes that the log lacks: those of sessions with sql_log_bin = 0, of repairs and of other
@@ -31,7 +31,7 @@ func (u *Unlogged) ReportNext(report func(reason string)) {
 // Last returns the time of the latest unlogged change.
 func (u *Unlogged) Last() time.Time { return time.Unix(0, u.lastNS.Load()) }
 
-// Note is called before a change. reason describes it.
+// Note is called before a change. `reason` describes the change.
 func (u *Unlogged) Note(reason func() string) {
 	u.lastNS.Store(time.Now().UnixNano())
 	u.mu.Lock()
@@ -59,7 +59,7 @@ func (r *Recorder) noteUnloggedTable(source *planner.Source) {
 }
 
 // BeginIrreversible is called before a logged statement writes to a table. If a crash would keep the table's changes
-// whether or not the log has them, it counts the statement.
+// whether or not the log has them, BeginIrreversible counts the statement.
 func (r *Recorder) BeginIrreversible(source *planner.Source) {
 	if r.isCounted || r.server.CountStatements == nil || r.host.IsTemporary(source) || IsLogTable(source.Schema, source.Name) {
 		return

@@ -107,7 +107,7 @@ func ConvertedColumns(plan *planner.Query) (columns []int) {
 // infoSchemaLongTextLength is the length in characters of LONGTEXT in information_schema.
 const infoSchemaLongTextLength = 3 * (1<<16 - 1)
 
-// describeColumn returns a result column's metadata. A plain column reference takes that of its table column.
+// describeColumn returns a result column's metadata. A plain column reference takes the metadata of its table column.
 func describeColumn(c *planner.Column) Column {
 	d := Column{Name: c.Name, Type: *c.Type}
 	if !c.Type.Nullable {
@@ -215,8 +215,8 @@ func (c *Column) applyTempColumn(by *disk.Column, plain bool) {
 	}
 }
 
-// applyRollupKey adjusts the metadata of a key that ROLLUP may set to NULL. MySQL describes it by a new column, not
-// by the table's.
+// applyRollupKey adjusts the metadata of a key that ROLLUP may set to NULL. MySQL describes such a key as a new column,
+// not as the table's column.
 func (c *Column) applyRollupKey(name string) {
 	c.Flags &^= ColumnNoDefault | ColumnNotNull
 	c.Schema, c.TableOrigin, c.Origin = "", "", name

@@ -2,8 +2,8 @@ package results
 
 import "github.com/pandabeardb/panda/disk/sql/values"
 
-// An Output receives the results of a statement in order: Columns, Row for each row, and End for a result set, or
-// End alone for other results. An error from it aborts the statement.
+// An Output receives the results of a statement in order. For a result set the calls are Columns, Row for each row, and
+// End. For other results only End is called. An error from any method aborts the statement.
 type Output interface {
 	Columns(columns []Column) error
 	// Row receives a row. Its values are valid until Row returns.
@@ -16,8 +16,8 @@ type Output interface {
 
 // A Column is the metadata of a result column.
 type Column struct {
-	Schema, Table, TableOrigin string // the table's alias, and its own name
-	Name, Origin               string // the column's alias, and its own name
+	Schema, Table, TableOrigin string // the table's alias, and its original name
+	Name, Origin               string // the column's alias, and its original name
 	Type                       values.Type
 	Flags                      ColumnFlags
 	Default                    []byte // sent only for COM_FIELD_LIST

@@ -42,7 +42,7 @@ func (o Settings) hasAny(names ...string) bool {
 	return slices.ContainsFunc(names, func(name string) bool { return o[name] != nil })
 }
 
-// EvalSettings computes the options of a statement with eval.
+// EvalSettings computes the options of a statement with the callback `eval`.
 func EvalSettings(q *ast.Replication, eval func(ast.Expr) (values.Value, error)) (Settings, error) {
 	o := Settings{}
 	for name, e := range q.Options {

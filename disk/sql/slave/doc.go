@@ -31,9 +31,10 @@
 //     logged context. Row events are collected until their statement ends, and applier.rowWriter.applyChange writes
 //     them straight to the txn.Txn.
 //  3. slave.sqlThread.betweenGroups commits, or lets the next transaction join while there is a backlog. The master's
-//     position is stored in the same redo group, so the commit need not wait for a sync: what a crash loses is fetched
-//     again.
+//     position is stored in the same redo group, so the commit need not wait for a sync: events lost in a crash are
+//     fetched again.
 //
 // In a cluster, sql.forwarder passes the events of spread databases to a sql.Receiver in their shard. Those shards
-// commit first, each with the position of its last event, so that they can skip what the slave repeats after a failure.
+// commit first, each with the position of its last event, so that they can skip the events that the slave repeats after
+// a failure.
 package slave

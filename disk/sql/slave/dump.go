@@ -32,8 +32,8 @@ type dump struct {
 	position disk.LogPosition // after the last event
 	batch    []byte           // events that are not in the relay log yet
 	xidEnd   int              // end of the last XID event in the batch
-	ignored  bool             // the last event is not in batch, so the SQL thread would not learn the position
-	ack      []byte           // to be sent once batch is written
+	ignored  bool             // the last event is not in the batch, so the SQL thread would not learn the position
+	ack      []byte           // to be sent once the batch is written
 }
 
 // copyEvents writes the master's events to the relay log until the connection fails.

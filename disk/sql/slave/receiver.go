@@ -179,7 +179,7 @@ func (d *dump) checkMaster() error {
 	return nil
 }
 
-// register sends what SHOW SLAVE HOSTS shows on the master.
+// register sends the master this slave's details for SHOW SLAVE HOSTS.
 func (d *dump) register() error {
 	v := d.options.Variables
 	p := binary.LittleEndian.AppendUint32([]byte{comRegisterSlave}, uint32(v.Number("server_id")))

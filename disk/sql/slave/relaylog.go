@@ -59,7 +59,7 @@ func (r *relayLog) measure() {
 	r.space.Store(total)
 }
 
-// pathOf returns a file's path as the index has it.
+// pathOf returns a file's path as recorded in the index.
 func (r *relayLog) pathOf(name string) string {
 	for _, f := range r.files.List() {
 		if f.Name == name {

@@ -128,7 +128,7 @@ func (r *XMLReader) addText(text string) {
 	}
 }
 
-// add keeps a value if a column has its name.
+// add keeps a value if its name matches a column.
 func (r *XMLReader) add(v xmlValue) {
 	if !slices.Contains(r.columns, v.name) {
 		return

@@ -51,7 +51,7 @@ const (
 // NewHashTable returns an empty table.
 func NewHashTable(space Space) *HashTable { return &HashTable{space: space} }
 
-// Sealed reports whether the table can be searched. It cannot after Close.
+// Sealed reports whether the table can be searched. It returns false after Close.
 func (t *HashTable) Sealed() bool { return t.buckets != nil || t.file != nil }
 
 // Add stores a copy of an entry.

@@ -7,7 +7,7 @@ import (
 	"github.com/pandabeardb/panda/disk/extsort"
 )
 
-// A RowQueue stores groups of table rows, and returns them once in the same order.
+// A RowQueue stores groups of table rows, and returns each group once, in insertion order.
 type RowQueue struct {
 	space  Space
 	tuples *extsort.Sorter
@@ -44,8 +44,8 @@ func (q *RowQueue) Add(number int, rows ...*disk.Row) error {
 	return nil
 }
 
-// Next returns the number and the rows stored by the next Add, or no rows at the end. The rows are valid until the next
-// call.
+// Next returns the number and the rows of the oldest unread entry, or no rows at the end. The rows are valid until the
+// next call.
 func (q *RowQueue) Next() (number int, rows []*disk.Row, err error) {
 	tuple, err := q.tuples.Next()
 	if err != nil {

@@ -36,7 +36,7 @@ func UncompressedLength(text []byte) (n uint32, ok bool) {
 	return binary.LittleEndian.Uint32(text) & 0x3fffffff, true
 }
 
-// Uncompress appends UNCOMPRESS(text), up to limit bytes. ok is false if the input is not compressed data.
+// Uncompress appends UNCOMPRESS(text), up to `limit` bytes. ok is false if the input is not compressed data.
 func Uncompress(dst, text []byte, limit int) (_ []byte, ok bool) {
 	n, ok := UncompressedLength(text)
 	if !ok || int(n) > limit {

@@ -35,7 +35,7 @@ var (
 	}
 )
 
-// permute selects bits from a number of size bits, in the order of a table.
+// permute selects bits from a number that is `size` bits wide, in the order of a table.
 func permute(n uint64, size int, table []byte) (made uint64) {
 	for _, at := range table {
 		made = made<<1 | n>>(size-int(at))&1

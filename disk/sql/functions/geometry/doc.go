@@ -2,7 +2,7 @@
 // functions of package functions use it, and it imports no other package of this project.
 //
 // A Geometry is one of the seven OpenGIS types, and an MBR is its minimum bounding rectangle. wkt.go
-// reads and writes well-known text (WKT), and wkb.go well-known binary (WKB).
+// reads and writes well-known text (WKT), and wkb.go does the same for well-known binary (WKB).
 //
 // # Storage format
 //

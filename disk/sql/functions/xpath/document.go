@@ -34,7 +34,7 @@ type Document struct {
 const NodeBytes = 3 * 48
 
 // stepsMax bounds the nodes that one query visits, beyond a few for each node. Nested predicates
-// and axes multiply them.
+// and axes multiply the number of visits.
 const stepsMax = 20_000_000
 
 // textStep is how many bytes of text count as one step.

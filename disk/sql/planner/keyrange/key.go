@@ -123,9 +123,9 @@ type fit uint8
 const (
 	exact      fit = iota
 	nearest        // no value of the column's type lies between the stored value and the original
-	outOfRange     // like nearest, but no value of the column can equal the original
+	outOfRange     // like `nearest`, but no value of the column can equal the original
 	unordered      // the comparison does not follow the index order, and only the stored value can be equal
-	unequal        // like unordered, but no value of the column can equal the original
+	unequal        // like `unordered`, but no value of the column can equal the original
 	unknown        // any value of the column may be equal
 )
 

@@ -5,7 +5,7 @@ import (
 	"slices"
 )
 
-// A cut is a position between two values of a key part: just before or just after one value, or above all.
+// A cut is a position between two values of a key part: just before or just after one value, or above all values.
 type cut struct {
 	value []byte // nil is NULL
 	side  side
@@ -27,7 +27,7 @@ type interval struct {
 	next      set
 }
 
-// A set is a sorted list of disjoint intervals. A nil set allows everything, and an empty one nothing.
+// A set is a sorted list of disjoint intervals. A nil set allows everything, and an empty set allows nothing.
 type set []interval
 
 var nothing = set{}
@@ -63,7 +63,7 @@ func (p *Part) isPoint(v *interval) bool {
 	return v.low.side == before && v.high.side == after && p.compareCuts(&cut{v.low.value, after}, &v.high) == 0
 }
 
-// finish moves the intervals that were pushed since mark into a set.
+// finish moves the intervals that were pushed since `mark` into a set.
 func (b *Builder) finish(mark int) set {
 	pushed := b.stack[mark:]
 	b.stack = b.stack[:mark]
@@ -116,7 +116,7 @@ func (b *Builder) intersect(part int, x, y set) set {
 	return b.finish(mark)
 }
 
-// unite returns the union of the intervals that were pushed since mark, in any order.
+// unite returns the union of the intervals that were pushed since `mark`, in any order.
 func (b *Builder) unite(part, mark int) set {
 	p, all := &b.key.Parts[part], b.finish(mark)
 	slices.SortFunc(all, func(x, y interval) int { return p.compareCuts(&x.low, &y.low) })
@@ -147,7 +147,7 @@ func (b *Builder) unite(part, mark int) set {
 	return b.finish(mark)
 }
 
-// push appends an interval to the set that began at mark, and joins it to an adjacent one.
+// push appends an interval to the set that began at `mark`, and merges it with an adjacent interval.
 func (b *Builder) push(p *Part, mark int, v interval) {
 	if len(b.stack) > mark {
 		if last := &b.stack[len(b.stack)-1]; last.next == nil && v.next == nil && p.compareCuts(&last.high, &v.low) == 0 {
@@ -176,7 +176,7 @@ func (b *Builder) split(part, mark int, overlapping set, end cut) {
 	}
 }
 
-// uniteNext returns the union of the next-part sets of all intervals that contain piece.
+// uniteNext returns the union of the next-part sets of all intervals that contain `piece`.
 func (b *Builder) uniteNext(part int, intervals set, piece *interval) set {
 	p, mark := &b.key.Parts[part], len(b.stack)
 	for i := range intervals {

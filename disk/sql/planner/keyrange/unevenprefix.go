@@ -15,7 +15,7 @@ import (
 // three letters, and a letter can have two combining accents.
 const lengthRatioMax = 4
 
-// isUneven reports whether a collation has characters that sort as several, or as none.
+// isUneven reports whether a collation has characters that sort as several characters, or are ignored in sorting.
 func isUneven(id uint16) bool {
 	info, ok := collation.Lookup(id)
 	if !ok {

@@ -1,8 +1,8 @@
 // Package statistics keeps a sample of each table's rows for the optimizer.
 //
 // Package planner evaluates a query's conditions on the Sample to estimate their selectivity, which
-// covers correlated columns and LIKE as well as equalities. It also takes the number of distinct
-// values of a column from it. Index ranges are estimated by the engines (disk.RangeEstimator).
+// covers correlated columns and LIKE as well as equalities. The planner also uses the Sample to estimate a column's
+// number of distinct values. Index ranges are estimated by the engines (disk.RangeEstimator).
 //
 // A Table belongs to an open table and is shared by all sessions. It takes its sample on first use
 // and keeps it until ANALYZE TABLE, or until a tenth of the rows has changed.
@@ -15,5 +15,6 @@
 //	table   path, hash of the definition, row count, changes since the sample, rows as one string
 //	row     disk.Form, and a string for each column
 //
-// Numbers are unsigned varints. A string is its length plus one and its bytes; 0 is NULL.
+// Numbers are unsigned varints. A string is stored as its length plus one, followed by its bytes; a stored length of 0
+// means NULL.
 package statistics

@@ -164,7 +164,7 @@ func parseRows(src []byte, columns int) (rows []disk.Row) {
 	return rows
 }
 
-// appendBytes appends a length plus one and the bytes, or 0 for nil.
+// appendBytes appends the length plus one, followed by the bytes. For nil it appends 0.
 func appendBytes(dst, b []byte) []byte {
 	if b == nil {
 		return append(dst, 0)
