@@ -69,7 +69,7 @@ image-test: image
 	ZSTD_CLEVEL=5 CMDLINE="panda.set=no.such=setting" GO="$(GO)" sh firmware/image/image.sh bin/image/panda bin/image/bad
 	PANDA_IMAGE=$(CURDIR)/bin/image/panda.img PANDA_IMAGE_LONG=1 $(GO) test -timeout 30m -count 1 -v ./firmware/image
 
-# The test tiers; internal/testenv explains them. All compile the code once, in the way `make build` does.
+# The test tiers; internal/testenv explains them. They all use the flags of `make build`, so the code is compiled once.
 check test test-long bench vet lint: export CGO_ENABLED = 0
 check test test-long bench vet lint race race-build: export GOFLAGS := $(GOFLAGS) -trimpath
 
@@ -77,7 +77,7 @@ check test test-long bench vet lint race race-build: export GOFLAGS := $(GOFLAGS
 check: gofmt vet
 	$(GOTEST) -short ./...
 
-# The gate. It installs the original servers. If a test cannot run, it prints the test's name and the reason. The
+# The CI gate. It installs the original servers, and prints the name of each test that cannot run, with the reason. The
 # packages that take longest start first.
 LONGEST = ./appliance ./wire/compat/...
 test: peers

@@ -1,6 +1,6 @@
 #!/bin/sh
-# Installs what the long tests of the console and the metrics need: Chromium, and in
-# .cache/peers/console Playwright's library, promtool and the three exporters.
+# Installs the tools for the long tests of the console and the metrics: Chromium, Playwright's library, promtool and
+# the three exporters. All except Chromium go to .cache/peers/console.
 #
 # It may be run again at any time. It never fails: anything that could not be installed is listed on standard output,
 # and the tests that need it are skipped with a message.

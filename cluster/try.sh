@@ -1,6 +1,6 @@
 #!/bin/sh
-# Starts a cluster of three nodes on this machine in a temporary folder, until Ctrl-C. make cluster
-# runs it as: try.sh PANDA PORT NODEPORT [REDISPORT [MYSQLPORT]]
+# Starts a cluster of three nodes on this machine in a temporary folder, and runs it until Ctrl-C.
+# `make cluster` calls this script as: try.sh PANDA PORT NODEPORT [REDISPORT [MYSQLPORT]]
 # Each port argument is the first port of a range, for clients or for the nodes.
 set -eu
 panda=$1 port=$2 nodes=$3 redis=${4:-} mysql=${5:-}

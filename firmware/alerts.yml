@@ -175,7 +175,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} sees {{ $value }} MySQL shards with too few replicas"
-          description: "panda cluster status shows what the copies wait for."
+          description: "panda cluster status shows why the missing replicas have not been copied yet."
       - alert: PandaNodeOutsideMySQL
         expr: panda_cluster_mysql_outside == 1
         for: 5m
@@ -203,14 +203,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $value }} replicas of slots have been missing for half an hour"
-          description: "panda cluster status shows whether they are being copied or wait for a node."
+          description: "panda cluster status shows whether they are being copied or are waiting for a node."
       - alert: PandaClusterHints
         expr: panda_cluster_hint_bytes > 0
         for: 15m
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} keeps {{ $value | humanize1024 }}B of changes for an absent node"
-          description: "Beyond cluster.hint_limit or cluster.hint_window, that node needs a full copy."
+          description: "If cluster.hint_limit or cluster.hint_window is exceeded, that node needs a full copy."
       - alert: PandaClusterReplicaLag
         expr: panda_cluster_replica_lag_seconds > 5
         for: 2m

@@ -4,8 +4,8 @@
 #     install.sh PANDA ROOT PREFIX [RUNS]
 #
 # ROOT (DESTDIR) is where the files are written, or "" for this machine. PREFIX is their
-# location at run time. If PANDA is built for another machine, RUNS is a panda that runs on
-# this one and generates the man pages and completions. The script needs no compiler.
+# location at run time. If PANDA is built for another machine, RUNS names a panda binary for
+# this machine, which generates the man pages and completions. The script needs no compiler.
 set -eu
 
 panda=$1

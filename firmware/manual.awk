@@ -1,4 +1,4 @@
-# Converts a command's --help output to a man page. name is the page's name, and short its one-line summary.
+# Converts a command's --help output to a man page. `name` is the page's name, and `short` is its one-line summary.
 # The sections are cobra's. Help in another format, such as memcached's own, is printed verbatim.
 
 function escape(text) {

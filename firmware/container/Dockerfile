@@ -25,7 +25,7 @@ RUN ln -s panda /image/usr/local/bin/memcached \
 
 FROM scratch
 COPY --from=build /image /
-# The directory for panda_data and dump.rdb. A volume mounted here inherits its owner.
+# The directory for panda_data and dump.rdb. A volume mounted here inherits the directory's owner.
 COPY --from=build --chown=11211:11211 /data /var/lib/panda
 COPY LICENSE /
 ENV PATH=/usr/local/bin

@@ -47,8 +47,8 @@ if [ ! -d "$cache/root" ]; then
 fi
 work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
-# A kernel panic restarts the machine. The kernel skips its cipher self-tests, which take a third of the time until
-# panda runs. It also skips an unused key derivation, which would wait until all files are unpacked.
+# A kernel panic restarts the machine. The kernel skips its cipher self-tests, which take a third of the boot time before
+# panda starts. It also skips an unused key derivation, which would wait until all files are unpacked.
 line="console=tty0 console=ttyS0 quiet panic=-1 nmi_watchdog=panic cryptomgr.notests initcall_blacklist=crypto_kdf108_init ${CMDLINE:-}"
 
 cd "$here/../.."

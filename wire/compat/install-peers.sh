@@ -1,5 +1,5 @@
 #!/bin/sh
-# Installs what the tests of wire/compat run against. For `make test`: memcached, Redis and MySQL 5.5.9, the test
+# Installs the programs that the wire/compat tests use. For `make test`: memcached, Redis and MySQL 5.5.9, the test
 # suites of the first two, and a few clients of each. With PANDA_TEST=long, also the clients in Java, JavaScript, PHP,
 # Perl and Ruby, and the applications. Everything that is not a Debian package goes to .cache/peers, which git ignores.
 # A JDK with maven, and node with npm, must already be installed; they are too large for this script to install.
@@ -86,7 +86,7 @@ install_packages() {
 		fi
 		installed "$package" || missing "package $package" "$(tail_of "$work/log")"
 	done
-	# The package enables its service for the next boot; the tests need none.
+	# The package enables its service for the next boot; the tests do not need the service.
 	case " $wanted " in *' memcached '*)
 		if [ -d /run/systemd/system ]; then
 			$as_root systemctl disable memcached >/dev/null 2>&1

@@ -119,7 +119,7 @@ install_node() { # name, version
 	missing "$1" "$(tail -n 1 "$work/log")"
 }
 
-# PyMySQL, and frameworks on it. Django 2.0 is the last one for MySQL 5.5.
+# PyMySQL, and frameworks on it. Django 2.0 is the last release that supports MySQL 5.5.
 install_frameworks() {
 	frameworks=$cache/mysql-frameworks
 	[ -e "$frameworks/complete" ] && return 0

@@ -7,7 +7,7 @@
 #	redis-clients.sh app name [argument]
 #
 # The programs called cluster-… need a node of a three-node cluster, and run only if they are named.
-# An app runs until it is killed, and package redissentinel describes it. It must have been installed.
+# An app must already be installed, and runs until it is killed. Package redissentinel describes the apps.
 # The clients come from the package registries into .cache/peers/redis-clients: nothing is installed
 # on the system. Clients that are unavailable are listed and skipped. The script fails if a program fails, or if its
 # output differs from its output with Redis.

@@ -33,8 +33,8 @@ else
 	server=$work/redis-server version="--panda-redis-version 7.0"
 fi
 
-# run runs one unit, in the isolated network, and writes the output to $work/log. The unit's line in redis-units.txt
-# says how it is run and how many tests it has.
+# The function `run` runs one unit in the isolated network, and writes the output to $work/log. The unit's line in
+# redis-units.txt says how it is run and how many tests it has.
 run() {
 	rm -rf "$work/data"
 	mkdir "$work/data"

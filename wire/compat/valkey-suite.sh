@@ -5,8 +5,8 @@
 #	valkey-suite.sh type/list …       # only the named units
 #
 # It prints one line per unit, and a total. It fails if a test that is not in valkey-skips.txt fails, or if fewer tests
-# ran than valkey-units.txt says. PANDA names the binary, ORIGINAL=1 tests Valkey itself, and LOGS is a folder for what
-# the suite prints. Server and tests see no network but loopback, and the server has one core, as in redis-suite.sh.
+# ran than valkey-units.txt says. PANDA names the binary, ORIGINAL=1 tests Valkey itself, and LOGS is a folder for
+# the suite's output. Server and tests see no network but loopback, and the server has one core, as in redis-suite.sh.
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
 peers=$here/../../.cache/peers
@@ -24,7 +24,7 @@ unshare -n true 2>/dev/null && seal="unshare -n" || seal="unshare -rn"
 # The function `listed` prints a unit's tests in valkey-skips.txt that have one of these marks.
 listed() { sed -n "s|^$2$1 ||p" "$here/valkey-skips.txt" | sed 's/ *## .*//' | sort -u; }
 
-# run runs one unit, without its fuzz and stress tests. What it prints is in $work/log.
+# The function `run` runs one unit without its fuzz and stress tests, and writes the output to $work/log.
 run() {
 	rm -rf "$work/data" "$work/suite"
 	mkdir "$work/data"

@@ -25,7 +25,8 @@ export function rangeButtons() {
   return h("div.segments.end", { role: "group", "aria-label": "Time range" }, buttons);
 }
 
-// chart shows lines, each [series, label, color]. Its legend has the values under the pointer, or the newest.
+// chart draws lines, each given as [series, label, color]. The legend shows the values under the pointer, or else the
+// newest values.
 export function chart(page, title, unit, lines) {
   const shown = lines.map(() => h("b"));
   const time = h("time");
@@ -65,7 +66,7 @@ function options(width, unit, lines, showValues) {
     cursor: { y: false, drag: { x: false }, sync: { key: "all" }, points: { size: 6 } },
     hooks: { setCursor: [plot => showValues(plot.cursor.idx ?? null)] },
     scales: {
-      x: { range: () => { // a young node's history fills the width
+      x: { range: () => { // stretch the short history of a recently started node to the full width
         const now = node.report.time_ms / 1000;
         return [Math.max(now - range, Math.min(node.times[0] ?? now, now - 30)), now];
       } },

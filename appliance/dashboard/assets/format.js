@@ -1,4 +1,4 @@
-// Numbers and bytes as people read them. A missing value is a dash.
+// Formats numbers and bytes for display. A missing value is shown as a dash.
 
 const missing = value => value === null || value === undefined || Number.isNaN(value);
 const digits = value => String(Number(value.toPrecision(value >= 1000 ? 4 : 3)));

@@ -4,10 +4,10 @@ import { integer, pipeline, redis, withLogin, words } from "./api.js";
 import { ask, button, empty, errorNotice, facts, fill, form, h, item, itemList, select, table } from "./dom.js";
 import { binary, bytes, decode, exact, plural, printable, span } from "./format.js";
 
-const pageSize = 100;       // keys of the list, and elements of a value
-const scansMax = 50;        // calls of SCAN for one page, when a pattern matches little
+const pageSize = 100;       // keys per page of the list, and elements per page of a value
+const scansMax = 50;        // calls of SCAN for one page, when a pattern matches few keys
 const stringMax = 256 << 10; // bytes of a string that are shown
-const cellMax = 2000;       // characters of an element
+const cellMax = 2000;       // characters of an element that are shown
 
 const pairs = list => list.flatMap((value, i) => i % 2 ? [] : [[value, list[i + 1]]]);
 const scanned = (command, rows) => async (run, cursor = "0") => {
@@ -68,7 +68,7 @@ export const keys = withLogin("redis", async (root, page) => {
       const [total, ...about] = await pipeline(s.db, [["DBSIZE"], ...names.flatMap(name => [["TYPE", name], ["TTL", name]])]);
       if (s !== search) return;
       names.forEach((name, i) => {
-        if (about[2 * i].status === "none") return; // it has expired meanwhile
+        if (about[2 * i].status === "none") return; // the key has expired meanwhile
         const ttl = integer(about[2 * i + 1]);
         const entry = item(!list.firstChild, () => showKey(detail, s.db, name, () => entry.remove()),
           typeBadge(about[2 * i].status), h("span.mono", printable(name) || "(empty name)"), ttl >= 0 && ttl !== null && h("span.muted", span(ttl)));
@@ -90,7 +90,7 @@ export const keys = withLogin("redis", async (root, page) => {
 });
 
 async function showKey(root, db, name, deleted) {
-  const turn = root.turn = Symbol(); // a later choice wins, whichever reply comes last
+  const turn = root.turn = Symbol(); // show the key that was chosen last, even if replies arrive out of order
   const run = (command, ...args) => redis(db, command, name, ...args);
   const reload = () => showKey(root, db, name, deleted);
   const title = h("h2.mono.wrap.grow", printable(name));
@@ -129,7 +129,7 @@ async function stringValue(run, length, reload) {
     text !== null && !text.includes("\r") && h("div.toolbar", button("Edit", edit))]; // a text area would change line ends
 }
 
-// indentJSON lays out a JSON object or array without parsing its numbers, which could round them.
+// indentJSON lays out a JSON object or array without parsing its numbers, because parsing could round them.
 function indentJSON(text) {
   try {
     if (typeof JSON.parse(text) !== "object") return text;

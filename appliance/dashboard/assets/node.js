@@ -12,7 +12,7 @@ export async function poll() {
   const { report, events, series, points } = await get("/console/api/overview?since=" + newestMS);
   for (const [timeMS, ...values] of points) {
     if (timeMS <= newestMS) continue;
-    if (newestMS && timeMS - newestMS > 30000) append(series, newestMS + 1, []); // a gap: the node was away
+    if (newestMS && timeMS - newestMS > 30000) append(series, newestMS + 1, []); // a gap: the node was unavailable
     append(series, newestMS = timeMS, values);
   }
   const old = node.times.findIndex(time => time >= newestMS / 1000 - hour);

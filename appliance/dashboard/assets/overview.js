@@ -1,4 +1,4 @@
-// The first page: what is wrong, the load of each protocol, and an hour of graphs.
+// The first page: current problems, the load of each protocol, and an hour of graphs.
 
 import { chart, rangeButtons } from "./chart.js";
 import { facts, fill, h, meter, refresh } from "./dom.js";

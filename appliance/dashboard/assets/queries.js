@@ -1,4 +1,4 @@
-// What the clients do: SQL by fingerprint, lock waits, Redis's slow log, and hot and big keys.
+// Client activity: SQL by fingerprint, lock waits, Redis's slow log, and hot and big keys.
 
 import { integer, pipeline, post, redis, sql, withLogin } from "./api.js";
 import { ask, button, dialog, empty, errorNotice, facts, fill, h, meter, refresh, table } from "./dom.js";
@@ -97,7 +97,7 @@ export const slowLog = withLogin("redis", async (root, page) => {
   });
 });
 
-const hotSamplesMin = 3; // a key that was seen less often was seen by chance
+const hotSamplesMin = 3; // a key with fewer samples may have been sampled by chance
 
 export async function hotKeys(root, page) {
   const [hot, big] = [h("div"), h("div.stack")];

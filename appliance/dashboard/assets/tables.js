@@ -105,7 +105,7 @@ function sqlBox(schema, page) {
     [run.disabled, cancel.hidden] = [true, false];
     fill(output, h("p.muted", "Running…"));
     try {
-      const request = { statement, box: true, schema: schema() === used ? "" : schema() }; // a USE in the box holds until another database is chosen
+      const request = { statement, box: true, schema: schema() === used ? "" : schema() }; // a USE in the box stays in effect until another database is chosen
       const reply = await post("mysql", "sql", request, { signal: AbortSignal.any([running.signal, page.signal]) });
       used = schema();
       fill(output, reply.results.map(showResult), reply.omitted_results > 0 && h("p.muted", `${plural(reply.omitted_results, "more result")} not shown.`),
