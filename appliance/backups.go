@@ -123,7 +123,7 @@ func (n *Node) listenBackups() {
 		n.log.Info("[archive] keeping an archive", "folder", a.Folder, "keys", parts.Keys, "tables", parts.Tables)
 		data, tables := n.config.Persist.Folder, ""
 		dir := n.config.MySQL.DataDir
-		if dir == "" && n.mysql != nil { // it was created after the start
+		if dir == "" && n.mysql != nil { // the data directory was created after startup
 			dir = n.mysql.DataDir()
 		}
 		switch {

@@ -22,7 +22,7 @@ func redisTLSSettings(t *testing.T, more ...string) ([]string, *tls.Config) {
 }
 
 // A job is queued behind a large reply, and never reaches the worker's host. The TLS overhead of the earlier replies is
-// longer than the job's reply, but must not count as a receipt for it.
+// longer than the job's reply, but must not count as an acknowledgement of that reply.
 func TestJobOfATLSWorkerIsPutBack(t *testing.T) {
 	testenv.LongOnly(t)
 	set, trust := redisTLSSettings(t, "cluster.level", "quorum")

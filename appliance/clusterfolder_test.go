@@ -95,7 +95,7 @@ func launchKept(t *testing.T, level string) (nodes []*clusterProcess) {
 // acknowledged write must survive, whichever node had its copy.
 func TestClusterAfterAPowerFailure(t *testing.T) {
 	nodes := launchKept(t, "quorum")
-	nodes[2].Process.Signal(syscall.SIGTERM) // the slots that it then owns reached it as replicas
+	nodes[2].Process.Signal(syscall.SIGTERM) // restart the node, so that it receives its slots by replication
 	nodes[2].exit(t)
 	nodes[2].again(t)
 	untilWhole(t, nodes[0], 3)

@@ -24,7 +24,8 @@ func TestNodeOutsideAClusterIsUnhealthy(t *testing.T) {
 	testenv.Await(t, "good health", func() bool { return hasHealth(n, "200") })
 }
 
-// Right after FUNCTION LOAD, two nodes lose their memory while the third is paused. They serve nothing until it is back.
+// Right after FUNCTION LOAD, two nodes lose their memory while the third is paused. They serve nothing until the third
+// resumes.
 func TestFunctionsAndHealthWithTheLastCopy(t *testing.T) {
 	testenv.LongOnly(t)
 	nodes, redis := launchOneOwner(t, "quorum")
@@ -71,7 +72,7 @@ func TestFunctionLoadOutlastsAReplica(t *testing.T) {
 	}
 }
 
-// A joining node whose own library defines the same function as the owner's library adopts the owner's.
+// If a joining node and the owner have libraries that define the same function, the node adopts the owner's library.
 func TestOwnersFunctionWinsAConflict(t *testing.T) {
 	testenv.LongOnly(t)
 	var nodes []*clusterProcess

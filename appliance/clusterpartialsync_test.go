@@ -59,7 +59,7 @@ func TestReplicaSyncedInPartsTakesOver(t *testing.T) {
 		if !spare.State().Table.Has(0, replica) {
 			t.Fatal("the replica has lost a slot that was in sync")
 		}
-		<-time.After(time.Duration(i%groups) * 10 * time.Millisecond) // so that the reports meet syncs at every stage
+		<-time.After(time.Duration(i%groups) * 10 * time.Millisecond) // so that reports arrive at every stage of a sync
 	}
 	untilWhole(t, owner, 3)
 	owner.Process.Kill()

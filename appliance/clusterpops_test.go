@@ -248,7 +248,7 @@ func TestPoppedJobReturnsFromTheLog(t *testing.T) {
 	replica.pause(t)
 	sendRequests(t, redis, "lpop q")
 	testenv.Await(t, "the pop", popped)
-	<-time.After(300 * time.Millisecond) // for the log; a reply that showed it would wait for the replica
+	<-time.After(300 * time.Millisecond) // wait for the log write; a query to confirm it would block on the replica
 	for _, p := range []*clusterProcess{owner, replica} {
 		p.Process.Kill()
 		p.exit(t)

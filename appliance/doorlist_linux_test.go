@@ -101,7 +101,7 @@ var doorSources = map[string]int{
 	"cluster/sqlcluster/handler.go":  3,
 }
 
-// TestDoorListsAreComplete fails for a new port, route or command until TestNoPortGetsAroundALogin covers it.
+// TestDoorListsAreComplete fails if TestNoPortGetsAroundALogin does not cover a new port, route or command.
 func TestDoorListsAreComplete(t *testing.T) {
 	door := regexp.MustCompile(`\bnet\.Listen(Unix|TCP|UDP|Packet|Datagrams)?\(|\.listenOrAdopt\(|mux\.Handle(Func)?\(|\thandle(Activity)?\(c, "`)
 	found := map[string]int{}

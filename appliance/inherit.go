@@ -222,8 +222,8 @@ func (n *Node) security(g *givenSocket) config.Security {
 	return security
 }
 
-// hostIs reports whether a listener's host matches an address. It follows resolve, but looks up no names; "" is the
-// wildcard address of either family.
+// hostIs reports whether a listener's host matches an address. It uses the same rules as `resolve`, but looks up no
+// names; "" is the wildcard address of either family.
 func hostIs(host string, ip netip.Addr) bool {
 	switch host {
 	case "":

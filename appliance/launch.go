@@ -24,7 +24,7 @@ const (
 	envAgain   = "PANDA_AGAIN"   // set if the process restarted itself: the pending signal, or 0
 
 	forDaemon  = "daemon"  // the parent ends when the child serves
-	forUpgrade = "upgrade" // the parent serves until the child does
+	forUpgrade = "upgrade" // the parent serves until the child takes over
 )
 
 // ownVariables apply only to this process, and are not passed on to its children.
@@ -44,7 +44,7 @@ type launch struct {
 	sockets   inheritance    // inherited listeners
 	memory    *slab.Handover // the memory being handed over; nil: none
 	items     string         // envItems
-	parent    *parent        // the process that waits for the start; nil: none does
+	parent    *parent        // the process that waits for the start; nil if there is none
 	manager   *manager       // systemd or a compatible manager; nil: none
 	watchdog  string         // WATCHDOG_USEC, for the next process
 	unit      bool           // started by systemd as a unit's main process

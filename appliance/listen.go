@@ -46,9 +46,9 @@ func (n *Node) listenConfigured(ctx context.Context) error {
 	return nil
 }
 
-// listenTCP binds all addresses of one listener. When run as memcached, it succeeds if at least one could be bound and
-// the others are in use, as memcached does. It logs the addresses that are in use, because the other process then gets
-// the clients of one address family. Under panda's own name, every address must be bound.
+// listenTCP binds all addresses of one listener. When run as memcached, it follows memcached's rule: it succeeds if at
+// least one address is bound and the others are in use. It logs the addresses that are in use, because the other
+// process then gets the clients of one address family. Under panda's own name, every address must be bound.
 func (n *Node) listenTCP(ctx context.Context, l config.Listener) error {
 	hosts, err := resolve(ctx, l.Host)
 	if err != nil {

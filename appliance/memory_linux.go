@@ -21,7 +21,7 @@ func memoryBounds() []memoryBound {
 }
 
 // cgroupBounds finds the smallest memory limit among this process's cgroups and their ancestors, whose limits also
-// apply. root is the file system.
+// apply. The parameter `root` is the file system to read.
 func cgroupBounds(root fs.FS) []memoryBound {
 	mounts, _ := fs.ReadFile(root, "proc/self/mountinfo")
 	groups, _ := fs.ReadFile(root, "proc/self/cgroup")

@@ -20,9 +20,9 @@ const (
 	loginsEvery = time.Second
 )
 
-// mysqlLogins is MySQL's part of logins.
+// mysqlLogins is MySQL's part of the type `logins`.
 type mysqlLogins struct {
-	mysql            atomic.Pointer[mysqld.Service] // nil: it is not served yet
+	mysql            atomic.Pointer[mysqld.Service] // nil: MySQL is not served yet
 	ofCluster        atomic.Pointer[access.Door]    // as reported by another node; nil until the first report
 	strangerHadMySQL atomic.Bool                    // see noteOpenLogin
 	stopAsking       func()                         // nil: askForLogins does not run

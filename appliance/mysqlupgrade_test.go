@@ -37,7 +37,7 @@ func TestUpgradeWithMySQL(t *testing.T) {
 		configure("")
 		address := ports.Address(t)
 		r, _, _ := startNodeProcess(t, append(layout, "--redis-listen", "127.0.0.1:0", "--mysql-listen", address, "--set", "mysql.config="+file)...)
-		ask(address, "CREATE DATABASE s; CREATE TABLE s.t (a INT); INSERT INTO s.t VALUES (42)") // fails in the second layout, where they already exist
+		ask(address, "CREATE DATABASE s; CREATE TABLE s.t (a INT); INSERT INTO s.t VALUES (42)") // fails in the second layout, where the database already exists
 
 		configure("nonsense\n")
 		if code, printed := askUpgrade(t, "--pid", strconv.Itoa(r.Process.Pid)); code == 0 || !strings.Contains(printed, "--nonsense") {

@@ -205,7 +205,7 @@ func TestOneFamilyTaken(t *testing.T) {
 	}
 }
 
-// TestNoAddressOfAnyKind checks that an error that is tolerated for one address fails the start if it affects all.
+// TestNoAddressOfAnyKind checks that a normally tolerated bind error makes startup fail if it affects every address.
 func TestNoAddressOfAnyKind(t *testing.T) {
 	n, err := build(t, "-l 127.0.0.1 -p -1")
 	if err != nil {
@@ -266,7 +266,7 @@ func TestSmallGrowthFactors(t *testing.T) {
 	}
 }
 
-// TestNoClusterIsNamed checks that clients that probe for a cluster recognize a single server.
+// TestNoClusterIsNamed checks that a client probing for a cluster sees a single server.
 func TestNoClusterIsNamed(t *testing.T) {
 	n := start(t, "-l 127.0.0.1 -p -1")
 	exchange(t, dial(t, n.Addrs()[0]), "config get cluster\r\nget AmazonElastiCache:cluster\r\nquit\r\n", "ERROR\r\nEND\r\n")

@@ -65,7 +65,7 @@ func parentFrom(text string) (*parent, error) {
 	return &parent{conn: conn, lines: bufio.NewReader(conn), upgrade: purpose == forUpgrade}, nil
 }
 
-// inUpgrade reports whether another process serves until this one does.
+// inUpgrade reports whether another process serves until this one takes over.
 func (p *parent) inUpgrade() bool { return p != nil && p.upgrade }
 
 // say sends a line to the parent. Errors are ignored, because a parent that has exited is not needed.

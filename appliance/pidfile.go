@@ -36,8 +36,8 @@ func (p *process) writePIDFile() {
 	}
 }
 
-// followPIDFiles makes the predecessor's pid files name this process. `panda upgrade`, if run by root, updates those
-// that this user cannot change.
+// followPIDFiles writes this process's ID to the predecessor's pid files. `panda upgrade`, if run by root, updates
+// those that this user cannot change.
 func (p *process) followPIDFiles() {
 	if !p.launch.parent.inUpgrade() {
 		return

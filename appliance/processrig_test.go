@@ -65,7 +65,7 @@ func asRoot() []string {
 	return nil
 }
 
-// A running is a program that a test started.
+// The type `running` is a program that a test started.
 type running struct {
 	*exec.Cmd
 	stderr *safeBuffer

@@ -189,7 +189,7 @@ func (p *redisPart) newFollower() *migration.Follower {
 }
 
 // errOneOwner rejects replicaof in a cluster with one owner. Sentinel leaves such lines in its servers' configuration
-// files, and following one would empty the cluster.
+// files, and obeying such a line would empty the cluster.
 var errOneOwner = errors.New("this node is in a cluster with one owner; run REPLICAOF NO ONE, and remove replicaof from its redis.conf")
 
 // errNoWayIn means that the follower has no listener to connect to.

@@ -60,8 +60,8 @@ func TestScriptWithoutEnd(t *testing.T) {
 	}
 }
 
-// TestEndlessScriptBeforeBusyThreshold checks that a client that arrives before the script counts as busy does not wait
-// for its keys forever.
+// TestEndlessScriptBeforeBusyThreshold sends a request before the script counts as busy. The client must not wait
+// forever for its keys.
 func TestEndlessScriptBeforeBusyThreshold(t *testing.T) {
 	dir, err := os.MkdirTemp("", "panda")
 	if err != nil {

@@ -92,8 +92,8 @@ func (p *redisPart) exchangeDefinitions(ctx context.Context, own definitions, ot
 	return nil
 }
 
-// ShareDefinitions implements redis.Cluster. In a cluster with one owner it succeeds even if a replica dies, as a write
-// does.
+// ShareDefinitions implements redis.Cluster. In a cluster with one owner it behaves like a write: it succeeds even if a
+// replica dies.
 func (m *redisMembership) ShareDefinitions(save bool) error {
 	p, began := &m.node.redis, time.Now()
 	for {

@@ -15,7 +15,7 @@ import (
 // A redisSource describes the files in redis-server's dir that the node must load.
 type redisSource struct {
 	path string // a dump, a file of commands, or a folder with a manifest; "": nothing
-	mark string // a marker file that exists until the node has persisted the data; "": it has no data directory
+	mark string // a marker file that exists until the node has persisted the data; "": the node has no data directory
 
 	// Redis's append-only files occupy the directory meant for the node's log. Until they are loaded, the log is
 	// written to a staging directory.
@@ -175,7 +175,7 @@ func (p *redisPart) persistLoaded() error {
 	return s.end()
 }
 
-// end durably removes the marker file before clients are served. If the file reappeared after a crash, undo would
+// end durably removes the marker file before clients are served. If the file reappeared after a crash, `undo` would
 // delete the clients' writes.
 func (s *redisSource) end() error {
 	disk, err := dio.Folder(filepath.Dir(s.mark))

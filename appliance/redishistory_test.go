@@ -17,7 +17,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// several is a request on several of four keys. Each key holds a number; a missing key counts as 0.
+// The type `several` is a request on several of four keys. Each key holds a number; a missing key counts as 0.
 type several struct {
 	verb     string
 	from, to int

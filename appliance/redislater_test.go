@@ -19,7 +19,7 @@ import (
 	"github.com/pandabeardb/panda/wire/redis/resp"
 )
 
-// runLines sends a master the lines of testdata/later-masters.txt, and returns those that it has refused.
+// runLines sends the lines of testdata/later-masters.txt to a master, and returns the lines that the master refused.
 func runLines(master *redistest.Client, prefix string, lines ...string) (refused []string) {
 	for _, line := range lines {
 		var args []string

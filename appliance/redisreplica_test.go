@@ -40,7 +40,7 @@ func TestReplicaOfRedis(t *testing.T) {
 	if got := askRedis(t, dir, "replicaof 127.0.0.1 "+port); got != "+OK" {
 		t.Fatal(got)
 	}
-	if got := askRedis(t, dir, "config set maxmemory 1000 min-replicas-to-write 1"); got != "+OK" { // the master's changes are applied despite them
+	if got := askRedis(t, dir, "config set maxmemory 1000 min-replicas-to-write 1"); got != "+OK" { // the master's changes are applied despite these limits
 		t.Error(got)
 	}
 	if got := askRedis(t, dir, "set x y"); !strings.HasPrefix(got, "-READONLY") {

@@ -53,7 +53,8 @@ func (r *removedFiles) count(log *slog.Logger, now time.Time, folders ...string)
 	return len(confirmed)
 }
 
-// watch scans the folders until stop, so that the log names a removed file even if nobody asks for the status.
+// watch scans the folders until `stop` is called, so that the log names a removed file even if nobody asks for the
+// status.
 func (r *removedFiles) watch(log *slog.Logger, folders ...string) {
 	if strings.Join(folders, "") == "" {
 		return

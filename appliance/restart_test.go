@@ -15,7 +15,7 @@ import (
 	"github.com/pandabeardb/panda/internal/testenv"
 )
 
-// A warm is a memory file and the node that uses it.
+// The type `warm` is a memory file and the node that uses it.
 type warm struct {
 	t       *testing.T
 	file    string

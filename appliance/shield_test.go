@@ -121,7 +121,7 @@ func TestOpenRedisEvictsNoProtectedItems(t *testing.T) {
 			if left := cache.count(items); left != before {
 				t.Errorf("%s: %d of %d items are left", policy, left, before)
 			}
-			// The cache's own writes do not repay the script's overdraft either.
+			// The cache's own writes do not evict items to make up for the script's excess memory either.
 			cache.store(items, items+2000)
 			if left := cache.count(items + 2000); left < before*9/10 {
 				t.Errorf("%s: the cache has shrunk from %d to %d items", policy, before, left)

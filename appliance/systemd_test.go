@@ -332,7 +332,7 @@ func TestWarningsCoverActivatedSockets(t *testing.T) {
 	}
 }
 
-// TestInvalidInheritedSockets checks that passed descriptors that are not usable sockets are refused by name.
+// TestInvalidInheritedSockets checks that an inherited descriptor is refused by name if it is not a usable socket.
 func TestInvalidInheritedSockets(t *testing.T) {
 	null, err := os.Open(os.DevNull)
 	if err != nil {

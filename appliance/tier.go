@@ -146,8 +146,8 @@ func readersOf(f *config.Flash) int {
 	return min(max(f.Threads*max(f.Depth, 1), flashReaders), flashReadersMax)
 }
 
-// waking prevents wakeups of loops that have stopped. A read may complete after its connection has closed, and even
-// after its loop has ended.
+// The type `waking` prevents wakeups of loops that have stopped. A read may complete after its connection has closed,
+// and even after its loop has ended.
 type waking struct {
 	lock  sync.RWMutex
 	ended bool

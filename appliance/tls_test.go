@@ -105,7 +105,7 @@ func (a *authority) flags(name string) string {
 	return fmt.Sprintf("-t 1 -p -1 -Z -o ssl_chain_cert=%s,ssl_key=%s", a.file(name+".pem"), a.file(name+".key"))
 }
 
-// trusts returns the TLS settings of a client that trusts the authority a.
+// trusts returns the TLS settings of a client that trusts the authority `a`.
 func (a *authority) trusts(own ...tls.Certificate) *tls.Config {
 	pool := x509.NewCertPool()
 	pool.AddCert(a.cert)

@@ -214,7 +214,7 @@ func appendIssuers(chain [][]byte, last *x509.Certificate, list []*x509.Certific
 	return chain
 }
 
-// issuerOf returns the certificate in list that signed c, or nil if c is self-signed or its issuer is missing.
+// issuerOf returns the certificate in `list` that signed c, or nil if c is self-signed or its issuer is missing.
 func issuerOf(c *x509.Certificate, list []*x509.Certificate) *x509.Certificate {
 	if bytes.Equal(c.RawIssuer, c.RawSubject) {
 		return nil

@@ -28,7 +28,7 @@ import (
 //
 // If the successor fails to start, the node has never stopped serving.
 //
-// Only one process can use a memory file, so with one the order is different:
+// Only one process can use a memory file, so the order is different if the node has such a file:
 //
 //	                    <-    memory
 //	stops accepting, answers its connected clients, saves
@@ -291,7 +291,7 @@ func (s *succession) keep(signal os.Signal) {
 	}
 }
 
-// keepAll calls keep for all pending signals.
+// keepAll calls `keep` for all pending signals.
 func (s *succession) keepAll() {
 	for {
 		select {

@@ -412,7 +412,7 @@ func script(t *testing.T, text string) string {
 	return path
 }
 
-// TestListenersThatCannotBeKept checks that a node that could not restart does not give its memory away.
+// TestListenersThatCannotBeKept checks that a node does not hand over its memory if it would be unable to restart afterwards.
 func TestListenersThatCannotBeKept(t *testing.T) {
 	n := start(t, "-l 127.0.0.1 -p -1 -e "+filepath.Join(t.TempDir(), "memory")+" -m 16")
 	n.adminSocket = &givenSocket{fd: -1} // the second listener, which cannot be duplicated

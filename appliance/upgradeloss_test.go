@@ -201,7 +201,7 @@ func TestUpgradeOfASlave(t *testing.T) {
 	}
 
 	slave.ask("START SLAVE")
-	launchProgram(t, exec.Command(current, "sql", slave.mysql, "-e", "DO SLEEP(600)")) // the old process waits a few seconds for it
+	launchProgram(t, exec.Command(current, "sql", slave.mysql, "-e", "DO SLEEP(600)")) // the old process waits a few seconds for this statement
 	awaitStatus("SHOW PROCESSLIST", "SLEEP(600)")
 	next, err := RequestUpgrade(slave.pid, UpgradeOptions{}, func(step string) {
 		if strings.HasPrefix(step, "transferring the memory") {

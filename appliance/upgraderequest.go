@@ -84,7 +84,7 @@ func Nodes() ([]int, error) {
 // listening and connected sockets.
 func nodesIn(sockets string) []int { return socketOwners(sockets, controlPrefix) }
 
-// socketOwners returns the process ids that follow prefix in the names of sockets.
+// socketOwners returns the process ids that follow `prefix` in the names of sockets.
 func socketOwners(sockets, prefix string) (pids []int) {
 	seen, ownNamespace := map[int]bool{}, namespaceSuffix()
 	for line := range strings.Lines(sockets) {

@@ -38,7 +38,7 @@ func (l *limited) Close() error {
 	return l.Listener.Close()
 }
 
-// A placed is a connection that counts toward the listener's limit.
+// The type `placed` is a connection that counts toward the listener's limit.
 type placed struct {
 	net.Conn
 	places chan struct{}

@@ -119,7 +119,7 @@ func allowed(r *http.Request) (allow string, err error) {
 	return "", nil
 }
 
-// persisted returns the state of persistence, or nil without it. It must be called within Server.ask.
+// persisted returns the state of persistence, or nil if persistence is off. It must be called within Server.ask.
 func (s *Source) persisted() *status.Persist {
 	if s.Persist == nil {
 		return nil

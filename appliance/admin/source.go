@@ -62,6 +62,6 @@ type Histogram struct {
 	Name   string    // the metric's name; its unit is seconds
 	Help   string    //
 	Bounds []float64 // upper bounds of the buckets, rising
-	Counts []uint64  // not cumulative; the extra last one counts longer durations
+	Counts []uint64  // not cumulative; an extra element at the end counts longer durations
 	Sum    float64   // seconds
 }

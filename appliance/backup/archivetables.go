@@ -240,8 +240,8 @@ func (s *tableSeries) checkCopy() (err error) {
 	return err
 }
 
-// round copies the new events from the logs of all shards, and adds a journal entry. more reports whether any log has
-// more to copy.
+// round copies the new events from the logs of all shards, and adds a journal entry. The result `more` reports whether
+// any log has more to copy.
 func (s *tableSeries) round(ctx context.Context) (more bool, err error) {
 	if err := s.checkCopy(); err != nil {
 		return false, err

@@ -71,7 +71,7 @@ func (dial Dialer) describe(ctx context.Context, node route.NodeID) (*descriptio
 	return &d, c.wrap(c.in.readMessage(&d))
 }
 
-// inParallel calls do concurrently for each element. On the first error it calls abort, and it returns that error.
+// inParallel calls `do` concurrently for each element. On the first error it calls `abort`, and returns that error.
 func inParallel[T any](list []T, abort func(), do func(T) error) (err error) {
 	var running sync.WaitGroup
 	var first sync.Once

@@ -30,9 +30,9 @@
 // An Archiver is a client of its own node's Service. Each of its jobs writes one series: a full copy, and
 // the log that continues it. Each series is self-contained, so retention deletes whole directories.
 //
-//	ARCHIVE                         the version, and an id that the data has too; the writing node locks it
-//	WRITER                          the host and the data folder that it continues, as JSON
-//	keys/REACH, tables/REACH        the latest time that the part has covered, which reveals a lost end
+//	ARCHIVE                         the version, and an id that is also stored with the data; locked by the writer
+//	WRITER                          the host and the data folder that are being archived, as JSON
+//	keys/REACH, tables/REACH        the latest time that the part has covered, used to detect truncation
 //	tables/TIME/                    a backup of the tables, with JOURNAL and binlog/shard-NUMBER/
 //	keys/TIME-nodeNUMBER/changes    of some slots: frames 'S', 'T' a group with its time, and 'J' a keyState
 //	keys/TIME-nodeNUMBER/JOURNAL    a line each second: the time up to which the files are complete, and the files' sizes and sums
@@ -60,6 +60,6 @@
 //
 // A backup holds a scan of the keys with the effects that happened meanwhile, and the MySQL files of the same moment.
 // datadir.Dir.Snapshot keeps that moment by copy-on-write below the storage engines, so a restore is a crash recovery.
-// A backup.Archiver continues such copies with the effects and the binary logs, and notes each second how far they
-// reach.
+// A backup.Archiver continues such copies with the effects and the binary logs, and records each second the time up to which
+// they are complete.
 package backup

@@ -41,7 +41,7 @@ func TestArchiveRestoresTheStatesOfEvents(t *testing.T) {
 	}
 }
 
-// While the archive cannot be written, it sees only the last of several changes to an event.
+// If an event changes several times while the archive cannot be written, only the last change is recorded.
 func TestArchiveRefusesAnEventWhoseStateItMissed(t *testing.T) {
 	testenv.LongOnly(t)
 	for name, c := range map[string]struct{ before, after, refusal string }{

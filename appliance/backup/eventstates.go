@@ -48,14 +48,14 @@ func (m eventStates) add(states []sql.EventState, previous, read, until time.Tim
 			delete(m, s.EventName)
 		case isEarly:
 			m[s.EventName] = s
-		case s.Status == statusDropped || s.Modified >= until.Unix(): // this hides what happened just before the limit
+		case s.Status == statusDropped || s.Modified >= until.Unix(): // the event's state just before `until` is unknown
 			if old.LastSeen == 0 {
 				old.LastSeen = previous.Unix()
 				m[s.EventName] = old
 			}
 		case s.Executed < until.Unix():
 			m[s.EventName] = s
-		default: // it has run after the limit, so it was enabled
+		default: // the event ran at or after `until`, so it was enabled
 			if s.Status, s.Executed = "ENABLED", old.Executed; old.Modified != s.Modified {
 				s.Executed = sql.ExecutedUnknown
 			}

@@ -100,7 +100,7 @@ func TestUntilRefusesChangesOfOtherPrograms(t *testing.T) {
 			wantRefusal(t, c.want, s.restoring("--until", "end")...)
 		}
 	}
-	s.shell("echo 8 >> d/c.CSV") // the next backup has it
+	s.shell("echo 8 >> d/c.CSV") // the next backup includes this change
 	s.backUpAgain()
 	restart(s.Stop, "")
 	panda(t, 0, s.restoring("--until", "end")...)

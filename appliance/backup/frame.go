@@ -85,7 +85,7 @@ func (r *frameReader) readMessage(message any) error {
 	return json.Unmarshal(payload, message)
 }
 
-// eachRecord checks each record and calls visit with it and its bytes.
+// eachRecord checks each record, and passes the record and its bytes to `visit`.
 func eachRecord(records []byte, visit func(r *record.Record, encoded []byte) error) error {
 	var r record.Record
 	for len(records) > 0 {

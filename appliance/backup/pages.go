@@ -22,7 +22,7 @@ func (s *ShardTables) checkPages(dir string) shardPages {
 		files[i].Name = strings.TrimPrefix(f.Name, prefix)
 	}
 	return shardPages{prefix, datadir.NewPageCheck(files, func(name string, head []byte) {
-		if f, err := os.Open(filepath.Join(dir, prefix, name)); err == nil { // reading the whole file reports a failure
+		if f, err := os.Open(filepath.Join(dir, prefix, name)); err == nil { // an error is reported when the whole file is read
 			_, _ = f.ReadAt(head, 0)
 			f.Close()
 		}

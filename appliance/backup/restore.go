@@ -171,7 +171,7 @@ func (r *restorer) shardsOf(b *Backup) []ShardTables {
 	return all
 }
 
-// restoreShards restores the home shard, and beside it the spread shards. logs is nil, or has a log for each.
+// restoreShards restores the home shard, and beside it the spread shards. `logs` is nil, or has one log per shard.
 func (r *restorer) restoreShards(b *Backup, logs map[int]*shardLog) error {
 	shards := r.shardsOf(b)
 	r.Tables, r.Shards, r.FoldsNames = true, len(shards)-1, b.Tables.Settings.FoldsNames

@@ -19,7 +19,7 @@ import (
 	"github.com/pandabeardb/panda/slab/effects/record"
 )
 
-// unsampledMax is the longest gap between two journal entries for which a restore can rely on the events' own
+// unsampledMax is the longest gap between two journal entries within which a restore can rely on the events' own
 // timestamps.
 const unsampledMax = 5 * time.Second
 
@@ -98,7 +98,8 @@ func (r *restorer) restoreSeries(s *series) error {
 	return r.restoreShards(b, logs)
 }
 
-// withKeys calls use with a temporary backup, in a directory below parent, that has the keys as of r.KeysTime.
+// withKeys builds a temporary backup of the keys as of r.KeysTime in a directory below `parent`, and passes it to
+// `use`.
 func (r *restorer) withKeys(chosen map[*series][]uint16, parent string, use func(*Backup) error) (err error) {
 	b := &Backup{Manifest: Manifest{Time: r.KeysTime, Keys: &Keys{}}}
 	if b.Dir, err = os.MkdirTemp(parent, "panda-keys-"); err != nil {

@@ -137,7 +137,7 @@ func (s *sender) AppendPieces(pieces [][]byte, _ int) error {
 	return s.sendChanges()
 }
 
-// sendRecords sends those records that concern the requested slots. It overwrites records.
+// sendRecords sends those records that concern the requested slots. It overwrites `records`.
 func (s *sender) sendRecords(frame byte, records []byte) error {
 	if records = s.slots.filter(records); len(records) == 0 {
 		return nil
@@ -145,7 +145,7 @@ func (s *sender) sendRecords(frame byte, records []byte) error {
 	return writeFrame(s.out, frame, records)
 }
 
-// filter returns the records that concern the slots. It filters in place, overwriting records.
+// filter returns the records that concern the slots. It filters in place, overwriting `records`.
 func (set *slotSet) filter(records []byte) []byte {
 	kept := 0
 	for at := 0; at < len(records); {

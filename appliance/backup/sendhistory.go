@@ -71,7 +71,7 @@ func (h *historySender) Changes(closed time.Time, records []byte) error {
 // changesState reports whether the records change the keyState. Only the current keyState is known, not its history.
 func (h *historySender) changesState(records []byte) (changed bool, err error) {
 	err = eachRecord(records, func(r *record.Record, _ []byte) error {
-		isJournal := string(r.Key) == record.Journal || string(r.Key) == record.JournalMore // no part of a backup
+		isJournal := string(r.Key) == record.Journal || string(r.Key) == record.JournalMore // not included in a backup
 		if r.Kind == record.KindState && !isJournal && !bytes.Equal(h.states[string(r.Key)], r.Value) {
 			changed, h.states[string(r.Key)] = true, bytes.Clone(r.Value)
 		}

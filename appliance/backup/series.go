@@ -51,7 +51,7 @@ var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 type series struct {
 	dir string
 	seriesHead
-	through time.Time // the series can be restored to any time between From and through
+	through time.Time // the series can be restored to any time between `From` and `through`
 	sampled time.Time // the time of the first complete entry, if that is more than unsampledMax after From
 }
 

@@ -40,7 +40,7 @@ type Service struct {
 	Tables  TableSource // nil: MySQL is not served
 	// TailLog is mysqld.Service.TailLog, or nil.
 	TailLog func(shard int, settings string) (*mysqld.LogTail, error)
-	Cluster *Cluster // nil: the node cannot be in one
+	Cluster *Cluster // nil: the node cannot join a cluster
 
 	mu      sync.Mutex
 	closed  bool
@@ -80,7 +80,7 @@ type Keyspace struct {
 // A Cluster is a node's view of its cluster.
 type Cluster struct {
 	Self  func() route.NodeID
-	Table func() *route.Table // nil: the node has joined none
+	Table func() *route.Table // nil: the node has not joined a cluster
 	Ready func(slot uint16) bool
 	Dial  func(context.Context, route.NodeID) (net.Conn, error)
 

@@ -177,7 +177,7 @@ func (v *logSurvey) replay(p *Progress) (err error) {
 	if r.staging, err = os.MkdirTemp(parent, "panda-verify-"); err != nil {
 		return err
 	}
-	if err = r.restoreSeries(v.series); diverged && v.ctx.Err() == nil && sql.IsRejectedChange(err) { // it may need what the log lacks
+	if err = r.restoreSeries(v.series); diverged && v.ctx.Err() == nil && sql.IsRejectedChange(err) { // the change may depend on unlogged data
 		cause, _, _ := strings.Cut(err.Error(), "\n")
 		v.doubt.Reason += fmt.Sprintf(", and even that fails after %s: %s", formatTime(r.eventTime), cause)
 		err = nil

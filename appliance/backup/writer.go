@@ -38,7 +38,7 @@ func placeOf(dir string) (p place, err error) {
 // and the machine id are new, the folder is assumed to be on a cloned disk.
 func (p place) continues(old place) bool {
 	sameHost, sameMachine := p.Host == old.Host, p.Machine == old.Machine
-	isUnidentified := p.Identity == "" && old.Identity == "" // so that a new container of the same volume goes on
+	isUnidentified := p.Identity == "" && old.Identity == "" // lets a new container with the same volume keep archiving
 	return (sameHost || isUnidentified) && sameMachine && p.Path == old.Path || (sameHost || sameMachine) && p.Identity != "" && p.Identity == old.Identity
 }
 

@@ -79,7 +79,7 @@ func newKeyWriter(dir string, id route.NodeID, d *description) (*keyWriter, erro
 	return w, nil
 }
 
-// add splits a frame into one for each file that it concerns.
+// add splits a frame's records by key file, and writes one frame to each of those files.
 func (w *keyWriter) add(kind byte, records []byte) error {
 	lastDB := -1
 	err := eachRecord(records, func(r *record.Record, encoded []byte) error {

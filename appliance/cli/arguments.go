@@ -70,7 +70,8 @@ func flagError(c *cobra.Command, err error) error {
 	return fmt.Errorf("%w; `%s --help` lists the flags", err, c.CommandPath())
 }
 
-// noArguments rejects positional arguments. example returns a boolean flag of the command, for the message.
+// noArguments rejects positional arguments. The callback `example` returns a boolean flag of the command, for the
+// message.
 func noArguments(example func(c *cobra.Command) string) cobra.PositionalArgs {
 	return func(c *cobra.Command, args []string) error {
 		if len(args) == 0 {
@@ -83,7 +84,7 @@ func noArguments(example func(c *cobra.Command) string) cobra.PositionalArgs {
 	}
 }
 
-// named returns an example function that always returns flag.
+// named returns an `example` callback for noArguments that always returns `flag`.
 func named(flag string) func(*cobra.Command) string {
 	return func(*cobra.Command) string { return flag }
 }

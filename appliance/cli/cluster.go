@@ -218,7 +218,7 @@ func (o *clusterCommand) untilCopied(c *cobra.Command) {
 				fmt.Fprintf(o.stderr, "panda: cluster %s: %d copies wait for a node that is down\n", c.Name(), s.Waiting)
 			}
 			return
-		case s.Waiting > 0 && s.Missing == s.Waiting && !announced: // only copies that wait for a down node remain, and a node is still leaving
+		case s.Waiting > 0 && s.Missing == s.Waiting && !announced: // all remaining copies wait for a node that is down, and a node is still leaving
 			announced = true
 			fmt.Fprintf(o.stderr, "panda: cluster %s: the remaining moves wait up to 10 minutes for a node that is down; if it is permanently lost, remove it with panda cluster leave\n", c.Name())
 		}
@@ -278,7 +278,7 @@ func (o *clusterCommand) ask(ctx context.Context, method, path string, body []by
 		return err
 	}
 	r.Header.Set(status.SnapshotHeader, status.ClusterValue)
-	client := http.Client{Transport: &http.Transport{DialContext: (&net.Dialer{}).DialContext}} // no proxy: it is on this host
+	client := http.Client{Transport: &http.Transport{DialContext: (&net.Dialer{}).DialContext}} // no proxy: the node is on this host
 	defer client.CloseIdleConnections()
 	got, err := client.Do(r)
 	if err != nil {

@@ -202,7 +202,7 @@ func (o *importOptions) run(ctx context.Context, stdout, stderr io.Writer) int {
 	started := time.Now()
 	shown := make(chan struct{})
 	showing, stop := context.WithCancel(context.Background())
-	go func() { // ends when the context `showing` does
+	go func() { // ends when the context `showing` is canceled
 		defer close(shown)
 		show.run(showing)
 	}()

@@ -24,7 +24,7 @@ func (n *nodeChoice) flags(c *cobra.Command) {
 
 func (n *nodeChoice) isGiven() bool { return n.pid != 0 || n.pidFile != "" }
 
-// find returns the selected process. list returns the candidates.
+// find returns the selected process. The callback `list` returns the candidates.
 func (n *nodeChoice) find(list func() ([]int, error)) (int, error) {
 	switch {
 	case n.pid != 0:

@@ -241,7 +241,7 @@ func (o *restoreOptions) describe(r *backup.Restored, note func(string)) string 
 		start += " --mysql"
 	}
 	if r.Keys > 0 {
-		memory := max(r.KeyBytes+r.KeyBytes/2, r.NodeBytes) // with the default limit, the node would evict what it has just loaded
+		memory := max(r.KeyBytes+r.KeyBytes/2, r.NodeBytes) // with the default limit, the node would evict keys right after loading them
 		start += fmt.Sprintf(" --memory %dMB", (memory+1<<20-1)>>20)
 		fmt.Fprintf(&s, "  keys     %d, which take about %s of memory\n", r.Keys, console.Bytes(float64(r.KeyBytes)))
 	}

@@ -147,10 +147,10 @@ func (o *sqlOptions) interrupt(network, address string, id uint32) {
 		return
 	}
 	defer conn.Close()
-	conn.Run(fmt.Appendf(nil, "KILL QUERY %d", id), nothing{}) // if it has ended, there is nothing to do
+	conn.Run(fmt.Appendf(nil, "KILL QUERY %d", id), nothing{}) // if the statement has ended, there is nothing to do
 }
 
-// nothing is an Output that discards results.
+// The type `nothing` is an Output that discards results.
 type nothing struct{}
 
 func (nothing) Columns([]client.Column) error { return nil }

@@ -39,7 +39,8 @@ var carriedFile = sync.OnceValue(func() *os.File {
 	return os.NewFile(uintptr(fd), CarriedVariable)
 })
 
-// IsCarried reports whether the previous process has passed its changes on. 1.0.0-rc1 and earlier do not.
+// IsCarried reports whether the previous process has passed its changes on. Releases up to 1.0.0-rc1 never pass them
+// on.
 func IsCarried() bool { return carriedFile() != nil }
 
 func readCarried() (c Carried, err error) {

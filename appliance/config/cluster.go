@@ -16,7 +16,7 @@ type Cluster struct {
 	DataCenter string
 	TLS        string // auto, on, off
 	Quorum     bool   // replies wait until all replicas have the change
-	MinCopies  int    // a write is refused while fewer nodes than this store its key
+	MinCopies  int    // a write is refused while its key has fewer copies than this
 
 	HintWindow time.Duration // how long hints are stored for an unreachable node; 0: not at all
 	HintLimit  int64         // bytes of hints per node

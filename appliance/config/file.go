@@ -168,8 +168,8 @@ func suggest(name string) string {
 	return "; did you mean " + best + "?"
 }
 
-// Nearest returns the known name that the user probably meant: one that differs in up to two letters, or one that name
-// abbreviates. It returns "" if none is close.
+// Nearest returns the known name that the user probably meant: one that differs in up to two letters, or one that
+// `name` abbreviates. It returns "" if none is close.
 func Nearest(name string, known []string) (best string) {
 	fewest := 3
 	for _, k := range known {

@@ -118,7 +118,7 @@ func RedisServer(args []string, stdin io.Reader) (Config, *Exit) {
 	if p.c.Admin = set.Text("panda-admin"); p.c.Admin != "" && !loopbackAddress(p.c.Admin) {
 		return Config{}, fail(ExitFailure, "redis-server: panda-admin: %q is not a loopback address with a port, such as %s", p.c.Admin, AdminAddress)
 	}
-	if dir, err := os.Getwd(); err == nil { // the process has changed to it, and CONFIG GET returns the absolute path
+	if dir, err := os.Getwd(); err == nil { // this is already the working directory, and CONFIG GET returns the absolute path
 		set.Put("dir", dir)
 	}
 	p.c.Redis.Settings = set

@@ -258,7 +258,7 @@ func (s *setting) show(v value) string {
 	return quote(v.text)
 }
 
-// quote formats a TOML basic string. check ensures that there are no control characters.
+// quote formats a TOML basic string. The method `check` ensures that there are no control characters.
 func quote(s string) string {
 	return `"` + strings.NewReplacer(`\`, `\\`, `"`, `\"`).Replace(s) + `"`
 }

@@ -13,8 +13,8 @@ import (
 // AdminAddress is the default admin port of `panda serve`.
 const AdminAddress = "127.0.0.1:8088"
 
-// settings lists all settings of `panda serve`, which a file, flags or --set can give. The file reader, --print-config
-// and docs/settings.md are driven by these rows. The rows are grouped by section, in printing order.
+// settings lists all settings of `panda serve`, which can come from a file, from flags or from --set. The file reader,
+// --print-config and docs/settings.md are driven by these rows. The rows are grouped by section, in printing order.
 var settings = slices.Concat(nodeSettings, ioSettings, redisSettings, secureRedisSettings, mysqlSettings, secureMySQLSettings, archiveSettings, clusterSettings, secureSettings)
 
 // nodeSettings are the settings of the node itself and of memcache.

@@ -3,7 +3,7 @@ package config
 import "github.com/pandabeardb/panda/wire/memcache"
 
 // suboptions lists all names of -o in memcached 1.6.18 and 1.6.45, including debug and platform options, and panda's
-// own panda_ names. The columns are as in flags; want is the error for a missing value.
+// own panda_ names. The columns are as in `flags`; `want` is the error for a missing value.
 var suboptions = []option{
 	{long: "maxconns_fast", state: Effective, set: setMaxConnsFast(true),
 		help: "   - maxconns_fast:       answer connections over the limit with an error, and close\n" +

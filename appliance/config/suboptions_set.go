@@ -49,7 +49,7 @@ func setAdmin(name string) setter {
 	}
 }
 
-// setNoModern sets what memcached 1.4 did by default.
+// setNoModern restores the defaults of memcached 1.4.
 func setNoModern(p *parser, _ string) *Exit {
 	s := &p.c.Memcache.Settings
 	if !p.chunkGiven {

@@ -2,8 +2,8 @@ package config
 
 import "testing"
 
-// TestSucceed checks that items in memory need the settings that determined their layout, and items in a data folder do
-// not.
+// TestSucceed checks that a successor needs the same layout settings to take over items in memory, but can read a data
+// folder with any settings.
 func TestSucceed(t *testing.T) {
 	var before, after Config
 	before.Memcache.ItemSizeMax, after.Memcache.ItemSizeMax = 1<<20, 2<<20

@@ -132,8 +132,8 @@ const sampleAt20 = "\x1b[1ma heading with a ?[…\x1b[0m\n" + `a line
 11111111  nämenämen…
 `
 
-// TestScreen checks that pages are appended to a file without control characters, and redrawn in place on a terminal,
-// which keeps the last one.
+// TestScreen checks that pages are appended to a file without control characters, and are redrawn in place on a
+// terminal, where the last page stays visible.
 func TestScreen(t *testing.T) {
 	path := filepath.Join(t.TempDir(), "out")
 	f, err := os.Create(path)

@@ -90,7 +90,7 @@ func TestPasswords(t *testing.T) {
 	}{
 		{"bob", "secret", true}, {"bob@vm", "secret", true}, {"bob@x", "secret", false}, {"at@vm", "x", true},
 		{"al", "pw", true}, {"al", "pw:extra", true}, {"al", "p", false}, {"al:pw", "extra", false}, {"al", "", false},
-		{"dup", "one", true}, {"dup", "two", true}, // 1.6.18 accepts only the first line, and 1.6.45 both
+		{"dup", "one", true}, {"dup", "two", true}, // 1.6.18 accepts only the first line, and 1.6.45 accepts both
 		{"empty", "", true}, {"cr", "pw", true}, {"nl", "last", true}, {"nl", "las", false},
 		{"bob", "secret\n", true}, {"bob", "", false}, {" bob", "secret", true}, {"bob\n", "secret", true}, {"BOB", "secret", false},
 		{"bare", "word", true}, {"bare@vm", "word", false}, {"bare@x", "word", false},
@@ -210,7 +210,8 @@ func TestDamage(t *testing.T) {
 	}
 }
 
-// TestInvalidFileKeepsUsers checks that an unparsable file keeps the previous users, and that a missing file has none.
+// TestInvalidFileKeepsUsers checks that the previous users stay valid if the file cannot be parsed, and that there are
+// no users if it is missing.
 func TestInvalidFileKeepsUsers(t *testing.T) {
 	p := open(t, "sasldb_path: DIR/db\n", "")
 	p.copy("debian12.sasldb")

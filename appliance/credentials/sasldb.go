@@ -183,8 +183,8 @@ func (db *database) entry(b []byte) ([]byte, error) {
 	return nil, nil
 }
 
-// overflow collects length bytes from the chain of pages that begins at number. Each page must add some bytes, so a
-// cyclic chain cannot loop forever.
+// overflow collects `length` bytes from the chain of pages that begins at page `number`. Each page must add some bytes,
+// so a cyclic chain cannot loop forever.
 func (db *database) overflow(number, length int) ([]byte, error) {
 	if length > entryMax {
 		return nil, errTooLarge

@@ -157,8 +157,7 @@ func TestCheckLooksAtEveryUser(t *testing.T) {
 	}
 }
 
-// TestDigestsDiffer checks that digests differ if bytes move between parts, if the kind differs, or in another
-// process.
+// TestDigestsDiffer checks that a digest depends on the boundaries between its parts, on its kind, and on the process.
 func TestDigestsDiffer(t *testing.T) {
 	a, b := newDigester(), newDigester()
 	seen := map[digest]string{}

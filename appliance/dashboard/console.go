@@ -48,7 +48,7 @@ type Servers struct {
 type SQLServer interface {
 	Statements() *fingerprint.Table
 	// Exclude marks a connection as the console's own: Statements does not count its statements, and EXPLAIN evaluates
-	// nothing on it. The mark takes effect only if the connection runs a statement before done is called.
+	// nothing on it. The mark takes effect only if the connection runs a statement before `done` is called.
 	Exclude(connection uint64) (done func())
 	LockWaits() (rows, tables []disk.LockWait)
 }

@@ -6,7 +6,7 @@
 //	GET  /console/api/overview       the last status.Report, the history and the events; no login
 //	POST /console/api/login, logout  a session for a Redis or a MySQL account
 //	POST /console/api/redis, sql     commands and statements of a session
-//	POST /console/api/statements     the statistics of SQL fingerprints, which it can also reset
+//	POST /console/api/statements     the statistics of SQL fingerprints; can also reset them
 //	POST /console/api/explain        the plan of a fingerprint's statement
 //	POST /console/api/locks          which sessions block which
 //
@@ -16,7 +16,7 @@
 //
 // # Invariants
 //
-//  1. Without a session, the API reveals nothing that /status does not.
+//  1. Without a session, the API reveals no more than /status.
 //  2. A session's token travels in a header, never in a cookie, so no other page can use it.
 //  3. Fingerprints and lock waits need the PROCESS privilege, which is checked for each request. Once the node has
 //     logins, fingerprints, lock waits and the names of hot keys are shown only after a login, or to the operator

@@ -147,8 +147,8 @@ func runRedis(ctx context.Context, c *redisClient, r redisRequest) (any, error) 
 	return map[string]any{"replies": redisJSON(resp.Value{Kind: '*', Values: replies})}, err
 }
 
-// redisJSON converts a reply: a bulk string becomes base64, an array an array, and anything else an object that names
-// its kind.
+// redisJSON converts a reply: a bulk string becomes base64, an array stays an array, and anything else becomes an
+// object that names its kind.
 func redisJSON(v resp.Value) any {
 	switch {
 	case v.Null:

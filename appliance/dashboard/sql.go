@@ -157,7 +157,7 @@ func (l *sqlLink) query(ctx context.Context, schema, statement string) (*sqlResu
 type sqlRequest struct {
 	Statement string `json:"statement"`
 	Schema    string `json:"schema"` // "": the current one
-	Box       bool   `json:"box"`    // it comes from the SQL box
+	Box       bool   `json:"box"`    // the request comes from the SQL box
 }
 
 // runSQL returns the results of the statements that succeeded, even if a later one fails.

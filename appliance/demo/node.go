@@ -29,7 +29,7 @@ type portFinder struct {
 	taken map[int]bool
 }
 
-// find returns the first of count consecutive free ports. It tries the usual port first.
+// find returns the first of `count` consecutive free ports. It tries the usual port first.
 func (f *portFinder) find(usual, count int) int {
 	port := usual
 	for tries := 0; tries < 100 && (f.other && tries == 0 || !f.take(port, count)); tries++ {
@@ -121,7 +121,7 @@ func (n *node) awaitServing(ctx context.Context) error {
 	}
 }
 
-// formCluster runs the commands that an operator would.
+// formCluster forms the cluster with the same commands that an operator uses.
 func formCluster(ctx context.Context, program string, nodes []*node) error {
 	run := func(at *node, args ...string) (string, error) {
 		command := exec.CommandContext(ctx, program, append([]string{"cluster", "--at", at.admin}, args...)...)

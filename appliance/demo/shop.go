@@ -84,7 +84,7 @@ func storeKeys(c *conn) error {
 	return err
 }
 
-// popular draws a number from 1 to n, the low ones far more often.
+// popular draws a number from 1 to n, heavily skewed toward low numbers.
 func popular(n int) int { return int(math.Pow(float64(n+1), rand.Float64())) }
 
 func cachePage(c *conn, product, seconds int) error {

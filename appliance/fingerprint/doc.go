@@ -9,7 +9,7 @@
 //
 // # Types
 //
-//   - Statement is a statement's text with what is needed to read it, and Statement.ID its fingerprint.
+//   - Statement is a statement's text with the context needed to interpret it. Statement.ID is its fingerprint.
 //   - Table holds the statistics. Its counters are striped by processor and summed on demand.
 //   - Entry is the sum for one fingerprint, and Totals is the sum for all.
 //

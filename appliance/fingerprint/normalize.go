@@ -168,9 +168,9 @@ func after(text []byte, i int, end string) int {
 	return len(text)
 }
 
-// normalize writes the normalized statement to out and returns its length.
+// normalize writes the normalized statement to `out` and returns its length.
 func (s *Statement) normalize(out *[textMax]byte) (n int) {
-	var opened [depthMax]uint16 // where the open parentheses are in out
+	var opened [depthMax]uint16 // the positions of the open parentheses in `out`
 	depth, spaced, text := 0, false, s.Text
 	for i := 0; i < len(text) && n < textMax; {
 		k, end := s.token(i)

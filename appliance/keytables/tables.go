@@ -26,7 +26,7 @@ type Keyspace struct {
 	Store     *slab.Store
 	Objects   *object.Shared
 	Databases int     // the number of Redis databases; 0 if Redis is not served
-	Cluster   Cluster // nil: the node cannot join one
+	Cluster   Cluster // nil: the node cannot join a cluster
 
 	MayRead func(onlyItems bool) error // called before each scan; nil: SQL's privileges alone decide
 }

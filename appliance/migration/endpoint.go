@@ -37,7 +37,7 @@ func ParseEndpoint(text string) (e Endpoint, err error) {
 	}
 	e.User = u.User.Username()
 	e.Password, _ = u.User.Password()
-	if e.Password == "" { // redis://password@host, as some write it
+	if e.Password == "" { // redis://password@host, a form that some users write
 		e.User, e.Password = "", e.User
 	}
 	switch u.Scheme {
@@ -171,7 +171,7 @@ func (l *link) ask(words ...string) (reply string, err error) {
 	return string(b[:size]), nil
 }
 
-// askValue is ask for a reply of any kind, which is valid until the next call.
+// askValue is like `ask`, but accepts a reply of any kind. The reply is valid until the next call.
 func (l *link) askValue(words ...string) (v resp.Value, err error) {
 	if err := l.SetDeadline(time.Now().Add(replyTimeout)); err != nil {
 		return v, err

@@ -83,7 +83,7 @@ func (m *migration) endPostponing() error {
 	return nil
 }
 
-// withNewTarget runs work on a new connection, on which every refusal is an error.
+// withNewTarget runs `work` on a new connection, on which every refusal is an error.
 func (m *migration) withNewTarget(work func() error) (err error) {
 	if m.target, err = openTarget(&m.config.Target, true); err != nil {
 		return err
@@ -103,7 +103,7 @@ func (m *migration) restorePostponed() error {
 	return m.eachDatabase(func(keys map[string]bool) error { return m.visit(keys, "restore", func(string) {}) })
 }
 
-// eachDatabase selects each database that has recorded keys, and calls work with those keys.
+// eachDatabase selects each database that has recorded keys, and calls `work` with those keys.
 func (m *migration) eachDatabase(work func(keys map[string]bool) error) error {
 	for db, keys := range m.postponed {
 		err := m.choose(db)

@@ -21,7 +21,7 @@ const (
 	closingTime = time.Second
 )
 
-// nameConnections names the connections to the target. source is the source's INFO, or nil.
+// nameConnections names the connections to the target. The parameter `source` is the source's INFO, or nil.
 func (c *Config) nameConnections(source infoFields) {
 	c.Target.clientName = clientPrefix + rand.Text() + "-" + c.sourceID(source) + "-" + source["master_replid"]
 }
@@ -53,7 +53,8 @@ func otherImport(server Endpoint, sourceIDs ...string) (id string, err error) {
 	return "", err
 }
 
-// checkOnlyImport fails if another import copies the same source to a server, which would get every change twice.
+// checkOnlyImport fails if another import copies the same source to this server, because the server would then get
+// every change twice.
 func (c *Config) checkOnlyImport(server Endpoint, source infoFields) error {
 	for deadline := time.Now().Add(closingTime); ; time.Sleep(closingTime / 10) {
 		id, err := otherImport(server, c.sourceID(source), source["master_replid"], source["master_replid2"]) // master_replid2 is the ID from before a failover

@@ -32,7 +32,7 @@ type postponement struct {
 	postpones     bool
 	beganMS       int64
 	postponed     keySet // the keys that may have postponed times
-	pruneAt       int    // prune when postponed has this many keys
+	pruneAt       int    // prune when `postponed` has this many keys
 	isRestorable  bool   // the target is known to run the script that restores times
 	postponeErr   error  // ends the import
 	inTransaction bool   // the target queues commands

@@ -141,7 +141,7 @@ func TestKeysThatAreRenewed(t *testing.T) {
 }
 
 // importWithRenewals changes expiry times during a dump that outlasts the key "renewed". It returns nil if the machine was
-// so slow that the key or the dump had ended by then.
+// so slow that the key had expired or the dump had finished before the changes.
 func importWithRenewals(t *testing.T, slowness int) *rig {
 	r := newRig(t, "--rdb-key-save-delay", fmt.Sprint(5000*slowness))
 	for i := range 250 {

@@ -9,9 +9,9 @@ import (
 // A splitter adapts the source's commands to a target with several owners, which refuses a request or transaction whose
 // keys are in different slots.
 type splitter struct {
-	splits    bool       // the target is of that kind
+	splits    bool       // the target has several owners
 	isHolding bool       // between the source's MULTI and EXEC
-	held      [][][]byte // its commands so far; an import that ends before the EXEC applies none of them
+	held      [][][]byte // the transaction's commands so far; an import that ends before the EXEC applies none of them
 }
 
 // applySplit is like apply, but sends a transaction as individual commands, and MSET as a SET for each key.

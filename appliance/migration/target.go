@@ -41,9 +41,9 @@ type refusalCount struct {
 	mu    sync.Mutex
 	count int64
 	first string
-	lost  string // the first error that shows that the target cannot hold the data
+	lost  string // the first error indicating that the target cannot hold the data
 
-	queued []string // descriptions of the open transaction's commands; used only by look
+	queued []string // descriptions of the open transaction's commands; used only by `look`
 }
 
 // receive handles the reply to a request.
@@ -114,7 +114,7 @@ func openTarget(e *Endpoint, overwrite bool) (sink, error) {
 		return nil, fmt.Errorf("%w: %w", ErrTarget, err)
 	}
 	t := &target{link: l, endpoint: *e, out: bufio.NewWriterSize(l, 256<<10), waiting: make(chan pending, waitingMax), ended: make(chan struct{})}
-	go t.replies() // ends with finish, or the connection
+	go t.replies() // ends when `finish` is called or the connection closes
 	return t, nil
 }
 
@@ -160,7 +160,7 @@ func (t *target) ask(about string, request []byte, answer func(resp.Value)) erro
 	return nil
 }
 
-// settle returns when the target has done all that was sent.
+// settle returns when the target has executed all requests sent so far.
 func (t *target) settle() error {
 	if err := t.out.Flush(); err != nil {
 		return t.failure(err)

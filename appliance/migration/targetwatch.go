@@ -52,7 +52,8 @@ func (w *targetWatch) countOtherNodes(p *Progress) {
 // whether it has evicted any. Call it after finish.
 func (w *targetWatch) mayMissEvictions() bool { return w.keys >= 0 && !w.hasEveryNode }
 
-// finish counts evictions, and returns an error if a server has lost its data. databases are those that the import has used.
+// finish counts evictions, and returns an error if a server has lost its data. `databases` lists the databases that the
+// import has used.
 func (w *targetWatch) finish(p *Progress, databases map[int]bool) error {
 	var keys int64
 	isCovered := true

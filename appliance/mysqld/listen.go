@@ -113,7 +113,7 @@ func portOf(addrs []net.Addr) int {
 
 const interruptEvery = 100 * time.Millisecond
 
-// close closes the listeners and connections, and ends the statements that run, as mysqld does.
+// close closes the listeners and connections, and ends running statements, as mysqld does.
 func (p *ports) close(interrupt func()) {
 	closed := make(chan struct{})
 	go func() {

@@ -15,7 +15,7 @@ type Log struct {
 
 const logMode = os.O_CREATE | os.O_APPEND | os.O_WRONLY
 
-// OpenLog opens a log. A new file belongs to owner, the user that the process will switch to.
+// OpenLog opens a log. A new file belongs to `owner`, the user that the process will switch to.
 func OpenLog(name, owner string) (*Log, error) {
 	f, err := os.OpenFile(name, logMode|os.O_EXCL, 0o640) // do not follow a link that this user may have placed
 	if err != nil {

@@ -45,7 +45,7 @@ func (e *Engine) openLogs(dir string) error {
 		return name, nil
 	}
 	e.logs.Open = func(name string) (io.WriteCloser, error) {
-		name, err := resolve(name) // a port may have got a login since SET GLOBAL
+		name, err := resolve(name) // a port may have begun to require a login since SET GLOBAL
 		if err != nil {
 			return nil, fmt.Errorf("%s: %w", name, err)
 		}
@@ -92,7 +92,7 @@ func canAppendTo(name string) bool {
 	return err == nil && !info.IsDir() && syscall.Access(name, write) == nil
 }
 
-// nameLogs gives log files without a name a default one, based on the host name.
+// nameLogs gives each unnamed log file a default name, based on the host name.
 func (e *Engine) nameLogs(dir string) error {
 	host, _ := os.Hostname()
 	for name, end := range map[string]string{"general_log_file": ".log", "slow_query_log_file": "-slow.log"} {

@@ -44,8 +44,8 @@ func (f Fields) Number(name string) uint64 {
 // State holds the figures that a monitoring client could read, and some that only the server knows.
 type State struct {
 	Status     Fields   // SHOW GLOBAL STATUS
-	Slave      Fields   // SHOW SLAVE STATUS; nil: it has no master
-	Master     Fields   // SHOW MASTER STATUS; nil: it has no binary log
+	Slave      Fields   // SHOW SLAVE STATUS; nil: the server has no master
+	Master     Fields   // SHOW MASTER STATUS; nil: the binary log is off
 	BinaryLogs []Fields // SHOW BINARY LOGS
 
 	MaxConnections uint64
@@ -155,7 +155,7 @@ func (m *Server) GlobalVariables() (all Fields) {
 // Statements returns the statistics by fingerprint. Config.Monitored must be set.
 func (m *Server) Statements() *fingerprint.Table { return m.engine.statements }
 
-// LockWaits returns which connections wait for which others, for rows and for tables.
+// LockWaits returns the wait-for graph of the connections, for both row and table locks.
 func (m *Server) LockWaits() (rows, tables []disk.LockWait) {
 	return m.dir.LockWaits(), m.engine.MetadataLockWaits()
 }

@@ -283,7 +283,7 @@ func (c *Config) text(name string) (value string, given bool) {
 	return "", false
 }
 
-// number is like text, but for an integer variable. It returns 0 if the variable was not given.
+// number is like `text`, but for an integer variable. It returns 0 if the variable was not given.
 func (c *Config) number(name string) int64 {
 	text, _ := c.text(name)
 	n, _ := strconv.ParseInt(text, 10, 64)

@@ -73,7 +73,7 @@ func open(c *Config, others *virtual.Schema, log *slog.Logger, stop func()) (m *
 		return m, err
 	}
 	e, v := m.engine, m.engine.Variables()
-	m.assignCarried(c.Carried, sql.IsReplayVariable) // the log's first file records them
+	m.assignCarried(c.Carried, sql.IsReplayVariable) // the log's first file records these variables
 	if err := m.openBinaryLog(c, log); err != nil {
 		return m, err
 	}
@@ -208,7 +208,7 @@ func (m *Server) limitOpenFiles() {
 	const most = 1 << 20
 	v := m.engine.Variables()
 	innodbFiles, tables := min(v.Number("innodb_open_files"), most), min(v.Number("table_open_cache"), most)
-	if all := v.Number("open_files_limit") / max(1, m.sharers.Load()); all > 0 { // half of them are for connections; a MyISAM table has two files
+	if all := v.Number("open_files_limit") / max(1, m.sharers.Load()); all > 0 { // half of the descriptors are for connections; a MyISAM table has two files
 		innodbFiles, tables = min(innodbFiles, all/4), min(tables, all/8)
 	}
 	m.dir.LimitOpenFiles(int(innodbFiles), int(tables))

@@ -29,7 +29,7 @@ type Service struct {
 	common *common
 	budget func() *datadir.Budget // of all replicas
 
-	accounts atomic.Pointer[Engine] // a server that has the accounts; nil: none has
+	accounts atomic.Pointer[Engine] // a server that has the accounts; nil if there is none
 
 	switching sync.Mutex // held while switching between the node's own directory and the cluster
 
@@ -44,12 +44,12 @@ type Service struct {
 // A Proxy serves the clients of a cluster's node.
 type Proxy interface {
 	Protocol(readOnly bool) mysql.Config
-	Interrupt()                // ends the statements that run
+	Interrupt()                // interrupts running statements
 	InterruptDumps()           // ends the streams of the binary log
 	Exclude(connection uint64) // as Server.Exclude, until the connection ends
 }
 
-// common is what the servers of one process share.
+// common is the state that the servers of one process share.
 type common struct {
 	statements *fingerprint.Table // nil: they are not counted
 	exclusions exclusions

@@ -93,7 +93,7 @@ func (s *Service) Exclude(connection uint64) (done func()) {
 	return s.common.exclusions.add(connection)
 }
 
-// LockWaits returns which connections wait for which others on this node, for rows and for tables.
+// LockWaits returns the wait-for graph of this node's connections, for both row and table locks.
 func (s *Service) LockWaits() (rows, tables []disk.LockWait) {
 	s.eachServer(func(_ int, m *Server) {
 		r, t := m.LockWaits()
@@ -102,7 +102,8 @@ func (s *Service) LockWaits() (rows, tables []disk.LockWait) {
 	return rows, tables
 }
 
-// server returns the node's own server or its replica of a shard, or nil. It may be closed at any time.
+// server returns the node's own server or its replica of a shard, or nil. The returned server may be closed at any
+// time.
 func (s *Service) server(shard int) (found *Server) {
 	s.eachServer(func(number int, m *Server) {
 		if number == shard {

@@ -112,9 +112,9 @@ func (m *Server) Snapshot(ctx context.Context, _ int, whileLocked func(), waitin
 }
 
 func (m *Server) readState(session *sql.Session) (s SnapshotState, err error) {
-	m.dir.Inventory().Check() // the backup has these changes, so their note belongs before its position
+	m.dir.Inventory().Check() // the backup has these changes, so they must be noted before the backup's log position
 	var master, slave statusRow
-	temporary := m.engine.TemporaryTables() // the global lock does not prevent creating or dropping them
+	temporary := m.engine.TemporaryTables() // the global lock does not prevent creating or dropping temporary tables
 	err = errors.Join(session.Run([]byte("SHOW MASTER STATUS"), &master), session.Run([]byte("SHOW SLAVE STATUS"), &slave))
 	s.Binlog, s.Master = master.position("File", "Position"), slave.position("Relay_Master_Log_File", "Exec_Master_Log_Pos")
 	s.Settings, s.MemoryTables, s.Replica = m.engine.ReplaySettings(), m.engine.FilledMemoryTables(), m.sharers.Load() > 0
@@ -155,7 +155,7 @@ func (m *Server) DataDir() string {
 
 // HasUserTables reports whether there is a table or view outside of the server's own databases.
 func (m *Server) HasUserTables() bool {
-	schemas, _ := m.dir.SchemaNames() // what cannot be listed counts as absent
+	schemas, _ := m.dir.SchemaNames() // a failed listing counts as empty
 	for _, s := range schemas {
 		if tables, _ := m.dir.TablesOf(s); len(tables) > 0 && s.Schema != "mysql" && s.Schema != "performance_schema" {
 			return true

@@ -73,7 +73,7 @@ func checkSelfContained(dir string) error {
 	}
 	return filepath.WalkDir(root, func(name string, entry fs.DirEntry, err error) error {
 		if err != nil {
-			return nil // the server reports what it cannot read
+			return nil // the server reports unreadable files itself
 		}
 		if info, err := entry.Info(); err == nil && info.Mode().IsRegular() && info.Sys().(*syscall.Stat_t).Nlink > 1 {
 			return fmt.Errorf("--panda-trial: %s has a hard link, which may be the original's file; copy with cp -aL", name)

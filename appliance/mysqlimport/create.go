@@ -53,7 +53,7 @@ func (c *creator) createPrograms(slaveSide bool) error {
 	for _, p := range c.schema.programs {
 		var err error
 		switch {
-		case p.kind == "VIEW": // it may call a function
+		case p.kind == "VIEW": // a view may call a function
 			views = append(views, p)
 		case p.kind == "EVENT" && slaveSide:
 			err = c.createProgram(p, disabledOnSlave(p.create))

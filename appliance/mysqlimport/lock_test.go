@@ -28,7 +28,7 @@ func TestImportThatLosesItsLock(t *testing.T) {
 
 	t.Log("it stops, and removes nothing, if another import has been there")
 	p.target.Must("UPDATE %s.state SET value = 'another' WHERE name = 'run'", stateDatabase)
-	if id := holder(); id != "" { // otherwise it has read the new state already
+	if id := holder(); id != "" { // otherwise the import has already read the new state
 		p.target.Each("KILL "+id, nil)
 	}
 	testenv.Await(t, "the import to stop", func() bool { return len(ended) > 0 })

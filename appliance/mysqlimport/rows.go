@@ -96,7 +96,7 @@ func (c *checksum) add(values [][]byte, encodings []encoding) {
 	c.sum += h.Sum64()
 }
 
-// checksumTable reads a table and calls counted for each row.
+// checksumTable reads a table and calls `counted` for each row.
 func checksumTable(c *conn, t *table, counted func()) (sum checksum, err error) {
 	query, encodings := t.selectRows()
 	err = c.each(query, func(_ []client.Column, values [][]byte) error {

@@ -62,7 +62,7 @@ type Result struct {
 	Rows                                  int64
 	Position                              Position // the position up to which the target has the source's changes
 	TargetPosition                        Position // of the target's own binary log at the switch-over, if that log covers all databases
-	Switched                              bool     // the target followed the source, and no longer does
+	Switched                              bool     // the target has stopped following the source
 	Unconfirmed                           bool     // the source did not answer at the switch-over
 }
 
@@ -153,7 +153,7 @@ func (im *importer) sourceName() string {
 	return strings.TrimSuffix(im.config.Source.Address+"/"+im.config.Source.Database, "/")
 }
 
-// readPrivileges are what the source's account needs to see everything and to take a snapshot.
+// readPrivileges are the privileges that the source's account needs to see everything and to take a snapshot.
 var readPrivileges = []string{"SELECT", "RELOAD", "LOCK TABLES", "SHOW VIEW", "TRIGGER", "EVENT", "REPLICATION CLIENT"}
 
 func (im *importer) checkServers() error {

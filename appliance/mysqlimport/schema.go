@@ -17,7 +17,7 @@ type schema struct {
 	databases []database
 	tables    []*table
 	programs  []*program
-	refusals  []Refusal // definitions that cannot be read, or that MySQL 5.5 has no form for
+	refusals  []Refusal // definitions that cannot be read, or that MySQL 5.5 cannot represent
 }
 
 type database struct{ name, collation string }

@@ -89,7 +89,7 @@ func checkDistinct(source, target *server) error {
 	return errors.Join(err, target.exec("DO RELEASE_LOCK("+name+")"))
 }
 
-// withGlobal temporarily sets a global variable, and calls do.
+// withGlobal temporarily sets a global variable, and calls `do`.
 func (c *conn) withGlobal(name, value string, do func() error) error {
 	before, err := c.value("@@global." + name)
 	if err != nil {

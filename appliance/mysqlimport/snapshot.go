@@ -135,7 +135,7 @@ func (s *share) begin() error {
 // end releases the share's locks and its snapshot.
 func (s *share) end() error { return s.conn.exec("UNLOCK TABLES; COMMIT") }
 
-// inParallel calls do concurrently for 0 to n-1. On the first error it calls abort, and it returns that error.
+// inParallel calls `do` concurrently for 0 to n-1. On the first error it calls `abort`, and returns that error.
 func inParallel(n int, abort func(), do func(i int) error) (err error) {
 	var running sync.WaitGroup
 	var first sync.Once

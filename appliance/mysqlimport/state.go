@@ -16,9 +16,9 @@ const (
 	phaseFollowing = "following" // the target is the source's slave
 )
 
-// A state is what the target records of an unfinished import, so that running it again can continue or start over.
+// A state is the target's record of an unfinished import, so that the next run can continue or start over.
 type state struct {
-	run       string // the import that has written it
+	run       string // the import that wrote this state
 	source    string
 	phase     string
 	position  Position

@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// The patterns apply to statements whose quoted parts maskQuoted has blanked.
+// The patterns apply to statements after maskQuoted has blanked their quoted parts.
 var (
 	// storageOptions matches options that control how a newer InnoDB stores a table. They do not affect query results.
 	storageOptions = regexp.MustCompile(` STATS_(PERSISTENT|AUTO_RECALC|SAMPLE_PAGES)=\w+| /\*!50100 TABLESPACE \S+ \*/| COMPRESSION='\.*'| PAGE_CHECKSUM=\d`)

@@ -7,7 +7,7 @@
 //	Redis      whether a command that changes a role, a user or a setting has run
 //	MySQL      the global variables, the slave's counters and the row counts of MEMORY tables
 //
-// It logs in with the passwords of the configuration, and with the one for MySQL that panda upgrade was given. If that
+// It logs in with the passwords of the configuration, and with the MySQL password given to `panda upgrade`. If that
 // fails, it reads what it can from the admin port's metrics, and assumes that MEMORY tables have rows. Anything that it
 // cannot read is assumed to be lost. An example is MySQL's variables with a text value.
 //

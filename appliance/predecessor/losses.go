@@ -22,8 +22,8 @@ var (
 // A Setting is a value of the successor's configuration.
 type Setting struct {
 	Value string
-	// Edited means that the value comes from a file that has changed since the old process started. That explains a
-	// difference.
+	// Edited means that the value comes from a file that has changed since the old process started. The edit then explains
+	// any difference from the old process's value.
 	Edited bool
 }
 
@@ -37,7 +37,7 @@ type MemcacheAccess struct {
 	Login   Login // of the text protocol; zero: none
 }
 
-// Successor is what the new process is configured with.
+// Successor is the configuration of the new process.
 type Successor struct {
 	Memory    Setting           // the limit in bytes
 	Tuning    map[string]string // other rows of memcache's stats settings that commands can change
@@ -46,7 +46,7 @@ type Successor struct {
 	Redis     RedisAccess
 
 	MySQLLogins         []Login            // to try after root without a password
-	Variables           map[string]Setting // MySQL's global ones that clients can set
+	Variables           map[string]Setting // MySQL's global variables that clients can set
 	DataDir, ReplicaDir string             // of its own tables, and of a cluster's
 }
 

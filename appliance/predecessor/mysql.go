@@ -45,7 +45,7 @@ func (e *examination) examineMySQL() {
 	case e.metrics["mysql_up"] == 1:
 		e.readMySQLMetrics()
 	case e.listeners[mysqlProtocol] != nil:
-		if replicas, _ := fs.Glob(os.DirFS(e.ReplicaDir), "shard-*/data"); len(replicas) == 0 { // a cluster stores them itself
+		if replicas, _ := fs.Glob(os.DirFS(e.ReplicaDir), "shard-*/data"); len(replicas) == 0 { // a cluster stores global variables itself
 			e.cannotCheckMySQL("global variables and slave threads")
 		}
 		e.judgeMySQL(mysqlState{memoryTables: append(definedMemoryTables(e.DataDir, "*/*.frm"), definedMemoryTables(e.ReplicaDir, "shard-*/data/*/*.frm")...)})

@@ -95,7 +95,7 @@ func (l *Log) Slow() bool    { return l.on.Load()&(1<<slow) != 0 }
 // On reports whether either log is on.
 func (l *Log) On() bool { return l.on.Load() != 0 }
 
-// Command logs a client's command. charset is the MySQL character set of text.
+// Command logs a client's command. `charset` is the MySQL character set of `text`.
 func (l *Log) Command(c *Client, command, text, charset string) {
 	if !l.General() {
 		return

@@ -17,7 +17,7 @@ const byteOrderMark = "\ufeff" // some editors begin a file with it
 // decodeScript returns a script without its byte order mark, and in UTF-8 if it was saved as UTF-16.
 func decodeScript(text io.Reader) (*bufio.Reader, error) {
 	in := bufio.NewReaderSize(text, 1<<20)
-	head, _ := in.Peek(len(byteOrderMark)) // a shorter text has none
+	head, _ := in.Peek(len(byteOrderMark)) // a shorter text has no byte order mark
 	switch {
 	case string(head) == byteOrderMark:
 		_, err := in.Discard(len(byteOrderMark))

@@ -24,7 +24,7 @@ type Shell struct {
 
 	Warnings     io.Writer // where the server's warnings are shown; nil: nowhere
 	pending      pendingWarnings
-	lineNumber   int // in the script that runs
+	lineNumber   int // in the running script
 	charsetNamed bool
 }
 

@@ -101,7 +101,7 @@ func (s *Shell) Talk(t *Terminal, stop func()) error {
 		case errors.Is(err, ErrQuit):
 			return nil
 		case errors.As(err, &serverErr), errors.As(err, &file), errors.Is(err, errDelimiter), errors.Is(err, errEncoding):
-			s.parts.rest() // discard the statements that follow it
+			s.parts.rest() // discard the statements after the failed one
 			s.out.WriteString(err.Error() + "\n")
 			s.out.Flush()
 		case err != nil:

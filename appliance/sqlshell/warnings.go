@@ -13,8 +13,8 @@ type pendingWarnings struct{ count, line int }
 // readsCounters matches statements whose result would change if SHOW WARNINGS ran before them.
 var readsCounters = regexp.MustCompile(`(?i)\b(row_count|found_rows)\s*\(`)
 
-// showWarnings writes the pending warnings to Warnings; next is the statement that follows, or nil. Notes, such as that
-// of DROP TABLE IF EXISTS, are shown only in interactive use.
+// showWarnings writes the pending warnings to Warnings; `next` is the statement that follows, or nil. Notes, such as
+// that of DROP TABLE IF EXISTS, are shown only in interactive use.
 func (s *Shell) showWarnings(next []byte) error {
 	pending := s.pending
 	s.pending = pendingWarnings{}

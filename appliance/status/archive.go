@@ -10,7 +10,7 @@ import (
 type Archive struct {
 	Part      string `json:"part"`
 	ThroughMS int64  `json:"through_ms"` // the latest time to which it can be restored; 0: none since the start
-	BackupMS  int64  `json:"backup_ms"`  // the time of the full copy that is being continued
+	BackupMS  int64  `json:"backup_ms"`  // the time of the full copy whose log is being archived
 	Failure   string `json:"failure,omitempty"`
 	Gaps      uint64 `json:"gaps"` // gaps in a log since the start
 }

@@ -32,7 +32,8 @@ type Source interface {
 
 // Open connects to an address and detects whether it is panda's admin port, which speaks HTTP, or memcached. A path
 // names a Unix socket. Open tries memcached's protocol first, because HTTP answers that with an error, whereas
-// memcached closes a connection that speaks HTTP. login, if not nil, is called when memcached requires authentication.
+// memcached closes a connection that speaks HTTP. The callback `login`, if not nil, is called when memcached requires
+// authentication.
 func Open(ctx context.Context, address string, login func(net.Conn) error) (Source, error) {
 	plain, isURL := strings.CutPrefix(address, "http://")
 	if isURL {
@@ -78,7 +79,7 @@ func openAdmin(address string) *admin {
 		url: "http://" + address + "/status",
 		client: http.Client{
 			Timeout:   replyTimeout,
-			Transport: &http.Transport{}, // no proxy: it is on this host
+			Transport: &http.Transport{}, // no proxy: the port is on this host
 		},
 	}
 }
@@ -146,7 +147,7 @@ func dialCache(ctx context.Context, address string) (*cache, error) {
 	return &cache{conn, bufio.NewReaderSize(conn, rowMax)}, nil
 }
 
-// send sends a command. Until done is called, canceling ctx also interrupts reads.
+// send sends a command. Until `done` is called, canceling ctx also interrupts reads.
 func (c *cache) send(ctx context.Context, command string) (done func() bool, err error) {
 	deadline := time.Now().Add(replyTimeout)
 	if at, ok := ctx.Deadline(); ok && at.Before(deadline) {

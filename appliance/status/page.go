@@ -15,7 +15,7 @@ const (
 	hotSampleMin = 8      // fewer samples could be chance
 )
 
-// Page formats the report as text. source is the address that was queried.
+// Page formats the report as text. `source` is the address that was queried.
 func (p *Report) Page(source string) *console.Page {
 	page := &console.Page{}
 	page.Heading("%s", p.title(source))
@@ -62,7 +62,7 @@ func (p *Report) title(source string) string {
 
 func (p *Report) summary(page *console.Page) {
 	connections := console.Count(float64(p.Connections.Current)) + " of " + console.Count(float64(p.Connections.Limit))
-	if len(p.Protocols) > 1 { // each has its own limit
+	if len(p.Protocols) > 1 { // each protocol has its own limit
 		all := int64(0)
 		for _, r := range p.Protocols {
 			all += r.Connections

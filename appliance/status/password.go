@@ -8,7 +8,7 @@ import (
 	"strings"
 )
 
-// PasswordVariable names the file with the admin port's password, for users other than root and the node's.
+// PasswordVariable names the file with the admin port's password, for users other than root and the node's own user.
 const PasswordVariable = "PANDA_ADMIN_PASSWORD_FILE"
 
 // Authorize adds the password from PasswordVariable's file to a request for an admin port on this host.

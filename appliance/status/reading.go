@@ -121,7 +121,7 @@ type Items struct {
 type Memory struct {
 	Limit int64 `json:"limit"`
 	Used  int64 `json:"used"`  // including the index
-	Items int64 `json:"items"` // headers, keys and values of what is stored
+	Items int64 `json:"items"` // headers, keys and values of the stored items
 	Index int64 `json:"index"`
 }
 
@@ -171,7 +171,7 @@ func (u *UDP) dropped() uint64 {
 	return u.Refused + u.Capped + u.Unsent
 }
 
-// Class is a slab class of memcached, which holds items of similar size. Bytes are counted as memcached would.
+// Class is a slab class of memcached, which holds items of similar size. Bytes are counted by memcached's rules.
 type Class struct {
 	Class       int    `json:"class"`
 	ChunkBytes  int64  `json:"chunk_bytes"`
@@ -225,7 +225,7 @@ type HotKeys struct {
 	Hidden  bool     `json:"hidden,omitempty"` // Keys is empty, because the reader has no login
 }
 
-// WithoutNames returns what a reader without a login sees. h may be nil.
+// WithoutNames returns the view for a reader who has not logged in. h may be nil.
 func (h *HotKeys) WithoutNames() *HotKeys {
 	if h == nil {
 		return nil

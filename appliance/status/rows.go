@@ -61,7 +61,7 @@ func FromTables(t Tables) Reading {
 	return r
 }
 
-// serverName distinguishes memcached, which reports a libevent version, from panda, which does not.
+// serverName distinguishes memcached from panda: only memcached reports a libevent version.
 func serverName(g Rows) string {
 	switch g["libevent"] {
 	case "":

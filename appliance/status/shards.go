@@ -12,7 +12,7 @@ type Shards struct {
 	Leaderless []int          `json:"leaderless"` // the shards for which this node knows no leader
 	Replicas   []ShardReplica `json:"replicas"`   // on this node
 
-	Incomplete  []int `json:"incomplete,omitempty"`   // the shards that have fewer voters than they should
+	Incomplete  []int `json:"incomplete,omitempty"`   // the shards that have too few voters
 	DiskStalled bool  `json:"disk_stalled,omitempty"` // the disk of this node's replicas hangs
 }
 

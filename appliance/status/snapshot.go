@@ -46,7 +46,7 @@ type SnapshotLine struct {
 	Items     int64   `json:"items,omitempty"`
 }
 
-// TakeSnapshot asks the node at an admin port for a snapshot, and waits for it. It calls progress for each line.
+// TakeSnapshot asks the node at an admin port for a snapshot, and waits for it. It calls `progress` for each line.
 // Canceling ctx does not stop the snapshot.
 func TakeSnapshot(ctx context.Context, address string, progress func(SnapshotLine)) (SnapshotLine, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -60,7 +60,7 @@ func TakeSnapshot(ctx context.Context, address string, progress func(SnapshotLin
 	}
 	request.Header.Set(SnapshotHeader, SnapshotValue)
 	dialer := net.Dialer{Timeout: replyTimeout}
-	client := http.Client{Transport: &http.Transport{DialContext: dialer.DialContext}} // no proxy: it is on this host
+	client := http.Client{Transport: &http.Transport{DialContext: dialer.DialContext}} // no proxy: the port is on this host
 	defer client.CloseIdleConnections()
 	silence := time.AfterFunc(snapshotSilence, func() { cancel(ErrSilent) })
 	defer silence.Stop()

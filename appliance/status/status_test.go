@@ -215,7 +215,8 @@ func TestPages(t *testing.T) {
 	}
 }
 
-// TestResets checks that counters that decreased count as reset, and that another process counts as another server.
+// TestResets checks that a decrease in a counter is treated as a reset, and that a different process is treated as a
+// different server.
 func TestResets(t *testing.T) {
 	before, after := node()
 	after.Commands.Set = 40

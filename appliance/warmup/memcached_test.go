@@ -116,7 +116,7 @@ func (c *client) line(request string) string {
 	return strings.TrimSuffix(line, "\r\n")
 }
 
-// An item is what the source holds.
+// An item is a cache entry stored in the source.
 type item struct {
 	key    string
 	value  []byte

@@ -5,7 +5,7 @@ import (
 )
 
 const (
-	// keyMax is memcached's.
+	// keyMax is memcached's maximum key length.
 	keyMax = 250 // KEY_MAX_LENGTH
 
 	// entryMax bounds a line of a dump: 750 bytes of key, and numbers with their
@@ -13,14 +13,14 @@ const (
 	entryMax = 4096
 )
 
-// A Kind says what a line of a dump is.
+// A Kind classifies a line of a dump.
 type Kind uint8
 
 const (
 	Listed  Kind = iota // an item
 	Started             // OK, which 1.6.43 and later send first
 	Ended               // END
-	Other               // anything else: Text says what
+	Other               // anything else; see Text
 )
 
 // An Entry is a line of `lru_crawler metadump`.

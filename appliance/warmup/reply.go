@@ -18,7 +18,7 @@ const (
 	ReplyKept                    // NS: the target has the key already
 	ReplyMiss                    // EN, NF
 	ReplyEnd                     // MN: everything before it is answered
-	ReplyError                   // ERROR, CLIENT_ERROR, SERVER_ERROR: Text says what
+	ReplyError                   // ERROR, CLIENT_ERROR, SERVER_ERROR; Text has the message
 )
 
 // A Reply is the line that answers a meta command.

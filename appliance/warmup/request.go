@@ -34,10 +34,11 @@ func reachable(key []byte) bool {
 }
 
 // AppendGet appends the request for a key's value, flags and remaining TTL. The request does not change the item's
-// eviction order (u), and a miss gets no reply (q). The reply echoes number.
+// eviction order (u), and a miss gets no reply (q). The reply echoes `number`.
 //
-// The key is requested back (k) only to learn whether it was set in base64, which the reply marks with b. A key
-// that is not valid text is not requested back: it could break the reply line, and can only have been set in base64.
+// The request asks the server to echo the key (k), but only to learn whether it was set in base64, which the reply
+// marks with b. A key that is not valid text is not echoed: it could break the reply line, and can only have
+// been set in base64.
 func AppendGet(dst, key []byte, number int) []byte {
 	dst = append(dst, "mg "...)
 	if textual(key) {

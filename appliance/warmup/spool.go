@@ -14,20 +14,20 @@ const (
 )
 
 // A spool is a FIFO queue of keys. Keys that do not fit in memory go to an unlinked temporary file. If the file cannot
-// be written, put waits, which stalls the source's crawler but loses nothing.
+// be written, `put` waits, which stalls the source's crawler but loses nothing.
 //
 // A block is a sequence of keys, each preceded by a length byte. A zero length ends the block early.
 type spool struct {
 	mu      sync.Mutex
 	changed sync.Cond
 	memory  [][]byte // full blocks, older than those in the file
-	tail    []byte   // the newest block, which put appends to
+	tail    []byte   // the newest block, to which `put` appends
 	file    *os.File
 	written int64 // blocks in the file
 	read    int64 // blocks read back from the file
 	failed  error // why there is no file
 	closed  bool  // no more keys will be added
-	broken  bool  // the spool was stopped, so put and take no longer wait
+	broken  bool  // the spool was stopped, so `put` and `take` no longer wait
 	dir     string
 }
 

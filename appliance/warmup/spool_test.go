@@ -78,7 +78,7 @@ func TestSpoolOfFewKeys(t *testing.T) {
 	}
 }
 
-// TestSpoolWithoutFile checks that, without a file, put waits for take and memory stays bounded.
+// TestSpoolWithoutFile checks that, without a file, `put` waits for `take`, and memory stays bounded.
 func TestSpoolWithoutFile(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "nowhere")
 	synctest.Test(t, func(t *testing.T) {
@@ -100,7 +100,7 @@ func TestSpoolWithoutFile(t *testing.T) {
 	})
 }
 
-// TestSpoolStop checks that stop wakes all waiting calls.
+// TestSpoolStop checks that `stop` wakes all waiting calls.
 func TestSpoolStop(t *testing.T) {
 	dir := filepath.Join(t.TempDir(), "nowhere")
 	synctest.Test(t, func(t *testing.T) {

@@ -94,7 +94,7 @@ func (w *worker) carry(ctx context.Context) error {
 		if err := w.target.w.Flush(); err != nil {
 			return err
 		}
-		w.carried <- sent // never blocks: the channel has room for every batch in w.begun, plus the one that confirm holds
+		w.carried <- sent // never blocks: the channel has room for every batch in w.begun, plus the one that `confirm` holds
 	}
 	return nil
 }
@@ -159,7 +159,7 @@ func (p *peer) skip(size int) error {
 	return p.lost(err)
 }
 
-// confirm reads the target's replies as they arrive, because a target whose replies are not read stops reading.
+// confirm reads the target's replies as they arrive, because the target would otherwise stop reading requests.
 func (w *worker) confirm(ctx context.Context) error {
 	for range w.begun {
 		failed, err := w.failures()

@@ -30,7 +30,7 @@ func appendConfig(dst []byte, c *pb.ConfState) []byte {
 	return dst
 }
 
-// A decoder reads what the append functions wrote. After malformed input it returns zeros and sets bad.
+// A decoder reads what the append functions wrote. After malformed input it returns zeros and sets `bad`.
 type decoder struct {
 	rest []byte
 	bad  bool
@@ -52,7 +52,7 @@ func (d *decoder) numbers(targets ...*uint64) {
 	}
 }
 
-// count reads the length of a list whose elements take at least size bytes.
+// count reads the length of a list whose elements take at least `size` bytes each.
 func (d *decoder) count(size int) int {
 	n := d.number()
 	if n > uint64(len(d.rest)/size) {

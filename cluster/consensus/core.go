@@ -85,8 +85,8 @@ type core struct {
 	stalled  error // why the state machine's disk is considered hung
 }
 
-// newCore opens a replica. first is the ID of the replica that bootstraps the group. If that is this replica and its
-// log is unused, newCore bootstraps the group.
+// newCore opens a replica. `first` is the ID of the replica that bootstraps the group. If this replica has that ID and
+// its log is unused, newCore bootstraps the group.
 func newCore(e environment, first ID, machine StateMachine) (*core, error) {
 	log, err := e.openLog(nil)
 	if err != nil {
@@ -135,13 +135,13 @@ func (c *core) halt(cause error) {
 	}
 }
 
-// needsRestart reports whether the driver should call reopen and then restart.
+// needsRestart reports whether the driver should call `reopen` and then `restart`.
 func (c *core) needsRestart() bool {
 	return c.halted != nil && c.halted != ErrClosed && c.halted != ErrForked && !c.removed && c.writing == nil &&
 		(c.halted == errRecovering || c.awake-c.haltedAt >= retryInterval)
 }
 
-// reopen closes and reopens the log of a halted replica. cause is the reason for the halt. reopen needs no exclusive
+// reopen closes and reopens the log of a halted replica. `cause` is the reason for the halt. reopen needs no exclusive
 // access to the core.
 func (e *environment) reopen(old *raftlog.Log, cause error, machine StateMachine) (*raftlog.Log, error) {
 	_ = old.Close() // the error is ignored, because the log is read again below

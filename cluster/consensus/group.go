@@ -168,7 +168,7 @@ func signal(c chan struct{}) {
 	}
 }
 
-// await calls check after each change, with mu held, until check reports that it is done.
+// await calls `check` after each change, with mu held, until `check` reports that it is done.
 func (g *Group) await(ctx context.Context, check func(*core) (done bool, err error)) error {
 	for {
 		g.mu.Lock()
@@ -300,7 +300,7 @@ func (g *Group) Propose(term uint64, data []byte) (index uint64, err error) {
 	return p.index, nil
 }
 
-// Published reports that the proposals up to index are visible to the leader's readers. Only then do the followers
+// Published reports that the proposals up to `index` are visible to the leader's readers. Only then do the followers
 // learn that they are committed.
 func (g *Group) Published(index uint64) {
 	g.mu.Lock()
@@ -356,7 +356,8 @@ func (g *Group) ReadIndex(ctx context.Context) error {
 	})
 }
 
-// Resign makes the state machine step down if it leads, and makes the group call Applied again. It waits for neither.
+// Resign makes the state machine step down if it leads, and makes the group call Applied again. It does not wait for
+// either step.
 func (g *Group) Resign() {
 	g.mu.Lock()
 	defer g.unlock()

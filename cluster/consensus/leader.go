@@ -64,7 +64,7 @@ type peer struct {
 	heard      bool
 	progressAt time.Duration // when its applied index last increased
 	match      uint64
-	sentCommit uint64 // the highest commit index that it was sent
+	sentCommit uint64 // the highest commit index sent to the peer
 	wanted     uint64 // the commit index that its readers wait for
 	probing    bool   // its last response may require an empty append
 	pacer
@@ -309,7 +309,7 @@ func (c *core) leave() {
 	c.lease.Store(nil)
 }
 
-// requestTransfer is the driver's entry point to transfer.
+// requestTransfer is the driver's entry point to `transfer`.
 func (c *core) requestTransfer(node route.NodeID) error {
 	if err := c.transfer(node); err != nil {
 		return err

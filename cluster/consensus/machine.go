@@ -21,7 +21,7 @@ type StateMachine interface {
 	// Applied returns the index of the last proposal that the data contains, which is 0 for a new group. If the data is
 	// not usable, the replica keeps its log and its vote, serves nothing and fetches a copy.
 	Applied() (index uint64, usable bool)
-	// Copied returns what Applied returned when the data was installed as a copy, or 0. It survives a restart.
+	// Copied returns the applied index at which the data was installed as a copy, or 0. The value survives a restart.
 	Copied() uint64
 	// Apply applies proposals in order. Each proposal must advance Applied and must be stored atomically with its
 	// index, but need not be synced. Indexes are not consecutive. Entry.Data is read-only, and valid only during the

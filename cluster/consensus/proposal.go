@@ -40,7 +40,7 @@ func splitProposal(data []byte, pieceSize int) (entries []*pb.Entry) {
 }
 
 // readProposals returns the proposals in the index range [from, to], limited to countMax proposals and about applyBytes
-// bytes. The range must not end inside a proposal. end is the last entry that was read.
+// bytes. The range must not end inside a proposal. The result `end` is the last entry that was read.
 func readProposals(log *raftlog.Log, from, to uint64, countMax int) (proposals []Entry, end uint64, err error) {
 	bytesMax := applyBytes
 	var entries []raftlog.Entry
@@ -90,7 +90,7 @@ func ReadLog(fs dio.FS, after uint64, each func(Entry)) error {
 	return errors.Join(err, log.Close())
 }
 
-// A proposal is in flight until done is closed.
+// A proposal is in flight until `done` is closed.
 type proposal struct {
 	index uint64
 	err   error
@@ -130,7 +130,7 @@ func (l *leadership) noteCommitted(index uint64) {
 	}
 }
 
-// publish records that the leader's state machine has made the proposals up to index visible.
+// publish records that the leader's state machine has made the proposals up to `index` visible.
 func (c *core) publish(index uint64) {
 	if l := c.leading; l != nil {
 		defer c.catchFault()

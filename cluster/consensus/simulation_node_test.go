@@ -72,7 +72,7 @@ func (s *simulation) useVirtualTime(_ []string, a slog.Attr) slog.Attr {
 	return a
 }
 
-// found creates the group's first replica, with some initial data.
+// The method `found` creates the group's first replica, with some initial data.
 func (n *simNode) found() ID {
 	e := n.environment()
 	log, err := e.openLog(nil)
@@ -85,7 +85,7 @@ func (n *simNode) found() ID {
 	return ID(log.Owner())
 }
 
-// after schedules a step for the node's current process. A pause of the node delays the step.
+// The method `after` schedules a step for the node's current process. A pause of the node delays the step.
 func (n *simNode) after(delay time.Duration, do func()) {
 	life := n.life
 	n.s.after(delay, func() {

@@ -34,7 +34,7 @@ type state struct {
 	seeded bool
 }
 
-// lineageStep is what each forced recovery adds to the lineage. The bits below it are random.
+// lineageStep is the amount that each forced recovery adds to the lineage. The bits below it are random.
 const lineageStep = 1 << 32
 
 func appendState(dst []byte, s *state) []byte {

@@ -187,7 +187,7 @@ func (c *core) takeTask() *task {
 	return t
 }
 
-// run calls the state machine. fetch installs a copy from a node.
+// run calls the state machine. The callback `fetch` installs a copy from a node.
 func (t *task) run(ctx context.Context, machine StateMachine, fetch func(route.NodeID, copyRequest) error) {
 	switch t.kind {
 	case taskApply:

@@ -195,7 +195,8 @@ func (r *relay) endWatch() {
 	r.watch = watch{}
 }
 
-// execWatched runs the transaction of a client that watches keys. The known result is false if the client watches none.
+// execWatched runs the transaction of a client that watches keys. The result `known` is false if the client watches
+// none.
 func (s *redisSession) execWatched(table *route.Table, out *wire.Out) (done, known bool) {
 	r, w := s.relay, s.relay.watch
 	if w.count == 0 {

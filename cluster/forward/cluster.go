@@ -22,7 +22,7 @@ type Env struct {
 	Ready  func(slot uint16) bool                                       // reports whether this node already serves a slot that it owns
 	Resume func(loop, fd int)                                           // provided by netio
 	Nudge  func(loop, fd int)                                           // provided by netio
-	Watch  func(loop, fd int, ready, after func()) error                // provided by netio; calls ready when fd is readable, and the other callback after each batch of events
+	Watch  func(loop, fd int, ready, after func()) error                // provided by netio; calls `ready` when fd is readable, and the other callback after each batch of events
 
 	// Open creates a client's local session.
 	Open func(protocol Protocol, loop int, peer wire.Peer) wire.Session

@@ -37,7 +37,7 @@ type keyRun struct{ part, keys uint16 }
 // sendMultiGet sends one request to each node that has some of the keys.
 func (s *session) sendMultiGet(table *route.Table, r *request, out *wire.Out) {
 	from, byLink := len(s.turn.parts), s.loop.cluster.env.ByLink
-	at, order := math.MaxUint16, []keyRun(nil) // at is the index of the previous key's part
+	at, order := math.MaxUint16, []keyRun(nil) // `at` is the index of the previous key's part
 	for list := r.list; ; {
 		key, rest := ascii.Key(list)
 		if len(key) == 0 {

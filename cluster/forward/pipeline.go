@@ -236,7 +236,7 @@ func (p *part) canRetry() bool {
 	return false
 }
 
-// write appends all replies to out.
+// write appends all replies to `out`.
 func (t *turn) write(out *wire.Out) {
 	broken, joined := false, 0 // broken: an error has ended this part's reply; joined: number of parts already merged
 	for i, p := range t.parts {
@@ -281,7 +281,7 @@ func (p *part) writeCall(out *wire.Out) (broken bool) {
 	}
 	p.size = len(p.call.Reply)
 	if b := p.call.Reply; len(b) >= wire.PinMin {
-		out.Pin(b, nil, 0) // out owns the buffer now
+		out.Pin(b, nil, 0) // `out` owns the buffer now
 		p.call.Reply = nil
 	} else {
 		out.Buf = append(out.Buf, b...)

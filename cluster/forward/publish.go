@@ -21,8 +21,8 @@ type publication struct {
 func (p *publication) Wake(int) { p.pending.Add(-p.bytes) }
 
 // Publish sends a message from a script or transaction to the subscribers on the other nodes, and does not wait for
-// delivery. command is PUBLISH or SPUBLISH. Publish must be called on the given loop. If too many bytes are already in
-// flight, it sends nothing and returns false.
+// delivery. `command` is PUBLISH or SPUBLISH. Publish must be called on the given loop. If too many bytes are already
+// in flight, it sends nothing and returns false.
 func (c *Cluster) Publish(loop int, command string, channel, message []byte) bool {
 	l, others := c.loops[loop], c.env.Others()
 	if l.publishing.Load() > publishBytesMax {

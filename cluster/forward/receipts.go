@@ -18,7 +18,7 @@ const (
 	// The node remembers at least closedReceiptsMin closed connections, and at most twice that number. This is enough,
 	// because the owner asks for a receipt within milliseconds.
 	closedReceiptsMin = 16 << 10
-	// silentMax is how long a client's host may be unresponsive, while the owner asks for receipts, before the client
+	// silentMax is how long a client's host may be unresponsive while the owner asks for receipts. After that, the client
 	// is disconnected. A client that merely does not read is still responsive, because its host answers window probes.
 	silentMax = 10 * time.Second
 )

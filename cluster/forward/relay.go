@@ -261,7 +261,8 @@ func (s *redisSession) relayQueued(table *route.Table, row *command.Spec, args [
 }
 
 // isPortable reports whether a command without keys may run in a transaction on another node. Commands such
-// as AUTH, HELLO, SUBSCRIBE and CONFIG may not: they would change that node, or a session that other clients share.
+// as AUTH, HELLO, SUBSCRIBE and CONFIG are not portable: they would change that node, or a session that other clients
+// share.
 func isPortable(row *command.Spec) bool {
 	switch row.Name {
 	case "ping", "echo", "time", "select", "unwatch", "publish", "info", "script|load", "script|exists":

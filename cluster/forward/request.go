@@ -53,7 +53,7 @@ func (s *session) routeKeys(table *route.Table, r *request) {
 	}
 }
 
-// send sends a request to the nodes that execute it. text holds the request's bytes.
+// send sends a request to the nodes that execute it. `text` holds the request's bytes.
 func (s *session) send(table *route.Table, r *request, text []byte, out *wire.Out) {
 	t, env := s.begin(out), &s.loop.cluster.env
 	switch r.action {

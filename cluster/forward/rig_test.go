@@ -228,7 +228,7 @@ func (c *client) send(requests string) {
 	check(c.t, err)
 }
 
-// expect sends requests in one write and fails at the first byte that differs from want.
+// expect sends requests in one write and fails at the first byte that differs from `want`.
 func (c *client) expect(requests, want string) {
 	c.t.Helper()
 	c.send(requests)

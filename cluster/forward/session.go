@@ -44,7 +44,7 @@ type requestParser func(s *session, in []byte) (r request, ok bool)
 type session struct {
 	loop            *loop
 	localSession    wire.Session // the client's session on this node
-	isAuthenticated func() bool  // true if the client has logged in, or need not
+	isAuthenticated func() bool  // true if the client has logged in, or no login is required
 	parse           requestParser
 	protocol        Protocol
 	fd              int

@@ -209,7 +209,8 @@ func (g *Gossip) Peers() map[int]Peer {
 	return maps.Clone(g.peers)
 }
 
-// Close stops gossiping. If leave is set, it first announces the departure, so that the other nodes need not detect it.
+// Close stops gossiping. If `leave` is set, it first announces the departure, so that the other nodes need not detect
+// it.
 func (g *Gossip) Close(leave bool) error {
 	g.stop()
 	if leave {

@@ -57,8 +57,8 @@ type Log struct {
 	stop    func()
 }
 
-// Open creates an empty Log in its own directory on the given file system. wake is called when Next may have more
-// records.
+// Open creates an empty Log in its own directory on the given file system. The callback `wake` is called when Next may
+// have more records.
 func Open(disk dio.FS, folder string, most int64, wake func()) (*Log, error) {
 	if err := errors.Join(Remove(disk, folder), disk.MakeFolder(folder)); err != nil {
 		return nil, err
@@ -124,8 +124,8 @@ func (l *Log) signal() {
 	}
 }
 
-// Next removes and returns the oldest records. drained reports that the log is empty. If Next returns no records and
-// drained is false, records are still being read from disk.
+// Next removes and returns the oldest records. The result `drained` reports that the log is empty. If Next returns no
+// records and `drained` is false, records are still being read from disk.
 func (l *Log) Next() (records []byte, drained bool) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -150,7 +150,8 @@ func (l *Log) Next() (records []byte, drained bool) {
 	return b.bytes, false
 }
 
-// PutBack returns undelivered records to the front of the log. The records must be complete, and count is their number.
+// PutBack returns undelivered records to the front of the log. The records must be complete, and `count` is their
+// number.
 func (l *Log) PutBack(records []byte, count int) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -38,7 +38,7 @@ type Client struct {
 	dial      Dialer
 	dedicated bool          // the connection has a single stream, whose requests may block for a long time
 	poller    *Poller       // the poller of the loop that does the I/O; nil if goroutines do it
-	wake      chan struct{} // signals new data in out
+	wake      chan struct{} // signals new data in `out`
 	stop      context.CancelFunc
 	done      chan struct{}
 
@@ -103,7 +103,7 @@ type Target struct {
 	Many     bool  // the request also uses other slots
 }
 
-// Send queues a request, the concatenation of parts. It is written after Flush.
+// Send queues a request, the concatenation of `parts`. It is written after Flush.
 func (c *Client) Send(call *Call, t Target, parts ...[]byte) {
 	call.Reply, call.State = call.Reply[:0], Answered
 	call.Batch.Begin()
@@ -312,7 +312,7 @@ func (c *Client) recycleBuffer(b []byte) {
 }
 
 // checkTimeout decides whether a read timeout is an error. The timeout is ignored if no call is in flight, or if the
-// reply is not overdue yet. heard is the time when data last arrived.
+// reply is not overdue yet. `heard` is the time when data last arrived.
 func (c *Client) checkTimeout(conn net.Conn, heard time.Time, err error) error {
 	if !errors.Is(err, os.ErrDeadlineExceeded) {
 		return err

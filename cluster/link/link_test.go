@@ -188,7 +188,7 @@ func FuzzSession(f *testing.F) {
 	})
 }
 
-// counted wakes a test when a batch is done.
+// The type `counted` wakes a test when a batch is done.
 type counted chan int
 
 func (c counted) Wake(fd int) { c <- fd }
@@ -277,7 +277,7 @@ func TestClient(t *testing.T) {
 	})
 }
 
-// TestSilentNode checks that a node that never answers is detected even while requests continue, and that an idle
+// TestSilentNode checks that an unresponsive node is detected even while requests continue, and that an idle
 // connection does not time out.
 func TestSilentNode(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {

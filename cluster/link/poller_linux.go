@@ -152,7 +152,7 @@ func (c *Client) writeNow() {
 	}
 }
 
-// readNow reads the replies that have arrived. If ended is set, the peer has closed the connection, and the EOF after
+// readNow reads the replies that have arrived. If `ended` is set, the peer has closed the connection, and the EOF after
 // the replies will raise no further event.
 func (c *Client) readNow(buf []byte, ended bool) {
 	c.mu.Lock()

@@ -34,7 +34,7 @@ type PeerState struct {
 // ClientNode returns the node to which a client is connected, from the client's ID.
 func ClientNode(client uint64) uint16 { return uint16(client >> clientSerialBits) }
 
-// ClientID returns the ID of a node's client. The ID is nonzero if node is nonzero.
+// ClientID returns the ID of a node's client. The ID is nonzero if `node` is nonzero.
 func ClientID(node uint16, serial uint64) uint64 {
 	return uint64(node)<<clientSerialBits | serial&(1<<clientSerialBits-1)
 }

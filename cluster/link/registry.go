@@ -39,9 +39,9 @@ func (r *Registry) Each(f func(loop, fd int)) {
 	}
 }
 
-// Cut closes the connections that have pending output. It calls nudge for each connection. While Cut runs, the sessions
-// report that they are killed, so netio closes them. The done callback must wait until the loops have handled the
-// nudges.
+// Cut closes the connections that have pending output. It calls `nudge` for each connection. While Cut runs, the
+// sessions report that they are killed, so netio closes them. The callback `done` must wait until the loops have
+// handled the nudges.
 func (r *Registry) Cut(nudge func(loop, fd int), done func()) {
 	r.cutting.Store(true)
 	r.mu.Lock()

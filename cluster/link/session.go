@@ -23,7 +23,7 @@ type Server struct {
 	// refuse the client.
 	Tunnel func(loop int, peer wire.Peer, tunnel uint64) TunnelSession
 
-	// Owns reports whether this node executes requests for a slot. epoch is the sending node's epoch. A nil Owns
+	// Owns reports whether this node executes requests for a slot. `epoch` is the sending node's epoch. A nil Owns
 	// accepts all requests.
 	Owns func(epoch uint32, slot uint16) bool
 
@@ -201,7 +201,7 @@ func (s *session) run(in []byte, out *wire.Out) (used int, next wire.Next) {
 	return s.after(next, used, len(in)-used, out)
 }
 
-// after handles the result of the request's session.
+// The method `after` handles the result of the request's session.
 func (s *session) after(next wire.Next, used, unused int, out *wire.Out) (int, wire.Next) {
 	switch next {
 	case wire.Close, wire.Cut:

@@ -113,7 +113,7 @@ func (c *control) close() {
 	c.serving.Wait()
 }
 
-// deriveSecret derives a purpose-specific secret that proves that a node has one of the cluster's keys.
+// deriveSecret derives a purpose-specific secret, with which a node proves that it has one of the cluster's keys.
 func deriveSecret(key []byte, purpose string) []byte {
 	m := hmac.New(sha256.New, key)
 	io.WriteString(m, purpose)

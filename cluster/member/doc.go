@@ -17,7 +17,7 @@
 //
 // The Raft leader marks a member as down when gossip reports it dead, and replaces failed voters (leader.go). If the
 // member's host refuses connections, any voter can mark it as down sooner. The next replica of each of its slots
-// becomes the owner, and cluster/replica completes the failover. If reads require a lease, the owner holds one that
+// becomes the owner, and cluster/replica completes the failover. If reads require a lease, the owner holds a lease that
 // expires before gossip can declare the owner dead (lease.go).
 //
 // # Ownership

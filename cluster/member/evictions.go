@@ -5,8 +5,8 @@ import (
 	"github.com/pandabeardb/panda/cluster/topology"
 )
 
-// noteEvictions copies from gossip which replicas of the one owner may lack keys, so that any voter can choose the next
-// owner.
+// noteEvictions uses gossip to record which of the single owner's replicas may lack keys, so that any voter can choose
+// the next owner.
 func noteEvictions(s *topology.State, peers map[int]gossip.Peer) {
 	if !s.OneOwner {
 		return
@@ -19,14 +19,14 @@ func noteEvictions(s *topology.State, peers map[int]gossip.Peer) {
 	}
 }
 
-// isTooSmall reports whether a replica has evicted keys because it has less memory than the one owner, which may be
-// nil. Evictions alone do not indicate a problem: the replicas of a full cache evict, too.
+// isTooSmall reports whether a replica has evicted keys because it has less memory than the single owner. `owner` may
+// be nil. Evictions alone do not indicate a problem: the replicas of a full cache evict, too.
 func isTooSmall(m, owner *topology.Member, peers map[int]gossip.Peer) bool {
 	p := peers[int(m.ID)]
 	if owner == nil || !p.Alive || !p.State.Evicted {
 		return false
 	}
-	if limit := peers[int(owner.ID)].State.Limit; limit != 0 { // it follows changes at run time
+	if limit := peers[int(owner.ID)].State.Limit; limit != 0 { // the gossiped limit reflects run-time changes
 		return p.State.Limit < limit
 	}
 	return m.Capacity < owner.Capacity

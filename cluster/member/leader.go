@@ -90,7 +90,7 @@ func (n *Node) reconcileMembers() {
 	ctx, cancel := context.WithTimeout(context.Background(), rpcTimeout)
 	defer cancel()
 	var vanished []route.NodeID
-	refuses, released := map[route.NodeID]int64{}, map[route.NodeID]bool{} // refuses maps each node that refuses connections to the generation of its dead process
+	refuses, released := map[route.NodeID]int64{}, map[route.NodeID]bool{} // `refuses` maps each node that refuses connections to the generation of its dead process
 	for _, m := range n.State().Members {
 		if hasDrained(n.State(), &m) {
 			released[m.ID] = n.hasReleased(ctx, &m)
@@ -243,7 +243,7 @@ func chooseSuccessor(s *topology.State, self route.NodeID, silence func(route.No
 
 // downtime returns how long a node has been dead, or 0 if it is alive. If this process has never seen the node, the
 // time counts from when a majority formed, because after a cluster-wide power failure that node may be about to return
-// with the newest data. Only runLeader calls it.
+// with the newest data. Only runLeader calls this method.
 func (n *Node) downtime(id route.NodeID) time.Duration {
 	if n.alive(id) {
 		return 0

@@ -190,7 +190,7 @@ func TestRestartedNodeKeepsReplicasBeforeGossip(t *testing.T) {
 	}
 }
 
-// TestDowntimeCountsFromNewMajority checks that a voter that has long lacked a majority does not declare other nodes dead
+// TestDowntimeCountsFromNewMajority covers a voter that has long lacked a majority. The voter must not declare other nodes dead
 // as soon as a majority forms.
 func TestDowntimeCountsFromNewMajority(t *testing.T) {
 	n := &Node{started: time.Now().Add(-2 * lostAfter)}

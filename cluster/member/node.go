@@ -98,7 +98,7 @@ type Node struct {
 	services    atomic.Pointer[ServiceHandler]
 	hasResults  atomic.Pointer[func() bool] // see WatchResults
 	dataIntact  bool                        // the data directory holds the previous process's data; guarded by membership
-	describedAt time.Time                   // when updateDescription last checked for changes; owned by run
+	describedAt time.Time                   // when updateDescription last checked for changes; owned by Node.run
 	lease       atomic.Int64                // lease expiry, as a time.Duration since Node.started
 	leaseEnded  atomic.Bool                 // EndLease was called
 	leaderSince time.Time                   // owned by runLeader
@@ -214,7 +214,7 @@ func (n *Node) start(self *identity, first, known *topology.State) error {
 	return nil
 }
 
-// whyNoLog returns the error for a request that needs the Raft log while that is not open. A member that is still
+// whyNoLog returns the error for a request that needs the Raft log while the log is not open. A member that is still
 // starting cannot vote yet, so the sender asks the next voter.
 func (n *Node) whyNoLog() error {
 	if n.Self() == 0 {
@@ -369,7 +369,7 @@ func (n *Node) run() {
 	}
 }
 
-// syncState is one iteration of run. It returns the state that is saved on disk.
+// syncState is one iteration of Node.run. It returns the state that is saved on disk.
 func (n *Node) syncState(saved *topology.State) *topology.State {
 	g := n.gossip.Load()
 	if g == nil {

@@ -244,7 +244,7 @@ func (n *Node) vanished(ctx context.Context) (list []route.NodeID) {
 	return list
 }
 
-// rejoin updates the state so that a member that has returned receives replicas again.
+// rejoin updates the state so that a returning member receives replicas again.
 func rejoin(s *topology.State, id route.NodeID, generation int64, has bool, vanished []route.NodeID) {
 	s.MarkUp(id, generation, has, vanished...)
 	if s.Member(id).Phase == topology.Lost {

@@ -76,7 +76,7 @@ func timeoutOfReport(what string) time.Duration {
 	return reportTimeout
 }
 
-// CollectReports gets a report from every live member. It stops waiting for one that dies meanwhile.
+// CollectReports gets a report from every live member. It stops waiting for a member that dies meanwhile.
 func (n *Node) CollectReports(ctx context.Context, what string) []NodeReport {
 	ctx, cancel := context.WithTimeout(ctx, timeoutOfReport(what))
 	defer cancel()

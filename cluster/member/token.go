@@ -49,7 +49,7 @@ func takeToken(s *topology.State, secret []byte, now time.Time) (t topology.Toke
 	return t, nil
 }
 
-// matchesSecret reports whether secret belongs to a token.
+// matchesSecret reports whether `secret` belongs to a token.
 func matchesSecret(t topology.Token, secret []byte) bool {
 	hash := sha256.Sum256(secret)
 	return bytes.Equal(t.Hash, hash[:])

@@ -76,7 +76,7 @@ func (l *Log) append(b Batch) error {
 	return nil
 }
 
-// appendSegment stores a batch in a new segment that starts at first.
+// appendSegment stores a batch in a new segment that starts at the index `first`.
 func (l *Log) appendSegment(active *segment, first uint64, b Batch) error {
 	l.removing.Lock()
 	defer l.removing.Unlock()

@@ -82,7 +82,7 @@ func listSegments(folder dio.FS) (sizes map[uint64]int64, newest uint64, err err
 	return sizes, newest, err
 }
 
-// Create makes an empty log that belongs to owner. It atomically replaces any log in the folder.
+// Create makes an empty log that belongs to `owner`. It atomically replaces any log in the folder.
 func Create(folder dio.FS, owner uint64, o Options) (*Log, error) {
 	_, newest, err := listSegments(folder)
 	if err != nil {
@@ -267,7 +267,7 @@ func (l *Log) keepLoaded(s *segment) {
 	}
 }
 
-// Release frees the memory of the entries up to index. They can still be read from the files.
+// Release frees the memory of the entries up to `index`. They can still be read from the files.
 func (l *Log) Release(index uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -284,7 +284,7 @@ func (l *Log) evict() {
 
 func cacheCost(e Entry) int { return 64 + len(e.Data) }
 
-// BytesAfter returns the size of the entries after index. Outside loaded segments it is an estimate.
+// BytesAfter returns the size of the entries after `index`. Outside loaded segments it is an estimate.
 func (l *Log) BytesAfter(index uint64) (size int64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()

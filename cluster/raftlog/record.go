@@ -34,7 +34,7 @@ func sealRecord(record []byte, seed uint32) {
 	le.PutUint32(record, crc32.Update(seed, castagnoli, record[4:]))
 }
 
-// parseRecord returns the record at the start of src. size is 0 if there is no intact one.
+// parseRecord returns the record at the start of src. `size` is 0 if there is no intact record.
 func parseRecord(src []byte, seed uint32) (kind byte, payload []byte, size int) {
 	if len(src) < recordHeadSize || src[8] == 0 || int64(le.Uint32(src[4:])) > int64(len(src)-recordHeadSize) {
 		return 0, nil, 0

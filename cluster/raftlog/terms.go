@@ -8,7 +8,7 @@ type Position struct{ Index, Term uint64 }
 // terms lists the first entry of each term. The first element is the position before the log's first entry.
 type terms []Position
 
-// find returns the element that covers index. The index must not precede the first element.
+// find returns the element that covers `index`. The index must not precede the first element.
 func (t terms) find(index uint64) int {
 	return sort.Search(len(t), func(i int) bool { return t[i].Index > index }) - 1
 }
@@ -24,7 +24,7 @@ func (t terms) add(index, term uint64) terms {
 	return t
 }
 
-// from drops the terms that end before the given index.
+// The method `from` drops the terms that end before the given index.
 func (t terms) from(index uint64) terms {
 	t = t[t.find(index):]
 	t[0].Index = index

@@ -13,8 +13,8 @@ type Retention struct {
 	Grace    time.Duration // minimum age before Window or Bytes applies
 }
 
-// Trimmable returns the highest index, up to limit, to which Trim can cut the log without violating r. It returns 0 if
-// no segment can be removed.
+// Trimmable returns the highest index, up to `limit`, to which Trim can cut the log without violating r. It returns 0
+// if no segment can be removed.
 func (l *Log) Trimmable(r Retention, limit uint64) (index uint64) {
 	now := l.options.Now()
 	l.mu.Lock()
@@ -34,7 +34,7 @@ func (l *Log) Trimmable(r Retention, limit uint64) (index uint64) {
 	return index
 }
 
-// Trim removes the segments that hold no entry after index. The last segment always stays.
+// Trim removes the segments that hold no entry after `index`. The last segment always stays.
 func (l *Log) Trim(index uint64) error {
 	l.removing.Lock()
 	defer l.removing.Unlock()

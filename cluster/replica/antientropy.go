@@ -236,7 +236,7 @@ var errNoLease = errors.New("this node does not reach the voters, so its slots m
 
 var errDied = errors.New("a node has died meanwhile; repeat the comparison for the remaining replicas")
 
-// requestLiving is like request, but fails as soon as the voters declare the node dead.
+// requestLiving is like `request`, but fails as soon as the voters declare the node dead.
 func (r *Replicator) requestLiving(ctx context.Context, id route.NodeID, frame []byte) ([]byte, error) {
 	ctx, cancel := context.WithCancelCause(ctx)
 	defer cancel(nil)
@@ -306,7 +306,7 @@ func (r *Replicator) runAntiEntropy() {
 // recheckMax limits the comparisons of inherited slots. They are repeated until no slot changes during a comparison.
 const recheckMax = 5
 
-// checkSome runs check, logs the result, and reports whether all the slots could be compared.
+// checkSome runs `check`, logs the result, and reports whether all the slots could be compared.
 func (r *Replicator) checkSome(ctx context.Context, only *slotSet) (all bool) {
 	c, err := r.check(ctx, only)
 	if err != nil {

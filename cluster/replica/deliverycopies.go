@@ -11,9 +11,9 @@ import (
 
 // This file maintains the replicas' copies of the owner's unsettled deliveries (deliveries.go).
 //
-// A follower first receives the whole list, and then updates to it. It keeps that list until an owner sends a new
-// one, so the list survives any number of failovers. After a failover, the new owner takes the last pops from
-// whichever replica has them, so it also collects the lists of all replicas.
+// A follower first receives the whole list, and afterwards receives only updates. It keeps that list until an owner
+// sends a new one, so the list survives any number of failovers. After a failover, the new owner takes the last pops
+// from whichever replica has them, so it also collects the lists of all replicas.
 
 // In a frameDeliveries each entry starts with an ID (u64) and a kind (u8), which is deliverySettled or a
 // Delivery.Source. For a source, the database (u16), the key and the element follow. The key and the element each have

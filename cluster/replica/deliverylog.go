@@ -49,7 +49,7 @@ func (r *Replicator) TakeJournalEntries(dst []byte) (entries []byte, replaces bo
 		for id, d := range x.kept {
 			dst = appendDelivery(dst, id, d)
 		}
-		if j.room = len(dst) + journalSlack; len(x.unsettled) > 0 && len(x.kept) > 0 { // an update could mean either list
+		if j.room = len(dst) + journalSlack; len(x.unsettled) > 0 && len(x.kept) > 0 { // an update could refer to either list
 			j.room = 0
 		}
 	} else {

@@ -45,8 +45,8 @@
 // # Hinted handoff
 //
 // While a node is down, its changes go to a hint.Log instead of its follower. When it returns, the owner asks for its
-// sequence number in each slot (frameQuery). Slots whose sequence the hints cover get the hints, and the others get a
-// full sync. Once the log is drained, changes go to the follower again.
+// sequence number in each slot (frameQuery). If the hints cover a slot's sequence, the owner sends the hints. Otherwise
+// the slot gets a full sync. Once the log is drained, changes go to the follower again.
 //
 // # Handover and failover
 //

@@ -38,8 +38,8 @@ func (o *ownership) failOver(slots []uint16) {
 	}
 }
 
-// noteMoves records when slots were taken from a live owner. After a crash, that may have just happened to any slot. mu
-// is held.
+// noteMoves records when slots were taken from a live owner. After a crash, it assumes that any slot may have just
+// moved. mu is held.
 func (o *ownership) noteMoves(old, s *topology.State, now time.Time) {
 	first := old == nil || old.Table == nil
 	if o.env.Leased == nil || first && (!o.restarted || s.Member(o.env.Self()).Resigned) {
@@ -60,8 +60,8 @@ func (o *ownership) mayRun(m *topology.Member) bool {
 }
 
 // mayBeLeased reports whether a slot's dead owner got the slot so recently that the previous owner may still answer
-// reads under its lease. A previous owner that is still a replica cannot, because reconcile waits until every replica
-// knows the table. mu is held.
+// reads under its lease. A previous owner that is still a replica cannot answer such reads, because `reconcile` waits
+// until every replica knows the table. mu is held.
 func (o *ownership) mayBeLeased(s *topology.State, slot uint16, now time.Time) bool {
 	return now.Sub(o.movedAt[slot]) < silentMax &&
 		slices.ContainsFunc(s.Members, func(m topology.Member) bool { return o.mayRun(&m) && !s.Table.Has(slot, m.ID) })

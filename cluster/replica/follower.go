@@ -201,7 +201,7 @@ func (f *follower) recordStaleSlots() {
 	}
 }
 
-// keepReleases saves the unacknowledged releases, so that resume can send them again.
+// keepReleases saves the unacknowledged releases, so that `resume` can send them again.
 func (f *follower) keepReleases() {
 	keep := func(frame []byte) {
 		if frame[4] == frameRelease {

@@ -47,7 +47,7 @@ func TestStaleReplicaReportIsRepeated(t *testing.T) {
 }
 
 // TestLongValueWaits checks that one long value, followed by a few changes, does not exceed a follower's queue limit,
-// but that a long absence does.
+// but that a long absence exceeds the limit.
 func TestLongValueWaits(t *testing.T) {
 	f := &follower{sender: &sender{ownership: &ownership{}}}
 	f.add(make([]byte, waitingMax+1))
@@ -171,8 +171,8 @@ func TestAnotherClusterAtOnce(t *testing.T) {
 }
 
 // TestFollowerFailsDuringSyncReport makes a follower fail while its copy is being reported to the voters as complete.
-// Replies must wait until the report is corrected. The follower may take over its slots only once no change that it
-// lacks can still be acknowledged.
+// Replies must wait until the report is corrected. The follower must not take over its slots while any change that it lacks could
+// still be acknowledged.
 func TestFollowerFailsDuringSyncReport(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		a := newAway(t, 1<<20)

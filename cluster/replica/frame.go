@@ -24,7 +24,7 @@ const (
 	frameHints      = 'h' // hints for those slots
 	frameChecksum   = 's' // a time in ms, and the slots whose checksums are requested
 	framePurge      = 'l' // sent by a node to itself: stale slots to remove
-	frameCount      = 'c' // asks how many keys of database 0 the node owns; the reply is a RESP integer
+	frameCount      = 'c' // asks how many keys the node owns in database 0; the reply is a RESP integer
 	frameDeliveries = 'd' // popped elements: see deliveries.go
 	frameKeptQuery  = 'e' // asks for the deliveries that the node keeps
 	frameReceipts   = 'R' // asks how much output has reached the clients of tunnels; see receipts.go

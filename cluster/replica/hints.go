@@ -136,7 +136,7 @@ func (snd *sender) hasHints(id route.NodeID, slot uint16) bool {
 	return slices.ContainsFunc(snd.hints, func(h *hintSet) bool { return h.id == id && h.slots.has(slot) })
 }
 
-// startHints stores the frames that a dead node did not acknowledge as hints, and starts storing further changes.
+// startHints turns a dead node's unacknowledged frames into hints, and starts storing further changes.
 func (snd *sender) startHints(f *follower, m *topology.Member, old, s *topology.State) {
 	delete(snd.syncs, f.id)
 	missed := f.unacked()

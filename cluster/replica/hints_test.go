@@ -34,7 +34,7 @@ func TestHintsSuffice(t *testing.T) {
 	}
 }
 
-// away is a fixture with an owner, node 1, whose replica, node 2, is absent.
+// The type `away` is a fixture with an owner, node 1, whose replica, node 2, is absent.
 type away struct {
 	*Replicator
 	store *slab.Store
@@ -306,7 +306,7 @@ func TestReplicasOfADeadOwnerAreCompared(t *testing.T) {
 	}
 }
 
-// TestSlotsThatANodeWillOwnComeLast checks that a hinted handoff sends the slots that the node will own last. If they
+// TestSlotsThatANodeWillOwnComeLast checks that a hinted handoff ends with the slots that the node will own. If they
 // came first, the node's clients would wait while it received the other slots.
 func TestSlotsThatANodeWillOwnComeLast(t *testing.T) {
 	a := newAway(t, 1<<20)

@@ -51,10 +51,10 @@ type ownership struct {
 	opened             slotSet                   // slots opened since the last recheckHints
 	openedAt           [route.Slots]uint64       // the slot's sequence when it opened; this node's own changes follow
 
-	// holds is the set of slots for which this node has all changes, and for which no other node executes requests. If
-	// this node holds a slot but does not own it, it hands the slot over to the owner. Each handover has a later epoch
-	// than the one before, so a late or repeated release is recognized. A node that was declared dead ceases to hold
-	// the slots that it has lost, because their next owner does not wait for a release.
+	// The field `holds` is the set of slots for which this node has all changes, and for which no other node executes
+	// requests. If this node holds a slot but does not own it, it hands the slot over to the owner. Each handover has a
+	// later epoch than the one before, so a late or repeated release is recognized. A node that was declared dead ceases
+	// to hold the slots that it has lost, because their next owner does not wait for a release.
 	holds        slotSet
 	mustHandOver bool // a release included slots that this node does not own
 
@@ -255,7 +255,7 @@ func (o *ownership) openSlot(slot uint16) {
 }
 
 // acceptRelease handles the previous owner's notice that it has sent all changes of the slots, up to the given
-// sequences. epoch is the epoch in which the previous owner learned of the new owner. applyMu is held.
+// sequences. `epoch` is the epoch in which the previous owner learned of the new owner. applyMu is held.
 //
 // If this node lacks some of those changes, other replicas may have them, so the slot fails over instead. In a cluster
 // with one owner, all slots then fail over.
@@ -271,7 +271,7 @@ func (o *ownership) acceptRelease(slots *slotSet, upTo []uint64, epoch uint64, m
 		if epoch <= o.released[slot] || epoch < minEpoch[slot] || o.reconcileSlots.has(slot) || o.restarted { // the release came too late, or was meant for this node's previous process
 			continue
 		}
-		if o.last[slot].Load() > upTo[slot]+sequencesAhead/2 { // another node has inherited the slot from the sender, and may still execute it
+		if o.last[slot].Load() > upTo[slot]+sequencesAhead/2 { // another node has inherited the slot from the sender, and may still serve the slot
 			continue
 		}
 		awaited := !o.isOpen(slot) && epoch > o.lastForeignEpoch[slot] && o.previousOwner[slot] != self

@@ -200,7 +200,7 @@ func (r *Replicator) Ready(slot uint16) bool {
 	return r.ownership.isOpen(slot) && (!r.OneOwner() || r.servesWhole()) && (r.env.Leased == nil || r.env.Leased())
 }
 
-// Owns reports whether this node executes requests for a slot. epoch is the epoch of the sending node's table.
+// Owns reports whether this node executes requests for a slot. `epoch` is the epoch of the sending node's table.
 func (r *Replicator) Owns(epoch uint32, slot uint16) bool {
 	t := r.env.Router.Load()
 	return t != nil && t.Owner(slot) == r.env.Self() && epoch <= uint32(t.Epoch) && r.Ready(slot)
@@ -255,7 +255,7 @@ func (r *Replicator) Follow(s *topology.State) (published func()) {
 	return published
 }
 
-// unrecordedSlots returns the slots that may have changes in the store that sender.run never received. Those are the
+// unrecordedSlots returns the slots for which the store may hold changes that never reached sender.run. Those are the
 // slots that had no owner in the old state and, if the queue has just been attached, the slots that this node owned.
 func (r *Replicator) unrecordedSlots(old *topology.State, attaches bool) *slotSet {
 	slots, self := new(slotSet), r.env.Self()
@@ -277,7 +277,7 @@ func (r *Replicator) publish(s *topology.State) {
 }
 
 // hasRecipients reports whether other nodes must receive this node's changes. That includes the dead owner of a slot
-// that this node takes over, which receives them as hints.
+// that this node takes over. That owner receives the changes as hints.
 func (r *Replicator) hasRecipients(old, s *topology.State) bool {
 	self, others := r.env.Self(), false
 	s.EachMissing(self, func(uint16, route.NodeID) { others = true })

@@ -25,7 +25,7 @@ type receiverState struct {
 	items      [route.Slots]uint64        // number of the round's last frameItems that had items of the slot
 	copiedUpTo [route.Slots]uint64        // changes up to this sequence are covered by the running copy, or concern items that were deleted
 	minEpoch   [route.Slots]uint64        // first epoch of the owner that began the round; older changes are rejected
-	copyNumber [route.Slots]uint64        // the value of copies after the slot's last full copy began
+	copyNumber [route.Slots]uint64        // the value of `copies` after the slot's last full copy began
 	copies     atomic.Uint64              // full copies begun
 	backlog    backlog
 
@@ -142,8 +142,8 @@ func (r *Replicator) advanceByRecords(b []byte) {
 	}
 }
 
-// shouldApply decides whether a record of a frame is applied. For a frameItems, the number parameter is the frame's
-// number. The lost result is true if the sender no longer owns the slot.
+// shouldApply decides whether a record of a frame is applied. For a frameItems, the parameter `number` is the frame's
+// number. The result `lost` is true if the sender no longer owns the slot.
 func (r *Replicator) shouldApply(kind byte, epoch, round, number uint64, what record.Kind, stamp uint64) (plays, lost bool) {
 	slot, seq := uint16(stamp&slotMask), stamp>>slotBits
 	if what == record.KindPart { // a part follows its container, which has the same sequence

@@ -151,7 +151,7 @@ func (snd *sender) drain() (any bool) {
 func (snd *sender) failRecipients() {
 	snd.env.Log.Warn("changes came faster than they could be sent, so the other nodes get full copies")
 	for _, f := range snd.followers {
-		if f.failed { // it may have more slots than when it failed
+		if f.failed { // the follower may have more slots than when it failed
 			f.recordStaleSlots()
 		}
 		f.fail()

@@ -14,7 +14,7 @@ import (
 // A replica discards every change up to the sequence that its owner has announced, so a sequence must never pass a
 // change that is still due (invariant 11). Only these events advance a sequence:
 //
-//   - This node applies an owner's change, or queues its own for the slot's recipients.
+//   - This node applies an owner's change, or queues its own change for the slot's recipients.
 //   - Another node announces a sequence, and this node does not execute the slot (acceptSequence).
 //   - A slot that this node restored or inherited gets the sequence that the store had before the slot opened
 //     (acquireSlots, takeInherited).
@@ -46,7 +46,7 @@ func (o *ownership) advanceToStore(slots *slotSet) {
 
 // acceptSequence records a sequence that another node has announced, and reports whether the slot has advanced. It
 // skips a slot that this node executes, because this node's changes may not have been sent yet. The store must have
-// reached seq, so that the changes of a slot that opens meanwhile follow seq. applyMu is held.
+// reached seq, so that if the slot opens meanwhile, its changes are numbered after seq. applyMu is held.
 func (o *ownership) acceptSequence(slot uint16, seq uint64) bool {
 	if seq <= o.last[slot].Load() || o.executes(slot) {
 		return false

@@ -17,7 +17,7 @@ import (
 
 var slotOfA = route.Slot([]byte("a"))
 
-// A stepped is node 1 of three in a cluster with one slot, the slot of the key "a". The test takes the place of
+// The type `stepped` is node 1 of three in a cluster with one slot, the slot of the key "a". The test takes the place of
 // sender.run, and so decides where a client's write falls between the sender's steps.
 type stepped struct {
 	*node

@@ -47,13 +47,13 @@ type simulation struct {
 	answered     int
 	replies      []*heldReply
 	acknowledged map[string][]int // the longest version of each list that a client has seen
-	jobs         []int            // those whose push was acknowledged
+	jobs         []int            // the jobs whose push was acknowledged
 	taken        map[int]bool
 }
 
-// TestRandomFaults lets faults overlap each other, and the syncs and failovers that they cause. No acknowledged write
-// and no job may be lost, and the replicas that count as in sync must equal their owner. The seed does not determine
-// the order of goroutines, so a failure may need several runs to repeat.
+// TestRandomFaults injects faults that overlap with each other, and with the syncs and failovers that they cause. No
+// acknowledged write and no job may be lost, and the replicas that count as in sync must equal their owner. The seed
+// does not determine the order of goroutines, so a failure may need several runs to repeat.
 func TestRandomFaults(t *testing.T) {
 	testenv.LongOnly(t)
 	first := testenv.Seed(t)

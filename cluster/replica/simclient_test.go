@@ -12,7 +12,7 @@ import (
 )
 
 // This file has the clients of a simulation (sim_test.go), and checks what they see. All keys are lists of unique
-// numbers. A list is replicated as edits, so no later write hides one that a replica has missed.
+// numbers. A list is replicated as edits, so later writes cannot hide that a replica has missed an edit.
 
 // simLists only grow. simQueue also has pops, and is often deleted because it is empty.
 var simLists, simQueue = []string{"a", "b", "c", "d", "e", "f"}, "queue"

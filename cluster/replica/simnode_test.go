@@ -154,7 +154,7 @@ func (p *process) waitTurns() {
 	defer p.loop.Unlock()
 }
 
-// reporter returns a function that takes a report to the voters. Like member.Node.ReportStale, that function returns
+// reporter returns a function that delivers a report to the voters. Like member.Node.ReportStale, that function returns
 // when the process uses the resulting table.
 func (p *process) reporter(what string, apply func(*topology.State, *topology.Copy)) func(context.Context, *topology.Copy) error {
 	return func(ctx context.Context, c *topology.Copy) error {

@@ -70,7 +70,8 @@ func (r *Replicator) markStale(old, s *topology.State) {
 	}
 }
 
-// reportUnsynced asks the voters to drop this node's replicas of some slots, and repeats that until they have.
+// reportUnsynced asks the voters to drop this node's replicas of some slots, and repeats the request until the replicas
+// are dropped.
 func (r *Replicator) reportUnsynced(c *topology.Copy) {
 	stopped, stop := r.stopContext()
 	defer stop()

@@ -74,8 +74,8 @@ func (r *Replicator) losesCopies(s *topology.State, earlier []*topology.State) b
 	return r.hasTooFewCopies(s) && slices.ContainsFunc(earlier, func(e *topology.State) bool { return !r.hasTooFewCopies(e) })
 }
 
-// hasTooFewCopies counts one copy for a node that is in no cluster. Clients may mistake such a node for the owner that
-// it was before it lost its disk.
+// hasTooFewCopies counts one copy for a node that is in no cluster. Such a node may be a former owner that has lost its
+// disk, and clients may still treat it as the owner.
 func (r *Replicator) hasTooFewCopies(s *topology.State) bool {
 	if r.env.MinCopies <= 1 || s.Table == nil {
 		return r.env.MinCopies > 1

@@ -16,7 +16,7 @@ type Candidate struct {
 }
 
 // PlaceGroups assigns the replicas of a few consensus groups to nodes, changing the old placement as little as
-// possible. Each row starts with the group's leader. PlaceGroups is idempotent. The exists callback reports whether a
+// possible. Each row starts with the group's leader. PlaceGroups is idempotent. The callback `exists` reports whether a
 // replica in the old placement has been copied yet; an uncopied replica is cheaper to move.
 //
 // Place is unsuitable here, because it is designed for 16,384 slots and balances them only approximately. Here each
@@ -65,8 +65,8 @@ func (p *groupPlan) fits(g, but, n int) bool {
 	return true
 }
 
-// penalty scores node n as a replica of group g, ignoring the replica at index `but`. The penalty for a reserve node
-// exceeds that for any shared location, and the penalty for a shared data center exceeds that for a shared rack.
+// penalty scores node n as a replica of group g, ignoring the replica at index `but`. From highest to lowest, the
+// penalties are for a reserve node, a shared data center and a shared rack.
 func (p *groupPlan) penalty(g, but, n int) (score int) {
 	const rack, center, reserve = 1, CopiesMax + 1, (CopiesMax + 2) * CopiesMax
 	node := &p.nodes[n]

@@ -197,8 +197,8 @@ func (p *plan) crowding(row []NodeID, but, member int) (n int) {
 	return n
 }
 
-// choose returns the best member for a slot, or -1. The member must be on an unused host, and choose prefers the least
-// crowded location and a member with room. The replica at index `but` is ignored.
+// choose returns the best member for a slot, or -1. The member must be on an unused host. Among those members, `choose`
+// prefers the least crowded location and a member with room. The replica at index `but` is ignored.
 func (p *plan) choose(slot uint16, row []NodeID, but int, may func(member int) bool) int {
 	best, crowd := -1, 0
 	for i := range p.members {
@@ -222,9 +222,9 @@ func (p *plan) hostTaken(row []NodeID, but, member int) bool {
 	return false
 }
 
-// prefers reports whether member a suits a slot better than member b. The member that has filled less of its share is
-// better. tieBreaker breaks ties, so that any two members share some slots and all members share the recovery when one
-// is lost.
+// prefers reports whether member `a` suits a slot better than member `b`. The member that has filled less of its share
+// is better. tieBreaker breaks ties, so that any two members share some slots and all members share the recovery when
+// one is lost.
 func (p *plan) prefers(slot uint16, a, b int) bool {
 	hasA, hasB := p.loads[a]*p.targets[b], p.loads[b]*p.targets[a]
 	return hasA < hasB || hasA == hasB && p.tieBreaker(slot, p.members[a].ID) > p.tieBreaker(slot, p.members[b].ID)
@@ -243,7 +243,7 @@ func (p *plan) tieBreaker(slot uint16, id NodeID) uint64 {
 }
 
 // balance moves replicas from overloaded to underloaded members, unless a move increases crowding. If that rule makes
-// the targets unreachable, balance continues for as long as moves even out the loads.
+// the targets unreachable, `balance` continues for as long as moves even out the loads.
 func (p *plan) balance() {
 	surplus := func(from int) bool { return p.loads[from] > p.targets[from] }
 	for p.movePass(surplus, func(_, to int) bool { return p.loads[to] < p.targets[to] }) {

@@ -65,7 +65,7 @@ func rewriteAll(folder string) error {
 	return nil
 }
 
-// replacePart puts part between the two comments that name it.
+// replacePart puts `part` between the two comments that name it.
 func replacePart(text []byte, name string, part []byte) ([]byte, error) {
 	head := []byte("<!-- generated: " + name + " (make gen) -->\n")
 	tail := []byte("<!-- end of " + name + " -->\n")

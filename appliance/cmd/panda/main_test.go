@@ -34,12 +34,12 @@ func TestMain(m *testing.M) {
 //	port NAME file               waits for MEMCACHED_PORT_FILENAME's file; $NAME becomes the IPv4 port
 //	ask address text...          sends lines, the last of which is "quit"; the replies become stdout
 //	present file                 waits until file exists
-//	signal NAME pidfile          sends HUP, TERM or USR1 to the process that wrote pidfile, once it has
-//	gone pidfile                 waits until the process that wrote pidfile is no more
+//	signal NAME pidfile          sends HUP, TERM or USR1 to the process that wrote pidfile, after waiting for that file
+//	gone pidfile                 waits until the process that wrote pidfile has exited
 //	free NAME                    $NAME becomes a TCP port that is free on 127.0.0.1
-//	expand file                  replaces $NAME in file by the environment's
+//	expand file                  replaces $NAME in file with the environment variable's value
 //	fetch STATUS URL             gets URL, which must answer STATUS; the body becomes stdout
-//	owner address uid            the process behind address must be user's, and have no further groups
+//	owner address uid            the process behind address must run as uid, with no supplementary groups
 func TestScripts(t *testing.T) {
 	testscript.Run(t, testscript.Params{
 		Dir: "testdata/script",
